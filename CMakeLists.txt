@@ -136,6 +136,7 @@ add_custom_command(
 
 add_library(stintcore OBJECT
   core/redis/args.c
+  core/array.c
   core/text/buf.c
   core/time/calendar.c
   core/time/clock.c

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "array.h"
 #include "bounds.h"
 #include "err.h"
 
@@ -46,14 +47,8 @@ static int row_is_wanted(const struct event_page *p, const char *status,
 
 static int row_put(struct event_page *p, const struct event_row *row)
 {
-    if (p->n == p->cap) {
-        size_t cap = p->cap > 0 ? 2 * p->cap : 64;
-        struct event_row *rows = realloc(p->rows, cap * sizeof(*rows));
-        if (rows == NULL)
-            return -1;
-        p->rows = rows;
-        p->cap = cap;
-    }
+    if (ARRAY_RESERVE(&p->rows, &p->cap, p->n + 1))
+        return -1;
     p->rows[p->n++] = *row;
     row->text->n_refs++;
     return 0;

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "array.h"
 #include "bounds.h"
 #include "client.h"
 #include "err.h"
@@ -78,17 +79,12 @@ static void workers_close(struct workers *w)
 static int workers_add(struct workers *w, const struct redisReply *page,
                        size_t at)
 {
-    size_t len, cap = w->cap > 0 ? 2 * w->cap : 16;
+    size_t len;
     const char *name = reply_str(page, at, &len);
     if (name_map_get(&w->seen, name) != NULL)
         return 0;
-    if (w->n == w->cap) {
-        struct worker_place *more = realloc(w->rows, cap * sizeof(*more));
-        if (more == NULL)
-            return -1;
-        w->rows = more;
-        w->cap = cap;
-    }
+    if (ARRAY_RESERVE(&w->rows, &w->cap, w->n + 1))
+        return -1;
     w->rows[w->n++] = (struct worker_place){page, at};
     return name_map_put(&w->seen, name, w);
 }

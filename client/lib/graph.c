@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "array.h"
 #include "bounds.h"
 #include "err.h"
 #include "parts.h"
@@ -124,14 +125,8 @@ static int parent_add(struct graph *g, size_t child, size_t parent,
                       struct stint_err *err)
 {
     struct node *v = &g->nodes[child];
-    if (v->n_parents == v->parents_room) {
-        size_t room = v->parents_room ? 2 * v->parents_room : 4;
-        size_t *more = realloc(v->parents, room * sizeof(*more));
-        if (more == NULL)
-            return err_set(err, STINT_NOMEM, "out of memory");
-        v->parents = more;
-        v->parents_room = room;
-    }
+    if (ARRAY_RESERVE(&v->parents, &v->parents_room, v->n_parents + 1))
+        return err_set(err, STINT_NOMEM, "out of memory");
     v->parents[v->n_parents++] = parent;
     return 0;
 }

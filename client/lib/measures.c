@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "array.h"
 #include "client.h"
 #include "err.h"
 #include "missing.h"
@@ -124,19 +125,6 @@ static size_t measures_find(const struct measures *m, const char *name)
     return low;
 }
 
-static int measures_grow(struct measures *m)
-{
-    size_t cap = m->cap > 0 ? 2 * m->cap : 8;
-    if (m->n < m->cap)
-        return 0;
-    struct function_measure *at = realloc(m->at, cap * sizeof(*at));
-    if (at == NULL)
-        return -1;
-    m->at = at;
-    m->cap = cap;
-    return 0;
-}
-
 /* The row of a function; of OTHER where there are too many (parts of a group
  * may know different ones). NULL: out of memory. */
 static struct function_measure *measures_row(struct measures *m,
@@ -148,7 +136,7 @@ static struct function_measure *measures_row(struct measures *m,
     if (m->n >= FUNCTIONS_MAX + 2 && name[0] != '\0' &&
         strcmp(name, OTHER) != 0)
         return measures_row(m, OTHER);
-    if (measures_grow(m))
+    if (ARRAY_RESERVE(&m->at, &m->cap, m->n + 1))
         return NULL;
     memmove(&m->at[i + 1], &m->at[i], (m->n - i) * sizeof(*m->at));
     m->n++;
@@ -232,14 +220,8 @@ static int fields_keep(struct fields *f, struct redisReply *r)
 {
     size_t more = reply_n(r) / 2, len;
     f->replies[f->n_replies++] = r;
-    if (f->n + more > f->cap) {
-        size_t cap = 2 * f->cap + more;
-        struct field *at = realloc(f->at, cap * sizeof(*at));
-        if (at == NULL)
-            return -1;
-        f->at = at;
-        f->cap = cap;
-    }
+    if (ARRAY_RESERVE(&f->at, &f->cap, f->n + more))
+        return -1;
     for (size_t i = 2; i + 1 < reply_n(r); i += 2) {
         const char *text = reply_str(r, i, &len);
         f->at[f->n] = (struct field){text, len, reply_i64(r, i + 1), f->n};

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "array.h"
 #include "bounds.h"
 #include "err.h"
 #include "redis/part.h"
@@ -19,25 +20,11 @@ static struct group_known *row_find(const struct stint *s, const char *group)
     return name_map_get(&s->learnt->by_name, group);
 }
 
-/* Room for one more. */
-static int rows_grow(struct learnt *l)
-{
-    size_t cap = l->known_cap > 0 ? 2 * l->known_cap : 8;
-    if (l->n_known < l->known_cap)
-        return 0;
-    struct group_known **more = realloc(l->known, cap * sizeof(*more));
-    if (more == NULL)
-        return -1;
-    l->known = more;
-    l->known_cap = cap;
-    return 0;
-}
-
 struct group_known *parts_row(struct stint *s, const char *group)
 {
     struct learnt *l = s->learnt;
     struct group_known *row = row_find(s, group);
-    if (row != NULL || rows_grow(l))
+    if (row != NULL || ARRAY_RESERVE(&l->known, &l->known_cap, l->n_known + 1))
         return row;
     row = calloc(1, sizeof(*row));
     if (row == NULL)
@@ -206,14 +193,8 @@ static int groups_add(struct stint *s, struct groups *g, const char *text,
     struct group_known *row = parts_row(s, name); /* its name stays */
     if (name_map_get(&g->seen, name) != NULL)
         return 0;
-    if (g->n == g->cap) {
-        size_t cap = g->cap > 0 ? 2 * g->cap : 16;
-        group_name *more = realloc(g->names, cap * sizeof(*more));
-        if (more == NULL)
-            return -1;
-        g->names = more;
-        g->cap = cap;
-    }
+    if (ARRAY_RESERVE(&g->names, &g->cap, g->n + 1))
+        return -1;
     memcpy(g->names[g->n++], name, sizeof(name));
     return name_map_put(&g->seen, row->name, row);
 }

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "array.h"
 #include "bounds.h"
 #include "err.h"
 #include "parents_there.h"
@@ -115,14 +116,8 @@ static const char *family_look(struct family *f, const char *own,
 
 static int edge_add(struct family *f, size_t to)
 {
-    if (f->n_edges == f->edges_room) {
-        size_t room = f->edges_room ? 2 * f->edges_room : 256;
-        size_t *more = realloc(f->edges, room * sizeof(*more));
-        if (more == NULL)
-            return -1;
-        f->edges = more;
-        f->edges_room = room;
-    }
+    if (ARRAY_RESERVE(&f->edges, &f->edges_room, f->n_edges + 1))
+        return -1;
     f->edges[f->n_edges++] = to;
     return 0;
 }

@@ -14,6 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "array.h"
 #include "bounds.h"
 #include "err.h"
 #include "parents.h"
@@ -274,14 +275,8 @@ static size_t window_size(const struct window *w)
 static struct batch *batch_new(struct window *w, const struct stint_task *t,
                                int part)
 {
-    if (w->n_batches == w->batches_room) {
-        size_t room = w->batches_room ? 2 * w->batches_room : FLIGHT_MAX;
-        struct batch *more = realloc(w->batches, room * sizeof(*more));
-        if (more == NULL)
-            return NULL;
-        w->batches = more;
-        w->batches_room = room;
-    }
+    if (ARRAY_RESERVE(&w->batches, &w->batches_room, w->n_batches + 1))
+        return NULL;
     struct batch *b = &w->batches[w->n_batches++];
     *b = (struct batch){.group = t->group,
                         .part = part,

@@ -13,6 +13,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "array.h"
 #include "err.h"
 #include "spool_replay.h"
 
@@ -29,15 +30,8 @@ static int name_add(struct aside *h, struct name_map *to, const char *name,
         free(copy);
         return 0;
     }
-    if (copy != NULL && h->n == h->cap) {
-        size_t cap = h->cap > 0 ? 2 * h->cap : 16;
-        char **more = realloc(h->names, cap * sizeof(*more));
-        if (more != NULL) {
-            h->names = more;
-            h->cap = cap;
-        }
-    }
-    if (copy == NULL || h->n == h->cap || name_map_put(to, copy, copy)) {
+    if (copy == NULL || ARRAY_RESERVE(&h->names, &h->cap, h->n + 1) ||
+        name_map_put(to, copy, copy)) {
         free(copy);
         return err_set(err, STINT_NOMEM, "out of memory");
     }

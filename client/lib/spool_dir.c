@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "array.h"
 #include "err.h"
 #include "time/clock.h"
 
@@ -229,13 +230,8 @@ static int list_take(struct spool *sp, struct spool_list *list, size_t *room,
         return aside_take(list, &aside);
     if (segment == 0)
         return 0;
-    if (list->n == *room) {
-        *room = *room > 0 ? 2 * *room : 16;
-        uint64_t *more = realloc(list->segments, *room * sizeof(*more));
-        if (more == NULL)
-            return -1;
-        list->segments = more;
-    }
+    if (ARRAY_RESERVE(&list->segments, room, list->n + 1))
+        return -1;
     list->segments[list->n++] = segment;
     return 0;
 }

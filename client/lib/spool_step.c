@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "array.h"
 #include "err.h"
 #include "queue.h"
 #include "spool_replay.h"
@@ -44,14 +45,8 @@ static int64_t task_sent_ms(const struct step *st, const struct spool_frame *f,
 /* Room for n more. */
 static int step_grow(struct step *st, size_t n, struct stint_err *err)
 {
-    if (st->n + n <= st->room)
-        return 0;
-    size_t room = 2 * st->room + n;
-    struct item *more = realloc(st->items, room * sizeof(*more));
-    if (more == NULL)
+    if (ARRAY_RESERVE(&st->items, &st->room, st->n + n))
         return err_set(err, STINT_NOMEM, "out of memory");
-    st->items = more;
-    st->room = room;
     return 0;
 }
 

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "array.h"
 #include "bounds.h"
 #include "err.h"
 #include "executor.h"
@@ -170,15 +171,8 @@ static int argv_add(struct argv *a, struct buf *b, struct stint_err *err)
 {
     char *text;
 
-    if (a->n + 2 > a->cap) {
-        size_t cap = a->cap ? a->cap * 2 : 16;
-        char **at = realloc(a->at, cap * sizeof(*at));
-
-        if (!at)
-            return nomem(err);
-        a->at = at;
-        a->cap = cap;
-    }
+    if (ARRAY_RESERVE(&a->at, &a->cap, a->n + 2))
+        return nomem(err);
     text = b->len > 0 ? buf_take(b) : calloc(1, 1);
     if (!text)
         return nomem(err);
