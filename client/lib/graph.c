@@ -16,6 +16,7 @@
 #include "parts.h"
 #include "redis/part.h"
 #include "status.h"
+#include "text/name_map.h"
 
 #define NODES_DEFAULT 10000
 #define NODES_MAX     1000000
@@ -30,7 +31,6 @@ struct node {
     char *name;      /* task_name, or NULL */
     size_t *parents; /* nodes; sorted and each once in the end */
     size_t n_parents, parents_room;
-    size_t next;  /* in its chain, index + 1; 0: none */
     size_t alias; /* index + 1 of who was meant: an id that stood alone
                            is of another group; 0: it is itself */
     int alone;    /* met as an id alone */
@@ -41,18 +41,10 @@ struct graph {
     struct node *nodes;
     size_t n, room, aliases;
     size_t limit;
-    size_t *heads, n_heads; /* a table of chains, by ref */
+    struct name_map by_ref; /* value: index + 1, as nodes move */
 };
 
 /* ---- Nodes --------------------------------------------------------------- */
-
-static size_t ref_hash(const char *ref)
-{
-    size_t h = 1469598103934665603u;
-    for (; *ref != '\0'; ref++)
-        h = (h ^ (unsigned char)*ref) * 1099511628211u;
-    return h ^ h >> 31;
-}
 
 static void graph_free(struct graph *g)
 {
@@ -62,32 +54,7 @@ static void graph_free(struct graph *g)
         free(g->nodes[i].parents);
     }
     free(g->nodes);
-    free(g->heads);
-}
-
-/* Room for one node more, and a table that fits. */
-static int graph_grow(struct graph *g)
-{
-    if (g->n < g->room)
-        return 0;
-    size_t room = g->room ? 2 * g->room : 256, n_heads = 2 * room;
-    struct node *nodes = realloc(g->nodes, room * sizeof(*nodes));
-    if (nodes == NULL)
-        return -1;
-    g->nodes = nodes;
-    size_t *heads = calloc(n_heads, sizeof(*heads));
-    if (heads == NULL)
-        return -1;
-    for (size_t i = 0; i < g->n; i++) {
-        size_t *head = &heads[ref_hash(nodes[i].ref) & (n_heads - 1)];
-        nodes[i].next = *head;
-        *head = i + 1;
-    }
-    free(g->heads);
-    g->heads = heads;
-    g->n_heads = n_heads;
-    g->room = room;
-    return 0;
+    name_map_close(&g->by_ref);
 }
 
 /* The node of GROUP/ID, a new one if need be. -1: err. */
@@ -95,24 +62,21 @@ static int64_t graph_node(struct graph *g, const char *ref,
                           struct stint_err *err)
 {
     const char *slash = strchr(ref, '/');
-    size_t i = g->n_heads ? g->heads[ref_hash(ref) & (g->n_heads - 1)] : 0;
-    for (; i != 0; i = g->nodes[i - 1].next)
-        if (strcmp(g->nodes[i - 1].ref, ref) == 0)
-            return (int64_t)i - 1;
+    uintptr_t known = (uintptr_t)name_map_get(&g->by_ref, ref);
+    if (known != 0)
+        return (int64_t)known - 1;
     if (g->n - g->aliases >= g->limit)
         return err_set(err, STINT_TOO_BIG, "the graph has over %zu tasks",
                        g->limit);
-    if (graph_grow(g))
+    if (ARRAY_RESERVE(&g->nodes, &g->room, g->n + 1))
         return err_set(err, STINT_NOMEM, "out of memory");
-    struct node *v = &g->nodes[g->n];
+    struct node *v = &g->nodes[g->n++];
     *v = (struct node){.ref = strdup(ref)};
-    if (v->ref == NULL)
+    if (v->ref == NULL ||
+        name_map_put(&g->by_ref, v->ref, (void *)(uintptr_t)g->n))
         return err_set(err, STINT_NOMEM, "out of memory");
     snprintf(v->group, sizeof(v->group), "%.*s",
              slash != NULL ? (int)(slash - ref) : 0, ref);
-    size_t *head = &g->heads[ref_hash(ref) & (g->n_heads - 1)];
-    v->next = *head;
-    *head = ++g->n;
     return (int64_t)g->n - 1;
 }
 

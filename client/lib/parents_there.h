@@ -5,17 +5,17 @@
 #define STINT_LIB_PARENTS_THERE_H
 
 #include "client.h"
+#include "text/name_map.h"
 
 struct there_one {
-    char *ref;   /* GROUP/ID, owned */
-    size_t next; /* in its chain: index + 1; 0: the last */
-    int is;      /* 1: it exists, 0: it does not, -1: not asked yet */
+    int is;     /* 1: it exists, 0: it does not, -1: not asked yet */
+    char ref[]; /* GROUP/ID */
 };
 
 struct there {
-    struct there_one *at;
+    struct there_one **at; /* owned, in the order they were added */
     size_t n, room;
-    size_t *heads, n_heads; /* of chains: index + 1 */
+    struct name_map by_ref;
 };
 
 void there_free(struct there *t);

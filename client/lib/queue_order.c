@@ -16,6 +16,7 @@
 #include "status.h"
 #include "text/buf.h"
 #include "text/json_text.h"
+#include "text/name_map.h"
 
 /* The tasks of the call: a hash table by id, and who depends on whom. */
 struct family {
@@ -28,14 +29,6 @@ struct family {
     struct there there;    /* parents that may be in Redis */
     group_name holders[2]; /* groups that have the id looked for last */
 };
-
-static size_t id_hash(const char *id)
-{
-    size_t h = 1469598103934665603u;
-    for (; *id != '\0'; id++)
-        h = (h ^ (unsigned char)*id) * 1099511628211u;
-    return h ^ h >> 31;
-}
 
 static void family_free(struct family *f)
 {
@@ -57,7 +50,8 @@ static int family_init(struct family *f)
     if (f->heads == NULL || f->next == NULL || f->first == NULL)
         return -1;
     for (size_t i = f->n; i > 0; i--) { /* of equal ids the first in front */
-        size_t *head = &f->heads[id_hash(f->tasks[i - 1]->id) & (f->room - 1)];
+        size_t *head =
+            &f->heads[name_hash(f->tasks[i - 1]->id) & (f->room - 1)];
         f->next[i - 1] = *head;
         *head = i;
     }
@@ -69,7 +63,7 @@ static int family_init(struct family *f)
 static size_t family_find(const struct family *f, const char *group,
                           const char *id)
 {
-    size_t i = f->heads[id_hash(id) & (f->room - 1)];
+    size_t i = f->heads[name_hash(id) & (f->room - 1)];
     for (; i != 0; i = f->next[i - 1])
         if (strcmp(f->tasks[i - 1]->id, id) == 0 &&
             (group == NULL || strcmp(f->tasks[i - 1]->group, group) == 0))

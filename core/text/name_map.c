@@ -5,18 +5,18 @@
 #include <stdlib.h>
 #include <string.h>
 
-static uint64_t name_hash(const char *name)
+size_t name_hash(const char *name)
 {
     uint64_t h = UINT64_C(14695981039346656037); /* FNV-1a */
     for (; *name != '\0'; name++)
         h = (h ^ (unsigned char)*name) * UINT64_C(1099511628211);
-    return h ^ h >> 32;
+    return (size_t)(h ^ h >> 32);
 }
 
 /* Where the name is, or may be put. */
 static struct name_slot *slot_of(const struct name_map *m, const char *name)
 {
-    size_t at = (size_t)name_hash(name);
+    size_t at = name_hash(name);
     for (;; at++) {
         struct name_slot *slot = &m->slots[at & (m->cap - 1)];
         if (slot->name == NULL || strcmp(slot->name, name) == 0)

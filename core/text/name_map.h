@@ -23,4 +23,7 @@ void *name_map_get(const struct name_map *m, const char *name); /* or NULL */
 int name_map_put(struct name_map *m, const char *name, void *value);
 void name_map_close(struct name_map *m);
 
+/* For tables in which a name may stand more than once. */
+size_t name_hash(const char *name);
+
 #endif
