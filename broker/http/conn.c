@@ -38,7 +38,8 @@ static void conn_on_waste(struct bufferevent *bev, void *arg)
     evbuffer_drain(input, evbuffer_get_length(input));
 }
 
-void conn_refuse(struct conn *c, int status, const char *detail)
+/* Answers with a problem, past evhttp, and closes. */
+static void conn_refuse(struct conn *c, int status, const char *detail)
 {
     bufferevent_data_cb on_read, on_write;
     bufferevent_event_cb on_event;

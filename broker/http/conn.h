@@ -87,8 +87,6 @@ void conn_stream(struct conn *c);
 void conn_answered(struct conn *c);
 /* It has been written. */
 void conn_end(struct conn *c);
-/* Answers with a problem, past evhttp, and closes. */
-void conn_refuse(struct conn *c, int status, const char *detail);
 /* Refuses it, as there are too many, once evhttp has made a connection of
  * it. */
 void conn_refuse_later(struct conn *c);

@@ -59,7 +59,8 @@ static int host_is_allowed(const struct gate *g, const char *host)
 
 /* ---- Where the page is from ---------------------------------------------- */
 
-int gate_is_change(const char *method)
+/* Does the method change anything? */
+static int gate_is_change(const char *method)
 {
     return strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0 &&
            strcmp(method, "OPTIONS") != 0;

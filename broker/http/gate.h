@@ -44,7 +44,5 @@ void gate_check(const struct gate *g, const struct gate_request *r,
                 struct gate_answer *a);
 /* Adds a name, with or without a port. -1: too many, or too long. */
 int gate_add_host(struct gate *g, const char *name);
-/* Does the method change anything? */
-int gate_is_change(const char *method);
 
 #endif

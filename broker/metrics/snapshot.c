@@ -84,7 +84,6 @@ static int see_measure(const struct stint_measure *m, void *arg)
         return 0;
     if (m->function[0] == '\0') {
         measure_copy(&g->in_all, m, i);
-        g->has_measure = 1;
     } else if (s->n_functions >= SNAPSHOT_FUNCTIONS_MAX) {
         s->n_functions_left++;
     } else {

@@ -22,7 +22,6 @@ struct snapshot_group {
     char name[STINT_NAME_LEN + 1];
     struct stint_stats stats; /* its group points to name */
     struct stint_rate rate;   /* no window: there is none */
-    int has_measure;
     struct snapshot_measure in_all;
 };
 

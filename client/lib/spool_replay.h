@@ -31,7 +31,6 @@ struct step {
     struct spool_cursor from;
     struct spool_cursor before; /* the cursor as it was, to be put back */
     uint64_t end;               /* offset behind the last frame */
-    int is_last;                /* no more frames in the segment */
     int is_lost;     /* the cursor is: any frame may have been sent */
     int was_damaged; /* the segment has bytes that are no frames */
     struct durability durability;

@@ -147,10 +147,8 @@ static int step_fill(struct replay *r, struct step *st, const char *data,
             st->was_damaged = 1;
             continue;
         }
-        if (found != SPOOL_FRAME) {
-            st->is_last = 1;
+        if (found != SPOOL_FRAME)
             return 0;
-        }
         int rc = step_take(r, st, &f, err);
         if (rc < 0)
             return -1;

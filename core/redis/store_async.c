@@ -61,7 +61,6 @@ struct store_async {
     unsigned gen;                      /* counts connections */
     struct event *readable, *writable; /* of c; before, of name */
     struct event *timer, *soon;
-    int64_t connect_until_ms;
     enum hello step; /* next step of the handshake */
     uint64_t queued; /* bytes ever given to c */
     size_t unsent;   /* of them, when the timer looked last */

@@ -11,6 +11,7 @@
 #include "err.h"
 #include "redis/lua_scripts.h"
 #include "sim.h"
+#include "sim_difference.h"
 
 #define ARGS_MAX 4096
 

@@ -54,9 +54,5 @@ void keyspace_tidy(struct keyspace *k, const char *key, size_t len,
 void keyspace_close(struct keyspace *k); /* it is empty then */
 /* A twin; `to` is empty. */
 void keyspace_copy(struct keyspace *to, const struct keyspace *from);
-/* NULL: both hold the same (whenever it expires); else a key that differs,
- * borrowed. */
-const struct str *keyspace_difference(const struct keyspace *a,
-                                      const struct keyspace *b);
 
 #endif
