@@ -95,15 +95,9 @@ int api_group_functions(stint *s, struct http_call *c, struct stint_err *err)
     if (!query_allows(c, ""))
         return 0;
     json_t *functions = json_new_array();
-    if (stint_measures(s, call_segment(c, "group"), measure_add, functions,
-                       err)) {
-        json_decref(functions);
-        return -1;
-    }
-    json_t *o = json_new_object();
-    json_put(o, "functions", functions);
-    call_json(c, 200, o);
-    return 0;
+    int rc = stint_measures(s, call_segment(c, "group"), measure_add, functions,
+                            err);
+    return api_answer_list(c, rc, "functions", functions);
 }
 
 /* ---- Rates ----------------------------------------------------------------- */

@@ -41,3 +41,15 @@ int api_spare(json_t **missing, bool some, struct stint_err *err)
     *err = (struct stint_err){0};
     return 0;
 }
+
+int api_answer_list(struct http_call *c, int rc, const char *name, json_t *list)
+{
+    if (rc != 0) {
+        json_decref(list);
+        return -1;
+    }
+    json_t *o = json_new_object();
+    json_put(o, name, list);
+    call_json(c, 200, o);
+    return 0;
+}

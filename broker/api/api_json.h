@@ -19,5 +19,9 @@ json_t *api_output(const struct http_call *c, const char *name,
  * away. If so, and `some` of the answer is there, it clears err, puts the
  * reason into *missing unless there is one, and returns 0. Otherwise -1. */
 int api_spare(json_t **missing, bool some, struct stint_err *err);
+/* Answers {name: list}, and takes the list. If the call that filled it failed
+ * (rc is not 0), it returns -1 and does not answer. */
+int api_answer_list(struct http_call *c, int rc, const char *name,
+                    json_t *list);
 
 #endif

@@ -161,12 +161,6 @@ int api_quarantine(stint *s, struct http_call *c, struct stint_err *err)
     if (!query_allows(c, ""))
         return 0;
     json_t *entries = json_new_array();
-    if (stint_quarantine(s, entry_add, entries, err)) {
-        json_decref(entries);
-        return -1;
-    }
-    json_t *o = json_new_object();
-    json_put(o, "entries", entries);
-    call_json(c, 200, o);
-    return 0;
+    int rc = stint_quarantine(s, entry_add, entries, err);
+    return api_answer_list(c, rc, "entries", entries);
 }

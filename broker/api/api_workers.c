@@ -18,14 +18,8 @@ int api_workers(stint *s, struct http_call *c, struct stint_err *err)
     if (!query_allows(c, ""))
         return 0;
     json_t *workers = json_new_array();
-    if (stint_workers(s, worker_add, workers, err)) {
-        json_decref(workers);
-        return -1;
-    }
-    json_t *o = json_new_object();
-    json_put(o, "workers", workers);
-    call_json(c, 200, o);
-    return 0;
+    int rc = stint_workers(s, worker_add, workers, err);
+    return api_answer_list(c, rc, "workers", workers);
 }
 
 /* ---- Commands -------------------------------------------------------------- */
@@ -58,14 +52,8 @@ static int workers_tell(stint *s, struct http_call *c, const char *verb,
     }
     o.limit = (size_t)limit;
     json_t *names = json_new_array();
-    if (stint_command(s, verb, &o, name_add, names, NULL, err)) {
-        json_decref(names);
-        return -1;
-    }
-    json_t *answer = json_new_object();
-    json_put(answer, "workers", names);
-    call_json(c, 200, answer);
-    return 0;
+    int rc = stint_command(s, verb, &o, name_add, names, NULL, err);
+    return api_answer_list(c, rc, "workers", names);
 }
 
 int api_workers_disable(stint *s, struct http_call *c, struct stint_err *err)

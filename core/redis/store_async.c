@@ -205,16 +205,6 @@ static void async_tell_state(struct store_async *s, int connected)
         s->on_state(connected, connected ? NULL : &why, s->arg);
 }
 
-static void async_tell_failed(struct store_async *s)
-{
-    struct pending call = pending_pop(&s->failed);
-    struct stint_err err = {0};
-
-    err_set(&err, call.failed, "%s",
-            s->why.code ? s->why.text : stint_code_text(call.failed));
-    call.fn(NULL, &err, call.arg);
-}
-
 /* Leaves a frame of ours; the last one does the close that waited for it. */
 static void async_leave(struct store_async *s)
 {
@@ -222,7 +212,7 @@ static void async_leave(struct store_async *s)
         return;
     s->busy++;
     while (s->failed.n > 0)
-        async_tell_failed(s);
+        pending_tell_failed(&s->failed, &s->why);
     async_free(s);
 }
 
@@ -237,7 +227,7 @@ static void async_on_soon(evutil_socket_t fd, short what, void *arg)
     if (s->tell_lost && s->state != ASYNC_READY)
         async_tell_state(s, 0);
     for (size_t n = s->failed.n; n > 0 && !s->closing; n--)
-        async_tell_failed(s);
+        pending_tell_failed(&s->failed, &s->why);
     if (s->failed.n > 0 && !s->closing)
         event_active(s->soon, EV_TIMEOUT, 1);
     async_leave(s);

@@ -289,11 +289,7 @@ static void cluster_fail(struct cluster *c, enum stint_code code,
 
 void cluster_fail_first(struct cluster *c)
 {
-    struct pending call = pending_pop(&c->failed);
-    struct stint_err err = {0};
-    err_set(&err, call.failed, "%s",
-            c->why.code ? c->why.text : stint_code_text(call.failed));
-    call.fn(NULL, &err, call.arg);
+    pending_tell_failed(&c->failed, &c->why);
 }
 
 /* Without a map calls fail as opening the store does. */

@@ -67,6 +67,16 @@ struct pending pending_pop(struct pending_list *q)
     return c;
 }
 
+void pending_tell_failed(struct pending_list *q, const struct stint_err *why)
+{
+    struct pending call = pending_pop(q);
+    struct stint_err err = {0};
+
+    err_set(&err, call.failed, "%s",
+            why->code ? why->text : stint_code_text(call.failed));
+    call.fn(NULL, &err, call.arg);
+}
+
 void pending_close(struct pending_list *q)
 {
     free(q->at);

@@ -28,6 +28,9 @@ int pending_reserve(struct pending_list *q, size_t n);
 /* There must be room. */
 void pending_push(struct pending_list *q, const struct pending *c);
 struct pending pending_pop(struct pending_list *q); /* n must not be 0 */
+/* Takes the first call, which has failed, and tells its caller. The text is that
+ * of `why`, if it holds an error. */
+void pending_tell_failed(struct pending_list *q, const struct stint_err *why);
 struct pending *pending_peek(struct pending_list *q, size_t i);
 void pending_close(struct pending_list *q);
 /* Tells fn at once that there was no memory to note a command. */

@@ -416,22 +416,12 @@ static void sync_deliver(struct store_sync *s, redisReply *reply)
     freeReplyObject(reply);
 }
 
-static void sync_deliver_failed(struct store_sync *s)
-{
-    struct pending call = pending_pop(&s->calls);
-    struct stint_err err = {0};
-
-    err_set(&err, call.failed, "%s",
-            s->why.code ? s->why.text : stint_code_text(call.failed));
-    call.fn(NULL, &err, call.arg);
-}
-
 static void sync_step(struct store_sync *s)
 {
     void *reply = NULL;
 
     if (pending_peek(&s->calls, 0)->failed != STINT_OK) {
-        sync_deliver_failed(s);
+        pending_tell_failed(&s->calls, &s->why);
         return;
     }
     sync_flush(s);
@@ -460,7 +450,7 @@ static void sync_close(struct store *base)
         sync_fail(s, STINT_UNREACHABLE, "closed");
     s->tried = 1;
     while (s->calls.n > 0)
-        sync_deliver_failed(s);
+        pending_tell_failed(&s->calls, &s->why);
     pending_close(&s->calls);
     free(s->primary);
     free(s);
