@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* What the reaper knows of a group, or of a part of one. For reaper*.c only. */
+/* What the reaper knows of a group, or of a part of one. For reaper*.c only.
+ * These files are one module, and share this header and reaper.h. */
 #ifndef STINT_BROKER_REAPER_GROUP_H
 #define STINT_BROKER_REAPER_GROUP_H
 

@@ -11,7 +11,7 @@
 
 #include <jansson.h>
 
-#include "broker.h"
+#include "broker.h" /* struct broker_options, and no function */
 
 #define CONFIG_WORDS_MAX 64
 

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* The broker's HTTP server and all that it has. broker.c starts and stops it,
- * request.c takes a request to its handler, http_call.c is what a handler sees. */
+ * request.c takes a request to its handler, http_call.c is what a handler sees.
+ *
+ * The server owns streams and shared answers, these hold calls, and a call
+ * points to its server: so their files include each other's headers. */
 #ifndef STINT_BROKER_HTTP_SERVER_H
 #define STINT_BROKER_HTTP_SERVER_H
 

@@ -17,8 +17,6 @@
 #include <jansson.h>
 #include <stint/stint.h>
 
-#define WEBHOOK_LEASE_MS 6000
-
 struct event_base;
 struct webhooks;
 

@@ -8,7 +8,6 @@
 
 #include "public_json.h"
 #include "text/json_text.h"
-#include "webhook.h"
 
 struct found {
     struct webhook_page *page;

@@ -6,7 +6,8 @@
 
 #include "webhook_config.h"
 
-#define WEBHOOK_PAGE 100 /* events of a page, at most */
+#define WEBHOOK_LEASE_MS 6000
+#define WEBHOOK_PAGE     100 /* events of a page, at most */
 
 struct webhook_item {
     char *id;   /* GROUP/CURSOR; owned */

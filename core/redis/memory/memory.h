@@ -18,7 +18,8 @@
  *   module                  all of it as a loadable module
  *
  * The server runs commands, FCALL runs a script, and that runs commands: so
- * memory, command and library call each other. */
+ * memory, command and library call each other. The server owns its connections,
+ * which run commands on it: so memory and store_memory need each other, too. */
 #ifndef STINT_MEMORY_MEMORY_H
 #define STINT_MEMORY_MEMORY_H
 
