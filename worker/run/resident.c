@@ -391,7 +391,7 @@ static void start_explain(struct resident *r, const char *step, const char *why)
                  "the process that forks for C "
                  "functions is gone: the worker is to be restarted");
     else
-        snprintf(r->fault, sizeof(r->fault), "cannot run %.70s: %.60s%s%.60s",
+        snprintf(r->fault, sizeof(r->fault), "cannot run %.64s: %.60s%s%.60s",
                  name, step != NULL ? step : "", step != NULL ? ": " : "", why);
 }
 
