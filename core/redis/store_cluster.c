@@ -287,11 +287,6 @@ static void cluster_fail(struct cluster *c, enum stint_code code,
     c->form->soon(c);
 }
 
-void cluster_fail_first(struct cluster *c)
-{
-    pending_tell_failed(&c->failed, &c->why);
-}
-
 /* Without a map calls fail as opening the store does. */
 static enum stint_code cluster_fault(const struct cluster *c)
 {

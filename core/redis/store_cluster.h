@@ -76,7 +76,6 @@ struct cluster_node *cluster_node_open(struct cluster *c, int index);
 void cluster_node_leave(struct cluster *c, int index);
 /* Closes nodes in `leaving`. Never call it in a callback of a node. */
 void cluster_sweep(struct cluster *c);
-void cluster_fail_first(struct cluster *c); /* tells the first of `failed` */
 /* Closes all nodes; callbacks run. */
 void cluster_close_nodes(struct cluster *c);
 void cluster_free(struct cluster *c);

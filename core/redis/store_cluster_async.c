@@ -236,7 +236,7 @@ static void async_on_soon(evutil_socket_t fd, short what, void *arg)
     (void)fd, (void)what;
     cluster_sweep(c);
     for (size_t n = c->failed.n; n > 0; n--)
-        cluster_fail_first(c);
+        pending_tell_failed(&c->failed, &c->why);
 }
 
 static const struct cluster_form async_form = {async_open_node, async_refresh,
@@ -266,7 +266,7 @@ static void async_close(struct store *base)
     if (s->soon != NULL && s->ask != NULL) {
         cluster_close_nodes(&s->c);
         while (s->c.failed.n > 0)
-            cluster_fail_first(&s->c);
+            pending_tell_failed(&s->c.failed, &s->c.why);
     }
     if (s->soon != NULL)
         event_free(s->soon);

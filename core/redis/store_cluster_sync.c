@@ -165,7 +165,7 @@ static void sync_wait(struct store *base)
     s->is_waiting = 1;
     while (c->outstanding > 0 || c->failed.n > 0) {
         while (c->failed.n > 0)
-            cluster_fail_first(c);
+            pending_tell_failed(&c->failed, &c->why);
         sync_wait_nodes(c);
     }
     s->is_waiting = 0;
@@ -191,7 +191,7 @@ static void sync_close(struct store *base)
     s->is_waiting = 1;
     cluster_close_nodes(&s->c);
     while (s->c.failed.n > 0)
-        cluster_fail_first(&s->c);
+        pending_tell_failed(&s->c.failed, &s->c.why);
     cluster_free(&s->c);
 }
 
