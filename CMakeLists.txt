@@ -83,38 +83,15 @@ set(CMAKE_BUILD_RPATH_USE_ORIGIN ON) # no path of the build in programs
 
 # ---- The rules, embedded -----------------------------------------------------
 
-# In the order of the enum in core/redis/script.h.
-set(lua_verbs
-  queue_task assign start progress report release heartbeat expire fire
-  settle recover rewind prune stop_task requeue_task enable_task disable_task
-  delete_task postpone_task set_priority run_now pause_group resume_group
-  set_limit limits
-  deliver messages
-  task_status list search stats measures sample history why family wake fsck
-  fsck_keys repair repair_keys repair_parents quarantine awaited
-  set_parts fleet_heartbeat fleet_command fleet_list fleet_reader events
-  event_functions keep_events)
-set(lua_files
-  ${PROJECT_SOURCE_DIR}/lua/prelude.lua
-  ${PROJECT_SOURCE_DIR}/lua/prelude_levels.lua
-  ${PROJECT_SOURCE_DIR}/lua/prelude_events.lua
-  ${PROJECT_SOURCE_DIR}/lua/prelude_ids.lua
-  ${PROJECT_SOURCE_DIR}/lua/prelude_places.lua
-  ${PROJECT_SOURCE_DIR}/lua/prelude_room.lua
-  ${PROJECT_SOURCE_DIR}/lua/prelude_series.lua
-  ${PROJECT_SOURCE_DIR}/lua/prelude_unique.lua
-  ${PROJECT_SOURCE_DIR}/lua/prelude_casts.lua
-  ${PROJECT_SOURCE_DIR}/lua/prelude_families.lua
-  ${PROJECT_SOURCE_DIR}/lua/prelude_measures.lua
-  ${PROJECT_SOURCE_DIR}/lua/prelude_limits.lua
-  ${PROJECT_SOURCE_DIR}/lua/prelude_fleet.lua
-  ${PROJECT_SOURCE_DIR}/lua/prelude_settings.lua
-  ${PROJECT_SOURCE_DIR}/lua/prelude_fsck.lua
-  ${PROJECT_SOURCE_DIR}/lua/prelude_fsck_families.lua
-  ${PROJECT_SOURCE_DIR}/lua/prelude_fsck_limits.lua
-  ${PROJECT_SOURCE_DIR}/lua/prelude_fsck_unique.lua
-  ${PROJECT_SOURCE_DIR}/lua/prelude_fsck_steps.lua
-  ${PROJECT_SOURCE_DIR}/lua/prelude_fsck_keys.lua)
+# The verbs are those of enum script_id, in its order; lua/join names the preludes.
+file(STRINGS core/redis/script.h lua_verbs REGEX "^    SCRIPT_[A-Z_]+,$")
+list(TRANSFORM lua_verbs REPLACE "^ *SCRIPT_(.*),$" "\\1")
+list(TRANSFORM lua_verbs TOLOWER)
+file(READ lua/join lua_join)
+string(REGEX MATCHALL "prelude(_[a-z]+)*" lua_files "${lua_join}")
+list(TRANSFORM lua_files REPLACE ".+" "${PROJECT_SOURCE_DIR}/lua/\\0.lua")
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS
+             core/redis/script.h lua/join)
 set(lua_made ${PROJECT_BINARY_DIR}/lua/library.lua)
 foreach(verb IN LISTS lua_verbs)
   list(APPEND lua_files ${PROJECT_SOURCE_DIR}/lua/${verb}.lua)

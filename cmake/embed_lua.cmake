@@ -41,10 +41,9 @@ function(write_if_changed path text)
   file(WRITE "${path}" "${text}")
 endfunction()
 
-# c_string(out path): the file's text as a C string. Compilers read one thousand
+# c_string(out text): the text as a C string. Compilers read one thousand
 # times faster than an array of bytes. "?": two begin a trigraph.
-function(c_string out path)
-  file(READ "${path}" text)
+function(c_string out text)
   string(REPLACE "\\" "\\\\" text "${text}")
   string(REPLACE "\"" "\\\"" text "${text}")
   string(REPLACE "?" "\\?" text "${text}")
@@ -57,29 +56,32 @@ string(CONCAT c
   "#include \"redis/lua_scripts.h\"\n\n"
   "#pragma GCC diagnostic ignored \"-Woverlength-strings\"\n\n")
 write_if_changed("${OUT}/library.lua" "${library}")
-c_string(string "${OUT}/library.lua")
+c_string(string "${library}")
 string(APPEND c
   "const char lua_library[] =\n${string};\n"
   "const size_t lua_library_len = sizeof(lua_library) - 1;\n"
   "const char lua_library_sha1[] = \"${library_sha1}\";\n\n")
+
+string(REPLACE "@LIBRARY_SHA1@" "${library_sha1}" prelude "${prelude}\n")
+set(prelude_fsck "${prelude}${prelude_fsck}\n")
+foreach(name prelude prelude_fsck)
+  c_string(string "${${name}}")
+  string(APPEND c "static const char ${name}[] =\n${string};\n")
+endforeach()
 
 set(table "")
 foreach(verb IN LISTS verbs)
   file(READ "${IN}/${verb}.lua" text)
   # A function, as in the library: its local names are not among the prelude's.
   set(text "return (function(KEYS, ARGV)\n${text}\nend)(KEYS, ARGV)\n")
+  set(front prelude)
   if(verb MATCHES "^(fsck|repair)(_|$)")
-    set(text "${prelude_fsck}\n${text}")
+    set(front prelude_fsck)
   endif()
-  set(text "${prelude}\n${text}")
-  string(REPLACE "@LIBRARY_SHA1@" "${library_sha1}" text "${text}")
-  write_if_changed("${OUT}/${verb}.lua" "${text}")
+  write_if_changed("${OUT}/${verb}.lua" "${${front}}${text}")
   file(SHA1 "${OUT}/${verb}.lua" sha1)
-  c_string(string "${OUT}/${verb}.lua")
-  string(APPEND c "static const char text_${verb}[] =\n${string};\n")
-  string(APPEND table
-    "    {\"${verb}\", \"${sha1}\",\n"
-    "     text_${verb}, sizeof(text_${verb}) - 1},\n")
+  c_string(string "${text}")
+  string(APPEND table "    {\"${verb}\", \"${sha1}\", ${front},\n${string}},\n")
 endforeach()
 string(APPEND c
   "\nconst struct lua_script lua_scripts[] = {\n${table}};\n"

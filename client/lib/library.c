@@ -142,10 +142,14 @@ static int library_look(struct store *at, struct stint_library *row,
 
 static int scripts_load(struct store *at, struct stint_err *err)
 {
-    for (size_t i = 0; i < lua_scripts_n; i++) {
-        const char *argv[] = {"SCRIPT", "LOAD", lua_scripts[i].text};
-        const size_t len[] = {6, 4, lua_scripts[i].len};
+    for (enum script_id id = 0; id < SCRIPT_N; id++) {
+        char *text = script_text(id);
+        if (text == NULL)
+            return err_set(err, STINT_NOMEM, "out of memory");
+        const char *argv[] = {"SCRIPT", "LOAD", text};
+        const size_t len[] = {6, 4, strlen(text)};
         struct redisReply *r = server_say(at, 3, argv, len, err);
+        free(text);
         if (reply_end(r, "loading the scripts", err))
             return -1;
     }

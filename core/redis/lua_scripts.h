@@ -7,12 +7,12 @@
 
 #include <stddef.h>
 
-/* prelude.lua and one verb, for EVALSHA. */
+/* One verb. EVALSHA runs its prelude and its body as one text. */
 struct lua_script {
-    const char *name; /* the verb: "queue_task" */
-    const char *sha1; /* of the text, 40 lower-case hex digits */
-    const char *text; /* ends with 0, which does not count */
-    size_t len;       /* bytes of the text */
+    const char *name;    /* the verb: "queue_task" */
+    const char *sha1;    /* of that text, 40 lower-case hex digits */
+    const char *prelude; /* shared with other verbs */
+    const char *body;
 };
 
 /* In the order of the enum in script.h. */

@@ -218,14 +218,40 @@ static void script_load_library(struct script_caller *c, struct script_wait *w)
     store_call_at(c->store, w->key, 4, argv, len, script_on_loaded, w);
 }
 
+/* The wait is over; frees it. */
+static void script_wait_fail(struct script_wait *w, const struct stint_err *err)
+{
+    struct script_wait over = *w;
+    free(w);
+    over.fn(NULL, err, over.arg);
+}
+
+char *script_text(enum script_id id)
+{
+    const struct lua_script *script = &lua_scripts[id];
+    size_t cap = strlen(script->prelude) + strlen(script->body) + 1;
+    char *text = malloc(cap);
+    if (text != NULL)
+        snprintf(text, cap, "%s%s", script->prelude, script->body);
+    return text;
+}
+
 static void script_load_each(struct script_caller *c, struct script_wait *w)
 {
-    for (size_t i = 0; i < lua_scripts_n; i++) {
-        const char *argv[] = {"SCRIPT", "LOAD", lua_scripts[i].text};
-        const size_t len[] = {6, 4, lua_scripts[i].len};
-        int last = i + 1 == lua_scripts_n;
+    for (enum script_id id = 0; id < SCRIPT_N; id++) {
+        char *text = script_text(id);
+        if (text == NULL) {
+            struct stint_err err = {0};
+            err_set(&err, STINT_NOMEM, "out of memory");
+            script_wait_fail(w, &err);
+            return;
+        }
+        const char *argv[] = {"SCRIPT", "LOAD", text};
+        const size_t len[] = {6, 4, strlen(text)};
+        int last = id + 1 == SCRIPT_N;
         store_call_at(c->store, w->key, 3, argv, len,
                       last ? script_on_loaded : script_ignore, last ? w : NULL);
+        free(text);
     }
 }
 
@@ -265,14 +291,6 @@ static int script_is_refused(const struct redisReply *reply,
             "this one is too old for it (%.60s)",
             reply->str + 9);
     return 1;
-}
-
-/* The wait is over; frees it. */
-static void script_wait_fail(struct script_wait *w, const struct stint_err *err)
-{
-    struct script_wait over = *w;
-    free(w);
-    over.fn(NULL, err, over.arg);
 }
 
 /* What library is there? */

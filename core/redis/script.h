@@ -16,7 +16,7 @@
  * callers, too. */
 #define SCRIPT_LIBRARY 2
 
-/* The order is that of lua_scripts[]. */
+/* SCRIPT_VERB is lua/VERB.lua. The build makes lua_scripts[] of this list. */
 enum script_id {
     SCRIPT_QUEUE_TASK,
     SCRIPT_ASSIGN,
@@ -100,6 +100,10 @@ void script_caller_init(struct script_caller *c, struct store *store,
  * keys; NULL: the fleet's. */
 void script_load(struct script_caller *c, const char *group, script_done_fn fn,
                  void *arg);
+
+/* Returns the text of a script for SCRIPT LOAD, which the caller frees; NULL:
+ * out of memory. */
+char *script_text(enum script_id id);
 
 /* Calls a script on the keys of a group; NULL: of the fleet. args are those
  * behind protocol and time, which this function puts before them. */

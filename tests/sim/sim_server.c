@@ -269,11 +269,12 @@ static redisReply *real_fsck(struct sim_server *v, const char *base,
         "until key == '0'\n"
         "return faults\n";
     const struct lua_script *fsck = &lua_scripts[SCRIPT_FSCK];
-    size_t cap = fsck->len + sizeof(head) + sizeof(tail);
+    size_t cap = strlen(fsck->prelude) + strlen(fsck->body) + sizeof(head) +
+                 sizeof(tail);
     char *text = malloc(cap);
     check(text != NULL);
     int n =
-        snprintf(text, cap, "%s%.*s%s", head, (int)fsck->len, fsck->text, tail);
+        snprintf(text, cap, "%s%s%s%s", head, fsck->prelude, fsck->body, tail);
     check(n > 0 && (size_t)n < cap);
     redisReply *r = server_do(v, "EVAL %b 1 %s %s %lld", text, (size_t)n, base,
                               SCRIPT_PROTOCOL, (long long)now_ms);
