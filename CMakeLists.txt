@@ -66,7 +66,7 @@ endif()
 target_link_libraries(stint_build INTERFACE Threads::Threads)
 if(STINT_SANITIZE)
   target_compile_options(stint_build INTERFACE
-    -fsanitize=${STINT_SANITIZE} -fno-omit-frame-pointer)
+    -fsanitize=${STINT_SANITIZE} -fno-omit-frame-pointer -Og -g1)
   if(STINT_SANITIZE MATCHES "undefined")
     target_compile_options(stint_build INTERFACE -fno-sanitize-recover=undefined)
   endif()

@@ -12,6 +12,7 @@ function(stint_test label name)
   target_include_directories(${name} PRIVATE ${label})
   target_link_libraries(${name} PRIVATE
     stintcore stintworker stintbroker stint_build PkgConfig::cmocka)
+  target_compile_options(${name} PRIVATE -Og) # to optimize takes longer than to run
   add_test(NAME ${label}/${name} COMMAND ${guard} $<TARGET_FILE:${name}>)
   set_tests_properties(${label}/${name} PROPERTIES
     LABELS "${label}")
@@ -233,8 +234,7 @@ if(TARGET stintmemory)
   endforeach()
 endif()
 
-# Tests of the rules once more, with the memory server beside Redis: see both.c. So
-# the sanitizers may have the others: label "alone".
+# Tests of the rules once more, with the memory server beside Redis: see both.c.
 set(both_tests
   test_assign
   test_broadcast
@@ -292,12 +292,13 @@ if(TARGET stintmemory)
     target_link_libraries(${name}_both PRIVATE
       stintcore stintworker stintbroker stintmemory stint_build
       PkgConfig::cmocka)
+    target_compile_options(${name}_both PRIVATE -Og)
     target_link_options(${name}_both PRIVATE ${both_options})
     add_test(NAME script/${name}_both
              COMMAND ${guard} $<TARGET_FILE:${name}_both>)
     set_tests_properties(script/${name}_both PROPERTIES LABELS "script;plain")
     if(TARGET ${name})
-      set_property(TEST script/${name} APPEND PROPERTY LABELS alone)
+      set_property(TEST script/${name} APPEND PROPERTY LABELS long)
     endif()
   endforeach()
   target_compile_definitions(test_random_both PRIVATE BOTH_RECOVERS_ALL)
@@ -598,14 +599,6 @@ foreach(name node python) # exit 77: its linter could not be installed
     LABELS "lint;plain" SKIP_RETURN_CODE 77)
 endforeach()
 
-# ---- Tests for the other sanitizers -------------------------------------------
-
-# Of tests/run; with the others all are run.
-get_property(targets DIRECTORY PROPERTY BUILDSYSTEM_TARGETS)
-list(FILTER targets INCLUDE REGEX "^test_")
-list(FILTER targets EXCLUDE REGEX "_both$")
-add_custom_target(sanitizer-tests DEPENDS ${targets} child_helper noop)
-
 # ---- Tests that show a sanitizer nothing new ----------------------------------
 
 set(plain_tests lint/layers lint/limits lint/luacheck lint/options lint/rules system/test_clock
@@ -618,7 +611,7 @@ set(plain_tests lint/layers lint/limits lint/luacheck lint/options lint/rules sy
   system/test_redis_life system/test_redis_settings system/test_replica
   system/test_reshard system/test_reshard_clients system/test_hung_primary
   system/test_sentinel system/test_versions
-  script/test_storm)
+  script/test_calls script/test_storm)
 foreach(name IN LISTS node_tests)
   list(APPEND plain_tests node/${name})
 endforeach()
@@ -658,9 +651,26 @@ add_subdirectory(model)
 
 add_subdirectory(torture)
 
+# ---- Which run where -----------------------------------------------------------
+
+# plain      shows a sanitizer nothing new
+# long       repeats the work of another test, or of the build: tests/run --long
+# sanitized  runs in one process, so tests/run leaves it to the address sanitizer
+set_property(TEST system/test_reproducible APPEND PROPERTY LABELS long)
+add_custom_target(sanitized-tests DEPENDS child_helper noop)
+get_property(tests DIRECTORY PROPERTY TESTS)
+foreach(test IN LISTS tests)
+  get_property(labels TEST ${test} PROPERTY LABELS)
+  if(labels MATCHES "unit|script" AND NOT labels MATCHES "plain|long")
+    set_property(TEST ${test} APPEND PROPERTY LABELS sanitized)
+    get_filename_component(target ${test} NAME)
+    add_dependencies(sanitized-tests ${target})
+  endif()
+endforeach()
+
 # ---- How many fit beside each other --------------------------------------------
 
-# Most tests wait more than they compute: tests/run lets two a core run at once.
+# Most tests wait more than they compute: tests/run lets three a core run at once.
 # These keep a core busy, or all of them.
 set(busy_tests model/spin script/test_calls script/test_nomem script/test_random
   script/test_random_both script/test_storm script/test_wire sim/fleet sim/large
