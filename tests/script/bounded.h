@@ -6,16 +6,9 @@
 #ifndef STINT_TESTS_BOUNDED_H
 #define STINT_TESTS_BOUNDED_H
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
-#include <cmocka.h>
 #include <hiredis/hiredis.h>
+
+#include "../test.h"
 
 #define BOUND_US 5000 /* a call may take */
 #define G        "{stint:main}"

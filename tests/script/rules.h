@@ -5,15 +5,7 @@
 #ifndef STINT_TESTS_RULES_H
 #define STINT_TESTS_RULES_H
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
-#include <cmocka.h>
+#include "../test.h"
 
 #define RULES_START INT64_C(1000000000000) /* when every test begins, in ms */
 #define HOUR        INT64_C(3600000)
@@ -80,12 +72,7 @@ extern const char *const rules_states[RULES_STATES];
  * had last, or one that is nobody's. Held ones are w1's. */
 const char *rules_bring(const char *id, const char *status, const char *rules);
 
-#define RULES_MAIN(...)                                                        \
-    int main(void)                                                             \
-    {                                                                          \
-        const struct CMUnitTest tests[] = {__VA_ARGS__};                       \
-        return cmocka_run_group_tests(tests, rules_up, rules_down);            \
-    }
-#define RULES_TEST(f) cmocka_unit_test_setup(f, rules_clean)
+#define RULES_MAIN()                                                           \
+    TEST_MAIN(.up = rules_up, .down = rules_down, .before = rules_clean)
 
 #endif

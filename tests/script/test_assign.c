@@ -3,9 +3,8 @@
  * fences, functions nobody knows, the lease. */
 #include "rules.h"
 
-static void test_from_every_state(void **state)
+TEST(test_from_every_state)
 {
-    (void)state;
     for (int i = 0; i < RULES_STATES; i++) {
         for (int prefetch = 0; prefetch < 2; prefetch++) {
             for (int ruled = 0; ruled < 2; ruled++) {
@@ -31,9 +30,8 @@ static void test_from_every_state(void **state)
     }
 }
 
-static void test_order(void **state)
+TEST(test_order)
 {
-    (void)state;
     rules_queue_at("p0late", "f", "-10", "", "");
     rules_queue_at("p0early", "f", "-20", "", "");
     rules_queue_at("p0now", "f", "-5", "", "level=0.5");
@@ -57,11 +55,10 @@ static void test_order(void **state)
     REDIS("0", "ZCARD {stint:main}:levels");
 }
 
-static void test_not_due(void **state)
+TEST(test_not_due)
 {
     static const char *const rules[] = {"", "level=9", "level=0.5"};
 
-    (void)state;
     for (int i = 0; i < 3; i++) {
         rules_clean(NULL);
         rules_queue_at("a", "f", "+1000", "", rules[i]);
@@ -74,9 +71,8 @@ static void test_not_due(void **state)
     }
 }
 
-static void test_disabled(void **state)
+TEST(test_disabled)
 {
-    (void)state;
     rules_queue("a", "disabled=1");
     rules_queue("b", "disabled=1 level=50");
     rules_now += DAY;
@@ -85,9 +81,8 @@ static void test_disabled(void **state)
     REDIS("2", "ZCARD {stint:main}:held");
 }
 
-static void test_past_stop_time(void **state)
+TEST(test_past_stop_time)
 {
-    (void)state;
     rules_queue_at("a", "f", "+0", "+1000", "");
     rules_queue_at("b", "f", "+0", "+1001", "level=9");
     rules_queue_at("c", "f", "+0", "+1000", "disabled=1");
@@ -99,9 +94,8 @@ static void test_past_stop_time(void **state)
 }
 
 /* More of them than assign clears away in passing. */
-static void test_many_past_stop_time(void **state)
+TEST(test_many_past_stop_time)
 {
-    (void)state;
     for (int i = 0; i < 300; i++)
         REDIS("1000000000000000",
               "FCALL stint_queue_task 1 {stint:main} 1 %s "
@@ -113,12 +107,11 @@ static void test_many_past_stop_time(void **state)
     REDIS("300", "HGET {stint:main}:ended EXPIRED");
 }
 
-static void test_fences_grow(void **state)
+TEST(test_fences_grow)
 {
     static const char *const rules[] = {"", "level=4"};
     static const int64_t steps[] = {1, 0, 0, -5000, 1, -DAY, 2 * DAY};
 
-    (void)state;
     for (int k = 0; k < 2; k++) {
         int64_t last = 0;
         rules_clean(NULL);
@@ -138,9 +131,8 @@ static void test_fences_grow(void **state)
     }
 }
 
-static void test_lease(void **state)
+TEST(test_lease)
 {
-    (void)state;
     rules_queue("a", "");
     const char *before = rules_digest();
     EXPECT_START("-LEASE", "assign", "w3", "t", "1", "0", "f");
@@ -153,9 +145,8 @@ static void test_lease(void **state)
     assert_string_equal(rules_assign("w3", 1, 0, "f"), "a");
 }
 
-static void test_unknown_function(void **state)
+TEST(test_unknown_function)
 {
-    (void)state;
     rules_queue_at("a", "ns:g/x", "-3", "", "");
     rules_queue_at("b", "ns:g/x", "-2", "", "level=5");
     rules_queue_at("c", "f", "-1", "", "");
@@ -181,12 +172,11 @@ static void test_unknown_function(void **state)
 }
 
 /* More functions that nobody knows than a script looks through. */
-static void test_many_unknown_functions(void **state)
+TEST(test_many_unknown_functions)
 {
     const int n = 1001;
     char late[8];
 
-    (void)state;
     rules_is_quick = 1;
     for (int i = 0; i < n; i++)
         REDIS("1000000000000000",
@@ -213,9 +203,8 @@ static void test_many_unknown_functions(void **state)
     assert_string_equal(rules_assign("w1", 1, 0, "f"), "");
 }
 
-static void test_parked_ends(void **state)
+TEST(test_parked_ends)
 {
-    (void)state;
     rules_queue_at("a", "g", "+0", "+1000", "");
     rules_queue_at("b", "g", "+0", "", "level=1");
     assert_string_equal(rules_assign("w1", 9, 0, "f"), "");
@@ -227,9 +216,8 @@ static void test_parked_ends(void **state)
     assert_string_equal(rules_assign("w1", 9, 0, "g"), "");
 }
 
-static void test_next_and_more(void **state)
+TEST(test_next_and_more)
 {
-    (void)state;
     EXPECT("0 0", "assign", "w1", "t", "1", "0", "f");
     rules_queue_at("a", "f", "-1", "", "");
     rules_queue_at("b", "f", "+0", "", "");
@@ -244,11 +232,10 @@ static void test_next_and_more(void **state)
 
 /* 512 KiB of tasks a reply, but always one, and small ones are not counted
  * until there was a large one. */
-static void test_bytes(void **state)
+TEST(test_bytes)
 {
     static char rest[600001];
 
-    (void)state;
     memset(rest, 'x', sizeof(rest) - 1);
     memcpy(rest, "{\"args\":[\"", 10);
     memcpy(rest + sizeof(rest) - 4, "\"]}", 4);
@@ -269,20 +256,12 @@ static void test_bytes(void **state)
     assert_string_equal(rules_assign("w1", 100, 0, "f"), "b6 b7");
 }
 
-static void test_above_maxmemory(void **state)
+TEST(test_above_maxmemory)
 {
-    (void)state;
     rules_queue("a", "");
     REDIS("OK", "CONFIG SET maxmemory 1");
     /* A full Redis has to drain. */
     assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
 }
 
-RULES_MAIN(RULES_TEST(test_from_every_state), RULES_TEST(test_order),
-           RULES_TEST(test_not_due), RULES_TEST(test_disabled),
-           RULES_TEST(test_past_stop_time),
-           RULES_TEST(test_many_past_stop_time), RULES_TEST(test_fences_grow),
-           RULES_TEST(test_lease), RULES_TEST(test_unknown_function),
-           RULES_TEST(test_many_unknown_functions),
-           RULES_TEST(test_parked_ends), RULES_TEST(test_next_and_more),
-           RULES_TEST(test_bytes), RULES_TEST(test_above_maxmemory))
+RULES_MAIN()

@@ -1,16 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Calls on a program's own event loop, against a real Redis that is stopped,
  * killed and started again under them. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
-#include <cmocka.h>
-
 #include <event2/event.h>
 #include <hiredis/hiredis.h>
 #include <signal.h>
@@ -19,6 +9,7 @@
 #include <sys/time.h>
 #include <time.h>
 
+#include "../test.h"
 #include "server.h"
 #include "time/clock.h"
 
@@ -187,14 +178,13 @@ static int down(void **state)
 
 /* ---- Many at once ------------------------------------------------------- */
 
-static void thousand_calls_at_once_are_all_queued(void **state)
+TEST(thousand_calls_at_once_are_all_queued)
 {
     static struct heard heard[MANY + 1];
     struct stint_task_options o = STINT_TASK_OPTIONS_INIT;
     struct stint_err err = {0};
     stint_async *a = open_for(0);
 
-    (void)state;
     o.function = "f";
     queue_many(a, heard, MANY);
     assert_int_equal(stint_async_pending(a), MANY);
@@ -237,13 +227,12 @@ static void ended_after(int rc, const struct stint_err *err, void *arg)
     b->numbers[rc] = -1;
 }
 
-static void each_call_ends_once_with_its_own_result(void **state)
+TEST(each_call_ends_once_with_its_own_result)
 {
     static struct begun b;
     struct stint_err err = {0};
     stint_async *a = open_for(0);
 
-    (void)state;
     for (int i = 0; i < 100; i++)
         assert_int_equal(
             stint_async_call(a, begin_work, ended_after, &b, NULL, &err), 0);
@@ -266,12 +255,11 @@ static int order_work(stint *s, void *arg, struct stint_err *err)
     return (int)n;
 }
 
-static void calls_begin_in_the_order_they_were_made(void **state)
+TEST(calls_begin_in_the_order_they_were_made)
 {
     struct stint_err err = {0};
     stint_async *a = open_for(0);
 
-    (void)state;
     memset(order, 0, sizeof(order));
     memset(order_heard, 0, sizeof(order_heard));
     for (int i = 0; i < 3; i++)
@@ -287,11 +275,10 @@ static void calls_begin_in_the_order_they_were_made(void **state)
 
 /* What one call has learnt the next one knows: the group is made known to the
  * fleet, and the rules are loaded, once. */
-static void another_task_costs_one_call(void **state)
+TEST(another_task_costs_one_call)
 {
     stint_async *a = open_for(0);
 
-    (void)state;
     queue_now(a, "a");
     const char *info = "INFO commandstats", *mark = "cmdstat_fcall:calls=";
     long long before = redis_number(info, mark);
@@ -301,7 +288,7 @@ static void another_task_costs_one_call(void **state)
     stint_async_close(a);
 }
 
-static void two_handles_share_a_loop(void **state)
+TEST(two_handles_share_a_loop)
 {
     static struct heard heard[2][50];
     struct stint_options o = STINT_OPTIONS_INIT;
@@ -311,7 +298,6 @@ static void two_handles_share_a_loop(void **state)
     o.name_space = "other";
     stint_async *b = stint_async_open(&o, base, &err);
 
-    (void)state;
     assert_non_null(b);
     queue_many(a, heard[0], 50);
     queue_many(b, heard[1], 40);
@@ -395,13 +381,12 @@ static int all_work(stint *s, void *arg, struct stint_err *err)
     return 0;
 }
 
-static void several_functions_run_in_a_row(void **state)
+TEST(several_functions_run_in_a_row)
 {
     struct heard h = {0};
     struct stint_err err = {0};
     stint_async *a = open_for(0);
 
-    (void)state;
     assert_int_equal(stint_async_call(a, all_work, on_done, &h, NULL, &err), 0);
     drain(a);
     expect(&h, 0, STINT_OK);
@@ -417,7 +402,7 @@ static void later(evutil_socket_t fd, short what, void *arg)
         stint_async_stop_task(arg, "main", "a", NULL, NULL, NULL, &err), 0);
 }
 
-static void wait_hears_what_another_call_does(void **state)
+TEST(wait_hears_what_another_call_does)
 {
     struct heard wait = {0}, status = {0}, change = {0};
     struct stint_err err = {0};
@@ -425,7 +410,6 @@ static void wait_hears_what_another_call_does(void **state)
     const char *ids[] = {"a"};
     stint_async *a = open_for(0);
 
-    (void)state;
     queue_now(a, "a");
     struct event *timer = evtimer_new(base, later, a);
     event_add(timer, &tv);
@@ -463,7 +447,7 @@ static void on_tasks(int rc, size_t n_done, size_t bad,
     h->number = n_done * 1000 + bad;
 }
 
-static void many_tasks_in_one_call(void **state)
+TEST(many_tasks_in_one_call)
 {
     static const char *const json[] = {
         "{\"function\":\"f\",\"id\":\"a\"}",
@@ -474,7 +458,6 @@ static void many_tasks_in_one_call(void **state)
     stint_task *tasks[2];
     stint_async *a = open_for(0);
 
-    (void)state;
     for (int i = 0; i < 2; i++) {
         tasks[i] =
             stint_task_from_json(json[i], strlen(json[i]), &errors, &err);
@@ -500,7 +483,7 @@ static void many_tasks_in_one_call(void **state)
     stint_async_close(a);
 }
 
-static void refused_input_tells_its_errors(void **state)
+TEST(refused_input_tells_its_errors)
 {
     struct stint_task_options o = STINT_TASK_OPTIONS_INIT;
     struct stint_options bad = STINT_OPTIONS_INIT;
@@ -509,7 +492,6 @@ static void refused_input_tells_its_errors(void **state)
     struct stint_err err = {0};
     stint_async *a = open_for(0);
 
-    (void)state;
     o.function = "f";
     o.priority = 101;
     o.args = "[";
@@ -560,13 +542,12 @@ static int deep_work(stint *s, void *arg, struct stint_err *err)
     return (int)errors.n;
 }
 
-static void deeply_nested_input_is_refused_as_ever(void **state)
+TEST(deeply_nested_input_is_refused_as_ever)
 {
     struct heard h = {0};
     struct stint_err err = {0};
     stint_async *a = open_for(0);
 
-    (void)state;
     assert_int_equal(stint_async_call(a, deep_work, on_done, &h, NULL, &err),
                      0);
     drain(a);
@@ -585,13 +566,12 @@ static void wait_for_ever(stint_async *a, struct heard *h, stint_call **call)
         stint_async_wait(a, "main", ids, 1, -1, on_waited, h, call, &err), 0);
 }
 
-static void cancelled_wait_ends(void **state)
+TEST(cancelled_wait_ends)
 {
     struct heard h, other;
     stint_call *call;
     stint_async *a = open_for(0);
 
-    (void)state;
     queue_now(a, "a");
     wait_for_ever(a, &h, &call); /* before it begins */
     stint_async_cancel(call);
@@ -637,13 +617,12 @@ static void on_stubborn(int rc, const struct stint_err *err, void *arg)
     *call = NULL;
 }
 
-static void work_may_cancel_itself(void **state)
+TEST(work_may_cancel_itself)
 {
     struct stint_err err = {0};
     stint_call *call;
     stint_async *a = open_for(0);
 
-    (void)state;
     assert_int_equal(
         stint_async_call(a, stubborn_work, on_stubborn, &call, &call, &err), 0);
     drain(a);
@@ -652,14 +631,13 @@ static void work_may_cancel_itself(void **state)
 }
 
 /* A reply that comes when nobody wants it any more disturbs no other. */
-static void cancelled_while_redis_stands_still(void **state)
+TEST(cancelled_while_redis_stands_still)
 {
     static struct heard gone[20], kept[20];
     struct stint_err err = {0};
     stint_call *calls[20];
     stint_async *a = open_for(0);
 
-    (void)state;
     queue_now(a, "a");
     assert_int_equal(kill(server.pid, SIGSTOP), 0);
     for (int i = 0; i < 20; i++) {
@@ -689,12 +667,11 @@ static void cancelled_while_redis_stands_still(void **state)
     stint_async_close(a);
 }
 
-static void close_ends_what_is_outstanding(void **state)
+TEST(close_ends_what_is_outstanding)
 {
     static struct heard heard[40];
     stint_async *a = open_for(0);
 
-    (void)state;
     queue_now(a, "a");
     for (int i = 0; i < 20; i++)
         wait_for_ever(a, &heard[i], NULL);
@@ -769,15 +746,13 @@ static void close_from_inside(stint_work_fn work, stint_done_fn done, int rc,
     expect(&late, -1, STINT_CLOSED);
 }
 
-static void close_from_inside_of_done(void **state)
+TEST(close_from_inside_of_done)
 {
-    (void)state;
     close_from_inside(idle_work, closing_done, 7, STINT_OK);
 }
 
-static void close_from_inside_of_work(void **state)
+TEST(close_from_inside_of_work)
 {
-    (void)state;
     close_from_inside(closing_work, closed_done, -1, STINT_CLOSED);
 }
 
@@ -793,11 +768,10 @@ static void chain(int rc, const struct stint_err *err, void *arg)
             0);
 }
 
-static void done_may_make_the_next_call(void **state)
+TEST(done_may_make_the_next_call)
 {
     stint_async *a = open_for(0);
 
-    (void)state;
     queue_now(a, "a");
     chain_left = 21;
     chain(0, &(struct stint_err){0}, a);
@@ -853,7 +827,7 @@ static void pulse_stop(struct pulse *p)
     assert_in_range(p->longest_ms, 0, 200);
 }
 
-static void unreachable_redis_holds_up_nothing(void **state)
+TEST(unreachable_redis_holds_up_nothing)
 {
     static const char *const urls[] = {"unix:///nowhere/redis.sock",
                                        "redis://127.0.0.1:1"};
@@ -861,7 +835,6 @@ static void unreachable_redis_holds_up_nothing(void **state)
     struct stint_err err = {0};
     struct pulse pulse;
 
-    (void)state;
     for (int i = 0; i < 2; i++) {
         static struct heard heard[50];
         o.url = urls[i];
@@ -881,13 +854,12 @@ static void unreachable_redis_holds_up_nothing(void **state)
     }
 }
 
-static void stopped_redis_holds_up_nothing(void **state)
+TEST(stopped_redis_holds_up_nothing)
 {
     static struct heard heard[100];
     struct pulse pulse;
     stint_async *a = open_for(0);
 
-    (void)state;
     assert_int_equal(kill(server.pid, SIGSTOP), 0); /* before it connects */
     pulse_start(&pulse);
     queue_many(a, heard, 50);
@@ -912,12 +884,11 @@ static void stopped_redis_holds_up_nothing(void **state)
 }
 
 /* The outcome of what was sent is unknown: it is sent again, and found. */
-static void stopped_for_longer_than_a_reply_may_take(void **state)
+TEST(stopped_for_longer_than_a_reply_may_take)
 {
     static struct heard heard[20];
     stint_async *a = open_for(0.5);
 
-    (void)state;
     queue_now(a, "first");
     assert_int_equal(kill(server.pid, SIGSTOP), 0);
     queue_many(a, heard, 20);
@@ -934,12 +905,11 @@ static void stopped_for_longer_than_a_reply_may_take(void **state)
     stint_async_close(a);
 }
 
-static void killed_redis_comes_back(void **state)
+TEST(killed_redis_comes_back)
 {
     static struct heard heard[200];
     stint_async *a = open_for(0);
 
-    (void)state;
     queue_many(a, heard, 100);
     run_for(3);
     server_kill(&server);
@@ -960,12 +930,11 @@ static void killed_redis_comes_back(void **state)
     stint_async_close(a);
 }
 
-static void lost_rules_are_loaded_again_once(void **state)
+TEST(lost_rules_are_loaded_again_once)
 {
     static struct heard heard[100];
     stint_async *a = open_for(0);
 
-    (void)state;
     queue_now(a, "a");
     const char *info = "INFO commandstats";
     const char *mark = "cmdstat_function|load:calls=";
@@ -981,7 +950,7 @@ static void lost_rules_are_loaded_again_once(void **state)
 
 /* ---- Out of memory ------------------------------------------------------- */
 
-static void without_memory_a_call_is_refused_and_no_more(void **state)
+TEST(without_memory_a_call_is_refused_and_no_more)
 {
     static struct heard heard[MANY];
     struct rlimit old, less;
@@ -990,7 +959,6 @@ static void without_memory_a_call_is_refused_and_no_more(void **state)
     long pages = 0;
     int n = 0;
 
-    (void)state;
     if (IS_SANITIZED)
         skip(); /* they need all the addresses there are */
     stint_async *a = open_for(0);
@@ -1020,33 +988,4 @@ static void without_memory_a_call_is_refused_and_no_more(void **state)
     stint_async_close(a);
 }
 
-#define TEST(f) cmocka_unit_test_setup_teardown(f, up, down)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(thousand_calls_at_once_are_all_queued),
-        TEST(each_call_ends_once_with_its_own_result),
-        TEST(calls_begin_in_the_order_they_were_made),
-        TEST(another_task_costs_one_call),
-        TEST(two_handles_share_a_loop),
-        TEST(several_functions_run_in_a_row),
-        TEST(wait_hears_what_another_call_does),
-        TEST(many_tasks_in_one_call),
-        TEST(refused_input_tells_its_errors),
-        TEST(deeply_nested_input_is_refused_as_ever),
-        TEST(cancelled_wait_ends),
-        TEST(work_may_cancel_itself),
-        TEST(cancelled_while_redis_stands_still),
-        TEST(close_ends_what_is_outstanding),
-        TEST(close_from_inside_of_done),
-        TEST(close_from_inside_of_work),
-        TEST(done_may_make_the_next_call),
-        TEST(unreachable_redis_holds_up_nothing),
-        TEST(stopped_redis_holds_up_nothing),
-        TEST(stopped_for_longer_than_a_reply_may_take),
-        TEST(killed_redis_comes_back),
-        TEST(lost_rules_are_loaded_again_once),
-        TEST(without_memory_a_call_is_refused_and_no_more)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
-}
+TEST_MAIN(.before = up, .after = down)

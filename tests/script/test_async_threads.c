@@ -2,20 +2,11 @@
 /* Two threads with two handles each, one that waits and one on the thread's
  * own event loop: nothing is shared between handles. Made to be run under the
  * thread sanitizer, too. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
-#include <cmocka.h>
-
 #include <event2/event.h>
 #include <pthread.h>
 #include <stint/stint.h>
 
+#include "../test.h"
 #include "server.h"
 
 enum { THREADS = 2, ROUNDS = 20, TASKS = 10 };
@@ -123,14 +114,13 @@ static void *client_main(void *arg)
     return NULL;
 }
 
-static void two_threads_with_two_handles_each(void **state)
+TEST(two_threads_with_two_handles_each)
 {
     struct client clients[THREADS] = {0};
     struct stint_options o = STINT_OPTIONS_INIT;
     struct stint_err err = {0};
     struct server server;
 
-    (void)state;
     server_start(&server);
     for (int i = 0; i < THREADS; i++) {
         clients[i].url = server.url;
@@ -157,9 +147,4 @@ static void two_threads_with_two_handles_each(void **state)
     server_stop(&server);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(two_threads_with_two_handles_each)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
-}
+TEST_MAIN(NO_FIXTURES)

@@ -2,14 +2,13 @@
 /* awaited: may tasks on which others depend still end? Workers that drain ask. */
 #include "rules.h"
 
-static void test_states(void **state)
+TEST(test_states)
 {
     static const char *const rows[][3] = {
         {"QUEUED", "", "MOVES "},         {"QUEUED", "disabled=1", "STANDS "},
         {"ASSIGNED", "", "MOVES "},       {"RUNNING", "", "MOVES "},
         {"COMPLETED", "", "STANDS "},     {"FAILED", "", "STANDS "},
         {"QUEUED", "repeats=3", "MOVES "}};
-    (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
         rules_clean(NULL);
         rules_bring("p", rows[i][0], rows[i][1]);
@@ -20,9 +19,8 @@ static void test_states(void **state)
 }
 
 /* Of a function that no worker knows, or in a group without workers. */
-static void test_nobody_runs_it(void **state)
+TEST(test_nobody_runs_it)
 {
-    (void)state;
     rules_queue_at("p", "strange", "+0", "", "");
     assert_string_equal(rules_assign("w1", 1, 0, "f"), "");
     EXPECT("STANDS ", "awaited", "", "p");
@@ -33,9 +31,8 @@ static void test_nobody_runs_it(void **state)
 }
 
 /* Whom it waits for is told: elsewhere others know. */
-static void test_a_task_that_waits(void **state)
+TEST(test_a_task_that_waits)
 {
-    (void)state;
     rules_queue("p", "disabled=1");
     rules_queue("c", "after=p after=far/a after=far/b");
     REDIS("1", "DEL {stint:main}:messages"); /* they are delivered */
@@ -50,17 +47,15 @@ static void test_a_task_that_waits(void **state)
     assert_non_null(strstr(words, "far/a"));
 }
 
-static void test_news_on_the_way(void **state)
+TEST(test_news_on_the_way)
 {
-    (void)state;
     rules_queue("c", "after=far/a");
     EXPECT("MOVES ", "awaited", "0"); /* its link is not delivered yet */
 }
 
 /* As many as a call looks at, and where to go on. */
-static void test_steps(void **state)
+TEST(test_steps)
 {
-    (void)state;
     rules_queue("p", "disabled=1");
     for (int i = 0; i < 300; i++)
         rules_queue(rules_text("c%03d", i), "after=p");
@@ -69,6 +64,4 @@ static void test_steps(void **state)
     EXPECT("STANDS  main/p", "awaited", "", "c000", "c299");
 }
 
-RULES_MAIN(RULES_TEST(test_states), RULES_TEST(test_nobody_runs_it),
-           RULES_TEST(test_a_task_that_waits), RULES_TEST(test_news_on_the_way),
-           RULES_TEST(test_steps))
+RULES_MAIN()

@@ -389,10 +389,9 @@ static double one_call(const struct one *o)
     return call(o->verb, n, args);
 }
 
-static void no_call_takes_long(void **state)
+TEST(no_call_takes_long)
 {
     int n_bad = 0;
-    (void)state;
     for (size_t i = 0; i < sizeof(ones) / sizeof(*ones); i++) {
         const struct one *o = &ones[i];
         bounded_begin();
@@ -404,9 +403,8 @@ static void no_call_takes_long(void **state)
 /* Those that go on in steps. */
 static const char *const in_steps[] = {"list", "search", "task_status", "fsck"};
 
-static void every_verb_is_there(void **state)
+TEST(every_verb_is_there)
 {
-    (void)state;
     for (size_t i = 0; i < lua_scripts_n; i++) {
         int n = 0;
         for (size_t k = 0; k < sizeof(ones) / sizeof(*ones); k++)
@@ -420,12 +418,8 @@ static void every_verb_is_there(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_verb_is_there),
-        cmocka_unit_test(no_call_takes_long),
-    };
     fill(kib64, 64 * KIB);
     fill(kib256, 256 * KIB);
     fill(largest, LARGEST);
-    return cmocka_run_group_tests(tests, bounded_up, bounded_down);
+    return TESTS_RUN(.up = bounded_up, .down = bounded_down);
 }

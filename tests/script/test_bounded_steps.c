@@ -269,10 +269,9 @@ static const struct row rows[] = {
     {"repair", "500 tasks of which only the record is left", repair_lost},
 };
 
-static void no_step_takes_long(void **state)
+TEST(no_step_takes_long)
 {
     int n_bad = 0;
-    (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
         bounded_begin();
         n_bad += judge(rows[i].verb, rows[i].what, rows[i].run(), 0);
@@ -282,12 +281,11 @@ static void no_step_takes_long(void **state)
 
 /* ---- All of it, out of pages ------------------------------------------------- */
 
-static void a_status_has_all_runs(void **state)
+TEST(a_status_has_all_runs)
 {
     struct stint_options o = STINT_OPTIONS_INIT;
     struct stint_err err = {0};
     struct server server;
-    (void)state;
     server_start(&server);
     redisContext *c = redisConnectUnix(server.url + strlen("unix://"));
     redisReply *r = redisCommand(c, "EVAL %s 0 40 100000", runs);
@@ -313,11 +311,4 @@ static void a_status_has_all_runs(void **state)
     server_stop(&server);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(no_step_takes_long),
-        cmocka_unit_test(a_status_has_all_runs),
-    };
-    return cmocka_run_group_tests(tests, bounded_up, bounded_down);
-}
+TEST_MAIN(.up = bounded_up, .down = bounded_down)

@@ -67,9 +67,8 @@ static void run(const char *worker, const char *status)
 
 /* ---- Who gets a part --------------------------------------------------- */
 
-static void test_every_live_worker(void **state)
+TEST(test_every_live_worker)
 {
-    (void)state;
     EXPECT("NEW 0 0 0 0", "heartbeat", "w0", "500", "0");
     EXPECT("NEW 0 0 0 0", "heartbeat", "w3", LEASE, "0r");
     EXPECT("NEW 0 0 0 0", "heartbeat", "w4", LEASE, "0");
@@ -82,9 +81,8 @@ static void test_every_live_worker(void **state)
                "{stint:main}:cast:w4");
 }
 
-static void test_only_when_due(void **state)
+TEST(test_only_when_due)
 {
-    (void)state;
     rules_queue_at("b", "f", "+5000", "", "cast=1");
     EXPECT("0 0", "fire", "9");
     rules_now += 4999;
@@ -95,9 +93,8 @@ static void test_only_when_due(void **state)
 }
 
 /* But one that rests, and one that has left. */
-static void test_nobody_there(void **state)
+TEST(test_nobody_there)
 {
-    (void)state;
     EXPECT("OK 0 0 0 0", "heartbeat", "w1", LEASE, "0r");
     EXPECT("OK 0 0 0 0", "heartbeat", "w2", "0", "0");
     rules_queue("b", "cast=1");
@@ -109,9 +106,8 @@ static void test_nobody_there(void **state)
     REDIS("b@1", "ZRANGE {stint:main}:cast:w2 0 -1");
 }
 
-static void test_limit(void **state)
+TEST(test_limit)
 {
-    (void)state;
     for (int i = 0; i < 3; i++)
         rules_queue(rules_text("b%d", i), "cast=1");
     EXPECT("2 1", "fire", "2");
@@ -119,9 +115,8 @@ static void test_limit(void **state)
 }
 
 /* assign fires, too, and tells the others. */
-static void test_assign_fires(void **state)
+TEST(test_assign_fires)
 {
-    (void)state;
     rules_queue("b", "cast=1");
     assert_string_equal(rules_assign("w1", 1, 0, "f"), "");
     assert_string_equal(rules_status("b"), "RUNNING");
@@ -131,9 +126,8 @@ static void test_assign_fires(void **state)
     run("w2", "COMPLETED");
 }
 
-static void test_a_busy_worker(void **state)
+TEST(test_a_busy_worker)
 {
-    (void)state;
     rules_queue("a", "");
     assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
     fired("");
@@ -143,9 +137,8 @@ static void test_a_busy_worker(void **state)
     assert_string_equal(rules_field("b@1", "worker"), "w1");
 }
 
-static void test_not_from_other_states(void **state)
+TEST(test_not_from_other_states)
 {
-    (void)state;
     for (int i = 0; i < RULES_STATES; i++) {
         rules_clean(NULL);
         rules_bring("a", rules_states[i], "");
@@ -157,9 +150,8 @@ static void test_not_from_other_states(void **state)
 
 /* ---- What comes of it -------------------------------------------------- */
 
-static void test_gathers(void **state)
+TEST(test_gathers)
 {
-    (void)state;
     fired("");
     const char *fence = rules_text("%s", rules_field("b", "fence"));
     REDIS("b", "ZRANGE {stint:main}:casting 0 -1");
@@ -177,11 +169,10 @@ static void test_gathers(void **state)
                                 "1000000000000 {\"by\":\"w1\"}]"));
 }
 
-static void test_one_fails(void **state)
+TEST(test_one_fails)
 {
     static const char *const rows[] = {"FAILED", "TIMEOUT", "STOPPED"};
 
-    (void)state;
     for (int i = 0; i < 3; i++) {
         rules_clean(NULL);
         fired("repeats=3 period=0");
@@ -195,9 +186,8 @@ static void test_one_fails(void **state)
     }
 }
 
-static void test_function_not_known(void **state)
+TEST(test_function_not_known)
 {
-    (void)state;
     fired("");
     assert_string_equal(rules_assign("w1", 1, 0, "g"), "");
     REDIS("", "HGET {stint:main}:state b@1");
@@ -214,9 +204,8 @@ static void test_function_not_known(void **state)
 
 /* A series goes on, if its failures are tried again: whoever knows the function may be
  * away for a while. */
-static void test_function_not_known_now(void **state)
+TEST(test_function_not_known_now)
 {
-    (void)state;
     fired("repeats=0 retry=-1 period=60000");
     assert_string_equal(rules_assign("w1", 1, 0, "g"), "");
     assert_string_equal(rules_assign("w2", 1, 0, "g"), "");
@@ -231,9 +220,8 @@ static void test_function_not_known_now(void **state)
 }
 
 /* What a lost worker had of it is no failure: the others have run it. */
-static void test_worker_lost(void **state)
+TEST(test_worker_lost)
 {
-    (void)state;
     for (int running = 0; running < 2; running++) {
         rules_clean(NULL);
         fired("retry=5");
@@ -251,9 +239,8 @@ static void test_worker_lost(void **state)
 }
 
 /* But one that failed is, whoever was lost beside it. */
-static void test_one_lost_one_failed(void **state)
+TEST(test_one_lost_one_failed)
 {
-    (void)state;
     fired("");
     ASK("heartbeat", "w1", "0", "0");
     EXPECT("1 0", "recover", "9", "0");
@@ -265,11 +252,10 @@ static void test_one_lost_one_failed(void **state)
 }
 
 /* A series goes on, whatever became of one worker. */
-static void test_series_loses_a_worker(void **state)
+TEST(test_series_loses_a_worker)
 {
     static const char *const how[] = {"killed", "disabled", "left"};
 
-    (void)state;
     for (int i = 0; i < 3; i++) {
         rules_clean(NULL);
         fired("repeats=0 retry=-1 period=60000");
@@ -293,9 +279,8 @@ static void test_series_loses_a_worker(void **state)
 
 /* All that ran it were lost: nobody has done it, so those that are there now do,
  * unless that looks like its doing too often. */
-static void test_all_workers_lost(void **state)
+TEST(test_all_workers_lost)
 {
-    (void)state;
     rules_queue("b", "cast=1 repeats=0 period=60000");
     for (int i = 1; i <= 3; i++) {
         ASK("heartbeat", "w1", "1000", "0");
@@ -318,9 +303,8 @@ static void test_all_workers_lost(void **state)
 }
 
 /* What nobody had begun is not to blame. */
-static void test_all_workers_rest(void **state)
+TEST(test_all_workers_rest)
 {
-    (void)state;
     fired("crashes=1");
     for (int i = 0; i < 3; i++) {
         ASK("heartbeat", "w1", LEASE, "0r");
@@ -335,9 +319,8 @@ static void test_all_workers_rest(void **state)
 }
 
 /* A part is tried again by the same worker; its failed runs are kept. */
-static void test_retry(void **state)
+TEST(test_retry)
 {
-    (void)state;
     fired("retry=1 delay=0");
     run("w1", "TIMEOUT");
     assert_string_equal(rules_status("b@1"), "QUEUED");
@@ -362,9 +345,8 @@ static void test_retry(void **state)
 
 /* A part that has failed for good does not end such a series, nor is the whole
  * tried again at once. */
-static void test_onward(void **state)
+TEST(test_onward)
 {
-    (void)state;
     fired("repeats=0 period=60000 retry=1 delay=0 onward=1");
     run("w1", "FAILED");
     run("w1", "FAILED");
@@ -376,9 +358,8 @@ static void test_onward(void **state)
 }
 
 /* Dropped while it waits for its second try: that try was no run. */
-static void test_dropped_before_the_retry(void **state)
+TEST(test_dropped_before_the_retry)
 {
-    (void)state;
     fired("retry=1 delay=5000");
     run("w1", "FAILED");
     run("w2", "COMPLETED");
@@ -391,9 +372,8 @@ static void test_dropped_before_the_retry(void **state)
                         "FAILED 1000000000000000 w1 1000000000000 ", 41);
 }
 
-static void test_released_part(void **state)
+TEST(test_released_part)
 {
-    (void)state;
     fired("");
     take("w1");
     EXPECT("OK", "release", "w1", "b@1", rules_ticket("b@1"));
@@ -405,9 +385,8 @@ static void test_released_part(void **state)
 }
 
 /* An assign reply with a part in it was lost. */
-static void test_lost_reply(void **state)
+TEST(test_lost_reply)
 {
-    (void)state;
     fired("");
     take("w1");
     EXPECT("OK 0 0 0 0", "heartbeat", "w1", LEASE, "1");
@@ -417,9 +396,8 @@ static void test_lost_reply(void **state)
     assert_string_equal(rules_status("b"), "COMPLETED");
 }
 
-static void test_discard(void **state)
+TEST(test_discard)
 {
-    (void)state;
     fired("discard=1");
     run("w1", "COMPLETED");
     run("w2", "COMPLETED");
@@ -427,9 +405,8 @@ static void test_discard(void **state)
     REDIS("0", "LLEN {stint:main}:run:b");
 }
 
-static void test_child_of_a_broadcast(void **state)
+TEST(test_child_of_a_broadcast)
 {
-    (void)state;
     rules_queue("a", "");
     rules_queue("b", "cast=1 after=a");
     rules_queue("c", "after=b");
@@ -447,9 +424,8 @@ static void test_child_of_a_broadcast(void **state)
 
 /* ---- Again and again --------------------------------------------------- */
 
-static void test_repeats(void **state)
+TEST(test_repeats)
 {
-    (void)state;
     fired("repeats=2 period=60000");
     const char *fence = rules_text("%s", rules_field("b", "fence"));
     rules_now += 10;
@@ -474,9 +450,8 @@ static void test_repeats(void **state)
     REDIS("5", "LLEN {stint:main}:run:b");
 }
 
-static void test_cron(void **state)
+TEST(test_cron)
 {
-    (void)state;
     fired("cron=1 repeats=0");
     long long next = (long long)rules_now + 86400000;
     for (int i = 0; i < 2; i++) {
@@ -494,9 +469,8 @@ static void test_cron(void **state)
 }
 
 /* The last part may be one that is skipped: it knows no match. */
-static void test_cron_skipped_last(void **state)
+TEST(test_cron_skipped_last)
 {
-    (void)state;
     fired("cron=1 repeats=0");
     long long next = (long long)rules_now + 86400000;
     take("w1");
@@ -508,9 +482,8 @@ static void test_cron_skipped_last(void **state)
     assert_string_equal(rules_field("b", "match"), "");
 }
 
-static void test_stop_time(void **state)
+TEST(test_stop_time)
 {
-    (void)state;
     rules_queue_at("b", "f", "+1000", "+2000", "cast=1");
     rules_now += 2001;
     EXPECT("0 0", "fire", "9");
@@ -527,9 +500,8 @@ static void test_stop_time(void **state)
     assert_string_equal(rules_field("b", "run"), "1");
 }
 
-static void test_requeued(void **state)
+TEST(test_requeued)
 {
-    (void)state;
     fired("");
     run("w1", "FAILED");
     run("w2", "COMPLETED");
@@ -546,9 +518,8 @@ static void test_requeued(void **state)
 
 /* ---- Stopped, disabled ------------------------------------------------- */
 
-static void test_stop_queued(void **state)
+TEST(test_stop_queued)
 {
-    (void)state;
     rules_queue("b", "cast=1");
     EXPECT("STOPPED", "stop_task", "b");
     assert_ended("STOPPED", "");
@@ -556,9 +527,8 @@ static void test_stop_queued(void **state)
 }
 
 /* Neither of its parts was begun: it ends in the same step. */
-static void test_stop_with_queued_parts(void **state)
+TEST(test_stop_with_queued_parts)
 {
-    (void)state;
     fired("");
     EXPECT("STOPPING", "stop_task", "b");
     assert_string_equal(rules_status("b"), "STOPPED");
@@ -567,11 +537,10 @@ static void test_stop_with_queued_parts(void **state)
     assert_string_equal(rules_assign("w1", 1, 0, "f"), "");
 }
 
-static void test_stop_with_running_parts(void **state)
+TEST(test_stop_with_running_parts)
 {
     static const char *const last[] = {"STOPPED", "FAILED", "COMPLETED"};
 
-    (void)state;
     for (int i = 0; i < 6; i++) {
         int both = i % 2;
         rules_clean(NULL);
@@ -594,9 +563,8 @@ static void test_stop_with_running_parts(void **state)
     }
 }
 
-static void test_disabled(void **state)
+TEST(test_disabled)
 {
-    (void)state;
     rules_queue("b", "cast=1 disabled=1 repeats=2 period=0");
     EXPECT("0 0", "fire", "9");
     EXPECT("OK", "enable_task", "b");
@@ -611,9 +579,8 @@ static void test_disabled(void **state)
 }
 
 /* What it has not begun, a worker that comes to rest drops. */
-static void test_worker_rests(void **state)
+TEST(test_worker_rests)
 {
-    (void)state;
     fired("");
     EXPECT("OK 0 1 0 0", "heartbeat", "w1", LEASE, "0r");
     REDIS("0", "EXISTS {stint:main}:cast:w1");
@@ -632,9 +599,8 @@ static void test_worker_rests(void **state)
 }
 
 /* It passes a marker on, say, before its heartbeat says that it rests. */
-static void test_resting_takes_none(void **state)
+TEST(test_resting_takes_none)
 {
-    (void)state;
     fired("");
     EXPECT("0 0", "assign", "w1", "t", "0 r", "0", "f");
     assert_string_equal(rules_status("b@1"), "QUEUED");
@@ -645,9 +611,8 @@ static void test_resting_takes_none(void **state)
 
 /* A worker takes as many parts as it has room for. The others wait, and it is not
  * asked to come again before it has room. */
-static void test_room(void **state)
+TEST(test_room)
 {
-    (void)state;
     for (int i = 0; i < 3; i++)
         rules_queue(rules_text("c%d", i), "cast=1");
     EXPECT("3 0", "fire", "9");
@@ -663,11 +628,10 @@ static void test_room(void **state)
 }
 
 /* More than go into one reply, by number or bytes: it hears of the others at once. */
-static void test_more_than_a_reply(void **state)
+TEST(test_more_than_a_reply)
 {
     const char *large = rules_text("{\"args\":[\"%070000d\"]}", 0);
 
-    (void)state;
     for (int i = 0; i < 60; i++)
         rules_queue(rules_text("c%02d", i), "cast=1");
     EXPECT("60 0", "fire", "99");
@@ -710,9 +674,8 @@ static const char *fire(void)
 }
 
 /* Several at once, but not more than a step may take. */
-static void test_many_workers(void **state)
+TEST(test_many_workers)
 {
-    (void)state;
     for (int i = 0; i < 5; i++)
         rules_queue(rules_text("c%d", i), "cast=1");
     many_workers(58, "workers");
@@ -724,9 +687,8 @@ static void test_many_workers(void **state)
 
 /* Beyond a thousand it is refused: nobody would know who is left out. Those that
  * rest do not count. */
-static void test_too_many_workers(void **state)
+TEST(test_too_many_workers)
 {
-    (void)state;
     rules_queue("b", "cast=1");
     many_workers(999, "workers");
     assert_string_equal(fire(), "1 0");
@@ -741,11 +703,10 @@ static void test_too_many_workers(void **state)
 }
 
 /* What is large is not kept once more for each worker, and comes to each. */
-static void test_large(void **state)
+TEST(test_large)
 {
     const char *large = rules_text("{\"args\":[\"%070000d\"]}", 0);
 
-    (void)state;
     many_workers(8, "workers");
     EXPECT("", "queue_task", "0", "b", "f", "+0", "", "cast=1", large);
     EXPECT("1 0", "fire", "9");
@@ -755,12 +716,11 @@ static void test_large(void **state)
 }
 
 /* A part is no task of its own. */
-static void test_parts_are_not_tasks(void **state)
+TEST(test_parts_are_not_tasks)
 {
     static const char *const verbs[] = {"stop_task", "delete_task",
                                         "enable_task", "disable_task"};
 
-    (void)state;
     fired("");
     take("w1");
     const char *before = rules_digest();
@@ -773,36 +733,13 @@ static void test_parts_are_not_tasks(void **state)
     assert_string_equal(rules_digest(), before);
 }
 
-static void test_long_id(void **state)
+TEST(test_long_id)
 {
     const char *id = rules_text("%0121d", 0);
 
-    (void)state;
     EXPECT_START("0 INVALID id", "queue_task", "0", id, "f", "+0", "", "cast=1",
                  "{}");
     EXPECT("", "queue_task", "0", id + 1, "f", "+0", "", "cast=1", "{}");
 }
 
-RULES_MAIN(RULES_TEST(test_every_live_worker), RULES_TEST(test_only_when_due),
-           RULES_TEST(test_nobody_there), RULES_TEST(test_limit),
-           RULES_TEST(test_assign_fires), RULES_TEST(test_a_busy_worker),
-           RULES_TEST(test_not_from_other_states), RULES_TEST(test_gathers),
-           RULES_TEST(test_one_fails), RULES_TEST(test_function_not_known),
-           RULES_TEST(test_function_not_known_now),
-           RULES_TEST(test_worker_lost), RULES_TEST(test_all_workers_lost),
-           RULES_TEST(test_all_workers_rest),
-           RULES_TEST(test_one_lost_one_failed),
-           RULES_TEST(test_series_loses_a_worker), RULES_TEST(test_retry),
-           RULES_TEST(test_onward), RULES_TEST(test_dropped_before_the_retry),
-           RULES_TEST(test_released_part), RULES_TEST(test_lost_reply),
-           RULES_TEST(test_discard), RULES_TEST(test_child_of_a_broadcast),
-           RULES_TEST(test_repeats), RULES_TEST(test_cron),
-           RULES_TEST(test_cron_skipped_last),
-           RULES_TEST(test_resting_takes_none), RULES_TEST(test_stop_time),
-           RULES_TEST(test_requeued), RULES_TEST(test_stop_queued),
-           RULES_TEST(test_stop_with_queued_parts),
-           RULES_TEST(test_stop_with_running_parts), RULES_TEST(test_disabled),
-           RULES_TEST(test_worker_rests), RULES_TEST(test_parts_are_not_tasks),
-           RULES_TEST(test_room), RULES_TEST(test_more_than_a_reply),
-           RULES_TEST(test_many_workers), RULES_TEST(test_too_many_workers),
-           RULES_TEST(test_large), RULES_TEST(test_long_id))
+RULES_MAIN()

@@ -13,15 +13,6 @@
  * STINT_TORTURE_SEED=N: another draw; STINT_TORTURE_ONLY=read: of that call. A
  * failure prints place and error; addr2line knows the line. */
 #define _GNU_SOURCE /* memfd_create */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
-#include <cmocka.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -34,6 +25,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "../test.h"
 #include "scarce.h"
 #include "server.h"
 #include "time/clock.h"
@@ -569,16 +561,14 @@ static const struct scenario workers[] = {
     {"worker, memory", run_worker, look_worker, SCARCE_MEMORY},
 };
 
-static void commands_tell_the_truth(void **state)
+TEST(commands_tell_the_truth)
 {
-    (void)state;
     for (size_t i = 0; i < sizeof(commands) / sizeof(*commands); i++)
         scenario_run(&commands[i]);
 }
 
-static void workers_lose_nothing(void **state)
+TEST(workers_lose_nothing)
 {
-    (void)state;
     for (size_t i = 0; i < sizeof(workers) / sizeof(*workers); i++)
         scenario_run(&workers[i]);
 }
@@ -627,11 +617,4 @@ static int teardown(void **state)
     return 0;
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(commands_tell_the_truth),
-        cmocka_unit_test(workers_lose_nothing),
-    };
-    return cmocka_run_group_tests(tests, setup, teardown);
-}
+TEST_MAIN(.up = setup, .down = teardown)

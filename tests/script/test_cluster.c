@@ -2,14 +2,6 @@
 /* The stores of a cluster against three primaries that are killed, and whose
  * slots are moved: every callback comes once, nothing is lost in silence, and
  * what is at other nodes goes on. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
-#include <cmocka.h>
 #include <event2/event.h>
 #include <ftw.h>
 #include <hiredis/hiredis.h>
@@ -17,6 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "../test.h"
 #include "redis/conf.h"
 #include "redis/script.h"
 #include "redis/slots.h"
@@ -239,7 +232,7 @@ static struct store *open_sync(struct nodes *n)
 
 /* ---- Tests -------------------------------------------------------------- */
 
-static void test_routes(void **state)
+TEST(test_routes)
 {
     struct nodes *n = *state;
     struct store *s = open_sync(n);
@@ -256,7 +249,7 @@ static void test_routes(void **state)
     s->ops->close(s);
 }
 
-static void test_all_primaries(void **state)
+TEST(test_all_primaries)
 {
     struct nodes *n = *state;
     struct store *s = open_sync(n);
@@ -290,7 +283,7 @@ static void test_all_primaries(void **state)
 }
 
 /* The node of the key, and no other. */
-static void test_call_at(void **state)
+TEST(test_call_at)
 {
     struct nodes *n = *state;
     struct store *s = open_sync(n);
@@ -320,7 +313,7 @@ static void on_script(const struct redisReply *reply,
 }
 
 /* A group whose node lacks the library loads it there. */
-static void test_library(void **state)
+TEST(test_library)
 {
     struct nodes *n = *state;
     struct store *s = open_sync(n);
@@ -394,7 +387,7 @@ static void moving_is_refused(struct nodes *n, void *arg)
     assert_int_equal(size, 0); /* nothing where it will be */
 }
 
-static void test_moved(void **state)
+TEST(test_moved)
 {
     struct nodes *n = *state;
     struct store *s = open_sync(n);
@@ -415,7 +408,7 @@ static void test_moved(void **state)
     s->ops->close(s);
 }
 
-static void test_killed(void **state)
+TEST(test_killed)
 {
     struct nodes *n = *state;
     struct store *s = open_sync(n);
@@ -476,7 +469,7 @@ static void loop_until_ok(struct store *s, struct seen *seen, const char *a,
     assert_int_equal(seen->n_ok, before + 1);
 }
 
-static void test_async(void **state)
+TEST(test_async)
 {
     struct nodes *n = *state;
     struct stint_err err = {0};
@@ -529,7 +522,7 @@ static void test_async(void **state)
 }
 
 /* A connection for one key: it blocks there, and follows it. */
-static void test_async_at(void **state)
+TEST(test_async_at)
 {
     struct nodes *n = *state;
     struct stint_err err = {0};
@@ -557,7 +550,7 @@ static void test_async_at(void **state)
     slot_move(n, n->tag[1], 0, 1, NULL, NULL);
 }
 
-static void test_refused(void **state)
+TEST(test_refused)
 {
     struct nodes *n = *state;
     struct stint_err err = {0};
@@ -569,13 +562,4 @@ static void test_refused(void **state)
     assert_int_equal(err.code, STINT_UNREACHABLE);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_routes),  cmocka_unit_test(test_all_primaries),
-        cmocka_unit_test(test_call_at), cmocka_unit_test(test_library),
-        cmocka_unit_test(test_moved),   cmocka_unit_test(test_killed),
-        cmocka_unit_test(test_async),   cmocka_unit_test(test_async_at),
-        cmocka_unit_test(test_refused)};
-    return cmocka_run_group_tests(tests, nodes_start, nodes_stop);
-}
+TEST_MAIN(.up = nodes_start, .down = nodes_stop)

@@ -3,17 +3,9 @@
  * meet: carried out by a redis-server and, through both.c, by the memory server.
  * Every reply must be the same, errors too, and so must all data, now and then.
  * Long form: SEED=1 STEPS=1000000 build/plain/tests/test_commands_both */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
-#include <cmocka.h>
 #include <hiredis/hiredis.h>
 
+#include "../test.h"
 #include "server.h"
 
 enum { ARGS_MAX = 16, ARG_CAP = 24, ROUND = 400 };
@@ -154,7 +146,7 @@ static int64_t number_of(const char *name, int64_t otherwise)
 }
 
 /* FLUSHALL makes both.c compare all data first. */
-static void test_commands_by_seed(void **state)
+TEST(test_commands_by_seed)
 {
     struct server *server = *state;
     char args[ARGS_MAX][ARG_CAP];
@@ -188,8 +180,4 @@ static int down(void **state)
     return 0;
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_commands_by_seed)};
-    return cmocka_run_group_tests(tests, up, down);
-}
+TEST_MAIN(.up = up, .down = down)

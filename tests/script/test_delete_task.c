@@ -2,9 +2,8 @@
 /* delete_task: QUEUED or ended -> gone, without a trace. */
 #include "rules.h"
 
-static void test_from_every_state(void **state)
+TEST(test_from_every_state)
 {
-    (void)state;
     for (int i = 0; i < RULES_STATES; i++) {
         for (int ruled = 0; ruled < 2; ruled++) {
             rules_clean(NULL);
@@ -30,14 +29,13 @@ static void test_from_every_state(void **state)
     }
 }
 
-static void test_from_every_place(void **state)
+TEST(test_from_every_place)
 {
     static const char *const rules[] = {
         "",        "level=-7", "level=0.5",          "disabled=1",
         "after=p", "cast=1",   "after=p disabled=1", "after=other/x after=p",
         "retry=1"};
 
-    (void)state;
     for (size_t i = 0; i < sizeof(rules) / sizeof(*rules); i++) {
         rules_clean(NULL);
         rules_queue("p", "");
@@ -54,18 +52,16 @@ static void test_from_every_place(void **state)
     }
 }
 
-static void test_parked(void **state)
+TEST(test_parked)
 {
-    (void)state;
     rules_queue_at("a", "odd", "+0", "", "");
     assert_string_equal(rules_assign("w1", 1, 0, "f"), "");
     EXPECT("OK", "delete_task", "a");
     REDIS("0", "EXISTS {stint:main}:queued:0:odd");
 }
 
-static void test_with_its_runs(void **state)
+TEST(test_with_its_runs)
 {
-    (void)state;
     rules_queue("a", "repeats=2 period=0");
     rules_run_once("a", "COMPLETED");
     rules_run_once("a", "COMPLETED");
@@ -75,9 +71,8 @@ static void test_with_its_runs(void **state)
     REDIS("1", "HGET {stint:main}:ended COMPLETED");
 }
 
-static void test_pruned(void **state)
+TEST(test_pruned)
 {
-    (void)state;
     rules_bring("a", "COMPLETED", "");
     rules_now += 1;
     ASK("prune", "9", "0");
@@ -86,9 +81,8 @@ static void test_pruned(void **state)
     assert_string_equal(rules_digest(), before);
 }
 
-static void test_children(void **state)
+TEST(test_children)
 {
-    (void)state;
     rules_queue("p", "");
     rules_queue("c", "after=p");
     rules_queue("d", "after=c");
@@ -105,9 +99,8 @@ static void test_children(void **state)
     assert_string_equal(rules_field("p", "kids"), "");
 }
 
-static void test_children_of_an_ended_one(void **state)
+TEST(test_children_of_an_ended_one)
 {
-    (void)state;
     rules_queue("p", "level=1");
     rules_queue("c", "after=p");
     rules_run_once("p", "COMPLETED");
@@ -116,9 +109,8 @@ static void test_children_of_an_ended_one(void **state)
 }
 
 /* More than one step could tell. */
-static void test_many_children(void **state)
+TEST(test_many_children)
 {
-    (void)state;
     rules_queue("p", "");
     for (int i = 0; i < 151; i++)
         rules_queue(rules_text("c%d", i), "after=p");
@@ -130,8 +122,4 @@ static void test_many_children(void **state)
     REDIS("151", "HGET {stint:main}:ended FAILED");
 }
 
-RULES_MAIN(RULES_TEST(test_from_every_state), RULES_TEST(test_from_every_place),
-           RULES_TEST(test_parked), RULES_TEST(test_with_its_runs),
-           RULES_TEST(test_pruned), RULES_TEST(test_children),
-           RULES_TEST(test_children_of_an_ended_one),
-           RULES_TEST(test_many_children))
+RULES_MAIN()

@@ -1,19 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* The library and tasks that depend on others: purged and stopped by the
  * hundred, queued again, in groups that are forgotten. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
-#include <cmocka.h>
 #include <hiredis/hiredis.h>
 
 #include <stint/stint.h>
 
+#include "../test.h"
 #include "parents.h"
 #include "server.h"
 
@@ -209,7 +201,7 @@ static void queue_families(int n_parts)
     queue_batch();
 }
 
-static void test_stopped_do_not_run(void **state)
+TEST(test_stopped_do_not_run)
 {
     static const char *const actions[] = {"stop", "delete"};
     for (int i = 0; i < 4; i++) {
@@ -228,9 +220,8 @@ static void test_stopped_do_not_run(void **state)
 
 /* Children that do not fit go on as if each parent had been stopped by itself:
  * at once. */
-static void test_others_run_at_once(void **state)
+TEST(test_others_run_at_once)
 {
-    (void)state;
     assert_int_equal(stint_set_parts(s, "main", 3, &err), 0);
     for (int i = 0; i < 20; i++)
         add("{'function':'f','id':'p%d','start_time':'+1h','tags':['x']}", i);
@@ -252,9 +243,8 @@ static void test_others_run_at_once(void **state)
 }
 
 /* By when they are due: what was put off fits still, and nothing else does. */
-static void test_stopped_by_time(void **state)
+TEST(test_stopped_by_time)
 {
-    (void)state;
     for (int i = 0; i < 300; i++) {
         add("{'function':'f','id':'p%d','start_time':'+%dm'}", i,
             i < 200 ? 1 : 90);
@@ -277,10 +267,9 @@ static void test_stopped_by_time(void **state)
 }
 
 /* Where nothing waits for others, one step does it. */
-static void test_one_step(void **state)
+TEST(test_one_step)
 {
     static const char *const ids[] = {"a", NULL};
-    (void)state;
     for (int i = 0; i < 2; i++) {
         struct stint_search_options filter = FILTER(.id = ids[i]);
         struct stint_act_options o = STINT_ACT_OPTIONS_INIT;
@@ -300,9 +289,8 @@ static void test_one_step(void **state)
 
 /* In a group of four parts, most parents are in another one than their child. What
  * they had to tell the first children does not concern the second. */
-static void test_purged_and_queued_again(void **state)
+TEST(test_purged_and_queued_again)
 {
-    (void)state;
     assert_int_equal(stint_set_parts(s, "main", 4, &err), 0);
     for (int round = 0; round < 3; round++) {
         for (int i = 0; i < 40; i++) {
@@ -338,9 +326,8 @@ static void test_purged_and_queued_again(void **state)
 }
 
 /* A chain that fails with its first task is stopped from its end. */
-static void test_chain(void **state)
+TEST(test_chain)
 {
-    (void)state;
     add("{'function':'f','id':'t0','start_time':'+1h'}");
     for (int i = 1; i < 60; i++)
         add("{'function':'f','id':'t%d','depends_on':['t%d']}", i, i - 1);
@@ -381,10 +368,9 @@ static int64_t waits(void)
 }
 
 /* What it has to tell, and what others ask it, is delivered first. */
-static void test_forget_a_group_of_parents(void **state)
+TEST(test_forget_a_group_of_parents)
 {
     uint64_t n;
-    (void)state;
     for (int is_asked = 0; is_asked < 2; is_asked++) {
         clean(state);
         add("{'function':'f','id':'p','group_name':'other'}");
@@ -414,10 +400,9 @@ static void test_forget_a_group_of_parents(void **state)
 }
 
 /* More children than a step tells: somebody else does that. */
-static void test_forget_a_group_that_is_telling(void **state)
+TEST(test_forget_a_group_that_is_telling)
 {
     uint64_t n = 7;
-    (void)state;
     add("{'function':'f','id':'p','group_name':'other'}");
     for (int i = 0; i < 200; i++)
         add("{'function':'f','id':'c%d','depends_on':['p']}", i);
@@ -437,9 +422,8 @@ static void test_forget_a_group_that_is_telling(void **state)
 
 /* ---- Names ------------------------------------------------------------------------- */
 
-static void test_parent_named_by_id_alone(void **state)
+TEST(test_parent_named_by_id_alone)
 {
-    (void)state;
     add("{'function':'f','id':'far','group_name':'other'}");
     add("{'function':'f','id':'near'}");
     queue_batch();
@@ -468,10 +452,9 @@ static int calls(void)
 
 /* 300 children of the same 100 parents: 500 parents a call, so 60 of them, and a few
  * to ask for the parents. */
-static void test_many_parents(void **state)
+TEST(test_many_parents)
 {
     char names[1000] = "'p0'";
-    (void)state;
     for (int i = 1; i < 100; i++)
         sprintf(names + strlen(names), ",'p%d'", i);
     for (int i = 0; i < 100; i++)
@@ -487,19 +470,4 @@ static void test_many_parents(void **state)
     assert_int_equal(taken.n, 100);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(test_stopped_do_not_run, clean),
-        cmocka_unit_test_setup(test_others_run_at_once, clean),
-        cmocka_unit_test_setup(test_stopped_by_time, clean),
-        cmocka_unit_test_setup(test_chain, clean),
-        cmocka_unit_test_setup(test_one_step, clean),
-        cmocka_unit_test_setup(test_purged_and_queued_again, clean),
-        cmocka_unit_test_setup(test_forget_a_group_of_parents, clean),
-        cmocka_unit_test_setup(test_forget_a_group_that_is_telling, clean),
-        cmocka_unit_test_setup(test_parent_named_by_id_alone, clean),
-        cmocka_unit_test_setup(test_many_parents, clean),
-    };
-    return cmocka_run_group_tests(tests, up, down);
-}
+TEST_MAIN(.up = up, .down = down, .before = clean)

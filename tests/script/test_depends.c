@@ -64,9 +64,8 @@ static const char *const ends[] = {"COMPLETED", "FAILED", "TIMEOUT", "STOPPED",
 
 /* The parent ends while the child waits; fresh or with a record, named with
  * its group or without. */
-static void test_every_end(void **state)
+TEST(test_every_end)
 {
-    (void)state;
     for (int i = 0; i < 5; i++) {
         for (int anyway = 0; anyway < 2; anyway++) {
             rules_clean(NULL);
@@ -86,9 +85,8 @@ static void test_every_end(void **state)
 }
 
 /* It had ended when the child was queued. */
-static void test_ended_before(void **state)
+TEST(test_ended_before)
 {
-    (void)state;
     for (int i = 0; i < 5; i++) {
         for (int anyway = 0; anyway < 2; anyway++) {
             rules_clean(NULL);
@@ -102,9 +100,8 @@ static void test_ended_before(void **state)
     }
 }
 
-static void test_many_parents(void **state)
+TEST(test_many_parents)
 {
-    (void)state;
     rules_bring("done", "COMPLETED", "");
     rules_queue("a", "");
     rules_queue("b", "level=3");
@@ -118,9 +115,8 @@ static void test_many_parents(void **state)
 }
 
 /* Both parents end in one call; a third fails: once, and by it. */
-static void test_parents_end_together(void **state)
+TEST(test_parents_end_together)
 {
-    (void)state;
     for (int fails = 0; fails < 2; fails++) {
         rules_clean(NULL);
         rules_queue("a", "");
@@ -137,9 +133,8 @@ static void test_parents_end_together(void **state)
     }
 }
 
-static void test_parent_in_the_same_call(void **state)
+TEST(test_parent_in_the_same_call)
 {
-    (void)state;
     EXPECT("", "queue_task", "0", "p", "f", "+0", "", "", "{}", "c", "f", "+0",
            "", "after=p after=main/p", "{}", "d", "f", "+0", "",
            "level=2 after=c", "{}");
@@ -151,9 +146,8 @@ static void test_parent_in_the_same_call(void **state)
 }
 
 /* One of them fails at once, and with it what waits for it. */
-static void test_stillborn_in_the_same_call(void **state)
+TEST(test_stillborn_in_the_same_call)
 {
-    (void)state;
     rules_bring("p", "FAILED", "");
     EXPECT("", "queue_task", "0", "a", "f", "+0", "", "", "{}", "b", "f", "+0",
            "", "after=a after=p", "{}", "c", "f", "+0", "", "after=b", "{}",
@@ -164,7 +158,7 @@ static void test_stillborn_in_the_same_call(void **state)
     assert_string_equal(rules_status("a"), "QUEUED");
 }
 
-static void test_refused(void **state)
+TEST(test_refused)
 {
     static const struct {
         const char *rules, *text;
@@ -178,7 +172,6 @@ static void test_refused(void **state)
         {"after=p,q", "1 INVALID depends_on is not an id: p,q"},
     };
 
-    (void)state;
     rules_queue("p", "");
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
         const char *before = rules_digest();
@@ -189,13 +182,12 @@ static void test_refused(void **state)
     }
 }
 
-static void test_1000_parents(void **state)
+TEST(test_1000_parents)
 {
     static char rules[16 * 1001];
     const char *args[1 + 6 * 500];
     int n;
 
-    (void)state;
     for (int i = 0; i < 1002;) {
         args[0] = "0";
         for (n = 1; n < 1 + 6 * 200 && i < 1002; i++) {
@@ -222,13 +214,12 @@ static void test_1000_parents(void **state)
 }
 
 /* The same call again, when the parent has gone: the first one counts. */
-static void test_queued_again(void **state)
+TEST(test_queued_again)
 {
     static const char *const args[] = {"1",       "c",       "f", "+0", "",
                                        "after=p", "{}",      "d", "f",  "+0",
                                        "",        "after=c", "{}"};
 
-    (void)state;
     rules_queue("p", "");
     assert_string_equal(rules_call("queue_task", 13, args), "");
     const char *before = rules_digest();
@@ -255,9 +246,8 @@ static void test_queued_again(void **state)
 
 /* ---- The ways in which a parent ends ----------------------------------- */
 
-static void test_chain_of_failures(void **state)
+TEST(test_chain_of_failures)
 {
-    (void)state;
     rules_queue("a", "");
     queue_after("b", "a", "");
     queue_after("c", "b", "level=1");
@@ -268,9 +258,8 @@ static void test_chain_of_failures(void **state)
     assert_released("d");
 }
 
-static void test_expired_by_assign(void **state)
+TEST(test_expired_by_assign)
 {
-    (void)state;
     rules_queue_at("p", "f", "+0", "+1000", "");
     queue_after("c", "p", "");
     queue_after("d", "p", "anyway=1");
@@ -280,9 +269,8 @@ static void test_expired_by_assign(void **state)
     assert_released("d");
 }
 
-static void test_lost_too_often(void **state)
+TEST(test_lost_too_often)
 {
-    (void)state;
     rules_queue("p", "crashes=1");
     queue_after("c", "p", "");
     assert_string_equal(rules_assign("w1", 1, 0, "f"), "p");
@@ -290,9 +278,8 @@ static void test_lost_too_often(void **state)
     assert_failed("c", "main/p", "FAILED");
 }
 
-static void test_expired_at_start(void **state)
+TEST(test_expired_at_start)
 {
-    (void)state;
     rules_queue_at("p", "f", "+0", "+1000", "");
     queue_after("c", "p", "");
     assert_string_equal(rules_assign("w1", 0, 1, "f"), "p");
@@ -302,9 +289,8 @@ static void test_expired_at_start(void **state)
 }
 
 /* Retries and repeats are not its end. */
-static void test_end_state_only(void **state)
+TEST(test_end_state_only)
 {
-    (void)state;
     rules_queue("p", "repeats=2 period=0 retry=1");
     queue_after("c", "p", "");
     rules_run_once("p", "FAILED");
@@ -315,9 +301,8 @@ static void test_end_state_only(void **state)
     assert_released("c");
 }
 
-static void test_same_report_twice(void **state)
+TEST(test_same_report_twice)
 {
-    (void)state;
     const char *ticket = rules_bring("p", "RUNNING", "");
     queue_after("c", "p", "");
     EXPECT("OK AGAIN", "report", "w1", "p", ticket, "COMPLETED", "", "p",
@@ -328,9 +313,8 @@ static void test_same_report_twice(void **state)
     assert_released("c");
 }
 
-static void test_requeued_parent(void **state)
+TEST(test_requeued_parent)
 {
-    (void)state;
     rules_queue("p", "");
     queue_after("c", "p", "");
     rules_run_once("p", "COMPLETED");
@@ -347,9 +331,8 @@ static void test_requeued_parent(void **state)
 }
 
 /* Retention of 0: gone at the next report, and with it what it knew. */
-static void test_pruned_parent(void **state)
+TEST(test_pruned_parent)
 {
-    (void)state;
     rules_queue("p", "ttl=0");
     queue_after("c", "p", "");
     rules_run_once("p", "COMPLETED");
@@ -366,9 +349,8 @@ static void test_pruned_parent(void **state)
 
 /* ---- What a child is besides ------------------------------------------- */
 
-static void test_start_time(void **state)
+TEST(test_start_time)
 {
-    (void)state;
     rules_queue("p", "");
     rules_queue_at("c", "f", "+5000", "", "after=p");
     rules_run_once("p", "COMPLETED");
@@ -378,9 +360,8 @@ static void test_start_time(void **state)
     assert_string_equal(rules_assign("w1", 1, 0, "f"), "c");
 }
 
-static void test_priority(void **state)
+TEST(test_priority)
 {
-    (void)state;
     rules_queue("p", "level=9");
     queue_after("low", "p", "level=-1");
     queue_after("mid", "p", "");
@@ -390,9 +371,8 @@ static void test_priority(void **state)
 }
 
 /* The wake-up marker is there for whoever sleeps. */
-static void test_wakes(void **state)
+TEST(test_wakes)
 {
-    (void)state;
     rules_queue("p", "");
     queue_after("c", "p", "");
     rules_assign("w1", 1, 0, "f");
@@ -401,9 +381,8 @@ static void test_wakes(void **state)
     REDIS("1000000000000", "ZSCORE {stint:main}:wake w");
 }
 
-static void test_disabled(void **state)
+TEST(test_disabled)
 {
-    (void)state;
     rules_queue("p", "");
     queue_after("c", "p", "");
     EXPECT("OK", "disable_task", "c");
@@ -419,9 +398,8 @@ static void test_disabled(void **state)
     assert_string_equal(rules_assign("w1", 1, 0, "f"), "c");
 }
 
-static void test_stop_time(void **state)
+TEST(test_stop_time)
 {
-    (void)state;
     rules_queue("p", "");
     rules_queue_at("c", "f", "+0", "+1000", "after=p");
     queue_after("d", "c", "");
@@ -435,9 +413,8 @@ static void test_stop_time(void **state)
 }
 
 /* Parent and child pass their stop_time in one step. */
-static void test_stop_time_of_both(void **state)
+TEST(test_stop_time_of_both)
 {
-    (void)state;
     rules_queue_at("p", "f", "+0", "+1000", "");
     rules_queue_at("c", "f", "+0", "+1000", "after=p");
     rules_now += 1001;
@@ -447,9 +424,8 @@ static void test_stop_time_of_both(void **state)
     REDIS("", "HGET {stint:main}:ended FAILED");
 }
 
-static void test_stopped_child(void **state)
+TEST(test_stopped_child)
 {
-    (void)state;
     rules_queue("p", "");
     queue_after("c", "p", "");
     EXPECT("STOPPED", "stop_task", "c");
@@ -477,9 +453,8 @@ static void queue_children(int n, const char *rules)
     assert_string_equal(rules_call("queue_task", 1 + 6 * n, args), "");
 }
 
-static void test_more_children_than_a_step(void **state)
+TEST(test_more_children_than_a_step)
 {
-    (void)state;
     rules_queue("p", "level=1");
     queue_children(2 * STEP + 1, "");
     rules_assign("w1", 1, 0, "f");
@@ -493,9 +468,8 @@ static void test_more_children_than_a_step(void **state)
 }
 
 /* A step that is exactly full, and children of several that end at once. */
-static void test_full_step(void **state)
+TEST(test_full_step)
 {
-    (void)state;
     rules_queue("p", "level=1");
     queue_children(STEP, "");
     rules_queue("q", "level=1");
@@ -510,9 +484,8 @@ static void test_full_step(void **state)
 }
 
 /* Retention ends before all are told: they are told all the same. */
-static void test_pruned_before_settled(void **state)
+TEST(test_pruned_before_settled)
 {
-    (void)state;
     rules_queue("p", "ttl=0 level=1");
     queue_children(STEP + 1, "");
     rules_run_once("p", "FAILED");
@@ -525,9 +498,8 @@ static void test_pruned_before_settled(void **state)
     assert_string_equal(rules_status("p"), "");
 }
 
-static void test_deleted_before_settled(void **state)
+TEST(test_deleted_before_settled)
 {
-    (void)state;
     rules_queue("p", "level=1");
     queue_children(STEP + 1, "");
     rules_run_once("p", "COMPLETED");
@@ -537,9 +509,8 @@ static void test_deleted_before_settled(void **state)
 }
 
 /* Few are left to be told: the call that brings the parent back tells them. */
-static void test_requeued_before_settled(void **state)
+TEST(test_requeued_before_settled)
 {
-    (void)state;
     rules_queue("p", "level=1");
     queue_children(STEP + 1, "");
     rules_run_once("p", "FAILED");
@@ -551,9 +522,8 @@ static void test_requeued_before_settled(void **state)
 }
 
 /* Each life tells its own children how it ended. */
-static void test_lives_with_many_children(void **state)
+TEST(test_lives_with_many_children)
 {
-    (void)state;
     rules_queue("p", "level=1");
     queue_children(3 * STEP, "");
     rules_run_once("p", "FAILED");
@@ -584,9 +554,8 @@ static void test_lives_with_many_children(void **state)
 }
 
 /* A new task with the parent's id has nothing to do with them. */
-static void test_deleted_with_many_children(void **state)
+TEST(test_deleted_with_many_children)
 {
-    (void)state;
     for (int ended = 0; ended < 2; ended++) {
         rules_clean(NULL);
         rules_queue("p", "level=1");
@@ -666,9 +635,8 @@ static void deliver_ended(const char *word)
     in_group("main");
 }
 
-static void test_other_group(void **state)
+TEST(test_other_group)
 {
-    (void)state;
     for (int i = 0; i < 4; i++) {
         two_groups("");
         deliver_link();
@@ -682,9 +650,8 @@ static void test_other_group(void **state)
     }
 }
 
-static void test_ended_before_the_link(void **state)
+TEST(test_ended_before_the_link)
 {
-    (void)state;
     for (int i = 0; i < 4; i++) {
         two_groups(i == 2 ? "anyway=1" : "");
         end_other(ends[i]);
@@ -697,9 +664,8 @@ static void test_ended_before_the_link(void **state)
     }
 }
 
-static void test_messages_twice(void **state)
+TEST(test_messages_twice)
 {
-    (void)state;
     two_groups("");
     deliver_link();
     in_group("other");
@@ -722,9 +688,8 @@ static void test_messages_twice(void **state)
 }
 
 /* What an older version has stored and sends: without a mark. */
-static void test_messages_without_marks(void **state)
+TEST(test_messages_without_marks)
 {
-    (void)state;
     for (int i = 0; i < 2; i++) {
         two_groups("");
         in_group("other");
@@ -753,9 +718,8 @@ static void test_messages_without_marks(void **state)
 
 /* Parent and child are deleted and queued again, before their groups have told
  * each other anything, or between. */
-static void test_same_ids_again(void **state)
+TEST(test_same_ids_again)
 {
-    (void)state;
     for (int linked = 0; linked < 2; linked++) {
         two_groups("");
         const char *first = born;
@@ -800,9 +764,8 @@ static void test_same_ids_again(void **state)
 
 /* Of two links for tasks of the same id the older one comes last: the younger
  * task asks again when it hears of the other. */
-static void test_old_link_comes_late(void **state)
+TEST(test_old_link_comes_late)
 {
-    (void)state;
     two_groups("");
     const char *first = born;
     EXPECT("OK", "delete_task", "c");
@@ -825,9 +788,8 @@ static void test_old_link_comes_late(void **state)
 }
 
 /* Those of one call have marks that grow: no parent has that of its child. */
-static void test_born(void **state)
+TEST(test_born)
 {
-    (void)state;
     rules_queue("p", "");
     EXPECT("", "queue_task", "0", "a", "f", "+0", "", "after=p", "{}", "x", "f",
            "+0", "", "", "{}", "b", "f", "+0", "", "after=a", "{}");
@@ -842,9 +804,8 @@ static void test_born(void **state)
     assert_string_equal(rules_field("b", "born"), "");
 }
 
-static void test_pruned_in_the_other_group(void **state)
+TEST(test_pruned_in_the_other_group)
 {
-    (void)state;
     two_groups("");
     end_other("COMPLETED");
     rules_now += 10;
@@ -865,9 +826,8 @@ static void test_pruned_in_the_other_group(void **state)
     assert_failed("c", "other/p", "GONE");
 }
 
-static void test_deleted_in_the_other_group(void **state)
+TEST(test_deleted_in_the_other_group)
 {
-    (void)state;
     two_groups("");
     deliver_link();
     in_group("other");
@@ -878,13 +838,12 @@ static void test_deleted_in_the_other_group(void **state)
 
 /* In the group that is linked to, the task waits itself, and what ends it is
  * in the same call as the link. */
-static void test_link_and_end_in_one_call(void **state)
+TEST(test_link_and_end_in_one_call)
 {
     static const struct {
         const char *word, *told;
     } rows[] = {{"COMPLETED", ""}, {"FAILED", "ended other x main/c FAILED"}};
 
-    (void)state;
     for (int i = 0; i < 4; i++) {
         rules_clean(NULL);
         queue_after("c", "other/p", "");
@@ -905,18 +864,16 @@ static void test_link_and_end_in_one_call(void **state)
 }
 
 /* The report says that there is something to carry. */
-static void test_report_says_more(void **state)
+TEST(test_report_says_more)
 {
-    (void)state;
     two_groups("");
     deliver_link();
     in_group("other");
     assert_string_equal(rules_run_once("p", "COMPLETED"), "OK MORE");
 }
 
-static void test_messages(void **state)
+TEST(test_messages)
 {
-    (void)state;
     rules_queue("p", "");
     queue_after("a", "other/x", "");
     rules_now += 1;
@@ -931,31 +888,4 @@ static void test_messages(void **state)
     assert_waits("b", "3");
 }
 
-RULES_MAIN(RULES_TEST(test_every_end), RULES_TEST(test_ended_before),
-           RULES_TEST(test_many_parents), RULES_TEST(test_parents_end_together),
-           RULES_TEST(test_parent_in_the_same_call),
-           RULES_TEST(test_stillborn_in_the_same_call),
-           RULES_TEST(test_refused), RULES_TEST(test_1000_parents),
-           RULES_TEST(test_queued_again), RULES_TEST(test_chain_of_failures),
-           RULES_TEST(test_expired_by_assign), RULES_TEST(test_lost_too_often),
-           RULES_TEST(test_expired_at_start), RULES_TEST(test_end_state_only),
-           RULES_TEST(test_same_report_twice), RULES_TEST(test_requeued_parent),
-           RULES_TEST(test_pruned_parent), RULES_TEST(test_start_time),
-           RULES_TEST(test_priority), RULES_TEST(test_wakes),
-           RULES_TEST(test_disabled), RULES_TEST(test_stop_time),
-           RULES_TEST(test_stop_time_of_both), RULES_TEST(test_stopped_child),
-           RULES_TEST(test_more_children_than_a_step),
-           RULES_TEST(test_full_step), RULES_TEST(test_pruned_before_settled),
-           RULES_TEST(test_deleted_before_settled),
-           RULES_TEST(test_requeued_before_settled),
-           RULES_TEST(test_lives_with_many_children),
-           RULES_TEST(test_deleted_with_many_children),
-           RULES_TEST(test_other_group), RULES_TEST(test_ended_before_the_link),
-           RULES_TEST(test_messages_twice),
-           RULES_TEST(test_messages_without_marks),
-           RULES_TEST(test_same_ids_again),
-           RULES_TEST(test_old_link_comes_late), RULES_TEST(test_born),
-           RULES_TEST(test_pruned_in_the_other_group),
-           RULES_TEST(test_deleted_in_the_other_group),
-           RULES_TEST(test_link_and_end_in_one_call),
-           RULES_TEST(test_report_says_more), RULES_TEST(test_messages))
+RULES_MAIN()

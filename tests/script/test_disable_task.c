@@ -2,9 +2,8 @@
 /* disable_task: held back wherever it stood, and put back there. */
 #include "rules.h"
 
-static void test_from_every_state(void **state)
+TEST(test_from_every_state)
 {
-    (void)state;
     for (int i = 0; i < RULES_STATES; i++) {
         for (int ruled = 0; ruled < 2; ruled++) {
             rules_clean(NULL);
@@ -31,16 +30,15 @@ static void test_from_every_state(void **state)
     }
 }
 
-static void test_not_there(void **state)
+TEST(test_not_there)
 {
-    (void)state;
     const char *before = rules_digest();
     EXPECT_START("-NOTFOUND", "disable_task", "a");
     assert_string_equal(rules_digest(), before);
 }
 
 /* Where it stands, and that it comes back there. */
-static void test_there_and_back(void **state)
+TEST(test_there_and_back)
 {
     static const struct {
         const char *rules, *place;
@@ -50,7 +48,6 @@ static void test_there_and_back(void **state)
                 {"cast=1", "broadcast"},
                 {"after=p cast=1", "waiting"}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
         rules_clean(NULL);
         rules_queue("p", "level=9");
@@ -68,9 +65,8 @@ static void test_there_and_back(void **state)
 }
 
 /* Due, but of a function nobody knows. */
-static void test_parked(void **state)
+TEST(test_parked)
 {
-    (void)state;
     rules_queue_at("a", "odd", "+0", "", "");
     assert_string_equal(rules_assign("w1", 1, 0, "f"), "");
     REDIS("a", "ZRANGE {stint:main}:queued:0:odd 0 -1");
@@ -83,12 +79,11 @@ static void test_parked(void **state)
 }
 
 /* Of one that runs, the next run. */
-static void test_running(void **state)
+TEST(test_running)
 {
     static const char *const rules[] = {"repeats=2 period=0",
                                         "retry=1 delay=0"};
 
-    (void)state;
     for (int i = 0; i < 2; i++) {
         rules_clean(NULL);
         rules_queue("a", rules[i]);
@@ -105,9 +100,8 @@ static void test_running(void **state)
 }
 
 /* One that has not begun does not begin. */
-static void test_assigned(void **state)
+TEST(test_assigned)
 {
-    (void)state;
     char ticket[64];
     snprintf(ticket, sizeof(ticket), "%s", rules_bring("a", "ASSIGNED", ""));
     EXPECT("OK", "disable_task", "a");
@@ -118,9 +112,8 @@ static void test_assigned(void **state)
     assert_string_equal(rules_run_once("a", "COMPLETED"), "OK");
 }
 
-static void test_given_back(void **state)
+TEST(test_given_back)
 {
-    (void)state;
     const char *ticket = rules_bring("a", "RUNNING", "");
     EXPECT("OK", "disable_task", "a");
     EXPECT("OK", "release", "w1", "a", ticket);
@@ -131,9 +124,8 @@ static void test_given_back(void **state)
     REDIS("2", "ZCARD {stint:main}:held");
 }
 
-static void test_stop_time(void **state)
+TEST(test_stop_time)
 {
-    (void)state;
     rules_queue_at("a", "f", "+0", "+1000", "");
     EXPECT("OK", "disable_task", "a");
     rules_now += 1001;
@@ -141,7 +133,4 @@ static void test_stop_time(void **state)
     assert_string_equal(rules_status("a"), "EXPIRED");
 }
 
-RULES_MAIN(RULES_TEST(test_from_every_state), RULES_TEST(test_not_there),
-           RULES_TEST(test_there_and_back), RULES_TEST(test_parked),
-           RULES_TEST(test_running), RULES_TEST(test_assigned),
-           RULES_TEST(test_given_back), RULES_TEST(test_stop_time))
+RULES_MAIN()

@@ -1,21 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 /* The duties of time without a worker, on a program's own event loop against a
  * real Redis. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
-#include <cmocka.h>
-
 #include <event2/event.h>
 #include <hiredis/hiredis.h>
 #include <stint/stint.h>
 #include <sys/time.h>
 
+#include "../test.h"
 #include "server.h"
 #include "time/clock.h"
 
@@ -136,12 +127,11 @@ static void on_resigned(void *arg)
 
 /* ---- Tests -------------------------------------------------------------- */
 
-static void time_is_kept_without_a_worker(void **state)
+TEST(time_is_kept_without_a_worker)
 {
     char id[STINT_ID_LEN + 1];
     struct stint_err err = {0};
     int n = 0;
-    (void)state;
     stint *s = open_store();
     stint_duties *d = start();
     queue_short(s, id);
@@ -152,11 +142,10 @@ static void time_is_kept_without_a_worker(void **state)
     stint_close(s);
 }
 
-static void one_of_two_leads_and_the_other_follows(void **state)
+TEST(one_of_two_leads_and_the_other_follows)
 {
     char first[200], second[200], same[200];
     int n = 0;
-    (void)state;
     freeReplyObject(redisCommand(redis, "DEL {stint}:leader"));
     stint_duties *a = start();
     wait_leader(first);
@@ -186,10 +175,9 @@ static void one_of_two_leads_and_the_other_follows(void **state)
     stint_duties_stop(a);
 }
 
-static void who_does_not_lead_resigns_at_once(void **state)
+TEST(who_does_not_lead_resigns_at_once)
 {
     int n = 0;
-    (void)state;
     stint_duties *a = start();
     stint_duties_resign(a, on_resigned, &n); /* not even connected */
     run_for(50);
@@ -197,10 +185,9 @@ static void who_does_not_lead_resigns_at_once(void **state)
     stint_duties_stop(a);
 }
 
-static void redis_may_be_away(void **state)
+TEST(redis_may_be_away)
 {
     char id[STINT_ID_LEN + 1], path[200];
-    (void)state;
     server_kill(&server);
     stint_duties *d = start();
     run_for(200);
@@ -215,11 +202,10 @@ static void redis_may_be_away(void **state)
     stint_close(s);
 }
 
-static void bad_options_are_refused(void **state)
+TEST(bad_options_are_refused)
 {
     struct stint_duties_options o = STINT_DUTIES_OPTIONS_INIT;
     struct stint_err err = {0};
-    (void)state;
     o.url = server.url;
     o.heartbeat_s = 0.01;
     assert_null(stint_duties_start(&o, base, &err));
@@ -232,14 +218,4 @@ static void bad_options_are_refused(void **state)
     stint_duties_stop(NULL);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(time_is_kept_without_a_worker),
-        cmocka_unit_test(one_of_two_leads_and_the_other_follows),
-        cmocka_unit_test(who_does_not_lead_resigns_at_once),
-        cmocka_unit_test(redis_may_be_away),
-        cmocka_unit_test(bad_options_are_refused),
-    };
-    return cmocka_run_group_tests(tests, set_up, tear_down);
-}
+TEST_MAIN(.up = set_up, .down = tear_down)

@@ -1,23 +1,15 @@
 /* SPDX-License-Identifier: MIT */
 /* A worker inside of a program: on the program's own event base, beside
  * another worker, and with handlers that do not return. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <event2/event.h>
 #include <stdatomic.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
 #include <stint/stint.h>
 
+#include "../test.h"
 #include "server.h"
 #include "time/clock.h"
 
@@ -173,7 +165,7 @@ static void until_ended(struct program *p, int n)
     }
 }
 
-static void test_two_workers_on_a_base_with_more_on_it(void **state)
+TEST(test_two_workers_on_a_base_with_more_on_it)
 {
     struct program *p = *state;
     stint_worker *a = worker_new(p, 0), *b = worker_new(p, 0);
@@ -220,7 +212,7 @@ static void on_end_free(int rc, const struct stint_err *err, void *arg)
     on_end(rc, err, o->p);
 }
 
-static void test_freed_at_its_end_and_runs_once(void **state)
+TEST(test_freed_at_its_end_and_runs_once)
 {
     struct program *p = *state;
     struct owner o = {p, worker_new(p, 1)};
@@ -243,7 +235,7 @@ static void test_freed_at_its_end_and_runs_once(void **state)
     stint_worker_free(w);
 }
 
-static void test_no_redis(void **state)
+TEST(test_no_redis)
 {
     struct program *p = *state;
     stint_worker *w = worker_new(p, 0);
@@ -273,7 +265,7 @@ static int tells(stint_run *run, void *arg)
     return 0;
 }
 
-static void test_progress_is_seen(void **state)
+TEST(test_progress_is_seen)
 {
     struct program *p = *state;
     stint_worker *w = worker_new(p, 0);
@@ -317,7 +309,7 @@ static int is_deaf(stint_run *run, void *arg)
 }
 
 /* One slot of two is lost, the other goes on; then the first comes back. */
-static void test_a_slot_is_written_off(void **state)
+TEST(test_a_slot_is_written_off)
 {
     struct program *p = *state;
     stint_worker *w = worker_new(p, 0);
@@ -344,7 +336,7 @@ static void test_a_slot_is_written_off(void **state)
 }
 
 /* A child process: threads that never return would be called leaks. */
-static void test_all_slots_are_written_off(void **state)
+TEST(test_all_slots_are_written_off)
 {
     struct program *p = *state;
     struct stint_err err = {0};
@@ -395,7 +387,7 @@ static void stuck_child(struct program *p)
     _exit(p->n_ended == 1 && p->rc == 0 ? 7 : 9);
 }
 
-static void test_freed_while_a_function_goes_on(void **state)
+TEST(test_freed_while_a_function_goes_on)
 {
     struct program *p = *state;
     int status;
@@ -426,7 +418,7 @@ static int third_time(stint_run *run, void *arg)
     return stint_run_attempt(run) < 3;
 }
 
-static void test_advice(void **state)
+TEST(test_advice)
 {
     struct program *p = *state;
     stint_worker *w = worker_new(p, 1);
@@ -449,7 +441,7 @@ static void test_advice(void **state)
     stint_worker_free(w);
 }
 
-static void test_settings_of_functions(void **state)
+TEST(test_settings_of_functions)
 {
     struct program *p = *state;
     stint_worker *w = worker_new(p, 1);
@@ -524,7 +516,7 @@ static stint_worker *program_worker_new(struct program *p)
 }
 
 /* Both have children, and so has the program: each hears of its own. */
-static void test_children_of_two_workers_and_of_the_program(void **state)
+TEST(test_children_of_two_workers_and_of_the_program)
 {
     struct program *p = *state;
     stint_worker *a = program_worker_new(p), *b = program_worker_new(p);
@@ -584,7 +576,7 @@ static int queues(stint_run *run, void *arg)
 
 /* On a thread, and in a process: the worker's Redis, whatever the program's
  * environment says. */
-static void test_functions_queue(void **state)
+TEST(test_functions_queue)
 {
     struct program *p = *state;
     struct stint_function_options f = STINT_FUNCTION_OPTIONS_INIT;
@@ -609,24 +601,4 @@ static void test_functions_queue(void **state)
     stint_worker_free(w);
 }
 
-#define TEST(name)                                                             \
-    cmocka_unit_test_setup_teardown(name, program_up, program_down)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(test_two_workers_on_a_base_with_more_on_it),
-        TEST(test_freed_at_its_end_and_runs_once),
-        TEST(test_no_redis),
-        TEST(test_progress_is_seen),
-        TEST(test_a_slot_is_written_off),
-        TEST(test_all_slots_are_written_off),
-        TEST(test_freed_while_a_function_goes_on),
-        TEST(test_advice),
-        TEST(test_children_of_two_workers_and_of_the_program),
-        TEST(test_settings_of_functions),
-        TEST(test_functions_queue),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
-}
+TEST_MAIN(.before = program_up, .after = program_down)

@@ -3,9 +3,8 @@
  * test_disable_task.c. */
 #include "rules.h"
 
-static void test_from_every_state(void **state)
+TEST(test_from_every_state)
 {
-    (void)state;
     for (int i = 0; i < RULES_STATES; i++) {
         rules_clean(NULL);
         rules_bring("a", rules_states[i], "level=5");
@@ -19,12 +18,11 @@ static void test_from_every_state(void **state)
     assert_string_equal(rules_digest(), before);
 }
 
-static void test_runs_then(void **state)
+TEST(test_runs_then)
 {
     static const char *const rules[] = {"disabled=1", "disabled=1 level=-3",
                                         "disabled=1 level=2.5 retry=1"};
 
-    (void)state;
     for (int i = 0; i < 3; i++) {
         rules_clean(NULL);
         rules_queue("a", rules[i]);
@@ -40,9 +38,8 @@ static void test_runs_then(void **state)
     }
 }
 
-static void test_when_it_is_due(void **state)
+TEST(test_when_it_is_due)
 {
-    (void)state;
     rules_queue_at("a", "f", "+5000", "", "disabled=1");
     EXPECT("OK", "enable_task", "a");
     rules_now += 4999;
@@ -52,9 +49,8 @@ static void test_when_it_is_due(void **state)
 }
 
 /* Past its stop_time meanwhile. */
-static void test_stop_time(void **state)
+TEST(test_stop_time)
 {
-    (void)state;
     rules_queue_at("a", "f", "+0", "+1000", "disabled=1");
     rules_now += 1001;
     EXPECT("OK", "enable_task", "a");
@@ -62,5 +58,4 @@ static void test_stop_time(void **state)
     assert_string_equal(rules_status("a"), "EXPIRED");
 }
 
-RULES_MAIN(RULES_TEST(test_from_every_state), RULES_TEST(test_runs_then),
-           RULES_TEST(test_when_it_is_due), RULES_TEST(test_stop_time))
+RULES_MAIN()

@@ -1,18 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* stint_events: pages of several groups and parts come in order, each event once,
  * whatever the limit; cursors; functions that the events do not say. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <time.h>
 
-#include <cmocka.h>
 #include <stint/stint.h>
 
+#include "../test.h"
 #include "event_cursor.h"
 #include "server.h"
 
@@ -97,11 +90,10 @@ static void read_all(struct told *t, const char *group, size_t limit,
     }
 }
 
-static void test_each_once(void **state)
+TEST(test_each_once)
 {
     struct stint_err err = {0};
     struct stint_status *st;
-    (void)state;
     assert_int_equal(stint_set_parts(s, "spread", 3, &err), 0);
     assert_int_equal(stint_keep_events(s, "spread", 1000, &err), 0);
     assert_int_equal(stint_keep_events(s, "other", 1000, &err), 0);
@@ -134,13 +126,12 @@ static void test_each_once(void **state)
     stint_status_free(st);
 }
 
-static void test_options(void **state)
+TEST(test_options)
 {
     struct stint_events_options o = STINT_EVENTS_OPTIONS_INIT;
     struct stint_err err = {0};
     char cursor[STINT_CURSOR_LEN + 1];
     struct told t = {0};
-    (void)state;
     o.task_id = "t3";
     assert_int_equal(stint_events(s, &o, hear, &t, cursor, &err), 0);
     assert_int_equal(t.n, 2);
@@ -163,7 +154,7 @@ static void test_options(void **state)
     assert_int_equal(err.code, STINT_INVALID);
 }
 
-static void test_cursors(void **state)
+TEST(test_cursors)
 {
     static const char *const good[] = {"0", "1700000000000",
                                        "1700000000000-0.0", "5-7.4294967295",
@@ -176,7 +167,6 @@ static void test_cursors(void **state)
                                       "+1",     "18446744073709551616"};
     struct event_place p, q;
     char text[STINT_CURSOR_LEN + 1], from[48];
-    (void)state;
     for (size_t i = 0; i < sizeof(good) / sizeof(good[0]); i++) {
         assert_int_equal(event_place_read(&p, good[i]), 0);
         event_place_write(text, &p);
@@ -195,10 +185,4 @@ static void test_cursors(void **state)
     assert_string_equal(from, "5-7");
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_cursors),
-                                       cmocka_unit_test(test_each_once),
-                                       cmocka_unit_test(test_options)};
-    return cmocka_run_group_tests(tests, up, down);
-}
+TEST_MAIN(.up = up, .down = down)

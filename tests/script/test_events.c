@@ -40,9 +40,8 @@ static const char *fence(const char *id)
 }
 
 /* A series that goes on behind a failure: who is to hear of failures does. */
-static void test_failed_run_of_a_series(void **state)
+TEST_WITH(test_failed_run_of_a_series, on, NULL)
 {
-    (void)state;
     rules_queue("a", "repeats=0 period=0 retry=1 delay=0 onward=1");
     for (int i = 0; i < 3; i++) {
         assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
@@ -57,9 +56,8 @@ static void test_failed_run_of_a_series(void **state)
     }
 }
 
-static void test_life(void **state)
+TEST_WITH(test_life, on, NULL)
 {
-    (void)state;
     rules_queue("a", "");
     NEWS("queue_task QUEUED - 0 f a");
     assert_string_equal(rules_assign("w1", 0, 1, "f"), "a");
@@ -84,9 +82,8 @@ static void test_life(void **state)
     NEWS("delete_task GONE - %s f a", last);
 }
 
-static void test_report_says_the_function(void **state)
+TEST_WITH(test_report_says_the_function, on, NULL)
 {
-    (void)state;
     rules_queue("a", "");
     rules_queue("b", "retry=1 delay=0");
     rules_assign("w1", 2, 0, "f");
@@ -97,9 +94,8 @@ static void test_report_says_the_function(void **state)
          fence("b"));
 }
 
-static void test_people(void **state)
+TEST_WITH(test_people, on, NULL)
 {
-    (void)state;
     rules_queue("a", "");
     rules_queue("b", "");
     (void)news();
@@ -121,9 +117,8 @@ static void test_people(void **state)
     NEWS("disable_task RUNNING w1 %s f b", fence("b"));
 }
 
-static void test_reaper(void **state)
+TEST_WITH(test_reaper, on, NULL)
 {
-    (void)state;
     rules_queue_at("a", "f", "+0", "+1000", "");
     rules_queue("b", "ttl=10");
     rules_assign("w1", 0, 1, "f");
@@ -148,9 +143,8 @@ static void test_reaper(void **state)
     NEWS("%s", "");
 }
 
-static void test_families(void **state)
+TEST_WITH(test_families, on, NULL)
 {
-    (void)state;
     rules_queue("a", "");
     rules_queue("b", "after=a");
     rules_queue("c", "after=a anyway=1");
@@ -159,9 +153,8 @@ static void test_families(void **state)
     NEWS("stop_task STOPPED - 0 * a; settle FAILED - 0 * b\nQUEUED - 0 f c");
 }
 
-static void test_broadcast(void **state)
+TEST_WITH(test_broadcast, on, NULL)
 {
-    (void)state;
     rules_queue("a", "cast=1");
     (void)news();
     EXPECT("1 0", "fire", "10");
@@ -176,12 +169,11 @@ static void test_broadcast(void **state)
 }
 
 /* One call, many tasks: as few entries as hold them. */
-static void test_split(void **state)
+TEST_WITH(test_split, on, NULL)
 {
     enum { N = 600 };
     static char ids[N][8];
     static const char *args[1 + 6 * N];
-    (void)state;
     args[0] = "0";
     for (int i = 0; i < N; i++) {
         snprintf(ids[i], sizeof(ids[i]), "t%d", i);
@@ -200,9 +192,8 @@ static void test_split(void **state)
           "local _,f=string.gsub(t,'t%d+','') return f");
 }
 
-static void test_cap(void **state)
+TEST_WITH(test_cap, on, NULL)
 {
-    (void)state;
     EXPECT("OK", "keep_events", "100");
     for (int i = 0; i < 700; i++) {
         const char *id = rules_text("t%d", i);
@@ -214,7 +205,7 @@ static void test_cap(void **state)
     assert_in_range(n, 100, 200); /* about */
 }
 
-static void test_off(void **state)
+TEST(test_off)
 {
     rules_clean(state);
     rules_queue("a", "");
@@ -233,11 +224,10 @@ static void test_off(void **state)
 }
 
 /* What is wrong with the stream is no reason to keep a task waiting. */
-static void test_in_the_way(void **state)
+TEST_WITH(test_in_the_way, on, NULL)
 {
     const char *const plain[] = {"0", "a", "f", "+0", "", "", "{}"};
     const char *const ruled[] = {"0", "b", "f", "+0", "", "level=1", "{}"};
-    (void)state;
     REDIS("OK", "SET {stint:main}:events x");
     assert_string_equal(rules_raw("queue_task", 7, plain), "");
     assert_string_equal(rules_raw("queue_task", 7, ruled), "");
@@ -245,9 +235,8 @@ static void test_in_the_way(void **state)
     assert_string_equal(rules_assign("w1", 2, 0, "f"), "b a");
 }
 
-static void test_reader(void **state)
+TEST_WITH(test_reader, on, NULL)
 {
-    (void)state;
     EXPECT("HELD ", "fleet_reader", "r", "me", "1000", "");
     EXPECT("HELD 5-0.1", "fleet_reader", "r", "me", "1000", "5-0.1");
     EXPECT("TAKEN 5-0.1", "fleet_reader", "r", "you", "1000", "");
@@ -262,9 +251,4 @@ static void test_reader(void **state)
     EXPECT_START("-INVALID", "fleet_reader", "r", "me", "1000", "a b");
 }
 
-#define ON(f) cmocka_unit_test_setup(f, on)
-
-RULES_MAIN(ON(test_life), ON(test_failed_run_of_a_series),
-           ON(test_report_says_the_function), ON(test_people), ON(test_reaper),
-           ON(test_families), ON(test_broadcast), ON(test_split), ON(test_cap),
-           RULES_TEST(test_off), ON(test_in_the_way), ON(test_reader))
+RULES_MAIN()

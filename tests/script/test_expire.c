@@ -2,13 +2,12 @@
 /* expire: QUEUED, ASSIGNED -> EXPIRED, past their stop_time. */
 #include "rules.h"
 
-static void test_from_every_state(void **state)
+TEST(test_from_every_state)
 {
     static const char *const froms[] = {"QUEUED",    "ASSIGNED", "RUNNING",
                                         "COMPLETED", "FAILED",   "TIMEOUT",
                                         "STOPPED"};
 
-    (void)state;
     for (int i = 0; i < 7; i++) {
         for (int ruled = 0; ruled < 2; ruled++) {
             rules_clean(NULL);
@@ -35,9 +34,8 @@ static void test_from_every_state(void **state)
     }
 }
 
-static void test_prefetched_is_stale_then(void **state)
+TEST(test_prefetched_is_stale_then)
 {
-    (void)state;
     rules_queue_at("a", "f", "+0", "+1000", "");
     rules_assign("w1", 0, 1, "f");
     const char *ticket = rules_text("%s", rules_ticket("a"));
@@ -50,9 +48,8 @@ static void test_prefetched_is_stale_then(void **state)
     assert_string_equal(rules_digest(), before);
 }
 
-static void test_limit(void **state)
+TEST(test_limit)
 {
-    (void)state;
     for (int i = 0; i < 5; i++)
         rules_queue_at(rules_text("t%d", i), "f", "+0", "+1000",
                        i == 4 ? "disabled=1" : "");
@@ -64,9 +61,8 @@ static void test_limit(void **state)
     REDIS("5", "ZCARD {stint:main}:finished");
 }
 
-static void test_above_maxmemory(void **state)
+TEST(test_above_maxmemory)
 {
-    (void)state;
     rules_queue_at("a", "f", "+0", "+1000", "");
     rules_now += 1001;
     REDIS("OK", "CONFIG SET maxmemory 1");
@@ -75,11 +71,10 @@ static void test_above_maxmemory(void **state)
 }
 
 /* A large task that nobody knows stands where only its function tells. */
-static void test_large_and_parked(void **state)
+TEST(test_large_and_parked)
 {
     const char *large = rules_text("{\"args\":[\"%03000d\"]}", 0);
 
-    (void)state;
     EXPECT("", "queue_task", "0", "a", "odd", "+0", "+1000", "", large);
     assert_string_equal(rules_assign("w1", 1, 0, "f"), "");
     REDIS("a", "ZRANGE {stint:main}:queued:0:odd 0 -1");
@@ -89,6 +84,4 @@ static void test_large_and_parked(void **state)
     REDIS("0", "EXISTS {stint:main}:queued:0:odd {stint:main}:levels");
 }
 
-RULES_MAIN(RULES_TEST(test_from_every_state),
-           RULES_TEST(test_prefetched_is_stale_then), RULES_TEST(test_limit),
-           RULES_TEST(test_above_maxmemory), RULES_TEST(test_large_and_parked))
+RULES_MAIN()

@@ -4,9 +4,8 @@
 
 #define TASK "f {}"
 
-static void test_children(void **state)
+TEST(test_children)
 {
-    (void)state;
     rules_queue("alone", "");
     rules_queue("p", "");
     rules_queue("a", "after=p");
@@ -25,9 +24,8 @@ static void test_children(void **state)
 }
 
 /* Also those that were told, as long as the parent is kept. */
-static void test_ended(void **state)
+TEST(test_ended)
 {
-    (void)state;
     rules_queue("p", "ttl=1000");
     rules_queue("a", "after=p");
     rules_run_once("p", "COMPLETED");
@@ -38,4 +36,4 @@ static void test_ended(void **state)
     EXPECT_ALL("COMPLETED 0 - - 0 0 0 -  []", "family", "10", "p");
 }
 
-RULES_MAIN(RULES_TEST(test_children), RULES_TEST(test_ended))
+RULES_MAIN()

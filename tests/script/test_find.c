@@ -1,19 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* stint_search and stint_act: what fits, page by page, over groups and parts, and
  * changing all of it without missing any. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
-#include <cmocka.h>
 #include <hiredis/hiredis.h>
 
 #include <stint/stint.h>
 
+#include "../test.h"
 #include "server.h"
 
 #define MANY 100000
@@ -101,9 +93,8 @@ static const char *find(struct stint_search_options o)
 
 /* ---- What fits --------------------------------------------------------------- */
 
-static void test_filters(void **state)
+TEST(test_filters)
 {
-    (void)state;
     queue("{\"function\":\"f\",\"id\":\"a\",\"tags\":[\"x\",\"y/"
           "z\"],\"task_name\":"
           "\"Mein Büro\",\"args\":[\"Grüße \\\"du\\\"\\u0001\",42,1.5,true]}");
@@ -142,9 +133,8 @@ static void test_filters(void **state)
     FINDS("b2", .id = "b", .text = "g", .scheduled = 1, .group = "main");
 }
 
-static void test_shown(void **state)
+TEST(test_shown)
 {
-    (void)state;
     queue("{\"function\":\"f\",\"id\":\"a\",\"tags\":[\"x\"],\"priority\":-7,"
           "\"period\":2.5,\"cronline\":\"0 3 * * "
           "*\",\"timezone\":\"Europe/Rome\","
@@ -162,10 +152,9 @@ static void test_shown(void **state)
     stint_status_free(t);
 }
 
-static void test_wrong_options(void **state)
+TEST(test_wrong_options)
 {
     char *cursor;
-    (void)state;
     char big[300];
     memset(big, 'a', sizeof(big) - 1);
     big[sizeof(big) - 1] = '\0';
@@ -252,9 +241,8 @@ static int64_t page_cost(struct stint_search_options *o, char **next,
     return after.commands - before.commands;
 }
 
-static void test_every_page_costs_the_same(void **state)
+TEST(test_every_page_costs_the_same)
 {
-    (void)state;
     fill(MANY);
     struct seen seen = {0, 0};
     struct stint_search_options o = OPTIONS(.group = "main", .limit = 1000);
@@ -275,9 +263,8 @@ static void test_every_page_costs_the_same(void **state)
     assert_in_range(most, 1, first + 4 * 8);
 }
 
-static void test_a_call_is_bounded(void **state)
+TEST(test_a_call_is_bounded)
 {
-    (void)state;
     fill(MANY);
     struct stint_search_options o =
         OPTIONS(.group = "main", .text = "nosuch", .scan = 3000);
@@ -292,9 +279,8 @@ static void test_a_call_is_bounded(void **state)
 }
 
 /* More than Redis hands out of a set at once. */
-static void test_what_a_worker_holds(void **state)
+TEST(test_what_a_worker_holds)
 {
-    (void)state;
     freeReplyObject(redisCommand(redis, "ZADD {stint:main}:workers 9e15 w1"));
     for (int i = 0; i < 700; i++) {
         freeReplyObject(
@@ -400,9 +386,8 @@ static void queue_many(int n)
     free(tasks);
 }
 
-static void test_none_is_missed(void **state)
+TEST(test_none_is_missed)
 {
-    (void)state;
     queue_many(2400);
     struct stint_search_options odd = OPTIONS(.tag = "odd");
     struct stint_acted a = ACT("stop", odd, .dry_run = 1);
@@ -432,10 +417,9 @@ static void test_none_is_missed(void **state)
     assert_int_equal(n_of(OPTIONS(.limit = 1)), 1200);
 }
 
-static void test_actions_refused(void **state)
+TEST(test_actions_refused)
 {
     char *cursor;
-    (void)state;
     const struct stint_search_options running = OPTIONS(.status = "RUNNING"),
                                       failed = OPTIONS(.status = "FAILED");
     const struct stint_act_options wrong[] = {
@@ -462,10 +446,9 @@ static void hear(const char *group, const char *id, const struct stint_err *why,
     sprintf(told + strlen(told), "%s %d;", id, why != NULL ? why->code : 0);
 }
 
-static void test_some_fail(void **state)
+TEST(test_some_fail)
 {
     char told[200] = "", wanted[200];
-    (void)state;
     queue("{\"function\":\"f\",\"id\":\"p\",\"start_time\":\"+1h\"}");
     queue("{\"function\":\"f\",\"id\":\"c\",\"depends_on\":[\"p\"]}");
     struct stint_acted a =
@@ -493,12 +476,11 @@ static int part_paused(int part, int parts, const struct stint_stats *t,
     return 0;
 }
 
-static void test_pause_all_parts(void **state)
+TEST(test_pause_all_parts)
 {
     int64_t since = 0;
     int n = 0;
     struct stint_why why;
-    (void)state;
     assert_int_equal(stint_set_parts(s, "main", 4, &err), 0);
     queue("{\"function\":\"f\",\"id\":\"a\"}");
     assert_int_equal(stint_pause_group(s, "main", &err), 0);
@@ -516,18 +498,4 @@ static void test_pause_all_parts(void **state)
     assert_int_equal(err.code, STINT_INVALID);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(test_filters, clean),
-        cmocka_unit_test_setup(test_shown, clean),
-        cmocka_unit_test_setup(test_wrong_options, clean),
-        cmocka_unit_test_setup(test_every_page_costs_the_same, clean),
-        cmocka_unit_test_setup(test_a_call_is_bounded, clean),
-        cmocka_unit_test_setup(test_what_a_worker_holds, clean),
-        cmocka_unit_test_setup(test_none_is_missed, clean),
-        cmocka_unit_test_setup(test_actions_refused, clean),
-        cmocka_unit_test_setup(test_some_fail, clean),
-        cmocka_unit_test_setup(test_pause_all_parts, clean)};
-    return cmocka_run_group_tests(tests, up, down);
-}
+TEST_MAIN(.up = up, .down = down, .before = clean)

@@ -13,9 +13,8 @@ static const char *beat(const char *worker, const char *lease)
     return ASK_ALL("fleet_heartbeat", worker, "{}", lease);
 }
 
-static void test_order(void **state)
+TEST(test_order)
 {
-    (void)state;
     assert_string_equal(beat("a", "60000"), "1 []");
     EXPECT("OK", "fleet_command", "disable", "a");
     EXPECT("OK", "fleet_command", "resume", "a");
@@ -28,9 +27,8 @@ static void test_order(void **state)
     }
 }
 
-static void test_acknowledged_by_number(void **state)
+TEST(test_acknowledged_by_number)
 {
-    (void)state;
     beat("a", "60000");
     EXPECT("OK", "fleet_command", "disable", "a");
     EXPECT("OK", "fleet_command", "resume", "a");
@@ -43,9 +41,8 @@ static void test_acknowledged_by_number(void **state)
 
 /* One that comes when the queue is empty stands above all before, also if
  * Redis's clock went back meanwhile. */
-static void test_numbers_grow(void **state)
+TEST(test_numbers_grow)
 {
-    (void)state;
     beat("a", "9000000");
     EXPECT("OK", "fleet_command", "disable", "a");
     EXPECT("OK", "fleet_command", "resume", "a");
@@ -56,9 +53,8 @@ static void test_numbers_grow(void **state)
     assert_non_null(strstr(left, " kill]"));
 }
 
-static void test_who_is_not_there(void **state)
+TEST(test_who_is_not_there)
 {
-    (void)state;
     beat("a", "60000");
     beat("b", "1000");
     beat("c", "60000");
@@ -71,9 +67,8 @@ static void test_who_is_not_there(void **state)
     REDIS("1", "EXISTS {stint}:signal:a");
 }
 
-static void test_no_such_command(void **state)
+TEST(test_no_such_command)
 {
-    (void)state;
     beat("a", "60000");
     const char *before = rules_digest();
     EXPECT_START("-INVALID", "fleet_command", "dance", "a");
@@ -81,9 +76,8 @@ static void test_no_such_command(void **state)
 }
 
 /* The newest hundred. */
-static void test_bounded(void **state)
+TEST(test_bounded)
 {
-    (void)state;
     beat("a", "60000");
     for (int i = 0; i < 150; i++) {
         rules_now++;
@@ -94,9 +88,8 @@ static void test_bounded(void **state)
           "ZREVRANGE {stint}:commands:a 0 0");
 }
 
-static void test_leaving(void **state)
+TEST(test_leaving)
 {
-    (void)state;
     beat("a", "60000");
     EXPECT("OK", "fleet_command", "terminate", "a");
     beat("a", "0");
@@ -106,9 +99,8 @@ static void test_leaving(void **state)
 }
 
 /* One that never came back is forgotten an hour later, by another's beat. */
-static void test_forgotten(void **state)
+TEST(test_forgotten)
 {
-    (void)state;
     beat("a", "1000");
     EXPECT("OK", "fleet_command", "terminate", "a");
     rules_now += HOUR;
@@ -120,7 +112,4 @@ static void test_forgotten(void **state)
     REDIS("b", "HKEYS {stint}:workers");
 }
 
-RULES_MAIN(RULES_TEST(test_order), RULES_TEST(test_acknowledged_by_number),
-           RULES_TEST(test_numbers_grow), RULES_TEST(test_who_is_not_there),
-           RULES_TEST(test_no_such_command), RULES_TEST(test_bounded),
-           RULES_TEST(test_leaving), RULES_TEST(test_forgotten))
+RULES_MAIN()

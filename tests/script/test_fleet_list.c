@@ -74,9 +74,8 @@ static int walk(const char *what, const char *key, char p, int renew)
     return 0;
 }
 
-static void test_groups(void **state)
+TEST(test_groups)
 {
-    (void)state;
     for (int ties = 1; ties <= MANY; ties *= 50) {
         rules_clean(NULL);
         fill("groups", 'g', MANY, ties);
@@ -89,18 +88,16 @@ static void test_groups(void **state)
     assert_non_null(strstr(words, " g0003 8 g0004 "));
 }
 
-static void test_workers(void **state)
+TEST(test_workers)
 {
-    (void)state;
     fill("leases", 'w', MANY, 3);
     assert_int_equal(walk("workers", "leases", 'w', 0), MANY);
 }
 
 /* What older callers ask for. */
-static void test_older_callers(void **state)
+TEST(test_older_callers)
 {
     char seen[10000] = {0};
-    (void)state;
     fill("groups", 'g', MANY, 1);
     fill("leases", 'w', 3, 1);
     const char *words = ASK("fleet_list", "0");
@@ -113,11 +110,10 @@ static void test_older_callers(void **state)
 
 /* A worker hears of its own groups and of all in parts each time, of the others
  * in turn. */
-static void test_heartbeats(void **state)
+TEST(test_heartbeats)
 {
     char seen[10000] = {0};
     int n = 0;
-    (void)state;
     fill("groups", 'g', MANY, 1);
     rules_redis("HSET {stint}:parts g1234 4");
     for (int i = 0; i < 4; i++) {
@@ -166,7 +162,7 @@ static void add_workers(redisContext *c, int n)
     }
 }
 
-static void test_library(void **state)
+TEST(test_library)
 {
     struct server server;
     struct stint_options o = STINT_OPTIONS_INIT;
@@ -175,7 +171,6 @@ static void test_library(void **state)
     struct stint_err err = {0};
     int n = 0;
     size_t told = 0;
-    (void)state;
     server_start(&server);
     o.url = server.url;
     stint *s = stint_open(&o, &err);
@@ -207,6 +202,4 @@ static void test_library(void **state)
     server_stop(&server);
 }
 
-RULES_MAIN(RULES_TEST(test_groups), RULES_TEST(test_workers),
-           RULES_TEST(test_older_callers), RULES_TEST(test_heartbeats),
-           cmocka_unit_test(test_library))
+RULES_MAIN()

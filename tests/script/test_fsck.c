@@ -21,9 +21,8 @@ static int faults(const char *id)
     return n;
 }
 
-static void test_healthy(void **state)
+TEST(test_healthy)
 {
-    (void)state;
     for (int i = 0; i < RULES_STATES; i++) {
         rules_clean(NULL);
         rules_bring("a", rules_states[i], "level=3");
@@ -33,7 +32,7 @@ static void test_healthy(void **state)
     }
 }
 
-static void test_damage_is_found(void **state)
+TEST(test_damage_is_found)
 {
     static const struct {
         const char *from, *damage;
@@ -54,7 +53,6 @@ static void test_damage_is_found(void **state)
                 {"COMPLETED", "HDEL {stint:main}:task a"},
                 {"FAILED", "ZADD {stint:main}:queued 1 a"}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
         rules_clean(NULL);
         rules_bring("a", rows[i].from, "");
@@ -68,7 +66,7 @@ static void test_damage_is_found(void **state)
 }
 
 /* Of families, broadcasts and what is to be stopped. */
-static void test_more_damage_is_found(void **state)
+TEST(test_more_damage_is_found)
 {
     static const struct {
         const char *id, *damage;
@@ -84,7 +82,6 @@ static void test_more_damage_is_found(void **state)
                 {"cast@1", "ZREM {stint:main}:workers w1"},
                 {"later", "ZREM {stint:main}:broadcast later"}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
         rules_clean(NULL);
         rules_queue("run", "");
@@ -101,5 +98,4 @@ static void test_more_damage_is_found(void **state)
     }
 }
 
-RULES_MAIN(RULES_TEST(test_healthy), RULES_TEST(test_damage_is_found),
-           RULES_TEST(test_more_damage_is_found))
+RULES_MAIN()

@@ -2,9 +2,8 @@
 /* heartbeat: the lease, and both sides brought into step. */
 #include "rules.h"
 
-static void test_lease(void **state)
+TEST(test_lease)
 {
-    (void)state;
     EXPECT("NEW 0 0 0 0", "heartbeat", "w3", "1000", "0");
     REDIS("1000000001000", "ZSCORE {stint:main}:workers w3");
     rules_now += 1000;
@@ -15,9 +14,8 @@ static void test_lease(void **state)
     EXPECT("OK 0 0 0 0", "heartbeat", "w1", "1000000000000", "0");
 }
 
-static void test_without_a_list_changes_no_task(void **state)
+TEST(test_without_a_list_changes_no_task)
 {
-    (void)state;
     for (int i = 0; i < RULES_STATES; i++) {
         rules_clean(NULL);
         rules_bring("a", rules_states[i], "");
@@ -30,9 +28,8 @@ static void test_without_a_list_changes_no_task(void **state)
     }
 }
 
-static void test_from_every_state(void **state)
+TEST(test_from_every_state)
 {
-    (void)state;
     for (int i = 0; i < RULES_STATES; i++) {
         for (int ruled = 0; ruled < 2; ruled++) {
             const char *rules = ruled ? "level=5" : "";
@@ -63,9 +60,8 @@ static void test_from_every_state(void **state)
     }
 }
 
-static void test_reconcile(void **state)
+TEST(test_reconcile)
 {
-    (void)state;
     rules_queue("a", "");
     rules_queue("b", "");
     rules_queue("c", "");
@@ -85,9 +81,8 @@ static void test_reconcile(void **state)
 
 /* The worker still has an old run of a task it was given again by a reply that
  * was lost: that one is named, and the new one given back. */
-static void test_old_ticket_of_its_own_task(void **state)
+TEST(test_old_ticket_of_its_own_task)
 {
-    (void)state;
     const char *old = rules_bring("a", "RUNNING", "");
     EXPECT("OK", "release", "w1", "a", old);
     assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
@@ -96,9 +91,8 @@ static void test_old_ticket_of_its_own_task(void **state)
     assert_string_equal(rules_status("a"), "QUEUED");
 }
 
-static void test_leaves(void **state)
+TEST(test_leaves)
 {
-    (void)state;
     EXPECT("OK 0 0 0 0", "heartbeat", "w2", "0", "0");
     REDIS("", "ZSCORE {stint:main}:workers w2");
     const char *ticket = rules_bring("a", "RUNNING", "");
@@ -109,9 +103,8 @@ static void test_leaves(void **state)
     EXPECT("STALE", "report", "w1", "a", ticket, "COMPLETED", "{}");
 }
 
-static void test_above_maxmemory(void **state)
+TEST(test_above_maxmemory)
 {
-    (void)state;
     rules_bring("a", "RUNNING", "");
     REDIS("OK", "CONFIG SET maxmemory 1");
     EXPECT("OK 0 0 0 0", "heartbeat", "w1", "1000", "1");
@@ -121,7 +114,7 @@ static void test_above_maxmemory(void **state)
 /* A list gives back what the worker should know of, and nothing that it was
  * assigned since it heard of Redis: such a list comes from a connection that is
  * dead. An older worker, which does not say, gives back all. */
-static void test_list_is_older_than_assign(void **state)
+TEST(test_list_is_older_than_assign)
 {
     static const struct {
         const char *listed, *answer, *status;
@@ -134,7 +127,6 @@ static void test_list_is_older_than_assign(void **state)
         {"1r", "OK 0 0 0 0", "QUEUED"},
         {"1 ", "OK 0 0 0 0", "QUEUED"},
     };
-    (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
         char listed[40];
         rules_clean(NULL);
@@ -147,9 +139,8 @@ static void test_list_is_older_than_assign(void **state)
 }
 
 /* A fence may run ahead of a clock that went back: that tells nothing. */
-static void test_list_and_clock_that_went_back(void **state)
+TEST(test_list_and_clock_that_went_back)
 {
-    (void)state;
     rules_bring("a", "RUNNING", "");
     rules_now -= 5000;
     EXPECT("OK 0 0 0 0", "heartbeat", "w1", "1000", "1 1");
@@ -158,9 +149,8 @@ static void test_list_and_clock_that_went_back(void **state)
 }
 
 /* It takes nothing new; the flag goes with the next heartbeat without it. */
-static void test_rests(void **state)
+TEST(test_rests)
 {
-    (void)state;
     EXPECT("OK 0 0 0 0", "heartbeat", "w1", "1000", "0r");
     REDIS("w1", "ZRANGE {stint:main}:resting 0 -1");
     EXPECT("OK 0 0 0 0", "heartbeat", "w1", "1000", "1r");
@@ -173,9 +163,8 @@ static void test_rests(void **state)
 }
 
 /* All words at once: lapsed, cast, two lost, one to stop. */
-static void test_reply(void **state)
+TEST(test_reply)
 {
-    (void)state;
     const char *ticket = rules_bring("a", "RUNNING", "");
     EXPECT("STOPPING", "stop_task", "a");
     rules_queue("b", "cast=1");
@@ -187,13 +176,12 @@ static void test_reply(void **state)
 }
 
 /* What it does not hold goes back in steps; the count tells that there is more. */
-static void test_gives_back_in_steps(void **state)
+TEST(test_gives_back_in_steps)
 {
     enum { N = 300 };
     static char ids[N][8];
     const char *args[1 + 6 * N] = {"0"};
 
-    (void)state;
     for (int i = 0; i < N; i++) {
         const char *const task[] = {ids[i], "f", "+0", "", "", "{}"};
         snprintf(ids[i], sizeof(ids[i]), "t%d", i);
@@ -208,12 +196,4 @@ static void test_gives_back_in_steps(void **state)
     REDIS("300", "ZCARD {stint:main}:queued");
 }
 
-RULES_MAIN(RULES_TEST(test_lease),
-           RULES_TEST(test_without_a_list_changes_no_task),
-           RULES_TEST(test_from_every_state), RULES_TEST(test_reconcile),
-           RULES_TEST(test_old_ticket_of_its_own_task), RULES_TEST(test_leaves),
-           RULES_TEST(test_above_maxmemory),
-           RULES_TEST(test_list_is_older_than_assign),
-           RULES_TEST(test_list_and_clock_that_went_back),
-           RULES_TEST(test_rests), RULES_TEST(test_reply),
-           RULES_TEST(test_gives_back_in_steps))
+RULES_MAIN()

@@ -1,19 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* stint_measures, stint_history and stint_rates: what they make of what is kept,
  * also over the parts of a group. Samples and counts are put there by hand. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
-#include <cmocka.h>
 #include <hiredis/hiredis.h>
 
 #include <stint/stint.h>
 
+#include "../test.h"
 #include "server.h"
 
 #define STEP 10000
@@ -86,9 +78,8 @@ static int see(const struct stint_measure *m, void *arg)
     return 0;
 }
 
-static void measures_of_all_parts_are_added(void **state)
+TEST(measures_of_all_parts_are_added)
 {
-    (void)state;
     struct seen s = {0};
     assert_int_equal(stint_set_parts(handle, "two", 2, &err), 0);
     say("HSET {stint:two}:measures q1 3 qs 6 C10 2 F19 1 rs 9000 L 1 "
@@ -149,9 +140,8 @@ static int keep(const struct stint_point *p, void *arg)
 
 /* Points lie between the samples, what has not changed is told again, and a
  * count that is smaller than before tells nothing. */
-static void points_of_a_group(void **state)
+TEST(points_of_a_group)
 {
-    (void)state;
     static struct points h;
     int64_t step_ms = 0, now = redis_ms() / STEP;
     static const char *const rows[] = {
@@ -207,9 +197,8 @@ static int keep_rate(const struct stint_rate *r, void *arg)
     return 0;
 }
 
-static void rates_of_the_last_minute(void **state)
+TEST(rates_of_the_last_minute)
 {
-    (void)state;
     struct stint_rate r;
     struct stint_task_options o = STINT_TASK_OPTIONS_INIT;
     char id[STINT_ID_LEN + 1];
@@ -259,11 +248,4 @@ static void rates_of_the_last_minute(void **state)
     freeReplyObject(left);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(measures_of_all_parts_are_added),
-        cmocka_unit_test(points_of_a_group),
-        cmocka_unit_test(rates_of_the_last_minute)};
-    return cmocka_run_group_tests(tests, up, down);
-}
+TEST_MAIN(.up = up, .down = down)

@@ -29,10 +29,9 @@ static void end_tasks(int n)
           rules_text("%" PRId64, rules_now));
 }
 
-static void test_bytes(void **state)
+TEST(test_bytes)
 {
     static const char *const args[] = {"150", "1000000"};
-    (void)state;
     int64_t before = used_memory();
     end_tasks(IDS);
     rules_now += 1;
@@ -50,4 +49,4 @@ static void test_bytes(void **state)
                  "f", "+0", "", "", "{}");
 }
 
-RULES_MAIN(RULES_TEST(test_bytes))
+RULES_MAIN()

@@ -2,9 +2,8 @@
 /* limits: what is set, and who waits. */
 #include "rules.h"
 
-static void test_counts(void **state)
+TEST(test_counts)
 {
-    (void)state;
     EXPECT("0", "limits", "0");
     EXPECT("OK", "set_limit", "api", "running", "2", "rate", "9", "per",
            "60000");
@@ -16,4 +15,4 @@ static void test_counts(void **state)
     EXPECT("0 db  0 0 0 0", "limits", "0", "db"); /* nothing is set */
 }
 
-RULES_MAIN(RULES_TEST(test_counts))
+RULES_MAIN()

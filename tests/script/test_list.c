@@ -22,9 +22,8 @@ static int lists(const char *status, const char *fn, const char *id)
     return 0;
 }
 
-static void test_every_status(void **state)
+TEST(test_every_status)
 {
-    (void)state;
     for (int i = 0; i < RULES_STATES; i++) {
         rules_clean(NULL);
         rules_bring("a", rules_states[i], i % 2 ? "level=2" : "");
@@ -38,9 +37,8 @@ static void test_every_status(void **state)
     }
 }
 
-static void test_disabled_and_parked(void **state)
+TEST(test_disabled_and_parked)
 {
-    (void)state;
     rules_queue("off", "disabled=1");
     rules_queue_at("odd", "g", "+0", "", "");
     assert_string_equal(rules_assign("w1", 1, 0, "f"), "");
@@ -50,9 +48,8 @@ static void test_disabled_and_parked(void **state)
     assert_false(lists("QUEUED", "g", "off"));
 }
 
-static void test_steps(void **state)
+TEST(test_steps)
 {
-    (void)state;
     for (int i = 0; i < 5; i++)
         rules_queue(rules_text("t%d", i), "");
     EXPECT_START("2 2 t0 ", "list", "QUEUED", "", "2", "");
@@ -62,5 +59,4 @@ static void test_steps(void **state)
     EXPECT("", "list", "QUEUED", "", "2", "3 0");
 }
 
-RULES_MAIN(RULES_TEST(test_every_status), RULES_TEST(test_disabled_and_parked),
-           RULES_TEST(test_steps))
+RULES_MAIN()

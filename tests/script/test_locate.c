@@ -1,19 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /* An id alone, in two groups: nothing is changed or shown, both groups are named.
  * In one group, of many, it is found. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
-#include <cmocka.h>
-
 #include <hiredis/hiredis.h>
 #include <stint/stint.h>
 
+#include "../test.h"
 #include "server.h"
 
 static struct server server;
@@ -114,9 +105,8 @@ static int call(int nth, const char *group, const char *id,
     }
 }
 
-static void in_two_groups(void **state)
+TEST(in_two_groups)
 {
-    (void)state;
     char *before = digest();
     for (int i = 0; i <= 10; i++) {
         struct stint_err err = {0};
@@ -135,9 +125,8 @@ static void in_two_groups(void **state)
     }
 }
 
-static void in_one_group(void **state)
+TEST(in_one_group)
 {
-    (void)state;
     for (int i = 7; i <= 10; i++) {
         struct stint_err err = {0};
         if (call(i, NULL, "once", &err))
@@ -152,10 +141,9 @@ static void in_one_group(void **state)
     assert_int_equal(stint_stop_task(s, NULL, "twice", &err), 0);
 }
 
-static void as_a_parent(void **state)
+TEST(as_a_parent)
 {
     struct stint_err err = {0};
-    (void)state;
     assert_int_equal(queue("c", "x", "[\"twice\"]", &err), -1);
     assert_int_equal(err.code, STINT_INVALID);
     assert_non_null(strstr(err.text, "groups a and b"));
@@ -198,13 +186,12 @@ static void delete_other(size_t done, size_t total, void *arg)
     delete_one(done, total, arg);
 }
 
-static void gone_meanwhile(void **state)
+TEST(gone_meanwhile)
 {
     const char *const ids[] = {"once", "stopped"};
     struct heard h = {0};
     struct stint_err err = {0};
     size_t other = 0;
-    (void)state;
     assert_int_equal(queue("c", "stopped", NULL, &err), 0);
     assert_int_equal(stint_stop_task(s, "c", "stopped", &err), 0);
     assert_int_equal(
@@ -221,12 +208,11 @@ static void gone_meanwhile(void **state)
 
 /* A group that this user may not look into does not keep others from being
  * found. */
-static void with_a_group_that_is_closed(void **state)
+TEST(with_a_group_that_is_closed)
 {
     struct stint_options o = STINT_OPTIONS_INIT;
     struct stint_err err = {0};
     char url[200];
-    (void)state;
     freeReplyObject(redisCommand(
         redis, "ACL SETUSER few on >pw +@all ~{stint} ~{stint}:* ~{stint:b}*"));
     snprintf(url, sizeof(url), "unix://few:pw@%s",
@@ -241,12 +227,4 @@ static void with_a_group_that_is_closed(void **state)
     stint_close(few);
 }
 
-#define TEST(f) cmocka_unit_test_setup(f, fill)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {TEST(in_two_groups), TEST(in_one_group),
-                                       TEST(gone_meanwhile), TEST(as_a_parent),
-                                       TEST(with_a_group_that_is_closed)};
-    return cmocka_run_group_tests(tests, up, down);
-}
+TEST_MAIN(.up = up, .down = down, .before = fill)

@@ -4,16 +4,6 @@
  * means: whatever it was, each task is there once, by the id it was given, and
  * who queued it is told so. */
 #define _GNU_SOURCE /* memmem */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
-#include <cmocka.h>
-
 #include <hiredis/hiredis.h>
 #include <netinet/in.h>
 #include <poll.h>
@@ -25,6 +15,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "../test.h"
 #include "server.h"
 
 enum { MANY = 1200, TASKS_MAX = MANY };
@@ -238,33 +229,29 @@ static void queue(int n, int lost_replies, int lost_requests)
     stint_close(s);
 }
 
-static void test_a_reply_is_lost(void **state)
+TEST(test_a_reply_is_lost)
 {
-    (void)state;
     queue(1, 1, 0);
     queue(3, 1, 0);
     queue(3, 3, 0);
 }
 
-static void test_a_request_is_lost(void **state)
+TEST(test_a_request_is_lost)
 {
-    (void)state;
     queue(1, 0, 1);
     queue(3, 0, 1);
     queue(3, 0, 3);
 }
 
-static void test_one_and_the_other(void **state)
+TEST(test_one_and_the_other)
 {
-    (void)state;
     queue(1, 1, 1);
     queue(3, 2, 2);
 }
 
 /* Some of its batches are answered, some are not. */
-static void test_many(void **state)
+TEST(test_many)
 {
-    (void)state;
     queue(MANY, 1, 0);
     queue(MANY, 0, 1);
     queue(MANY, 2, 2);
@@ -272,9 +259,8 @@ static void test_many(void **state)
 
 /* Redis said that it has not looked at the first try: the second one is no
  * repeated call, for which an equal task would be its own. */
-static void test_a_call_is_refused(void **state)
+TEST(test_a_call_is_refused)
 {
-    (void)state;
     struct stint_options o = STINT_OPTIONS_INIT;
     struct stint_task_options t = STINT_TASK_OPTIONS_INIT;
     struct stint_err err = {0};
@@ -294,13 +280,12 @@ static void test_a_call_is_refused(void **state)
 
 /* Meanwhile the task has run, and is pruned: it is not queued again, and that is
  * no fault. */
-static void test_it_has_run_since(void **state)
+TEST(test_it_has_run_since)
 {
     struct stint_options o = STINT_OPTIONS_INIT;
     struct stint_task_options t = STINT_TASK_OPTIONS_INIT;
     struct stint_err err = {0};
     char path[128];
-    (void)state;
     o.url = url;
     o.timeout_s = 20;
     t.function = "f";
@@ -324,14 +309,4 @@ static void test_it_has_run_since(void **state)
     stint_close(s);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_it_has_run_since),
-        cmocka_unit_test(test_a_reply_is_lost),
-        cmocka_unit_test(test_a_request_is_lost),
-        cmocka_unit_test(test_one_and_the_other),
-        cmocka_unit_test(test_many),
-        cmocka_unit_test(test_a_call_is_refused)};
-    return cmocka_run_group_tests(tests, up, down);
-}
+TEST_MAIN(.up = up, .down = down)

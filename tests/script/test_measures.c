@@ -13,9 +13,8 @@ static const char *function_field(const char *kind, const char *fn)
 }
 #define OF(n, kind, fn) assert_string_equal(function_field(kind, fn), n)
 
-static void test_straight_to_running(void **state)
+TEST(test_straight_to_running)
 {
-    (void)state;
     rules_queue("a", "");
     rules_queue("b", "");
     rules_queue("c", "level=3");
@@ -38,9 +37,8 @@ static void test_straight_to_running(void **state)
     FIELD("1", "functions");
 }
 
-static void test_prefetched_are_counted_at_their_start(void **state)
+TEST(test_prefetched_are_counted_at_their_start)
 {
-    (void)state;
     rules_queue("a", "");
     rules_queue("b", "");
     rules_now += 1;
@@ -62,11 +60,10 @@ static void test_prefetched_are_counted_at_their_start(void **state)
     OF("7", "rs", "f");
 }
 
-static void test_each_status_and_nothing_twice(void **state)
+TEST(test_each_status_and_nothing_twice)
 {
     static const char *const words[] = {"COMPLETED", "FAILED", "TIMEOUT",
                                         "STOPPED"};
-    (void)state;
     for (int i = 0; i < 4; i++) {
         const char *id = rules_text("t%d", i), *kind;
         rules_queue(id, i % 2 ? "level=1" : "");
@@ -83,9 +80,8 @@ static void test_each_status_and_nothing_twice(void **state)
     FIELD("4", "q1");
 }
 
-static void test_older_workers_do_not_tell(void **state)
+TEST(test_older_workers_do_not_tell)
 {
-    (void)state;
     rules_queue("a", "");
     rules_queue("b", "");
     assert_string_equal(rules_assign("w1", 1, 1, "f"), "a b");
@@ -98,7 +94,7 @@ static void test_older_workers_do_not_tell(void **state)
     FIELD("1", "C1");
 }
 
-static void test_what_is_said_is_checked(void **state)
+TEST(test_what_is_said_is_checked)
 {
     static const char *const wrong[] = {"COMPLETED f",
                                         "COMPLETED @",
@@ -107,7 +103,6 @@ static void test_what_is_said_is_checked(void **state)
                                         "NONE @f",
                                         "FAILED !x @f",
                                         "@f"};
-    (void)state;
     const char *ticket = rules_bring("a", "RUNNING", "");
     const char *before = rules_digest();
     for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++)
@@ -118,9 +113,8 @@ static void test_what_is_said_is_checked(void **state)
     EXPECT("OK", "report", "w1", "a", ticket, longer, "");
 }
 
-static void test_repeats_and_retries_are_runs(void **state)
+TEST(test_repeats_and_retries_are_runs)
 {
-    (void)state;
     rules_queue("a", "repeats=2 retry=1 period=1000 delay=1000");
     const char *results = "FCC";
     for (int i = 0; i < 3; i++) {
@@ -138,9 +132,8 @@ static void test_repeats_and_retries_are_runs(void **state)
     REDIS("1", "HGET {stint:main}:ended COMPLETED");
 }
 
-static void test_parts_of_a_broadcast_are_runs(void **state)
+TEST(test_parts_of_a_broadcast_are_runs)
 {
-    (void)state;
     rules_queue("b", "cast=1");
     EXPECT("1 0", "fire", "9");
     assert_string_equal(rules_assign("w1", 0, 0, "f"), "b@1");
@@ -153,9 +146,8 @@ static void test_parts_of_a_broadcast_are_runs(void **state)
     OF("1", "F1", "f");
 }
 
-static void test_lost_with_the_worker(void **state)
+TEST(test_lost_with_the_worker)
 {
-    (void)state;
     rules_queue("a", "crashes=1");
     rules_queue("p", "");
     assert_string_equal(rules_assign("w1", 1, 1, "f"), "a p");
@@ -168,9 +160,8 @@ static void test_lost_with_the_worker(void **state)
 }
 
 /* 200 functions are told apart, one more is another one. */
-static void test_functions_are_bounded(void **state)
+TEST(test_functions_are_bounded)
 {
-    (void)state;
     for (int i = 0; i < 205; i++) {
         const char *fn = rules_text("f%03d", i);
         rules_queue_at(fn, fn, "+0", "", "");
@@ -193,9 +184,8 @@ static void test_functions_are_bounded(void **state)
 }
 
 /* Measures are no reason for a call to fail. */
-static void test_a_wrong_key_does_no_harm(void **state)
+TEST(test_a_wrong_key_does_no_harm)
 {
-    (void)state;
     rules_queue("a", "");
     rules_redis("SET {stint:main}:measures x");
     const char *args[] = {"w1", "t", "1", "0", "f"};
@@ -207,9 +197,8 @@ static void test_a_wrong_key_does_no_harm(void **state)
 
 /* ---- Samples ---------------------------------------------------------------- */
 
-static void test_samples_once_a_step_and_when_it_is_another(void **state)
+TEST(test_samples_once_a_step_and_when_it_is_another)
 {
-    (void)state;
     EXPECT("3", "sample"); /* of nothing, to count from */
     EXPECT("0", "sample");
     rules_queue("a", "");
@@ -233,9 +222,8 @@ static void test_samples_once_a_step_and_when_it_is_another(void **state)
 }
 
 /* Forgotten, or Redis was emptied: the reaper may remember the group. */
-static void test_a_group_that_has_nothing_keeps_no_samples(void **state)
+TEST(test_a_group_that_has_nothing_keeps_no_samples)
 {
-    (void)state;
     rules_redis("DEL {stint:main}:workers");
     EXPECT("0", "sample");
     REDIS("", "KEYS {stint:main}*");
@@ -243,9 +231,8 @@ static void test_a_group_that_has_nothing_keeps_no_samples(void **state)
     EXPECT("3", "sample");
 }
 
-static void test_rings_are_bounded(void **state)
+TEST(test_rings_are_bounded)
 {
-    (void)state;
     rules_now = RULES_START / HOUR * HOUR + HOUR; /* steps of all begin */
     for (int i = 0; i < 365; i++) {
         rules_queue(rules_text("t%d", i), "");
@@ -255,9 +242,8 @@ static void test_rings_are_bounded(void **state)
     REDIS("360", "LLEN {stint:main}:history:hour");
 }
 
-static void test_history_tells_now_and_then(void **state)
+TEST(test_history_tells_now_and_then)
 {
-    (void)state;
     EXPECT("3", "sample");
     long long then = rules_now;
     rules_queue("a", "");
@@ -289,9 +275,8 @@ static void test_history_tells_now_and_then(void **state)
     assert_memory_equal(ASK("history", "hour", "0"), now, strlen(now));
 }
 
-static void test_measures_tells_all_fields(void **state)
+TEST(test_measures_tells_all_fields)
 {
-    (void)state;
     EXPECT("0", "measures", "0", "100");
     rules_queue("a", "");
     rules_now += 3;
@@ -304,18 +289,4 @@ static void test_measures_tells_all_fields(void **state)
     assert_null(strstr(words, "functions"));
 }
 
-RULES_MAIN(RULES_TEST(test_straight_to_running),
-           RULES_TEST(test_prefetched_are_counted_at_their_start),
-           RULES_TEST(test_each_status_and_nothing_twice),
-           RULES_TEST(test_older_workers_do_not_tell),
-           RULES_TEST(test_what_is_said_is_checked),
-           RULES_TEST(test_repeats_and_retries_are_runs),
-           RULES_TEST(test_parts_of_a_broadcast_are_runs),
-           RULES_TEST(test_lost_with_the_worker),
-           RULES_TEST(test_functions_are_bounded),
-           RULES_TEST(test_a_wrong_key_does_no_harm),
-           RULES_TEST(test_samples_once_a_step_and_when_it_is_another),
-           RULES_TEST(test_a_group_that_has_nothing_keeps_no_samples),
-           RULES_TEST(test_rings_are_bounded),
-           RULES_TEST(test_history_tells_now_and_then),
-           RULES_TEST(test_measures_tells_all_fields))
+RULES_MAIN()

@@ -4,19 +4,13 @@
  * This file has a getaddrinfo of its own. Row 60 of the catalogue. */
 #include <dlfcn.h>
 #include <netdb.h>
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdatomic.h>
-#include <stddef.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <time.h>
 
-#include <cmocka.h>
 #include <event2/event.h>
 #include <hiredis/hiredis.h>
 
+#include "../test.h"
 #include "redis/conf.h"
 #include "redis/store.h"
 #include "server.h"
@@ -137,14 +131,13 @@ static int server_port(const struct server *server)
     return 0;
 }
 
-static void test_sync(void **state)
+TEST(test_sync)
 {
     struct stint_err err = {0};
     struct server server;
     struct conf conf;
     char url[60];
 
-    (void)state;
     srand((unsigned)clock_mono_us());
     server_start(&server);
     snprintf(url, sizeof(url), "redis://redis.test:%d", server_port(&server));
@@ -172,7 +165,7 @@ static void test_sync(void **state)
     server_stop(&server);
 }
 
-static void test_async(void **state)
+TEST(test_async)
 {
     struct stint_err err = {0};
     struct seen seen = {.connected = -1};
@@ -181,7 +174,6 @@ static void test_async(void **state)
     char url[60];
     const struct timeval tick = {0, 10000};
 
-    (void)state;
     server_start(&server);
     snprintf(url, sizeof(url), "redis://redis.test:%d", server_port(&server));
     assert_int_equal(conf_parse_url(&conf, url, &err), 0);
@@ -229,9 +221,4 @@ static void test_async(void **state)
     server_stop(&server);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_sync),
-                                       cmocka_unit_test(test_async)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
-}
+TEST_MAIN(NO_FIXTURES)

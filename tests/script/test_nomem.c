@@ -7,20 +7,13 @@
  * or done: asked for again, it is done once. */
 #include <inttypes.h>
 #include <limits.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
-#include <cmocka.h>
 #include <event2/event.h>
 #include <hiredis/hiredis.h>
 
 #include <stint/stint.h>
 
+#include "../test.h"
 #include "redis/script.h"
 #include "scarce.h"
 #include "server.h"
@@ -994,17 +987,15 @@ static int teardown(void **state)
     return rc;
 }
 
-static void every_allocation_may_fail(void **state)
+TEST(every_allocation_may_fail)
 {
-    (void)state;
     for (size_t i = 0; i < SCENARIOS; i++)
         scenario_run(&scenarios[i], SCARCE_MEMORY);
 }
 
 /* Of some that open a connection first, or have to make it anew. */
-static void every_socket_may_fail(void **state)
+TEST(every_socket_may_fail)
 {
-    (void)state;
     for (size_t i = 0; i < SCENARIOS; i++) {
         const struct scenario *c = &scenarios[i];
         if (c->act == act_open || c->act == act_queue || c->act == act_status ||
@@ -1030,10 +1021,9 @@ static void calls_run(const struct scenario *c, struct want w, unsigned seed)
 }
 
 /* Why a zone is refused depends on what fails. */
-static void every_system_call_may_fail(void **state)
+TEST(every_system_call_may_fail)
 {
     struct want w = {.what = SCARCE_CALLS};
-    (void)state;
     for (size_t i = 0; i < SCENARIOS; i++)
         if (scenarios[i].act != act_task_wrong)
             calls_run(&scenarios[i], w, (unsigned)i);
@@ -1048,9 +1038,8 @@ static int is_for_loops(const struct scenario *c)
            c->act != act_task_wrong && c->act != act_cron;
 }
 
-static void on_a_loop_too(void **state)
+TEST(on_a_loop_too)
 {
-    (void)state;
     for (size_t i = 0; i < SCENARIOS; i++) {
         struct want w = {.what = SCARCE_MEMORY, .is_async = 1};
         if (!is_for_loops(&scenarios[i]))
@@ -1064,11 +1053,10 @@ static void on_a_loop_too(void **state)
 
 /* Those that do not stand for others, as they take their time to connect again;
  * all, if all are asked for. */
-static void calls_on_a_loop_too(void **state)
+TEST(calls_on_a_loop_too)
 {
     struct want w = {.what = SCARCE_CALLS, .is_async = 1};
     const char *all = getenv("STINT_TORTURE");
-    (void)state;
     for (size_t i = 0; i < SCENARIOS; i++)
         if (all != NULL ? is_for_loops(&scenarios[i])
                         : scenarios[i].act == act_queue ||
@@ -1077,14 +1065,4 @@ static void calls_on_a_loop_too(void **state)
             calls_run(&scenarios[i], w, (unsigned)i);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_allocation_may_fail),
-        cmocka_unit_test(every_system_call_may_fail),
-        cmocka_unit_test(on_a_loop_too),
-        cmocka_unit_test(calls_on_a_loop_too),
-        cmocka_unit_test(every_socket_may_fail),
-    };
-    return cmocka_run_group_tests(tests, setup, teardown);
-}
+TEST_MAIN(.up = setup, .down = teardown)

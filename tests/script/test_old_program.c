@@ -3,21 +3,13 @@
  * (tests/golden/VERSION/include) and runs with today's library. Structs may have
  * grown since: what it reads is where it was, and nothing is written behind what
  * it has room for. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <signal.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <stint/stint.h>
 
+#include "../test.h"
 #include "server.h"
 
 #define GUARD "behind it"
@@ -93,7 +85,7 @@ static int see_worker(const struct stint_worker_status *w, void *arg)
     return 0;
 }
 
-static void tasks_are_queued_and_seen(void **state)
+TEST(tasks_are_queued_and_seen)
 {
     struct stint_task_options o = STINT_TASK_OPTIONS_INIT;
     struct stint_list_options l = STINT_LIST_OPTIONS_INIT;
@@ -102,7 +94,6 @@ static void tasks_are_queued_and_seen(void **state)
     const char *ids[] = {id};
     size_t failed = 1;
     int n = 0;
-    (void)state;
     o.function = "seven";
     o.id = "twice";
     o.repeats = 2;
@@ -128,7 +119,7 @@ static void tasks_are_queued_and_seen(void **state)
 }
 
 /* Structs without a size that the program has on its stack. */
-static void nothing_is_written_behind_a_struct(void **state)
+TEST(nothing_is_written_behind_a_struct)
 {
     struct {
         struct stint_why of;
@@ -152,7 +143,6 @@ static void nothing_is_written_behind_a_struct(void **state)
     } why_not = {.guard = GUARD};
     struct stint_cron_options cron = STINT_CRON_OPTIONS_INIT;
     struct stint_task_options bad = STINT_TASK_OPTIONS_INIT;
-    (void)state;
     assert_int_equal(stint_why(s, "main", "twice", &why.of, &err), 0);
     assert_string_equal(why.of.status, "COMPLETED");
     assert_string_equal(why.guard, GUARD);
@@ -173,11 +163,4 @@ static void nothing_is_written_behind_a_struct(void **state)
     assert_string_equal(why_not.guard, GUARD);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(tasks_are_queued_and_seen),
-        cmocka_unit_test(nothing_is_written_behind_a_struct),
-    };
-    return cmocka_run_group_tests(tests, setup, teardown);
-}
+TEST_MAIN(.up = setup, .down = teardown)

@@ -22,13 +22,12 @@ static void check_order(const char *wanted)
     assert_string_equal(rules_assign("w1", 100, 0, "f"), wanted);
 }
 
-static void test_calls(void **state)
+TEST(test_calls)
 {
     static const char *const rules[] = {"", "level=5", "retry=1",
                                         "level=-3 repeats=2"};
     static const char *const starts[] = {"+0", "-20", "999999999000", "+50",
                                          "1000000000060"};
-    (void)state;
     for (size_t i = 0; i < sizeof(rules) / sizeof(*rules); i++)
         for (size_t k = 0; k < sizeof(starts) / sizeof(*starts); k++) {
             rules_clean(NULL);
@@ -38,12 +37,11 @@ static void test_calls(void **state)
         }
 }
 
-static void test_one_call(void **state)
+TEST(test_one_call)
 {
     static const char *const starts[] = {"+0", "+50", "1000000000050"};
     const char *args[1 + 6 * 100];
     char wanted[100 * 5] = "", texts[100][8];
-    (void)state;
     for (size_t k = 0; k < 3; k++) {
         rules_clean(NULL);
         *wanted = '\0';
@@ -67,9 +65,8 @@ static void test_one_call(void **state)
 
 /* A time that was named stays within its ms: of more than a thousand tasks those
  * behind are in the order of their ids. */
-static void test_many_at_a_time(void **state)
+TEST(test_many_at_a_time)
 {
-    (void)state;
     for (int i = 1100; i > 0; i--)
         rules_queue_at(rules_text("t%04d", i), "f", "1000000000050", "", "");
     REDIS("1100", "ZCOUNT {stint:main}:queued 1000000000050 (1000000000051");
@@ -79,9 +76,8 @@ static void test_many_at_a_time(void **state)
 }
 
 /* What is due in this ms is due, though its score is above it. */
-static void test_nothing_is_late(void **state)
+TEST(test_nothing_is_late)
 {
-    (void)state;
     rules_queue("b", "");
     rules_queue("a", "");
     rules_queue("d", "level=2");
@@ -95,7 +91,7 @@ static void test_nothing_is_late(void **state)
 }
 
 /* Only scores have a turn: clients read whole ms. */
-static void test_times_are_whole(void **state)
+TEST(test_times_are_whole)
 {
     static const char *const asked[][12] = {
         {"task_status", "1", "a"},
@@ -104,7 +100,6 @@ static void test_times_are_whole(void **state)
         {"list", "", "", "10", ""},
         {"assign", "w1", "t", "0", "0", "f"},
         {"search", "10", "", "", "", "", "", "", "", "", "", ""}};
-    (void)state;
     rules_queue("b", "");
     rules_queue("a", "");
     EXPECT("OK", "delete_task", "b");
@@ -124,9 +119,8 @@ static void test_times_are_whole(void **state)
     REDIS("w 1000000000000", "ZRANGE {stint:main}:wake 0 0 WITHSCORES");
 }
 
-static void test_children(void **state)
+TEST(test_children)
 {
-    (void)state;
     rules_queue("p", "");
     assert_string_equal(rules_assign("w1", 1, 0, "f"), "p");
     queue_each("+0", "after=p");
@@ -136,9 +130,8 @@ static void test_children(void **state)
 }
 
 /* Held back and released, of another priority, parked: each keeps its turn. */
-static void test_places(void **state)
+TEST(test_places)
 {
-    (void)state;
     queue_each("+0", "disabled=1");
     rules_now += 10;
     for (int i = N - 1; i >= 0; i--)
@@ -154,10 +147,9 @@ static void test_places(void **state)
 }
 
 /* Given back by its worker, tried again, queued anew. */
-static void test_lives(void **state)
+TEST(test_lives)
 {
     const char *args[1 + 2 * N] = {"w1"}, *report[1 + 4 * N] = {"w1"};
-    (void)state;
     queue_each("+0", "retry=9 delay=1000");
     assert_string_equal(rules_assign("w1", 2, 50, "f"), IN_ORDER);
     for (int i = 0; i < N; i++) {
@@ -187,9 +179,8 @@ static void test_lives(void **state)
 }
 
 /* Tasks that an older version has queued, with whole ms. */
-static void test_older_data(void **state)
+TEST(test_older_data)
 {
-    (void)state;
     rules_queue("b", "");
     rules_queue("c", "");
     REDIS("0", "ZADD {stint:main}:queued 1000000000000 c");
@@ -197,8 +188,4 @@ static void test_older_data(void **state)
     check_order("b c a");
 }
 
-RULES_MAIN(RULES_TEST(test_calls), RULES_TEST(test_one_call),
-           RULES_TEST(test_many_at_a_time), RULES_TEST(test_nothing_is_late),
-           RULES_TEST(test_times_are_whole), RULES_TEST(test_children),
-           RULES_TEST(test_places), RULES_TEST(test_lives),
-           RULES_TEST(test_older_data))
+RULES_MAIN()

@@ -27,9 +27,8 @@
 
 /* ---- Names and numbers --------------------------------------------------- */
 
-static void test_slot(void **state)
+TEST(test_slot)
 {
-    (void)state;
     /* What CLUSTER KEYSLOT says of these, and the check value of the CRC. */
     assert_int_equal(part_slot("foo"), 12182);
     assert_int_equal(part_slot("somekey"), 11058);
@@ -41,12 +40,11 @@ static void test_slot(void **state)
     assert_int_equal(part_of_id("foo", 256), 12182 % 256);
 }
 
-static void test_names(void **state)
+TEST(test_names)
 {
     char name[STINT_NAME_LEN + 1], ref[] = "main~12/a/b", plain[] = "main/a";
     char alone[] = "a";
 
-    (void)state;
     part_name(name, "main", 0);
     assert_string_equal(name, "main");
     part_name(name, name, 255);
@@ -67,9 +65,8 @@ static void test_names(void **state)
 
 /* ---- The guard ---------------------------------------------------------- */
 
-static void test_guard(void **state)
+TEST(test_guard)
 {
-    (void)state;
     const char *before = rules_digest();
     EXPECT("-PARTS 1", "queue_task", "0 8", F("a"));
     assert_string_equal(rules_digest(), before);
@@ -89,9 +86,8 @@ static void test_guard(void **state)
 
 /* ---- Closing and opening ------------------------------------------------ */
 
-static void test_close_and_open(void **state)
+TEST(test_close_and_open)
 {
-    (void)state;
     EXPECT("OK 1 0 1 0 0 0 -", "set_parts", "see", "-");
     EXPECT("OK 1 0 1 0 0 0", "set_parts", "close", "t1", "4", "4");
     EXPECT("OK 1 1 4 0 0 0 t1", "set_parts", "see", "-");
@@ -113,9 +109,8 @@ static void test_close_and_open(void **state)
 
 /* The reaper looks after all parts that workers may have served: one may have died
  * in a part that the group has no more, or did not get. */
-static void test_the_reaper_hears_of_former_parts(void **state)
+TEST(test_the_reaper_hears_of_former_parts)
 {
-    (void)state;
     assert_null(strstr(ASK("wake", "w1"), "0/-/- "));
     rules_queue("a", "");
     EXPECT("HELD 1 0 1 1 0 0", "set_parts", "close", "t1", "5", "5");
@@ -126,9 +121,8 @@ static void test_the_reaper_hears_of_former_parts(void **state)
     assert_non_null(strstr(ASK("wake", "w1"), " 0/-/- 5"));
 }
 
-static void test_every_state_holds(void **state)
+TEST(test_every_state_holds)
 {
-    (void)state;
     for (int i = 0; i < RULES_STATES; i++) {
         rules_clean(NULL);
         rules_bring("a", rules_states[i], "");
@@ -138,9 +132,8 @@ static void test_every_state_holds(void **state)
 }
 
 /* The id is kept for an hour or two: a client's retry must find it. */
-static void test_kept_ids_hold(void **state)
+TEST(test_kept_ids_hold)
 {
-    (void)state;
     rules_queue("a", "ttl=1000");
     rules_run_once("a", "COMPLETED");
     rules_now += 2000;
@@ -151,9 +144,8 @@ static void test_kept_ids_hold(void **state)
 }
 
 /* What another group still has to be told, a part serves to its end. */
-static void test_messages_hold(void **state)
+TEST(test_messages_hold)
 {
-    (void)state;
     rules_queue("a", "after=other/p");
     EXPECT("OK", "delete_task", "a");
     EXPECT("HELD 1 0 1 0 0 0", "set_parts", "close", "t", "2", "2");
@@ -161,9 +153,8 @@ static void test_messages_hold(void **state)
     EXPECT_START("OK ", "set_parts", "close", "t", "2", "2");
 }
 
-static void test_taken_over(void **state)
+TEST(test_taken_over)
 {
-    (void)state;
     EXPECT("OK 1 0 1 0 0 0", "set_parts", "close", "t1", "16", "16");
     EXPECT("OK 1 1 16 0 0 0", "set_parts", "close", "t2", "3", "3");
     EXPECT("OK 1 1 16 0 0 0 t2", "set_parts", "see", "-"); /* reach is kept */
@@ -174,9 +165,8 @@ static void test_taken_over(void **state)
 }
 
 /* From a dead connection: its change is over, or another one has begun. */
-static void test_a_late_close_closes_nothing(void **state)
+TEST(test_a_late_close_closes_nothing)
 {
-    (void)state;
     EXPECT("OK 1 0 1 0 0 0 -", "set_parts", "see", "-");
     EXPECT("OK 1 0 1 0 0 0", "set_parts", "close", "t1", "2", "2", "-");
     EXPECT("OK 1 1 2 0 0 0", "set_parts", "close", "t1", "2", "2", "-");
@@ -195,9 +185,8 @@ static void test_a_late_close_closes_nothing(void **state)
 #define TAKE(text) "set_parts", "take", "-", "1", "1", text
 
 /* A part that is not paused any more wakes workers, as resume_group does. */
-static void test_settings(void **state)
+TEST(test_settings)
 {
-    (void)state;
     EXPECT("OK 1 0 1 0 0 0 ", "set_parts", "settings", "-");
     rules_queue("a", "");
     EXPECT("OK 1 0 1 1 0 0", TAKE("paused=999 events=50"));
@@ -216,9 +205,8 @@ static void test_settings(void **state)
 }
 
 /* Part 0 opens only with the settings that the others have taken over. */
-static void test_open_with_settings(void **state)
+TEST(test_open_with_settings)
 {
-    (void)state;
     EXPECT("OK 1 0 1 0 0 0", "set_parts", "close", "t1", "4", "4");
     EXPECT_START("1", "pause_group", "");
     EXPECT("CHANGED 1 1 4 0 0 0", "set_parts", "open", "t1", "4", "4", "");
@@ -232,9 +220,8 @@ static void test_open_with_settings(void **state)
 
 #define FLEET(text) ASK("fleet_heartbeat", "", "{}", "0", text)
 
-static void test_fleet(void **state)
+TEST(test_fleet)
 {
-    (void)state;
     assert_string_equal(FLEET("main"), "0 main");
     assert_string_equal(FLEET("main 8 t1"), "0 main 8");
     assert_string_equal(FLEET("main 4"), "0 main 8");
@@ -251,9 +238,8 @@ static void test_fleet(void **state)
 
 /* ---- Families, and fsck ------------------------------------------------- */
 
-static void test_families(void **state)
+TEST(test_families)
 {
-    (void)state;
     AT("main~1", REDIS("OK", "SET {stint:main~1}:parts 2");
        EXPECT("", "queue_task", "0 2", "p", "f", "+0", "", "", "{}"));
     rules_queue("kid", "after=main~1/p");
@@ -270,9 +256,8 @@ static void test_families(void **state)
        assert_non_null(strstr(words, "no task main/no")));
 }
 
-static void test_fsck(void **state)
+TEST(test_fsck)
 {
-    (void)state;
     rules_queue("foo", ""); /* 12182: part 2 of 4 */
     EXPECT("2 0:state 1", "fsck", "1", "0", "100", "2", "4");
     EXPECT("2 0:state 1 foo: is in part 3, but belongs into part 2", "fsck",
@@ -383,13 +368,12 @@ static void changer_killed(const char *url, unsigned seed)
     _exit(0);
 }
 
-static void test_everybody(void **state)
+TEST(test_everybody)
 {
     struct server server;
     pid_t pids[QUEUERS + CHANGERS + 1];
     int n = 0;
 
-    (void)state;
     server_start(&server);
     for (unsigned i = 0; i <= QUEUERS + CHANGERS; i++) {
         pids[n] = fork();
@@ -418,12 +402,4 @@ static void test_everybody(void **state)
     server_stop(&server);
 }
 
-RULES_MAIN(cmocka_unit_test(test_slot), cmocka_unit_test(test_names),
-           RULES_TEST(test_guard), RULES_TEST(test_close_and_open),
-           RULES_TEST(test_the_reaper_hears_of_former_parts),
-           RULES_TEST(test_every_state_holds), RULES_TEST(test_kept_ids_hold),
-           RULES_TEST(test_messages_hold), RULES_TEST(test_taken_over),
-           RULES_TEST(test_a_late_close_closes_nothing),
-           RULES_TEST(test_settings), RULES_TEST(test_open_with_settings),
-           RULES_TEST(test_fleet), RULES_TEST(test_families),
-           RULES_TEST(test_fsck), cmocka_unit_test(test_everybody))
+RULES_MAIN()

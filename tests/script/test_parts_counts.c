@@ -1,19 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /* What a group has counted does not depend on over how many parts it is spread
  * today: 1, 4, 1 and 4 in turn. And what is forgotten is gone in all of them. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
-#include <cmocka.h>
-
 #include <hiredis/hiredis.h>
 #include <stint/stint.h>
 
+#include "../test.h"
 #include "redis/part.h"
 #include "server.h"
 
@@ -182,9 +173,8 @@ static void set_parts(int n)
     assert_int_equal(faults, 0);
 }
 
-static void counts_stay(void **state)
+TEST(counts_stay)
 {
-    (void)state;
     sample_parts();
     run_eight("a");
     counts_are(8);
@@ -202,10 +192,9 @@ static void counts_stay(void **state)
     counts_are(24);
 }
 
-static void nothing_is_left(void **state)
+TEST(nothing_is_left)
 {
     struct stint_err err = {0};
-    (void)state;
     assert_int_equal(stint_pause_group(s, "main", &err), 0);
     if (stint_forget_group(s, "main", NULL, &err))
         fail_msg("%s", err.text);
@@ -219,9 +208,4 @@ static void nothing_is_left(void **state)
     freeReplyObject(r);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(counts_stay),
-                                       cmocka_unit_test(nothing_is_left)};
-    return cmocka_run_group_tests(tests, up, down);
-}
+TEST_MAIN(.up = up, .down = down)

@@ -7,9 +7,8 @@
 #define SINCE "1000000000000"
 #define NOW   rules_text("%lld", (long long)rules_now)
 
-static void test_nothing_is_assigned(void **state)
+TEST(test_nothing_is_assigned)
 {
-    (void)state;
     rules_queue("a", "");
     rules_queue("b", "level=5");
     rules_queue_at("c", "f", "+500", "", "");
@@ -26,9 +25,8 @@ static void test_nothing_is_assigned(void **state)
 }
 
 /* An idle worker takes the marker, asks, and leaves none. */
-static void test_markers(void **state)
+TEST(test_markers)
 {
-    (void)state;
     rules_queue_at("odd", "odd", "+0", "", "");
     assert_string_equal(rules_assign("w1", 1, 0, "f"), "");
     rules_queue("b", "");
@@ -45,9 +43,8 @@ static void test_markers(void **state)
 
 /* A task that may kill its worker has a marker of its own, a broadcast that of
  * all. */
-static void test_markers_of_others(void **state)
+TEST(test_markers_of_others)
 {
-    (void)state;
     rules_queue_at("cast", "f", "+9000", "", "cast=1");
     rules_bring("a", "RUNNING", "");
     EXPECT("1 0", "recover", "9", "0", "w1", "{\"how\":\"it crashed\"}");
@@ -59,9 +56,8 @@ static void test_markers_of_others(void **state)
     REDIS("1", "EXISTS {stint:main}:wake:!lost");
 }
 
-static void test_what_goes_on(void **state)
+TEST(test_what_goes_on)
 {
-    (void)state;
     rules_queue_at("late", "f", "+0", "+4500", "level=-1");
     rules_bring("a", "RUNNING", "level=1 repeats=0 period=0");
     rules_bring("p", "ASSIGNED", "level=1");
@@ -75,9 +71,8 @@ static void test_what_goes_on(void **state)
     assert_string_equal(rules_status("late"), "EXPIRED");
 }
 
-static void test_broadcasts_wait(void **state)
+TEST(test_broadcasts_wait)
 {
-    (void)state;
     rules_queue("a", "cast=1");
     EXPECT(SINCE, "pause_group", "");
     EXPECT("0 0", "fire", "9");
@@ -89,9 +84,8 @@ static void test_broadcasts_wait(void **state)
 }
 
 /* A part handed to a worker before waits, too. */
-static void test_parts_wait(void **state)
+TEST(test_parts_wait)
 {
-    (void)state;
     rules_queue("a", "cast=1");
     EXPECT("1 0", "fire", "9");
     EXPECT(SINCE, "pause_group", "");
@@ -100,9 +94,8 @@ static void test_parts_wait(void **state)
     assert_string_equal(rules_assign("w1", 5, 0, "f"), "a@1");
 }
 
-static void test_only_this_group(void **state)
+TEST(test_only_this_group)
 {
-    (void)state;
     EXPECT(SINCE, "pause_group", "");
     rules_group = "other";
     rules_queue("a", "");
@@ -113,9 +106,8 @@ static void test_only_this_group(void **state)
 }
 
 /* Other settings of a group change nothing for assign. */
-static void test_other_settings(void **state)
+TEST(test_other_settings)
 {
-    (void)state;
     rules_redis("HSET {stint:main}:settings events 100");
     rules_queue("a", "");
     assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
@@ -124,7 +116,4 @@ static void test_other_settings(void **state)
     REDIS("events 100", "HGETALL {stint:main}:settings");
 }
 
-RULES_MAIN(RULES_TEST(test_nothing_is_assigned), RULES_TEST(test_markers),
-           RULES_TEST(test_markers_of_others), RULES_TEST(test_what_goes_on),
-           RULES_TEST(test_broadcasts_wait), RULES_TEST(test_parts_wait),
-           RULES_TEST(test_only_this_group), RULES_TEST(test_other_settings))
+RULES_MAIN()

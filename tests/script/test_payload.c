@@ -2,19 +2,11 @@
 /* What people put into tasks: bytes come out as they went in, numbers keep
  * their digits or are refused, what is no text is refused at the edge, and at
  * every limit one less is fine and one more is not. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
-#include <cmocka.h>
 #include <hiredis/hiredis.h>
 
 #include <stint/stint.h>
 
+#include "../test.h"
 #include "bounds.h"
 #include "redis/script.h"
 #include "server.h"
@@ -70,11 +62,10 @@ static redisReply *call(int argc, const char **argv, const size_t *len)
 
 /* What looks like JSON from both ends, and any bytes between: they go through
  * queue_task, assign and task_status and are the same. */
-static void bytes_in_are_bytes_out(void **state)
+TEST(bytes_in_are_bytes_out)
 {
     enum { MOST = 6000 };
     static char rest[MOST + 2];
-    (void)state;
     for (int i = 0; i < 300; i++) {
         char id[16];
         size_t len = (size_t)dice(i % 10 == 0 ? MOST : 40) + 2;
@@ -137,7 +128,7 @@ static const char *kept(const char *json)
     return text;
 }
 
-static void numbers(void **state)
+TEST(numbers)
 {
     static const struct {
         const char *in, *out; /* NULL: refused */
@@ -158,7 +149,6 @@ static void numbers(void **state)
         {"Infinity", NULL},
         {"01", NULL},
     };
-    (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
         char wanted[80];
         const char *got = kept(rows[i].in);
@@ -172,7 +162,7 @@ static void numbers(void **state)
     }
 }
 
-static void what_is_no_text(void **state)
+TEST(what_is_no_text)
 {
     static const char *const bad[] = {
         "\"\\u0000\"",    "\"\xff\"",           "\"\xc3\"",
@@ -181,7 +171,6 @@ static void what_is_no_text(void **state)
         "\xef\xbb\xbf[]", "{\"a\":1,\"a\":2}",  "{\"\\u0000\":1}"};
     struct stint_errors errors;
     struct stint_err err = {0};
-    (void)state;
     for (size_t i = 0; i < sizeof(bad) / sizeof(*bad); i++)
         if (kept(bad[i]) != NULL)
             fail_msg("number %zu is taken: %s", i, bad[i]);
@@ -222,12 +211,11 @@ static stint_task *task_of_bytes(size_t bytes)
     return t;
 }
 
-static void size_of_a_task(void **state)
+TEST(size_of_a_task)
 {
     const size_t most = PAYLOAD_BYTES_MAX - STINT_NAME_LEN - 16;
     struct stint_err err = {0};
     size_t done;
-    (void)state;
     assert_null(task_of_bytes(most + 1));
     for (size_t less = 0; less < 2; less++) {
         stint_task *t = task_of_bytes(most - less);
@@ -243,9 +231,8 @@ static void size_of_a_task(void **state)
     }
 }
 
-static void nesting(void **state)
+TEST(nesting)
 {
-    (void)state;
     for (int depth = 62; depth <= 65; depth++) {
         char json[200] = "";
         for (int i = 0; i < depth - 1; i++) /* args itself is one */
@@ -256,10 +243,9 @@ static void nesting(void **state)
     }
 }
 
-static void sizes_of_batches(void **state)
+TEST(sizes_of_batches)
 {
     static const size_t sizes[] = {1, 999, 1000, 1001, 10000};
-    (void)state;
     for (size_t k = 0; k < sizeof(sizes) / sizeof(*sizes); k++) {
         size_t n = sizes[k], done = 0;
         struct stint_err err = {0};
@@ -288,12 +274,11 @@ static void sizes_of_batches(void **state)
 
 /* ---- Names --------------------------------------------------------------- */
 
-static void names_that_are_none(void **state)
+TEST(names_that_are_none)
 {
     static const char *const bad[] = {"a{b", "a}b", "a*",      "a\n",
                                       "a%s", "a b", "a/b",     "a:b",
                                       "a~1", "",    "\xc3\xbc"};
-    (void)state;
     for (size_t i = 0; i < sizeof(bad) / sizeof(*bad); i++) {
         struct stint_task_options o = STINT_TASK_OPTIONS_INIT;
         struct stint_err err = {0};
@@ -326,12 +311,11 @@ static void name_draw(char *to, const char *of)
 }
 
 /* Two different inputs never give one key. */
-static void keys_do_not_meet(void **state)
+TEST(keys_do_not_meet)
 {
     enum { N = 800 };
     static char keys[N][600], inputs[N][80];
     struct script_caller c;
-    (void)state;
     for (int i = 0; i < N; i++) {
         char space[8], group[8], fn[8];
         int kind = (int)dice(4);
@@ -359,17 +343,4 @@ static void keys_do_not_meet(void **state)
     }
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(bytes_in_are_bytes_out),
-        cmocka_unit_test(numbers),
-        cmocka_unit_test(what_is_no_text),
-        cmocka_unit_test(size_of_a_task),
-        cmocka_unit_test(nesting),
-        cmocka_unit_test(sizes_of_batches),
-        cmocka_unit_test(names_that_are_none),
-        cmocka_unit_test(keys_do_not_meet),
-    };
-    return cmocka_run_group_tests(tests, up, down);
-}
+TEST_MAIN(.up = up, .down = down)

@@ -4,9 +4,8 @@
 
 #define LATER "1000000600000"
 
-static void test_postponed(void **state)
+TEST(test_postponed)
 {
-    (void)state;
     rules_queue("p", "");
     rules_queue_at("c", "f", "+50", "+900000", "level=3 after=p");
     EXPECT("OK", "postpone_task", "c", LATER);
@@ -25,7 +24,7 @@ static void test_postponed(void **state)
     assert_string_equal(rules_assign("w1", 9, 0, "f"), "c");
 }
 
-static void test_refused(void **state)
+TEST(test_refused)
 {
     static const struct {
         const char *status, *rules, *text;
@@ -35,7 +34,6 @@ static void test_refused(void **state)
         {"RUNNING", "", "-STATE it does not wait for others"},
         {"COMPLETED", "", "-STATE it is COMPLETED"}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
         rules_clean(NULL);
         rules_queue_at("p", "f", "+9000", "", "");
@@ -48,4 +46,4 @@ static void test_refused(void **state)
     EXPECT("-INVALID not a time", "postpone_task", "a", "+5");
 }
 
-RULES_MAIN(RULES_TEST(test_postponed), RULES_TEST(test_refused))
+RULES_MAIN()

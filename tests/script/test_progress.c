@@ -2,9 +2,8 @@
 /* progress: the output so far of what runs; nothing of it outlives the run. */
 #include "rules.h"
 
-static void test_from_every_state(void **state)
+TEST(test_from_every_state)
 {
-    (void)state;
     for (int i = 0; i < RULES_STATES; i++) {
         for (int ruled = 0; ruled < 2; ruled++) {
             rules_clean(NULL);
@@ -23,9 +22,8 @@ static void test_from_every_state(void **state)
     }
 }
 
-static void test_stale(void **state)
+TEST(test_stale)
 {
-    (void)state;
     const char *ticket = rules_bring("a", "RUNNING", "");
     const char *before = rules_digest();
     EXPECT("STALE STALE STALE", "progress", "w1", "a", "1 x", "{}", "b", ticket,
@@ -34,9 +32,8 @@ static void test_stale(void **state)
     assert_string_equal(rules_digest(), before);
 }
 
-static void test_seen_while_it_runs(void **state)
+TEST(test_seen_while_it_runs)
 {
-    (void)state;
     const char *ticket = rules_bring("a", "RUNNING", "");
     EXPECT("OK OK", "progress", "w1", "a", ticket, "{\"output\":\"1\"}", "a",
            ticket, "{\"output\":\"2\"}");
@@ -65,9 +62,8 @@ static void assert_gone(const char *status)
     REDIS("0", "HEXISTS {stint:main}:run a");
 }
 
-static void test_ends_with_the_run(void **state)
+TEST(test_ends_with_the_run)
 {
-    (void)state;
     progressed(""); /* without a payload, the default rules or not */
     EXPECT("OK", "report", "w1", "a", rules_ticket("a"), "COMPLETED", "");
     assert_gone("COMPLETED");
@@ -94,9 +90,8 @@ static void test_ends_with_the_run(void **state)
     assert_gone("QUEUED");
 }
 
-static void test_replaced_by_the_result(void **state)
+TEST(test_replaced_by_the_result)
 {
-    (void)state;
     progressed("");
     EXPECT("OK", "report", "w1", "a", rules_ticket("a"), "COMPLETED",
            "{\"result\":1}");
@@ -104,7 +99,4 @@ static void test_replaced_by_the_result(void **state)
     assert_string_equal(rules_field("a", "live"), "");
 }
 
-RULES_MAIN(RULES_TEST(test_from_every_state), RULES_TEST(test_stale),
-           RULES_TEST(test_seen_while_it_runs),
-           RULES_TEST(test_ends_with_the_run),
-           RULES_TEST(test_replaced_by_the_result))
+RULES_MAIN()

@@ -8,9 +8,8 @@
 
 enum { LARGE_BYTES = 200000 };
 
-static void test_from_every_state(void **state)
+TEST(test_from_every_state)
 {
-    (void)state;
     for (int i = 0; i < RULES_STATES; i++) {
         rules_clean(NULL);
         rules_bring("a", rules_states[i], "");
@@ -30,9 +29,8 @@ static void test_from_every_state(void **state)
  * 73 minutes and 20 seconds. */
 #define KEPT_UNTIL (RULES_START + 2 * HOUR - 2800000)
 
-static void test_short_ttl_keeps_the_id(void **state)
+TEST(test_short_ttl_keeps_the_id)
 {
-    (void)state;
     const char *ticket = rules_bring("a", "COMPLETED", "ttl=5000");
     rules_now += 5000;
     EXPECT("1 0", "prune", "100", "1000");
@@ -52,9 +50,8 @@ static void test_short_ttl_keeps_the_id(void **state)
 }
 
 /* Redis forgets them without anybody's help, at the end of the next hour. */
-static void test_kept_ids_expire(void **state)
+TEST(test_kept_ids_expire)
 {
-    (void)state;
     rules_bring("a", "COMPLETED", "ttl=5000");
     rules_now += 5000;
     EXPECT("1 0", "prune", "100", "1000");
@@ -66,9 +63,8 @@ static void test_kept_ids_expire(void **state)
 }
 
 /* The answer to queue_task was lost: the same call again is no other task. */
-static void test_a_repeated_call(void **state)
+TEST(test_a_repeated_call)
 {
-    (void)state;
     static const char *const others[][2] = {
         {"g", "{\"args\":[1]}"}, {"f", "{\"args\":[2]}"}, {"f", "{}"}};
     EXPECT("", "queue_task", "0", "a", "f", "+0", "", "ttl=0",
@@ -91,9 +87,8 @@ static void test_a_repeated_call(void **state)
 }
 
 /* Of a large task the length and both ends are compared. */
-static void test_a_repeated_large_call(void **state)
+TEST(test_a_repeated_large_call)
 {
-    (void)state;
     static char text[LARGE_BYTES + 1];
     memset(text, 'x', LARGE_BYTES);
     memcpy(text, "{\"args\":[\"", 10);
@@ -117,9 +112,8 @@ static void test_a_repeated_large_call(void **state)
 }
 
 /* What others ask of a task is answered while its id is kept. */
-static void test_how_it_ended_is_known(void **state)
+TEST(test_how_it_ended_is_known)
 {
-    (void)state;
     for (int i = 3; i < RULES_STATES; i++)
         rules_bring(rules_states[i], rules_states[i], "ttl=20000");
     rules_now += 20000;
@@ -142,9 +136,8 @@ static void test_how_it_ended_is_known(void **state)
 
 /* Redis's clock was ahead when the task ended: that must not keep the ids of
  * all that follow until then. */
-static void test_an_end_that_is_to_come(void **state)
+TEST(test_an_end_that_is_to_come)
 {
-    (void)state;
     rules_now += 100 * HOUR;
     rules_bring("a", "COMPLETED", "ttl=0");
     rules_now -= 100 * HOUR;
@@ -159,9 +152,8 @@ static void test_an_end_that_is_to_come(void **state)
 }
 
 /* As older versions left them; they go an hour after the end. */
-static void test_ids_of_older_versions(void **state)
+TEST(test_ids_of_older_versions)
 {
-    (void)state;
     const char *ticket = "7 5b8217bdeba5";
     REDIS("1", "HSET {stint:main}:task a -");
     REDIS("1", "HSET {stint:main}:state a %s",
@@ -188,9 +180,8 @@ static void bring_many(int n)
     }
 }
 
-static void test_limit(void **state)
+TEST(test_limit)
 {
-    (void)state;
     bring_many(5);
     rules_now += DAY;
     EXPECT("2 1", "prune", "2", "1000");
@@ -199,9 +190,8 @@ static void test_limit(void **state)
     REDIS("0", "EXISTS {stint:main}:task");
 }
 
-static void test_number_kept(void **state)
+TEST(test_number_kept)
 {
-    (void)state;
     bring_many(6);
     rules_now += 2 * HOUR;
     EXPECT("4 0", "prune", "100", "2");
@@ -209,9 +199,8 @@ static void test_number_kept(void **state)
 }
 
 /* More above the number than one call does: it must say so. */
-static void test_number_kept_says_more(void **state)
+TEST(test_number_kept_says_more)
 {
-    (void)state;
     bring_many(6);
     rules_now += 2 * HOUR;
     EXPECT("2 1", "prune", "2", "2");
@@ -219,9 +208,8 @@ static void test_number_kept_says_more(void **state)
 }
 
 /* Within the hour ids stay, but results above the number go, all of them. */
-static void test_number_kept_within_the_hour(void **state)
+TEST(test_number_kept_within_the_hour)
 {
-    (void)state;
     bring_many(6);
     for (int i = 0; i < 4; i++)
         ASK("prune", "2", "2");
@@ -230,9 +218,8 @@ static void test_number_kept_within_the_hour(void **state)
     EXPECT_START("0 EXISTS", "queue_task", "0", "t00", "f", "+0", "", "", "{}");
 }
 
-static void test_above_maxmemory(void **state)
+TEST(test_above_maxmemory)
 {
-    (void)state;
     rules_bring("a", "COMPLETED", "");
     rules_now += DAY;
     REDIS("OK", "CONFIG SET maxmemory 1");
@@ -240,13 +227,4 @@ static void test_above_maxmemory(void **state)
     assert_string_equal(rules_status("a"), "");
 }
 
-RULES_MAIN(RULES_TEST(test_from_every_state),
-           RULES_TEST(test_short_ttl_keeps_the_id),
-           RULES_TEST(test_kept_ids_expire), RULES_TEST(test_a_repeated_call),
-           RULES_TEST(test_a_repeated_large_call),
-           RULES_TEST(test_how_it_ended_is_known),
-           RULES_TEST(test_an_end_that_is_to_come),
-           RULES_TEST(test_ids_of_older_versions), RULES_TEST(test_limit),
-           RULES_TEST(test_number_kept), RULES_TEST(test_number_kept_says_more),
-           RULES_TEST(test_number_kept_within_the_hour),
-           RULES_TEST(test_above_maxmemory))
+RULES_MAIN()

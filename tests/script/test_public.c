@@ -3,24 +3,16 @@
  * or allowed, and never ends the process. A struct without its size is refused.
  * An error is set by what fails and by nothing else, and no function looks
  * at an older one. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <dirent.h>
 #include <event2/event.h>
 #include <signal.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <stint/stint.h>
 #include <stint/testing.h>
 
+#include "../test.h"
 #include "server.h"
 
 static struct server server;
@@ -409,24 +401,11 @@ static void call_check(size_t i)
         fail_msg("%s failed, and has not set the error", calls[i].name);
 }
 
-static void every_pointer_may_be_null_or_is_refused(void **state)
-{
-    (void)state;
-    for (size_t i = 0; i < N_CALLS; i++) {
-        turn = -1;
-        do {
-            call_check(i);
-            turn++;
-        } while (turn < seen);
-    }
-}
-
-static void no_function_is_forgotten(void **state)
+TEST(no_function_is_forgotten)
 {
     char name[100];
     FILE *f = fopen(SYMBOLS, "r");
     size_t n_names = 0;
-    (void)state;
     assert_non_null(f);
     for (; fscanf(f, "%99s", name) == 1; n_names++) {
         size_t i = 0;
@@ -484,9 +463,8 @@ static size_t call_of(const char *name)
     return i;
 }
 
-static void a_struct_without_its_size_is_refused(void **state)
+TEST(a_struct_without_its_size_is_refused)
 {
-    (void)state;
     turn = -1;
     changed.filter = &searched;
     for (size_t i = 0; i < N_SIZED; i++) {
@@ -526,10 +504,9 @@ static void headers_read(const char *name)
     fclose(f);
 }
 
-static void no_struct_is_forgotten(void **state)
+TEST(no_struct_is_forgotten)
 {
     DIR *dir = opendir(HEADERS);
-    (void)state;
     assert_non_null(dir);
     for (struct dirent *d; (d = readdir(dir)) != NULL;)
         if (d->d_name[0] != '.')
@@ -548,7 +525,7 @@ static void refuses(const char *name)
         fail_msg("%s: %s", name, err.code ? err.text : "went well");
 }
 
-static void words_that_mean_nothing_are_refused(void **state)
+TEST(words_that_mean_nothing_are_refused)
 {
     static const struct {
         const char *name, **word;
@@ -557,7 +534,6 @@ static void words_that_mean_nothing_are_refused(void **state)
                  {"stint_act", &changed.action},
                  {"stint_queue_task", &queued.on_dependency},
                  {"stint_queue_task", &queued.durability}};
-    (void)state;
     for (size_t i = 0; i < sizeof(words) / sizeof(*words); i++) {
         const char *word = *words[i].word;
         *words[i].word = "DONE";
@@ -577,9 +553,8 @@ static void words_that_mean_nothing_are_refused(void **state)
 }
 
 /* In whatever case, as a search takes it. */
-static void a_list_knows_its_words(void **state)
+TEST(a_list_knows_its_words)
 {
-    (void)state;
     err = (struct stint_err){0};
     for (const char *const *word =
              (const char *const[]){"QUEUED", "queued", "", NULL};
@@ -607,14 +582,13 @@ static void on_task(const char *group, const char *name,
     look();
 }
 
-static void a_callback_may_look_by_the_handle(void **state)
+TEST(a_callback_may_look_by_the_handle)
 {
     static const char *const by[] = {
         "stint_doctor",  "stint_graph", "stint_list",  "stint_measures",
         "stint_history", "stint_rates", "stint_parts", "stint_search",
         "stint_stats",   "stint_act"};
     stint_task *t = stint_task_new(&queued, NULL, &err);
-    (void)state;
     turn = -1;
     is_curious = 1;
     changed.on_task = on_task;
@@ -644,11 +618,10 @@ static void a_callback_may_look_by_the_handle(void **state)
 /* ---- An old error ------------------------------------------------------------------ */
 
 /* One struct for all calls, which failed once. */
-static void an_old_error_stops_nothing(void **state)
+TEST(an_old_error_stops_nothing)
 {
     struct stint_task_options o = queued;
     char name[10][STINT_ID_LEN + 1];
-    (void)state;
     o.group_name = "old";
     err = (struct stint_err){STINT_UNREACHABLE, "of before"};
     for (int i = 0; i < 10; i++)
@@ -669,9 +642,8 @@ static void an_old_error_stops_nothing(void **state)
 
 /* ---- A fork ------------------------------------------------------------------------ */
 
-static void a_child_may_close_its_parents_handle(void **state)
+TEST(a_child_may_close_its_parents_handle)
 {
-    (void)state;
     pid_t pid = fork();
     assert_true(pid >= 0);
     if (pid == 0) {
@@ -737,18 +709,16 @@ static int teardown(void **state)
     return 0;
 }
 
-int main(void)
+/* Last, because its calls change what the other tests look at. */
+TEST(every_pointer_may_be_null_or_is_refused)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(no_function_is_forgotten),
-        cmocka_unit_test(no_struct_is_forgotten),
-        cmocka_unit_test(a_struct_without_its_size_is_refused),
-        cmocka_unit_test(words_that_mean_nothing_are_refused),
-        cmocka_unit_test(a_list_knows_its_words),
-        cmocka_unit_test(a_callback_may_look_by_the_handle),
-        cmocka_unit_test(a_child_may_close_its_parents_handle),
-        cmocka_unit_test(an_old_error_stops_nothing),
-        cmocka_unit_test(every_pointer_may_be_null_or_is_refused),
-    };
-    return cmocka_run_group_tests(tests, setup, teardown);
+    for (size_t i = 0; i < N_CALLS; i++) {
+        turn = -1;
+        do {
+            call_check(i);
+            turn++;
+        } while (turn < seen);
+    }
 }
+
+TEST_MAIN(.up = setup, .down = teardown)

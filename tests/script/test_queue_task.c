@@ -5,9 +5,8 @@
 
 #define F(id) id, "f", "+0", "", "", "{}"
 
-static void test_every_state_keeps_its_id(void **state)
+TEST(test_every_state_keeps_its_id)
 {
-    (void)state;
     for (int i = 0; i < RULES_STATES; i++) {
         for (int ruled = 0; ruled < 2; ruled++) {
             rules_clean(NULL);
@@ -24,9 +23,8 @@ static void test_every_state_keeps_its_id(void **state)
     }
 }
 
-static void test_all_or_nothing(void **state)
+TEST(test_all_or_nothing)
 {
-    (void)state;
     rules_queue("old", "");
     const char *before = rules_digest();
     const char *words =
@@ -45,7 +43,7 @@ static void test_all_or_nothing(void **state)
     assert_string_equal(rules_status("good"), "");
 }
 
-static void test_refused(void **state)
+TEST(test_refused)
 {
     static const char *const rows[][6] = {
         {"", "f", "+0", "", "", "{}"},
@@ -64,7 +62,6 @@ static void test_refused(void **state)
         {"a", "f", "+0", "", "", "{"},
         {"a", "f", "+0", "", "", "[]"}};
 
-    (void)state;
     const char *before = rules_digest();
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
         const char *const *r = rows[i];
@@ -77,12 +74,11 @@ static void test_refused(void **state)
 }
 
 /* Rules that are no numbers are refused before anything is written. */
-static void test_rules_that_are_no_numbers(void **state)
+TEST(test_rules_that_are_no_numbers)
 {
     static const char *const rules[] = {"level=x", "ttl=x", "retry=x",
                                         "repeats=1.2.3", "period=-"};
 
-    (void)state;
     for (size_t i = 0; i < sizeof(rules) / sizeof(*rules); i++) {
         const char *before = rules_digest();
         const char *words =
@@ -93,11 +89,10 @@ static void test_rules_that_are_no_numbers(void **state)
     }
 }
 
-static void test_lengths(void **state)
+TEST(test_lengths)
 {
     char id[130];
 
-    (void)state;
     memset(id, 'x', sizeof(id));
     id[129] = '\0';
     EXPECT_START("0 INVALID id ", "queue_task", "0", F(id));
@@ -137,12 +132,11 @@ static void queue_many(int n, const char *again, const char *rules)
     assert_string_equal(rules_call("queue_task", 1 + 6 * n, args), "");
 }
 
-static void test_many(void **state)
+TEST(test_many)
 {
     static const int sizes[] = {1, 250, 251, 1000};
     static const char *const rules[] = {"", "repeats=2", "level=3"};
 
-    (void)state;
     for (int i = 0; i < 4; i++) {
         for (int k = 0; k < 3; k++) {
             rules_clean(NULL);
@@ -164,9 +158,8 @@ static void test_many(void **state)
     REDIS("1000", "ZCARD {stint:main}:queued");
 }
 
-static void test_times_and_records(void **state)
+TEST(test_times_and_records)
 {
-    (void)state;
     rules_queue_at("now", "f", "+0", "", "");
     rules_queue_at("later", "f", "+5000", "", "level=1");
     rules_queue_at("earlier", "f", "-5000", "+9000", "");
@@ -192,9 +185,8 @@ static void test_times_and_records(void **state)
                  "f f {}");
 }
 
-static void test_wake_markers(void **state)
+TEST(test_wake_markers)
 {
-    (void)state;
     rules_queue_at("a", "f", "+5000", "", "");
     REDIS("1000000005000", "ZSCORE {stint:main}:wake w");
     rules_queue_at("b", "f", "+9000", "", "level=3");
@@ -209,18 +201,16 @@ static void test_wake_markers(void **state)
     REDIS("1000000007001", "ZSCORE {stint:main}:wake w");
 }
 
-static void test_above_maxmemory(void **state)
+TEST(test_above_maxmemory)
 {
-    (void)state;
     const char *before = rules_digest();
     REDIS("OK", "CONFIG SET maxmemory 1");
     EXPECT_START("-OOM", "queue_task", "0", F("a"));
     assert_string_equal(rules_digest(), before);
 }
 
-static void test_protocol(void **state)
+TEST(test_protocol)
 {
-    (void)state;
     const char *before = rules_digest();
     const char *words = rules_redis("FCALL stint_queue_task 1 {stint:main} 2 0 "
                                     "0 a f +0 %s %s {}",
@@ -229,9 +219,4 @@ static void test_protocol(void **state)
     assert_string_equal(rules_digest(), before);
 }
 
-RULES_MAIN(RULES_TEST(test_every_state_keeps_its_id),
-           RULES_TEST(test_all_or_nothing), RULES_TEST(test_refused),
-           RULES_TEST(test_rules_that_are_no_numbers), RULES_TEST(test_lengths),
-           RULES_TEST(test_many), RULES_TEST(test_times_and_records),
-           RULES_TEST(test_wake_markers), RULES_TEST(test_above_maxmemory),
-           RULES_TEST(test_protocol))
+RULES_MAIN()

@@ -4,21 +4,13 @@
  * kinds, good and bad, with Redis there and gone, are looked at one by one. */
 #include <dirent.h>
 #include <fcntl.h>
-#include <setjmp.h>
 #include <signal.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include <stint/stint.h>
 
+#include "../test.h"
 #include "server.h"
 
 static struct server server;
@@ -275,11 +267,10 @@ static void embedded(const struct house *h)
 }
 
 /* Signals are at their defaults, so a SIGPIPE would end it. */
-static void a_guest_leaves_everything_alone(void **state)
+TEST(a_guest_leaves_everything_alone)
 {
     struct house house;
     char printed[2000];
-    (void)state;
     house_look(&house);
     output_catch();
     opens(&house);
@@ -316,10 +307,4 @@ static int teardown(void **state)
     return rc;
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_teardown(a_guest_leaves_everything_alone, output_show),
-    };
-    return cmocka_run_group_tests(tests, setup, teardown);
-}
+TEST_MAIN(.up = setup, .down = teardown, .after = output_show)

@@ -736,12 +736,11 @@ static void walk_assert_empty(void)
     assert_int_equal(bad, 0);
 }
 
-static void test_walk(void **state)
+TEST(test_walk)
 {
     const char *steps = getenv("STINT_STEPS");
     int n = steps ? atoi(steps) : STEPS;
 
-    (void)state;
     while (walk.step < n) {
         walk_step();
         walk.step++;
@@ -776,4 +775,5 @@ static int walk_down(void **state)
     return 0;
 }
 
-RULES_MAIN(cmocka_unit_test_setup_teardown(test_walk, walk_up, walk_down))
+TEST_MAIN(.up = rules_up, .down = rules_down, .before = walk_up,
+          .after = walk_down)

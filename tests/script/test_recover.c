@@ -27,9 +27,8 @@ static int times_lost(const char *id)
     return (int)(rules_number(id, "lost") + rules_number(id, "away"));
 }
 
-static void test_from_every_state(void **state)
+TEST(test_from_every_state)
 {
-    (void)state;
     for (int i = 0; i < RULES_STATES; i++) {
         for (int ruled = 0; ruled < 2; ruled++) {
             rules_clean(NULL);
@@ -65,11 +64,10 @@ static void test_from_every_state(void **state)
     }
 }
 
-static void test_third_time(void **state)
+TEST(test_third_time)
 {
     static const char *const after[] = {"QUEUED", "QUEUED", "FAILED"};
 
-    (void)state;
     rules_queue("a", "");
     for (int i = 0; i < 3; i++) {
         ASK("heartbeat", "w1", "1000", "0");
@@ -85,9 +83,8 @@ static void test_third_time(void **state)
     assert_non_null(strstr(rules_redis("HGET {stint:main}:run a"), "w1"));
 }
 
-static void test_limit(void **state)
+TEST(test_limit)
 {
-    (void)state;
     for (int i = 0; i < 5; i++)
         rules_queue(rules_text("t%d", i), "");
     assert_string_equal(rules_assign("w1", 3, 2, "f"), "t0 t1 t2 t3 t4");
@@ -100,9 +97,8 @@ static void test_limit(void **state)
     REDIS("", "ZSCORE {stint:main}:workers w1");
 }
 
-static void test_holds_back(void **state)
+TEST(test_holds_back)
 {
-    (void)state;
     ASK("heartbeat", "w3", "1000", "0");
     rules_queue("a", "");
     assert_string_equal(rules_assign("w3", 1, 0, "f"), "a");
@@ -112,9 +108,8 @@ static void test_holds_back(void **state)
     EXPECT("1 0", "recover", "100", "1000000001001");
 }
 
-static void test_past_stop_time_and_wake(void **state)
+TEST(test_past_stop_time_and_wake)
 {
-    (void)state;
     rules_queue_at("a", "f", "+0", "+1000", "");
     assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
     REDIS("1", "DEL {stint:main}:wake");
@@ -126,16 +121,15 @@ static void test_past_stop_time_and_wake(void **state)
     assert_string_equal(rules_status("a"), "EXPIRED");
 }
 
-static void test_above_maxmemory(void **state)
+TEST(test_above_maxmemory)
 {
-    (void)state;
     rules_bring("a", "RUNNING", "");
     w1_lapses();
     REDIS("OK", "CONFIG SET maxmemory 1");
     EXPECT("1 0", "recover", "100", "0");
 }
 
-static void test_crashes(void **state)
+TEST(test_crashes)
 {
     static const struct {
         const char *rules;
@@ -143,7 +137,6 @@ static void test_crashes(void **state)
     } rows[] = {{"crashes=1", 1}, {"crashes=2", 2}, {"", 3},
                 {"level=1", 3},   {"crashes=5", 5}, {"crashes=-1", 0}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
         rules_clean(NULL);
         rules_queue("a", rows[i].rules);
@@ -159,9 +152,8 @@ static void test_crashes(void **state)
 
 /* Hosts that are often taken away do not make a long task a suspect: ten such losses
  * say as much as one soon after the start. What somebody has set counts all. */
-static void test_long_runs(void **state)
+TEST(test_long_runs)
 {
-    (void)state;
     rules_queue("a", "");
     for (int k = 1; k <= 30; k++) {
         lose("a", 60000);
@@ -181,9 +173,8 @@ static void test_long_runs(void **state)
 }
 
 /* A success makes good what was, and so does a new life. */
-static void test_forgiven(void **state)
+TEST(test_forgiven)
 {
-    (void)state;
     for (int i = 0; i < 2; i++) {
         rules_clean(NULL);
         rules_queue("a", "repeats=2 period=0 retry=1 delay=0");
@@ -204,9 +195,8 @@ static void test_forgiven(void **state)
 }
 
 /* A prefetched task that never began is no crash. */
-static void test_only_running_counts(void **state)
+TEST(test_only_running_counts)
 {
-    (void)state;
     rules_queue("a", "crashes=1");
     for (int i = 0; i < 5; i++) {
         ASK("heartbeat", "w1", "1000000", "0");
@@ -222,7 +212,7 @@ static void test_only_running_counts(void **state)
 }
 
 /* What its supervisor saw goes into the run and the verdict. */
-static void test_evidence(void **state)
+TEST(test_evidence)
 {
     static const struct {
         const char *seen, *run, *verdict;
@@ -242,7 +232,6 @@ static void test_evidence(void **state)
         {"no JSON", "{\"error\":\"its worker w1 was lost\"}", NULL},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
         rules_clean(NULL);
         rules_bring("a", "RUNNING", "crashes=1");
@@ -259,9 +248,8 @@ static void test_evidence(void **state)
 
 /* Named by who saw it die: its lease need not end first, and others' tasks
  * stay where they are. */
-static void test_named(void **state)
+TEST(test_named)
 {
-    (void)state;
     rules_queue("a", "");
     rules_queue("b", "");
     assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
@@ -276,9 +264,8 @@ static void test_named(void **state)
 }
 
 /* What runs and what was prefetched, each with its stop_time. */
-static void test_stop_times_of_both(void **state)
+TEST(test_stop_times_of_both)
 {
-    (void)state;
     for (int i = 0; i < 2; i++) {
         rules_clean(NULL);
         rules_queue_at("a", "f", "+0", "+5000", "");
@@ -296,9 +283,8 @@ static void test_stop_times_of_both(void **state)
 }
 
 /* Nothing of a worker that is gone stays. */
-static void test_leaves_nothing(void **state)
+TEST(test_leaves_nothing)
 {
-    (void)state;
     rules_bring("a", "RUNNING", "");
     EXPECT("STOPPING", "stop_task", "a");
     ASK("heartbeat", "w1", "1000", "0r");
@@ -308,9 +294,8 @@ static void test_leaves_nothing(void **state)
 }
 
 /* A worker that vanished tells nothing of its tasks yet: all run at once. */
-static void test_others_run_at_once(void **state)
+TEST(test_others_run_at_once)
 {
-    (void)state;
     for (int i = 0; i < 6; i++)
         rules_queue(rules_text("t%d", i), i == 5 ? "level=7" : "");
     assert_string_equal(rules_assign("w1", 9, 0, "f"), "t5 t0 t1 t2 t3 t4");
@@ -327,7 +312,7 @@ static void test_others_run_at_once(void **state)
 }
 
 /* What a supervisor saw tells more: SIGKILL is no crash. */
-static void test_seen(void **state)
+TEST(test_seen)
 {
     static const struct {
         const char *seen;
@@ -338,7 +323,6 @@ static void test_seen(void **state)
         {"{\"how\":\"killed by signal 9 (SIGKILL)\",\"signal\":9,\"x\":1}", 0},
         {"", 0}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
         rules_clean(NULL);
         rules_queue("a", "");
@@ -353,9 +337,8 @@ static void test_seen(void **state)
 }
 
 /* As older versions left them: whatever was lost once is a suspect. */
-static void test_older_data(void **state)
+TEST(test_older_data)
 {
-    (void)state;
     rules_queue("a", "");
     REDIS("1", "HSET {stint:main}:state a %s",
           "QUEUED 5 - - 1000000000000 999999999000 1000000000000 lost=2");
@@ -366,11 +349,10 @@ static void test_older_data(void **state)
 }
 
 /* Large tasks are not read to be moved: nobody is told which function it was. */
-static void test_large(void **state)
+TEST(test_large)
 {
     const char *large = rules_text("{\"args\":[\"%03000d\"]}", 0);
 
-    (void)state;
     for (int i = 0; i < 2; i++)
         EXPECT("", "queue_task", "0", i ? "b" : "a", "f", "+0", "", "level=3",
                i ? "{}" : large);
@@ -386,9 +368,8 @@ static void test_large(void **state)
 }
 
 /* One that may be the cause goes to a worker alone, and the others go on. */
-static void test_suspects_are_handed_out_alone(void **state)
+TEST(test_suspects_are_handed_out_alone)
 {
-    (void)state;
     rules_queue("a", "");
     rules_queue("b", "level=7");
     rules_queue("c", "");
@@ -416,14 +397,4 @@ static void test_suspects_are_handed_out_alone(void **state)
     REDIS("0", "EXISTS {stint:main}:suspects");
 }
 
-RULES_MAIN(RULES_TEST(test_from_every_state), RULES_TEST(test_third_time),
-           RULES_TEST(test_limit), RULES_TEST(test_holds_back),
-           RULES_TEST(test_past_stop_time_and_wake),
-           RULES_TEST(test_above_maxmemory), RULES_TEST(test_crashes),
-           RULES_TEST(test_long_runs), RULES_TEST(test_forgiven),
-           RULES_TEST(test_others_run_at_once), RULES_TEST(test_seen),
-           RULES_TEST(test_older_data), RULES_TEST(test_large),
-           RULES_TEST(test_only_running_counts), RULES_TEST(test_evidence),
-           RULES_TEST(test_named), RULES_TEST(test_stop_times_of_both),
-           RULES_TEST(test_leaves_nothing),
-           RULES_TEST(test_suspects_are_handed_out_alone))
+RULES_MAIN()

@@ -81,7 +81,7 @@ static void set_up(void)
 }
 
 /* Row 43. */
-static void test_other_types(void **state)
+TEST(test_other_types)
 {
     static const char *const keys[] = {
         "task",       "state",         "run",         "expiry",    "finished",
@@ -94,7 +94,6 @@ static void test_other_types(void **state)
         "children:n"};
     int n_refused = 0;
 
-    (void)state;
     for (size_t k = 0; k < sizeof(keys) / sizeof(*keys); k++) {
         for (size_t c = 0; c < sizeof(calls) / sizeof(*calls); c++) {
             set_up();
@@ -115,11 +114,10 @@ static void test_other_types(void **state)
 }
 
 /* Row 38. What is not refused is whole: fsck looks at it. */
-static void test_no_memory(void **state)
+TEST(test_no_memory)
 {
     int n_refused = 0;
 
-    (void)state;
     for (size_t c = 0; c < sizeof(calls) / sizeof(*calls); c++) {
         set_up();
         const char *id = strstr(calls[c], " p !") ? "p" : "a";
@@ -139,9 +137,8 @@ static void test_no_memory(void **state)
 }
 
 /* Row 37: what is there drains. */
-static void test_drains_without_memory(void **state)
+TEST(test_drains_without_memory)
 {
-    (void)state;
     for (int i = 0; i < 20; i++)
         rules_queue(rules_text("t%d", i), i % 2 ? "level=1" : "");
     REDIS("OK", "CONFIG SET maxmemory 1");
@@ -162,5 +159,4 @@ static void test_drains_without_memory(void **state)
     REDIS("0", "EXISTS {stint:main}:task");
 }
 
-RULES_MAIN(RULES_TEST(test_other_types), RULES_TEST(test_no_memory),
-           RULES_TEST(test_drains_without_memory))
+RULES_MAIN()

@@ -2,9 +2,8 @@
 /* release: ASSIGNED, RUNNING -> QUEUED, due as it was; nothing is burned. */
 #include "rules.h"
 
-static void test_from_every_state(void **state)
+TEST(test_from_every_state)
 {
-    (void)state;
     for (int i = 0; i < RULES_STATES; i++) {
         for (int ruled = 0; ruled < 2; ruled++) {
             rules_clean(NULL);
@@ -27,9 +26,8 @@ static void test_from_every_state(void **state)
     }
 }
 
-static void test_stale(void **state)
+TEST(test_stale)
 {
-    (void)state;
     const char *old = rules_bring("a", "RUNNING", "");
     EXPECT("OK STALE STALE", "release", "w1", "a", old, "a", old, "none", old);
     assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
@@ -41,9 +39,8 @@ static void test_stale(void **state)
 }
 
 /* An old ticket and the good one in one call, whichever comes first. */
-static void test_stale_beside_a_good_one(void **state)
+TEST(test_stale_beside_a_good_one)
 {
-    (void)state;
     const char *old = rules_bring("a", "RUNNING", "");
     EXPECT("OK", "release", "w1", "a", old);
     assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
@@ -53,9 +50,8 @@ static void test_stale_beside_a_good_one(void **state)
     REDIS("2", "LLEN {stint:main}:run:a");
 }
 
-static void test_burns_nothing(void **state)
+TEST(test_burns_nothing)
 {
-    (void)state;
     rules_queue("a", "retry=1 period=0");
     for (int i = 0; i < 9; i++) {
         assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
@@ -73,9 +69,8 @@ static void test_burns_nothing(void **state)
     assert_string_equal(rules_status("a"), "FAILED");
 }
 
-static void test_stop_time_and_wake(void **state)
+TEST(test_stop_time_and_wake)
 {
-    (void)state;
     rules_queue_at("a", "f", "+0", "+1000", "");
     assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
     REDIS("1", "DEL {stint:main}:wake");
@@ -86,16 +81,12 @@ static void test_stop_time_and_wake(void **state)
     assert_string_equal(rules_status("a"), "EXPIRED");
 }
 
-static void test_above_maxmemory(void **state)
+TEST(test_above_maxmemory)
 {
-    (void)state;
     const char *ticket = rules_bring("a", "RUNNING", "");
     REDIS("OK", "CONFIG SET maxmemory 1");
     EXPECT("OK", "release", "w1", "a", ticket);
     assert_string_equal(rules_status("a"), "QUEUED");
 }
 
-RULES_MAIN(RULES_TEST(test_from_every_state), RULES_TEST(test_stale),
-           RULES_TEST(test_stale_beside_a_good_one),
-           RULES_TEST(test_burns_nothing), RULES_TEST(test_stop_time_and_wake),
-           RULES_TEST(test_above_maxmemory))
+RULES_MAIN()

@@ -41,7 +41,7 @@ static void agrees(void)
 
 /* ---- What is mended, without a trace -------------------------------------- */
 
-static void test_indexes(void **state)
+TEST(test_indexes)
 {
     static const struct {
         const char *from, *rules, *damage;
@@ -78,7 +78,6 @@ static void test_indexes(void **state)
         {"EXPIRED", "", "ZADD {stint:main}:expiry 1 a"},
         {"EXPIRED", "", "ZREM {stint:main}:finished a"}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
         rules_clean(NULL);
         int disabled = strstr(rows[i].rules, "disabled") != NULL;
@@ -96,9 +95,8 @@ static void test_indexes(void **state)
 }
 
 /* What is not as it was before, but agrees. */
-static void test_stop_time_and_lease(void **state)
+TEST(test_stop_time_and_lease)
 {
-    (void)state;
     rules_queue_at("a", "f", "+0", "+5000", "");
     const char *before = rules_digest();
     REDIS("1", "ZREM {stint:main}:expiry a");
@@ -129,7 +127,7 @@ static void family_up(void)
     rules_queue_at("later", "f", "+1000", "", "cast=1");
 }
 
-static void test_families(void **state)
+TEST(test_families)
 {
     static const char *const rows[] = {"ZREM {stint:main}:waiting child",
                                        "ZADD {stint:main}:queued 1 child",
@@ -142,7 +140,6 @@ static void test_families(void **state)
                                        "ZADD {stint:main}:stops:w1 1 child",
                                        "ZREM {stint:main}:broadcast later"};
 
-    (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
         family_up();
         agrees();
@@ -157,9 +154,8 @@ static void test_families(void **state)
 }
 
 /* A broadcast that counts parts that are not there would never end. */
-static void test_cast_counts(void **state)
+TEST(test_cast_counts)
 {
-    (void)state;
     family_up();
     REDIS("2", "HDEL {stint:main}:state cast@1 cast@2");
     assert_non_null(strstr(walk("repair"), "cast@1"));
@@ -171,7 +167,7 @@ static void test_cast_counts(void **state)
 
 /* ---- Parents --------------------------------------------------------------- */
 
-static void test_parents(void **state)
+TEST(test_parents)
 {
     static const char *const rows[] = {
         "DEL {stint:main}:parents:child",
@@ -180,7 +176,6 @@ static void test_parents(void **state)
         "DEL {stint:main}:children:p1",
         "ZADD {stint:main}:children:p1 1 main/child"};
 
-    (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
         rules_clean(NULL);
         rules_queue("p1", "");
@@ -195,7 +190,7 @@ static void test_parents(void **state)
     }
 }
 
-static void test_parents_that_ended(void **state)
+TEST(test_parents_that_ended)
 {
     static const struct {
         const char *end, *rules, *word, *status;
@@ -205,7 +200,6 @@ static void test_parents_that_ended(void **state)
                 {"gone", "after=p", "FAILED", "FAILED"},
                 {"gone", "anyway=1 after=p", "RELEASED", "QUEUED"}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
         rules_clean(NULL);
         rules_queue("p", "");
@@ -232,9 +226,8 @@ static void test_parents_that_ended(void **state)
 }
 
 /* Those of other groups answer. */
-static void test_parents_elsewhere(void **state)
+TEST(test_parents_elsewhere)
 {
-    (void)state;
     rules_group = "other";
     rules_queue("far", "");
     rules_group = "main";
@@ -249,9 +242,8 @@ static void test_parents_elsewhere(void **state)
 }
 
 /* An ended parent whose children nobody tells any more. */
-static void test_endings(void **state)
+TEST(test_endings)
 {
-    (void)state;
     rules_queue("p", "");
     rules_queue("child", "after=p");
     assert_string_equal(rules_run_once("p", "COMPLETED"), "OK");
@@ -266,7 +258,7 @@ static void test_endings(void **state)
 
 /* ---- What cannot be mended --------------------------------------------------- */
 
-static void test_lost(void **state)
+TEST(test_lost)
 {
     static const struct {
         const char *from, *damage, *status, *left;
@@ -284,7 +276,6 @@ static void test_lost(void **state)
         {"COMPLETED", "HSET {stint:main}:state a \x01\xff\"\\", "FAILED",
          "\\u0001\\u00ff\\u0022\\u005c"}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
         rules_clean(NULL);
         rules_bring("a", rows[i].from, "");
@@ -310,9 +301,8 @@ static void test_lost(void **state)
 }
 
 /* A held task without a payload that comes back to the queue is FAILED. */
-static void test_lost_and_lost_again(void **state)
+TEST(test_lost_and_lost_again)
 {
-    (void)state;
     rules_bring("a", "RUNNING", "");
     REDIS("1", "HDEL {stint:main}:task a");
     assert_non_null(strstr(walk("repair"), "ASIDE"));
@@ -325,9 +315,8 @@ static void test_lost_and_lost_again(void **state)
 }
 
 /* Without a repair: whoever comes by is loud, and nothing hangs. */
-static void test_assign_and_recover_are_loud(void **state)
+TEST(test_assign_and_recover_are_loud)
 {
-    (void)state;
     rules_queue("a", "");
     rules_queue("b", "");
     REDIS("1", "HDEL {stint:main}:task a");
@@ -352,9 +341,8 @@ static void test_assign_and_recover_are_loud(void **state)
     agrees();
 }
 
-static void test_outputs(void **state)
+TEST(test_outputs)
 {
-    (void)state;
     rules_bring("a", "COMPLETED", "");
     REDIS("1", "HSET {stint:main}:run ghost {\"result\":1}");
     assert_non_null(strstr(walk("repair"), "ghost: is in"));
@@ -367,12 +355,11 @@ static void test_outputs(void **state)
 
 /* Ids of pruned tasks as older versions kept them, which keeps these from running
  * twice. */
-static void test_ids(void **state)
+TEST(test_ids)
 {
     static const char *const rows[] = {
         "HDEL {stint:main}:task a", "ZREM {stint:main}:ids a",
         "ZADD {stint:main}:ids 9 a", "HDEL {stint:main}:state a"};
-    (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
         rules_clean(NULL);
         rules_bring("a", "COMPLETED", "");
@@ -402,9 +389,8 @@ static const char *const our_keys[] = {
     "endings",  "messages",   "wake",        "ended",   "quarantine",
     "queued:3", "running:w1", "assigned:w1", "cast:w1", "stops:w1"};
 
-static void test_types(void **state)
+TEST(test_types)
 {
-    (void)state;
     for (size_t i = 0; i < sizeof(our_keys) / sizeof(*our_keys); i++) {
         rules_clean(NULL);
         rules_bring("a", "RUNNING", "level=3");
@@ -430,7 +416,7 @@ static void test_types(void **state)
 
 /* ---- Keys that nothing leads to ------------------------------------------------- */
 
-static void test_keys(void **state)
+TEST(test_keys)
 {
     static const struct {
         const char *make, *name, *word;
@@ -445,7 +431,6 @@ static void test_keys(void **state)
         {"SET {stint:main}:whatever 0", ":whatever", "LEFT"},
         {"SET {stint:main}:what:ever 0", ":what:ever", "LEFT"}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
         rules_clean(NULL);
         rules_bring("a", "QUEUED", "repeats=2");
@@ -461,9 +446,8 @@ static void test_keys(void **state)
 }
 
 /* Children of a life that is over, and :endings has lost them. */
-static void test_ending_keys(void **state)
+TEST(test_ending_keys)
 {
-    (void)state;
     rules_queue("p", "level=1");
     for (int i = 0; i < 303; i += 3)
         EXPECT("", "queue_task", "0", rules_text("c%d", i), "f", "+0", "",
@@ -487,12 +471,11 @@ static void test_ending_keys(void **state)
 }
 
 /* Sets of tasks that no lease and no level leads to are walked by name. */
-static void test_hidden_sets(void **state)
+TEST(test_hidden_sets)
 {
     static const char *const rows[] = {":running:w9", ":assigned:w9",
                                        ":cast:w9",    ":stops:w9",
                                        ":queued:77",  ":queued:0:g"};
-    (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
         rules_clean(NULL);
         rules_bring("a", "QUEUED", "");
@@ -519,7 +502,7 @@ static const char *fleet(const char *verb, const char *args)
     return words;
 }
 
-static void test_fleet(void **state)
+TEST(test_fleet)
 {
     static const struct {
         const char *damage, *word;
@@ -530,7 +513,6 @@ static void test_fleet(void **state)
                 {"SET {stint}:groups foreign", "ASIDE"},
                 {"LPUSH {stint}:leader foreign", "ASIDE"}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
         rules_clean(NULL);
         ASK("fleet_heartbeat", "w1", "{}", "1000", "main");
@@ -552,9 +534,8 @@ static void test_fleet(void **state)
 }
 
 /* Every state, however often: nothing to do. */
-static void test_healthy(void **state)
+TEST(test_healthy)
 {
-    (void)state;
     for (int i = 0; i < RULES_STATES; i++) {
         rules_clean(NULL);
         rules_bring("a", rules_states[i], "level=3");
@@ -564,14 +545,4 @@ static void test_healthy(void **state)
     agrees();
 }
 
-RULES_MAIN(RULES_TEST(test_healthy), RULES_TEST(test_indexes),
-           RULES_TEST(test_stop_time_and_lease), RULES_TEST(test_families),
-           RULES_TEST(test_cast_counts), RULES_TEST(test_parents),
-           RULES_TEST(test_parents_that_ended),
-           RULES_TEST(test_parents_elsewhere), RULES_TEST(test_endings),
-           RULES_TEST(test_ending_keys), RULES_TEST(test_lost),
-           RULES_TEST(test_lost_and_lost_again),
-           RULES_TEST(test_assign_and_recover_are_loud),
-           RULES_TEST(test_outputs), RULES_TEST(test_ids),
-           RULES_TEST(test_types), RULES_TEST(test_keys),
-           RULES_TEST(test_hidden_sets), RULES_TEST(test_fleet))
+RULES_MAIN()

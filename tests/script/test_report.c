@@ -3,7 +3,7 @@
  * the next run, worked by hand. */
 #include "rules.h"
 
-static void test_from_every_state(void **state)
+TEST(test_from_every_state)
 {
     static const struct {
         const char *from, *word;
@@ -14,7 +14,6 @@ static void test_from_every_state(void **state)
     static const char *const results[] = {"COMPLETED", "FAILED", "TIMEOUT",
                                           "STOPPED"};
 
-    (void)state;
     for (int ruled = 0; ruled < 2; ruled++) {
         for (int result = 0; result < 4; result++) {
             for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
@@ -39,11 +38,10 @@ static void test_from_every_state(void **state)
     }
 }
 
-static void test_stale_changes_nothing(void **state)
+TEST(test_stale_changes_nothing)
 {
     static const char *const rules[] = {"", "repeats=5 retry=3"};
 
-    (void)state;
     for (int i = 0; i < 2; i++) {
         rules_clean(NULL);
         rules_queue("a", rules[i]);
@@ -63,13 +61,12 @@ static void test_stale_changes_nothing(void **state)
     }
 }
 
-static void test_twice_is_counted_once(void **state)
+TEST(test_twice_is_counted_once)
 {
     static const char *const rules[] = {"", "repeats=3 period=0",
                                         "retry=3 period=0"};
     static const char *const results[] = {"COMPLETED", "COMPLETED", "FAILED"};
 
-    (void)state;
     for (int i = 0; i < 3; i++) {
         rules_clean(NULL);
         const char *ticket = rules_bring("a", "RUNNING", rules[i]);
@@ -83,9 +80,8 @@ static void test_twice_is_counted_once(void **state)
     REDIS("0", "EXISTS {stint:main}:ended"); /* the last one goes on */
 }
 
-static void test_judged_each_by_itself(void **state)
+TEST(test_judged_each_by_itself)
 {
-    (void)state;
     rules_queue("a", "");
     rules_queue("b", "level=2");
     rules_queue("c", "");
@@ -103,17 +99,15 @@ static void test_judged_each_by_itself(void **state)
 }
 
 /* An old ticket is STALE, also next to the right one in the same call. */
-static void test_stale_beside_the_right_one(void **state)
+TEST(test_stale_beside_the_right_one)
 {
-    (void)state;
     const char *ticket = rules_bring("a", "RUNNING", "");
     EXPECT("OK STALE", "report", "w1", "a", ticket, "COMPLETED", "{}", "a",
            "1 x", "COMPLETED", "{}");
 }
 
-static void test_repeats_2_period_5(void **state)
+TEST(test_repeats_2_period_5)
 {
-    (void)state;
     rules_queue("a", "repeats=2 period=5000");
     int64_t start = rules_now;
     assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
@@ -134,11 +128,10 @@ static void test_repeats_2_period_5(void **state)
 }
 
 /* --retry-failed 2 --repeats 2 --period 1: F F C F F C. */
-static void test_design_example(void **state)
+TEST(test_design_example)
 {
     const char *results = "FFCFFC";
 
-    (void)state;
     rules_queue("a", "retry=2 repeats=2 period=1000");
     for (int i = 0; i < 6; i++) {
         assert_string_equal(rules_status("a"), "QUEUED");
@@ -158,9 +151,8 @@ static void test_design_example(void **state)
     REDIS("5", "LLEN {stint:main}:run:a"); /* and the last: six runs */
 }
 
-static void test_repeats_3_with_failure(void **state)
+TEST(test_repeats_3_with_failure)
 {
-    (void)state;
     rules_queue("a", "repeats=3 period=0");
     assert_string_equal(rules_run_once("a", "COMPLETED"), "OK");
     assert_string_equal(rules_run_once("a", "FAILED"), "OK");
@@ -169,9 +161,8 @@ static void test_repeats_3_with_failure(void **state)
     assert_int_equal(rules_number("a", "failed"), 1);
 }
 
-static void test_without_end(void **state)
+TEST(test_without_end)
 {
-    (void)state;
     rules_queue("a", "repeats=0 retry=-1 period=0");
     for (int i = 0; i < 30; i++)
         assert_string_equal(
@@ -184,14 +175,13 @@ static void test_without_end(void **state)
     assert_string_equal(rules_status("a"), "STOPPED");
 }
 
-static void test_prevent_drift(void **state)
+TEST(test_prevent_drift)
 {
     static const struct {
         int64_t late, lasts, next; /* seconds after start_time */
     } rows[] = {{0, 150, 180}, {0, 0, 60},    {0, 59, 60},    {0, 60, 120},
                 {7, 10, 60},   {61, 10, 120}, {3600, 1, 3660}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
         rules_clean(NULL);
         rules_queue("a", "repeats=0 period=60000 drift=1");
@@ -204,9 +194,8 @@ static void test_prevent_drift(void **state)
     }
 }
 
-static void test_next_of_the_last_run(void **state)
+TEST(test_next_of_the_last_run)
 {
-    (void)state;
     rules_queue("a", "repeats=1 period=93000");
     rules_now += 777;
     int64_t start = rules_now;
@@ -217,9 +206,8 @@ static void test_next_of_the_last_run(void **state)
     assert_int_equal(rules_number("a", "next"), start + 93000);
 }
 
-static void test_series_past_stop_time(void **state)
+TEST(test_series_past_stop_time)
 {
-    (void)state;
     rules_queue_at("a", "f", "+0", "+100000", "repeats=0 period=60000");
     assert_string_equal(rules_run_once("a", "COMPLETED"), "OK");
     assert_string_equal(rules_status("a"), "QUEUED");
@@ -240,11 +228,10 @@ static void test_series_past_stop_time(void **state)
     assert_string_equal(rules_status("b"), "QUEUED");
 }
 
-static void test_retry_times(void **state)
+TEST(test_retry_times)
 {
     int64_t delay = 1000;
 
-    (void)state;
     rules_queue("a", "retry=3 delay=7000 period=60000");
     rules_run_once("a", "FAILED");
     assert_int_equal(rules_number("a", "next"), rules_now + 7000);
@@ -269,13 +256,12 @@ static void test_retry_times(void **state)
 }
 
 /* The cap is for what back-off adds: a day that was asked for is a day. */
-static void test_cap_is_not_below_the_delay(void **state)
+TEST(test_cap_is_not_below_the_delay)
 {
     static const char *const rules[] = {"retry=3 delay=86400000",
                                         "retry=3 period=86400000",
                                         "retry=3 delay=86400000 cap=1000"};
 
-    (void)state;
     for (int i = 0; i < 3; i++) {
         rules_clean(NULL);
         rules_queue("a", rules[i]);
@@ -291,13 +277,12 @@ static void test_cap_is_not_below_the_delay(void **state)
 }
 
 /* However long the run took, and also on a grid. */
-static void test_pause_begins_when_the_run_ends(void **state)
+TEST(test_pause_begins_when_the_run_ends)
 {
     static const char *const rules[] = {"retry=2 period=2000",
                                         "retry=2 period=2000 drift=1",
                                         "retry=2 delay=2000 repeats=0"};
 
-    (void)state;
     for (int i = 0; i < 3; i++) {
         rules_clean(NULL);
         rules_queue("a", rules[i]);
@@ -310,11 +295,10 @@ static void test_pause_begins_when_the_run_ends(void **state)
 
 /* Each run of the series has its retries; what fails is counted on, until a
  * success. */
-static void test_onward(void **state)
+TEST(test_onward)
 {
     const char *results = "FFFTC";
 
-    (void)state;
     rules_queue("a", "repeats=0 period=60000 retry=1 delay=5000 onward=1");
     for (int i = 0; i < 5; i++) {
         int is_retried = i == 0 || i == 2;
@@ -336,9 +320,8 @@ static void test_onward(void **state)
     REDIS("0", "EXISTS {stint:main}:ended");
 }
 
-static void test_onward_ends(void **state)
+TEST(test_onward_ends)
 {
-    (void)state;
     /* With so many successes; a run that fails is none of them. */
     rules_queue("a", "repeats=1 period=0 onward=1 retry=5");
     for (int i = 0; i < 3; i++) {
@@ -366,9 +349,8 @@ static void test_onward_ends(void **state)
 }
 
 /* The next night comes, and those who wait for the series go on waiting. */
-static void test_onward_by_cron(void **state)
+TEST(test_onward_by_cron)
 {
-    (void)state;
     rules_queue("a", "cron=1 repeats=0 onward=1");
     rules_queue("b", "after=a");
     rules_assign("w1", 1, 0, "f");
@@ -380,13 +362,12 @@ static void test_onward_by_cron(void **state)
 }
 
 /* The fence's last digits decide between 0.75 and 1.25. */
-static void test_jitter(void **state)
+TEST(test_jitter)
 {
     static const struct {
         int before, wait; /* fences end in before + 1 */
     } rows[] = {{-1, 750}, {499, 1000}, {998, 1249}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
         const char *rules = "retry=1 delay=1000 backoff=2";
         rules_clean(NULL);
@@ -400,9 +381,8 @@ static void test_jitter(void **state)
     }
 }
 
-static void test_discard(void **state)
+TEST(test_discard)
 {
-    (void)state;
     rules_queue("a", "repeats=2 period=0 discard=1");
     rules_run_once("a", "COMPLETED");
     rules_run_once("a", "COMPLETED");
@@ -410,18 +390,16 @@ static void test_discard(void **state)
     REDIS("0", "EXISTS {stint:main}:run {stint:main}:run:a");
 }
 
-static void test_above_maxmemory(void **state)
+TEST(test_above_maxmemory)
 {
-    (void)state;
     const char *ticket = rules_bring("a", "RUNNING", "");
     REDIS("OK", "CONFIG SET maxmemory 1");
     EXPECT("OK", "report", "w1", "a", ticket, "COMPLETED", "{}");
     assert_string_equal(rules_status("a"), "COMPLETED");
 }
 
-static void test_prunes_in_passing(void **state)
+TEST(test_prunes_in_passing)
 {
-    (void)state;
     rules_bring("a", "COMPLETED", "");
     rules_now += DAY;
     const char *ticket = rules_bring("b", "RUNNING", "");
@@ -438,7 +416,7 @@ static void at_second(int64_t second)
 }
 
 /* stop_time +150 s, a run each minute: at 0, 60, 120; the next is too late. */
-static void test_series_of_150_seconds(void **state)
+TEST(test_series_of_150_seconds)
 {
     static const struct {
         const char *rules, *status;
@@ -446,7 +424,6 @@ static void test_series_of_150_seconds(void **state)
                 {"repeats=3 period=60000", "COMPLETED"},
                 {"repeats=4 period=60000", "EXPIRED"}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
         rules_clean(NULL);
         rules_queue_at("a", "f", "+0", "+150000", rows[i].rules);
@@ -465,9 +442,8 @@ static void test_series_of_150_seconds(void **state)
     }
 }
 
-static void test_second_of_three_fails(void **state)
+TEST(test_second_of_three_fails)
 {
-    (void)state;
     rules_queue("a", "repeats=3 retry=0");
     rules_run_once("a", "COMPLETED");
     at_second(60);
@@ -479,9 +455,8 @@ static void test_second_of_three_fails(void **state)
 
 /* A run longer than its period: the next is due at once, or on the grid; and
  * never are there two at a time. */
-static void test_run_of_150_seconds(void **state)
+TEST(test_run_of_150_seconds)
 {
-    (void)state;
     for (int drift = 0; drift < 2; drift++) {
         rules_clean(NULL);
         rules_queue("a", drift ? "repeats=0 period=60000 drift=1"
@@ -500,9 +475,8 @@ static void test_run_of_150_seconds(void **state)
     }
 }
 
-static void test_period_93_prevent_drift(void **state)
+TEST(test_period_93_prevent_drift)
 {
-    (void)state;
     rules_queue("a", "period=93000 drift=1 repeats=1");
     at_second(5);
     assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
@@ -525,9 +499,8 @@ static void report_next(const char *status, int64_t second)
     assert_string_equal(rules_report("a", text), "OK");
 }
 
-static void test_cron(void **state)
+TEST(test_cron)
 {
-    (void)state;
     rules_queue("a", "cron=1 repeats=0");
     at_second(3);
     report_next("COMPLETED", 3600);
@@ -540,9 +513,8 @@ static void test_cron(void **state)
     assert_int_equal(rules_number("a", "next"), RULES_START + 3661000);
 }
 
-static void test_cron_repeats_and_stop_time(void **state)
+TEST(test_cron_repeats_and_stop_time)
 {
-    (void)state;
     rules_queue("a", "cron=1 repeats=2");
     report_next("COMPLETED", 100);
     assert_string_equal(rules_status("a"), "QUEUED");
@@ -561,11 +533,10 @@ static void test_cron_repeats_and_stop_time(void **state)
 }
 
 /* Of a task without a cronline it says nothing. */
-static void test_cron_of_others(void **state)
+TEST(test_cron_of_others)
 {
     static const char *const rules[] = {"repeats=2", "repeats=2 drift=1"};
 
-    (void)state;
     for (int i = 0; i < 2; i++) {
         rules_clean(NULL);
         rules_queue("a", rules[i]);
@@ -579,9 +550,8 @@ static void test_cron_of_others(void **state)
 }
 
 /* A failure of a cron task is tried again after its delay, not at the match. */
-static void test_cron_retries(void **state)
+TEST(test_cron_retries)
 {
-    (void)state;
     rules_queue("a", "cron=1 repeats=0 retry=1 delay=7000");
     report_next("FAILED", 3600);
     assert_int_equal(rules_number("a", "next"), RULES_START + 7000);
@@ -592,9 +562,8 @@ static void test_cron_retries(void **state)
 
 /* ---- Advice of a run that failed --------------------------------------- */
 
-static void test_advice_moves_the_next_try(void **state)
+TEST(test_advice_moves_the_next_try)
 {
-    (void)state;
     rules_queue("a", "retry=3 delay=7000");
     report_next("FAILED !0", -1);
     assert_string_equal(rules_status("a"), "QUEUED");
@@ -610,9 +579,8 @@ static void test_advice_moves_the_next_try(void **state)
     assert_int_equal(rules_number("a", "failed"), 4);
 }
 
-static void test_advice_never(void **state)
+TEST(test_advice_never)
 {
-    (void)state;
     rules_queue("a", "retry=-1");
     report_next("FAILED !never", -1);
     assert_string_equal(rules_status("a"), "FAILED");
@@ -625,14 +593,13 @@ static void test_advice_never(void **state)
     assert_int_equal(rules_number("a", "next"), RULES_START + 3600000);
 }
 
-static void test_advice_is_read_strictly(void **state)
+TEST(test_advice_is_read_strictly)
 {
     static const char *const wrong[] = {
         "FAILED !",       "FAILED never", "FAILED !5 !5",          "FAILED !-1",
         "FAILED 5 never", "FAILED !5x",   "FAILED !1000000000000", "FAILED ~",
         "FAILED ~5 !5",   "FAILED ~5x"};
 
-    (void)state;
     rules_queue("a", "retry=-1");
     assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
     for (size_t i = 0; i < sizeof(wrong) / sizeof(*wrong); i++) {
@@ -644,9 +611,8 @@ static void test_advice_is_read_strictly(void **state)
 
 /* ---- What a run waited for its process --------------------------------- */
 
-static void test_a_late_process_is_no_part_of_the_run(void **state)
+TEST(test_a_late_process_is_no_part_of_the_run)
 {
-    (void)state;
     rules_queue("a", "");
     rules_queue("b", "repeats=2 period=60000");
     rules_queue("c", "");
@@ -671,25 +637,4 @@ static void test_a_late_process_is_no_part_of_the_run(void **state)
     assert_int_equal(rules_number("d", "next"), RULES_START + 14000);
 }
 
-RULES_MAIN(
-    RULES_TEST(test_a_late_process_is_no_part_of_the_run),
-    RULES_TEST(test_advice_moves_the_next_try), RULES_TEST(test_advice_never),
-    RULES_TEST(test_advice_is_read_strictly), RULES_TEST(test_from_every_state),
-    RULES_TEST(test_stale_changes_nothing),
-    RULES_TEST(test_twice_is_counted_once),
-    RULES_TEST(test_judged_each_by_itself),
-    RULES_TEST(test_stale_beside_the_right_one),
-    RULES_TEST(test_repeats_2_period_5), RULES_TEST(test_design_example),
-    RULES_TEST(test_repeats_3_with_failure), RULES_TEST(test_without_end),
-    RULES_TEST(test_prevent_drift), RULES_TEST(test_next_of_the_last_run),
-    RULES_TEST(test_series_past_stop_time), RULES_TEST(test_retry_times),
-    RULES_TEST(test_cap_is_not_below_the_delay),
-    RULES_TEST(test_pause_begins_when_the_run_ends), RULES_TEST(test_onward),
-    RULES_TEST(test_onward_ends), RULES_TEST(test_onward_by_cron),
-    RULES_TEST(test_jitter), RULES_TEST(test_discard),
-    RULES_TEST(test_above_maxmemory), RULES_TEST(test_prunes_in_passing),
-    RULES_TEST(test_series_of_150_seconds),
-    RULES_TEST(test_second_of_three_fails), RULES_TEST(test_run_of_150_seconds),
-    RULES_TEST(test_period_93_prevent_drift), RULES_TEST(test_cron),
-    RULES_TEST(test_cron_repeats_and_stop_time),
-    RULES_TEST(test_cron_of_others), RULES_TEST(test_cron_retries))
+RULES_MAIN()

@@ -3,9 +3,8 @@
  * history. */
 #include "rules.h"
 
-static void test_from_every_state(void **state)
+TEST(test_from_every_state)
 {
-    (void)state;
     for (int i = 0; i < RULES_STATES; i++) {
         for (int ruled = 0; ruled < 2; ruled++) {
             rules_clean(NULL);
@@ -39,9 +38,8 @@ static void test_from_every_state(void **state)
 
 /* The answer was lost and the call is repeated when the task has ended once
  * more: that is not another life. */
-static void test_the_same_call_again(void **state)
+TEST(test_the_same_call_again)
 {
-    (void)state;
     rules_clean(NULL);
     rules_bring("a", "COMPLETED", "");
     EXPECT("OK", "requeue_task", "a", "1", "17");
@@ -60,9 +58,8 @@ static void test_the_same_call_again(void **state)
     EXPECT_START("-INVALID", "requeue_task", "a", "1", "x3");
 }
 
-static void test_not_there(void **state)
+TEST(test_not_there)
 {
-    (void)state;
     const char *before = rules_digest();
     EXPECT_START("-NOTFOUND", "requeue_task", "a", "0");
     assert_string_equal(rules_digest(), before);
@@ -75,7 +72,7 @@ static void test_not_there(void **state)
 }
 
 /* Each run once, newest first, however often it is queued again. */
-static void test_history(void **state)
+TEST(test_history)
 {
     static const struct {
         const char *status, *runs;
@@ -85,7 +82,6 @@ static void test_history(void **state)
                 {"STOPPED", "1"},
                 {"EXPIRED", "0"}};
 
-    (void)state;
     for (int i = 0; i < 5; i++) {
         rules_clean(NULL);
         rules_bring("a", rows[i].status, "");
@@ -112,9 +108,8 @@ static void test_history(void **state)
 }
 
 /* Ended by a run that is in the history already. */
-static void test_history_of_the_lost_and_the_expired(void **state)
+TEST(test_history_of_the_lost_and_the_expired)
 {
-    (void)state;
     rules_queue("a", "crashes=1");
     assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
     EXPECT("1 0", "recover", "9", "0", "w1", "");
@@ -130,9 +125,8 @@ static void test_history_of_the_lost_and_the_expired(void **state)
 }
 
 /* Stopped while it ran, and given back by its worker in the end. */
-static void test_history_of_the_stopped(void **state)
+TEST(test_history_of_the_stopped)
 {
-    (void)state;
     for (int i = 0; i < 3; i++) {
         rules_clean(NULL);
         const char *ticket = rules_bring("a", "RUNNING", "");
@@ -153,9 +147,8 @@ static void test_history_of_the_stopped(void **state)
     }
 }
 
-static void test_counters(void **state)
+TEST(test_counters)
 {
-    (void)state;
     for (int reset = 0; reset < 2; reset++) {
         rules_clean(NULL);
         rules_queue("a", "repeats=3 period=0 crashes=2");
@@ -175,9 +168,8 @@ static void test_counters(void **state)
     }
 }
 
-static void test_stop_time(void **state)
+TEST(test_stop_time)
 {
-    (void)state;
     rules_queue_at("a", "f", "+0", "+1000", "");
     rules_run_once("a", "FAILED");
     EXPECT("OK", "requeue_task", "a", "0"); /* it has not passed */
@@ -193,9 +185,8 @@ static void test_stop_time(void **state)
 
 /* It has one run, with its retries, from wherever it is taken; then it has ended
  * as it had before. The call that is repeated says the same. */
-static void test_series_behind_its_stop_time(void **state)
+TEST(test_series_behind_its_stop_time)
 {
-    (void)state;
     rules_queue_at("a", "f", "+0", "+1000",
                    "repeats=0 period=1000 retry=1 onward=1");
     rules_now += 1001;
@@ -219,9 +210,8 @@ static void test_series_behind_its_stop_time(void **state)
     }
 }
 
-static void test_disabled_and_discard(void **state)
+TEST(test_disabled_and_discard)
 {
-    (void)state;
     rules_queue("a", "disabled=1");
     EXPECT("STOPPED", "stop_task", "a");
     EXPECT("OK", "requeue_task", "a", "0");
@@ -231,10 +221,4 @@ static void test_disabled_and_discard(void **state)
     REDIS("0", "EXISTS {stint:main}:run {stint:main}:run:b");
 }
 
-RULES_MAIN(RULES_TEST(test_from_every_state), RULES_TEST(test_not_there),
-           RULES_TEST(test_the_same_call_again), RULES_TEST(test_history),
-           RULES_TEST(test_history_of_the_lost_and_the_expired),
-           RULES_TEST(test_history_of_the_stopped), RULES_TEST(test_counters),
-           RULES_TEST(test_stop_time),
-           RULES_TEST(test_series_behind_its_stop_time),
-           RULES_TEST(test_disabled_and_discard))
+RULES_MAIN()

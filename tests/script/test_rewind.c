@@ -11,9 +11,8 @@ static void clock_back(void)
     rules_now -= BACK;
 }
 
-static void test_leases(void **state)
+TEST(test_leases)
 {
-    (void)state;
     rules_queue("a", "");
     ASK("heartbeat", "w1", "5000", "0");
     assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
@@ -30,9 +29,8 @@ static void test_leases(void **state)
 }
 
 /* What was taken was due, and is due when it is given back. */
-static void test_given_back(void **state)
+TEST(test_given_back)
 {
-    (void)state;
     rules_queue("a", "");
     assert_string_equal(rules_assign("w1", 0, 1, "f"), "a");
     const char *ticket = rules_ticket("a");
@@ -63,9 +61,8 @@ static void rewind_all(int changed)
 }
 
 /* Nobody can tell whether its time was asked for. */
-static void test_not_run(void **state)
+TEST(test_not_run)
 {
-    (void)state;
     for (int i = 0; i < 5; i++) /* without a record, and with one */
         rules_queue(rules_text("plain%d", i), i < 3 ? "" : "level=3");
     rules_redis("DEL {stint:main}:workers"); /* no leases to mend */
@@ -76,9 +73,8 @@ static void test_not_run(void **state)
 }
 
 /* A next run counts from the one before, whose time is mended with it. */
-static void test_series(void **state)
+TEST(test_series)
 {
-    (void)state;
     rules_queue("a", "repeats=3 period=7200000 level=2");
     rules_run_once("a", "COMPLETED");
     int64_t next = rules_number("a", "next");
@@ -91,9 +87,8 @@ static void test_series(void **state)
 }
 
 /* It ran while the clock went back: the next run counts from now at the latest. */
-static void test_reported_after(void **state)
+TEST(test_reported_after)
 {
-    (void)state;
     rules_queue("a", "repeats=3 period=5000");
     assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
     clock_back();
@@ -114,13 +109,12 @@ static void parked(int i)
 
 /* Wherever a task waits: of any priority, parked, disabled, for a retry; and
  * however many functions there are that nobody knows. */
-static void test_everywhere(void **state)
+TEST(test_everywhere)
 {
     static const char *const rules[] = {"",          "level=-3", "level=-2.5",
                                         "level=0.5", "level=1",  "level=7"};
     enum { N = sizeof(rules) / sizeof(*rules), STRANGE = 1200 };
 
-    (void)state;
     for (int i = 0; i < N; i++)
         rules_queue(rules_text("t%d", i),
                     rules_text("repeats=2 period=7200000 %s", rules[i]));
@@ -146,9 +140,8 @@ static void test_everywhere(void **state)
     rewind_by("150", 0);
 }
 
-static void test_broadcast(void **state)
+TEST(test_broadcast)
 {
-    (void)state;
     rules_queue("b", "cast=1 repeats=2 period=7200000");
     EXPECT("1 0", "fire", "9");
     for (int i = 1; i <= 2; i++) {
@@ -164,9 +157,8 @@ static void test_broadcast(void **state)
 
 /* A part of a broadcast waits for its worker, or for its retry: by the clock that
  * there is now. */
-static void test_parts(void **state)
+TEST(test_parts)
 {
-    (void)state;
     rules_queue("b", "cast=1 retry=1 delay=5000");
     EXPECT("1 0", "fire", "9");
     assert_string_equal(rules_assign("w1", 0, 0, "f"), "b@1");
@@ -181,9 +173,8 @@ static void test_parts(void **state)
     assert_string_equal(rules_assign("w1", 0, 0, "f"), "b@1");
 }
 
-static void test_calendar(void **state)
+TEST(test_calendar)
 {
-    (void)state;
     rules_queue("drift", "repeats=0 period=60000 drift=1");
     rules_run_once("drift", "COMPLETED");
     int64_t next = rules_number("drift", "next");
@@ -194,9 +185,8 @@ static void test_calendar(void **state)
 }
 
 /* The fleet's leases are in another set. */
-static void test_fleet(void **state)
+TEST(test_fleet)
 {
-    (void)state;
     rules_redis("ZADD {stint}:leases %lld old %lld new",
                 (long long)rules_now + 5000,
                 (long long)rules_now - BACK + 5000);
@@ -209,8 +199,4 @@ static void test_fleet(void **state)
           "ZSCORE {stint}:leases new");
 }
 
-RULES_MAIN(RULES_TEST(test_fleet), RULES_TEST(test_leases),
-           RULES_TEST(test_given_back), RULES_TEST(test_not_run),
-           RULES_TEST(test_series), RULES_TEST(test_reported_after),
-           RULES_TEST(test_everywhere), RULES_TEST(test_broadcast),
-           RULES_TEST(test_parts), RULES_TEST(test_calendar))
+RULES_MAIN()

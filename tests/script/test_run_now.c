@@ -3,9 +3,8 @@
  * have. */
 #include "rules.h"
 
-static void test_from_every_state(void **state)
+TEST(test_from_every_state)
 {
-    (void)state;
     for (int i = 0; i < RULES_STATES; i++) {
         rules_clean(NULL);
         rules_bring("a", rules_states[i], "");
@@ -18,11 +17,10 @@ static void test_from_every_state(void **state)
     EXPECT_START("-NOTFOUND", "run_now", "b");
 }
 
-static void test_due_now(void **state)
+TEST(test_due_now)
 {
     static const char *const rules[] = {"", "level=5", "repeats=0"};
 
-    (void)state;
     for (size_t i = 0; i < sizeof(rules) / sizeof(*rules); i++) {
         rules_clean(NULL);
         rules_queue_at("a", "f", "+60000", "+90000", rules[i]);
@@ -36,9 +34,8 @@ static void test_due_now(void **state)
     }
 }
 
-static void test_held_back(void **state)
+TEST(test_held_back)
 {
-    (void)state;
     rules_queue_at("p", "f", "+5000", "", "");
     rules_queue_at("a", "f", "+5000", "", "disabled=1");
     rules_queue_at("b", "f", "+5000", "", "after=p");
@@ -48,9 +45,8 @@ static void test_held_back(void **state)
     assert_string_equal(rules_digest(), before);
 }
 
-static void test_broadcast(void **state)
+TEST(test_broadcast)
 {
-    (void)state;
     rules_queue_at("a", "f", "+5000", "", "cast=1");
     EXPECT("0 0", "fire", "9");
     EXPECT("QUEUED", "run_now", "a");
@@ -58,9 +54,8 @@ static void test_broadcast(void **state)
 }
 
 /* A grid of ten seconds: the run between is one more. */
-static void test_grid_stays(void **state)
+TEST(test_grid_stays)
 {
-    (void)state;
     rules_queue("a", "repeats=0 period=10000 drift=1");
     assert_string_equal(rules_run_once("a", "COMPLETED"), "OK");
     assert_int_equal(rules_number("a", "next"), RULES_START + 10000);
@@ -72,7 +67,7 @@ static void test_grid_stays(void **state)
 }
 
 /* A series that has not begun begins when it was to. */
-static void test_before_its_start(void **state)
+TEST(test_before_its_start)
 {
     /* Of a cronline the worker names the next match, from the start_time. */
     char match[40];
@@ -86,7 +81,6 @@ static void test_before_its_start(void **state)
                 {"repeats=0 cron=1 retry=1 delay=500", "FAILED", 500},
                 {"repeats=0 period=1000", "COMPLETED", 1000}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
         rules_clean(NULL);
         rules_queue_at("a", "f", "+60000", "", rows[i].rules);
@@ -100,6 +94,4 @@ static void test_before_its_start(void **state)
     }
 }
 
-RULES_MAIN(RULES_TEST(test_from_every_state), RULES_TEST(test_due_now),
-           RULES_TEST(test_held_back), RULES_TEST(test_broadcast),
-           RULES_TEST(test_grid_stays), RULES_TEST(test_before_its_start))
+RULES_MAIN()

@@ -71,9 +71,8 @@ static void queue_json(const char *id, const char *json)
     EXPECT("", "queue_task", "0", id, "f", "+0", "", "", json);
 }
 
-static void test_waiting(void **state)
+TEST(test_waiting)
 {
-    (void)state;
     rules_queue("p", "");
     rules_queue("high", "level=2");
     rules_queue("c1", "after=p");
@@ -84,9 +83,8 @@ static void test_waiting(void **state)
     FINDS("high p c1 c2 held", .states = "QUEUED");
 }
 
-static void test_every_status(void **state)
+TEST(test_every_status)
 {
-    (void)state;
     for (int i = 0; i < RULES_STATES; i++) {
         rules_clean(NULL);
         rules_bring("a", rules_states[i], i % 2 ? "level=2" : "");
@@ -101,9 +99,8 @@ static void test_every_status(void **state)
     }
 }
 
-static void test_order(void **state)
+TEST(test_order)
 {
-    (void)state;
     rules_bring("ended1", "COMPLETED", "level=9");
     rules_now += 5;
     rules_bring("ended2", "FAILED", "level=9");
@@ -121,9 +118,8 @@ static void test_order(void **state)
     FINDS(all, .step = "3");
 }
 
-static void test_scheduled_and_times(void **state)
+TEST(test_scheduled_and_times)
 {
-    (void)state;
     rules_queue("once", "period=5");
     rules_queue_at("r", "f", "+10", "", "repeats=0");
     rules_queue_at("c", "f", "+20", "", "repeats=0 cron=1");
@@ -146,9 +142,8 @@ static void test_scheduled_and_times(void **state)
 }
 
 /* Only what is certainly not there is left out. */
-static void test_texts(void **state)
+TEST(test_texts)
 {
-    (void)state;
     queue_json("a", "{\"task_name\":\"Weekly Report\"}");
     queue_json("b", "{\"args\":[\"\\u00fcber\"]}");
     queue_json("c", "{\"args\":[\"other\"]}");
@@ -158,9 +153,8 @@ static void test_texts(void **state)
     FINDS("b c", .name = "other");
 }
 
-static void test_errors(void **state)
+TEST(test_errors)
 {
-    (void)state;
     static const struct {
         const char *id, *outcome;
     } rows[] = {{"a", "{\"error\":\"exit status 3\"}"},
@@ -181,9 +175,8 @@ static void test_errors(void **state)
                            "{\"error\":\"exit status 3\"}"));
 }
 
-static void test_prefix(void **state)
+TEST(test_prefix)
 {
-    (void)state;
     for (int i = 0; i < 30; i++)
         rules_queue(rules_text("%c%02d", i % 3 ? 'a' : 'b', i), "");
     FINDS("b00 b03 b06 b09 b12 b15 b18 b21 b24 b27", .prefix = "b",
@@ -205,10 +198,9 @@ static void requeue_it(const char *id)
 }
 
 /* All due at the same time: only the id says what comes next. */
-static void test_removal_moves_nothing(void **state)
+TEST(test_removal_moves_nothing)
 {
     char all[400] = "";
-    (void)state;
     for (int i = 0; i < 40; i++) {
         rules_queue(rules_text("a%02d", i), i % 4 ? "" : "level=3");
         rules_queue_at(rules_text("b%02d", i), "f",
@@ -227,10 +219,9 @@ static void test_removal_moves_nothing(void **state)
     FINDS("", .step = "7");
 }
 
-static void test_ended_ones_leave(void **state)
+TEST(test_ended_ones_leave)
 {
     char all[200] = "";
-    (void)state;
     for (int i = 0; i < 24; i++) {
         rules_bring(rules_text("a%02d", i), "STOPPED", "level=9");
         rules_now += i % 5 == 0;
@@ -245,10 +236,9 @@ static void test_ended_ones_leave(void **state)
 }
 
 /* What a worker holds has no order of its own. */
-static void test_held_ones(void **state)
+TEST(test_held_ones)
 {
     char seen[300] = {0};
-    (void)state;
     for (int i = 0; i < 40; i++) /* few enough to be read at once */
         rules_queue(rules_text("a%03d", i), "");
     rules_assign("w1", 40, 0, "f");
@@ -263,12 +253,11 @@ static void test_held_ones(void **state)
 }
 
 /* Whoever makes cursors up gets tasks or none, and breaks nothing. */
-static void test_odd_cursors(void **state)
+TEST(test_odd_cursors)
 {
     static const char *const odd[] = {
         "x",     ",,,",         "4,,,",    "4,7,1,a",     "4,x:y,1,a",
         "99,,,", "6,,5,nosuch", "10,,5,a", "1,nosuch,0,", "1,w1,17,z"};
-    (void)state;
     rules_queue("a", "");
     rules_queue("b", "level=3");
     for (size_t i = 0; i < sizeof(odd) / sizeof(*odd); i++)
@@ -277,9 +266,8 @@ static void test_odd_cursors(void **state)
 }
 
 /* Not more bytes than Redis reads in a moment; always one task, at least. */
-static void test_large_ones(void **state)
+TEST(test_large_ones)
 {
-    (void)state;
     char *json = malloc(60100);
     assert_non_null(json);
     memset(json, 'x', 60100);
@@ -300,9 +288,4 @@ static void test_large_ones(void **state)
     assert_in_range(calls, 3, 6);
 }
 
-RULES_MAIN(RULES_TEST(test_waiting), RULES_TEST(test_every_status),
-           RULES_TEST(test_order), RULES_TEST(test_scheduled_and_times),
-           RULES_TEST(test_texts), RULES_TEST(test_errors),
-           RULES_TEST(test_prefix), RULES_TEST(test_removal_moves_nothing),
-           RULES_TEST(test_ended_ones_leave), RULES_TEST(test_held_ones),
-           RULES_TEST(test_odd_cursors), RULES_TEST(test_large_ones))
+RULES_MAIN()

@@ -1,18 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* What Redis spends is counted exactly; a group is forgotten without a trace,
  * and what is live in it stays. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <hiredis/hiredis.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include <stint/stint.h>
 
+#include "../test.h"
 #include "server.h"
 
 static struct server server;
@@ -70,9 +63,8 @@ static void queue(const char *id, const char *start)
     assert_int_equal(stint_queue_task(s, &o, NULL, &errors, &err), 0);
 }
 
-static void two_looks_differ_by_what_was_done(void **state)
+TEST(two_looks_differ_by_what_was_done)
 {
-    (void)state;
     struct stint_server_usage a = usage(), b = usage();
     assert_int_equal(b.commands - a.commands, 0);
     assert_int_equal(b.script_calls - a.script_calls, 0);
@@ -91,17 +83,15 @@ static void two_looks_differ_by_what_was_done(void **state)
 }
 
 /* On one host the clocks are the same. */
-static void the_clock_is_compared(void **state)
+TEST(the_clock_is_compared)
 {
-    (void)state;
     struct stint_server_usage u = usage();
     assert_true(u.time_error_us > 0);
     assert_true(llabs(u.time_off_us) <= u.time_error_us + 1000);
 }
 
-static void an_older_caller_gets_its_bytes_only(void **state)
+TEST(an_older_caller_gets_its_bytes_only)
 {
-    (void)state;
     struct stint_server_usage u;
     struct stint_err err = {0};
     memset(&u, 0x55, sizeof(u));
@@ -112,11 +102,10 @@ static void an_older_caller_gets_its_bytes_only(void **state)
     assert_true(u.used_memory_bytes < 0x5555555555555555);
 }
 
-static void ended_tasks_are_forgotten_live_ones_not(void **state)
+TEST(ended_tasks_are_forgotten_live_ones_not)
 {
     struct stint_err err = {0};
     uint64_t n = 0;
-    (void)state;
     assert_true(redis_number("DBSIZE") > 0);
     queue("stays", "+1h");
     queue("goes", NULL);
@@ -139,12 +128,11 @@ static void ended_tasks_are_forgotten_live_ones_not(void **state)
 }
 
 /* Also what keeps the ids of pruned tasks, before it expires. */
-static void kept_ids_are_forgotten(void **state)
+TEST(kept_ids_are_forgotten)
 {
     struct stint_err err = {0};
     unsigned char exists = 0;
     const char *id = "kept";
-    (void)state;
     assert_int_equal(stint_stop_task(s, "g", "again", &err), 0);
     assert_int_equal(stint_forget_group(s, "g", NULL, &err), 0);
     queue(id, NULL);
@@ -159,23 +147,11 @@ static void kept_ids_are_forgotten(void **state)
     queue(id, NULL);
 }
 
-static void a_wrong_name_is_refused(void **state)
+TEST(a_wrong_name_is_refused)
 {
     struct stint_err err = {0};
-    (void)state;
     assert_int_equal(stint_forget_group(s, "no such}", NULL, &err), -1);
     assert_int_equal(err.code, STINT_INVALID);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(two_looks_differ_by_what_was_done),
-        cmocka_unit_test(the_clock_is_compared),
-        cmocka_unit_test(an_older_caller_gets_its_bytes_only),
-        cmocka_unit_test(ended_tasks_are_forgotten_live_ones_not),
-        cmocka_unit_test(kept_ids_are_forgotten),
-        cmocka_unit_test(a_wrong_name_is_refused),
-    };
-    return cmocka_run_group_tests(tests, setup, teardown);
-}
+TEST_MAIN(.up = setup, .down = teardown)

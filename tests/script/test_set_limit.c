@@ -22,9 +22,8 @@ static void advance(int64_t ms)
     rules_now += ms;
 }
 
-static void test_never_over_running_and_nothing_left(void **state)
+TEST(test_never_over_running_and_nothing_left)
 {
-    (void)state;
     EXPECT("OK", "set_limit", "api", "running", "2");
     for (int i = 0; i < 5; i++)
         rules_queue(rules_text("t%d", i), "limit=api");
@@ -40,9 +39,8 @@ static void test_never_over_running_and_nothing_left(void **state)
 }
 
 /* What a worker had when it died goes on elsewhere, and nobody else instead. */
-static void test_never_over_running_when_a_worker_dies(void **state)
+TEST(test_never_over_running_when_a_worker_dies)
 {
-    (void)state;
     EXPECT("OK", "set_limit", "api", "running", "2");
     for (int i = 0; i < 4; i++)
         rules_queue(rules_text("t%d", i), "limit=api");
@@ -54,9 +52,8 @@ static void test_never_over_running_when_a_worker_dies(void **state)
     assert_string_equal(rules_assign("w2", 9, 0, "f"), "t1 t0");
 }
 
-static void test_strict_order_with_running_1(void **state)
+TEST(test_strict_order_with_running_1)
 {
-    (void)state;
     EXPECT("OK", "set_limit", "api", "running", "1");
     rules_queue("t0", "limit=api/acme retry=2 delay=5000");
     rules_queue("t1", "limit=api/acme");
@@ -81,9 +78,8 @@ static void test_strict_order_with_running_1(void **state)
 }
 
 /* Only a retry keeps it: the next run of a series lines up again. */
-static void test_next_run_lets_others_pass(void **state)
+TEST(test_next_run_lets_others_pass)
 {
-    (void)state;
     EXPECT("OK", "set_limit", "api", "running", "1");
     rules_queue("t0", "limit=api repeats=0 period=5000");
     rules_queue("t1", "limit=api");
@@ -95,9 +91,8 @@ static void test_next_run_lets_others_pass(void **state)
 }
 
 /* With more than one at a time a retry waits without a slot. */
-static void test_retry_waits_without_a_slot(void **state)
+TEST(test_retry_waits_without_a_slot)
 {
-    (void)state;
     EXPECT("OK", "set_limit", "api", "running", "2");
     rules_queue("t0", "limit=api retry=2 delay=5000");
     rules_queue("t1", "limit=api");
@@ -108,13 +103,12 @@ static void test_retry_waits_without_a_slot(void **state)
 }
 
 /* The ms of each start, in order, of tasks of a limit: not more than n in any ms. */
-static void test_never_over_the_rate(void **state)
+TEST(test_never_over_the_rate)
 {
     int64_t starts[40];
     int n = 0;
     char held[8] = "";
 
-    (void)state;
     rules_is_quick = 1;
     EXPECT("OK", "set_limit", "api", "rate", "5", "per", "1000");
     for (int i = 0; i < 40; i++)
@@ -145,9 +139,8 @@ static void test_never_over_the_rate(void **state)
 }
 
 /* The time of the next start is known, and nothing has to look before. */
-static void test_rate_has_a_time(void **state)
+TEST(test_rate_has_a_time)
 {
-    (void)state;
     EXPECT("OK", "set_limit", "api", "rate", "4", "per", "1000", "burst", "2");
     for (int i = 0; i < 5; i++)
         rules_queue(rules_text("t%d", i), "limit=api");
@@ -170,9 +163,8 @@ static void test_rate_has_a_time(void **state)
 }
 
 /* A customer with many tasks delays one with few by a round. */
-static void test_keys_take_turns(void **state)
+TEST(test_keys_take_turns)
 {
-    (void)state;
     EXPECT("OK", "set_limit", "api", "running", "2");
     for (int i = 0; i < 9; i++)
         rules_queue(rules_text("a%d", i), "limit=api/acme");
@@ -186,9 +178,8 @@ static void test_keys_take_turns(void **state)
 }
 
 /* The same where both wait for a limit that they share. */
-static void test_keys_take_turns_at_a_shared_limit(void **state)
+TEST(test_keys_take_turns_at_a_shared_limit)
 {
-    (void)state;
     EXPECT("OK", "set_limit", "gpu", "running", "2");
     for (int i = 0; i < 9; i++)
         rules_queue(rules_text("a%d", i), "limit=gpu limit=api/acme");
@@ -202,9 +193,8 @@ static void test_keys_take_turns_at_a_shared_limit(void **state)
 }
 
 /* No slot is held while a task waits for another limit. */
-static void test_all_limits_have_room_or_none_is_taken(void **state)
+TEST(test_all_limits_have_room_or_none_is_taken)
 {
-    (void)state;
     EXPECT("OK", "set_limit", "a", "running", "2");
     EXPECT("OK", "set_limit", "b", "running", "2");
     rules_queue("b0", "limit=b");
@@ -222,9 +212,8 @@ static void test_all_limits_have_room_or_none_is_taken(void **state)
 }
 
 /* Order holds among all that name the limit. */
-static void test_strict_order_with_other_limits(void **state)
+TEST(test_strict_order_with_other_limits)
 {
-    (void)state;
     EXPECT("OK", "set_limit", "one", "running", "1");
     EXPECT("OK", "set_limit", "gpu", "running", "1");
     rules_queue("g", "limit=gpu");
@@ -242,11 +231,10 @@ static void test_strict_order_with_other_limits(void **state)
     nothing_is_left();
 }
 
-static void test_changed_while_thousands_wait(void **state)
+TEST(test_changed_while_thousands_wait)
 {
     int n = 0;
 
-    (void)state;
     rules_is_quick = 1;
     EXPECT("OK", "set_limit", "api", "running", "1");
     for (int i = 0; i < 3000; i++)
@@ -274,9 +262,8 @@ static void test_changed_while_thousands_wait(void **state)
     assert_int_equal(n, 3000);
 }
 
-static void test_more_than_may_wait_are_refused(void **state)
+TEST(test_more_than_may_wait_are_refused)
 {
-    (void)state;
     EXPECT("OK", "set_limit", "api", "running", "1", "waiting", "2");
     rules_queue("t0", "limit=api");
     rules_queue("t1", "limit=api");
@@ -288,7 +275,7 @@ static void test_more_than_may_wait_are_refused(void **state)
     rules_queue("t4", "limit=api");
 }
 
-static void test_refused(void **state)
+TEST(test_refused)
 {
     static const struct {
         const char *rules, *text;
@@ -299,7 +286,6 @@ static void test_refused(void **state)
         {"limit=a limit=b limit=c limit=d", "are more than three"},
         {"limit=a cast=1", "do not go with broadcast"}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++)
         EXPECT(rules_text("0 INVALID limits %s", rows[i].text), "queue_task",
                "0", "t", "f", "+0", "", rows[i].rules, "{}");
@@ -314,12 +300,11 @@ static void test_refused(void **state)
 }
 
 /* Whatever takes a task away lets the next one through. */
-static void test_each_end_frees_a_slot(void **state)
+TEST(test_each_end_frees_a_slot)
 {
     static const char *const verbs[] = {"stop_task", "delete_task",
                                         "disable_task"};
 
-    (void)state;
     EXPECT("OK", "set_limit", "api", "running", "1");
     for (size_t i = 0; i < sizeof(verbs) / sizeof(*verbs); i++) {
         rules_queue(rules_text("a%zu", i), "limit=api");
@@ -343,9 +328,8 @@ static void test_each_end_frees_a_slot(void **state)
 }
 
 /* It waits for the others first, and then for its limit. */
-static void test_meets_the_other_rules(void **state)
+TEST(test_meets_the_other_rules)
 {
-    (void)state;
     EXPECT("OK", "set_limit", "api", "running", "1");
     rules_queue("p", "");
     rules_queue("c", "limit=api after=p");
@@ -374,12 +358,11 @@ static void test_meets_the_other_rules(void **state)
 }
 
 /* fsck finds the slot of a task that is not there, and a repair frees it. */
-static void test_no_slot_can_leak(void **state)
+TEST(test_no_slot_can_leak)
 {
     const char *call = "FCALL stint_%s 1 {stint:main} 1 %lld %s";
     long long now = (long long)rules_now;
 
-    (void)state;
     rules_is_quick = 1;
     EXPECT("OK", "set_limit", "api", "running", "1");
     REDIS("1", "ZADD {stint:main}:slots:api 5 ghost");
@@ -394,7 +377,7 @@ static void test_no_slot_can_leak(void **state)
 }
 
 /* Many keys: no call looks at all of them. STINT_KEYS=1000000 for the long form. */
-static void test_a_million_keys(void **state)
+TEST(test_a_million_keys)
 {
     enum { BATCH = 250 };
     static const char *args[1 + 6 * BATCH];
@@ -402,7 +385,6 @@ static void test_a_million_keys(void **state)
     const char *many = getenv("STINT_KEYS");
     int keys = many != NULL ? atoi(many) : 20000, n = 0;
 
-    (void)state;
     rules_is_quick = 1;
     EXPECT("OK", "set_limit", "api", "running", "1");
     for (int i = 0; i < keys; i += BATCH) {
@@ -430,18 +412,4 @@ static void test_a_million_keys(void **state)
     nothing_is_left();
 }
 
-RULES_MAIN(RULES_TEST(test_never_over_running_and_nothing_left),
-           RULES_TEST(test_never_over_running_when_a_worker_dies),
-           RULES_TEST(test_strict_order_with_running_1),
-           RULES_TEST(test_next_run_lets_others_pass),
-           RULES_TEST(test_retry_waits_without_a_slot),
-           RULES_TEST(test_never_over_the_rate),
-           RULES_TEST(test_rate_has_a_time), RULES_TEST(test_keys_take_turns),
-           RULES_TEST(test_keys_take_turns_at_a_shared_limit),
-           RULES_TEST(test_all_limits_have_room_or_none_is_taken),
-           RULES_TEST(test_strict_order_with_other_limits),
-           RULES_TEST(test_changed_while_thousands_wait),
-           RULES_TEST(test_more_than_may_wait_are_refused),
-           RULES_TEST(test_refused), RULES_TEST(test_each_end_frees_a_slot),
-           RULES_TEST(test_meets_the_other_rules),
-           RULES_TEST(test_no_slot_can_leak), RULES_TEST(test_a_million_keys))
+RULES_MAIN()

@@ -3,9 +3,8 @@
  * next run. */
 #include "rules.h"
 
-static void test_from_every_state(void **state)
+TEST(test_from_every_state)
 {
-    (void)state;
     for (int i = 0; i < RULES_STATES; i++) {
         rules_clean(NULL);
         rules_bring("a", rules_states[i], "");
@@ -25,9 +24,8 @@ static void test_from_every_state(void **state)
     }
 }
 
-static void test_order(void **state)
+TEST(test_order)
 {
-    (void)state;
     rules_queue("a", "");
     rules_queue("b", "");
     rules_queue("c", "level=3");
@@ -40,9 +38,8 @@ static void test_order(void **state)
     assert_string_equal(rules_assign("w1", 1, 0, "f"), "c");
 }
 
-static void test_back_to_none(void **state)
+TEST(test_back_to_none)
 {
-    (void)state;
     rules_queue("a", "level=3");
     rules_queue("b", "level=3.5"); /* immediate */
     EXPECT("QUEUED", "set_priority", "a", "0");
@@ -54,13 +51,12 @@ static void test_back_to_none(void **state)
     assert_string_equal(rules_field("b", "level"), "0.5");
 }
 
-static void test_what_stays_where_it_is(void **state)
+TEST(test_what_stays_where_it_is)
 {
     static const char *const rows[][2] = {{"disabled=1", "held"},
                                           {"after=p", "waiting"},
                                           {"cast=1", "broadcast"}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
         rules_clean(NULL);
         rules_queue("p", "level=9");
@@ -71,9 +67,8 @@ static void test_what_stays_where_it_is(void **state)
     }
 }
 
-static void test_parked(void **state)
+TEST(test_parked)
 {
-    (void)state;
     rules_queue_at("a", "odd", "+0", "", "");
     assert_string_equal(rules_assign("w1", 1, 0, "f"), "");
     EXPECT("QUEUED", "set_priority", "a", "2");
@@ -81,20 +76,18 @@ static void test_parked(void **state)
     assert_string_equal(rules_assign("w2", 1, 0, "odd"), "a");
 }
 
-static void test_next_run(void **state)
+TEST(test_next_run)
 {
-    (void)state;
     rules_bring("a", "RUNNING", "repeats=0");
     EXPECT("RUNNING", "set_priority", "a", "4");
     EXPECT("OK", "report", "w1", "a", rules_ticket("a"), "COMPLETED", "{}");
     REDIS("a", "ZRANGE {stint:main}:queued:4 0 -1");
 }
 
-static void test_refused(void **state)
+TEST(test_refused)
 {
     static const char *const wrong[] = {"101", "-101", "1.5", "x", "", "1e1"};
 
-    (void)state;
     rules_queue("a", "");
     const char *before = rules_digest();
     for (size_t i = 0; i < sizeof(wrong) / sizeof(*wrong); i++)
@@ -103,7 +96,4 @@ static void test_refused(void **state)
     assert_string_equal(rules_digest(), before);
 }
 
-RULES_MAIN(RULES_TEST(test_from_every_state), RULES_TEST(test_order),
-           RULES_TEST(test_back_to_none),
-           RULES_TEST(test_what_stays_where_it_is), RULES_TEST(test_parked),
-           RULES_TEST(test_next_run), RULES_TEST(test_refused))
+RULES_MAIN()

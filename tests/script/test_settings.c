@@ -94,9 +94,8 @@ static void assert_alike(int parts)
     }
 }
 
-static void a_part_that_opens_takes_them_over(void **state)
+TEST(a_part_that_opens_takes_them_over)
 {
-    (void)state;
     struct stint_err err = {0};
     assert_int_equal(stint_keep_events(s, "main", 500, &err), 0);
     pause_it(1);
@@ -117,9 +116,8 @@ static void a_part_that_opens_takes_them_over(void **state)
 }
 
 /* Released versions could leave parts apart. */
-static void parts_that_are_apart(void **state)
+TEST(parts_that_are_apart)
 {
-    (void)state;
     set_parts(4);
     const char *apart = "HSET {stint:main~2}:settings paused 5 events 9";
     freeReplyObject(redisCommand(redis, apart));
@@ -134,9 +132,8 @@ static void parts_that_are_apart(void **state)
 }
 
 /* With a part that does not answer nothing is changed, and it takes tasks. */
-static void a_change_that_fails(void **state)
+TEST(a_change_that_fails)
 {
-    (void)state;
     struct stint_err err = {0};
     struct stint_task_options o = STINT_TASK_OPTIONS_INIT;
     set_parts(2);
@@ -189,9 +186,8 @@ static int parts_now(void)
     return n;
 }
 
-static void both_change(void **state)
+TEST(both_change)
 {
-    (void)state;
     for (unsigned round = 0; round < 3; round++) {
         pid_t pids[3];
         for (unsigned i = 0; i < 3; i++) {
@@ -210,12 +206,4 @@ static void both_change(void **state)
     }
 }
 
-#define TEST(f) cmocka_unit_test_setup(f, clean)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(a_part_that_opens_takes_them_over), TEST(parts_that_are_apart),
-        TEST(a_change_that_fails), TEST(both_change)};
-    return cmocka_run_group_tests(tests, up, down);
-}
+TEST_MAIN(.up = up, .down = down, .before = clean)

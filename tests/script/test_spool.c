@@ -3,18 +3,10 @@
  * replay sends again and what not, and that no write, sync or lock that fails
  * makes it say that a task is kept when it is not. */
 #include <errno.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <sys/types.h>
 #include <unistd.h>
 
-#include <cmocka.h>
 #include <event2/event.h>
 #include <hiredis/hiredis.h>
 
@@ -22,6 +14,7 @@
 #include <stint/testing.h>
 
 #include "../../client/lib/spool.h"
+#include "../test.h"
 #include "server.h"
 #include "text/crc32c.h"
 #include "time/clock.h"
@@ -214,9 +207,8 @@ static void replay(stint *s, unsigned flags, uint64_t queued, uint64_t refused)
 
 /* ---- Tests --------------------------------------------------------------- */
 
-static void away_and_back(void **state)
+TEST(away_and_back)
 {
-    (void)state;
     struct stint_err err = {0};
     stint *s = handle();
     assert_int_equal(queue(s, "a", &err), 0);
@@ -237,9 +229,8 @@ static void away_and_back(void **state)
     stint_close(s);
 }
 
-static void many_in_one_call(void **state)
+TEST(many_in_one_call)
 {
-    (void)state;
     struct stint_err err = {0};
     size_t n_done = 99, bad;
     stint_task *tasks[600];
@@ -268,9 +259,8 @@ static void many_in_one_call(void **state)
     stint_close(s);
 }
 
-static void what_may_have_been_sent(void **state)
+TEST(what_may_have_been_sent)
 {
-    (void)state;
     stint *s = handle();
     put_old(s, "never", 100 * HOUR_MS, 0);
     put_old(s, "lately", HOUR_MS / 2, 1);
@@ -293,9 +283,8 @@ static void what_may_have_been_sent(void **state)
 
 /* What a replay sent and heard nothing of counts as sent, from then on; what it
  * could not send does not. */
-static void a_replay_is_a_sending(void **state)
+TEST(a_replay_is_a_sending)
 {
-    (void)state;
     struct stint_err err = {0};
     stint *s = handle();
     put_old(s, "a", 100 * HOUR_MS, 0);
@@ -315,9 +304,8 @@ static void a_replay_is_a_sending(void **state)
 }
 
 /* Without its cursor nobody knows what was sent. */
-static void a_lost_cursor(void **state)
+TEST(a_lost_cursor)
 {
-    (void)state;
     char command[200];
     stint *s = handle();
     put_old(s, "old", HOUR_MS, 0);
@@ -330,9 +318,8 @@ static void a_lost_cursor(void **state)
     stint_close(s);
 }
 
-static void the_same_again_is_fine(void **state)
+TEST(the_same_again_is_fine)
 {
-    (void)state;
     stint *s = handle();
     put_old(s, "a", 1000, 1);
     replay(s, 0, 1, 0);
@@ -344,9 +331,8 @@ static void the_same_again_is_fine(void **state)
 
 /* What was never sent is no repeated call: a task that is there, equal or not,
  * is another one. */
-static void an_id_that_is_taken(void **state)
+TEST(an_id_that_is_taken)
 {
-    (void)state;
     struct stint_err err = {0};
     stint *s = handle();
     queue_directly(s, "main", "a");
@@ -362,9 +348,8 @@ static void an_id_that_is_taken(void **state)
 
 /* Of several calls that are sent together some are queued while others are
  * refused: each of them counts once. */
-static void some_are_refused(void **state)
+TEST(some_are_refused)
 {
-    (void)state;
     stint *s = handle();
     queue_directly(s, "main", "taken");
     queue_directly(s, "g3", "taken");
@@ -381,9 +366,8 @@ static void some_are_refused(void **state)
 }
 
 /* A frame that is whole, and whose task has an id of 4 GiB. */
-static void a_frame_without_sense(void **state)
+TEST(a_frame_without_sense)
 {
-    (void)state;
     struct stint_task_options o = STINT_TASK_OPTIONS_INIT;
     struct stint_err err = {0};
     struct buf b;
@@ -410,9 +394,8 @@ static void a_frame_without_sense(void **state)
 
 /* Without a replica a task is queued, and the promise is not kept: direct
  * queueing says so, and so does a replay, once. What is behind it goes on. */
-static void a_promise_that_is_not_kept(void **state)
+TEST(a_promise_that_is_not_kept)
 {
-    (void)state;
     struct stint_task_options o = STINT_TASK_OPTIONS_INIT;
     stint *s = handle();
     o.function = "f";
@@ -432,9 +415,8 @@ static void a_promise_that_is_not_kept(void **state)
     stint_close(s);
 }
 
-static void others_stay_out(void **state)
+TEST(others_stay_out)
 {
-    (void)state;
     struct stint_err err = {0};
     struct stint_options o = STINT_OPTIONS_INIT;
     struct stint_spool_status st = STINT_SPOOL_STATUS_INIT;
@@ -470,9 +452,8 @@ static void others_stay_out(void **state)
     stint_close(s);
 }
 
-static void another_namespace(void **state)
+TEST(another_namespace)
 {
-    (void)state;
     struct stint_err err = {0};
     stint *s = handle();
     put_old(s, "a", 1000, 0);
@@ -526,25 +507,22 @@ static void failing_calls(int lasts)
     }
 }
 
-static void failing_once(void **state)
+TEST(failing_once)
 {
-    (void)state;
     server_kill(&server);
     failing_calls(0);
 }
 
-static void failing_for_good(void **state)
+TEST(failing_for_good)
 {
-    (void)state;
     server_kill(&server);
     failing_calls(1);
 }
 
 /* A replay that is cut off anywhere: what it said is done is done, and the next
  * one does the rest; nothing is lost. */
-static void failing_replays(void **state)
+TEST(failing_replays)
 {
-    (void)state;
     char command[200];
     for (int lasts = 0; lasts < 2; lasts++)
         for (long n = 1;; n++) {
@@ -606,9 +584,8 @@ static void put_child(stint *s, const char *id, const char *parents)
 }
 
 /* Its tasks wait, and what depends on them; all others go on, also new ones. */
-static void a_group_that_is_closed(void **state)
+TEST(a_group_that_is_closed)
 {
-    (void)state;
     struct stint_err err = {0};
     struct stint_task_options o = STINT_TASK_OPTIONS_INIT;
     uint64_t queued, refused;
@@ -646,9 +623,8 @@ static void a_group_that_is_closed(void **state)
 }
 
 /* Whatever fails on the way: each task is queued once, and none refused. */
-static void failing_while_one_waits(void **state)
+TEST(failing_while_one_waits)
 {
-    (void)state;
     char command[200];
     for (long n = 1;; n++) {
         struct stint_err err = {0};
@@ -698,9 +674,8 @@ static void on_queued(int rc, const char *id, const struct stint_errors *errors,
     *(int *)arg = rc;
 }
 
-static void by_an_event_loop(void **state)
+TEST(by_an_event_loop)
 {
-    (void)state;
     struct stint_err err = {0};
     struct stint_options o = STINT_OPTIONS_INIT;
     struct stint_task_options t = STINT_TASK_OPTIONS_INIT;
@@ -729,29 +704,4 @@ static void by_an_event_loop(void **state)
     stint_close(s);
 }
 
-#define TEST(f) cmocka_unit_test_setup(f, begin)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(away_and_back),
-        TEST(many_in_one_call),
-        TEST(what_may_have_been_sent),
-        TEST(a_replay_is_a_sending),
-        TEST(a_lost_cursor),
-        TEST(the_same_again_is_fine),
-        TEST(an_id_that_is_taken),
-        TEST(some_are_refused),
-        TEST(a_frame_without_sense),
-        TEST(a_promise_that_is_not_kept),
-        TEST(others_stay_out),
-        TEST(another_namespace),
-        TEST(failing_once),
-        TEST(failing_for_good),
-        TEST(failing_replays),
-        TEST(a_group_that_is_closed),
-        TEST(failing_while_one_waits),
-        TEST(by_an_event_loop),
-    };
-    return cmocka_run_group_tests(tests, up, down);
-}
+TEST_MAIN(.up = up, .down = down, .before = begin)

@@ -3,9 +3,8 @@
  * answer got lost: OK; all else is STALE and unchanged. */
 #include "rules.h"
 
-static void test_from_every_state(void **state)
+TEST(test_from_every_state)
 {
-    (void)state;
     for (int i = 0; i < RULES_STATES; i++) {
         for (int ruled = 0; ruled < 2; ruled++) {
             rules_clean(NULL);
@@ -26,9 +25,8 @@ static void test_from_every_state(void **state)
     }
 }
 
-static void test_stale(void **state)
+TEST(test_stale)
 {
-    (void)state;
     const char *old = rules_bring("a", "ASSIGNED", "");
     EXPECT("OK", "release", "w1", "a", old);
     assert_string_equal(rules_assign("w2", 0, 1, "f"), "a");
@@ -42,9 +40,8 @@ static void test_stale(void **state)
 }
 
 /* An old ticket and the good one in one call, whichever comes first. */
-static void test_stale_beside_a_good_one(void **state)
+TEST(test_stale_beside_a_good_one)
 {
-    (void)state;
     const char *old = rules_bring("a", "ASSIGNED", "");
     EXPECT("OK", "release", "w1", "a", old);
     assert_string_equal(rules_assign("w1", 0, 1, "f"), "a");
@@ -54,9 +51,8 @@ static void test_stale_beside_a_good_one(void **state)
 }
 
 /* A ticket of w2's in the hands of w1 must not part record and index. */
-static void test_of_another_worker(void **state)
+TEST(test_of_another_worker)
 {
-    (void)state;
     rules_queue("a", "");
     assert_string_equal(rules_assign("w2", 0, 1, "f"), "a");
     const char *before = rules_digest();
@@ -64,9 +60,8 @@ static void test_of_another_worker(void **state)
     assert_string_equal(rules_digest(), before);
 }
 
-static void test_past_stop_time(void **state)
+TEST(test_past_stop_time)
 {
-    (void)state;
     rules_queue_at("a", "f", "+0", "+1000", "");
     rules_queue_at("b", "f", "+0", "+2000", "");
     assert_string_equal(rules_assign("w1", 0, 2, "f"), "a b");
@@ -78,6 +73,4 @@ static void test_past_stop_time(void **state)
     REDIS("0", "ZCARD {stint:main}:expiry");
 }
 
-RULES_MAIN(RULES_TEST(test_from_every_state), RULES_TEST(test_stale),
-           RULES_TEST(test_stale_beside_a_good_one),
-           RULES_TEST(test_of_another_worker), RULES_TEST(test_past_stop_time))
+RULES_MAIN()

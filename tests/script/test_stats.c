@@ -39,18 +39,16 @@ static void assert_stat(int nth, const char *value)
     assert_string_equal(stat(nth), value);
 }
 
-static void test_empty(void **state)
+TEST(test_empty)
 {
-    (void)state;
     EXPECT("0 0 0 0 0 0 0 0 0 0 0 0 0 2 0 0 0 0 ", "stats", "");
 }
 
-static void test_every_state(void **state)
+TEST(test_every_state)
 {
     static const int at[] = {QUEUED, ASSIGNED, RUNNING, COMPLETED,
                              FAILED, TIMEOUT,  STOPPED, EXPIRED};
 
-    (void)state;
     for (int i = 0; i < RULES_STATES; i++) {
         rules_clean(NULL);
         rules_bring("a", rules_states[i], "");
@@ -62,9 +60,8 @@ static void test_every_state(void **state)
     }
 }
 
-static void test_places(void **state)
+TEST(test_places)
 {
-    (void)state;
     rules_queue_at("odd", "odd", "+0", "", "");
     assert_string_equal(rules_assign("w1", 1, 0, "f"), "");
     rules_queue("p", "level=4");
@@ -83,9 +80,8 @@ static void test_places(void **state)
     assert_stat(WAITING, "0");
 }
 
-static void test_settings(void **state)
+TEST(test_settings)
 {
-    (void)state;
     EXPECT("1000000000000", "pause_group", "");
     assert_stat(PAUSED, "1000000000000");
     assert_stat(EVENTS, ""); /* as many as by default */
@@ -93,5 +89,4 @@ static void test_settings(void **state)
     assert_stat(EVENTS, "7");
 }
 
-RULES_MAIN(RULES_TEST(test_settings), RULES_TEST(test_empty),
-           RULES_TEST(test_every_state), RULES_TEST(test_places))
+RULES_MAIN()

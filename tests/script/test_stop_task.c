@@ -3,11 +3,10 @@
  * its run ends; ended ones are refused. */
 #include "rules.h"
 
-static void test_from_every_state(void **state)
+TEST(test_from_every_state)
 {
     static const char *const rules[] = {"", "level=5", "disabled=1"};
 
-    (void)state;
     for (int i = 0; i < RULES_STATES; i++) {
         for (int k = 0; k < (i == 0 ? 3 : 2); k++) {
             rules_clean(NULL);
@@ -40,17 +39,15 @@ static void test_from_every_state(void **state)
     }
 }
 
-static void test_not_there(void **state)
+TEST(test_not_there)
 {
-    (void)state;
     const char *before = rules_digest();
     EXPECT_START("-NOTFOUND", "stop_task", "a");
     assert_string_equal(rules_digest(), before);
 }
 
-static void test_with_stop_time(void **state)
+TEST(test_with_stop_time)
 {
-    (void)state;
     rules_queue_at("a", "f", "+0", "+1000", "");
     EXPECT("STOPPED", "stop_task", "a");
     REDIS("0", "ZCARD {stint:main}:expiry");
@@ -82,9 +79,8 @@ static void assert_stopped(const char *status)
     assert_string_equal(rules_assign("w2", 9, 9, "f"), "");
 }
 
-static void test_worker_hears_of_it(void **state)
+TEST(test_worker_hears_of_it)
 {
-    (void)state;
     stopping("");
     rules_queue("b", "");
     assert_string_equal(rules_assign("w1", 1, 0, "f"), "b");
@@ -100,7 +96,7 @@ static void test_worker_hears_of_it(void **state)
 }
 
 /* However it is reported, nothing of it runs again. */
-static void test_reported(void **state)
+TEST(test_reported)
 {
     static const struct {
         const char *rules, *report, *status, *runs;
@@ -116,7 +112,6 @@ static void test_reported(void **state)
         {"repeats=0 period=0 cron=1", "COMPLETED", "STOPPED", "1"},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
         const char *ticket = stopping(rows[i].rules);
         int completed = strcmp(rows[i].report, "COMPLETED") == 0;
@@ -132,9 +127,8 @@ static void test_reported(void **state)
     }
 }
 
-static void test_given_back(void **state)
+TEST(test_given_back)
 {
-    (void)state;
     EXPECT("OK", "release", "w1", "a", stopping("retry=5 repeats=5"));
     assert_stopped("STOPPED");
     stopping("retry=5 repeats=5"); /* its worker does not know of it */
@@ -142,12 +136,11 @@ static void test_given_back(void **state)
     assert_stopped("STOPPED");
 }
 
-static void test_worker_lost(void **state)
+TEST(test_worker_lost)
 {
     static const char *const rules[] = {"", "crashes=1", "crashes=-1",
                                         "repeats=0 retry=-1"};
 
-    (void)state;
     for (int i = 0; i < 4; i++) {
         stopping(rules[i]);
         EXPECT("1 0", "recover", "9", "0", "w1", "");
@@ -158,9 +151,8 @@ static void test_worker_lost(void **state)
 }
 
 /* Its output so far goes with it. */
-static void test_with_progress(void **state)
+TEST(test_with_progress)
 {
-    (void)state;
     const char *ticket = stopping("");
     EXPECT("OK", "progress", "w1", "a", ticket, "{\"output\":\"x\"}");
     EXPECT("OK", "report", "w1", "a", ticket, "STOPPED", "");
@@ -168,9 +160,8 @@ static void test_with_progress(void **state)
     REDIS("0", "HEXISTS {stint:main}:run a");
 }
 
-static void test_queued_again(void **state)
+TEST(test_queued_again)
 {
-    (void)state;
     EXPECT("OK", "report", "w1", "a", stopping("retry=2 delay=0"), "STOPPED",
            "");
     EXPECT("OK", "requeue_task", "a", "0");
@@ -178,8 +169,4 @@ static void test_queued_again(void **state)
     assert_string_equal(rules_status("a"), "QUEUED"); /* retried, as ever */
 }
 
-RULES_MAIN(RULES_TEST(test_from_every_state), RULES_TEST(test_not_there),
-           RULES_TEST(test_with_stop_time), RULES_TEST(test_worker_hears_of_it),
-           RULES_TEST(test_reported), RULES_TEST(test_given_back),
-           RULES_TEST(test_worker_lost), RULES_TEST(test_with_progress),
-           RULES_TEST(test_queued_again))
+RULES_MAIN()

@@ -2,18 +2,13 @@
 /* Both stores against a real Redis that is killed, slowed down and locked:
  * every callback comes exactly once, with the right kind of failure. */
 #include <netinet/in.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdio.h>
-#include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include <cmocka.h>
 #include <event2/event.h>
 #include <hiredis/hiredis.h>
 
+#include "../test.h"
 #include "redis/conf.h"
 #include "redis/store.h"
 #include "server.h"
@@ -85,14 +80,13 @@ static void loop_until(struct seen *seen, const int *value, int wanted)
     assert_int_equal(*value, wanted);
 }
 
-static void test_sync(void **state)
+TEST(test_sync)
 {
     struct stint_err err = {0};
     struct seen seen = {0};
     struct server server;
     struct conf conf;
 
-    (void)state;
     server_start(&server);
     assert_int_equal(conf_parse_url(&conf, server.url, &err), 0);
     struct store *s = store_sync_open(&conf, 2000, &err);
@@ -137,14 +131,13 @@ static void test_sync(void **state)
     server_stop(&server);
 }
 
-static void test_killed_outstanding(void **state)
+TEST(test_killed_outstanding)
 {
     struct stint_err err = {0};
     struct seen seen = {0};
     struct server server;
     struct conf conf;
 
-    (void)state;
     server_start(&server);
     assert_int_equal(conf_parse_url(&conf, server.url, &err), 0);
     struct store *s = store_sync_open(&conf, 2000, &err);
@@ -161,7 +154,7 @@ static void test_killed_outstanding(void **state)
     server_stop(&server);
 }
 
-static void test_password(void **state)
+TEST(test_password)
 {
     struct stint_err err = {0};
     struct seen seen = {0};
@@ -169,7 +162,6 @@ static void test_password(void **state)
     struct conf conf;
     char url[160];
 
-    (void)state;
     server_start(&server);
     assert_int_equal(conf_parse_url(&conf, server.url, &err), 0);
     struct store *s = store_sync_open(&conf, 2000, &err);
@@ -199,14 +191,13 @@ static void test_password(void **state)
     server_stop(&server);
 }
 
-static void test_async(void **state)
+TEST(test_async)
 {
     struct stint_err err = {0};
     struct seen seen = {0};
     struct server server;
     struct conf conf;
 
-    (void)state;
     server_start(&server);
     assert_int_equal(conf_parse_url(&conf, server.url, &err), 0);
     seen.events = event_base_new();
@@ -341,22 +332,14 @@ static int crowd_crush(void)
 
 /* Who lost Redis at the same moment does not come back at the same moment. A
  * machine that stands still lets them come in a heap, but not three times. */
-static void test_crowd_comes_back_spread(void **state)
+TEST(test_crowd_comes_back_spread)
 {
     int crush = CROWD;
 
-    (void)state;
     for (int i = 0; i < 3 && crush > CROWD / 2; i++)
         crush = crowd_crush();
     if (crush > CROWD / 2)
         fail_msg("%d of %d came within %d ms", crush, CROWD, NEAR_MS);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_sync), cmocka_unit_test(test_killed_outstanding),
-        cmocka_unit_test(test_password), cmocka_unit_test(test_async),
-        cmocka_unit_test(test_crowd_comes_back_spread)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
-}
+TEST_MAIN(NO_FIXTURES)

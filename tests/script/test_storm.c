@@ -3,17 +3,10 @@
  * and work, and they do not run it down meanwhile. And a Redis that takes no
  * more connections, or that closes idle ones. Rows 56, 57, 63 and 65.
  *   test_storm [CONNECTIONS [RESTARTS]]   (200 4; the long form: 500 100) */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
-#include <cmocka.h>
 #include <event2/event.h>
 #include <hiredis/hiredis.h>
 
+#include "../test.h"
 #include "redis/conf.h"
 #include "redis/store.h"
 #include "server.h"
@@ -127,7 +120,7 @@ static int64_t all_work(struct event_base *base, struct one *all, int most_ms)
     return ms;
 }
 
-static void test_storm(void **state)
+TEST(test_storm)
 {
     struct stint_err err = {0};
     struct server server;
@@ -136,7 +129,6 @@ static void test_storm(void **state)
     int64_t slowest_ms = 0;
     long connects = 0;
 
-    (void)state;
     assert_non_null(all);
     server_start(&server);
     assert_int_equal(conf_parse_url(&conf, server.url, &err), 0);
@@ -196,7 +188,7 @@ static void set(const struct server *server, const char *name,
 }
 
 /* No place is free: said so, tried again without haste, and in at last. */
-static void test_maxclients(void **state)
+TEST(test_maxclients)
 {
     struct stint_err err = {0};
     struct one one = {.connected = -1};
@@ -204,7 +196,6 @@ static void test_maxclients(void **state)
     struct server server;
     struct conf conf;
 
-    (void)state;
     server_start(&server);
     set(&server, "maxclients", "8");
     assert_int_equal(conf_parse_url(&conf, server.url, &err), 0);
@@ -242,14 +233,13 @@ static void test_maxclients(void **state)
 
 /* Whoever is idle for a second is cut off, as by a proxy: the next call of a
  * blocking store notices nothing, and a store on a loop is back at once. */
-static void test_idle_cut(void **state)
+TEST(test_idle_cut)
 {
     struct stint_err err = {0};
     struct one sync = {0}, async = {.connected = -1};
     struct server server;
     struct conf conf;
 
-    (void)state;
     server_start(&server);
     set(&server, "timeout", "1");
     assert_int_equal(conf_parse_url(&conf, server.url, &err), 0);
@@ -279,12 +269,9 @@ static void test_idle_cut(void **state)
 
 int main(int argc, char **argv)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_storm),
-                                       cmocka_unit_test(test_maxclients),
-                                       cmocka_unit_test(test_idle_cut)};
     if (argc > 1)
         n_connections = atoi(argv[1]);
     if (argc > 2)
         n_restarts = atoi(argv[2]);
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return TESTS_RUN(NO_FIXTURES);
 }

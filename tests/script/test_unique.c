@@ -15,9 +15,8 @@ static void assert_free(void)
     REDIS("0", "EXISTS {stint:main}:unique");
 }
 
-static void test_the_first_is_kept_until_it_has_ended(void **state)
+TEST(test_the_first_is_kept_until_it_has_ended)
 {
-    (void)state;
     for (int i = 3; i < RULES_STATES; i++) {
         rules_clean(NULL);
         const char *until = strcmp(rules_states[i], "EXPIRED") == 0 ? "+1" : "";
@@ -42,9 +41,8 @@ static void test_the_first_is_kept_until_it_has_ended(void **state)
     }
 }
 
-static void test_retries_and_series_hold_the_key(void **state)
+TEST(test_retries_and_series_hold_the_key)
 {
-    (void)state;
     rules_queue("a", "unique=k retry=1 delay=0 repeats=2 period=0");
     rules_run_once("a", "FAILED");
     assert_string_equal(queue("b", "+0", "unique=k", ""), "0 KEPT id a");
@@ -61,9 +59,8 @@ static void test_retries_and_series_hold_the_key(void **state)
     assert_free();
 }
 
-static void test_a_removed_task_leaves_no_lock(void **state)
+TEST(test_a_removed_task_leaves_no_lock)
 {
-    (void)state;
     rules_queue("a", "unique=k");
     EXPECT("OK", "delete_task", "a");
     assert_free();
@@ -86,17 +83,15 @@ static void test_a_removed_task_leaves_no_lock(void **state)
     assert_free();
 }
 
-static void test_an_entry_without_its_task_locks_nobody_out(void **state)
+TEST(test_an_entry_without_its_task_locks_nobody_out)
 {
-    (void)state;
     rules_redis("HSET {stint:main}:unique k gone");
     rules_queue("a", "unique=k");
     REDIS("a", "HGET {stint:main}:unique k");
 }
 
-static void test_a_duplicate_is_refused_on_demand(void **state)
+TEST(test_a_duplicate_is_refused_on_demand)
 {
-    (void)state;
     rules_queue("a", "unique=k");
     const char *before = rules_digest();
     EXPECT("1 EXISTS unique task a: it has this key", "queue_task", "0", "b",
@@ -104,9 +99,8 @@ static void test_a_duplicate_is_refused_on_demand(void **state)
     assert_string_equal(rules_digest(), before);
 }
 
-static void test_unique_for_is_a_throttle(void **state)
+TEST(test_unique_for_is_a_throttle)
 {
-    (void)state;
     rules_queue("a", "unique=k hold=1000");
     rules_run_once("a", "COMPLETED");
     rules_now += 999;
@@ -122,9 +116,8 @@ static void test_unique_for_is_a_throttle(void **state)
     assert_string_equal(queue("d", "+0", "unique=k", ""), "0 KEPT id c");
 }
 
-static void test_unique_for_outlasts_the_retention(void **state)
+TEST(test_unique_for_outlasts_the_retention)
 {
-    (void)state;
     rules_queue("a", "unique=k hold=1000 ttl=0");
     rules_run_once("a", "COMPLETED");
     rules_now += 999;
@@ -135,9 +128,8 @@ static void test_unique_for_outlasts_the_retention(void **state)
     assert_free();
 }
 
-static void test_replace_gives_what_waits_new_arguments_and_times(void **state)
+TEST(test_replace_gives_what_waits_new_arguments_and_times)
 {
-    (void)state;
     const char *rules = "unique=k dup=2";
     assert_string_equal(queue("a", "+1000", rules, "1"), "");
     rules_now += 900; /* a debounce */
@@ -153,11 +145,10 @@ static void test_replace_gives_what_waits_new_arguments_and_times(void **state)
 }
 
 /* From each place where a task may wait, into another. */
-static void test_replace_wherever_it_waits(void **state)
+TEST(test_replace_wherever_it_waits)
 {
     static const char *const from[] = {"", "level=5", "after=p anyway=1",
                                        "retry=3 delay=5000"};
-    (void)state;
     for (int i = 0; i < 16; i++) {
         rules_clean(NULL);
         rules_queue("p", "level=-5");
@@ -188,10 +179,9 @@ static void test_replace_wherever_it_waits(void **state)
 
 /* Nothing that came while it ran is lost, and nothing of the key runs beside
  * it. */
-static void test_replace_while_it_runs_has_it_run_once_more(void **state)
+TEST(test_replace_while_it_runs_has_it_run_once_more)
 {
     static const char *const ends[] = {"COMPLETED", "FAILED", "TIMEOUT"};
-    (void)state;
     for (int i = 0; i < 6; i++) {
         rules_clean(NULL);
         rules_queue("a", "unique=k");
@@ -213,9 +203,8 @@ static void test_replace_while_it_runs_has_it_run_once_more(void **state)
     }
 }
 
-static void test_replace_while_it_runs_and_its_worker_goes(void **state)
+TEST(test_replace_while_it_runs_and_its_worker_goes)
 {
-    (void)state;
     for (int i = 0; i < 3; i++) {
         rules_clean(NULL);
         rules_queue_at("a", "f", "+0", "+5000", "unique=k");
@@ -234,9 +223,8 @@ static void test_replace_while_it_runs_and_its_worker_goes(void **state)
     }
 }
 
-static void test_what_cannot_be_replaced_says_why(void **state)
+TEST(test_what_cannot_be_replaced_says_why)
 {
-    (void)state;
     rules_queue("p", "disabled=1");
     rules_queue("a", "unique=k");
     assert_string_equal(queue("b", "+0", "unique=k dup=2 cast=1", ""),
@@ -252,9 +240,8 @@ static void test_what_cannot_be_replaced_says_why(void **state)
                         "0 EXISTS unique task a: it is being stopped");
 }
 
-static void test_parents_are_replaced_too(void **state)
+TEST(test_parents_are_replaced_too)
 {
-    (void)state;
     rules_queue("p", "level=1");
     rules_queue("q", "");
     rules_queue("a", "unique=k after=p");
@@ -266,9 +253,8 @@ static void test_parents_are_replaced_too(void **state)
     rules_run_once("a", "COMPLETED");
 }
 
-static void test_two_of_a_key_in_one_call(void **state)
+TEST(test_two_of_a_key_in_one_call)
 {
-    (void)state;
     EXPECT("1 KEPT id a", "queue_task", "0", "a", "f", "+0", "", "unique=k",
            "{\"args\":[1]}", "b", "f", "+0", "", "unique=k", "{\"args\":[2]}");
     REDIS("f {\"args\":[1]}", "HGET {stint:main}:task a");
@@ -287,11 +273,10 @@ static void test_two_of_a_key_in_one_call(void **state)
     assert_string_equal(rules_digest(), before);
 }
 
-static void test_a_repeated_call_gets_the_same_answer(void **state)
+TEST(test_a_repeated_call_gets_the_same_answer)
 {
     static const char *const rules[] = {"unique=k", "unique=k dup=1",
                                         "unique=k dup=2", "unique=k hold=9"};
-    (void)state;
     for (int i = 0; i < 4; i++) {
         rules_clean(NULL);
         rules_queue("a", rules[i]);
@@ -313,9 +298,8 @@ static void test_a_repeated_call_gets_the_same_answer(void **state)
     }
 }
 
-static void test_requeue_takes_the_key_again_or_is_refused(void **state)
+TEST(test_requeue_takes_the_key_again_or_is_refused)
 {
-    (void)state;
     rules_bring("a", "COMPLETED", "unique=k");
     EXPECT("OK", "requeue_task", "a", "0");
     assert_string_equal(queue("b", "+0", "unique=k", ""), "0 KEPT id a");
@@ -328,9 +312,8 @@ static void test_requeue_takes_the_key_again_or_is_refused(void **state)
     EXPECT("OK", "requeue_task", "a", "0");
 }
 
-static void test_the_key_decides_the_part(void **state)
+TEST(test_the_key_decides_the_part)
 {
-    (void)state;
     /* foo is in part 0 of 2, a in part 1 */
     rules_redis("SET {stint:main}:parts 2");
     EXPECT("", "queue_task", "0 2", "foo", "f", "+0", "", "unique=foo", "{}");
@@ -340,9 +323,8 @@ static void test_the_key_decides_the_part(void **state)
     rules_redis("DEL {stint:main}:parts");
 }
 
-static void test_keys(void **state)
+TEST(test_keys)
 {
-    (void)state;
     char longest[129 + 7];
     snprintf(longest, sizeof(longest), "unique=%0128d", 0);
     assert_string_equal(queue("a", "+0", longest, ""), "");
@@ -358,9 +340,8 @@ static void test_keys(void **state)
     assert_string_equal(queue("d", "+0", rules_text("%s0", longest), ""), no);
 }
 
-static void test_fsck_finds_and_repair_mends_the_index(void **state)
+TEST(test_fsck_finds_and_repair_mends_the_index)
 {
-    (void)state;
     rules_queue("a", "unique=k");
     rules_is_quick = 1;
     rules_redis("HSET {stint:main}:unique j a");
@@ -374,11 +355,10 @@ static void test_fsck_finds_and_repair_mends_the_index(void **state)
     REDIS("k a", "HGETALL {stint:main}:unique");
 }
 
-static void test_a_key_may_look_like_another_rule(void **state)
+TEST(test_a_key_may_look_like_another_rule)
 {
     static const char *const rules[] = {"unique=limit=a", "unique=after=b",
                                         "unique=broadcast=1", "unique=dup=1"};
-    (void)state;
     for (size_t i = 0; i < sizeof(rules) / sizeof(*rules); i++) {
         rules_clean(NULL);
         assert_string_equal(queue("a", "+0", rules[i], ""), "");
@@ -389,22 +369,4 @@ static void test_a_key_may_look_like_another_rule(void **state)
     }
 }
 
-RULES_MAIN(RULES_TEST(test_a_key_may_look_like_another_rule),
-           RULES_TEST(test_the_first_is_kept_until_it_has_ended),
-           RULES_TEST(test_retries_and_series_hold_the_key),
-           RULES_TEST(test_a_removed_task_leaves_no_lock),
-           RULES_TEST(test_an_entry_without_its_task_locks_nobody_out),
-           RULES_TEST(test_a_duplicate_is_refused_on_demand),
-           RULES_TEST(test_unique_for_is_a_throttle),
-           RULES_TEST(test_unique_for_outlasts_the_retention),
-           RULES_TEST(test_replace_gives_what_waits_new_arguments_and_times),
-           RULES_TEST(test_replace_wherever_it_waits),
-           RULES_TEST(test_replace_while_it_runs_has_it_run_once_more),
-           RULES_TEST(test_replace_while_it_runs_and_its_worker_goes),
-           RULES_TEST(test_what_cannot_be_replaced_says_why),
-           RULES_TEST(test_parents_are_replaced_too),
-           RULES_TEST(test_two_of_a_key_in_one_call),
-           RULES_TEST(test_a_repeated_call_gets_the_same_answer),
-           RULES_TEST(test_requeue_takes_the_key_again_or_is_refused),
-           RULES_TEST(test_the_key_decides_the_part), RULES_TEST(test_keys),
-           RULES_TEST(test_fsck_finds_and_repair_mends_the_index))
+RULES_MAIN()

@@ -1,22 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 /* Calls that wait: for a task's end, and for a Redis that does not answer. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <event2/event.h>
 #include <math.h>
 #include <signal.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <stint/stint.h>
 
+#include "../test.h"
 #include "server.h"
 #include "time/clock.h"
 
@@ -72,9 +64,8 @@ static void wait_in_vain(const char *id)
     assert_true(clock_mono_ms() - begun_ms < 90000);
 }
 
-static void a_wait_ends_in_time_without_redis(void **state)
+TEST(a_wait_ends_in_time_without_redis)
 {
-    (void)state;
     queue("long");
     wait_in_vain("long");
     kill(server.pid, SIGSTOP);
@@ -100,13 +91,12 @@ static void on_waited(int rc, size_t n_not_completed,
     event_base_loopbreak(w->base);
 }
 
-static void so_does_one_on_a_loop(void **state)
+TEST(so_does_one_on_a_loop)
 {
     struct stint_options o = STINT_OPTIONS_INIT;
     struct waited w = {.base = event_base_new()};
     struct stint_err err = {0};
     const char *id = "loop";
-    (void)state;
     o.url = server.url;
     o.timeout_s = 600;
     queue(id);
@@ -128,13 +118,12 @@ static void so_does_one_on_a_loop(void **state)
     event_base_free(w.base);
 }
 
-static void what_is_no_number_is_no_time(void **state)
+TEST(what_is_no_number_is_no_time)
 {
     struct stint_worker_options w = STINT_WORKER_OPTIONS_INIT;
     struct stint_options o = STINT_OPTIONS_INIT;
     struct stint_err err = {0};
     const char *id = "long";
-    (void)state;
     assert_int_equal(stint_wait(s, "main", &id, 1, NAN, NULL, NULL, NULL, &err),
                      -1);
     assert_int_equal(err.code, STINT_INVALID);
@@ -165,14 +154,13 @@ static int count(const struct stint_stats *t, void *arg)
 }
 
 /* The answer is lost: whoever tries again with that id queues no second task. */
-static void an_id_is_told_whatever_comes_of_it(void **state)
+TEST(an_id_is_told_whatever_comes_of_it)
 {
     struct stint_options o = STINT_OPTIONS_INIT;
     struct stint_task_options t = STINT_TASK_OPTIONS_INIT;
     struct stint_err err = {0};
     char id[STINT_ID_LEN + 1] = "";
     int64_t queued = 0;
-    (void)state;
     o.url = server.url;
     o.timeout_s = 0.2;
     stint *hasty = stint_open(&o, &err);
@@ -236,13 +224,12 @@ static struct stint_status *run(const char *name, const char *start,
     return stint_queue_and_wait(s, &o, timeout_s, id, NULL, err);
 }
 
-static void one_call_queues_waits_and_tells(void **state)
+TEST(one_call_queues_waits_and_tells)
 {
     struct stint_err err = {0};
     char id[STINT_ID_LEN + 1] = "", bad[STINT_ID_LEN + 1] = "";
     char late[STINT_ID_LEN + 1] = "";
     pid_t worker = worker_start();
-    (void)state;
     for (int i = 0; i < 2; i++) { /* again: it is the same task */
         struct stint_status *t = run("seven", NULL, 60, id, &err);
         assert_non_null(t);
@@ -264,14 +251,4 @@ static void one_call_queues_waits_and_tells(void **state)
     assert_int_equal(waitpid(worker, NULL, 0), worker);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_wait_ends_in_time_without_redis),
-        cmocka_unit_test(so_does_one_on_a_loop),
-        cmocka_unit_test(what_is_no_number_is_no_time),
-        cmocka_unit_test(an_id_is_told_whatever_comes_of_it),
-        cmocka_unit_test(one_call_queues_waits_and_tells),
-    };
-    return cmocka_run_group_tests(tests, setup, teardown);
-}
+TEST_MAIN(.up = setup, .down = teardown)

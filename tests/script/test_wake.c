@@ -2,9 +2,8 @@
 /* wake: a lost marker is put back; says when each duty is due. */
 #include "rules.h"
 
-static void test_lost_markers_come_back(void **state)
+TEST(test_lost_markers_come_back)
 {
-    (void)state;
     rules_queue_at("later", "f", "+5000", "", "");
     rules_queue_at("odd", "odd", "+0", "", "");
     rules_assign("w1", 1, 0, "f"); /* parks odd */
@@ -17,9 +16,8 @@ static void test_lost_markers_come_back(void **state)
           "ZRANGE {stint:main}:wake:odd 0 -1 WITHSCORES");
 }
 
-static void test_nothing_queued_wakes_nobody(void **state)
+TEST(test_nothing_queued_wakes_nobody)
 {
-    (void)state;
     ASK("wake", "w1");
     REDIS("0", "EXISTS {stint:main}:wake");
 }
@@ -27,9 +25,8 @@ static void test_nothing_queued_wakes_nobody(void **state)
 /* The words: stop_time, lease of another worker, retention, broadcast, ended
  * tasks, messages, parents that have not told all their children; and what
  * changes when tasks are queued, started or reported. */
-static void test_says_when_duties_are_due(void **state)
+TEST(test_says_when_duties_are_due)
 {
-    (void)state;
     rules_redis("ZADD {stint:main}:workers %lld w1", (long long)rules_now + 10);
     rules_redis("ZADD {stint:main}:workers %lld w2", (long long)rules_now + 20);
     rules_queue_at("a", "f", "+0", "+7000", "");
@@ -48,9 +45,8 @@ static void test_says_when_duties_are_due(void **state)
 }
 
 /* The last four: next broadcast; messages and tellings that are due. */
-static void test_families_and_broadcasts(void **state)
+TEST(test_families_and_broadcasts)
 {
-    (void)state;
     rules_queue_at("b", "f", "+3000", "", "cast=1");
     rules_queue("p", "level=1");
     rules_queue("c", "after=p after=other/x after=other/y");
@@ -73,7 +69,4 @@ static void test_families_and_broadcasts(void **state)
     REDIS(rules_text("%lld", now + 3000), "ZSCORE {stint:main}:wake w");
 }
 
-RULES_MAIN(RULES_TEST(test_lost_markers_come_back),
-           RULES_TEST(test_nothing_queued_wakes_nobody),
-           RULES_TEST(test_says_when_duties_are_due),
-           RULES_TEST(test_families_and_broadcasts))
+RULES_MAIN()

@@ -15,27 +15,24 @@ static void expect(const char *id, const char *record, const char *rest)
     assert_string_equal(rules_digest(), before);
 }
 
-static void test_not_there(void **state)
+TEST(test_not_there)
 {
-    (void)state;
     expect("a", "", "0 0 2 0 [] 0");
 }
 
-static void test_fresh(void **state)
+TEST(test_fresh)
 {
-    (void)state;
     rules_queue("a", "");
     expect("a", "", TASK " " T0 " 0 0 2 0 [] 0");
 }
 
-static void test_ahead(void **state)
+TEST(test_ahead)
 {
     static const struct {
         const char *id, *ahead;
     } rows[] = {{"high", "0"}, {"a", "1"},     {"b", "2"},   {"c", "3"},
                 {"low", "4"},  {"later", "0"}, {"held", "0"}};
 
-    (void)state;
     rules_queue("a", "");
     rules_queue("b", "");
     rules_queue("c", "");
@@ -50,9 +47,8 @@ static void test_ahead(void **state)
     }
 }
 
-static void test_every_state(void **state)
+TEST(test_every_state)
 {
-    (void)state;
     for (int i = 1; i < RULES_STATES; i++) {
         rules_clean(NULL);
         rules_bring("a", rules_states[i], "");
@@ -63,9 +59,8 @@ static void test_every_state(void **state)
     }
 }
 
-static void test_workers(void **state)
+TEST(test_workers)
 {
-    (void)state;
     rules_queue("a", "");
     ASK("heartbeat", "w3", "1000", "0r");
     expect("a", "", TASK " " T0 " 0 0 3 1 [] 0");
@@ -77,9 +72,8 @@ static void test_workers(void **state)
     expect("a", "", TASK " " T0 " 0 0 0 0 [] 0");
 }
 
-static void test_parents(void **state)
+TEST(test_parents)
 {
-    (void)state;
     rules_queue("p", "");
     rules_queue("a", "after=p");
     expect("a", rules_record("a"), TASK " " T0 " 0 0 2 0 [main/p] 0");
@@ -101,15 +95,11 @@ static void test_parents(void **state)
     assert_int_equal(commas, 19);
 }
 
-static void test_paused(void **state)
+TEST(test_paused)
 {
-    (void)state;
     rules_queue("a", "");
     EXPECT(T0, "pause_group", "");
     expect("a", "", TASK " " T0 " 0 0 2 0 [] " T0);
 }
 
-RULES_MAIN(RULES_TEST(test_paused), RULES_TEST(test_not_there),
-           RULES_TEST(test_fresh), RULES_TEST(test_ahead),
-           RULES_TEST(test_every_state), RULES_TEST(test_workers),
-           RULES_TEST(test_parents))
+RULES_MAIN()

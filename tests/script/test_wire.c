@@ -8,23 +8,17 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <netinet/tcp.h>
-#include <setjmp.h>
 #include <signal.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
-#include <cmocka.h>
 #include <event2/event.h>
 #include <hiredis/hiredis.h>
 
+#include "../test.h"
 #include "err.h"
 #include "redis/conf.h"
 #include "redis/store.h"
@@ -247,9 +241,8 @@ static void seen_check(const struct wire *w, const struct seen *s)
         assert_non_null(strstr(s->why, w->why));
 }
 
-static void test_sync(void **state)
+TEST(test_sync)
 {
-    (void)state;
     for (size_t i = 0; i < N_WIRES; i++) {
         struct stint_err err = {0};
         struct seen seen = {0};
@@ -278,9 +271,8 @@ static void loop_until(struct event_base *base, const int *value, int wanted)
     assert_int_equal(*value, wanted);
 }
 
-static void test_async(void **state)
+TEST(test_async)
 {
-    (void)state;
     for (size_t i = 0; i < N_WIRES; i++) {
         struct stint_err err = {0};
         struct seen seen = {0};
@@ -361,14 +353,13 @@ static pid_t slow_start(size_t stop_after, struct conf *conf)
     return pid;
 }
 
-static void test_slow_link(void **state)
+TEST(test_slow_link)
 {
     enum { BYTES = 250000 };
     char *big = malloc(BYTES + 1);
     const char *argv[] = {"SET", big, "THE END"};
     const size_t len[] = {3, BYTES, 7};
 
-    (void)state;
     assert_non_null(big);
     memset(big, 'x', BYTES);
     big[BYTES] = '\0';
@@ -406,11 +397,10 @@ static void test_slow_link(void **state)
 }
 
 /* All of that in less than 400 MiB. */
-static void test_memory(void **state)
+TEST(test_memory)
 {
     struct rusage usage;
 
-    (void)state;
     assert_int_equal(getrusage(RUSAGE_SELF, &usage), 0);
 #if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
     assert_true(usage.ru_maxrss < 400 * 1024);
@@ -418,7 +408,7 @@ static void test_memory(void **state)
 }
 
 /* Nobody accepts, and the queue is full: no SYN is answered any more. */
-static void test_full_queue(void **state)
+TEST(test_full_queue)
 {
     struct stint_err err = {0};
     struct seen seen = {.connected = -1};
@@ -428,7 +418,6 @@ static void test_full_queue(void **state)
     struct conf conf;
     char url[60];
 
-    (void)state;
     at.sin_port = htons((uint16_t)port);
     for (int i = 0; i < 8; i++) {
         fill[i] =
@@ -457,7 +446,7 @@ static void test_full_queue(void **state)
 
 /* No descriptor of ours goes to a child, and the kernel gives up on a dead
  * peer. Row 53. */
-static void test_sockets(void **state)
+TEST(test_sockets)
 {
     struct stint_err err = {0};
     struct conf conf;
@@ -466,7 +455,6 @@ static void test_sockets(void **state)
     DIR *dir = opendir("/proc/self/fd");
     int n = 0;
 
-    (void)state;
     assert_non_null(s);
     assert_non_null(dir);
     for (const struct dirent *e; (e = readdir(dir)) != NULL;) {
@@ -489,11 +477,4 @@ static void test_sockets(void **state)
     wire_stop(pid);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_sync),       cmocka_unit_test(test_async),
-        cmocka_unit_test(test_slow_link),  cmocka_unit_test(test_memory),
-        cmocka_unit_test(test_full_queue), cmocka_unit_test(test_sockets)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
-}
+TEST_MAIN(NO_FIXTURES)

@@ -1,17 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* The checker itself: a good history is clean, and of each bad one exactly the
  * check it was made for says so. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
+#include "../test.h"
 #include "check.h"
 #include "history_builder.h"
 
@@ -90,7 +82,7 @@ static struct verdict verdict_of(const struct checked *c, const char *name)
 
 /* ---- good -------------------------------------------------------------------*/
 
-static void good_history_is_clean(void **state)
+TEST(good_history_is_clean)
 {
     struct setting *s = *state;
     good_campaign(&s->b);
@@ -99,7 +91,7 @@ static void good_history_is_clean(void **state)
     expect(s, NULL, 0);
 }
 
-static void good_history_is_looked_at(void **state)
+TEST(good_history_is_looked_at)
 {
     struct setting *s = *state;
     good_campaign(&s->b);
@@ -545,7 +537,7 @@ static const struct {
 };
 #define N_BAD (sizeof(bad_rows) / sizeof(bad_rows[0]))
 
-static void each_bad_history_is_caught_by_its_check(void **state)
+TEST(each_bad_history_is_caught_by_its_check)
 {
     struct setting *s = *state;
     for (size_t i = 0; i < N_BAD; i++) {
@@ -559,9 +551,8 @@ static void each_bad_history_is_caught_by_its_check(void **state)
     }
 }
 
-static void each_check_has_a_bad_history(void **state)
+TEST(each_check_has_a_bad_history)
 {
-    (void)state;
     for (int i = 0; i < n_check_rows; i++) {
         bool found = false;
         for (size_t j = 0; j < N_BAD; j++)
@@ -580,7 +571,7 @@ static void redis_killed(struct builder *b, int64_t ms)
     add(b, ms + 300, NEMESIS, HISTORY_BOOT, OUTCOME_NONE, "", 0, V(77, 1, 1));
 }
 
-static void level_1_may_lose_the_last_moment(void **state)
+TEST(level_1_may_lose_the_last_moment)
 {
     struct setting *s = *state;
     good_campaign(&s->b);
@@ -598,7 +589,7 @@ static void level_1_may_lose_the_last_moment(void **state)
     expect(s, "C1", 1);
 }
 
-static void level_1_may_run_again_what_was_rolled_back(void **state)
+TEST(level_1_may_run_again_what_was_rolled_back)
 {
     struct setting *s = *state;
     good_campaign(&s->b);
@@ -621,7 +612,7 @@ static void level_1_may_run_again_what_was_rolled_back(void **state)
     checked_free(c);
 }
 
-static void level_3_may_run_again_what_a_failover_took_back(void **state)
+TEST(level_3_may_run_again_what_a_failover_took_back)
 {
     struct setting *s = *state;
     good_campaign(&s->b);
@@ -643,7 +634,7 @@ static void level_3_may_run_again_what_a_failover_took_back(void **state)
     expect(s, "C1", 1);
 }
 
-static void level_3_loses_nothing_when_redis_is_killed(void **state)
+TEST(level_3_loses_nothing_when_redis_is_killed)
 {
     struct setting *s = *state;
     good_campaign(&s->b);
@@ -664,7 +655,7 @@ static void level_3_loses_nothing_when_redis_is_killed(void **state)
 
 /* ---- what is not proved is not said ------------------------------------------*/
 
-static void calls_that_crossed_are_no_violation(void **state)
+TEST(calls_that_crossed_are_no_violation)
 {
     struct setting *s = *state;
     good_campaign(&s->b);
@@ -683,7 +674,7 @@ static void calls_that_crossed_are_no_violation(void **state)
     expect(s, NULL, 0);
 }
 
-static void a_report_nobody_answered_may_count_or_not(void **state)
+TEST(a_report_nobody_answered_may_count_or_not)
 {
     for (int taken = 0; taken < 2; taken++) {
         struct setting *s = *state;
@@ -711,7 +702,7 @@ static void a_report_nobody_answered_may_count_or_not(void **state)
     }
 }
 
-static void a_second_try_nobody_answered_may_count(void **state)
+TEST(a_second_try_nobody_answered_may_count)
 {
     struct setting *s = *state;
     good_campaign(&s->b);
@@ -726,7 +717,7 @@ static void a_second_try_nobody_answered_may_count(void **state)
     expect(s, NULL, 0);
 }
 
-static void a_gap_within_a_fault_is_no_violation(void **state)
+TEST(a_gap_within_a_fault_is_no_violation)
 {
     struct setting *s = *state;
     good_campaign(&s->b);
@@ -744,7 +735,7 @@ static void a_gap_within_a_fault_is_no_violation(void **state)
 
 /* ---- reading ----------------------------------------------------------------*/
 
-static void buckets_on_disk_make_no_difference(void **state)
+TEST(buckets_on_disk_make_no_difference)
 {
     struct setting *s = *state;
     s->o.gap_us = 1000 * US_PER_S;
@@ -764,7 +755,7 @@ static void buckets_on_disk_make_no_difference(void **state)
     checked_free(c);
 }
 
-static void files_of_one_campaign_are_one_history(void **state)
+TEST(files_of_one_campaign_are_one_history)
 {
     struct setting *s = *state;
     whole_task(&s->b, 100, WORKER_A, "one");
@@ -777,7 +768,7 @@ static void files_of_one_campaign_are_one_history(void **state)
     checked_free(c);
 }
 
-static void a_record_cut_short_is_left_out(void **state)
+TEST(a_record_cut_short_is_left_out)
 {
     struct setting *s = *state;
     whole_task(&s->b, 100, WORKER_A, "one");
@@ -794,7 +785,7 @@ static void a_record_cut_short_is_left_out(void **state)
     checked_free(c);
 }
 
-static void what_is_no_history_is_refused(void **state)
+TEST(what_is_no_history_is_refused)
 {
     struct setting *s = *state;
     char path[80], why[200] = "";
@@ -811,26 +802,4 @@ static void what_is_no_history_is_refused(void **state)
     assert_non_null(strstr(why, "is not a history"));
 }
 
-int main(void)
-{
-#define T(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-    const struct CMUnitTest tests[] = {
-        T(good_history_is_clean),
-        T(good_history_is_looked_at),
-        T(each_bad_history_is_caught_by_its_check),
-        cmocka_unit_test(each_check_has_a_bad_history),
-        T(level_1_may_lose_the_last_moment),
-        T(level_1_may_run_again_what_was_rolled_back),
-        T(level_3_may_run_again_what_a_failover_took_back),
-        T(level_3_loses_nothing_when_redis_is_killed),
-        T(calls_that_crossed_are_no_violation),
-        T(a_report_nobody_answered_may_count_or_not),
-        T(a_second_try_nobody_answered_may_count),
-        T(a_gap_within_a_fault_is_no_violation),
-        T(buckets_on_disk_make_no_difference),
-        T(files_of_one_campaign_are_one_history),
-        T(a_record_cut_short_is_left_out),
-        T(what_is_no_history_is_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
-}
+TEST_MAIN(.before = set_up, .after = tear_down)

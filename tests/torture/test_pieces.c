@@ -1,17 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* Pieces of the campaign that can be looked at alone: plans, and where frames
  * of Redis's protocol end. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
+#include "../test.h"
 #include "history_file.h"
 #include "plan.h"
 #include "resp.h"
@@ -38,11 +30,10 @@ static int plans_are_equal(const struct plan *a, const struct plan *b)
     return 1;
 }
 
-static void a_seed_is_a_plan(void **state)
+TEST(a_seed_is_a_plan)
 {
     struct plan a, b, other;
     struct plan_options o = options;
-    (void)state;
     assert_int_equal(0, plan_make(&a, &o));
     assert_int_equal(0, plan_make(&b, &o));
     o.seed++;
@@ -55,11 +46,10 @@ static void a_seed_is_a_plan(void **state)
     plan_close(&other);
 }
 
-static void a_plan_is_read_as_it_was_written(void **state)
+TEST(a_plan_is_read_as_it_was_written)
 {
     struct plan a, b;
     char path[] = "/tmp/plan.XXXXXX";
-    (void)state;
     int fd = mkstemp(path);
     assert_true(fd >= 0);
     close(fd);
@@ -72,11 +62,10 @@ static void a_plan_is_read_as_it_was_written(void **state)
     plan_close(&b);
 }
 
-static void every_fault_is_in_a_long_plan(void **state)
+TEST(every_fault_is_in_a_long_plan)
 {
     struct plan p;
     int n[HISTORY_FAULTS_N] = {0};
-    (void)state;
     assert_int_equal(0, plan_make(&p, &options));
     for (int i = 0; i < p.n; i++)
         n[p.acts[i].fault]++;
@@ -86,11 +75,10 @@ static void every_fault_is_in_a_long_plan(void **state)
     plan_close(&p);
 }
 
-static void faults_of_redis_do_not_overlap(void **state)
+TEST(faults_of_redis_do_not_overlap)
 {
     struct plan p;
     int64_t end_ms = 0;
-    (void)state;
     assert_int_equal(0, plan_make(&p, &options));
     for (int i = 0; i < p.n; i++) {
         if (p.acts[i].target != TARGET_REDIS)
@@ -102,11 +90,10 @@ static void faults_of_redis_do_not_overlap(void **state)
     plan_close(&p);
 }
 
-static void only_what_was_asked_for(void **state)
+TEST(only_what_was_asked_for)
 {
     struct plan p;
     struct plan_options o = options;
-    (void)state;
     o.only = "reset,redis-kill";
     assert_int_equal(0, plan_make(&p, &o));
     assert_true(p.n > 0);
@@ -130,10 +117,9 @@ static const char frames[] = "+OK\r\n"                               /* 5 */
                              "-ERR 5 no\r\n";                        /* 98 */
 static const size_t ends[] = {5, 29, 35, 40, 45, 49, 71, 87, 98};
 
-static void frames_end_where_they_do(void **state)
+TEST(frames_end_where_they_do)
 {
     size_t len = sizeof(frames) - 1;
-    (void)state;
     for (size_t piece = 1; piece <= len; piece++) {
         struct resp r = {0};
         size_t at = 0, n = 0;
@@ -151,15 +137,4 @@ static void frames_end_where_they_do(void **state)
     }
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_seed_is_a_plan),
-        cmocka_unit_test(a_plan_is_read_as_it_was_written),
-        cmocka_unit_test(every_fault_is_in_a_long_plan),
-        cmocka_unit_test(faults_of_redis_do_not_overlap),
-        cmocka_unit_test(only_what_was_asked_for),
-        cmocka_unit_test(frames_end_where_they_do),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
-}
+TEST_MAIN(NO_FIXTURES)

@@ -4,13 +4,7 @@
 #ifndef STINT_CHILDREN_FIXTURE_H
 #define STINT_CHILDREN_FIXTURE_H
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
+#include "../test.h"
 #include "bounds.h"
 #include "executor.h"
 #include "text/buf.h"

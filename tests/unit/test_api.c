@@ -1,23 +1,15 @@
 /* SPDX-License-Identifier: MIT */
 /* What the handlers of the HTTP face share: looking at what came, and JSON of
  * what the library tells. No server, no Redis. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdlib.h>
-#include <string.h>
-
-#include <cmocka.h>
-
+#include "../test.h"
 #include "api.h"
 #include "api_json.h"
 #include "fake_call.h"
 
 /* ---- Looking at what came --------------------------------------------------- */
 
-static void names_that_are_not_known_are_named(void **state)
+TEST(names_that_are_not_known_are_named)
 {
-    (void)state;
     struct http_call c;
     fake_call_init(&c, "{\"reset\":true,\"rest\":1,\"<b>\":2}");
     c.query[0][0] = "group_name", c.query[0][1] = "main";
@@ -34,9 +26,8 @@ static void names_that_are_not_known_are_named(void **state)
 }
 
 /* "" and "a b" are no names, and no part of one is. */
-static void only_whole_names_are_known(void **state)
+TEST(only_whole_names_are_known)
 {
-    (void)state;
     static const char *const names[] = {
         "", "limi", "imit", "limit cursor", "limit ", "LIMIT"};
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
@@ -56,9 +47,8 @@ static void only_whole_names_are_known(void **state)
     fake_call_close(&c);
 }
 
-static void numbers_have_bounds(void **state)
+TEST(numbers_have_bounds)
 {
-    (void)state;
     static const struct {
         const char *text;
         bool good;
@@ -78,9 +68,8 @@ static void numbers_have_bounds(void **state)
     }
 }
 
-static void members_have_kinds(void **state)
+TEST(members_have_kinds)
 {
-    (void)state;
     static const char *const bad[] = {
         "{\"n\":1.5}",  "{\"n\":\"1\"}", "{\"n\":101}",
         "{\"n\":true}", "{\"on\":1}",    "{\"on\":\"\"}",
@@ -121,9 +110,8 @@ static void dumps_as(json_t *v, const char *wanted)
     json_decref(v);
 }
 
-static void times_are_rfc_3339(void **state)
+TEST(times_are_rfc_3339)
 {
-    (void)state;
     dumps_as(json_of_time(0), "null");
     dumps_as(json_of_time(1), "\"1970-01-01T00:00:00.001Z\"");
     dumps_as(json_of_time(-1), "\"1969-12-31T23:59:59.999Z\"");
@@ -132,9 +120,8 @@ static void times_are_rfc_3339(void **state)
     dumps_as(json_of_seconds(60000), "60");
 }
 
-static void text_is_utf8_whatever_came(void **state)
+TEST(text_is_utf8_whatever_came)
 {
-    (void)state;
     dumps_as(json_of_text(NULL), "null");
     dumps_as(json_of_text("\xc3\xa9 </script>"), "\"\xc3\xa9 </script>\"");
     dumps_as(json_of_text("a\xff"
@@ -172,9 +159,8 @@ static json_t *shown(const char *hides, const char *name, const char *value)
     return v;
 }
 
-static void fields_are_hidden_at_any_depth(void **state)
+TEST(fields_are_hidden_at_any_depth)
 {
-    (void)state;
     dumps_as(shown("password", "args",
                    "[{\"user\":\"x\",\"password\":{\"a\":1}},"
                    "[[{\"password\":\"y\"}]],\"password\"]"),
@@ -186,9 +172,8 @@ static void fields_are_hidden_at_any_depth(void **state)
     dumps_as(shown("output", "output", NULL), "null");
 }
 
-static void values_are_what_they_were(void **state)
+TEST(values_are_what_they_were)
 {
-    (void)state;
     dumps_as(shown(NULL, "result", NULL), "null");
     dumps_as(shown(NULL, "result", "0"), "0");
     dumps_as(shown(NULL, "result", "\"\""), "\"\"");
@@ -197,9 +182,8 @@ static void values_are_what_they_were(void **state)
     dumps_as(shown(NULL, "result", "no JSON"), "\"no JSON\"");
 }
 
-static void deep_values_are_not_followed(void **state)
+TEST(deep_values_are_not_followed)
 {
-    (void)state;
     enum { DEPTH = 1500 };
     char deep[2 * DEPTH + 1];
     memset(deep, '[', DEPTH);
@@ -212,9 +196,8 @@ static void deep_values_are_not_followed(void **state)
     json_decref(v); /* unbalanced: shown as text */
 }
 
-static void large_args_stay_out_of_lists(void **state)
+TEST(large_args_stay_out_of_lists)
 {
-    (void)state;
     char args[6000];
     memset(args, ' ', sizeof args);
     args[0] = '[', args[sizeof args - 2] = ']', args[sizeof args - 1] = 0;
@@ -239,19 +222,4 @@ static void large_args_stay_out_of_lists(void **state)
     fake_call_close(&c);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(names_that_are_not_known_are_named),
-        cmocka_unit_test(only_whole_names_are_known),
-        cmocka_unit_test(numbers_have_bounds),
-        cmocka_unit_test(members_have_kinds),
-        cmocka_unit_test(times_are_rfc_3339),
-        cmocka_unit_test(text_is_utf8_whatever_came),
-        cmocka_unit_test(fields_are_hidden_at_any_depth),
-        cmocka_unit_test(values_are_what_they_were),
-        cmocka_unit_test(deep_values_are_not_followed),
-        cmocka_unit_test(large_args_stay_out_of_lists),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
-}
+TEST_MAIN(NO_FIXTURES)

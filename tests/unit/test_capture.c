@@ -1,18 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /* What children write, byte for byte: cuts, markers and characters that lie
  * across reads, and what a look at it meanwhile shows. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <jansson.h>
 #include <signal.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
+#include "../test.h"
 #include "capture.h"
 #include "executor.h"
 
@@ -49,11 +41,10 @@ static void assert_output(const struct capture *c, const char *expected)
     free(text);
 }
 
-static void test_split(void **state)
+TEST(test_split)
 {
     struct capture c;
 
-    (void)state;
     capture_init(&c);
     assert_output(&c, "");
     add(&c, PIPE_OUT, "a\xE2\x82");
@@ -75,11 +66,10 @@ static void test_split(void **state)
 }
 
 /* Cannot become a character any more, so there is nothing to wait for. */
-static void test_hopeless(void **state)
+TEST(test_hopeless)
 {
     struct capture c;
 
-    (void)state;
     capture_init(&c);
     add(&c, PIPE_OUT, "\xE0\x80");
     assert_output(&c, WRONG WRONG);
@@ -90,12 +80,11 @@ static void test_hopeless(void **state)
     capture_close(&c);
 }
 
-static void test_news(void **state)
+TEST(test_news)
 {
     struct capture c;
     struct buf text;
 
-    (void)state;
     capture_init(&c);
     buf_init(&text, OUTPUT_BYTES_MAX);
     assert_int_equal(capture_news(&c, &text), 0);
@@ -121,12 +110,11 @@ static void test_news(void **state)
     capture_close(&c);
 }
 
-static void test_clear(void **state)
+TEST(test_clear)
 {
     const char *marker = "!clear!";
     struct capture c;
 
-    (void)state;
     capture_init(&c);
     add(&c, PIPE_OUT, "old!!clear!new!clea");
     assert_output(&c, "new!clea");
@@ -150,13 +138,12 @@ static void test_clear(void **state)
 
 /* 10,000 lines of 10 bytes: 3,273 of them fit into half of what is left when
  * the mark has its 64 bytes, so both ends are 32,730 bytes long. */
-static void test_cut(void **state)
+TEST(test_cut)
 {
     const char *mark = "\n0003272 .\n[... 34540 bytes cut ...]\n0006727 .\n";
     struct capture c;
     char *text, *at;
 
-    (void)state;
     capture_init(&c);
     for (int i = 0; i < 10000; i++) {
         char line[16];
@@ -186,12 +173,11 @@ static void test_cut(void **state)
 
 /* The limit itself is not cut, one byte more is. Without lines: 32,736 bytes
  * remain on each side. */
-static void test_cut_at(void **state)
+TEST(test_cut_at)
 {
     struct capture c;
     char *text;
 
-    (void)state;
     capture_init(&c);
     add_many(&c, "12345678", OUTPUT_BYTES_MAX / 8);
     text = output(&c);
@@ -210,12 +196,11 @@ static void test_cut_at(void **state)
 }
 
 /* Three bytes a character: 32,736 is 10,912 of them. */
-static void test_cut_characters(void **state)
+TEST(test_cut_characters)
 {
     struct capture c;
     char *text;
 
-    (void)state;
     capture_init(&c);
     add_many(&c, "\xE2\x82\xAC", 30000);
     add(&c, PIPE_OUT, "xy");
@@ -230,13 +215,12 @@ static void test_cut_characters(void **state)
 
 /* Zeros become three times as many bytes, and one piece may be longer than
  * everything that is kept. */
-static void test_big_pieces(void **state)
+TEST(test_big_pieces)
 {
     size_t len = 1000000;
     char *zeros = calloc(1, len), *text;
     struct capture c;
 
-    (void)state;
     capture_init(&c);
     capture_add(&c, PIPE_OUT, zeros, len);
     text = output(&c);
@@ -283,12 +267,11 @@ static int is_utf8(const char *text)
 
 /* However it is cut into reads, the same comes out; and any look at it is
  * valid. */
-static void test_any_pieces(void **state)
+TEST(test_any_pieces)
 {
     static char data[150000];
     unsigned seed = 1;
 
-    (void)state;
     for (int round = 0; round < 60; round++) {
         size_t max = round % 10 ? 300 : sizeof(data);
         size_t len = random_fill(data, max, &seed);
@@ -319,12 +302,11 @@ static void test_any_pieces(void **state)
     }
 }
 
-static void test_stderr(void **state)
+TEST(test_stderr)
 {
     struct capture c;
     struct buf text;
 
-    (void)state;
     capture_init(&c);
     buf_init(&text, 10000);
     capture_stderr(&c, 2000, &text);
@@ -383,11 +365,10 @@ static void assert_result(const char *text, const char *expected,
     capture_close(&c);
 }
 
-static void test_result(void **state)
+TEST(test_result)
 {
     char *big = malloc(RESULT_BYTES_MAX + 4);
 
-    (void)state;
     assert_result("", NULL, "");
     assert_result(" \n", NULL, "");
     assert_result("0\n", "0", "");
@@ -411,12 +392,11 @@ static void test_result(void **state)
     free(big);
 }
 
-static void test_result_pieces(void **state)
+TEST(test_result_pieces)
 {
     char error[ERROR_BYTES_MAX + 1];
     struct capture c;
 
-    (void)state;
     capture_init(&c);
     add(&c, PIPE_RESULT, "[1,");
     add(&c, PIPE_RESULT, "2]\n");
@@ -429,13 +409,12 @@ static void test_result_pieces(void **state)
 }
 
 /* How it ended counts before a result that is wrong, perhaps only half. */
-static void test_judge(void **state)
+TEST(test_judge)
 {
     char error[ERROR_BYTES_MAX + 1];
     struct run_result r;
     struct capture c;
 
-    (void)state;
     capture_init(&c);
     add(&c, PIPE_RESULT, "[1");
     r = judge(&c, 3 << 8, error);
@@ -463,23 +442,4 @@ static void test_judge(void **state)
     capture_close(&c);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_split),
-        cmocka_unit_test(test_hopeless),
-        cmocka_unit_test(test_news),
-        cmocka_unit_test(test_clear),
-        cmocka_unit_test(test_cut),
-        cmocka_unit_test(test_cut_at),
-        cmocka_unit_test(test_cut_characters),
-        cmocka_unit_test(test_big_pieces),
-        cmocka_unit_test(test_any_pieces),
-        cmocka_unit_test(test_stderr),
-        cmocka_unit_test(test_result),
-        cmocka_unit_test(test_result_pieces),
-        cmocka_unit_test(test_judge),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
-}
+TEST_MAIN(NO_FIXTURES)

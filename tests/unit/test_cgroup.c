@@ -2,25 +2,17 @@
 /* Runs in cgroups of their own. The files are looked at in a directory made up
  * for that; where a cgroup v2 may be written, real processes live and die in
  * real ones, of as many limits as its controllers allow. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
 #include <jansson.h>
 #include <signal.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "../test.h"
 #include "cgroup.h"
 
 static void put(const char *dir, const char *name, const char *text)
@@ -72,7 +64,7 @@ static int limits_make(struct cgroup_limits *l, const char *text,
     return rc;
 }
 
-static void test_limits_read(void **state)
+TEST(test_limits_read)
 {
     static const char *const bad[] = {"1",
                                       "{\"memory\": 0}",
@@ -86,7 +78,6 @@ static void test_limits_read(void **state)
     struct cgroup_limits l;
     struct stint_err err;
 
-    (void)state;
     assert_int_equal(limits_make(&l,
                                  "{\"memory\": \"64M\", \"cpu\": 1.5, "
                                  "\"pids\": 9}",
@@ -106,7 +97,7 @@ static void test_limits_read(void **state)
 
 /* A directory with files of the kernel's names. Writing to one replaces what
  * was in it, where the kernel would add. */
-static void test_files(void **state)
+TEST(test_files)
 {
     char base[] = "/tmp/stint-cgroup-XXXXXX", dir[CGROUP_PATH_MAX];
     struct cgroup_limits l;
@@ -114,7 +105,6 @@ static void test_files(void **state)
     struct stint_err err;
     unsigned n = 0;
 
-    (void)state;
     assert_non_null(mkdtemp(base));
     put(base, "cgroup.controllers", "cpu io memory\n");
     put(base, "cgroup.subtree_control", "cpu\n");
@@ -186,7 +176,7 @@ static void remove_soon(struct cgroup *g)
     assert_int_equal(access(g->path, F_OK), -1);
 }
 
-static void test_kill(void **state)
+TEST(test_kill)
 {
     char base[CGROUP_PATH_MAX];
     struct cgroup_limits l;
@@ -196,7 +186,6 @@ static void test_kill(void **state)
     int status;
     pid_t pid;
 
-    (void)state;
     if (!base_is_writable(base, "{}"))
         skip();
     limits_make(&l, "{}", &err);
@@ -226,7 +215,7 @@ static void test_kill(void **state)
     remove_soon(&other);
 }
 
-static void test_memory(void **state)
+TEST(test_memory)
 {
     char base[CGROUP_PATH_MAX];
     struct cgroup_limits l;
@@ -236,7 +225,6 @@ static void test_memory(void **state)
     int status;
     pid_t pid;
 
-    (void)state;
     if (!base_is_writable(base, "{\"memory\": \"16M\"}"))
         skip();
     limits_make(&l, "{\"memory\": \"16M\"}", &err);
@@ -248,7 +236,7 @@ static void test_memory(void **state)
     remove_soon(&g);
 }
 
-static void test_pids(void **state)
+TEST(test_pids)
 {
     char base[CGROUP_PATH_MAX];
     struct cgroup_limits l;
@@ -258,7 +246,6 @@ static void test_pids(void **state)
     int status;
     pid_t pid;
 
-    (void)state;
     if (!base_is_writable(base, "{\"pids\": 2}"))
         skip();
     limits_make(&l, "{\"pids\": 2}", &err);
@@ -270,13 +257,4 @@ static void test_pids(void **state)
     remove_soon(&g);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_limits_read), cmocka_unit_test(test_files),
-        cmocka_unit_test(test_kill),        cmocka_unit_test(test_memory),
-        cmocka_unit_test(test_pids),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
-}
+TEST_MAIN(NO_FIXTURES)

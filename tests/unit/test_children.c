@@ -6,9 +6,6 @@
 
 #include <jansson.h>
 #include <signal.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -36,11 +33,10 @@ static int is_alive(pid_t pid)
 
 /* ---- What goes well ------------------------------------------------------ */
 
-static void run_gives_what_the_child_answers(void **state)
+TEST(run_gives_what_the_child_answers)
 {
     struct fixture f;
     struct job j;
-    (void)state;
     setup(&f, "good", 1);
     job_run(&f, &j, "echo", "[1, \"\xc3\xa4\", {\"k\": [1.5]}]");
     assert_int_equal(j.r.outcome, RUN_COMPLETED);
@@ -58,11 +54,10 @@ static void run_gives_what_the_child_answers(void **state)
     teardown(&f);
 }
 
-static void frame_has_timeout_and_deadline(void **state)
+TEST(frame_has_timeout_and_deadline)
 {
     struct fixture f;
     struct job j, first;
-    (void)state;
     setup(&f, "good", 1);
     job_start(&f, &first, 0, "progress", "[300]", 60000);
     job_start(&f, &j, 0, "frame", "[]", 2500);
@@ -79,7 +74,7 @@ static void frame_has_timeout_and_deadline(void **state)
     teardown(&f);
 }
 
-static void environment_is_the_workers_and_ours(void **state)
+TEST(environment_is_the_workers_and_ours)
 {
     static const char *const cases[][2] = {
         {"[\"STINT_CHILD_FD\"]", "\"3\""},
@@ -88,7 +83,6 @@ static void environment_is_the_workers_and_ours(void **state)
         {"[\"STINT_URL\"]", "null"},
         {"[\"FOR_CHILDREN\"]", "\"yes\""}};
     struct fixture f;
-    (void)state;
     setenv("STINT_URL", "redis://secret", 1);
     setenv("STINT_CHILD_FD", "77", 1);
     setenv("FOR_CHILDREN", "yes", 1);
@@ -105,11 +99,10 @@ static void environment_is_the_workers_and_ours(void **state)
     unsetenv("FOR_CHILDREN");
 }
 
-static void output_belongs_to_its_run(void **state)
+TEST(output_belongs_to_its_run)
 {
     struct fixture f;
     struct job j;
-    (void)state;
     setup(&f, "good", 1);
     for (int i = 0; i < 20; i++) {
         job_run(&f, &j, "print", "[]");
@@ -131,13 +124,12 @@ static void output_belongs_to_its_run(void **state)
     teardown(&f);
 }
 
-static void progress_is_news(void **state)
+TEST(progress_is_news)
 {
     struct fixture f;
     struct job j;
     struct buf text;
     struct run_news news = {.output = &text};
-    (void)state;
     setup(&f, "good", 1);
     buf_init(&text, 4 * OUTPUT_BYTES_MAX);
     job_start(&f, &j, 0, "progress", "[400]", 60000);
@@ -156,7 +148,7 @@ static void progress_is_news(void **state)
     teardown(&f);
 }
 
-static void failed_run_says_why_and_when_again(void **state)
+TEST(failed_run_says_why_and_when_again)
 {
     static const struct {
         const char *args;
@@ -167,7 +159,6 @@ static void failed_run_says_why_and_when_again(void **state)
         {"[2.5]", RETRY_AFTER, 2500},       {"[\"never\"]", RETRY_NEVER, 0},
         {"[\"later\"]", RETRY_AS_ASKED, 0}, {"[-1]", RETRY_AS_ASKED, 0}};
     struct fixture f;
-    (void)state;
     setup(&f, "good", 1);
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct job j;
@@ -186,7 +177,7 @@ static void failed_run_says_why_and_when_again(void **state)
 
 /* ---- What goes wrong ----------------------------------------------------- */
 
-static void result_that_is_none_fails_the_run_only(void **state)
+TEST(result_that_is_none_fails_the_run_only)
 {
     static const struct {
         const char *function, *args, *error;
@@ -197,7 +188,6 @@ static void result_that_is_none_fails_the_run_only(void **state)
          "the result holds an integer of more than 64 bits"}};
     struct fixture f;
     struct job j, before, after;
-    (void)state;
     setup(&f, "good", 1);
     job_run(&f, &before, "pid", "[]");
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
@@ -218,7 +208,7 @@ static void result_that_is_none_fails_the_run_only(void **state)
     teardown(&f);
 }
 
-static void end_in_a_run_costs_that_run(void **state)
+TEST(end_in_a_run_costs_that_run)
 {
     static const struct {
         const char *function, *args, *error;
@@ -244,7 +234,6 @@ static void end_in_a_run_costs_that_run(void **state)
          2, 0, 9},
     };
     struct fixture f;
-    (void)state;
     setup(&f, "good", 2);
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct job j, other;
@@ -267,11 +256,10 @@ static void end_in_a_run_costs_that_run(void **state)
     teardown(&f);
 }
 
-static void second_answer_ends_the_child_not_the_run(void **state)
+TEST(second_answer_ends_the_child_not_the_run)
 {
     struct fixture f;
     struct job j;
-    (void)state;
     setup(&f, "good", 1);
     job_run(&f, &j, "twice", "[]");
     assert_int_equal(j.r.outcome, RUN_COMPLETED);
@@ -283,12 +271,11 @@ static void second_answer_ends_the_child_not_the_run(void **state)
 }
 
 /* The run that was sent to it meanwhile was never read, and is not lost. */
-static void end_between_runs_costs_none(void **state)
+TEST(end_between_runs_costs_none)
 {
     enum { N = 40 };
     static struct job jobs[N];
     struct fixture f;
-    (void)state;
     setup(&f, "good", 1);
     for (int i = 0; i < N; i++)
         job_start(&f, &jobs[i], 0, "bye", "[]", 60000);
@@ -301,11 +288,10 @@ static void end_between_runs_costs_none(void **state)
     teardown(&f);
 }
 
-static void death_from_outside_costs_one_run(void **state)
+TEST(death_from_outside_costs_one_run)
 {
     struct fixture f;
     struct job victim, j;
-    (void)state;
     setup(&f, "good", 1);
     job_run(&f, &j, "pid", "[]");
     job_start(&f, &victim, 0, "deaf", "[]", 60000);
@@ -325,11 +311,10 @@ static void death_from_outside_costs_one_run(void **state)
     teardown(&f);
 }
 
-static void timeout_is_a_cancel_then_a_kill(void **state)
+TEST(timeout_is_a_cancel_then_a_kill)
 {
     struct fixture f;
     struct job j;
-    (void)state;
     setup(&f, "good", 1);
     works(&f, 0);
     job_start(&f, &j, 0, "polite", "[]", 300);
@@ -350,11 +335,10 @@ static void timeout_is_a_cancel_then_a_kill(void **state)
     teardown(&f);
 }
 
-static void stop_is_for_waiting_and_running(void **state)
+TEST(stop_is_for_waiting_and_running)
 {
     struct fixture f;
     struct job polite, deaf, waits, last;
-    (void)state;
     setup(&f, "good", 1);
     works(&f, 0);
     job_start(&f, &polite, 0, "polite", "[]", 60000);
@@ -385,13 +369,12 @@ static void stop_is_for_waiting_and_running(void **state)
     teardown(&f);
 }
 
-static void what_it_started_dies_with_it(void **state)
+TEST(what_it_started_dies_with_it)
 {
     struct fixture f;
     struct job j;
     struct buf text;
     struct run_news news = {.output = &text};
-    (void)state;
     setup(&f, "good", 1);
     buf_init(&text, OUTPUT_BYTES_MAX);
     job_start(&f, &j, 0, "daemon", "[]", 60000);
@@ -412,7 +395,7 @@ static void what_it_started_dies_with_it(void **state)
 
 /* ---- Starts -------------------------------------------------------------- */
 
-static void start_that_fails_costs_a_waiting_run(void **state)
+TEST(start_that_fails_costs_a_waiting_run)
 {
     static const struct {
         const char *mode, *error;
@@ -423,7 +406,6 @@ static void start_that_fails_costs_a_waiting_run(void **state)
         {"early", "the child did not start: it speaks of a run that it does "
                   "not have"},
     };
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct fixture f;
         struct job j, stopped;
@@ -442,11 +424,10 @@ static void start_that_fails_costs_a_waiting_run(void **state)
     }
 }
 
-static void program_that_is_not_there_says_so(void **state)
+TEST(program_that_is_not_there_says_so)
 {
     struct fixture f;
     struct job j, k;
-    (void)state;
     begin(&f);
     pool_add(&f, "x", NULL, 1);
     f.argv[0][0] = (char *)(uintptr_t)"/no/such/program";
@@ -470,11 +451,10 @@ static int starts_count(const char *path)
 }
 
 /* At 0, 100, 300 and 700 ms; the next would be at 1,500 ms. */
-static void starts_that_fail_are_backed_off(void **state)
+TEST(starts_that_fail_are_backed_off)
 {
     char path[] = "/tmp/stint-children.XXXXXX";
     static const char *const modes[] = {"dies", "quits"};
-    (void)state;
     close(mkstemp(path));
     for (int i = 0; i < 2; i++) {
         struct fixture f;
@@ -489,11 +469,10 @@ static void starts_that_fail_are_backed_off(void **state)
     unlink(path);
 }
 
-static void hello_and_pong_have_their_time(void **state)
+TEST(hello_and_pong_have_their_time)
 {
     struct fixture f;
     struct job j;
-    (void)state;
     begin(&f);
     pool_add(&f, "good", NULL, 1);
     pool_add(&f, "mute", NULL, 1);
@@ -522,11 +501,10 @@ static void hello_and_pong_have_their_time(void **state)
     teardown(&f);
 }
 
-static void functions_of_hello_are_all_it_knows(void **state)
+TEST(functions_of_hello_are_all_it_knows)
 {
     struct fixture f;
     struct job j;
-    (void)state;
     setup(&f, "picky", 1);
     job_run(&f, &j, "echo", "[1]");
     assert_int_equal(j.r.outcome, RUN_COMPLETED);
@@ -540,11 +518,10 @@ static void functions_of_hello_are_all_it_knows(void **state)
 
 /* ---- Pools --------------------------------------------------------------- */
 
-static void max_tasks_is_kept(void **state)
+TEST(max_tasks_is_kept)
 {
     struct job jobs[12];
     struct fixture f;
-    (void)state;
     begin(&f);
     pool_add(&f, "good", NULL, 1)->max_tasks = 3;
     go(&f);
@@ -552,11 +529,10 @@ static void max_tasks_is_kept(void **state)
     teardown(&f);
 }
 
-static void max_rss_is_kept(void **state)
+TEST(max_rss_is_kept)
 {
     struct job small[4], big[2];
     struct fixture f;
-    (void)state;
     begin(&f);
     pool_add(&f, "good", NULL, 1)->max_rss_bytes = INT64_C(100) << 20;
     go(&f);
@@ -570,11 +546,10 @@ static void max_rss_is_kept(void **state)
     teardown(&f);
 }
 
-static void task_over_a_frame_is_refused(void **state)
+TEST(task_over_a_frame_is_refused)
 {
     struct fixture f;
     struct job j;
-    (void)state;
     setup(&f, "good", 1);
     char *text = malloc(FRAME_BYTES_MAX + 1);
     memset(text, ' ', FRAME_BYTES_MAX);
@@ -601,31 +576,4 @@ static void task_over_a_frame_is_refused(void **state)
     teardown(&f);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(run_gives_what_the_child_answers),
-        cmocka_unit_test(frame_has_timeout_and_deadline),
-        cmocka_unit_test(environment_is_the_workers_and_ours),
-        cmocka_unit_test(output_belongs_to_its_run),
-        cmocka_unit_test(progress_is_news),
-        cmocka_unit_test(failed_run_says_why_and_when_again),
-        cmocka_unit_test(result_that_is_none_fails_the_run_only),
-        cmocka_unit_test(end_in_a_run_costs_that_run),
-        cmocka_unit_test(second_answer_ends_the_child_not_the_run),
-        cmocka_unit_test(end_between_runs_costs_none),
-        cmocka_unit_test(death_from_outside_costs_one_run),
-        cmocka_unit_test(timeout_is_a_cancel_then_a_kill),
-        cmocka_unit_test(stop_is_for_waiting_and_running),
-        cmocka_unit_test(what_it_started_dies_with_it),
-        cmocka_unit_test(start_that_fails_costs_a_waiting_run),
-        cmocka_unit_test(program_that_is_not_there_says_so),
-        cmocka_unit_test(starts_that_fail_are_backed_off),
-        cmocka_unit_test(hello_and_pong_have_their_time),
-        cmocka_unit_test(functions_of_hello_are_all_it_knows),
-        cmocka_unit_test(max_tasks_is_kept),
-        cmocka_unit_test(max_rss_is_kept),
-        cmocka_unit_test(task_over_a_frame_is_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
-}
+TEST_MAIN(NO_FIXTURES)

@@ -1,15 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* URLs of Redis: what is read, what is refused, what is never shown. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
+#include "../test.h"
 #include "redis/conf.h"
 #include "text/buf.h"
 
@@ -18,12 +11,11 @@
 #define LONG_36   LONG_9 LONG_9 LONG_9 LONG_9
 #define LONG_PATH ("unix://" LONG_36 LONG_36 LONG_36)
 
-static void test_tcp(void **state)
+TEST(test_tcp)
 {
     struct stint_err err = {0};
     struct conf c;
 
-    (void)state;
     assert_int_equal(conf_parse_url(&c, "redis://u%40:p%3a%2F@h:7000/3", &err),
                      0);
     assert_string_equal(c.user, "u@");
@@ -38,12 +30,11 @@ static void test_tcp(void **state)
     assert_string_equal(c.shown, "redis://[::1]:6379/0");
 }
 
-static void test_unix(void **state)
+TEST(test_unix)
 {
     struct stint_err err = {0};
     struct conf c;
 
-    (void)state;
     assert_int_equal(conf_parse_url(&c, "unix://:pw@/a%20b/s?db=2", &err), 0);
     assert_string_equal(c.path, "/a b/s");
     assert_string_equal(c.host, "");
@@ -53,14 +44,13 @@ static void test_unix(void **state)
     assert_null(strstr(c.shown, "pw"));
 }
 
-static void test_cluster(void **state)
+TEST(test_cluster)
 {
     static const char hosts[] =
         "redis+cluster://u:p%40@10.0.0.1:7000,h2,[::1]:7002";
     struct stint_err err = {0};
     struct conf c, node;
 
-    (void)state;
     assert_int_equal(conf_parse_url(&c, hosts, &err), 0);
     assert_int_equal(c.n_nodes, 3);
     assert_string_equal(c.nodes[0].host, "10.0.0.1");
@@ -90,13 +80,12 @@ static void test_cluster(void **state)
 }
 
 /* Sixteen nodes with long names: shown is cut, and says so. */
-static void test_cluster_many(void **state)
+TEST(test_cluster_many)
 {
     char url[2000] = "redis+cluster://";
     struct stint_err err = {0};
     struct conf c;
 
-    (void)state;
     for (int i = 0; i < CONF_NODES_MAX; i++) {
         size_t n = strlen(url);
         snprintf(url + n, sizeof(url) - n, "%s%s%02d", i > 0 ? "," : "",
@@ -111,12 +100,11 @@ static void test_cluster_many(void **state)
     assert_int_equal(err.code, STINT_INVALID);
 }
 
-static void test_sentinel(void **state)
+TEST(test_sentinel)
 {
     struct stint_err err = {0};
     struct conf c, to;
 
-    (void)state;
     assert_int_equal(conf_parse_url(&c,
                                     "redis+sentinel://u:p@10.0.0.1,h2:7,"
                                     "[::1]/my%20one/3?sentinel_user=s&"
@@ -157,7 +145,7 @@ static void write_file(const char *path, const char *text)
     assert_int_equal(fclose(f), 0);
 }
 
-static void test_password_file(void **state)
+TEST(test_password_file)
 {
     char path[] = "stint-password-XXXXXX", url[200];
     char password[CONF_PASSWORD_CAP];
@@ -165,7 +153,6 @@ static void test_password_file(void **state)
     struct conf c;
     int fd = mkstemp(path);
 
-    (void)state;
     assert_true(fd >= 0);
     close(fd);
     snprintf(url, sizeof(url), "redis://me@h?password_file=%s&db=4", path);
@@ -201,7 +188,7 @@ static void test_password_file(void **state)
 }
 
 /* What is written is read the same; passwords are not. */
-static void test_write(void **state)
+TEST(test_write)
 {
     static const char *const urls[] = {
         "redis://h:7000/3",
@@ -215,7 +202,6 @@ static void test_write(void **state)
     struct conf c;
     struct buf b;
 
-    (void)state;
     for (size_t i = 0; i < sizeof(urls) / sizeof(urls[0]); i++) {
         buf_init(&b, 1000);
         assert_int_equal(conf_parse_url(&c, urls[i], &err), 0);
@@ -234,12 +220,11 @@ static void test_write(void **state)
     buf_close(&b);
 }
 
-static void test_name_space(void **state)
+TEST(test_name_space)
 {
     struct stint_err err = {0};
     struct conf c;
 
-    (void)state;
     assert_int_equal(conf_parse_url(&c, "redis://h?namespace=a.b", &err), 0);
     assert_string_equal(conf_name_space(&c, NULL), "a.b");
     assert_string_equal(conf_name_space(&c, "other"), "other");
@@ -248,12 +233,11 @@ static void test_name_space(void **state)
 }
 
 /* Inside a run there is its worker's Redis, or none. */
-static void test_inside_run(void **state)
+TEST(test_inside_run)
 {
     struct stint_err err = {0};
     struct conf own, c;
 
-    (void)state;
     unsetenv("STINT_URL");
     setenv("STINT_WORKER", "w", 1);
     setenv("STINT_FUNCTION", "resize", 1);
@@ -275,14 +259,13 @@ static void test_inside_run(void **state)
 }
 
 /* Where TLS is not built in, the message says what is missing and what to do. */
-static void test_tls(void **state)
+TEST(test_tls)
 {
     static const char url[] = "rediss://:p@h:6380/2?tls_ca=/ca&tls_cert=/c&"
                               "tls_key=%2fk&tls_name=redis.example";
     struct stint_err err = {0};
     struct conf c;
 
-    (void)state;
     if (!conf_has_tls()) {
         assert_int_equal(conf_parse_url(&c, url, &err), -1);
         assert_int_equal(err.code, STINT_INVALID);
@@ -310,7 +293,7 @@ static void test_tls(void **state)
     assert_non_null(strstr(err.text, "tls_key"));
 }
 
-static void test_refused(void **state)
+TEST(test_refused)
 {
     static const char *const urls[] = {
         "",
@@ -364,7 +347,6 @@ static void test_refused(void **state)
         "redis+cluster://h?x=1",
         LONG_PATH};
 
-    (void)state;
     for (size_t i = 0; i < sizeof(urls) / sizeof(urls[0]); i++) {
         struct stint_err err = {0};
         struct conf c;
@@ -374,14 +356,4 @@ static void test_refused(void **state)
     }
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_tcp),        cmocka_unit_test(test_unix),
-        cmocka_unit_test(test_cluster),    cmocka_unit_test(test_cluster_many),
-        cmocka_unit_test(test_sentinel),   cmocka_unit_test(test_password_file),
-        cmocka_unit_test(test_write),      cmocka_unit_test(test_name_space),
-        cmocka_unit_test(test_inside_run), cmocka_unit_test(test_tls),
-        cmocka_unit_test(test_refused)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
-}
+TEST_MAIN(NO_FIXTURES)

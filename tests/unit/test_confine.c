@@ -1,27 +1,19 @@
 /* SPDX-License-Identifier: MIT */
 /* What a child may do and use: every limit is met by a real process, which
  * shows it or dies of it. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <jansson.h>
 #include <pthread.h>
 #include <pwd.h>
 #include <signal.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "../test.h"
 #include "child.h"
 #include "confine.h"
 #include "orphan.h"
@@ -151,9 +143,8 @@ static void prints(const char *keys, const char *script, const char *wanted)
 
 /* ---- Reading ------------------------------------------------------------ */
 
-static void test_refused(void **state)
+TEST(test_refused)
 {
-    (void)state;
     refused("{\"nice\": 20}", "nice must be");
     refused("{\"nice\": 1.5}", "nice must be");
     refused("{\"rlimits\": 1}", "rlimits must be an object");
@@ -185,12 +176,11 @@ static void test_refused(void **state)
     refused("{\"user\": 0}", "user must be");
 }
 
-static void test_amounts(void **state)
+TEST(test_amounts)
 {
     struct confine c;
     struct stint_err err;
 
-    (void)state;
     assert_int_equal(confine_make(&c,
                                   "{\"rlimits\": {\"memory\": \"3G\", "
                                   "\"core\": \"2K\", \"files\": 64}}",
@@ -206,11 +196,10 @@ static void test_amounts(void **state)
 
 /* ---- Limits, by those who meet them ------------------------------------- */
 
-static void test_memory(void **state)
+TEST(test_memory)
 {
     struct end end;
 
-    (void)state;
     /* dd takes its block of 256 MiB at once. */
     prints("{\"rlimits\": {\"memory\": \"512M\"}}",
            "dd if=/dev/zero of=/dev/null bs=256M count=1 2>/dev/null; echo $?",
@@ -221,11 +210,10 @@ static void test_memory(void **state)
     assert_non_null(strstr(end.out, "memory exhausted"));
 }
 
-static void test_cpu(void **state)
+TEST(test_cpu)
 {
     struct end end;
 
-    (void)state;
     run_sh("{\"rlimits\": {\"cpu\": 1}}", "while :; do :; done", &end);
     assert_true(WIFSIGNALED(end.status));
     assert_int_equal(WTERMSIG(end.status), SIGXCPU);
@@ -235,11 +223,10 @@ static void test_cpu(void **state)
     assert_int_equal(WTERMSIG(end.status), SIGKILL);
 }
 
-static void test_files(void **state)
+TEST(test_files)
 {
     struct end end;
 
-    (void)state;
     prints("{\"rlimits\": {\"files\": 5}}",
            "exec 4</dev/null; ulimit -n; ulimit -Hn", "5\n5\n");
     run_sh("{\"rlimits\": {\"files\": 5}}",
@@ -248,12 +235,11 @@ static void test_files(void **state)
     assert_false(WIFEXITED(end.status) && WEXITSTATUS(end.status) == 0);
 }
 
-static void test_core(void **state)
+TEST(test_core)
 {
     char dir[] = "/tmp/stint-confine-XXXXXX", keys[100];
     struct end end;
 
-    (void)state;
     assert_non_null(mkdtemp(dir));
     snprintf(keys, sizeof(keys),
              "{\"cwd\": \"%s\", \"rlimits\": "
@@ -266,11 +252,10 @@ static void test_core(void **state)
 }
 
 /* Root has no such limit, so it is met as somebody else. */
-static void test_processes(void **state)
+TEST(test_processes)
 {
     struct end end;
 
-    (void)state;
     if (geteuid() != 0) {
         prints("{\"rlimits\": {\"processes\": 500}}",
                "cat /proc/self/limits | grep -c '^Max processes *500 '", "1\n");
@@ -284,13 +269,12 @@ static void test_processes(void **state)
 
 /* ---- What a child sees of itself ---------------------------------------- */
 
-static void test_cwd_and_umask(void **state)
+TEST(test_cwd_and_umask)
 {
     char dir[] = "/tmp/stint-confine-XXXXXX", keys[100], path[64];
     struct stat st;
     struct end end;
 
-    (void)state;
     assert_non_null(mkdtemp(dir));
     snprintf(keys, sizeof(keys), "{\"cwd\": \"%s\", \"umask\": \"0027\"}", dir);
     prints(keys, "umask; : >file; mkdir sub", "0027\n");
@@ -307,18 +291,16 @@ static void test_cwd_and_umask(void **state)
     assert_string_equal(end.error, "cwd /nope: No such file or directory");
 }
 
-static void test_nice(void **state)
+TEST(test_nice)
 {
     char wanted[16];
 
-    (void)state;
     snprintf(wanted, sizeof(wanted), "%d\n", getpriority(PRIO_PROCESS, 0) + 7);
     prints("{\"nice\": 7}", "nice", wanted);
 }
 
-static void test_no_new_privs(void **state)
+TEST(test_no_new_privs)
 {
-    (void)state;
     prints("{}", "grep NoNewPrivs /proc/self/status", "NoNewPrivs:\t1\n");
     prints("{\"no_new_privs\": true}", "grep NoNewPrivs /proc/self/status",
            "NoNewPrivs:\t1\n");
@@ -328,12 +310,11 @@ static void test_no_new_privs(void **state)
 }
 
 /* Groups 54322 alone: none of ours is left. */
-static void test_user(void **state)
+TEST(test_user)
 {
     struct passwd *nobody = getpwnam("nobody");
     char wanted[100];
 
-    (void)state;
     if (geteuid() != 0) {
         print_message("test_user: not root, so only what is refused\n");
         refused("{\"user\": \"root\"}", "only root can run tasks as root");
@@ -390,7 +371,7 @@ static void env_is(const char *keys, char **inherited, const char *wanted)
     confine_close(&c);
 }
 
-static void test_env(void **state)
+TEST(test_env)
 {
     char *inherited[] = {(char *)"PATH=/bin",
                          (char *)"LC_ALL=C",
@@ -400,7 +381,6 @@ static void test_env(void **state)
                          (char *)"PATHS=2",
                          NULL};
 
-    (void)state;
     env_is("{\"env\": [\"PATH\", \"LC_*\"]}", inherited,
            "PATH=/bin;LC_ALL=C;LC_TIME=de;");
     env_is("{\"env\": []}", inherited, "");
@@ -419,12 +399,11 @@ static void test_env(void **state)
 
 /* ---- The start itself --------------------------------------------------- */
 
-static void test_not_run(void **state)
+TEST(test_not_run)
 {
     char *argv[] = {(char *)"x", NULL};
     struct end end;
 
-    (void)state;
     run_as(NULL, "/nope/x", argv, &end);
     assert_string_equal(end.error, "execve: No such file or directory");
     run_as(NULL, "/etc/passwd", argv, &end);
@@ -441,12 +420,11 @@ static void on_signal(int signal_number)
 
 /* No handler of ours runs in it, nothing is ignored or blocked in it, and our
  * own mask and handlers stay. */
-static void test_signals(void **state)
+TEST(test_signals)
 {
     struct sigaction sa = {.sa_handler = on_signal}, old, now;
     sigset_t usr2, mask;
 
-    (void)state;
     sigaction(SIGUSR1, &sa, &old);
     signal(SIGPIPE, SIG_IGN);
     sigemptyset(&usr2);
@@ -467,7 +445,7 @@ static void test_signals(void **state)
     sigaction(SIGUSR1, &old, NULL);
 }
 
-static void test_mark(void **state)
+TEST(test_mark)
 {
     char *argv[] = {(char *)"sleep", (char *)"100", NULL};
     const uint64_t mark = orphan_mark_of("a.b") | 5;
@@ -481,7 +459,6 @@ static void test_mark(void **state)
     const char *step;
     pid_t pid = child_start(&c, &step);
 
-    (void)state;
     assert_true(pid > 0);
     assert_int_equal(orphan_mark(pid), mark);
     assert_int_equal(getpgid(pid), pid);
@@ -554,13 +531,12 @@ static void *starts(void *arg)
     return NULL;
 }
 
-static void test_threads(void **state)
+TEST(test_threads)
 {
     enum { N = 3 };
     pthread_t threads[N], other;
     int failed[N] = {0}, stop = 0;
 
-    (void)state;
     assert_int_equal(pthread_create(&other, NULL, busy, &stop), 0);
     for (int i = 0; i < N; i++)
         assert_int_equal(pthread_create(&threads[i], NULL, starts, &failed[i]),
@@ -573,18 +549,4 @@ static void test_threads(void **state)
     pthread_join(other, NULL);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_refused),   cmocka_unit_test(test_amounts),
-        cmocka_unit_test(test_memory),    cmocka_unit_test(test_cpu),
-        cmocka_unit_test(test_files),     cmocka_unit_test(test_core),
-        cmocka_unit_test(test_processes), cmocka_unit_test(test_cwd_and_umask),
-        cmocka_unit_test(test_nice),      cmocka_unit_test(test_no_new_privs),
-        cmocka_unit_test(test_user),      cmocka_unit_test(test_env),
-        cmocka_unit_test(test_not_run),   cmocka_unit_test(test_signals),
-        cmocka_unit_test(test_mark),      cmocka_unit_test(test_threads),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
-}
+TEST_MAIN(NO_FIXTURES)

@@ -2,18 +2,10 @@
 /* How many cores a worker may use, by the files of a host. */
 #define _GNU_SOURCE /* sched_setaffinity */
 #include <sched.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
+#include "../test.h"
 #include "cores.h"
 
 #define HOST_CORES 16
@@ -97,9 +89,8 @@ static void file_write(const char *root, const char *name, const char *text)
     assert_int_equal(fclose(f), 0);
 }
 
-static void test_quotas(void **state)
+TEST(test_quotas)
 {
-    (void)state;
     for (size_t i = 0; i < sizeof(hosts) / sizeof(hosts[0]); i++) {
         const struct host *h = &hosts[i];
         char root[] = "/tmp/stint-cores.XXXXXX", command[64];
@@ -114,10 +105,9 @@ static void test_quotas(void **state)
     }
 }
 
-static void test_affinity(void **state)
+TEST(test_affinity)
 {
     cpu_set_t old, one;
-    (void)state;
     assert_int_equal(sched_getaffinity(0, sizeof(old), &old), 0);
     int cpu = 0;
     while (!CPU_ISSET(cpu, &old))
@@ -131,11 +121,4 @@ static void test_affinity(void **state)
     assert_in_range(cores_count(), 1, CPU_COUNT(&old));
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_quotas),
-        cmocka_unit_test(test_affinity),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
-}
+TEST_MAIN(NO_FIXTURES)

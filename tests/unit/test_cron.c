@@ -1,17 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* Cron expressions: what they mean, worked out by hand, and what is refused.
  * test_cron_oracle.c has those that nobody would think of. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
-#include <stdio.h>
-#include <string.h>
 #include <unistd.h>
 
+#include "../test.h"
 #include "text/time_text.h"
 #include "time/cron.h"
 
@@ -66,7 +58,7 @@ static void need_database(void)
 
 /* ---- Without a change of clocks ---------------------------------------- */
 
-static void what_advances_resets_what_is_smaller(void **state)
+TEST(what_advances_resets_what_is_smaller)
 {
     static const struct example examples[] = {
         {"*/10 8 * * *",
@@ -127,11 +119,10 @@ static void what_advances_resets_what_is_smaller(void **state)
          "2010-01-25T00:00:00Z",
          {"2010-05-01T00:00:00Z", "2010-09-01T00:00:00Z",
           "2011-01-01T00:00:00Z"}}};
-    (void)state;
     EXAMPLES_CHECK(examples);
 }
 
-static void days(void **state)
+TEST(days)
 {
     static const struct example examples[] = {
         {"0 0 */3 * *",
@@ -181,11 +172,10 @@ static void days(void **state)
          "2010-08-25T15:56:00Z",
          {"2010-08-25T22:30:00Z", "2010-08-26T22:30:00Z",
           "2010-08-29T22:30:00Z"}}};
-    (void)state;
     EXAMPLES_CHECK(examples);
 }
 
-static void both_days_are_a_union_unless_one_begins_with_a_star(void **state)
+TEST(both_days_are_a_union_unless_one_begins_with_a_star)
 {
     static const struct example examples[] = {
         {"0 0 1 * wed",
@@ -219,7 +209,6 @@ static void both_days_are_a_union_unless_one_begins_with_a_star(void **state)
          "UTC",
          "2072-01-01T00:00:00Z",
          {"2088-02-29T00:00:00Z", "2128-02-29T00:00:00Z"}}};
-    (void)state;
     EXAMPLES_CHECK(examples);
 }
 
@@ -237,9 +226,8 @@ static void same(const char *text, const char *other)
         fail_msg("%s is not %s", text, other);
 }
 
-static void ways_to_write_the_same(void **state)
+TEST(ways_to_write_the_same)
 {
-    (void)state;
     same("@hourly", "0 * * * *");
     same("@daily", "0 0 * * *");
     same(" @Midnight ", "0 0 * * *");
@@ -265,7 +253,7 @@ static void ways_to_write_the_same(void **state)
 
 /* ---- Changes of clocks ------------------------------------------------- */
 
-static void gaps_run_right_after_and_doubled_times_once(void **state)
+TEST(gaps_run_right_after_and_doubled_times_once)
 {
     static const struct example examples[] = {
         {"30 2 * * *",
@@ -357,12 +345,11 @@ static void gaps_run_right_after_and_doubled_times_once(void **state)
          "Europe/Rome",
          "2150-03-28T12:00:00Z",
          {"2150-03-29T01:00:00Z", "2150-03-30T00:30:00Z"}}};
-    (void)state;
     need_database();
     EXAMPLES_CHECK(examples);
 }
 
-static void a_star_in_the_hour_follows_elapsed_time(void **state)
+TEST(a_star_in_the_hour_follows_elapsed_time)
 {
     static const struct example examples[] = {
         /* Back: the hour that comes twice has its runs twice. */
@@ -426,14 +413,13 @@ static void a_star_in_the_hour_follows_elapsed_time(void **state)
          "Europe/Rome",
          "2026-10-24T23:00:00Z",
          {"2026-10-25T00:00:00Z", "2026-10-25T02:00:00Z"}}};
-    (void)state;
     need_database();
     EXAMPLES_CHECK(examples);
 }
 
 /* ---- Refusals ---------------------------------------------------------- */
 
-static void what_is_refused_is_told_with_its_field(void **state)
+TEST(what_is_refused_is_told_with_its_field)
 {
     static const struct {
         const char *text;
@@ -504,7 +490,6 @@ static void what_is_refused_is_told_with_its_field(void **state)
                {"0 0 30 2 *", "it would never run"},
                {"0 0 31 4,6,9,11 *", "it would never run"},
                {"0 0 30-31 feb */2", "it would never run"}};
-    (void)state;
     for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
         struct stint_err err = {0};
         struct cron c;
@@ -517,12 +502,11 @@ static void what_is_refused_is_told_with_its_field(void **state)
     }
 }
 
-static void text_has_a_limit(void **state)
+TEST(text_has_a_limit)
 {
     char text[CRON_TEXT_LEN + 2];
     struct stint_err err = {0};
     struct cron c;
-    (void)state;
     memset(text, ' ', sizeof(text));
     memcpy(text, "@daily", 6);
     text[CRON_TEXT_LEN] = '\0';
@@ -533,7 +517,7 @@ static void text_has_a_limit(void **state)
     assert_int_equal(err.code, STINT_INVALID);
 }
 
-static void time_has_its_ends(void **state)
+TEST(time_has_its_ends)
 {
     static const struct {
         const char *text;
@@ -544,7 +528,6 @@ static void time_has_its_ends(void **state)
     struct stint_err err = {0};
     struct cron c;
     struct zone *z = zone_open("UTC", &err);
-    (void)state;
     assert_non_null(z);
     for (size_t i = 0; i < sizeof(none) / sizeof(none[0]); i++) {
         assert_int_equal(cron_parse(&c, none[i].text, &err), 0);
@@ -563,12 +546,11 @@ static void time_has_its_ends(void **state)
 
 /* ---- The public face --------------------------------------------------- */
 
-static void the_public_function(void **state)
+TEST(the_public_function)
 {
     struct stint_cron_options o = STINT_CRON_OPTIONS_INIT;
     struct stint_cron_time times[3];
     struct stint_err err = {0};
-    (void)state;
     assert_int_equal(stint_cron_next(&o, times, 3, &err), -1);
     assert_int_equal(err.code, STINT_INVALID);
     o.expression = "@daily";
@@ -597,18 +579,4 @@ static void the_public_function(void **state)
     assert_int_equal(times[0].offset_s, 7200);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(what_advances_resets_what_is_smaller),
-        cmocka_unit_test(days),
-        cmocka_unit_test(both_days_are_a_union_unless_one_begins_with_a_star),
-        cmocka_unit_test(ways_to_write_the_same),
-        cmocka_unit_test(gaps_run_right_after_and_doubled_times_once),
-        cmocka_unit_test(a_star_in_the_hour_follows_elapsed_time),
-        cmocka_unit_test(what_is_refused_is_told_with_its_field),
-        cmocka_unit_test(text_has_a_limit),
-        cmocka_unit_test(time_has_its_ends),
-        cmocka_unit_test(the_public_function)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
-}
+TEST_MAIN(NO_FIXTURES)

@@ -4,20 +4,11 @@
  * by minute over what the C library's localtime_r shows. A failure prints the
  * zone, the seed and the expression. STINT_CRON_SEEDS=N: so many expressions a
  * zone (25). */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include <stdbool.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "../test.h"
 #include "time/cron.h"
 
 static uint64_t random_next(uint64_t *state)
@@ -279,7 +270,7 @@ static void window_walk(const struct window *w, const struct expression *e,
                     (w->begin_s + MINUTES * INT64_C(60)) * 1000);
 }
 
-static void as_the_clocks_of_zones_show(void **state)
+TEST(as_the_clocks_of_zones_show)
 {
     static const struct {
         const char *name;
@@ -300,7 +291,6 @@ static void as_the_clocks_of_zones_show(void **state)
         {"Europe/Dublin", FROM(2060, 3)},
         {"Pacific/Auckland", FROM(2045, 3)}};
     uint64_t n = seeds_wanted();
-    (void)state;
     if (access("/usr/share/zoneinfo", F_OK))
         skip();
     struct shown *shown = calloc(MINUTES, sizeof(*shown));
@@ -364,13 +354,12 @@ static bool days_walk(const struct window *w, const struct expression *e,
     return any;
 }
 
-static void as_the_days_of_sixty_years_match(void **state)
+TEST(as_the_days_of_sixty_years_match)
 {
     struct stint_err err = {0};
     struct tm begin = {.tm_year = 90, .tm_mon = 0, .tm_mday = 1};
     struct window w = {"UTC", timegm(&begin), zone_open("UTC", &err), NULL};
     uint64_t n = 20 * seeds_wanted();
-    (void)state;
     assert_non_null(w.zone);
     w.shown = calloc(DAYS, sizeof(*w.shown));
     assert_non_null(w.shown);
@@ -395,10 +384,4 @@ static void as_the_days_of_sixty_years_match(void **state)
     zone_close(w.zone);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(as_the_clocks_of_zones_show),
-        cmocka_unit_test(as_the_days_of_sixty_years_match)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
-}
+TEST_MAIN(NO_FIXTURES)

@@ -1,18 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* Files of tasks: JSON in each shape that people give it, and CSV as spreadsheets
  * save it. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
-#include <cmocka.h>
-
 #include <unistd.h>
 
+#include "../test.h"
 #include "entries.h"
 
 /* The entries of a file, a line each: "LINE TEXT", "LINE !FIELD: WHAT IS WRONG"
@@ -67,7 +58,7 @@ static void rows_check(const struct row *rows, size_t n)
         }
 }
 
-static void json_in_each_shape(void **state)
+TEST(json_in_each_shape)
 {
     static const struct row rows[] = {
         {"", ""},
@@ -100,13 +91,12 @@ static void json_in_each_shape(void **state)
         {"{}\nno\n}\n{}\n", "1 {}\n2 no\n3 }\n4 {}\n"},
         {"{\"a\" {\"b\":1}\n}\n", "1 {\"a\" {\"b\":1}\n}\n"},
     };
-    (void)state;
     rows_check(rows, sizeof rows / sizeof *rows);
 }
 
 #define HEAD "function,args.0,args.1\n"
 
-static void csv_as_spreadsheets_save_it(void **state)
+TEST(csv_as_spreadsheets_save_it)
 {
     static const struct row rows[] = {
         {"function\nf\n\ng",
@@ -146,11 +136,10 @@ static void csv_as_spreadsheets_save_it(void **state)
          "3 "
          "{\"function\":\"f\",\"timeout\":\"soon\",\"disabled\":\"maybe\"}\n"},
     };
-    (void)state;
     rows_check(rows, sizeof rows / sizeof *rows);
 }
 
-static void what_is_wrong_in_csv_has_a_place(void **state)
+TEST(what_is_wrong_in_csv_has_a_place)
 {
     static const struct row rows[] = {
         {"Tasks of May\nfunction\nf\n",
@@ -174,7 +163,6 @@ static void what_is_wrong_in_csv_has_a_place(void **state)
         {"function,args\nf,[\n",
          "2 !args: is not JSON: ']' expected near end of file\n"},
     };
-    (void)state;
     rows_check(rows, sizeof rows / sizeof *rows);
     static const char nul[] = HEAD "f,a\0b\n";
     char *all = entries_of(nul, sizeof nul - 1, 1);
@@ -187,7 +175,7 @@ static void what_is_wrong_in_csv_has_a_place(void **state)
 }
 
 /* Every option has a column; each is read in the type that the library takes. */
-static void each_option_has_a_column(void **state)
+TEST(each_option_has_a_column)
 {
     static const char file[] =
         "function,id,task_name,group_name,start_time,stop_time,timeout,repeats,"
@@ -199,7 +187,6 @@ static void each_option_has_a_column(void **state)
         "Europe/Rome,13,14,run,TRUE,15,1,16,[],{}\n";
     struct stint_errors errors = {0};
     struct stint_err err = {0};
-    (void)state;
     char *all = entries_of(file, sizeof file - 1, 1);
     assert_int_equal(strncmp(all, "2 ", 2), 0);
     stint_task *task =
@@ -210,13 +197,4 @@ static void each_option_has_a_column(void **state)
     free(all);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(json_in_each_shape),
-        cmocka_unit_test(csv_as_spreadsheets_save_it),
-        cmocka_unit_test(what_is_wrong_in_csv_has_a_place),
-        cmocka_unit_test(each_option_has_a_column),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
-}
+TEST_MAIN(NO_FIXTURES)

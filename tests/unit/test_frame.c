@@ -1,16 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Frames, in pieces of any size. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <jansson.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
+#include "../test.h"
 #include "frame.h"
 
 static void add(struct frames *f, const char *data, size_t len)
@@ -24,10 +16,9 @@ static int next(struct frames *f, const char **text, size_t *len)
     return frames_next(f, text, len, &err);
 }
 
-static void frame_is_length_and_text(void **state)
+TEST(frame_is_length_and_text)
 {
     struct buf b;
-    (void)state;
     buf_init(&b, FRAME_HEAD + FRAME_BYTES_MAX);
     assert_int_equal(frame_write(&b, json_pack("{s:i}", "a", 1)), 0);
     assert_int_equal(b.len, 11);
@@ -35,14 +26,13 @@ static void frame_is_length_and_text(void **state)
     buf_close(&b);
 }
 
-static void frame_comes_byte_by_byte(void **state)
+TEST(frame_comes_byte_by_byte)
 {
     static const char bytes[] = "\0\0\0\x02{}\0\0\0\x07{\"a\":1}";
     struct frames f;
     const char *text;
     size_t len;
     int n = 0;
-    (void)state;
     frames_init(&f);
     for (size_t i = 0; i < sizeof(bytes) - 1; i++) {
         add(&f, bytes + i, 1);
@@ -56,11 +46,10 @@ static void frame_comes_byte_by_byte(void **state)
     frames_close(&f);
 }
 
-static void frame_of_no_bytes_or_too_many_is_refused(void **state)
+TEST(frame_of_no_bytes_or_too_many_is_refused)
 {
     static const char *const heads[] = {"\0\0\0\0", "\xff\xff\xff\xff",
                                         "\0\x40\0\x01", "HTTP"};
-    (void)state;
     for (size_t i = 0; i < 4; i++) {
         struct stint_err err = {STINT_OK, ""};
         struct frames f;
@@ -77,13 +66,12 @@ static void frame_of_no_bytes_or_too_many_is_refused(void **state)
     }
 }
 
-static void frame_of_the_full_size_passes(void **state)
+TEST(frame_of_the_full_size_passes)
 {
     static char read[FRAME_READ];
     struct frames f;
     const char *text;
     size_t len, left = FRAME_BYTES_MAX;
-    (void)state;
     frames_init(&f);
     memset(read, 'x', sizeof(read));
     add(&f, "\0\x40\0\0", 4);
@@ -101,10 +89,9 @@ static void frame_of_the_full_size_passes(void **state)
 }
 
 /* A stream of numbered frames of all sizes, cut anywhere. */
-static void frames_survive_random_cuts(void **state)
+TEST(frames_survive_random_cuts)
 {
     enum { N = 300 };
-    (void)state;
     for (unsigned seed = 1; seed <= 50; seed++) {
         struct buf all;
         struct frames f;
@@ -146,7 +133,7 @@ static void frames_survive_random_cuts(void **state)
     }
 }
 
-static void frame_has_to_be_an_object_with_a_type(void **state)
+TEST(frame_has_to_be_an_object_with_a_type)
 {
     static const char *const bad[] = {"[1]",
                                       "1",
@@ -158,7 +145,6 @@ static void frame_has_to_be_an_object_with_a_type(void **state)
                                       "{\"type\":\"x\"",
                                       "null"};
     const char *type;
-    (void)state;
     for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
         struct stint_err err = {STINT_OK, ""};
         assert_null(frame_parse(bad[i], strlen(bad[i]), &type, &err));
@@ -173,7 +159,7 @@ static void frame_has_to_be_an_object_with_a_type(void **state)
     json_decref(o);
 }
 
-static void value_is_found_as_it_was_written(void **state)
+TEST(value_is_found_as_it_was_written)
 {
     static const struct {
         const char *json, *value;
@@ -189,7 +175,6 @@ static void value_is_found_as_it_was_written(void **state)
         {"{\"result\":{}}", "{}"},
         {"{\"a\":[],\"result\":\"\"}", "\"\""},
     };
-    (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         size_t len = 0;
         const char *v = frame_value(cases[i].json, "result", &len);
@@ -203,16 +188,4 @@ static void value_is_found_as_it_was_written(void **state)
     }
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(frame_is_length_and_text),
-        cmocka_unit_test(frame_comes_byte_by_byte),
-        cmocka_unit_test(frame_of_no_bytes_or_too_many_is_refused),
-        cmocka_unit_test(frame_of_the_full_size_passes),
-        cmocka_unit_test(frames_survive_random_cuts),
-        cmocka_unit_test(frame_has_to_be_an_object_with_a_type),
-        cmocka_unit_test(value_is_found_as_it_was_written),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
-}
+TEST_MAIN(NO_FIXTURES)

@@ -1,14 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Who may come in, as a table: method, page, name, credential, role. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <stdio.h>
-#include <string.h>
-
-#include <cmocka.h>
-
+#include "../test.h"
 #include "gate.h"
 
 static struct auth_row users[] = {{"ann", "$6$x", ROLE_ADMIN}};
@@ -134,10 +126,9 @@ static int ask(const struct gate *g, const struct row *row)
     return a.status;
 }
 
-static void the_table_holds(void **state)
+TEST(the_table_holds)
 {
     struct gate g = {.sessions = &sessions, .cookie = "stint_session"};
-    (void)state;
     struct session *s = session_make(&sessions, &users[0], 1000);
     assert_non_null(s);
     snprintf(cookie, sizeof(cookie), "a=1; stint_session=%s; b=2", s->id);
@@ -158,7 +149,7 @@ static void the_table_holds(void **state)
     sessions_close(&sessions);
 }
 
-static void all_addresses_take_any_number_but_no_name(void **state)
+TEST(all_addresses_take_any_number_but_no_name)
 {
     static const struct row number = {"GET", "10.0.0.1:7420", 0, 0, READ, 0,
                                       0,     ROLE_READ,       0, 0, 0};
@@ -170,17 +161,9 @@ static void all_addresses_take_any_number_but_no_name(void **state)
                      .auth = &somebody,
                      .cookie = "stint_session",
                      .any_address = 1};
-    (void)state;
     assert_int_equal(ask(&g, &number), 0);
     assert_int_equal(ask(&g, &six), 0);
     assert_int_equal(ask(&g, &name), 403);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_table_holds),
-        cmocka_unit_test(all_addresses_take_any_number_but_no_name),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
-}
+TEST_MAIN(NO_FIXTURES)

@@ -1,16 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* The histogram against a sorted array of the same times. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <math.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
+#include "../test.h"
 #include "histogram.h"
 
 #define TIMES 20000
@@ -59,9 +51,8 @@ static void check_against(const struct histogram *h, int64_t *times, size_t n)
 }
 
 /* Times of all sizes: every power of two is as likely. */
-static void quantiles_are_those_of_a_sorted_array(void **state)
+TEST(quantiles_are_those_of_a_sorted_array)
 {
-    (void)state;
     static int64_t times[TIMES];
     for (uint64_t seed = 1; seed <= 20; seed++) {
         struct histogram *h = histogram_new();
@@ -79,9 +70,8 @@ static void quantiles_are_those_of_a_sorted_array(void **state)
 }
 
 /* Around every power of two, where the buckets change their width. */
-static void boundaries_are_within_a_bucket(void **state)
+TEST(boundaries_are_within_a_bucket)
 {
-    (void)state;
     for (int bit = 0; bit < HISTOGRAM_BITS; bit++) {
         for (int64_t d = -1; d <= 1; d++) {
             struct histogram *h = histogram_new();
@@ -98,9 +88,8 @@ static void boundaries_are_within_a_bucket(void **state)
     }
 }
 
-static void an_empty_one_says_zero(void **state)
+TEST(an_empty_one_says_zero)
 {
-    (void)state;
     struct histogram *h = histogram_new();
     assert_int_equal(histogram_count(h), 0);
     assert_int_equal(histogram_max_us(h), 0);
@@ -114,9 +103,8 @@ static void an_empty_one_says_zero(void **state)
     free(h);
 }
 
-static void too_long_is_counted_and_told_by_max(void **state)
+TEST(too_long_is_counted_and_told_by_max)
 {
-    (void)state;
     struct histogram *h = histogram_new();
     histogram_record(h, 5);
     histogram_record(h, INT64_C(1) << HISTOGRAM_BITS);
@@ -129,9 +117,8 @@ static void too_long_is_counted_and_told_by_max(void **state)
     free(h);
 }
 
-static void below_zero_is_zero(void **state)
+TEST(below_zero_is_zero)
 {
-    (void)state;
     struct histogram *h = histogram_new();
     histogram_record(h, -7);
     histogram_record(h, 0);
@@ -140,9 +127,8 @@ static void below_zero_is_zero(void **state)
     free(h);
 }
 
-static void merging_is_recording_into_one(void **state)
+TEST(merging_is_recording_into_one)
 {
-    (void)state;
     static int64_t times[TIMES];
     struct histogram *h[2] = {histogram_new(), histogram_new()};
     uint64_t random = 77;
@@ -164,9 +150,8 @@ static void merging_is_recording_into_one(void **state)
     free(h[1]);
 }
 
-static void the_drawing_fits_and_adds_up(void **state)
+TEST(the_drawing_fits_and_adds_up)
 {
-    (void)state;
     struct histogram *h = histogram_new();
     for (int64_t us = 0; us < INT64_C(1) << 40; us = us * 3 + 1)
         for (int i = 0; i < 1000; i++)
@@ -193,16 +178,4 @@ static void the_drawing_fits_and_adds_up(void **state)
     free(h);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(quantiles_are_those_of_a_sorted_array),
-        cmocka_unit_test(boundaries_are_within_a_bucket),
-        cmocka_unit_test(an_empty_one_says_zero),
-        cmocka_unit_test(too_long_is_counted_and_told_by_max),
-        cmocka_unit_test(below_zero_is_zero),
-        cmocka_unit_test(merging_is_recording_into_one),
-        cmocka_unit_test(the_drawing_fits_and_adds_up),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
-}
+TEST_MAIN(NO_FIXTURES)

@@ -1,22 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 /* Files of users and tokens, sessions, rates, cookies. */
 #define _GNU_SOURCE /* setresuid */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
-#include <cmocka.h>
-
 #include <grp.h>
 #include <sys/stat.h>
 #include <sys/types.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "../test.h"
 #include "auth.h"
 #include "rate.h"
 #include "secret.h"
@@ -35,11 +26,10 @@ static void write_file(const char *text, mode_t mode)
 
 /* ---- Files --------------------------------------------------------------- */
 
-static void good_lines_are_read(void **state)
+TEST(good_lines_are_read)
 {
     struct auth a = {0};
     struct stint_err err = {0};
-    (void)state;
     write_file("# people\n\nann:$6$salt$hash:admin\r\n"
                "bob@example.org:$y$j9T$x$y:read\n",
                0600);
@@ -64,7 +54,7 @@ static void good_lines_are_read(void **state)
     assert_true(auth_is_open(&a));
 }
 
-static void bad_files_are_refused_as_a_whole(void **state)
+TEST(bad_files_are_refused_as_a_whole)
 {
     static const struct {
         int is_users;
@@ -95,7 +85,6 @@ static void bad_files_are_refused_as_a_whole(void **state)
          "line 2: that stands"},
         {0, 0644, "0123456789abcdefghij read\n", "chmod 600"},
     };
-    (void)state;
     struct auth a = {0};
     struct stint_err err = {0};
     write_file("0123456789abcdefghij read\n", 0600);
@@ -136,10 +125,9 @@ static int child_reads(gid_t group)
     return WEXITSTATUS(status);
 }
 
-static void what_is_roots_may_be_read_by_a_group_of_ours(void **state)
+TEST(what_is_roots_may_be_read_by_a_group_of_ours)
 {
     char why[TEXT_FILE_WHY];
-    (void)state;
     write_file("s\n", 0640);
     if (geteuid() != 0) { /* ours: only root shares so */
         assert_null(secret_read(path, 100, why));
@@ -167,10 +155,9 @@ static void what_is_roots_may_be_read_by_a_group_of_ours(void **state)
 
 /* ---- Headers ------------------------------------------------------------- */
 
-static void cookies_are_found_once(void **state)
+TEST(cookies_are_found_once)
 {
     char v[8];
-    (void)state;
     assert_true(auth_cookie("s=abc", "s", v, sizeof(v)));
     assert_string_equal(v, "abc");
     assert_true(auth_cookie("x=1;s=abc ;", "x", v, sizeof(v)));
@@ -184,9 +171,8 @@ static void cookies_are_found_once(void **state)
     assert_false(auth_cookie("; ;;", "s", v, sizeof(v)));
 }
 
-static void bearers_are_strict(void **state)
+TEST(bearers_are_strict)
 {
-    (void)state;
     assert_string_equal(auth_bearer("Bearer abc"), "abc");
     assert_string_equal(auth_bearer("bearer   a.b=="), "a.b==");
     assert_null(auth_bearer("Bearer"));
@@ -197,9 +183,8 @@ static void bearers_are_strict(void **state)
     assert_null(auth_bearer(""));
 }
 
-static void secrets_are_compared(void **state)
+TEST(secrets_are_compared)
 {
-    (void)state;
     assert_true(secret_is("abc", "abc"));
     assert_false(secret_is("abd", "abc"));
     assert_false(secret_is("abcabc", "abc"));
@@ -211,13 +196,12 @@ static void secrets_are_compared(void **state)
 
 /* ---- Sessions ------------------------------------------------------------ */
 
-static void sessions_end_by_themselves(void **state)
+TEST(sessions_end_by_themselves)
 {
     const struct auth_row ann = {"ann", "$6$h", ROLE_ADMIN};
     struct sessions all = {0};
     char id[SECRET_TEXT + 1];
     int64_t now = 1000;
-    (void)state;
     assert_null(session_find(&all, "", now));
     struct session *s = session_make(&all, &ann, now);
     snprintf(id, sizeof(id), "%s", s->id);
@@ -234,12 +218,11 @@ static void sessions_end_by_themselves(void **state)
     sessions_close(&all);
 }
 
-static void sessions_are_bounded(void **state)
+TEST(sessions_are_bounded)
 {
     const struct auth_row ann = {"ann", "$6$h", ROLE_ADMIN};
     struct sessions all = {0};
     char first[SECRET_TEXT + 1], second[SECRET_TEXT + 1];
-    (void)state;
     snprintf(first, sizeof(first), "%s", session_make(&all, &ann, 1)->id);
     snprintf(second, sizeof(second), "%s", session_make(&all, &ann, 2)->id);
     for (int i = 2; i < SESSIONS_MAX; i++)
@@ -251,14 +234,13 @@ static void sessions_are_bounded(void **state)
     sessions_close(&all);
 }
 
-static void sessions_follow_their_users(void **state)
+TEST(sessions_follow_their_users)
 {
     struct auth_row rows[] = {{"ann", "$6$a", ROLE_ADMIN},
                               {"bob", "$6$b", ROLE_ADMIN},
                               {"eve", "$6$e", ROLE_ADMIN}};
     struct sessions all = {0};
     char ids[3][SECRET_TEXT + 1];
-    (void)state;
     for (int i = 0; i < 3; i++)
         snprintf(ids[i], sizeof(ids[i]), "%s",
                  session_make(&all, &rows[i], 1)->id);
@@ -274,10 +256,9 @@ static void sessions_follow_their_users(void **state)
 
 /* ---- Rates --------------------------------------------------------------- */
 
-static void rates_are_by_address(void **state)
+TEST(rates_are_by_address)
 {
     struct rate *r = calloc(1, sizeof(*r));
-    (void)state;
     rate_init(r, 2, 3, 7);
     for (int i = 0; i < 3; i++)
         assert_true(rate_take(r, "10.0.0.1", 1000));
@@ -324,19 +305,4 @@ static int tear_down(void **state)
     return unlink(path);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(good_lines_are_read),
-        cmocka_unit_test(bad_files_are_refused_as_a_whole),
-        cmocka_unit_test(what_is_roots_may_be_read_by_a_group_of_ours),
-        cmocka_unit_test(cookies_are_found_once),
-        cmocka_unit_test(bearers_are_strict),
-        cmocka_unit_test(secrets_are_compared),
-        cmocka_unit_test(sessions_end_by_themselves),
-        cmocka_unit_test(sessions_are_bounded),
-        cmocka_unit_test(sessions_follow_their_users),
-        cmocka_unit_test(rates_are_by_address),
-    };
-    return cmocka_run_group_tests(tests, set_up, tear_down);
-}
+TEST_MAIN(.up = set_up, .down = tear_down)

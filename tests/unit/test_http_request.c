@@ -1,14 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Heads and targets of requests: what comes through, what is refused. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <stdio.h>
-#include <string.h>
-
-#include <cmocka.h>
-
+#include "../test.h"
 #include "head.h"
 #include "target.h"
 
@@ -17,7 +9,7 @@
 #define POST       "POST /a?b=c HTTP/1.1\r\n"
 #define HEAD(text) text, sizeof(text) - 1
 
-static void heads(void **state)
+TEST(heads)
 {
     static const struct {
         const char *text;
@@ -85,7 +77,6 @@ static void heads(void **state)
         {HEAD(LINE HOST), 400, 0},
         {HEAD(""), 400, 0},
     };
-    (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
         const char *detail = NULL;
         struct head h;
@@ -99,7 +90,7 @@ static void heads(void **state)
     }
 }
 
-static void targets(void **state)
+TEST(targets)
 {
     static const struct {
         const char *text;
@@ -142,7 +133,6 @@ static void targets(void **state)
         {"/a?x=%zz", 400, 0, 0},
         {"/a?%ff=1", 400, 0, 0},
     };
-    (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
         struct target t;
         int status = target_parse(&t, rows[i].text);
@@ -155,11 +145,10 @@ static void targets(void **state)
     }
 }
 
-static void targets_are_bounded(void **state)
+TEST(targets_are_bounded)
 {
     char text[HTTP_TARGET_MAX + 2] = "/a?";
     struct target t;
-    (void)state;
     memset(text + 3, 'x', sizeof(text) - 4);
     assert_int_equal(target_parse(&t, text), 414);
     text[HTTP_TARGET_MAX] = '\0';
@@ -170,10 +159,9 @@ static void targets_are_bounded(void **state)
     assert_int_equal(target_parse(&t, text), 414); /* too many pairs */
 }
 
-static void what_a_route_names_is_found(void **state)
+TEST(what_a_route_names_is_found)
 {
     struct target t;
-    (void)state;
     assert_int_equal(target_parse(&t, "/api/v1/tasks/a%2Bb+c/stop?x=1+2&x=3"),
                      0);
     const char *path = "/api/v1/tasks/{id}/stop";
@@ -190,13 +178,4 @@ static void what_a_route_names_is_found(void **state)
     assert_true(target_fits(&t, "/"));
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(heads),
-        cmocka_unit_test(targets),
-        cmocka_unit_test(targets_are_bounded),
-        cmocka_unit_test(what_a_route_names_is_found),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
-}
+TEST_MAIN(NO_FIXTURES)

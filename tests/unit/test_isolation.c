@@ -5,9 +5,6 @@
 
 #include <pthread.h>
 #include <signal.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/resource.h>
 #include <time.h>
 #include <unistd.h>
@@ -151,11 +148,10 @@ const struct function *function_find(const char *name, void *arg)
     return NULL;
 }
 
-static void c_function_sees_its_run(void **state)
+TEST(c_function_sees_its_run)
 {
     struct fixture f;
     struct job j;
-    (void)state;
     setup(&f, NULL, 1);
     job_run(&f, &j, "look", "[1, \"two\", 123456789012345678, 0.5]");
     assert_int_equal(j.r.outcome, RUN_COMPLETED);
@@ -188,7 +184,7 @@ static void c_function_sees_its_run(void **state)
     teardown(&f);
 }
 
-static void c_function_that_crashes_costs_one_run(void **state)
+TEST(c_function_that_crashes_costs_one_run)
 {
     static const struct {
         const char *function, *error;
@@ -199,7 +195,6 @@ static void c_function_that_crashes_costs_one_run(void **state)
         {"exit", "exit status 5", 0},
     };
     struct fixture f;
-    (void)state;
     setup(&f, NULL, 2);
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct job j, other;
@@ -217,11 +212,10 @@ static void c_function_that_crashes_costs_one_run(void **state)
     teardown(&f);
 }
 
-static void c_function_is_cancelled_or_killed(void **state)
+TEST(c_function_is_cancelled_or_killed)
 {
     struct fixture f;
     struct job j;
-    (void)state;
     setup(&f, NULL, 1);
     works(&f, 0);
     job_start(&f, &j, 0, "polite", "[]", 200);
@@ -248,11 +242,10 @@ static void c_function_is_cancelled_or_killed(void **state)
     teardown(&f);
 }
 
-static void c_function_speaks_in_order(void **state)
+TEST(c_function_speaks_in_order)
 {
     struct fixture f;
     struct job j;
-    (void)state;
     setup(&f, NULL, 1);
     job_run(&f, &j, "talk", "[]");
     assert_int_equal(j.r.outcome, RUN_FAILED);
@@ -265,11 +258,10 @@ static void c_function_speaks_in_order(void **state)
     teardown(&f);
 }
 
-static void c_function_without_memory_costs_one_run(void **state)
+TEST(c_function_without_memory_costs_one_run)
 {
     struct fixture f;
     struct job j;
-    (void)state;
     setup(&f, NULL, 1);
     job_run(&f, &j, "hog", "[]");
     assert_int_equal(j.r.outcome, RUN_FAILED);
@@ -316,10 +308,9 @@ static void child_abort(struct fixture *f)
 }
 
 /* Who forks is gone: the other one does, and makes another. */
-static void nursery_that_dies_is_replaced(void **state)
+TEST(nursery_that_dies_is_replaced)
 {
     struct fixture f;
-    (void)state;
     setup(&f, NULL, 1);
     works(&f, 0);
     for (int i = 0; i < 5; i++) {
@@ -334,11 +325,10 @@ static void nursery_that_dies_is_replaced(void **state)
 }
 
 /* Both at once: said, and nothing hangs. */
-static void nurseries_that_die_are_said(void **state)
+TEST(nurseries_that_die_are_said)
 {
     struct fixture f;
     struct job j;
-    (void)state;
     setup(&f, NULL, 1);
     works(&f, 0);
     for (int i = 0; i < 2; i++) {
@@ -356,11 +346,10 @@ static void nurseries_that_die_are_said(void **state)
     teardown(&f);
 }
 
-static void many_runs_reuse_few_processes(void **state)
+TEST(many_runs_reuse_few_processes)
 {
     enum { N = 1000 };
     static struct job jobs[N];
-    (void)state;
     for (int kind = 0; kind < 2; kind++) {
         struct fixture f;
         setup(&f, kind == 0 ? "good" : NULL, 4);
@@ -369,11 +358,10 @@ static void many_runs_reuse_few_processes(void **state)
     }
 }
 
-static void pools_do_not_disturb_each_other(void **state)
+TEST(pools_do_not_disturb_each_other)
 {
     struct fixture f;
     struct job stuck, c, p;
-    (void)state;
     begin(&f);
     pool_add(&f, "good", NULL, 1);
     pool_add(&f, NULL, NULL, 0);
@@ -394,11 +382,10 @@ static void pools_do_not_disturb_each_other(void **state)
     teardown(&f);
 }
 
-static void close_ends_what_is_left(void **state)
+TEST(close_ends_what_is_left)
 {
     struct fixture f;
     struct job busy, waits, spins;
-    (void)state;
     begin(&f);
     pool_add(&f, "good", NULL, 1);
     pool_add(&f, NULL, NULL, 2);
@@ -416,19 +403,4 @@ static void close_ends_what_is_left(void **state)
     job_free(&spins);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(c_function_sees_its_run),
-        cmocka_unit_test(c_function_that_crashes_costs_one_run),
-        cmocka_unit_test(c_function_is_cancelled_or_killed),
-        cmocka_unit_test(c_function_speaks_in_order),
-        cmocka_unit_test(c_function_without_memory_costs_one_run),
-        cmocka_unit_test(nursery_that_dies_is_replaced),
-        cmocka_unit_test(nurseries_that_die_are_said),
-        cmocka_unit_test(many_runs_reuse_few_processes),
-        cmocka_unit_test(pools_do_not_disturb_each_other),
-        cmocka_unit_test(close_ends_what_is_left),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
-}
+TEST_MAIN(NO_FIXTURES)

@@ -3,16 +3,8 @@
  * and what JSON allows and Stint does not. */
 #include <locale.h>
 #include <math.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
-#include <cmocka.h>
-
+#include "../test.h"
 #include "text/json_text.h"
 
 static const struct {
@@ -45,19 +37,17 @@ static const struct {
 };
 #define NUMBERS (sizeof(numbers) / sizeof(*numbers))
 
-static void a_number_has_the_digits_that_it_needs(void **state)
+TEST(a_number_has_the_digits_that_it_needs)
 {
     char text[NUMBER_TEXT_LEN];
-    (void)state;
     for (size_t i = 0; i < NUMBERS; i++)
         assert_string_equal(json_number_write(text, numbers[i].x),
                             numbers[i].text);
 }
 
-static void a_number_is_read_back_as_it_was(void **state)
+TEST(a_number_is_read_back_as_it_was)
 {
     uint64_t bits = 1;
-    (void)state;
     for (int i = 0; i < 20000; i++) {
         char text[NUMBER_TEXT_LEN];
         double x, back;
@@ -79,13 +69,12 @@ static void check_written(json_t *v, size_t flags, const char *wanted)
     json_decref(v);
 }
 
-static void only_numbers_are_written_anew(void **state)
+TEST(only_numbers_are_written_anew)
 {
     static const char text[] =
         "{\"0.10000000000000001\":[\"0.10000000000000001\",0.1,-1e-5,"
         "\"\\\"0.10000000000000001\",12345678901234567,true,null,{}]}";
     json_error_t why;
-    (void)state;
     check_written(json_loads(text, 0, &why), JSON_COMPACT, text);
     check_written(json_real(0.1), JSON_ENCODE_ANY, "0.1");
     check_written(json_real(0.1234567890123),
@@ -93,9 +82,8 @@ static void only_numbers_are_written_anew(void **state)
 }
 
 /* The text grows by a character for each of these. */
-static void many_numbers_have_room(void **state)
+TEST(many_numbers_have_room)
 {
-    (void)state;
     for (size_t n = 1; n < 400; n += 7) {
         json_t *all = json_array();
         size_t one = strlen("3.602879701896397e16,");
@@ -110,7 +98,7 @@ static void many_numbers_have_room(void **state)
     }
 }
 
-static void a_fault_says_what_stint_does_not_take(void **state)
+TEST(a_fault_says_what_stint_does_not_take)
 {
     static const struct {
         const char *json, *fault;
@@ -129,7 +117,6 @@ static void a_fault_says_what_stint_does_not_take(void **state)
         {"\"\\u00\"",
          "is not JSON: invalid escape near '\"\\u00\"' (line 1, column 6)"},
     };
-    (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
         char text[JSON_FAULT_LEN];
         json_error_t why;
@@ -142,13 +129,6 @@ static void a_fault_says_what_stint_does_not_take(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_number_has_the_digits_that_it_needs),
-        cmocka_unit_test(a_number_is_read_back_as_it_was),
-        cmocka_unit_test(only_numbers_are_written_anew),
-        cmocka_unit_test(many_numbers_have_room),
-        cmocka_unit_test(a_fault_says_what_stint_does_not_take),
-    };
     setlocale(LC_ALL, ""); /* whose decimal point may be another */
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return TESTS_RUN(NO_FIXTURES);
 }

@@ -1,15 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* Lines of the log: what is quoted and escaped, what is cut, and how many of a
  * kind come. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdio.h>
-#include <string.h>
-
-#include <cmocka.h>
 #include <jansson.h>
 
+#include "../test.h"
 #include "text/log.h"
 
 struct heard {
@@ -34,11 +28,10 @@ static void hear(enum stint_log_level level, const char *line, void *arg)
     strcpy(h->line, line);
 }
 
-static void test_fields(void **state)
+TEST(test_fields)
 {
     struct heard h = {0};
     struct log log = {hear, &h, NULL};
-    (void)state;
     log_info(&log, log_event("recover"), log_text("group", "main"),
              log_n("tasks", 3), log_text("worker", NULL), log_s("run_s", 1250),
              log_n_if(0, "signal", 9));
@@ -55,7 +48,7 @@ static const char *shown(struct heard *h, const char *text)
     return h->line + 10;
 }
 
-static void test_values(void **state)
+TEST(test_values)
 {
     static const char *const table[][2] = {
         {"a.b:c/d", "a.b:c/d"},
@@ -77,18 +70,16 @@ static void test_values(void **state)
         {"\xed\xa0\x80", "\"???\""}, /* half a surrogate */
     };
     struct heard h = {0};
-    (void)state;
     for (size_t i = 0; i < sizeof(table) / sizeof(table[0]); i++)
         assert_string_equal(shown(&h, table[i][0]), table[i][1]);
 }
 
 /* Whatever is in it: short, and a JSON string if it is in quotes. */
-static void test_long(void **state)
+TEST(test_long)
 {
     char text[3000];
     struct heard h = {0};
     struct log log = {hear, &h, NULL};
-    (void)state;
     for (int c = 1; c < 256; c++) {
         memset(text, c, sizeof(text) - 1);
         text[sizeof(text) - 1] = '\0';
@@ -109,12 +100,11 @@ static void test_long(void **state)
     }
 }
 
-static void test_limit(void **state)
+TEST(test_limit)
 {
     struct heard h = {0}, other = {0};
     struct log_limit limit = {.clock = clock_ms};
     struct log log = {hear, &h, &limit};
-    (void)state;
     now_ms = 5000;
     for (int i = 0; i < 1000; i++)
         log_warn(&log, log_event("call"), log_n("i", i));
@@ -141,13 +131,12 @@ static void test_limit(void **state)
 }
 
 /* What there is no room for shares the last kind. */
-static void test_kinds(void **state)
+TEST(test_kinds)
 {
     static char names[LOG_KINDS_MAX + 9][8];
     struct heard h = {0};
     struct log_limit limit = {.clock = clock_ms};
     struct log log = {hear, &h, &limit};
-    (void)state;
     for (int i = 0; i < LOG_KINDS_MAX + 9; i++) {
         snprintf(names[i], sizeof(names[i]), "k%d", i);
         log_info(&log, log_event(names[i]), log_n("i", i));
@@ -156,11 +145,4 @@ static void test_kinds(void **state)
     assert_int_equal(h.n, LOG_KINDS_MAX + 9);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_fields), cmocka_unit_test(test_values),
-        cmocka_unit_test(test_long), cmocka_unit_test(test_limit),
-        cmocka_unit_test(test_kinds)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
-}
+TEST_MAIN(NO_FIXTURES)

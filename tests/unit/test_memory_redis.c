@@ -3,17 +3,9 @@
  * Redis gives the same ones is what script/…_both look at. A line of blank-
  * separated words is a command. Replies in words: text as it is, (1) an
  * integer, nil, +status, -error, [a b] an array. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
-#include <cmocka.h>
 #include <hiredis/hiredis.h>
 
+#include "../test.h"
 #include "command.h"
 #include "memory.h"
 #include "redis/lua_scripts.h"
@@ -120,13 +112,10 @@ static int down(void **state)
     return 0;
 }
 
-#define TEST(f) cmocka_unit_test_setup_teardown(f, up, down)
-
 /* ---- Commands ------------------------------------------------------------ */
 
-static void test_strings(void **state)
+TEST(test_strings)
 {
-    (void)state;
     EXPECT("GET k", "nil");
     EXPECT("SET k v", "+OK");
     EXPECT("get k", "v");
@@ -145,9 +134,8 @@ static void test_strings(void **state)
     EXPECT("UNLINK k", "(0)");
 }
 
-static void test_expiry(void **state)
+TEST(test_expiry)
 {
-    (void)state;
     EXPECT("SET k v PX 1000", "+OK");
     EXPECT("SET s v EX 2", "+OK");
     memory_set_now_us(m, (MEMORY_START_MS + 1000) * 1000);
@@ -161,9 +149,8 @@ static void test_expiry(void **state)
     EXPECT("GET s", "v");
 }
 
-static void test_hashes(void **state)
+TEST(test_hashes)
 {
-    (void)state;
     EXPECT("HSET h b 1 a 2 b 3", "(2)");
     EXPECT("HGETALL h", "[b 3 a 2]"); /* as they were added */
     EXPECT("HGET h b", "3");
@@ -189,11 +176,10 @@ static void test_hashes(void **state)
                            "command");
 }
 
-static void test_kinds_do_not_mix(void **state)
+TEST(test_kinds_do_not_mix)
 {
     static const char wrong[] = "-WRONGTYPE Operation against a key holding "
                                 "the wrong kind of value";
-    (void)state;
     EXPECT("SET s v", "+OK");
     EXPECT("HGET s f", wrong);
     EXPECT("HSET s f v", wrong);
@@ -206,9 +192,8 @@ static void test_kinds_do_not_mix(void **state)
     EXPECT("GET h", "v");
 }
 
-static void test_lists(void **state)
+TEST(test_lists)
 {
-    (void)state;
     EXPECT("LPUSH l a b", "(2)");
     EXPECT("LPUSH l c d e", "(5)");
     EXPECT("LRANGE l 0 -1", "[e d c b a]");
@@ -227,9 +212,8 @@ static void test_lists(void **state)
     EXPECT("LTRIM none 0 1", "+OK");
 }
 
-static void test_sets(void **state)
+TEST(test_sets)
 {
-    (void)state;
     EXPECT("SADD s b a b", "(2)");
     EXPECT("SADD s a", "(0)");
     EXPECT("SCARD s", "(2)");
@@ -246,9 +230,8 @@ static void test_sets(void **state)
     EXPECT("SCARD s", "(0)");
 }
 
-static void test_scan_misses_nothing_and_repeats_nothing(void **state)
+TEST(test_scan_misses_nothing_and_repeats_nothing)
 {
-    (void)state;
     EXPECT("SADD s a b c d e", "(5)");
     EXPECT("SSCAN s 0 COUNT 2", "[3 [a b]]");
     EXPECT("SREM s a c", "(2)");
@@ -266,9 +249,8 @@ static void test_scan_misses_nothing_and_repeats_nothing(void **state)
     EXPECT("ZSCAN none 0", "[0 []]");
 }
 
-static void test_sorted_sets(void **state)
+TEST(test_sorted_sets)
 {
-    (void)state;
     EXPECT("ZADD z 3 c 1 b 1 a", "(3)");
     EXPECT("ZRANGE z 0 -1 WITHSCORES", "[a 1 b 1 c 3]");
     EXPECT("ZRANGE z 1 1", "[b]");
@@ -306,9 +288,8 @@ static void test_sorted_sets(void **state)
     EXPECT("EXISTS z", "(0)");
 }
 
-static void test_ranges_of_scores(void **state)
+TEST(test_ranges_of_scores)
 {
-    (void)state;
     EXPECT("ZADD z 1 a 2 b 2 c 3 d 4 e", "(5)");
     EXPECT("ZRANGEBYSCORE z 2 3", "[b c d]");
     EXPECT("ZRANGEBYSCORE z (2 +inf WITHSCORES", "[d 3 e 4]");
@@ -332,9 +313,8 @@ static void test_ranges_of_scores(void **state)
     EXPECT("ZREMRANGEBYRANK z 0 -1", "(0)");
 }
 
-static void test_popping(void **state)
+TEST(test_popping)
 {
-    (void)state;
     EXPECT("BZPOPMIN z y 1", "nil"); /* nobody can wait here */
     EXPECT("ZADD y 2 b 1 a", "(2)");
     EXPECT("BZPOPMIN z y 1", "[y a 1]");
@@ -345,9 +325,8 @@ static void test_popping(void **state)
     EXPECT("BZPOPMIN z -1", "-ERR timeout is negative");
 }
 
-static void test_server(void **state)
+TEST(test_server)
 {
-    (void)state;
     EXPECT("PING", "+PONG");
     EXPECT("TIME", "[946684800 0]");
     memory_set_now_us(m, INT64_C(1234567890123456));
@@ -374,14 +353,13 @@ static void test_server(void **state)
 }
 
 /* A big sorted set against one that is searched from end to end. */
-static void test_sorted_set_of_many(void **state)
+TEST(test_sorted_set_of_many)
 {
     enum { N = 700 };
     struct zset z = {0};
     double scores[N];
     int there[N] = {0};
     uint32_t dice = 1, n = 0;
-    (void)state;
     for (int step = 0; step < 20000; step++) {
         char name[16];
         dice = dice * 1664525 + 1013904223;
@@ -426,9 +404,8 @@ static void test_sorted_set_of_many(void **state)
 
 /* ---- Lua ----------------------------------------------------------------- */
 
-static void test_values_of_lua(void **state)
+TEST(test_values_of_lua)
 {
-    (void)state;
     EXPECT_RUN("return 'text'", "text");
     EXPECT_RUN("return 3.99", "(3)");
     EXPECT_RUN("return -3.99", "(-3)");
@@ -444,9 +421,8 @@ static void test_values_of_lua(void **state)
     EXPECT_RUN("return {KEYS[1], ARGV[1], ARGV[2], #ARGV}", "[k a b (2)]");
 }
 
-static void test_replies_in_lua(void **state)
+TEST(test_replies_in_lua)
 {
-    (void)state;
     EXPECT_RUN("return type(redis.call('GET', 'none'))", "boolean");
     EXPECT_RUN("return redis.call('SET', 'k', 1).ok", "OK");
     EXPECT_RUN("redis.call('HSET', 'h', 'a', 1) "
@@ -470,9 +446,8 @@ static void test_replies_in_lua(void **state)
 }
 
 /* As sha1sum says; 55 and 56 bytes end in one block and in two. */
-static void test_sha1hex(void **state)
+TEST(test_sha1hex)
 {
-    (void)state;
     EXPECT_RUN("return redis.sha1hex('')",
                "da39a3ee5e6b4b0d3255bfef95601890afd80709");
     EXPECT_RUN("return redis.sha1hex('abc')",
@@ -485,9 +460,8 @@ static void test_sha1hex(void **state)
                "e61cfffe0d9195a525fc6cf06ca2d77119c24a40");
 }
 
-static void test_errors_in_lua(void **state)
+TEST(test_errors_in_lua)
 {
-    (void)state;
     EXPECT("SET s v", "+OK");
     EXPECT_RUN("redis.call('HGET', 's', 'f')",
                "-WRONGTYPE Operation against a key holding the wrong kind of "
@@ -521,16 +495,14 @@ static void test_errors_in_lua(void **state)
     EXPECT("GET s", "v");
 }
 
-static void test_what_was_written_before_an_error_stays(void **state)
+TEST(test_what_was_written_before_an_error_stays)
 {
-    (void)state;
     run("redis.call('SET', 'k', 'v') error('no')");
     EXPECT("GET k", "v");
 }
 
-static void test_functions(void **state)
+TEST(test_functions)
 {
-    (void)state;
     EXPECT("FCALL f 0", "-ERR Function not found");
     load("return redis.call('SET', KEYS[1], 'v')", "'no-writes'");
     EXPECT("FCALL f 1 k", "-ERR Write commands are not allowed from read-only "
@@ -545,11 +517,10 @@ static void test_functions(void **state)
 
 /* Whatever a rule calls is known: a command that lua/ begins to use is asked
  * for here first. */
-static void test_all_commands_of_the_rules_are_known(void **state)
+TEST(test_all_commands_of_the_rules_are_known)
 {
     static const char *const marks[] = {"redis.call('", "redis.pcall('",
                                         "put(w, '"};
-    (void)state;
     for (int i = 0; i < COMMAND_N; i++) {
         const struct arg name = {command_types[i].name,
                                  strlen(command_types[i].name)};
@@ -603,10 +574,9 @@ static void send_line(struct store *s, const char *line, const char *name)
         *heard = '\0';                                                         \
     } while (0)
 
-static void test_replies_come_when_asked_for(void **state)
+TEST(test_replies_come_when_asked_for)
 {
     struct store *s = store_memory_open(m);
-    (void)state;
     send_line(s, "SET k v", "a");
     send_line(s, "GET k", "b");
     EXPECT_HEARD("");
@@ -622,11 +592,10 @@ static void test_replies_come_when_asked_for(void **state)
     EXPECT_HEARD("d=!closed e=!closed ");
 }
 
-static void test_blocked_calls(void **state)
+TEST(test_blocked_calls)
 {
     struct store *a = store_memory_open(m), *b = store_memory_open(m),
                  *c = store_memory_open(m);
-    (void)state;
     send_line(a, "BZPOPMIN x z 5", "a");
     send_line(a, "GET k", "a2"); /* waits behind it */
     send_line(b, "BZPOPMIN z 0", "b");
@@ -656,30 +625,4 @@ static void test_blocked_calls(void **state)
     b->ops->close(b);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(test_strings),
-        TEST(test_expiry),
-        TEST(test_hashes),
-        TEST(test_kinds_do_not_mix),
-        TEST(test_lists),
-        TEST(test_sets),
-        TEST(test_scan_misses_nothing_and_repeats_nothing),
-        TEST(test_sorted_sets),
-        TEST(test_ranges_of_scores),
-        TEST(test_popping),
-        TEST(test_server),
-        TEST(test_sorted_set_of_many),
-        TEST(test_values_of_lua),
-        TEST(test_replies_in_lua),
-        TEST(test_sha1hex),
-        TEST(test_errors_in_lua),
-        TEST(test_what_was_written_before_an_error_stays),
-        TEST(test_functions),
-        TEST(test_all_commands_of_the_rules_are_known),
-        TEST(test_replies_come_when_asked_for),
-        TEST(test_blocked_calls),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
-}
+TEST_MAIN(.before = up, .after = down)

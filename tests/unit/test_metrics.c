@@ -1,16 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* How metrics are written, and how many workers are advised. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
-#include <cmocka.h>
 #include <event2/buffer.h>
 
+#include "../test.h"
 #include "metric_writer.h"
 #include "metrics.h"
 #include "snapshot.h"
@@ -31,9 +23,8 @@ static void assert_written(struct metric_writer *e, const char *wanted)
     free(text);
 }
 
-static void open_metrics_is_asked_for(void **state)
+TEST(open_metrics_is_asked_for)
 {
-    (void)state;
     assert_false(metric_wants_open(""));
     assert_false(metric_wants_open("*/*"));
     assert_false(metric_wants_open("text/plain;version=0.0.4"));
@@ -47,9 +38,8 @@ static void open_metrics_is_asked_for(void **state)
                           "text/plain;version=0.0.4;q=0.5,*/*;q=0.1"));
 }
 
-static void labels_are_escaped(void **state)
+TEST(labels_are_escaped)
 {
-    (void)state;
     struct metric_writer e = {.out = evbuffer_new()};
     const struct metric_label labels[] = {
         {"a", "\"\\\n{}, "},
@@ -68,9 +58,8 @@ static void labels_are_escaped(void **state)
     evbuffer_free(e.out);
 }
 
-static void both_formats(void **state)
+TEST(both_formats)
 {
-    (void)state;
     const double bounds[] = {0.001, 1, 300};
     const int64_t buckets[] = {1, 0, 2, 4};
     struct metric_writer e = {.out = evbuffer_new()};
@@ -99,9 +88,8 @@ static void both_formats(void **state)
     evbuffer_free(e.out);
 }
 
-static void names_are_found_whole(void **state)
+TEST(names_are_found_whole)
 {
-    (void)state;
     assert_true(snapshot_lists("main", "main"));
     assert_true(snapshot_lists("a,main", "main"));
     assert_true(snapshot_lists("domain,main,b", "main"));
@@ -109,9 +97,8 @@ static void names_are_found_whole(void **state)
     assert_false(snapshot_lists("", "main"));
 }
 
-static void workers_are_advised(void **state)
+TEST(workers_are_advised)
 {
-    (void)state;
     static const struct {
         struct scale_input in;
         int64_t n;
@@ -212,12 +199,4 @@ static void workers_are_advised(void **state)
     }
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(open_metrics_is_asked_for),
-        cmocka_unit_test(labels_are_escaped), cmocka_unit_test(both_formats),
-        cmocka_unit_test(names_are_found_whole),
-        cmocka_unit_test(workers_are_advised)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
-}
+TEST_MAIN(NO_FIXTURES)

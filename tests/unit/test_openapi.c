@@ -1,17 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* The OpenAPI document and the table of routes say the same: every row has its
  * operation, every operation its row, with the same role, body and names. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <strings.h>
 
-#include <cmocka.h>
 #include <jansson.h>
 
+#include "../test.h"
 #include "assets.h"
 #include "routes.h"
 #include "task/task_fields.h"
@@ -44,7 +38,7 @@ static const char *role_word(const struct route *r)
     return words[r->role];
 }
 
-static void every_row_has_its_operation(void **state)
+TEST(every_row_has_its_operation)
 {
     const struct route *r;
     size_t n = 0;
@@ -70,7 +64,7 @@ static bool row_is_there(const char *method, const char *path)
     return false;
 }
 
-static void every_operation_has_its_row(void **state)
+TEST(every_operation_has_its_row)
 {
     const char *path, *method;
     json_t *of, *op, *paths = json_object_get(*state, "paths");
@@ -82,7 +76,7 @@ static void every_operation_has_its_row(void **state)
 }
 
 /* A route that takes a body says which. */
-static void bodies_are_those_of_the_rows(void **state)
+TEST(bodies_are_those_of_the_rows)
 {
     const struct route *r;
     for (size_t i = 0; (r = route_at(i)); i++) {
@@ -112,7 +106,7 @@ static bool parameter_is_there(const json_t *op, const char *name, size_t len)
     return false;
 }
 
-static void segments_are_parameters(void **state)
+TEST(segments_are_parameters)
 {
     const struct route *r;
     for (size_t i = 0; (r = route_at(i)); i++) {
@@ -128,7 +122,7 @@ static void segments_are_parameters(void **state)
 }
 
 /* What a task can be told can be told here, too, and is shown afterwards. */
-static void every_option_is_in_the_schemas(void **state)
+TEST(every_option_is_in_the_schemas)
 {
     static const char *const schemas[] = {"NewTask", "Task"};
     const json_t *all =
@@ -147,7 +141,7 @@ static void every_option_is_in_the_schemas(void **state)
                      n);
 }
 
-static void operations_have_names_of_their_own(void **state)
+TEST(operations_have_names_of_their_own)
 {
     const char *path, *method;
     json_t *of, *op, *seen = json_object();
@@ -163,7 +157,7 @@ static void operations_have_names_of_their_own(void **state)
     json_decref(seen);
 }
 
-static void the_version_is_ours(void **state)
+TEST(the_version_is_ours)
 {
     const json_t *info = json_object_get(*state, "info");
     assert_string_equal(json_string_value(json_object_get(info, "version")),
@@ -172,16 +166,4 @@ static void the_version_is_ours(void **state)
                         "3.1.0");
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_row_has_its_operation),
-        cmocka_unit_test(every_operation_has_its_row),
-        cmocka_unit_test(bodies_are_those_of_the_rows),
-        cmocka_unit_test(segments_are_parameters),
-        cmocka_unit_test(every_option_is_in_the_schemas),
-        cmocka_unit_test(operations_have_names_of_their_own),
-        cmocka_unit_test(the_version_is_ours),
-    };
-    return cmocka_run_group_tests(tests, document_open, document_close);
-}
+TEST_MAIN(.up = document_open, .down = document_close)

@@ -1,26 +1,18 @@
 /* SPDX-License-Identifier: MIT */
 /* Programs as runs: each test starts real processes on a loop of its own and
  * looks at what is reported and at what is left behind. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <errno.h>
 #include <event2/event.h>
 #include <fcntl.h>
 #include <jansson.h>
 #include <signal.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <sys/utsname.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "../test.h"
 #include "bounds.h"
 #include "children.h"
 #include "executor.h"
@@ -156,7 +148,7 @@ static void run_sh(struct fixture *f, const char *script, int64_t timeout_ms)
     free(argv[2]);
 }
 
-static void test_success(void **state)
+TEST(test_success)
 {
     char *argv[] = {(char *)"sh",
                     (char *)"-c",
@@ -172,7 +164,6 @@ static void test_success(void **state)
                     NULL};
     struct fixture f;
 
-    (void)state;
     setup(&f);
     run_argv(&f, argv, 60000);
     assert_int_equal(f.outcome, RUN_COMPLETED);
@@ -185,7 +176,7 @@ static void test_success(void **state)
     teardown(&f);
 }
 
-static void test_parents(void **state)
+TEST(test_parents)
 {
     char *argv[] = {(char *)"echo", (char *)"{parents.g/a.1.result}",
                     (char *)"{parents.g/a.1.status}", NULL};
@@ -194,7 +185,6 @@ static void test_parents(void **state)
     struct program p;
     struct run run;
 
-    (void)state;
     setup(&f);
     for (int i = 0; i < 2; i++) {
         run_init(&run, &p, i == 0 ? argv : none);
@@ -212,7 +202,7 @@ static void test_parents(void **state)
     teardown(&f);
 }
 
-static void test_cannot_start(void **state)
+TEST(test_cannot_start)
 {
     char *missing[] = {(char *)"touch", (char *)"{args.3}", NULL};
     char *var[] = {(char *)"echo", (char *)"a{vars.none}", NULL};
@@ -220,7 +210,6 @@ static void test_cannot_start(void **state)
     char *path[] = {(char *)"/no/such/program", NULL};
     struct fixture f;
 
-    (void)state;
     setup(&f);
     run_argv(&f, missing, 60000);
     assert_int_equal(f.outcome, RUN_FAILED);
@@ -239,7 +228,7 @@ static void test_cannot_start(void **state)
 }
 
 /* A name is looked up where setenv says. */
-static void test_path(void **state)
+TEST(test_path)
 {
     char dir[] = "/tmp/stint-path-XXXXXX", entry[60], program[60];
     char *argv[] = {(char *)"only-there", NULL}, *set[] = {entry, NULL};
@@ -247,7 +236,6 @@ static void test_path(void **state)
     struct program p;
     struct run run;
 
-    (void)state;
     assert_non_null(mkdtemp(dir));
     snprintf(entry, sizeof(entry), "PATH=%s:/usr/bin:/bin", dir);
     snprintf(program, sizeof(program), "%s/only-there", dir);
@@ -269,13 +257,12 @@ static void test_path(void **state)
 }
 
 /* One string may have 128 KiB, its NUL counted; a page may be larger. */
-static void test_long_argument(void **state)
+TEST(test_long_argument)
 {
     size_t most = 32 * (size_t)sysconf(_SC_PAGESIZE) - 1;
     char *text = malloc(most + 2), *argv[] = {(char *)"true", text, NULL};
     struct fixture f;
 
-    (void)state;
     setup(&f);
     memset(text, 'x', most + 1);
     text[most] = '\0';
@@ -291,11 +278,10 @@ static void test_long_argument(void **state)
     teardown(&f);
 }
 
-static void test_status(void **state)
+TEST(test_status)
 {
     struct fixture f;
 
-    (void)state;
     setup(&f);
     run_sh(&f, "echo out; echo bad >&2; exit 3", 60000);
     assert_int_equal(f.outcome, RUN_FAILED);
@@ -311,11 +297,10 @@ static void test_status(void **state)
     teardown(&f);
 }
 
-static void test_evidence(void **state)
+TEST(test_evidence)
 {
     struct fixture f;
 
-    (void)state;
     setup(&f);
     run_sh(&f, "echo out; printf 'one\ntwo\377\n' >&2; exit 3", 60000);
     assert_int_equal(f.evidence.has_exit, 1);
@@ -363,12 +348,11 @@ static int64_t run_until_timeout(struct fixture *f, const char *script,
     return took;
 }
 
-static void test_timeout(void **state)
+TEST(test_timeout)
 {
     struct fixture f;
     int64_t took;
 
-    (void)state;
     setup(&f);
     took =
         run_until_timeout(&f, "trap '' TERM; while :; do sleep 1; done", 300);
@@ -380,11 +364,10 @@ static void test_timeout(void **state)
 
 /* However much is printed, wherever to, SIGTERM comes in time and SIGKILL
  * after the grace. */
-static void test_flood(void **state)
+TEST(test_flood)
 {
     struct fixture f;
 
-    (void)state;
     setup(&f);
     run_until_timeout(&f, "exec yes", 300);
     assert_int_equal(f.evidence.signal, SIGTERM);
@@ -403,7 +386,7 @@ static void test_flood(void **state)
     teardown(&f);
 }
 
-static void test_flood_of_many(void **state)
+TEST(test_flood_of_many)
 {
     enum { N = 20 };
     char *argv[] = {(char *)"yes", NULL};
@@ -412,7 +395,6 @@ static void test_flood_of_many(void **state)
     struct program p;
     int64_t start = clock_mono_ms();
 
-    (void)state;
     setup(&f);
     for (int i = 0; i < N; i++) {
         run_init(&runs[i], &p, argv);
@@ -426,14 +408,13 @@ static void test_flood_of_many(void **state)
     teardown(&f);
 }
 
-static void test_stop(void **state)
+TEST(test_stop)
 {
     char *argv[] = {(char *)"sleep", (char *)"100", NULL};
     struct fixture f;
     struct program p;
     struct run run;
 
-    (void)state;
     setup(&f);
     for (int at_once = 0; at_once < 2; at_once++) {
         run_init(&run, &p, argv);
@@ -450,12 +431,11 @@ static int is_dead(pid_t pid)
     return kill(pid, 0) < 0 && errno == ESRCH;
 }
 
-static void test_grandchildren(void **state)
+TEST(test_grandchildren)
 {
     struct fixture f;
     long away, near;
 
-    (void)state;
     setup(&f);
     run_sh(&f,
            "sleep 100 & echo $!; setsid sh -c 'echo $$; exec sleep 100' & "
@@ -474,12 +454,11 @@ static void test_grandchildren(void **state)
 
 /* What a task has started hears SIGTERM, too, and may tidy up: it goes to the
  * group. On a slow machine it comes before anybody listens; then once more. */
-static void test_group_is_asked_first(void **state)
+TEST(test_group_is_asked_first)
 {
     struct fixture f;
     int told = 0;
 
-    (void)state;
     for (int64_t timeout_ms = 300; timeout_ms < 5000 && !told;
          timeout_ms *= 3) {
         setup(&f);
@@ -498,12 +477,11 @@ static void test_group_is_asked_first(void **state)
 
 /* Not in the group, nor the session, without our variables, and its parent is
  * gone: it is the mark that tells. */
-static void test_daemon(void **state)
+TEST(test_daemon)
 {
     struct fixture f;
     long daemon;
 
-    (void)state;
     setup(&f);
     run_sh(&f,
            "setsid sh -c 'exec env -i sh -c \"echo \\$\\$; "
@@ -516,7 +494,7 @@ static void test_daemon(void **state)
 }
 
 /* A daemon of one run lives as long as that run, whatever ends meanwhile. */
-static void test_daemon_of_another(void **state)
+TEST(test_daemon_of_another)
 {
     char *argv[] = {(char *)"sh", (char *)"-c",
                     (char *)"setsid sh -c 'exec env -i sh -c \"echo "
@@ -529,7 +507,6 @@ static void test_daemon_of_another(void **state)
     struct run_news news = {.output = &text};
     long daemon;
 
-    (void)state;
     setup(&f);
     run_init(&run, &p, argv);
     run_start(&f, &run);
@@ -559,13 +536,12 @@ static void test_daemon_of_another(void **state)
 /* Children of the program around us: their status is theirs, and they live,
  * also in a session of their own. One that nobody has reaped yet does not hide
  * the end of a run. */
-static void test_children_of_others(void **state)
+TEST(test_children_of_others)
 {
     struct fixture f;
     int status;
     pid_t ended, daemon;
 
-    (void)state;
     setup(&f);
     ended = fork();
     if (ended == 0)
@@ -588,13 +564,12 @@ static void test_children_of_others(void **state)
     teardown(&f);
 }
 
-static void test_descriptors(void **state)
+TEST(test_descriptors)
 {
     char *argv[] = {(char *)"ls", (char *)"/proc/self/fd", NULL};
     struct fixture f;
     int fd = open("/dev/null", O_RDONLY); /* without close-on-exec */
 
-    (void)state;
     setup(&f);
     run_argv(&f, argv, 60000);
     assert_string_equal(f.output, "0\n1\n2\n3\n4\n"); /* 4: ls's own */
@@ -604,13 +579,12 @@ static void test_descriptors(void **state)
 
 /* The kernel takes a run before its worker: it says so in time, and of a worker
  * that is preferred or spared already, from there. */
-static void test_out_of_memory_order(void **state)
+TEST(test_out_of_memory_order)
 {
     static const int own[] = {0, 7, 300, 850, 1000};
     char *argv[] = {(char *)"cat", (char *)"/proc/self/oom_score_adj", NULL};
     struct fixture f;
 
-    (void)state;
     setup(&f);
     for (size_t i = 0; i < sizeof(own) / sizeof(own[0]); i++) {
         char line[16];
@@ -631,11 +605,10 @@ static void test_out_of_memory_order(void **state)
     teardown(&f);
 }
 
-static void test_output(void **state)
+TEST(test_output)
 {
     struct fixture f;
 
-    (void)state;
     setup(&f);
     run_sh(&f, "echo old; printf 'more!clear!new'", 60000);
     assert_string_equal(f.output, "new");
@@ -670,7 +643,7 @@ static char *news_wait(struct fixture *f, struct run *run)
 }
 
 /* The script waits for a file after each step, so that each is read alone. */
-static void test_output_so_far(void **state)
+TEST(test_output_so_far)
 {
     static const char *const expected[] = {"a", "a\xC3\xA4", "new"};
     char dir[] = "/tmp/stint-program-XXXXXX", path[64], script[400];
@@ -679,7 +652,6 @@ static void test_output_so_far(void **state)
     struct program p;
     struct run run;
 
-    (void)state;
     assert_non_null(mkdtemp(dir));
     snprintf(script, sizeof(script),
              "wait_for() (while ! [ -e %s/$1 ]; do sleep 0.01; done);"
@@ -711,11 +683,10 @@ static void test_output_so_far(void **state)
     teardown(&f);
 }
 
-static void test_result(void **state)
+TEST(test_result)
 {
     struct fixture f;
 
-    (void)state;
     setup(&f);
     run_sh(&f, "echo garbage >&3", 60000);
     assert_int_equal(f.outcome, RUN_FAILED);
@@ -740,7 +711,7 @@ static void test_result(void **state)
     teardown(&f);
 }
 
-static void test_big_stdin(void **state)
+TEST(test_big_stdin)
 {
     char *cat[] = {(char *)"wc", (char *)"-c", NULL};
     char *no[] = {(char *)"true", NULL};
@@ -750,7 +721,6 @@ static void test_big_stdin(void **state)
     struct program p;
     struct run run;
 
-    (void)state;
     memset(json, ' ', len);
     json[len] = '\0';
     setup(&f);
@@ -767,7 +737,7 @@ static void test_big_stdin(void **state)
     free(json);
 }
 
-static void test_many(void **state)
+TEST(test_many)
 {
     enum { N = 200 };
     char *argv[] = {(char *)"/bin/true", NULL};
@@ -775,7 +745,6 @@ static void test_many(void **state)
     struct fixture f;
     struct program p;
 
-    (void)state;
     setup(&f);
     for (int i = 0; i < N; i++) {
         run_init(&runs[i], &p, argv);
@@ -791,7 +760,7 @@ static void test_many(void **state)
     teardown(&f);
 }
 
-static void test_guard(void **state)
+TEST(test_guard)
 {
     char *argv[] = {(char *)"sleep", (char *)"100", NULL};
     char *env[] = {(char *)"A=1", (char *)"STINT_WORKER=guard.test", NULL};
@@ -799,7 +768,6 @@ static void test_guard(void **state)
     int fd, status;
     pid_t guard = guard_start("guard.test", &fd, &err), child;
 
-    (void)state;
     assert_true(guard > 0);
     child = fork();
     if (child == 0) {
@@ -819,12 +787,11 @@ static void test_guard(void **state)
 }
 
 /* Without the environment the mark is enough. */
-static void test_guard_by_mark(void **state)
+TEST(test_guard_by_mark)
 {
     int status;
     pid_t child = fork();
 
-    (void)state;
     if (child == 0) {
         orphan_mark_set(orphan_mark_of("guard.mark") | 9);
         execle("/bin/sleep", "sleep", "100", (char *)NULL, (char *[]){NULL});
@@ -879,9 +846,8 @@ static void expect_all_ends(void)
     expect_ends("kill -9 $$", RUN_FAILED, "killed by signal 9 (SIGKILL)");
 }
 
-static void test_sigchld_ignored(void **state)
+TEST(test_sigchld_ignored)
 {
-    (void)state;
     signal(SIGCHLD, SIG_IGN);
     expect_all_ends();
     signal(SIGCHLD, SIG_DFL);
@@ -898,7 +864,7 @@ static void reap_any(int signal_number)
 }
 
 /* What a successful run may leave behind stays, as its success is known. */
-static void test_background_stays(void **state)
+TEST(test_background_stays)
 {
     char *argv[] = {(char *)"sh", (char *)"-c",
                     (char *)"sleep 100 >&- 2>&- 3>&- & echo $!", NULL};
@@ -908,7 +874,6 @@ static void test_background_stays(void **state)
     struct run run;
     long left;
 
-    (void)state;
     if (!pidfd_remembers())
         skip();
     signal(SIGCHLD, SIG_IGN);
@@ -926,46 +891,11 @@ static void test_background_stays(void **state)
     signal(SIGCHLD, SIG_DFL);
 }
 
-static void test_reaped_by_others(void **state)
+TEST(test_reaped_by_others)
 {
-    (void)state;
     signal(SIGCHLD, reap_any);
     expect_all_ends();
     signal(SIGCHLD, SIG_DFL);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_success),
-        cmocka_unit_test(test_parents),
-        cmocka_unit_test(test_cannot_start),
-        cmocka_unit_test(test_path),
-        cmocka_unit_test(test_long_argument),
-        cmocka_unit_test(test_status),
-        cmocka_unit_test(test_evidence),
-        cmocka_unit_test(test_timeout),
-        cmocka_unit_test(test_flood),
-        cmocka_unit_test(test_flood_of_many),
-        cmocka_unit_test(test_stop),
-        cmocka_unit_test(test_grandchildren),
-        cmocka_unit_test(test_group_is_asked_first),
-        cmocka_unit_test(test_daemon),
-        cmocka_unit_test(test_daemon_of_another),
-        cmocka_unit_test(test_children_of_others),
-        cmocka_unit_test(test_descriptors),
-        cmocka_unit_test(test_out_of_memory_order),
-        cmocka_unit_test(test_output),
-        cmocka_unit_test(test_output_so_far),
-        cmocka_unit_test(test_result),
-        cmocka_unit_test(test_big_stdin),
-        cmocka_unit_test(test_many),
-        cmocka_unit_test(test_guard),
-        cmocka_unit_test(test_guard_by_mark),
-        cmocka_unit_test(test_sigchld_ignored),
-        cmocka_unit_test(test_background_stays),
-        cmocka_unit_test(test_reaped_by_others),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
-}
+TEST_MAIN(NO_FIXTURES)

@@ -1,17 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* The guard against jumps of Redis's clock: what the reaper asks for, by what it
  * has seen. The store notes the call and answers by hand. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <hiredis/hiredis.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
+#include "../test.h"
 #include "reaper.h"
 #include "redis/script.h"
 #include "redis/store.h"
@@ -110,9 +102,8 @@ static void close_down(struct setting *s)
     reaper_close(&s->reaper);
 }
 
-static void recover_goes_by_the_time_that_was_seen(void **state)
+TEST(recover_goes_by_the_time_that_was_seen)
 {
-    (void)state;
     struct setting s;
     set_up(&s);
     look(&s, EPOCH_MS - LEASE_MS, EPOCH_MS + LEASE_MS);
@@ -148,9 +139,8 @@ static int recovers(struct setting *s, int64_t at_ms, int64_t lease_ms)
 }
 
 /* The clock may have jumped just before: who lives renews its lease meanwhile. */
-static void a_new_reaper_waits_a_lease(void **state)
+TEST(a_new_reaper_waits_a_lease)
 {
-    (void)state;
     struct setting s;
     set_up(&s);
     assert_false(recovers(&s, 0, -1));
@@ -162,9 +152,8 @@ static void a_new_reaper_waits_a_lease(void **state)
 
 /* A lease that was seen to end later, and was not renewed by the heartbeat that
  * a live worker sends, is that of a dead one. */
-static void but_not_with_leases_that_end_later(void **state)
+TEST(but_not_with_leases_that_end_later)
 {
-    (void)state;
     struct setting s;
     set_up(&s);
     assert_false(recovers(&s, 0, 100));
@@ -178,9 +167,8 @@ static void but_not_with_leases_that_end_later(void **state)
     close_down(&s);
 }
 
-static void nobody_is_lost_right_after_a_jump(void **state)
+TEST(nobody_is_lost_right_after_a_jump)
 {
-    (void)state;
     struct setting s;
     set_up(&s);
     look(&s, EPOCH_MS, EPOCH_MS + LEASE_MS);
@@ -206,9 +194,8 @@ static const char *tick(struct setting *s)
     return s->noting.name;
 }
 
-static void a_rewind_that_fails_is_not_hurried(void **state)
+TEST(a_rewind_that_fails_is_not_hurried)
 {
-    (void)state;
     struct setting s;
     const struct stint_err err = {STINT_REDIS, "no"};
     set_up(&s);
@@ -233,9 +220,8 @@ static void a_rewind_that_fails_is_not_hurried(void **state)
 }
 
 /* A million of a group, whatever the number of its parts. */
-static void ended_tasks_are_kept_by_group(void **state)
+TEST(ended_tasks_are_kept_by_group)
 {
-    (void)state;
     struct setting s;
     set_up(&s);
     reaper_add_group(&s.reaper, "main 4", 6);
@@ -251,9 +237,8 @@ static void ended_tasks_are_kept_by_group(void **state)
 }
 
 /* Of a step that another reaper has followed nothing is left for the next. */
-static void steps_do_not_add_up(void **state)
+TEST(steps_do_not_add_up)
 {
-    (void)state;
     struct setting s;
     set_up(&s);
     s.reaper.apart = 1;
@@ -269,9 +254,8 @@ static void steps_do_not_add_up(void **state)
 
 /* Of two steps soon after each other the first may be followed or not: the last
  * one is followed by itself, then the one before. */
-static void steps_are_followed_one_by_one(void **state)
+TEST(steps_are_followed_one_by_one)
 {
-    (void)state;
     struct setting s;
     const char *const done[] = {"1", "2", "0", "0"};
     set_up(&s);
@@ -289,9 +273,8 @@ static void steps_are_followed_one_by_one(void **state)
     close_down(&s);
 }
 
-static void small_steps_are_waited_for(void **state)
+TEST(small_steps_are_waited_for)
 {
-    (void)state;
     struct setting s;
     set_up(&s);
     look(&s, EPOCH_MS, EPOCH_MS + LEASE_MS);
@@ -301,18 +284,4 @@ static void small_steps_are_waited_for(void **state)
     close_down(&s);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(recover_goes_by_the_time_that_was_seen),
-        cmocka_unit_test(a_new_reaper_waits_a_lease),
-        cmocka_unit_test(but_not_with_leases_that_end_later),
-        cmocka_unit_test(nobody_is_lost_right_after_a_jump),
-        cmocka_unit_test(a_rewind_that_fails_is_not_hurried),
-        cmocka_unit_test(ended_tasks_are_kept_by_group),
-        cmocka_unit_test(steps_do_not_add_up),
-        cmocka_unit_test(steps_are_followed_one_by_one),
-        cmocka_unit_test(small_steps_are_waited_for),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
-}
+TEST_MAIN(NO_FIXTURES)

@@ -1,14 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* Which releases of Redis and Valkey stint doctor takes for safe. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-
-#include <cmocka.h>
-
+#include "../test.h"
 #include "doctor.h"
 
-static void test_judge(void **state)
+TEST(test_judge)
 {
     static const struct {
         int is_valkey;
@@ -34,14 +29,9 @@ static void test_judge(void **state)
                 {0, "unstable", RELEASE_UNKNOWN},
                 {0, "", RELEASE_UNKNOWN}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++)
         assert_int_equal(release_judge(rows[i].is_valkey, rows[i].version),
                          rows[i].state);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_judge)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
-}
+TEST_MAIN(NO_FIXTURES)

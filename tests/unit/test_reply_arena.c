@@ -1,16 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* Replies built in an arena say the same as those that hiredis builds itself:
  * every kind, in pieces of every size, one after the other. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <stdlib.h>
-#include <string.h>
-
-#include <cmocka.h>
 #include <hiredis/hiredis.h>
 
+#include "../test.h"
 #include "redis/reply_arena.h"
 
 static void assert_same(const redisReply *a, const redisReply *b)
@@ -52,13 +45,12 @@ static int feed(redisReader *ours, redisReader *theirs, const char *text,
     return n;
 }
 
-static void test_every_kind(void **state)
+TEST(test_every_kind)
 {
     static const char text[] =
         "+OK\r\n-ERR no\r\n:-42\r\n$-1\r\n$0\r\n\r\n$3\r\na\0b\r\n*-1\r\n*0\r\n"
         "*3\r\n$1\r\nx\r\n*2\r\n:1\r\n$-1\r\n+y\r\n"
         "*2\r\n*1\r\n*1\r\n$2\r\nin\r\n-ERR inside\r\n";
-    (void)state;
     for (size_t step = 1; step < sizeof(text); step++) {
         struct reply_arena *a = reply_arena_open();
         redisReader *ours = redisReaderCreate();
@@ -72,12 +64,11 @@ static void test_every_kind(void **state)
 }
 
 /* Larger than a block, than all that is kept, and small ones after it. */
-static void test_sizes(void **state)
+TEST(test_sizes)
 {
     static const size_t sizes[] = {10, 20000, 3000000, 5, 600000, 0, 17};
     struct reply_arena *a = reply_arena_open();
     redisReader *ours = redisReaderCreate(), *theirs = redisReaderCreate();
-    (void)state;
     reply_arena_serve(a, ours);
     for (size_t i = 0; i < sizeof(sizes) / sizeof(*sizes); i++) {
         char *text = malloc(sizes[i] + 64);
@@ -94,10 +85,9 @@ static void test_sizes(void **state)
 }
 
 /* A connection is made anew in the middle of a reply. */
-static void test_next_reader(void **state)
+TEST(test_next_reader)
 {
     struct reply_arena *a = reply_arena_open();
-    (void)state;
     for (int i = 0; i < 3; i++) {
         redisReader *r = redisReaderCreate();
         void *reply = NULL;
@@ -115,10 +105,4 @@ static void test_next_reader(void **state)
     reply_arena_close(NULL);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_every_kind),
-                                       cmocka_unit_test(test_sizes),
-                                       cmocka_unit_test(test_next_reader)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
-}
+TEST_MAIN(NO_FIXTURES)

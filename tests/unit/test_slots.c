@@ -1,15 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* Slots of keys (vectors of the cluster specification, others from CLUSTER
  * KEYSLOT of Redis 7.0.15), and maps as they come over the wire. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdlib.h>
-#include <string.h>
-
-#include <cmocka.h>
 #include <hiredis/hiredis.h>
 
+#include "../test.h"
 #include "redis/slots.h"
 
 static unsigned slot(const char *key)
@@ -17,9 +11,8 @@ static unsigned slot(const char *key)
     return slots_of_key(key, strlen(key));
 }
 
-static void test_keys(void **state)
+TEST(test_keys)
 {
-    (void)state;
     assert_int_equal(slot("123456789"), 0x31c3);
     assert_int_equal(slot(""), 0);
     assert_int_equal(slot("foo"), 12182);
@@ -59,7 +52,7 @@ static int parse(struct slots *s, const char *text, struct stint_err *err)
     return rc;
 }
 
-static void test_map(void **state)
+TEST(test_map)
 {
     /* Redis 7.0: with metadata, a replica, and a node without an address. */
     static const char map[] =
@@ -72,7 +65,6 @@ static void test_map(void **state)
     struct slots *s = malloc(sizeof(*s));
     struct stint_err err;
 
-    (void)state;
     slots_init(s);
     assert_int_equal(parse(s, map, &err), 0);
     assert_int_equal(s->n_nodes, 3);
@@ -98,7 +90,7 @@ static void test_map(void **state)
     free(s);
 }
 
-static void test_map_refused(void **state)
+TEST(test_map_refused)
 {
     static const char *const maps[] = {
         "-ERR This instance has cluster support disabled\r\n",
@@ -116,7 +108,6 @@ static void test_map_refused(void **state)
     struct slots *s = malloc(sizeof(*s));
     struct stint_err err;
 
-    (void)state;
     slots_init(s);
     for (size_t i = 0; i < sizeof(maps) / sizeof(maps[0]); i++) {
         assert_int_equal(parse(s, maps[i], &err), -1);
@@ -126,12 +117,11 @@ static void test_map_refused(void **state)
     free(s);
 }
 
-static void test_too_many_nodes(void **state)
+TEST(test_too_many_nodes)
 {
     struct slots *s = malloc(sizeof(*s));
     struct conf_node node = {"h", 0};
 
-    (void)state;
     slots_init(s);
     for (int i = 0; i < SLOTS_NODES_MAX; i++) {
         node.port = i + 1;
@@ -152,7 +142,7 @@ static int redirect(const char *text, unsigned *at, struct conf_node *to)
     return slots_read_redirect(text, strlen(text), at, to);
 }
 
-static void test_redirects(void **state)
+TEST(test_redirects)
 {
     static const char *const bad[] = {"",
                                       "MOVED",
@@ -173,7 +163,6 @@ static void test_redirects(void **state)
     struct conf_node to;
     unsigned at;
 
-    (void)state;
     assert_int_equal(redirect("MOVED 3999 10.0.0.1:6381", &at, &to), 0);
     assert_int_equal(at, 3999);
     assert_string_equal(to.host, "10.0.0.1");
@@ -188,12 +177,4 @@ static void test_redirects(void **state)
         assert_int_equal(redirect(bad[i], &at, &to), -1);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_keys),
-                                       cmocka_unit_test(test_map),
-                                       cmocka_unit_test(test_map_refused),
-                                       cmocka_unit_test(test_too_many_nodes),
-                                       cmocka_unit_test(test_redirects)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
-}
+TEST_MAIN(NO_FIXTURES)

@@ -2,17 +2,8 @@
 /* The bytes of a spool: what is written is read back; cut off at every byte and
  * with every byte flipped, each call's tasks are there as a whole and as they
  * were, or not at all. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
-#include <cmocka.h>
-
 #include "../../client/lib/spool_format.h"
+#include "../test.h"
 #include "text/crc32c.h"
 
 #define NOW    INT64_C(1795852800000)
@@ -104,9 +95,8 @@ static unsigned walk(const char *data, size_t len, enum spool_found *last,
     return 0;
 }
 
-static void reads_what_was_written(void **state)
+TEST(reads_what_was_written)
 {
-    (void)state;
     struct spooled s;
     enum spool_found last;
     size_t damaged, at;
@@ -118,9 +108,8 @@ static void reads_what_was_written(void **state)
     buf_close(&s.b);
 }
 
-static void cut_at_every_byte(void **state)
+TEST(cut_at_every_byte)
 {
-    (void)state;
     struct spooled s;
     spooled_make(&s);
     for (size_t len = 0; len <= s.b.len; len++) {
@@ -145,9 +134,8 @@ static void cut_at_every_byte(void **state)
     buf_close(&s.b);
 }
 
-static void zeros_behind(void **state)
+TEST(zeros_behind)
 {
-    (void)state;
     struct spooled s;
     enum spool_found last;
     size_t damaged, at, end;
@@ -161,9 +149,8 @@ static void zeros_behind(void **state)
     buf_close(&s.b);
 }
 
-static void every_bit_flipped(void **state)
+TEST(every_bit_flipped)
 {
-    (void)state;
     struct spooled s;
     spooled_make(&s);
     for (size_t bit = 0; bit < 8 * s.b.len; bit++) {
@@ -185,9 +172,8 @@ static void every_bit_flipped(void **state)
 }
 
 /* Whatever two bytes meet: no frame that was not written. */
-static void every_two_frames_spliced(void **state)
+TEST(every_two_frames_spliced)
 {
-    (void)state;
     struct spooled s;
     spooled_make(&s);
     for (size_t cut = SPOOL_START_BYTES; cut < s.ends[0]; cut++) {
@@ -204,9 +190,8 @@ static void every_two_frames_spliced(void **state)
     buf_close(&s.b);
 }
 
-static void keeps_all_of_a_task(void **state)
+TEST(keeps_all_of_a_task)
 {
-    (void)state;
     struct stint_err err = {0};
     struct buf b;
     stint_task *t = task_of(
@@ -249,9 +234,8 @@ static void keeps_all_of_a_task(void **state)
     buf_close(&b);
 }
 
-static void absolute_times_stay(void **state)
+TEST(absolute_times_stay)
 {
-    (void)state;
     struct stint_err err = {0};
     struct buf b;
     stint_task *t = task_of("{\"function\":\"f\",\"start_time\":1000,"
@@ -273,9 +257,8 @@ static void absolute_times_stay(void **state)
     buf_close(&b);
 }
 
-static void a_frame_that_is_too_big_is_none(void **state)
+TEST(a_frame_that_is_too_big_is_none)
 {
-    (void)state;
     struct buf b;
     stint_task *t = task_of("{\"function\":\"f\"}");
     stint_task *const two[] = {t, t};
@@ -288,9 +271,8 @@ static void a_frame_that_is_too_big_is_none(void **state)
     buf_close(&b);
 }
 
-static void newer_versions_are_known(void **state)
+TEST(newer_versions_are_known)
 {
-    (void)state;
     char data[16] = "stintspl\x02";
     uint32_t crc = crc32c(0, data, 12);
     for (int i = 0; i < 4; i++)
@@ -300,9 +282,8 @@ static void newer_versions_are_known(void **state)
     assert_false(spool_is_newer(data, sizeof(data)));
 }
 
-static void the_cursor_is_whole_or_damaged(void **state)
+TEST(the_cursor_is_whole_or_damaged)
 {
-    (void)state;
     const struct spool_cursor c = {3, 1 << 20, 2 << 20, NOW};
     struct spool_cursor got;
     char data[SPOOL_CURSOR_BYTES];
@@ -318,29 +299,12 @@ static void the_cursor_is_whole_or_damaged(void **state)
     }
 }
 
-static void the_checksum_is_crc32c(void **state)
+TEST(the_checksum_is_crc32c)
 {
-    (void)state;
     char zeros[32] = {0}; /* RFC 3720, B.4 */
     assert_int_equal(crc32c(0, "123456789", 9), 0xe3069283u);
     assert_int_equal(crc32c(0, zeros, 32), 0x8a9136aau);
     assert_int_equal(crc32c(crc32c(0, "1234", 4), "56789", 5), 0xe3069283u);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(reads_what_was_written),
-        cmocka_unit_test(cut_at_every_byte),
-        cmocka_unit_test(zeros_behind),
-        cmocka_unit_test(every_bit_flipped),
-        cmocka_unit_test(every_two_frames_spliced),
-        cmocka_unit_test(keeps_all_of_a_task),
-        cmocka_unit_test(absolute_times_stay),
-        cmocka_unit_test(a_frame_that_is_too_big_is_none),
-        cmocka_unit_test(newer_versions_are_known),
-        cmocka_unit_test(the_cursor_is_whole_or_damaged),
-        cmocka_unit_test(the_checksum_is_crc32c),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
-}
+TEST_MAIN(NO_FIXTURES)

@@ -1,16 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The codec of tasks: every wrong field is reported, every range has its edge,
  * and the rules' texts are those worked out by hand. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
-#include <cmocka.h>
-
+#include "../test.h"
 #include "bounds.h"
 #include "task/task.h"
 #include "task/task_fields.h"
@@ -45,10 +36,9 @@ static void assert_refused(const char *options, const char *field)
     assert_string_equal(errors.at[0].field, field);
 }
 
-static void test_all_at_once(void **state)
+TEST(test_all_at_once)
 {
     struct stint_errors errors;
-    (void)state;
     assert_null(read_task("{\"args\":{},\"timeout\":0,\"repeats\":1.5,"
                           "\"wat\":1,\"immediate\":1}",
                           &errors));
@@ -61,9 +51,8 @@ static void test_all_at_once(void **state)
     assert_null(read_task("{\"function\":\"f\",\"function\":\"g\"}", &errors));
 }
 
-static void test_ranges(void **state)
+TEST(test_ranges)
 {
-    (void)state;
     assert_refused("\"timeout\":0", "timeout");
     assert_refused("\"timeout\":315576001", "timeout");
     assert_refused("\"repeats\":-1", "repeats");
@@ -86,9 +75,8 @@ static void test_ranges(void **state)
     assert_refused("\"stop_time\":-1", "stop_time");
 }
 
-static void test_rules(void **state)
+TEST(test_rules)
 {
-    (void)state;
     assert_rules("", "");
     assert_rules("\"timeout\":5,\"period\":60,\"repeats\":1", "");
     assert_rules("\"repeats\":0", "repeats=0");
@@ -112,9 +100,8 @@ static void test_rules(void **state)
                  "repeats=2 period=1000 retry=2");
 }
 
-static void test_depth(void **state)
+TEST(test_depth)
 {
-    (void)state;
     for (int depth = 64; depth <= 65; depth++) {
         struct stint_errors errors;
         char json[200] = "{\"function\":\"f\",\"args\":";
@@ -128,12 +115,11 @@ static void test_depth(void **state)
     }
 }
 
-static void test_options(void **state)
+TEST(test_options)
 {
     struct stint_task_options o = STINT_TASK_OPTIONS_INIT;
     struct stint_errors errors;
     struct stint_err err = {0};
-    (void)state;
     o.function = "f";
     o.args = "[1, 2.5]";
     o.vars = "{}";
@@ -156,13 +142,12 @@ static void test_options(void **state)
     assert_string_equal(errors.at[0].field, "args");
 }
 
-static void test_too_big(void **state)
+TEST(test_too_big)
 {
     struct stint_task_options o = STINT_TASK_OPTIONS_INIT;
     struct stint_errors errors;
     struct stint_err err = {0};
     char *args = malloc(PAYLOAD_BYTES_MAX + 10);
-    (void)state;
     memset(args, ' ', PAYLOAD_BYTES_MAX + 10);
     memset(args + 2, 'x', PAYLOAD_BYTES_MAX);
     memcpy(args, "[\"", 2);
@@ -174,10 +159,9 @@ static void test_too_big(void **state)
     free(args);
 }
 
-static void test_id(void **state)
+TEST(test_id)
 {
     char a[STINT_ID_LEN + 1], b[STINT_ID_LEN + 1];
-    (void)state;
     task_id_make(a);
     task_id_make(b);
     assert_int_equal(strlen(a), 26);
@@ -187,12 +171,11 @@ static void test_id(void **state)
     assert_string_not_equal(a, b);
 }
 
-static void test_state(void **state)
+TEST(test_state)
 {
     const char *text = "RUNNING 12 7 w.1.a 100 200 0 begin=90 expire=900 "
                        "repeats=3 period=5 drift=1 level=-2.5 run=2 lost=1";
     struct task_state st;
-    (void)state;
     assert_int_equal(task_state_decode(&st, text, strlen(text)), 0);
     assert_string_equal(st.status, "RUNNING");
     assert_string_equal(st.ticket, "12 7");
@@ -211,11 +194,10 @@ static void test_state(void **state)
     assert_int_equal(task_state_decode(&st, "RUNNING 12", 10), -1);
 }
 
-static void test_run_json(void **state)
+TEST(test_run_json)
 {
     const char *task = "f {\"vars\":{\"a\":1}}";
     struct task_state st;
-    (void)state;
     assert_int_equal(task_state_decode(&st, "RUNNING 9 1 w 0 1 0 failed=2", 28),
                      0);
     json_t *o = task_run_json("x", "main", task, strlen(task), &st);
@@ -260,7 +242,7 @@ static json_t *options_back(const char *json)
 }
 
 /* Every option, at a value that is not its default, comes back as it was. */
-static void test_options_come_back(void **state)
+TEST(test_options_come_back)
 {
     static const char json[] =
         "{\"function\":\"f\",\"timeout\":2.5,\"repeats\":7,\"period\":0.25,"
@@ -277,7 +259,6 @@ static void test_options_come_back(void **state)
         "\"00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01\"}";
     json_t *given = json_loads(json, 0, NULL), *back = options_back(json);
     const struct field *d;
-    (void)state;
     assert_non_null(given);
     for (size_t i = 0; (d = task_field_at(i)) != NULL; i++) {
         if (d->kind <= FIELD_TIME || d->kind == FIELD_LIMITS)
@@ -315,19 +296,4 @@ static void test_options_come_back(void **state)
     json_decref(back);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_all_at_once),
-        cmocka_unit_test(test_ranges),
-        cmocka_unit_test(test_rules),
-        cmocka_unit_test(test_depth),
-        cmocka_unit_test(test_options),
-        cmocka_unit_test(test_options_come_back),
-        cmocka_unit_test(test_too_big),
-        cmocka_unit_test(test_id),
-        cmocka_unit_test(test_state),
-        cmocka_unit_test(test_run_json),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
-}
+TEST_MAIN(NO_FIXTURES)

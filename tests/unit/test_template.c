@@ -1,17 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* Templates: what may stand in braces, and what becomes of it; and what the
  * children's environment has of ours. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <jansson.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
+#include "../test.h"
 #include "environment.h"
 #include "executor.h"
 #include "string_list.h"
@@ -84,13 +76,12 @@ static void assert_unfilled(struct fixture *f, const char *element,
     assert_string_equal(err.text, why);
 }
 
-static void test_task(void **state)
+TEST(test_task)
 {
     struct fixture f;
     struct stint_err err = {STINT_OK, ""};
     char **argv;
 
-    (void)state;
     setup(&f, NULL);
     assert_filled(&f, "no braces", "no braces");
     assert_filled(&f, "{args.0}{args.1}", "a b7");
@@ -108,11 +99,10 @@ static void test_task(void **state)
     teardown(&f);
 }
 
-static void test_parents(void **state)
+TEST(test_parents)
 {
     struct fixture f;
 
-    (void)state;
     setup(&f, PARENTS);
     assert_filled(&f, "{parents.p1.result}", "a string");
     assert_filled(&f, "-i={parents.p1.result},{parents.p1.status}.",
@@ -131,11 +121,10 @@ static void test_parents(void **state)
     teardown(&f);
 }
 
-static void test_no_parents(void **state)
+TEST(test_no_parents)
 {
     struct fixture f;
 
-    (void)state;
     setup(&f, NULL);
     assert_unfilled(&f, "{parents.p1.status}", "parents.p1.status is missing");
     teardown(&f);
@@ -148,11 +137,10 @@ static void test_no_parents(void **state)
 }
 
 /* A text in their place says why they cannot be given. */
-static void test_parents_refused(void **state)
+TEST(test_parents_refused)
 {
     struct fixture f;
 
-    (void)state;
     setup(&f, NULL);
     f.run.parents = json_string("the result of p1 is gone");
     assert_unfilled(&f, "{parents.p1.result}", "the result of p1 is gone");
@@ -161,7 +149,7 @@ static void test_parents_refused(void **state)
 }
 
 /* Braces that programs want for themselves, and text that is no placeholder. */
-static void test_braces(void **state)
+TEST(test_braces)
 {
     static const char *const texts[] = {"{print $1}",
                                         "{",
@@ -192,7 +180,6 @@ static void test_braces(void **state)
                                            {"{print}{args.1}", "{print}7"}};
     struct fixture f;
 
-    (void)state;
     setup(&f, NULL);
     for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); i++)
         assert_filled(&f, texts[i], texts[i]);
@@ -203,7 +190,7 @@ static void test_braces(void **state)
 
 /* What looks like a placeholder and is none; the message has the way to write
  * it as text, which is taken. */
-static void test_check(void **state)
+TEST(test_check)
 {
     static const char *const bad[] = {"{arg.0}",
                                       "{vars}",
@@ -235,7 +222,6 @@ static void test_check(void **state)
                                         "{parents.ID.status}"};
     struct fixture f;
 
-    (void)state;
     setup(&f, NULL);
     for (size_t i = 0; i < sizeof(bad) / sizeof(*bad); i++) {
         struct stint_err err = {STINT_OK, ""};
@@ -259,13 +245,12 @@ static void test_check(void **state)
 }
 
 /* A long element and a long ID do not push the forms out of the message. */
-static void test_check_long(void **state)
+TEST(test_check_long)
 {
     char element[4000];
     struct stint_err err = {STINT_OK, ""};
     struct fixture f;
 
-    (void)state;
     setup(&f, NULL);
     memset(element, 'x', sizeof(element));
     memcpy(element, "{parents.", 9);
@@ -286,13 +271,12 @@ static const char *env_get(char *const *env, const char *name)
     return NULL;
 }
 
-static void test_env(void **state)
+TEST(test_env)
 {
     char **inherited, **env;
     const struct confine confine = {0};
     struct fixture f;
 
-    (void)state;
     setenv("STINT_URL", "redis://secret", 1);
     setenv("STINT_TASK_ID", "of a worker above us", 1);
     setenv("STINT_OTHER", "stays", 1);
@@ -319,18 +303,4 @@ static void test_env(void **state)
     teardown(&f);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_task),
-        cmocka_unit_test(test_parents),
-        cmocka_unit_test(test_no_parents),
-        cmocka_unit_test(test_parents_refused),
-        cmocka_unit_test(test_braces),
-        cmocka_unit_test(test_check),
-        cmocka_unit_test(test_check_long),
-        cmocka_unit_test(test_env),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
-}
+TEST_MAIN(NO_FIXTURES)

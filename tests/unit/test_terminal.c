@@ -2,13 +2,8 @@
 /* Output of runs: the lines that a terminal would end up showing. */
 #define _GNU_SOURCE /* open_memstream */
 #include <locale.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stdlib.h>
-#include <string.h>
 
-#include <cmocka.h>
-
+#include "../test.h"
 #include "terminal.h"
 
 void *memory_grow(void *old, size_t n, size_t size)
@@ -43,10 +38,9 @@ static void shows(const char *text, const char *wanted)
                         wanted);
 }
 
-static void lines_stay_lines(void **state)
+TEST(lines_stay_lines)
 {
     const char *text = "a\n\nb\n";
-    (void)state;
     shows("", "");
     shows("a", "a\n");
     shows("a\n", "a\n");
@@ -57,9 +51,8 @@ static void lines_stay_lines(void **state)
                         "a\n\n   b\n");
 }
 
-static void the_last_word_counts(void **state)
+TEST(the_last_word_counts)
 {
-    (void)state;
     shows(" 10%\r 50%\r100%\ndone\n", "100%\ndone\n");
     shows("loading...\rok\n", "okading...\n");
     shows("loading...\r\x1b[Kok\n", "ok\n");
@@ -72,9 +65,8 @@ static void the_last_word_counts(void **state)
     shows("abcdefghij\r\tX\n", "abcdefghXj\n"); /* a tab erases nothing */
 }
 
-static void wide_characters_are_two_columns(void **state)
+TEST(wide_characters_are_two_columns)
 {
-    (void)state;
     shows("\xe6\x97\xa5x\ra\n", "a x\n");
     shows("\xe6\x97\xa5x\b\b!\n", " !x\n");
     shows("ab\r\xe6\x97\xa5\n", "\xe6\x97\xa5\n");
@@ -82,10 +74,9 @@ static void wide_characters_are_two_columns(void **state)
     shows("\xcc\x81x\n", "x\n");
 }
 
-static void colours_stay_and_end(void **state)
+TEST(colours_stay_and_end)
 {
     const char *text = "\x1b[1;32mgood\x1b[0m bad\n";
-    (void)state;
     shows(text, "\x1b[0;1;32mgood\x1b[0m bad\n");
     assert_string_equal(shown((struct terminal){0}, &text, 1), "good bad\n");
     shows("\x1b[31mred\nstill",
@@ -98,9 +89,8 @@ static void colours_stay_and_end(void **state)
     shows("\x1b[97;101mx\r\x1b[0my\n", "y\n");
 }
 
-static void nothing_else_is_obeyed(void **state)
+TEST(nothing_else_is_obeyed)
 {
-    (void)state;
     shows("\x1b[2J\x1b[Hx\n", "\\x1b[2J\\x1b[Hx\n");
     shows("\x1b]0;title\x07\n", "\\x1b]0;title\\x07\n");
     shows("\x1b"
@@ -119,11 +109,10 @@ static void nothing_else_is_obeyed(void **state)
           "a\\u202eb\n"); /* turns the direction */
 }
 
-static void a_long_line_goes_out_in_pieces(void **state)
+TEST(a_long_line_goes_out_in_pieces)
 {
     enum { LEN = 3 * TERMINAL_COLUMNS_MAX };
     char *text = malloc(LEN + 3), *wanted = malloc(LEN + 3);
-    (void)state;
     assert_non_null(text);
     assert_non_null(wanted);
     memset(text, 'x', LEN);
@@ -137,13 +126,12 @@ static void a_long_line_goes_out_in_pieces(void **state)
 }
 
 /* Lines that grow: what is added goes out alone, a change draws all anew. */
-static void it_can_be_followed(void **state)
+TEST(it_can_be_followed)
 {
     static const char *const grows[] = {"on", "e\ntw", "o\n"};
     static const char *const moves[] = {"10%", "\r20%", "\r\x1b[", "Kok"};
     static const char *const wraps[] = {"0123456789ab", "\rX"};
     const struct terminal t = {.width = 5};
-    (void)state;
     assert_string_equal(shown(t, grows, 3), "one\ntwo\n");
     assert_string_equal(shown(t, moves, 4), "10%\r\x1b[J20%\r\x1b[Jok\n");
     assert_string_equal(shown(t, wraps, 2),
@@ -152,15 +140,6 @@ static void it_can_be_followed(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(lines_stay_lines),
-        cmocka_unit_test(the_last_word_counts),
-        cmocka_unit_test(wide_characters_are_two_columns),
-        cmocka_unit_test(colours_stay_and_end),
-        cmocka_unit_test(nothing_else_is_obeyed),
-        cmocka_unit_test(a_long_line_goes_out_in_pieces),
-        cmocka_unit_test(it_can_be_followed),
-    };
     setlocale(LC_CTYPE, "C.UTF-8");
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return TESTS_RUN(NO_FIXTURES);
 }

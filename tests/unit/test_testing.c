@@ -2,17 +2,11 @@
 /* <stint/testing.h>: an application's tasks on a server in memory, run by the
  * worker of production on a clock of the test's. What runs writes its name and
  * the second into `ran`; the clock begins at second 0 here. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
-#include <cmocka.h>
 #include <stint/testing.h>
+
+#include "../test.h"
 
 #define START_MS INT64_C(946684800000) /* 2000-01-01T00:00:00Z */
 
@@ -262,9 +256,8 @@ static const char *status_of(const char *id)
 
 /* ---- Tests --------------------------------------------------------------- */
 
-static void test_due_tasks_run(void **state)
+TEST(test_due_tasks_run)
 {
-    (void)state;
     queue("{\"function\":\"note\",\"id\":\"a\"}");
     EXPECT_STATUS("a", "QUEUED");
     assert_int_equal(run_due(), 1);
@@ -279,10 +272,9 @@ static void test_due_tasks_run(void **state)
     stint_status_free(t);
 }
 
-static void test_the_clock_moves_only_when_told(void **state)
+TEST(test_the_clock_moves_only_when_told)
 {
     struct stint_err why = {0};
-    (void)state;
     assert_int_equal(stint_testing_now_ms(s), START_MS);
     queue("{\"function\":\"note\",\"id\":\"a\",\"start_time\":\"+60s\"}");
     assert_int_equal(run_due(), 0);
@@ -300,9 +292,8 @@ static void test_the_clock_moves_only_when_told(void **state)
     assert_int_equal(stint_testing_now_ms(s), START_MS + 60000);
 }
 
-static void test_order_of_priority_and_time(void **state)
+TEST(test_order_of_priority_and_time)
 {
-    (void)state;
     queue("{\"function\":\"note\",\"id\":\"low\",\"priority\":-1}");
     queue("{\"function\":\"note\",\"id\":\"b\"}");
     queue("{\"function\":\"note\",\"id\":\"c\"}");
@@ -314,10 +305,9 @@ static void test_order_of_priority_and_time(void **state)
     EXPECT_RAN("high@0 q@0 d@0 b@0 c@0 child@0 low@0 ");
 }
 
-static void test_ids_that_are_made_keep_the_order(void **state)
+TEST(test_ids_that_are_made_keep_the_order)
 {
     char ids[20][STINT_ID_LEN + 1], want[4096] = "";
-    (void)state;
     for (int i = 0; i < 20; i++) {
         struct stint_task_options o = STINT_TASK_OPTIONS_INIT;
         o.function = "note";
@@ -329,9 +319,8 @@ static void test_ids_that_are_made_keep_the_order(void **state)
     EXPECT_RAN(want);
 }
 
-static void test_repeats(void **state)
+TEST(test_repeats)
 {
-    (void)state;
     queue("{\"function\":\"note\",\"id\":\"a\",\"repeats\":3,\"period\":10}");
     assert_int_equal(run_due(), 1);
     assert_int_equal(run_until_s(15), 1);
@@ -342,9 +331,8 @@ static void test_repeats(void **state)
     EXPECT_STATUS("a", "COMPLETED");
 }
 
-static void test_retries_back_off(void **state)
+TEST(test_retries_back_off)
 {
-    (void)state;
     queue("{\"function\":\"fail\",\"id\":\"a\",\"retry_failed\":2,"
           "\"retry_delay\":5}");
     assert_int_equal(run_until_s(3600), 3);
@@ -367,9 +355,8 @@ static void test_retries_back_off(void **state)
     assert_true(third - second >= 15 && third - second <= 25);
 }
 
-static void test_cron(void **state)
+TEST(test_cron)
 {
-    (void)state;
     queue("{\"function\":\"note\",\"id\":\"a\",\"cronline\":\"30 * * * *\"}");
     assert_int_equal(run_until_s(3 * 3600), 3);
     EXPECT_RAN("a@1800 a@5400 a@9000 ");
@@ -379,9 +366,8 @@ static void test_cron(void **state)
 
 /* Without the zone nobody can tell when it runs next: the report waits for it,
  * and the run after it comes when the cronline says, not a minute later. */
-static void test_cron_of_a_zone_that_is_away(void **state)
+TEST(test_cron_of_a_zone_that_is_away)
 {
-    (void)state;
     assert_non_null(mkdtemp(zone_dir));
     snprintf(zone_path, sizeof(zone_path), "%s/Made", zone_dir);
     assert_int_equal(setenv("TZDIR", zone_dir, 1), 0);
@@ -402,9 +388,8 @@ static void test_cron_of_a_zone_that_is_away(void **state)
     assert_int_equal(rmdir(zone_dir), 0);
 }
 
-static void test_what_depends_on_others(void **state)
+TEST(test_what_depends_on_others)
 {
-    (void)state;
     queue("{\"function\":\"note\",\"id\":\"p\",\"start_time\":\"+5s\"}");
     queue("{\"function\":\"fail\",\"id\":\"bad\"}");
     queue("{\"function\":\"note\",\"id\":\"c\",\"depends_on\":[\"p\"]}");
@@ -417,11 +402,10 @@ static void test_what_depends_on_others(void **state)
     EXPECT_STATUS("c", "COMPLETED");
 }
 
-static void test_parents_of_another_group(void **state)
+TEST(test_parents_of_another_group)
 {
     stint_worker *other = worker_make("w2", "other");
     uint64_t n;
-    (void)state;
     queue("{\"function\":\"note\",\"id\":\"p\",\"group_name\":\"other\"}");
     queue("{\"function\":\"note\",\"id\":\"c\",\"depends_on\":"
           "[\"other/p\"]}");
@@ -433,9 +417,8 @@ static void test_parents_of_another_group(void **state)
     stint_worker_free(other);
 }
 
-static void test_stop_time(void **state)
+TEST(test_stop_time)
 {
-    (void)state;
     queue("{\"function\":\"none\",\"id\":\"a\",\"stop_time\":\"+10s\"}");
     queue("{\"function\":\"note\",\"id\":\"b\",\"stop_time\":\"+10s\","
           "\"start_time\":\"+5s\"}");
@@ -446,10 +429,9 @@ static void test_stop_time(void **state)
     EXPECT_STATUS("b", "EXPIRED");
 }
 
-static void test_ended_tasks_go_when_their_retention_ends(void **state)
+TEST(test_ended_tasks_go_when_their_retention_ends)
 {
     struct stint_err why = {0};
-    (void)state;
     queue("{\"function\":\"note\",\"id\":\"a\",\"result_ttl\":7200}");
     assert_int_equal(run_until_s(7200), 1);
     EXPECT_STATUS("a", "COMPLETED");
@@ -458,9 +440,8 @@ static void test_ended_tasks_go_when_their_retention_ends(void **state)
     assert_int_equal(why.code, STINT_NOT_FOUND);
 }
 
-static void test_timeout_passes_only_by_the_clock(void **state)
+TEST(test_timeout_passes_only_by_the_clock)
 {
-    (void)state;
     queue("{\"function\":\"take\",\"id\":\"a\",\"args\":[5],\"timeout\":10}");
     queue("{\"function\":\"take\",\"id\":\"b\",\"args\":[25],\"timeout\":10}");
     assert_int_equal(run_due(), 2);
@@ -474,9 +455,8 @@ static void test_timeout_passes_only_by_the_clock(void **state)
 }
 
 /* Hours in which its worker goes on: nobody takes it for dead. */
-static void test_a_long_run_keeps_its_lease(void **state)
+TEST(test_a_long_run_keeps_its_lease)
 {
-    (void)state;
     queue("{\"function\":\"take\",\"id\":\"a\",\"args\":[10000],"
           "\"timeout\":20000}");
     assert_int_equal(run_due(), 1);
@@ -484,34 +464,30 @@ static void test_a_long_run_keeps_its_lease(void **state)
     EXPECT_STATUS("a", "COMPLETED");
 }
 
-static void test_a_stopped_run_is_cancelled(void **state)
+TEST(test_a_stopped_run_is_cancelled)
 {
-    (void)state;
     queue("{\"function\":\"stop\",\"id\":\"a\",\"retry_failed\":5}");
     assert_int_equal(run_due(), 1);
     EXPECT_RAN("cancelled ");
     EXPECT_STATUS("a", "STOPPED");
 }
 
-static void test_output_and_progress_are_seen_meanwhile(void **state)
+TEST(test_output_and_progress_are_seen_meanwhile)
 {
-    (void)state;
     queue("{\"function\":\"speak\",\"id\":\"a\"}");
     assert_int_equal(run_due(), 1);
     EXPECT_RAN("RUNNING line 1\n ");
 }
 
-static void test_a_handler_cannot_run_a_worker(void **state)
+TEST(test_a_handler_cannot_run_a_worker)
 {
-    (void)state;
     queue("{\"function\":\"run\",\"id\":\"a\"}");
     assert_int_equal(run_due(), 1);
     EXPECT_RAN("refused ");
 }
 
-static void test_stop_ends_the_call(void **state)
+TEST(test_stop_ends_the_call)
 {
-    (void)state;
     queue("{\"function\":\"leave\",\"id\":\"a\"}");
     queue("{\"function\":\"note\",\"id\":\"b\"}");
     assert_int_equal(run_due(), 1);
@@ -521,11 +497,10 @@ static void test_stop_ends_the_call(void **state)
     EXPECT_RAN("a b@0 ");
 }
 
-static void test_two_workers(void **state)
+TEST(test_two_workers)
 {
     stint_worker *second = worker_make("w2", "main");
     uint64_t n;
-    (void)state;
     queue("{\"function\":\"note\",\"id\":\"a\"}");
     OK(stint_testing_run(s, second, &n, &err));
     assert_int_equal(n, 1);
@@ -547,14 +522,13 @@ static int count_worker(const struct stint_worker_status *w, void *arg)
     return 0;
 }
 
-static void test_handles_beside_each_other(void **state)
+TEST(test_handles_beside_each_other)
 {
     struct stint_errors errors = {0};
     struct stint_task_options o = STINT_TASK_OPTIONS_INIT;
     stint *beside = stint_testing_open_beside(s, NULL, &err);
     stint *apart = handle_make();
     int n_workers = 0;
-    (void)state;
     assert_non_null(beside);
     o.function = "note";
     o.id = "a";
@@ -577,12 +551,11 @@ static void test_handles_beside_each_other(void **state)
     stint_close(apart);
 }
 
-static void test_what_is_refused(void **state)
+TEST(test_what_is_refused)
 {
     struct stint_err why = {0};
     struct stint_worker_options o = STINT_WORKER_OPTIONS_INIT;
     stint_worker *empty = stint_worker_new(&o, &err);
-    (void)state;
     assert_int_equal(stint_testing_run(s, empty, NULL, &why), -1);
     assert_int_equal(why.code, STINT_INVALID);
     stint_worker_free(empty);
@@ -600,8 +573,7 @@ static void test_what_is_refused(void **state)
     assert_int_equal(why.code, STINT_STATE);
 }
 
-static void
-test_functions_of_processes_run_here_and_programs_do_not(void **state)
+TEST(test_functions_of_processes_run_here_and_programs_do_not)
 {
     struct stint_err why = {0};
     struct stint_function_options f = STINT_FUNCTION_OPTIONS_INIT;
@@ -609,7 +581,6 @@ test_functions_of_processes_run_here_and_programs_do_not(void **state)
     stint_worker *w = stint_worker_new(&o, &err);
     uint64_t n;
     char path[] = "/tmp/test_testing.XXXXXX";
-    (void)state;
     f.isolation = STINT_PROCESS;
     OK(stint_worker_register(w, "far", run_note, NULL, &f, &err));
     queue("{\"function\":\"far\",\"id\":\"a\"}");
@@ -631,12 +602,11 @@ test_functions_of_processes_run_here_and_programs_do_not(void **state)
     stint_worker_free(w);
 }
 
-static void test_commands_reach_the_worker(void **state)
+TEST(test_commands_reach_the_worker)
 {
     struct stint_command_options o = STINT_COMMAND_OPTIONS_INIT;
     struct stint_err why = {0};
     size_t n;
-    (void)state;
     queue("{\"function\":\"note\",\"id\":\"a\"}");
     assert_int_equal(run_due(), 1);
     OK(stint_command(s, "disable", &o, NULL, NULL, &n, &err));
@@ -661,9 +631,8 @@ static int run_jump(stint_run *r, void *arg)
     longjmp(out_of_here, 1);
 }
 
-static void test_after_a_jump_another_worker_works(void **state)
+TEST(test_after_a_jump_another_worker_works)
 {
-    (void)state;
     stint_worker *w = worker_make("w2", "main");
     OK(stint_worker_register(w, "jump", run_jump, NULL, NULL, &err));
     queue("{\"function\":\"jump\",\"id\":\"a\",\"timeout\":5}");
@@ -677,10 +646,9 @@ static void test_after_a_jump_another_worker_works(void **state)
     EXPECT_RAN("b@0 ");
 }
 
-static void test_an_endless_series_at_one_instant_is_an_error(void **state)
+TEST(test_an_endless_series_at_one_instant_is_an_error)
 {
     struct stint_err why = {0};
-    (void)state;
     queue("{\"function\":\"note\",\"id\":\"a\",\"repeats\":0,\"period\":0}");
     assert_int_equal(stint_testing_run(s, worker, NULL, &why), -1);
     assert_int_equal(why.code, STINT_TOO_BIG);
@@ -692,10 +660,9 @@ static void ignore_fault(const char *group, const char *fault, void *arg)
     fail_msg("%s: %s", group, fault);
 }
 
-static void test_a_month_passes_quickly_and_leaves_no_faults(void **state)
+TEST(test_a_month_passes_quickly_and_leaves_no_faults)
 {
     uint64_t n_checked, n_faults;
-    (void)state;
     queue("{\"function\":\"note\",\"id\":\"a\",\"cronline\":\"0 6 * * *\"}");
     queue("{\"function\":\"fail\",\"id\":\"b\",\"cronline\":\"0 7 * * 1\","
           "\"retry_failed\":1,\"retry_delay\":60,\"result_ttl\":2592000}");
@@ -730,7 +697,7 @@ static void a_course(char *text, size_t cap)
     }
 }
 
-static void test_the_same_course_twice(void **state)
+TEST(test_the_same_course_twice)
 {
     static char first[8192], second[8192];
     a_course(first, sizeof(first));
@@ -742,14 +709,13 @@ static void test_the_same_course_twice(void **state)
 }
 
 /* For ever, it says; but nobody else is there to end it. */
-static void test_wait_only_looks(void **state)
+TEST(test_wait_only_looks)
 {
     struct stint_task_options o = STINT_TASK_OPTIONS_INIT;
     struct stint_errors errors = {0};
     char id[STINT_ID_LEN + 1];
     const char *ids[] = {id};
     size_t n_other;
-    (void)state;
     o.function = "note";
     assert_int_equal(stint_queue_task(s, &o, id, &errors, &err), 0);
     assert_int_equal(
@@ -762,39 +728,4 @@ static void test_wait_only_looks(void **state)
     assert_int_equal(n_other, 0);
 }
 
-#define TEST(f) cmocka_unit_test_setup_teardown(f, up, down)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(test_due_tasks_run),
-        TEST(test_wait_only_looks),
-        TEST(test_the_clock_moves_only_when_told),
-        TEST(test_order_of_priority_and_time),
-        TEST(test_ids_that_are_made_keep_the_order),
-        TEST(test_repeats),
-        TEST(test_retries_back_off),
-        TEST(test_cron),
-        TEST(test_cron_of_a_zone_that_is_away),
-        TEST(test_what_depends_on_others),
-        TEST(test_parents_of_another_group),
-        TEST(test_stop_time),
-        TEST(test_ended_tasks_go_when_their_retention_ends),
-        TEST(test_timeout_passes_only_by_the_clock),
-        TEST(test_a_long_run_keeps_its_lease),
-        TEST(test_a_stopped_run_is_cancelled),
-        TEST(test_output_and_progress_are_seen_meanwhile),
-        TEST(test_a_handler_cannot_run_a_worker),
-        TEST(test_stop_ends_the_call),
-        TEST(test_two_workers),
-        TEST(test_handles_beside_each_other),
-        TEST(test_what_is_refused),
-        TEST(test_a_month_passes_quickly_and_leaves_no_faults),
-        TEST(test_the_same_course_twice),
-        TEST(test_functions_of_processes_run_here_and_programs_do_not),
-        TEST(test_commands_reach_the_worker),
-        TEST(test_after_a_jump_another_worker_works),
-        TEST(test_an_endless_series_at_one_instant_is_an_error),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
-}
+TEST_MAIN(.before = up, .after = down)

@@ -1,12 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Text of others on a terminal: what it takes, and that it cannot steer it. */
 #include <locale.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <string.h>
 
-#include <cmocka.h>
-
+#include "../test.h"
 #include "cli.h"
 
 static void piece_is(const char *text, size_t bytes, const char *shown,
@@ -18,9 +14,8 @@ static void piece_is(const char *text, size_t bytes, const char *shown,
     assert_int_equal(piece.columns, columns);
 }
 
-static void characters_take_their_columns(void **state)
+TEST(characters_take_their_columns)
 {
-    (void)state;
     piece_is("abc", 1, "a", 1);
     piece_is("\xc3\xbc!", 2, "\xc3\xbc", 1);        /* u with dots */
     piece_is("\xe6\x97\xa5", 3, "\xe6\x97\xa5", 2); /* a wide one */
@@ -30,9 +25,8 @@ static void characters_take_their_columns(void **state)
     assert_int_equal(text_columns(""), 0);
 }
 
-static void nothing_steers_the_terminal(void **state)
+TEST(nothing_steers_the_terminal)
 {
-    (void)state;
     piece_is("\x1b[31m", 1, "\\x1b", 4);
     piece_is("\n", 1, "\\x0a", 4);
     piece_is("\x7f", 1, "\\x7f", 4);
@@ -43,9 +37,8 @@ static void nothing_steers_the_terminal(void **state)
     assert_int_equal(text_columns("\x1b[2J"), 7);
 }
 
-static void what_is_no_utf8_is_escaped(void **state)
+TEST(what_is_no_utf8_is_escaped)
 {
-    (void)state;
     piece_is("\xff", 1, "\\xff", 4);
     piece_is("\xc3", 1, "\\xc3", 4); /* cut off */
     piece_is("\xe6\x97z", 1, "\\xe6", 4);
@@ -57,10 +50,5 @@ static void what_is_no_utf8_is_escaped(void **state)
 int main(void)
 {
     setlocale(LC_CTYPE, "C.UTF-8");
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(characters_take_their_columns),
-        cmocka_unit_test(nothing_steers_the_terminal),
-        cmocka_unit_test(what_is_no_utf8_is_escaped),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return TESTS_RUN(NO_FIXTURES);
 }

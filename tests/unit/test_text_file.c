@@ -1,18 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* Files as people save them: whatever reads one reads it in every form. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
-#include <cmocka.h>
-
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "../test.h"
 #include "auth.h"
 #include "broker_config.h"
 #include "config.h"
@@ -129,14 +120,13 @@ static size_t save(char *to, const char *text, const char *mark, int crlf,
     return n;
 }
 
-static void each_reader_reads_each_form(void **state)
+TEST(each_reader_reads_each_form)
 {
     static const struct {
         const char *mark;
         int crlf;
     } forms[] = {{"", 0}, {"\xef\xbb\xbf", 0}, {"", 1}, {"\xef\xbb\xbf", 1}};
     char bytes[400];
-    (void)state;
     for (size_t i = 0; i < READERS; i++)
         for (size_t k = 0; k < sizeof(forms) / sizeof(*forms); k++) {
             struct stint_err err = {0};
@@ -149,7 +139,7 @@ static void each_reader_reads_each_form(void **state)
         }
 }
 
-static void utf16_is_named(void **state)
+TEST(utf16_is_named)
 {
     static const struct {
         const char *mark;
@@ -157,7 +147,6 @@ static void utf16_is_named(void **state)
     } forms[] = {
         {"\xff\xfe", 0, 1}, {"\xfe\xff", 1, 0}, {"", 0, 1}, {"", 1, 0}};
     char bytes[400];
-    (void)state;
     for (size_t i = 0; i < READERS; i++)
         for (size_t k = 0; k < sizeof(forms) / sizeof(*forms); k++) {
             struct stint_err err = {0};
@@ -172,13 +161,12 @@ static void utf16_is_named(void **state)
 }
 
 /* No name, token or role ends with a blank; a password may. */
-static void blanks_at_the_end(void **state)
+TEST(blanks_at_the_end)
 {
     static const char with[] = "ann:$6$salt$hash:admin \t\r\n"
                                "bob:$6$salt$hash:read  ";
     static const char token[] = "0123456789abcdefghij read \n";
     struct stint_err err = {0};
-    (void)state;
     write_bytes(with, sizeof(with) - 1);
     assert_int_equal(users(&err), 0);
     write_bytes(token, sizeof(token) - 1);
@@ -189,11 +177,10 @@ static void blanks_at_the_end(void **state)
 
 /* ---- The function itself -------------------------------------------------------- */
 
-static void a_file_is_bounded(void **state)
+TEST(a_file_is_bounded)
 {
     char why[TEXT_FILE_WHY], bytes[9000];
     size_t len;
-    (void)state;
     memset(bytes, 'x', sizeof(bytes));
     write_bytes(bytes, sizeof(bytes));
     FILE *f = fopen(path, "r");
@@ -215,10 +202,9 @@ static void a_file_is_bounded(void **state)
 }
 
 /* The mark may come in pieces, and be all there is. */
-static void a_pipe_brings_it_byte_by_byte(void **state)
+TEST(a_pipe_brings_it_byte_by_byte)
 {
     static const char bytes[] = "\xef\xbb\xbfok";
-    (void)state;
     for (size_t most = 0; most < sizeof(bytes); most++) {
         int fd[2];
         char why[TEXT_FILE_WHY];
@@ -256,14 +242,4 @@ static int file_remove(void **state)
     return unlink(path);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_reader_reads_each_form),
-        cmocka_unit_test(utf16_is_named),
-        cmocka_unit_test(blanks_at_the_end),
-        cmocka_unit_test(a_file_is_bounded),
-        cmocka_unit_test(a_pipe_brings_it_byte_by_byte),
-    };
-    return cmocka_run_group_tests(tests, file_make, file_remove);
-}
+TEST_MAIN(.up = file_make, .down = file_remove)

@@ -1,19 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* C functions as runs, on a pool of real threads. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <event2/event.h>
 #include <jansson.h>
 #include <stdatomic.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <time.h>
 
+#include "../test.h"
 #include "bounds.h"
 #include "executor.h"
 #include "text/buf.h"
@@ -145,7 +137,7 @@ static int count(stint_run *run, void *arg)
     return 0;
 }
 
-static void test_many(void **state)
+TEST(test_many)
 {
     enum { N = 1000 };
     static struct run runs[N];
@@ -153,7 +145,6 @@ static void test_many(void **state)
     struct function fn = {count, &n};
     struct fixture f;
 
-    (void)state;
     setup(&f, 8);
     for (int round = 1; round <= 2; round++) {
         for (int i = 0; i < N; i++)
@@ -208,12 +199,11 @@ static int any_result(stint_run *run, void *arg)
     return stint_run_set_result(run, arg);
 }
 
-static void test_ends(void **state)
+TEST(test_ends)
 {
     static const char *const small[] = {"0", "false", "\"\"", "null"};
     struct fixture f;
 
-    (void)state;
     setup(&f, 2);
     run_one(&f, look, NULL, 60000);
     assert_int_equal(f.outcome, RUN_COMPLETED);
@@ -246,11 +236,10 @@ static int until_cancelled(stint_run *run, void *arg)
     return 0;
 }
 
-static void test_timeout(void **state)
+TEST(test_timeout)
 {
     struct fixture f;
 
-    (void)state;
     setup(&f, 2);
     run_one(&f, until_cancelled, NULL, 100);
     assert_int_equal(f.outcome, RUN_TIMEOUT);
@@ -260,13 +249,12 @@ static void test_timeout(void **state)
 
 /* One thread: the first runs, the others wait, and the last must be able to
  * end before the first. */
-static void test_stop(void **state)
+TEST(test_stop)
 {
     struct function fn = {until_cancelled, NULL};
     struct fixture f;
     struct run runs[4];
 
-    (void)state;
     setup(&f, 1);
     for (int i = 0; i < 4; i++)
         run_start(&f, &runs[i], &fn, 60000);
@@ -285,13 +273,12 @@ static void test_stop(void **state)
     teardown(&f);
 }
 
-static void test_close(void **state)
+TEST(test_close)
 {
     struct function fn = {until_cancelled, NULL};
     struct fixture f;
     struct run runs[3];
 
-    (void)state;
     setup(&f, 1);
     for (int i = 0; i < 3; i++)
         run_start(&f, &runs[i], &fn, 60000);
@@ -312,7 +299,7 @@ static int until_told(stint_run *run, void *arg)
 
 /* Its run ends with the grace period of 200 ms, its thread goes on, and the
  * other one works meanwhile. */
-static void test_overstays(void **state)
+TEST(test_overstays)
 {
     atomic_int told = 0, n = 0;
     struct function fn = {until_told, &told};
@@ -320,7 +307,6 @@ static void test_overstays(void **state)
     struct run run;
     int64_t began_ms = clock_mono_ms();
 
-    (void)state;
     setup(&f, 2);
     run_start(&f, &run, &fn, 50);
     event_base_dispatch(f.base);
@@ -350,7 +336,7 @@ static int says_much(stint_run *run, void *arg)
     return 0;
 }
 
-static void test_progress_and_log(void **state)
+TEST(test_progress_and_log)
 {
     atomic_int told = 0;
     struct function fn = {says_much, &told};
@@ -359,7 +345,6 @@ static void test_progress_and_log(void **state)
     struct buf text;
     struct run_news news = {.output = &text};
 
-    (void)state;
     buf_init(&text, OUTPUT_BYTES_MAX);
     setup(&f, 1);
     run_start(&f, &run, &fn, 60000);
@@ -380,13 +365,12 @@ static void test_progress_and_log(void **state)
 }
 
 /* A run that is stopped while it waits is over, however late the loop looks. */
-static void test_stopped_while_waiting_is_not_given_up(void **state)
+TEST(test_stopped_while_waiting_is_not_given_up)
 {
     struct function fn = {until_cancelled, NULL};
     struct fixture f;
     struct run runs[2];
 
-    (void)state;
     setup(&f, 1);
     for (int i = 0; i < 2; i++)
         run_start(&f, &runs[i], &fn, 60000);
@@ -411,7 +395,7 @@ static int advises(stint_run *run, void *arg)
     return 1;
 }
 
-static void test_retry_advice(void **state)
+TEST(test_retry_advice)
 {
     static const struct {
         double delay_s;
@@ -423,7 +407,6 @@ static void test_retry_advice(void **state)
                 {1e300, RETRY_AFTER, INT64_C(315360000000)}};
     struct fixture f;
 
-    (void)state;
     setup(&f, 1);
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
         double delay_s = rows[i].delay_s;
@@ -453,13 +436,12 @@ static int looks_around(stint_run *run, void *arg)
     return !fine;
 }
 
-static void test_what_a_handler_sees(void **state)
+TEST(test_what_a_handler_sees)
 {
     struct function fn = {looks_around, NULL};
     struct fixture f;
     struct run run;
 
-    (void)state;
     setup(&f, 1);
     run_start(&f, &run, &fn, 60000);
     event_base_dispatch(f.base);
@@ -468,20 +450,4 @@ static void test_what_a_handler_sees(void **state)
     teardown(&f);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_many),
-        cmocka_unit_test(test_ends),
-        cmocka_unit_test(test_timeout),
-        cmocka_unit_test(test_stop),
-        cmocka_unit_test(test_close),
-        cmocka_unit_test(test_overstays),
-        cmocka_unit_test(test_stopped_while_waiting_is_not_given_up),
-        cmocka_unit_test(test_progress_and_log),
-        cmocka_unit_test(test_retry_advice),
-        cmocka_unit_test(test_what_a_handler_sees),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
-}
+TEST_MAIN(NO_FIXTURES)

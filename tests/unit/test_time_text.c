@@ -1,17 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* Times as people write them, and those that are none. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-
-#include <cmocka.h>
-
 #include <stint/stint.h>
-#include <string.h>
 
+#include "../test.h"
 #include "text/time_text.h"
 
-static void test_read(void **state)
+TEST(test_read)
 {
     static const struct {
         const char *text;
@@ -34,7 +28,6 @@ static void test_read(void **state)
                 {"2016-12-31T23:59:60Z", INT64_C(1483228800000), 0},
                 {"9999-12-31T23:59:59.999Z", INT64_C(253402300799999), 0}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof(good) / sizeof(good[0]); i++) {
         int64_t ms;
         int relative;
@@ -44,7 +37,7 @@ static void test_read(void **state)
     }
 }
 
-static void test_refused(void **state)
+TEST(test_refused)
 {
     static const char *const bad[] = {"",
                                       "+",
@@ -76,7 +69,6 @@ static void test_refused(void **state)
                                       "1969-12-31T23:59:59Z",
                                       "1970-01-01T00:00:00+00:01"};
 
-    (void)state;
     for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
         int64_t ms;
         int relative;
@@ -85,7 +77,7 @@ static void test_refused(void **state)
 }
 
 /* What a person types: 1970 is never meant. */
-static void test_typed(void **state)
+TEST(test_typed)
 {
     static const struct {
         const char *text, *said; /* NULL: it is fine, or somebody else's */
@@ -114,7 +106,6 @@ static void test_typed(void **state)
         {"tomorrow", NULL},
         {"", NULL}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof(typed) / sizeof(typed[0]); i++) {
         struct stint_err err = {0};
         int rc = stint_time_check(typed[i].text, &err);
@@ -126,18 +117,17 @@ static void test_typed(void **state)
     }
 }
 
-static void test_write(void **state)
+TEST(test_write)
 {
     char text[TIME_TEXT_LEN];
 
-    (void)state;
     time_text_write(INT64_C(1709200800005), text);
     assert_string_equal(text, "2024-02-29T10:00:00.005Z");
     time_text_write(0, text);
     assert_string_equal(text, "1970-01-01T00:00:00.000Z");
 }
 
-static void test_write_local(void **state)
+TEST(test_write_local)
 {
     static const struct {
         int64_t ms;
@@ -151,18 +141,10 @@ static void test_write_local(void **state)
     };
     char text[TIME_TEXT_LEN];
 
-    (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++)
         assert_string_equal(
             time_text_write_local(rows[i].ms, rows[i].offset_s, text),
             rows[i].text);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_read), cmocka_unit_test(test_refused),
-        cmocka_unit_test(test_typed), cmocka_unit_test(test_write),
-        cmocka_unit_test(test_write_local)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
-}
+TEST_MAIN(NO_FIXTURES)

@@ -2,13 +2,8 @@
 /* stint top without a terminal and without Redis: rates from looks, sparklines,
  * and what a frame shows of them in a small room. */
 #include <locale.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stdlib.h>
-#include <string.h>
 
-#include <cmocka.h>
-
+#include "../test.h"
 #include "top.h"
 
 /* What the program has besides. */
@@ -53,9 +48,8 @@ static void near(double wanted, double got)
     assert_true(got > wanted - 1e-9 && got < wanted + 1e-9);
 }
 
-static void rates_are_differences(void **state)
+TEST(rates_are_differences)
 {
-    (void)state;
     struct top_model m = {0};
     struct top_look *look = look_new(1000);
     group_add(look, "a", 10, 100, 0);
@@ -90,9 +84,8 @@ static void series_of(struct top_series *s, const float *at, size_t n)
         s->at[s->n++ % TOP_SAMPLES] = at[i];
 }
 
-static void sparks_are_to_scale(void **state)
+TEST(sparks_are_to_scale)
 {
-    (void)state;
     struct top_series s;
     char text[64];
     const float up[] = {0, 1, 3, 7};
@@ -115,9 +108,8 @@ static void sparks_are_to_scale(void **state)
     assert_string_equal(text, "###");
 }
 
-static void numbers_are_short(void **state)
+TEST(numbers_are_short)
 {
-    (void)state;
     const struct {
         double rate;
         const char *text;
@@ -129,9 +121,8 @@ static void numbers_are_short(void **state)
         assert_string_equal(top_rate_text(rows[i].rate, text), rows[i].text);
 }
 
-static void no_line_is_too_wide(void **state)
+TEST(no_line_is_too_wide)
 {
-    (void)state;
     struct top_model m = {0};
     struct top_view v = {.interval_s = 2};
     struct top_look *look = look_new(0);
@@ -159,9 +150,8 @@ static void no_line_is_too_wide(void **state)
     top_model_free(&m);
 }
 
-static void the_selection_stays_with_its_row(void **state)
+TEST(the_selection_stays_with_its_row)
 {
-    (void)state;
     struct top_model m = {0};
     struct top_view v = {.interval_s = 2};
     struct top_look *look = look_new(0);
@@ -190,12 +180,5 @@ static void the_selection_stays_with_its_row(void **state)
 int main(void)
 {
     setlocale(LC_CTYPE, "C.UTF-8");
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(rates_are_differences),
-        cmocka_unit_test(sparks_are_to_scale),
-        cmocka_unit_test(numbers_are_short),
-        cmocka_unit_test(no_line_is_too_wide),
-        cmocka_unit_test(the_selection_stays_with_its_row),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return TESTS_RUN(NO_FIXTURES);
 }

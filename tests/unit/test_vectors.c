@@ -2,17 +2,9 @@
 /* The vectors that all clients share (tests/vectors): what a task becomes on
  * its way to Redis, in which part it lives, times and cronlines. Each table is
  * walked to its end, and names every vector that fails. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
-#include <cmocka.h>
 #include <jansson.h>
 
+#include "../test.h"
 #include "redis/conf.h"
 #include "redis/part.h"
 #include "task/task.h"
@@ -118,11 +110,10 @@ static void vector_check(const json_t *v)
     free(text);
 }
 
-static void tasks_become_the_arguments_of_queue_task(void **state)
+TEST(tasks_become_the_arguments_of_queue_task)
 {
     json_t *all = vectors_load("queue_task.json"), *v;
     size_t i;
-    (void)state;
     json_array_foreach (all, i, v)
         vector_check(v);
     vectors_close(all);
@@ -130,11 +121,10 @@ static void tasks_become_the_arguments_of_queue_task(void **state)
 
 /* ---- The others --------------------------------------------------------- */
 
-static void unique_tasks_are_in_the_part_of_their_key(void **state)
+TEST(unique_tasks_are_in_the_part_of_their_key)
 {
     json_t *all = vectors_load("unique_ids.json"), *v;
     size_t i;
-    (void)state;
     json_array_foreach (all, i, v) {
         char id[STINT_ID_LEN + 1];
         snprintf(id, sizeof(id), "%s", text_of(v, "id"));
@@ -146,11 +136,10 @@ static void unique_tasks_are_in_the_part_of_their_key(void **state)
     vectors_close(all);
 }
 
-static void ids_say_their_part(void **state)
+TEST(ids_say_their_part)
 {
     json_t *all = vectors_load("parts.json"), *v;
     size_t i;
-    (void)state;
     json_array_foreach (all, i, v) {
         char name[STINT_NAME_LEN + 1];
         const char *id = text_of(v, "id");
@@ -165,11 +154,10 @@ static void ids_say_their_part(void **state)
     vectors_close(all);
 }
 
-static void times_are_read_and_written(void **state)
+TEST(times_are_read_and_written)
 {
     json_t *all = vectors_load("times.json"), *v;
     size_t i;
-    (void)state;
     json_array_foreach (all, i, v) {
         char written[TIME_TEXT_LEN];
         int64_t ms = json_integer_value(json_object_get(v, "ms")), got;
@@ -222,11 +210,10 @@ static void cron_check(const json_t *v)
     }
 }
 
-static void cronlines_have_their_next_times(void **state)
+TEST(cronlines_have_their_next_times)
 {
     json_t *all = vectors_load("cron.json"), *v;
     size_t i;
-    (void)state;
     json_array_foreach (all, i, v)
         cron_check(v);
     vectors_close(all);
@@ -289,12 +276,11 @@ static void url_compare(const json_t *v, const struct conf *c)
     url_nodes_compare(v, c);
 }
 
-static void urls_say_where_redis_is(void **state)
+TEST(urls_say_where_redis_is)
 {
     json_t *all = vectors_load("urls.json"), *v, *value;
     const char *name;
     size_t i;
-    (void)state;
     json_array_foreach (all, i, v) {
         json_t *env = json_object_get(v, "env");
         const char *url = text_of(v, "url"), *wanted = text_of(v, "error");
@@ -317,15 +303,4 @@ static void urls_say_where_redis_is(void **state)
     vectors_close(all);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(urls_say_where_redis_is),
-        cmocka_unit_test(tasks_become_the_arguments_of_queue_task),
-        cmocka_unit_test(ids_say_their_part),
-        cmocka_unit_test(unique_tasks_are_in_the_part_of_their_key),
-        cmocka_unit_test(times_are_read_and_written),
-        cmocka_unit_test(cronlines_have_their_next_times),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
-}
+TEST_MAIN(NO_FIXTURES)

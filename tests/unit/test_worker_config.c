@@ -1,17 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* A worker's configuration: what it takes, which entries share processes, and
  * the sentence for each mistake. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
+#include "../test.h"
 #include "config.h"
 
 static struct config config;
@@ -52,12 +44,11 @@ static const struct task_type *type(const char *name)
     return t;
 }
 
-static void test_every_kind(void **state)
+TEST(test_every_kind)
 {
     struct stint_err err = {0};
     char text[2048];
 
-    (void)state;
     snprintf(text, sizeof(text),
              "{\"groups\": [\"a\", \"a\", \"b\"], \"concurrency\": 7,"
              " \"tasks\": {"
@@ -94,11 +85,10 @@ static void test_every_kind(void **state)
 }
 
 /* Equal but for the timeout and the order of the keys: one pool. */
-static void test_who_shares_processes(void **state)
+TEST(test_who_shares_processes)
 {
     struct stint_err err = {0};
 
-    (void)state;
     assert_int_equal(
         load("{\"tasks\": {"
              "\"a\": {\"child\": [\"x\"], \"processes\": 2, \"timeout\": 1},"
@@ -114,7 +104,7 @@ static void test_who_shares_processes(void **state)
     config_close(&config);
 }
 
-static void test_mistakes_of_an_entry(void **state)
+TEST(test_mistakes_of_an_entry)
 {
     static const struct {
         const char *entry, *text;
@@ -158,7 +148,6 @@ static void test_mistakes_of_an_entry(void **state)
          "processes, max_tasks and max_rss need \"isolation\": \"process\""},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
         struct stint_err err = {0};
         char text[400];
@@ -173,11 +162,10 @@ static void test_mistakes_of_an_entry(void **state)
 }
 
 /* Where root lacks a capability, as in many containers, it could not keep them. */
-static void test_background_of_another_user(void **state)
+TEST(test_background_of_another_user)
 {
     struct stint_err err = {0};
 
-    (void)state;
     assert_int_equal(load_entry("{\"exec\": [\"a\"], \"user\": \"nobody\", "
                                 "\"keep_background\": true}",
                                 &err),
@@ -189,11 +177,10 @@ static void test_background_of_another_user(void **state)
 }
 
 /* The loader's own words follow. */
-static void test_modules_that_are_none(void **state)
+TEST(test_modules_that_are_none)
 {
     struct stint_err err = {0};
 
-    (void)state;
     assert_int_equal(load_entry("{\"module\": \"/no/such.so\"}", &err), -1);
     assert_non_null(strstr(err.text, "/no/such.so"));
     config_close(&config);
@@ -205,7 +192,7 @@ static void test_modules_that_are_none(void **state)
     config_close(&config);
 }
 
-static void test_mistakes_of_the_file(void **state)
+TEST(test_mistakes_of_the_file)
 {
     static const char *const rows[][2] = {
         {"{\"tasks\": 5}", "tasks must be an object"},
@@ -216,7 +203,6 @@ static void test_mistakes_of_the_file(void **state)
         {"[]", "must be a JSON object"},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
         struct stint_err err = {0};
 
@@ -231,14 +217,5 @@ int main(void)
     if (chdir(MODULE_DIR) < 0)
         return 1;
 
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_every_kind),
-        cmocka_unit_test(test_who_shares_processes),
-        cmocka_unit_test(test_mistakes_of_an_entry),
-        cmocka_unit_test(test_background_of_another_user),
-        cmocka_unit_test(test_modules_that_are_none),
-        cmocka_unit_test(test_mistakes_of_the_file),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return TESTS_RUN(NO_FIXTURES);
 }

@@ -1,19 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /* Time zones: real ones against the C library, and files made here. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include <fcntl.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "../test.h"
 #include "time/calendar.h"
 #include "time/zone.h"
 
@@ -164,9 +155,8 @@ static int made_teardown(void **state)
     return rmdir(dir);
 }
 
-static void changes_and_an_empty_footer(void **state)
+TEST_WITH(changes_and_an_empty_footer, made_setup, made_teardown)
 {
-    (void)state;
     struct bytes b = file_v2(86400, "");
     file_write(b.at, b.n);
     struct zone *z = zone_get("Made");
@@ -189,9 +179,8 @@ static void changes_and_an_empty_footer(void **state)
     zone_close(z);
 }
 
-static void version_1_and_leap_seconds(void **state)
+TEST_WITH(version_1_and_leap_seconds, made_setup, made_teardown)
 {
-    (void)state;
     struct bytes b = {.n = 0};
     put_header(&b, 0, 0, 2, 2);
     put_block(&b, 4, 86400);
@@ -207,9 +196,8 @@ static void version_1_and_leap_seconds(void **state)
     assert_int_equal(made_code(&leap), STINT_INVALID);
 }
 
-static void what_is_wrong_in_a_file_is_an_error(void **state)
+TEST_WITH(what_is_wrong_in_a_file_is_an_error, made_setup, made_teardown)
 {
-    (void)state;
     struct bytes b = file_v2(0, ""); /* not ascending */
     assert_int_equal(made_code(&b), STINT_SYSTEM);
     b = file_v2(INT64_MAX, "");
@@ -237,9 +225,8 @@ static void what_is_wrong_in_a_file_is_an_error(void **state)
     assert_int_equal(code_of("Made"), STINT_SYSTEM);
 }
 
-static void cut_or_damaged_files_do_no_harm(void **state)
+TEST_WITH(cut_or_damaged_files_do_no_harm, made_setup, made_teardown)
 {
-    (void)state;
     const struct bytes whole = file_v2(86400, "CET-1CEST,M3.5.0,M10.5.0/3");
     uint64_t seed = 1;
 
@@ -268,7 +255,7 @@ static void cut_or_damaged_files_do_no_harm(void **state)
 }
 
 /* The C library reads such a rule from TZ. */
-static void footers_as_the_c_library_has_them(void **state)
+TEST_WITH(footers_as_the_c_library_has_them, made_setup, made_teardown)
 {
     static const char *const rules[] = {"CET-1CEST,M3.5.0,M10.5.0/3",
                                         "EST5EDT,M3.2.0,M11.1.0",
@@ -282,7 +269,6 @@ static void footers_as_the_c_library_has_them(void **state)
                                         "AAA-3BBB,59/0,299",
                                         "<+0545>-5:45",
                                         "UTC0"};
-    (void)state;
     for (size_t i = 0; i < sizeof(rules) / sizeof(rules[0]); i++) {
         struct bytes b = file_v2(86400, rules[i]);
         file_write(b.at, b.n);
@@ -303,9 +289,8 @@ static void footers_as_the_c_library_has_them(void **state)
     tzset();
 }
 
-static void daylight_saving_all_year(void **state)
+TEST_WITH(daylight_saving_all_year, made_setup, made_teardown)
 {
-    (void)state;
     struct bytes b = file_v2(86400, "XXX3EDT4,0/0,J365/23");
     file_write(b.at, b.n);
     struct zone *z = zone_get("Made");
@@ -315,7 +300,7 @@ static void daylight_saving_all_year(void **state)
     zone_close(z);
 }
 
-static void footers_that_are_refused(void **state)
+TEST_WITH(footers_that_are_refused, made_setup, made_teardown)
 {
     static const char *const bad[] = {"C",
                                       "CET",
@@ -338,7 +323,6 @@ static void footers_that_are_refused(void **state)
                                       "CET-1CEST,,",
                                       "CET-1CEST,M3.5,M10.5.0",
                                       " CET-1"};
-    (void)state;
     for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
         struct bytes b = file_v2(86400, bad[i]);
         if (made_code(&b) != STINT_SYSTEM)
@@ -348,9 +332,8 @@ static void footers_that_are_refused(void **state)
 
 /* ---- Names and the database -------------------------------------------- */
 
-static void utc_needs_no_database(void **state)
+TEST(utc_needs_no_database)
 {
-    (void)state;
     assert_int_equal(setenv("TZDIR", "/nowhere/at/all", 1), 0);
     struct zone *z = zone_get("UTC");
     assert_int_equal(offset_at(z, utc_s(2026, 7, 1, 0, 0)), 0);
@@ -363,7 +346,7 @@ static void utc_needs_no_database(void **state)
     zone_close(NULL);
 }
 
-static void names_that_are_refused(void **state)
+TEST(names_that_are_refused)
 {
     static const char *const bad[] = {
         "",
@@ -378,7 +361,6 @@ static void names_that_are_refused(void **state)
         "zone.tab",
         "%s",
         "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"};
-    (void)state;
     for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
         assert_int_equal(code_of(bad[i]), STINT_INVALID);
     need_database();
@@ -387,10 +369,9 @@ static void names_that_are_refused(void **state)
     assert_int_equal(code_of("Europe/Rome/x"), STINT_INVALID);
 }
 
-static void the_changes_of_rome_in_2026(void **state)
+TEST(the_changes_of_rome_in_2026)
 {
     struct zone_span span;
-    (void)state;
     need_database();
     struct zone *z = zone_get("Europe/Rome");
     int64_t spring = utc_s(2026, 3, 29, 1, 0);
@@ -412,7 +393,7 @@ static void the_changes_of_rome_in_2026(void **state)
 }
 
 /* Both ways between instants and local times, at any time of 600 years. */
-static void zones_as_the_c_library_has_them(void **state)
+TEST(zones_as_the_c_library_has_them)
 {
     static const char *const names[] = {
         "Europe/Rome",          "America/New_York",  "Australia/Lord_Howe",
@@ -424,7 +405,6 @@ static void zones_as_the_c_library_has_them(void **state)
     const int64_t begin = utc_s(1800, 1, 1, 0, 0);
     const int64_t length = utc_s(2400, 1, 1, 0, 0) - begin;
     uint64_t seed = 1;
-    (void)state;
     need_database();
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
         struct zone *z = zone_get(names[i]);
@@ -448,9 +428,8 @@ static void zones_as_the_c_library_has_them(void **state)
     tzset();
 }
 
-static void the_calendar(void **state)
+TEST(the_calendar)
 {
-    (void)state;
     int64_t first = day_number((struct day){1, 1, 1});
     int64_t last = day_number((struct day){9999, 12, 31});
     assert_true(first == -719162 && last == 2932896);
@@ -472,22 +451,4 @@ static void the_calendar(void **state)
     assert_int_equal(day_of_time(86400), 1);
 }
 
-int main(void)
-{
-#define MADE(test)                                                             \
-    cmocka_unit_test_setup_teardown(test, made_setup, made_teardown)
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_calendar),
-        cmocka_unit_test(utc_needs_no_database),
-        cmocka_unit_test(names_that_are_refused),
-        MADE(changes_and_an_empty_footer),
-        MADE(version_1_and_leap_seconds),
-        MADE(what_is_wrong_in_a_file_is_an_error),
-        MADE(cut_or_damaged_files_do_no_harm),
-        MADE(footers_as_the_c_library_has_them),
-        MADE(daylight_saving_all_year),
-        MADE(footers_that_are_refused),
-        cmocka_unit_test(the_changes_of_rome_in_2026),
-        cmocka_unit_test(zones_as_the_c_library_has_them)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
-}
+TEST_MAIN(NO_FIXTURES)
