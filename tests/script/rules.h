@@ -44,6 +44,13 @@ const char *rules_redis(const char *format, ...);
 #define REDIS(words, ...) assert_string_equal(rules_redis(__VA_ARGS__), words)
 
 const char *rules_digest(void); /* of all data */
+#define ASSERT_NO_WRITE(call)                                                  \
+    do {                                                                       \
+        const char *digest_before = rules_digest();                            \
+        call;                                                                  \
+        assert_string_equal(rules_digest(), digest_before);                    \
+    } while (0)
+
 const char *rules_text(const char *format, ...);
 const char *rules_record(const char *id); /* "": none */
 /* A field of the record by its name: status, fence, token, worker, next,

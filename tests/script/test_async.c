@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Calls on a program's own event loop, against a real Redis that is stopped,
  * killed and started again under them. */
-#include <event2/event.h>
 #include <hiredis/hiredis.h>
 #include <signal.h>
 #include <stint/stint.h>
@@ -9,7 +8,7 @@
 #include <sys/time.h>
 #include <time.h>
 
-#include "../test.h"
+#include "event_loop.h"
 #include "server.h"
 #include "time/clock.h"
 
@@ -39,14 +38,6 @@ static void drain(stint_async *a)
         assert_true(clock_mono_ms() < until_ms);
         assert_int_equal(event_base_loop(base, EVLOOP_ONCE), 0);
     }
-}
-
-/* Runs the loop for ms. */
-static void run_for(int64_t ms)
-{
-    struct timeval tv = {(time_t)(ms / 1000), (suseconds_t)(ms % 1000 * 1000)};
-    event_base_loopexit(base, &tv);
-    assert_int_equal(event_base_loop(base, 0), 0);
 }
 
 /* What a `done` has heard. */
@@ -579,7 +570,7 @@ TEST(cancelled_wait_ends)
     drain(a);
     expect(&h, -1, STINT_CLOSED);
     wait_for_ever(a, &h, &call);
-    run_for(60); /* in a pause, or in a call */
+    loop_for(base, 60); /* in a pause, or in a call */
     queue(a, "b", &other);
     stint_async_cancel(call);
     stint_async_cancel(call);
@@ -650,10 +641,10 @@ TEST(cancelled_while_redis_stands_still)
                                                  &err),
                          0);
     }
-    run_for(50);
+    loop_for(base, 50);
     for (int i = 0; i < 20; i++)
         stint_async_cancel(calls[i]);
-    run_for(50);
+    loop_for(base, 50);
     for (int i = 0; i < 20; i++) {
         expect(&gone[i], -1, STINT_CLOSED);
         assert_int_equal(kept[i].n, 0);
@@ -675,14 +666,14 @@ TEST(close_ends_what_is_outstanding)
     queue_now(a, "a");
     for (int i = 0; i < 20; i++)
         wait_for_ever(a, &heard[i], NULL);
-    run_for(60);
+    loop_for(base, 60);
     for (int i = 20; i < 40; i++) /* not begun */
         wait_for_ever(a, &heard[i], NULL);
     assert_int_equal(stint_async_pending(a), 40);
     stint_async_close(a);
     for (int i = 0; i < 40; i++)
         expect(&heard[i], -1, STINT_CLOSED);
-    run_for(20); /* nothing of it is left on the loop */
+    loop_for(base, 20); /* nothing of it is left on the loop */
     for (int i = 0; i < 40; i++)
         assert_int_equal(heard[i].n, 1);
 }
@@ -736,10 +727,10 @@ static void close_from_inside(stint_work_fn work, stint_done_fn done, int rc,
     struct closing c = {.a = open_for(0)};
     queue_now(c.a, "a");
     wait_for_ever(c.a, &wait, NULL);
-    run_for(30);
+    loop_for(base, 30);
     assert_int_equal(stint_async_call(c.a, work, done, &c, NULL, &err), 0);
     wait_for_ever(c.a, &late, NULL);
-    run_for(50);
+    loop_for(base, 50);
     expect(&c.heard, rc, code);
     assert_int_equal(c.refused, STINT_CLOSED);
     expect(&wait, -1, STINT_CLOSED);
@@ -863,7 +854,7 @@ TEST(stopped_redis_holds_up_nothing)
     assert_int_equal(kill(server.pid, SIGSTOP), 0); /* before it connects */
     pulse_start(&pulse);
     queue_many(a, heard, 50);
-    run_for(300);
+    loop_for(base, 300);
     assert_int_equal(kill(server.pid, SIGCONT), 0);
     drain(a);
     assert_int_equal(kill(server.pid, SIGSTOP), 0); /* and afterwards */
@@ -872,7 +863,7 @@ TEST(stopped_redis_holds_up_nothing)
         snprintf(id, sizeof(id), "t%d", i);
         queue(a, id, &heard[i]);
     }
-    run_for(300);
+    loop_for(base, 300);
     assert_int_equal(stint_async_pending(a), 50);
     assert_int_equal(kill(server.pid, SIGCONT), 0);
     drain(a);
@@ -900,7 +891,7 @@ TEST(stopped_for_longer_than_a_reply_may_take)
                     heard[i].err.code == STINT_UNREACHABLE);
     }
     assert_int_equal(kill(server.pid, SIGCONT), 0);
-    run_for(200);
+    loop_for(base, 200);
     queue_now(a, "last");
     stint_async_close(a);
 }
@@ -911,14 +902,14 @@ TEST(killed_redis_comes_back)
     stint_async *a = open_for(0);
 
     queue_many(a, heard, 100);
-    run_for(3);
+    loop_for(base, 3);
     server_kill(&server);
     for (int i = 100; i < 200; i++) {
         char id[16];
         snprintf(id, sizeof(id), "t%d", i);
         queue(a, id, &heard[i]);
     }
-    run_for(300);
+    loop_for(base, 300);
     assert_true(stint_async_pending(a) >= 100);
     server_restart(&server);
     drain(a);

@@ -142,9 +142,7 @@ TEST(test_not_from_other_states)
     for (int i = 0; i < RULES_STATES; i++) {
         rules_clean(NULL);
         rules_bring("a", rules_states[i], "");
-        const char *before = rules_digest();
-        EXPECT("0 0", "fire", "9");
-        assert_string_equal(rules_digest(), before);
+        ASSERT_NO_WRITE(EXPECT("0 0", "fire", "9"));
     }
 }
 

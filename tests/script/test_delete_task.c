@@ -76,9 +76,7 @@ TEST(test_pruned)
     rules_bring("a", "COMPLETED", "");
     rules_now += 1;
     ASK("prune", "9", "0");
-    const char *before = rules_digest();
-    EXPECT_START("-NOTFOUND", "delete_task", "a");
-    assert_string_equal(rules_digest(), before);
+    ASSERT_NO_WRITE(EXPECT_START("-NOTFOUND", "delete_task", "a"));
 }
 
 TEST(test_children)

@@ -1,46 +1,16 @@
 /* SPDX-License-Identifier: MIT */
 /* The library and tasks that depend on others: purged and stopped by the
  * hundred, queued again, in groups that are forgotten. */
-#include <hiredis/hiredis.h>
-
-#include <stint/stint.h>
-
-#include "../test.h"
 #include "parents.h"
-#include "server.h"
 
-static struct server server;
-static stint *s;
-static redisContext *redis;
+#include "handle.h"
+
 static struct stint_err err;
-
-static int up(void **state)
-{
-    (void)state;
-    server_start(&server);
-    redis = redisConnectUnix(server.url + strlen("unix://"));
-    return redis != NULL && redis->err == 0 ? 0 : -1;
-}
-
-static int down(void **state)
-{
-    (void)state;
-    stint_close(s);
-    redisFree(redis);
-    server_stop(&server);
-    return 0;
-}
 
 static int clean(void **state)
 {
-    struct stint_options o = STINT_OPTIONS_INIT;
-    (void)state;
-    freeReplyObject(redisCommand(redis, "FLUSHALL"));
-    stint_close(s);
-    o.url = server.url;
     err = (struct stint_err){0};
-    s = stint_open(&o, &err);
-    return s != NULL ? 0 : -1;
+    return handle_clean(state);
 }
 
 /* ---- Tasks ------------------------------------------------------------------ */
@@ -470,4 +440,4 @@ TEST(test_many_parents)
     assert_int_equal(taken.n, 100);
 }
 
-TEST_MAIN(.up = up, .down = down, .before = clean)
+TEST_MAIN(.up = handle_up, .down = handle_down, .before = clean)

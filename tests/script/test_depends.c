@@ -174,11 +174,10 @@ TEST(test_refused)
 
     rules_queue("p", "");
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
-        const char *before = rules_digest();
-        EXPECT(rows[i].text, "queue_task", "0", "fine", "f", "+0", "", "", "{}",
-               "self", "f", "+0", "", rows[i].rules, "{}", "later", "f", "+0",
-               "", "", "{}");
-        assert_string_equal(rules_digest(), before);
+        ASSERT_NO_WRITE(EXPECT(rows[i].text, "queue_task", "0", "fine", "f",
+                               "+0", "", "", "{}", "self", "f", "+0", "",
+                               rows[i].rules, "{}", "later", "f", "+0", "", "",
+                               "{}"));
     }
 }
 
@@ -202,10 +201,8 @@ TEST(test_1000_parents)
     }
     for (int i = 0; i < 1001; i++)
         sprintf(rules + strlen(rules), "after=p%04d ", i);
-    const char *before = rules_digest();
-    EXPECT("0 INVALID depends_on names too many tasks", "queue_task", "0", "c",
-           "f", "+0", "", rules, "{}");
-    assert_string_equal(rules_digest(), before);
+    ASSERT_NO_WRITE(EXPECT("0 INVALID depends_on names too many tasks",
+                           "queue_task", "0", "c", "f", "+0", "", rules, "{}"));
     rules[12 * 1000] = '\0';
     EXPECT("", "queue_task", "0", "c", "f", "+0", "", rules, "{}");
     assert_waits("c", "1000");
@@ -222,15 +219,13 @@ TEST(test_queued_again)
 
     rules_queue("p", "");
     assert_string_equal(rules_call("queue_task", 13, args), "");
-    const char *before = rules_digest();
-    assert_string_equal(rules_call("queue_task", 13, args), "");
-    assert_string_equal(rules_digest(), before);
+    ASSERT_NO_WRITE(
+        assert_string_equal(rules_call("queue_task", 13, args), ""));
     rules_run_once("p", "COMPLETED");
     rules_run_once("c", "COMPLETED");
     EXPECT("OK", "delete_task", "p");
-    before = rules_digest();
-    assert_string_equal(rules_call("queue_task", 13, args), "");
-    assert_string_equal(rules_digest(), before);
+    ASSERT_NO_WRITE(
+        assert_string_equal(rules_call("queue_task", 13, args), ""));
     /* One of them has gone since, its parent is there and has ended. */
     EXPECT("OK", "delete_task", "d");
     assert_string_equal(rules_call("queue_task", 13, args), "");
@@ -307,9 +302,7 @@ TEST(test_same_report_twice)
     queue_after("c", "p", "");
     EXPECT("OK AGAIN", "report", "w1", "p", ticket, "COMPLETED", "", "p",
            ticket, "COMPLETED", "");
-    const char *before = rules_digest();
-    EXPECT("AGAIN", "report", "w1", "p", ticket, "FAILED", "");
-    assert_string_equal(rules_digest(), before);
+    ASSERT_NO_WRITE(EXPECT("AGAIN", "report", "w1", "p", ticket, "FAILED", ""));
     assert_released("c");
 }
 
@@ -669,19 +662,15 @@ TEST(test_messages_twice)
     two_groups("");
     deliver_link();
     in_group("other");
-    const char *before = rules_digest();
-    EXPECT("2", "deliver", "link", "p", "main/c", born, "link", "p", "main/c",
-           born);
-    assert_string_equal(rules_digest(), before);
+    ASSERT_NO_WRITE(EXPECT("2", "deliver", "link", "p", "main/c", born, "link",
+                           "p", "main/c", born));
     end_other("COMPLETED");
     const char *word = rules_text("COMPLETED%s", born);
     EXPECT("2", "deliver", "ended", "c", "other/p", word, "ended", "c",
            "other/p", word);
     assert_released("c");
-    before = rules_digest();
-    EXPECT("1", "deliver", "ended", "c", "other/p",
-           rules_text("FAILED%s", born));
-    assert_string_equal(rules_digest(), before);
+    ASSERT_NO_WRITE(EXPECT("1", "deliver", "ended", "c", "other/p",
+                           rules_text("FAILED%s", born)));
     in_group("other"); /* after its end: word is sent once more */
     EXPECT("1", "deliver", "link", "p", "main/c", born);
     EXPECT(rules_text("ended main c other/p %s", word), "messages", "9");

@@ -32,9 +32,7 @@ TEST(test_from_every_state)
 
 TEST(test_not_there)
 {
-    const char *before = rules_digest();
-    EXPECT_START("-NOTFOUND", "disable_task", "a");
-    assert_string_equal(rules_digest(), before);
+    ASSERT_NO_WRITE(EXPECT_START("-NOTFOUND", "disable_task", "a"));
 }
 
 /* Where it stands, and that it comes back there. */

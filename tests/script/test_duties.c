@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* The duties of time without a worker, on a program's own event loop against a
  * real Redis. */
-#include <event2/event.h>
 #include <hiredis/hiredis.h>
 #include <stint/stint.h>
 #include <sys/time.h>
 
-#include "../test.h"
+#include "event_loop.h"
 #include "server.h"
 #include "time/clock.h"
 
@@ -29,13 +28,6 @@ static stint_duties *start(void)
     return d;
 }
 
-static void run_for(int64_t ms)
-{
-    struct timeval tv = {(time_t)(ms / 1000), (suseconds_t)(ms % 1000 * 1000)};
-    event_base_loopexit(base, &tv);
-    assert_int_equal(event_base_loop(base, 0), 0);
-}
-
 /* Who leads; "" nobody. */
 static void leader(char name[200])
 {
@@ -51,7 +43,7 @@ static void wait_leader(char name[200])
     int64_t until_ms = clock_mono_ms() + PATIENCE_MS;
     for (leader(name); name[0] == '\0'; leader(name)) {
         assert_true(clock_mono_ms() < until_ms);
-        run_for(20);
+        loop_for(base, 20);
     }
 }
 
@@ -79,7 +71,7 @@ static void wait_status(stint *s, const char *id, const char *status)
         if (same)
             return;
         assert_true(clock_mono_ms() < until_ms);
-        run_for(50);
+        loop_for(base, 50);
     }
 }
 
@@ -150,7 +142,7 @@ TEST(one_of_two_leads_and_the_other_follows)
     stint_duties *a = start();
     wait_leader(first);
     stint_duties *b = start();
-    run_for(500);
+    loop_for(base, 500);
     leader(same);
     assert_string_equal(first, same);
     /* Its lease would go on; it gives it up. */
@@ -158,7 +150,7 @@ TEST(one_of_two_leads_and_the_other_follows)
     stint_duties_resign(a, on_resigned, &n); /* once is enough */
     int64_t until_ms = clock_mono_ms() + PATIENCE_MS;
     do {
-        run_for(20);
+        loop_for(base, 20);
         wait_leader(second);
         assert_true(clock_mono_ms() < until_ms);
     } while (strcmp(first, second) == 0);
@@ -168,7 +160,7 @@ TEST(one_of_two_leads_and_the_other_follows)
     stint_duties_stop(b);
     a = start();
     do {
-        run_for(20);
+        loop_for(base, 20);
         wait_leader(same);
         assert_true(clock_mono_ms() < until_ms);
     } while (strcmp(same, second) == 0);
@@ -180,7 +172,7 @@ TEST(who_does_not_lead_resigns_at_once)
     int n = 0;
     stint_duties *a = start();
     stint_duties_resign(a, on_resigned, &n); /* not even connected */
-    run_for(50);
+    loop_for(base, 50);
     assert_int_equal(n, 1);
     stint_duties_stop(a);
 }
@@ -190,7 +182,7 @@ TEST(redis_may_be_away)
     char id[STINT_ID_LEN + 1], path[200];
     server_kill(&server);
     stint_duties *d = start();
-    run_for(200);
+    loop_for(base, 200);
     server_restart(&server);
     redisFree(redis);
     snprintf(path, sizeof(path), "%s/redis.sock", server.dir);

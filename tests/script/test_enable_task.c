@@ -31,9 +31,7 @@ TEST(test_runs_then)
         EXPECT("OK", "enable_task", "a");
         REDIS("1000000000000", "ZSCORE {stint:main}:wake w");
         REDIS("0", "ZCARD {stint:main}:held");
-        const char *before = rules_digest();
-        EXPECT("OK", "enable_task", "a");
-        assert_string_equal(rules_digest(), before);
+        ASSERT_NO_WRITE(EXPECT("OK", "enable_task", "a"));
         assert_string_equal(rules_assign("w1", 1, 1, "f"), "a");
     }
 }

@@ -3,35 +3,10 @@
  * whatever the limit; cursors; functions that the events do not say. */
 #include <time.h>
 
-#include <stint/stint.h>
-
-#include "../test.h"
 #include "event_cursor.h"
-#include "server.h"
+#include "handle.h"
 
 enum { TASKS = 120 };
-
-static struct server server;
-static stint *s;
-
-static int up(void **state)
-{
-    struct stint_options o = STINT_OPTIONS_INIT;
-    struct stint_err err = {0};
-    (void)state;
-    server_start(&server);
-    o.url = server.url;
-    s = stint_open(&o, &err);
-    return s != NULL ? 0 : -1;
-}
-
-static int down(void **state)
-{
-    (void)state;
-    stint_close(s);
-    server_stop(&server);
-    return 0;
-}
 
 static void queue(const char *group, int i)
 {
@@ -185,4 +160,4 @@ TEST(test_cursors)
     assert_string_equal(from, "5-7");
 }
 
-TEST_MAIN(.up = up, .down = down)
+TEST_MAIN(.up = handle_up, .down = handle_down)

@@ -23,9 +23,7 @@ TEST(test_from_every_state)
             EXPECT(i < 2 ? "1 0" : "0 0", "expire", "100");
             assert_string_equal(rules_status("a"),
                                 i < 2 ? "EXPIRED" : froms[i]);
-            const char *before = rules_digest();
-            EXPECT("0 0", "expire", "100");
-            assert_string_equal(rules_digest(), before);
+            ASSERT_NO_WRITE(EXPECT("0 0", "expire", "100"));
             if (i < 2) {
                 assert_int_equal(rules_number("a", "stop"), rules_now);
                 REDIS("1", "HGET {stint:main}:ended EXPIRED");

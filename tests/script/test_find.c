@@ -1,51 +1,17 @@
 /* SPDX-License-Identifier: MIT */
 /* stint_search and stint_act: what fits, page by page, over groups and parts, and
  * changing all of it without missing any. */
-#include <hiredis/hiredis.h>
-
-#include <stint/stint.h>
-
-#include "../test.h"
-#include "server.h"
+#include "handle.h"
 
 #define MANY 100000
 
-static struct server server;
-static stint *s;
-static redisContext *redis;
 static struct stint_err err;
-
-static int up(void **state)
-{
-    struct stint_options o = STINT_OPTIONS_INIT;
-    (void)state;
-    server_start(&server);
-    o.url = server.url;
-    s = stint_open(&o, &err);
-    redis = redisConnectUnix(server.url + strlen("unix://"));
-    return s != NULL && redis != NULL && redis->err == 0 ? 0 : -1;
-}
-
-static int down(void **state)
-{
-    (void)state;
-    stint_close(s);
-    redisFree(redis);
-    server_stop(&server);
-    return 0;
-}
 
 /* Everything is gone, also for the handle: it knows no parts. */
 static int clean(void **state)
 {
-    struct stint_options o = STINT_OPTIONS_INIT;
-    (void)state;
-    freeReplyObject(redisCommand(redis, "FLUSHALL"));
-    stint_close(s);
-    o.url = server.url;
     err = (struct stint_err){0};
-    s = stint_open(&o, &err);
-    return s != NULL ? 0 : -1;
+    return handle_clean(state);
 }
 
 static void queue(const char *json)
@@ -498,4 +464,4 @@ TEST(test_pause_all_parts)
     assert_int_equal(err.code, STINT_INVALID);
 }
 
-TEST_MAIN(.up = up, .down = down, .before = clean)
+TEST_MAIN(.up = handle_up, .down = handle_down, .before = clean)

@@ -70,9 +70,7 @@ TEST(test_who_is_not_there)
 TEST(test_no_such_command)
 {
     beat("a", "60000");
-    const char *before = rules_digest();
-    EXPECT_START("-INVALID", "fleet_command", "dance", "a");
-    assert_string_equal(rules_digest(), before);
+    ASSERT_NO_WRITE(EXPECT_START("-INVALID", "fleet_command", "dance", "a"));
 }
 
 /* The newest hundred. */

@@ -26,9 +26,7 @@ TEST(test_healthy)
     for (int i = 0; i < RULES_STATES; i++) {
         rules_clean(NULL);
         rules_bring("a", rules_states[i], "level=3");
-        const char *before = rules_digest();
-        assert_int_equal(faults("a"), 0);
-        assert_string_equal(rules_digest(), before);
+        ASSERT_NO_WRITE(assert_int_equal(faults("a"), 0));
     }
 }
 

@@ -1,36 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* An id alone, in two groups: nothing is changed or shown, both groups are named.
  * In one group, of many, it is found. */
-#include <hiredis/hiredis.h>
-#include <stint/stint.h>
-
-#include "../test.h"
-#include "server.h"
-
-static struct server server;
-static redisContext *redis;
-static stint *s;
-
-static int up(void **state)
-{
-    struct stint_options o = STINT_OPTIONS_INIT;
-    struct stint_err err = {0};
-    (void)state;
-    server_start(&server);
-    redis = redisConnectUnix(server.url + strlen("unix://"));
-    o.url = server.url;
-    s = stint_open(&o, &err);
-    return s != NULL ? 0 : -1;
-}
-
-static int down(void **state)
-{
-    (void)state;
-    stint_close(s);
-    redisFree(redis);
-    server_stop(&server);
-    return 0;
-}
+#include "handle.h"
 
 static int queue(const char *group, const char *id, const char *parents,
                  struct stint_err *err)
@@ -47,13 +18,7 @@ static int queue(const char *group, const char *id, const char *parents,
 static int fill(void **state)
 {
     struct stint_err err = {0};
-    (void)state;
-    freeReplyObject(redisCommand(redis, "FLUSHALL"));
-    stint_close(s);
-    struct stint_options o = STINT_OPTIONS_INIT;
-    o.url = server.url;
-    s = stint_open(&o, &err);
-    assert_non_null(s);
+    assert_int_equal(handle_clean(state), 0);
     assert_int_equal(queue("a", "twice", NULL, &err), 0);
     for (int i = 0; i < 600; i++)
         freeReplyObject(redisCommand(redis, "ZADD {stint}:groups 5 g%d", i));
@@ -227,4 +192,4 @@ TEST(with_a_group_that_is_closed)
     stint_close(few);
 }
 
-TEST_MAIN(.up = up, .down = down, .before = fill)
+TEST_MAIN(.up = handle_up, .down = handle_down, .before = fill)

@@ -7,10 +7,9 @@
 #include <stdatomic.h>
 #include <time.h>
 
-#include <event2/event.h>
 #include <hiredis/hiredis.h>
 
-#include "../test.h"
+#include "event_loop.h"
 #include "redis/conf.h"
 #include "redis/store.h"
 #include "server.h"
@@ -85,16 +84,6 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
 
     (void)fd, (void)what;
     s->n_ticks++;
-}
-
-static void loop_until(struct event_base *base, const int *value, int wanted)
-{
-    for (int i = 0; i < 9000 && *value != wanted; i++) {
-        struct timeval tv = {0, 10000};
-        event_base_loopexit(base, &tv);
-        event_base_loop(base, 0);
-    }
-    assert_int_equal(*value, wanted);
 }
 
 /* The server's port: it listens on TCP, too, at 127.0.0.1 only. */

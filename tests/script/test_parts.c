@@ -67,9 +67,7 @@ TEST(test_names)
 
 TEST(test_guard)
 {
-    const char *before = rules_digest();
-    EXPECT("-PARTS 1", "queue_task", "0 8", F("a"));
-    assert_string_equal(rules_digest(), before);
+    ASSERT_NO_WRITE(EXPECT("-PARTS 1", "queue_task", "0 8", F("a")));
     EXPECT("", "queue_task", "0 1", F("a"));
     EXPECT("", "queue_task", "1", F("a"));
     REDIS("OK", "SET {stint:main}:parts 8");

@@ -1,38 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* What a group has counted does not depend on over how many parts it is spread
  * today: 1, 4, 1 and 4 in turn. And what is forgotten is gone in all of them. */
-#include <hiredis/hiredis.h>
-#include <stint/stint.h>
-
-#include "../test.h"
 #include "redis/part.h"
-#include "server.h"
 
-static struct server server;
-static redisContext *redis;
-static stint *s;
+#include "handle.h"
+
 static int parts = 1;
-
-static int up(void **state)
-{
-    struct stint_options o = STINT_OPTIONS_INIT;
-    struct stint_err err = {0};
-    (void)state;
-    server_start(&server);
-    redis = redisConnectUnix(server.url + strlen("unix://"));
-    o.url = server.url;
-    s = stint_open(&o, &err);
-    return s != NULL ? 0 : -1;
-}
-
-static int down(void **state)
-{
-    (void)state;
-    stint_close(s);
-    redisFree(redis);
-    server_stop(&server);
-    return 0;
-}
 
 /* Calls a rule for the part of an id as a worker does. Returns element i. */
 static char *rule(const char *id, int i, const char *verb, int n, ...)
@@ -208,4 +181,4 @@ TEST(nothing_is_left)
     freeReplyObject(r);
 }
 
-TEST_MAIN(.up = up, .down = down)
+TEST_MAIN(.up = handle_up, .down = handle_down)

@@ -2,42 +2,11 @@
 /* What people put into tasks: bytes come out as they went in, numbers keep
  * their digits or are refused, what is no text is refused at the edge, and at
  * every limit one less is fine and one more is not. */
-#include <hiredis/hiredis.h>
-
-#include <stint/stint.h>
-
-#include "../test.h"
 #include "bounds.h"
 #include "redis/script.h"
-#include "server.h"
 #include "task/task.h"
 
-static struct server server;
-static redisContext *redis;
-static stint *s;
-
-static int up(void **state)
-{
-    struct stint_options o = STINT_OPTIONS_INIT;
-    struct stint_err err = {0};
-    char path[160];
-    (void)state;
-    server_start(&server);
-    o.url = server.url;
-    s = stint_open(&o, &err);
-    snprintf(path, sizeof(path), "%s/redis.sock", server.dir);
-    redis = redisConnectUnix(path);
-    return s == NULL || redis == NULL || redis->err;
-}
-
-static int down(void **state)
-{
-    (void)state;
-    redisFree(redis);
-    stint_close(s);
-    server_stop(&server);
-    return 0;
-}
+#include "handle.h"
 
 static uint64_t seed = UINT64_C(0x5eed0001);
 
@@ -343,4 +312,4 @@ TEST(keys_do_not_meet)
     }
 }
 
-TEST_MAIN(.up = up, .down = down)
+TEST_MAIN(.up = handle_up, .down = handle_down)

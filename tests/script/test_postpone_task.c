@@ -38,9 +38,7 @@ TEST(test_refused)
         rules_clean(NULL);
         rules_queue_at("p", "f", "+9000", "", "");
         rules_bring("a", rows[i].status, rows[i].rules);
-        const char *before = rules_digest();
-        EXPECT(rows[i].text, "postpone_task", "a", LATER);
-        assert_string_equal(rules_digest(), before);
+        ASSERT_NO_WRITE(EXPECT(rows[i].text, "postpone_task", "a", LATER));
     }
     EXPECT("-NOTFOUND no such task", "postpone_task", "b", LATER);
     EXPECT("-INVALID not a time", "postpone_task", "a", "+5");

@@ -14,9 +14,7 @@ TEST(test_from_every_state)
         rules_clean(NULL);
         rules_bring("a", rules_states[i], "");
         rules_now += DAY - 1;
-        const char *before = rules_digest();
-        EXPECT("0 0", "prune", "100", "1000");
-        assert_string_equal(rules_digest(), before);
+        ASSERT_NO_WRITE(EXPECT("0 0", "prune", "100", "1000"));
         rules_now += 1;
         EXPECT(i < 3 ? "0 0" : "1 0", "prune", "100", "1000");
         assert_string_equal(rules_status("a"), i < 3 ? rules_states[i] : "");

@@ -342,9 +342,7 @@ static void step_queue(void)
     if (*words || !one_in(3))
         return;
     args[0] = "1"; /* the reply was lost: it comes again */
-    const char *before = rules_digest();
-    assert_string_equal(walk_call("queue_task", k, args), "");
-    assert_string_equal(rules_digest(), before);
+    ASSERT_NO_WRITE(assert_string_equal(walk_call("queue_task", k, args), ""));
 }
 
 /* ---- Workers ----------------------------------------------------------- */

@@ -19,9 +19,7 @@ TEST(test_from_every_state)
                 assert_string_equal(rules_field("a", "lost"), "");
                 REDIS(running ? "1" : "0", "LLEN {stint:main}:run:a");
             }
-            const char *before = rules_digest();
-            EXPECT("STALE", "release", "w1", "a", ticket);
-            assert_string_equal(rules_digest(), before);
+            ASSERT_NO_WRITE(EXPECT("STALE", "release", "w1", "a", ticket));
         }
     }
 }

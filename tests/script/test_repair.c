@@ -34,9 +34,7 @@ static const char *walk(const char *verb)
 static void agrees(void)
 {
     assert_string_equal(walk("fsck"), "");
-    const char *before = rules_digest();
-    assert_string_equal(walk("repair"), "");
-    assert_string_equal(rules_digest(), before);
+    ASSERT_NO_WRITE(assert_string_equal(walk("repair"), ""));
 }
 
 /* ---- What is mended, without a trace -------------------------------------- */

@@ -72,9 +72,8 @@ TEST(test_twice_is_counted_once)
         const char *ticket = rules_bring("a", "RUNNING", rules[i]);
         EXPECT("OK AGAIN", "report", "w1", "a", ticket, results[i], "{}", "a",
                ticket, results[i], "{}");
-        const char *before = rules_digest();
-        EXPECT("AGAIN", "report", "w1", "a", ticket, results[i], "{}");
-        assert_string_equal(rules_digest(), before);
+        ASSERT_NO_WRITE(
+            EXPECT("AGAIN", "report", "w1", "a", ticket, results[i], "{}"));
         assert_int_equal(rules_number("a", i < 2 ? "run" : "failed"), 1);
     }
     REDIS("0", "EXISTS {stint:main}:ended"); /* the last one goes on */
@@ -92,10 +91,8 @@ TEST(test_judged_each_by_itself)
     assert_string_equal(rules_status("b"), "RUNNING");
     REDIS("1", "HGET {stint:main}:ended COMPLETED");
     REDIS("1", "HGET {stint:main}:ended FAILED");
-    const char *before = rules_digest();
-    EXPECT_START("-INVALID", "report", "w1", "b", rules_ticket("b"), "RUNNING",
-                 "");
-    assert_string_equal(rules_digest(), before);
+    ASSERT_NO_WRITE(EXPECT_START("-INVALID", "report", "w1", "b",
+                                 rules_ticket("b"), "RUNNING", ""));
 }
 
 /* An old ticket is STALE, also next to the right one in the same call. */

@@ -44,14 +44,10 @@ TEST(test_the_same_call_again)
     rules_bring("a", "COMPLETED", "");
     EXPECT("OK", "requeue_task", "a", "1", "17");
     assert_string_equal(rules_status("a"), "QUEUED");
-    const char *before = rules_digest();
-    EXPECT("OK", "requeue_task", "a", "1", "17");
-    assert_string_equal(rules_digest(), before);
+    ASSERT_NO_WRITE(EXPECT("OK", "requeue_task", "a", "1", "17"));
     assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
     EXPECT("OK", "report", "w1", "a", rules_ticket("a"), "COMPLETED", "");
-    before = rules_digest();
-    EXPECT("OK", "requeue_task", "a", "1", "17");
-    assert_string_equal(rules_digest(), before);
+    ASSERT_NO_WRITE(EXPECT("OK", "requeue_task", "a", "1", "17"));
     assert_string_equal(rules_status("a"), "COMPLETED");
     EXPECT("OK", "requeue_task", "a", "1", "18");
     assert_string_equal(rules_status("a"), "QUEUED");
@@ -60,15 +56,11 @@ TEST(test_the_same_call_again)
 
 TEST(test_not_there)
 {
-    const char *before = rules_digest();
-    EXPECT_START("-NOTFOUND", "requeue_task", "a", "0");
-    assert_string_equal(rules_digest(), before);
+    ASSERT_NO_WRITE(EXPECT_START("-NOTFOUND", "requeue_task", "a", "0"));
     rules_bring("a", "COMPLETED", "");
     rules_now += 1;
     ASK("prune", "9", "0");
-    before = rules_digest();
-    EXPECT_START("-NOTFOUND", "requeue_task", "a", "0");
-    assert_string_equal(rules_digest(), before);
+    ASSERT_NO_WRITE(EXPECT_START("-NOTFOUND", "requeue_task", "a", "0"));
 }
 
 /* Each run once, newest first, however often it is queued again. */

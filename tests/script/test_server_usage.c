@@ -1,37 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* What Redis spends is counted exactly; a group is forgotten without a trace,
  * and what is live in it stays. */
-#include <hiredis/hiredis.h>
-
-#include <stint/stint.h>
-
-#include "../test.h"
-#include "server.h"
-
-static struct server server;
-static redisContext *redis;
-static stint *s;
-
-static int setup(void **state)
-{
-    struct stint_options o = STINT_OPTIONS_INIT;
-    struct stint_err err = {0};
-    (void)state;
-    server_start(&server);
-    redis = redisConnectUnix(server.url + strlen("unix://"));
-    o.url = server.url;
-    s = stint_open(&o, &err);
-    return s && redis && !redis->err ? 0 : -1;
-}
-
-static int teardown(void **state)
-{
-    (void)state;
-    stint_close(s);
-    redisFree(redis);
-    server_stop(&server);
-    return 0;
-}
+#include "handle.h"
 
 static struct stint_server_usage usage(void)
 {
@@ -154,4 +124,4 @@ TEST(a_wrong_name_is_refused)
     assert_int_equal(err.code, STINT_INVALID);
 }
 
-TEST_MAIN(.up = setup, .down = teardown)
+TEST_MAIN(.up = handle_up, .down = handle_down)

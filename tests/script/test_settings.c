@@ -3,18 +3,13 @@
  * not, and how many events are kept, also when both change at once. */
 #include "rules.h"
 
-#include <hiredis/hiredis.h>
 #include <signal.h>
-#include <stint/stint.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
-#include "server.h"
+#include "handle.h"
 
-static struct server server;
-static redisContext *redis;
-static stint *s;
 
 static stint *open_handle(void)
 {
@@ -25,24 +20,6 @@ static stint *open_handle(void)
     if (one == NULL)
         _exit(90);
     return one;
-}
-
-static int up(void **state)
-{
-    (void)state;
-    server_start(&server);
-    redis = redisConnectUnix(server.url + strlen("unix://"));
-    s = open_handle();
-    return 0;
-}
-
-static int down(void **state)
-{
-    (void)state;
-    stint_close(s);
-    redisFree(redis);
-    server_stop(&server);
-    return 0;
 }
 
 static int clean(void **state)
@@ -206,4 +183,4 @@ TEST(both_change)
     }
 }
 
-TEST_MAIN(.up = up, .down = down, .before = clean)
+TEST_MAIN(.up = handle_up, .down = handle_down, .before = clean)

@@ -55,9 +55,7 @@ TEST(test_of_another_worker)
 {
     rules_queue("a", "");
     assert_string_equal(rules_assign("w2", 0, 1, "f"), "a");
-    const char *before = rules_digest();
-    EXPECT("STALE", "start", "w1", "a", rules_ticket("a"));
-    assert_string_equal(rules_digest(), before);
+    ASSERT_NO_WRITE(EXPECT("STALE", "start", "w1", "a", rules_ticket("a")));
 }
 
 TEST(test_past_stop_time)

@@ -41,9 +41,7 @@ TEST(test_from_every_state)
 
 TEST(test_not_there)
 {
-    const char *before = rules_digest();
-    EXPECT_START("-NOTFOUND", "stop_task", "a");
-    assert_string_equal(rules_digest(), before);
+    ASSERT_NO_WRITE(EXPECT_START("-NOTFOUND", "stop_task", "a"));
 }
 
 TEST(test_with_stop_time)

@@ -3,10 +3,9 @@
  * and work, and they do not run it down meanwhile. And a Redis that takes no
  * more connections, or that closes idle ones. Rows 56, 57, 63 and 65.
  *   test_storm [CONNECTIONS [RESTARTS]]   (200 4; the long form: 500 100) */
-#include <event2/event.h>
 #include <hiredis/hiredis.h>
 
-#include "../test.h"
+#include "event_loop.h"
 #include "redis/conf.h"
 #include "redis/store.h"
 #include "server.h"
@@ -50,14 +49,6 @@ static void call(struct store *s, store_reply_fn fn, void *arg, int argc,
     for (int i = 0; i < argc; i++)
         len[i] = strlen(argv[i]);
     store_call(s, argc, argv, len, fn, arg);
-}
-
-static void loop_for(struct event_base *base, int ms)
-{
-    struct timeval tv = {0, ms * 1000};
-
-    event_base_loopexit(base, &tv);
-    event_base_loop(base, 0);
 }
 
 struct info {

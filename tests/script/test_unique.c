@@ -21,9 +21,8 @@ TEST(test_the_first_is_kept_until_it_has_ended)
         rules_clean(NULL);
         const char *until = strcmp(rules_states[i], "EXPIRED") == 0 ? "+1" : "";
         EXPECT("", "queue_task", "0", "a", "f", "+0", until, "unique=k", "{}");
-        const char *before = rules_digest();
-        assert_string_equal(queue("b", "+0", "unique=k", "1"), "0 KEPT id a");
-        assert_string_equal(rules_digest(), before);
+        ASSERT_NO_WRITE(assert_string_equal(queue("b", "+0", "unique=k", "1"),
+                                            "0 KEPT id a"));
         assert_string_equal(queue("c", "+0", "unique=K", "1"), "");
         EXPECT("OK", "delete_task", "c");
         if (*until) {
@@ -93,10 +92,9 @@ TEST(test_an_entry_without_its_task_locks_nobody_out)
 TEST(test_a_duplicate_is_refused_on_demand)
 {
     rules_queue("a", "unique=k");
-    const char *before = rules_digest();
-    EXPECT("1 EXISTS unique task a: it has this key", "queue_task", "0", "b",
-           "f", "+0", "", "", "{}", "c", "f", "+0", "", "unique=k dup=1", "{}");
-    assert_string_equal(rules_digest(), before);
+    ASSERT_NO_WRITE(EXPECT("1 EXISTS unique task a: it has this key",
+                           "queue_task", "0", "b", "f", "+0", "", "", "{}", "c",
+                           "f", "+0", "", "unique=k dup=1", "{}"));
 }
 
 TEST(test_unique_for_is_a_throttle)
@@ -280,21 +278,18 @@ TEST(test_a_repeated_call_gets_the_same_answer)
     for (int i = 0; i < 4; i++) {
         rules_clean(NULL);
         rules_queue("a", rules[i]);
-        const char *before = rules_digest();
-        EXPECT("", "queue_task", "1", "a", "f", "+0", "", rules[i], "{}");
-        assert_string_equal(rules_digest(), before);
+        ASSERT_NO_WRITE(
+            EXPECT("", "queue_task", "1", "a", "f", "+0", "", rules[i], "{}"));
         assert_string_equal(queue("b", "+0", "unique=k dup=2", "2"),
                             "0 REPLACED id a");
         EXPECT("0 REPLACED id a", "queue_task", "1", "b", "f", "+0", "",
                "unique=k dup=2", "{\"args\":[2]}");
         REDIS("f {\"args\":[2]}", "HGET {stint:main}:task a");
-        before = rules_digest();
-        EXPECT("", "queue_task", "1", "a", "f", "+0", "", rules[i], "{}");
-        assert_string_equal(rules_digest(), before);
+        ASSERT_NO_WRITE(
+            EXPECT("", "queue_task", "1", "a", "f", "+0", "", rules[i], "{}"));
         rules_run_once("a", "COMPLETED");
-        before = rules_digest();
-        EXPECT("", "queue_task", "1", "a", "f", "+0", "", rules[i], "{}");
-        assert_string_equal(rules_digest(), before);
+        ASSERT_NO_WRITE(
+            EXPECT("", "queue_task", "1", "a", "f", "+0", "", rules[i], "{}"));
     }
 }
 
@@ -305,9 +300,8 @@ TEST(test_requeue_takes_the_key_again_or_is_refused)
     assert_string_equal(queue("b", "+0", "unique=k", ""), "0 KEPT id a");
     rules_run_once("a", "COMPLETED");
     assert_string_equal(queue("b", "+0", "unique=k", ""), "");
-    const char *before = rules_digest();
-    EXPECT("-EXISTS another task has its unique key", "requeue_task", "a", "0");
-    assert_string_equal(rules_digest(), before);
+    ASSERT_NO_WRITE(EXPECT("-EXISTS another task has its unique key",
+                           "requeue_task", "a", "0"));
     rules_run_once("b", "COMPLETED");
     EXPECT("OK", "requeue_task", "a", "0");
 }

@@ -15,11 +15,10 @@
 #include <time.h>
 #include <unistd.h>
 
-#include <event2/event.h>
 #include <hiredis/hiredis.h>
 
-#include "../test.h"
 #include "err.h"
+#include "event_loop.h"
 #include "redis/conf.h"
 #include "redis/store.h"
 #include "time/clock.h"
@@ -259,16 +258,6 @@ TEST(test_sync)
         s->ops->close(s);
         wire_stop(pid);
     }
-}
-
-static void loop_until(struct event_base *base, const int *value, int wanted)
-{
-    for (int i = 0; i < 6000 && *value != wanted; i++) {
-        struct timeval tv = {0, 5000};
-        event_base_loopexit(base, &tv);
-        event_base_loop(base, 0);
-    }
-    assert_int_equal(*value, wanted);
 }
 
 TEST(test_async)

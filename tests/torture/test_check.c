@@ -571,6 +571,19 @@ static void redis_killed(struct builder *b, int64_t ms)
     add(b, ms + 300, NEMESIS, HISTORY_BOOT, OUTCOME_NONE, "", 0, V(77, 1, 1));
 }
 
+/* A task completes at 1,020 ms, and on another worker at 1,520 ms. */
+static void completed_twice(struct builder *b)
+{
+    queued(b, 1000, "bad", plain);
+    uint64_t first = assigned(b, 1010, WORKER_A, "bad");
+    code_ran(b, 1011, 1015, WORKER_A, "bad", first);
+    reported(b, 1020, WORKER_A, "bad", first, HS_COMPLETED, OUTCOME_OK);
+    uint64_t second = assigned(b, 1500, WORKER_B, "bad");
+    code_ran(b, 1501, 1510, WORKER_B, "bad", second);
+    reported(b, 1520, WORKER_B, "bad", second, HS_COMPLETED, OUTCOME_OK);
+    dumped(b, "bad", second, HS_COMPLETED, 1, 0, 0);
+}
+
 TEST(level_1_may_lose_the_last_moment)
 {
     struct setting *s = *state;
@@ -594,14 +607,7 @@ TEST(level_1_may_run_again_what_was_rolled_back)
     struct setting *s = *state;
     good_campaign(&s->b);
     redis_killed(&s->b, 1100);
-    queued(&s->b, 1000, "bad", plain);
-    uint64_t first = assigned(&s->b, 1010, WORKER_A, "bad");
-    code_ran(&s->b, 1011, 1015, WORKER_A, "bad", first);
-    reported(&s->b, 1020, WORKER_A, "bad", first, HS_COMPLETED, OUTCOME_OK);
-    uint64_t second = assigned(&s->b, 1500, WORKER_B, "bad");
-    code_ran(&s->b, 1501, 1510, WORKER_B, "bad", second);
-    reported(&s->b, 1520, WORKER_B, "bad", second, HS_COMPLETED, OUTCOME_OK);
-    dumped(&s->b, "bad", second, HS_COMPLETED, 1, 0, 0);
+    completed_twice(&s->b);
     struct checked *c = judge(s);
     assert_int_equal(checked_violations(c), 0);
     assert_int_equal(verdict_of(c, "C4").excused, 1);
@@ -617,14 +623,7 @@ TEST(level_3_may_run_again_what_a_failover_took_back)
     struct setting *s = *state;
     good_campaign(&s->b);
     fault(&s->b, 1100, 1300, FAULT_REDIS_FAILOVER, 0);
-    queued(&s->b, 1000, "bad", plain);
-    uint64_t first = assigned(&s->b, 1010, WORKER_A, "bad");
-    code_ran(&s->b, 1011, 1015, WORKER_A, "bad", first);
-    reported(&s->b, 1020, WORKER_A, "bad", first, HS_COMPLETED, OUTCOME_OK);
-    uint64_t second = assigned(&s->b, 1500, WORKER_B, "bad");
-    code_ran(&s->b, 1501, 1510, WORKER_B, "bad", second);
-    reported(&s->b, 1520, WORKER_B, "bad", second, HS_COMPLETED, OUTCOME_OK);
-    dumped(&s->b, "bad", second, HS_COMPLETED, 1, 0, 0);
+    completed_twice(&s->b);
     s->o.level = 3;
     struct checked *c = judge(s);
     assert_int_equal(checked_violations(c), 0);
@@ -639,14 +638,7 @@ TEST(level_3_loses_nothing_when_redis_is_killed)
     struct setting *s = *state;
     good_campaign(&s->b);
     redis_killed(&s->b, 1100);
-    queued(&s->b, 1000, "bad", plain);
-    uint64_t first = assigned(&s->b, 1010, WORKER_A, "bad");
-    code_ran(&s->b, 1011, 1015, WORKER_A, "bad", first);
-    reported(&s->b, 1020, WORKER_A, "bad", first, HS_COMPLETED, OUTCOME_OK);
-    uint64_t second = assigned(&s->b, 1500, WORKER_B, "bad");
-    code_ran(&s->b, 1501, 1510, WORKER_B, "bad", second);
-    reported(&s->b, 1520, WORKER_B, "bad", second, HS_COMPLETED, OUTCOME_OK);
-    dumped(&s->b, "bad", second, HS_COMPLETED, 1, 0, 0);
+    completed_twice(&s->b);
     s->o.level = 3;
     struct checked *c = judge(s);
     assert_int_equal(verdict_of(c, "C4").violations, 1);
