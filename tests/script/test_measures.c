@@ -163,6 +163,7 @@ TEST(test_lost_with_the_worker)
 TEST(test_functions_are_bounded)
 {
     for (int i = 0; i < 205; i++) {
+        rules_is_quick = i < 198; /* fsck looks around the bound */
         const char *fn = rules_text("f%03d", i);
         rules_queue_at(fn, fn, "+0", "", "");
         assert_string_equal(rules_assign("w1", 1, 0, fn), fn);
@@ -235,6 +236,7 @@ TEST(test_rings_are_bounded)
 {
     rules_now = RULES_START / HOUR * HOUR + HOUR; /* steps of all begin */
     for (int i = 0; i < 365; i++) {
+        rules_is_quick = i < 358; /* fsck looks around the bound */
         rules_queue(rules_text("t%d", i), "");
         EXPECT(i % 30 ? "1" : i % 360 ? "2" : "3", "sample");
         rules_now += 10000;

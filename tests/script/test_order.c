@@ -67,8 +67,10 @@ TEST(test_one_call)
  * behind are in the order of their ids. */
 TEST(test_many_at_a_time)
 {
-    for (int i = 1100; i > 0; i--)
+    for (int i = 1100; i > 0; i--) {
+        rules_is_quick = i > 1; /* fsck looks when all are there */
         rules_queue_at(rules_text("t%04d", i), "f", "1000000000050", "", "");
+    }
     REDIS("1100", "ZCOUNT {stint:main}:queued 1000000000050 (1000000000051");
     rules_now += 50;
     assert_string_equal(rules_assign("w1", 3, 0, "f"), "t1100 t1099 t1098");

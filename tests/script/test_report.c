@@ -235,6 +235,7 @@ TEST(test_retry_times)
     rules_clean(NULL);
     rules_queue("a", "retry=-1 delay=1000 backoff=2 cap=60000");
     for (int i = 0; i < 300; i++) {
+        rules_is_quick = i >= 20 && i < 299; /* at the cap, rounds are alike */
         assert_string_equal(rules_run_once("a", "FAILED"), "OK");
         int64_t wait = rules_number("a", "next") - rules_now;
         assert_true(wait <= 60000);

@@ -381,7 +381,7 @@ TEST(test_a_million_keys)
 {
     enum { BATCH = 250 };
     static const char *args[1 + 6 * BATCH];
-    static char text[BATCH][2][32];
+    static char text[BATCH][2][64];
     const char *many = getenv("STINT_KEYS");
     int keys = many != NULL ? atoi(many) : 20000, n = 0;
 
@@ -399,12 +399,20 @@ TEST(test_a_million_keys)
     }
     for (int idle = 0; n < keys && idle < 100; idle++) {
         static char taken[BATCH * 10];
-        const char *ids = strcpy(taken, rules_assign("w1", BATCH, 0, "f"));
-        for (; *ids != '\0';
-             ids += strcspn(ids, " "), ids += *ids == ' ', n++) {
-            char id[32];
-            snprintf(id, sizeof(id), "%.*s", (int)strcspn(ids, " "), ids);
-            assert_string_equal(rules_report(id, "COMPLETED"), "OK");
+        char wanted[BATCH * 3] = "";
+        int k = 0;
+        strcpy(taken, rules_assign("w1", BATCH, 0, "f"));
+        args[0] = "w1";
+        for (char *id = strtok(taken, " "); id != NULL;
+             id = strtok(NULL, " "), k++) {
+            strcpy(text[k][0], rules_ticket(id));
+            const char *run[] = {id, text[k][0], "COMPLETED", "{\"r\":1}"};
+            memcpy(args + 1 + 4 * k, run, sizeof(run));
+            strcat(wanted, k > 0 ? " OK" : "OK");
+        }
+        if (k > 0) {
+            assert_string_equal(rules_call("report", 1 + 4 * k, args), wanted);
+            n += k;
             idle = 0;
         }
     }

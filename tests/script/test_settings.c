@@ -10,7 +10,6 @@
 
 #include "handle.h"
 
-
 static stint *open_handle(void)
 {
     struct stint_options o = STINT_OPTIONS_INIT;
