@@ -45,11 +45,25 @@ void sim_family_queued(struct sim *s, struct sim_task *t)
     }
 }
 
+/* A parent also tells a child that was deleted, and lives again without it. */
+static int family_was_child(const struct sim *s, const struct sim_task *t,
+                            const struct sim_task *p)
+{
+    for (int life = 0; life < 2 && t->is_reborn; life++) {
+        const struct sim_kind *k = &s->kinds[t - s->tasks][life];
+        for (int i = 0; i < k->n_parents; i++)
+            if (k->parents[i] == p)
+                return 1;
+    }
+    return 0;
+}
+
 void sim_family_ended(struct sim *s, const struct sim_task *p,
                       const char *status)
 {
     for (int i = 0; i < s->n_tasks; i++) {
         struct sim_task *t = &s->tasks[i];
+        s->is_news_late |= s->is_leaving && family_was_child(s, t, p);
         for (int j = 0; j < t->n_parents; j++)
             if (t->parents[j] == p) {
                 s->is_news_late |=
@@ -149,8 +163,26 @@ static void family_waits(struct sim *s, const struct sim_call_view *c,
                  t->id);
 }
 
+/* A link finds nothing of a parent that was deleted, even if it had COMPLETED:
+ * the child is told GONE. */
+static void family_linked(struct sim *s, const struct sim_call_view *c)
+{
+    for (int at = 0; at + 3 < c->argc; at += 4) {
+        if (strcmp(c->argv[at], "link") != 0)
+            continue;
+        const struct sim_task *p = sim_task_find(s, c->argv[at + 1]);
+        struct sim_task *t = sim_task_find(s, strchr(c->argv[at + 2], '/') + 1);
+        check(p != NULL && t != NULL);
+        for (int i = 0; i < t->n_parents; i++)
+            if (t->parents[i] == p && p->deleted)
+                t->vague |= t->met & 1u << i;
+    }
+}
+
 void sim_family_look(struct sim *s, const struct sim_call_view *c)
 {
+    if (strcmp(c->verb, "deliver") == 0 && reply_n(c->reply) > 0)
+        family_linked(s, c);
     for (int i = 0; i < s->n_tasks; i++) {
         const struct sim_task *t = &s->tasks[i];
         if (t->group != c->group || t->n_parents == 0 || !t->exists)

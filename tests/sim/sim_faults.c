@@ -246,6 +246,20 @@ static int end_dead_are_missed(const struct sim *s)
     return 1;
 }
 
+/* A worker that leaves with a part of a broadcast stays listed, with a lease of
+ * 0, until a reaper recovers it. A new reaper waits before it does. */
+static int end_leavers_are_missed(struct sim *s)
+{
+    int64_t n = 0;
+    for (int i = 0; i < SIM_GROUPS; i++) {
+        redisReply *r =
+            sim_redis_ask(s, "ZCOUNT {stint:%s}:workers 0 0", sim_groups[i]);
+        n += r->type == REDIS_REPLY_INTEGER ? r->integer : 1;
+        sim_redis_free(s, r);
+    }
+    return n == 0;
+}
+
 /* Have all tasks come to where they may stay? */
 static void end_on_look(struct sim *s, void *arg)
 {
@@ -265,7 +279,7 @@ static void end_on_look(struct sim *s, void *arg)
     if (s->faults != 0)
         well_ms += 2 * s->heartbeat_ms + 1000;
     if (open == NULL && s->now_ms >= well_ms && end_dead_are_missed(s) &&
-        !sim_store_is_late(s) && end_is_quiet(s)) {
+        !sim_store_is_late(s) && end_is_quiet(s) && end_leavers_are_missed(s)) {
         end_leave(s);
         return;
     }
