@@ -55,13 +55,55 @@ static int message_split(const char *text, char words[5][TASK_REF_CAP])
     return 0;
 }
 
-static void deliver(struct stint *s, const char *group, int answers);
+/* A Redis that was away may be back with older data. A receipt for a message
+ * that it has forgotten would leave the child waiting for ever. So no receipt is
+ * sent after an interruption: the message is delivered again. */
+struct courier {
+    struct stint *s;
+    int n_breaks; /* calls whose first try failed */
+};
 
-/* Delivers one message. answers: also the answer, if it causes one. -1: not
- * delivered, it must stay. */
-static int message_deliver(struct stint *s, const char *text, int answers)
+static struct redisReply *courier_call(struct courier *c, enum script_id id,
+                                       const char *group, const struct args *a)
 {
     struct stint_err why = {0};
+    struct redisReply *r = client_call(c->s, id, group, a, &why);
+    c->n_breaks += r == NULL || c->s->tries > 1;
+    return r;
+}
+
+/* Returns the next messages of a group, or NULL. Redis first forgets those of
+ * `delivered` (NULL: none); that call has one try. */
+static struct redisReply *courier_fetch(struct courier *c, const char *group,
+                                        const struct redisReply *delivered)
+{
+    struct client_answer answer = {0};
+    struct args a;
+    size_t len;
+    args_init(&a);
+    args_add_i64(&a, 100);
+    if (delivered == NULL) {
+        answer.reply = courier_call(c, SCRIPT_MESSAGES, group, &a);
+    } else {
+        for (size_t i = 1; i < reply_n(delivered); i++) {
+            const char *text = reply_str(delivered, i, &len);
+            args_add(&a, text, len);
+        }
+        script_call(&c->s->caller, SCRIPT_MESSAGES, group, &a, client_keep,
+                    &answer);
+        c->s->store->ops->wait(c->s->store);
+        c->n_breaks += answer.reply == NULL;
+    }
+    args_close(&a);
+    return answer.reply;
+}
+
+static int deliver(struct courier *c, const char *group, int answers);
+
+/* Delivers one message. answers: also the answer, if it causes one. -1: a call
+ * failed. */
+static int message_deliver(struct courier *c, const char *text, int answers)
+{
     char words[5][TASK_REF_CAP];
     if (message_split(text, words))
         return 0; /* nobody could read it, so it may go */
@@ -71,45 +113,39 @@ static int message_deliver(struct stint *s, const char *text, int answers)
     args_add_str(&a, words[2]);
     args_add_str(&a, words[3]);
     args_add_str(&a, words[4]);
-    struct redisReply *r = client_call(s, SCRIPT_DELIVER, words[1], &a, &why);
+    struct redisReply *r = courier_call(c, SCRIPT_DELIVER, words[1], &a);
+    int rc = r != NULL ? 0 : -1;
     args_close(&a);
     client_reply_free(r);
-    if (r != NULL && answers && strcmp(words[0], "link") == 0)
-        deliver(s, words[1], 0); /* "it has ended already" */
-    return r != NULL ? 0 : -1;
+    if (rc == 0 && answers && strcmp(words[0], "link") == 0)
+        return deliver(c, words[1], 0); /* "it has ended already" */
+    return rc;
 }
 
-/* Each call names the messages delivered since the last one, which Redis then
- * forgets. */
-static void deliver(struct stint *s, const char *group, int answers)
+/* -1: a call failed. */
+static int deliver(struct courier *c, const char *group, int answers)
 {
-    struct redisReply *last = NULL;
-    size_t receipt = 0;
-    for (int round = 0; round < DELIVER_MAX; round++) {
-        struct stint_err why = {0};
-        struct args a;
+    struct redisReply *r = courier_fetch(c, group, NULL);
+    for (int round = 0; round < DELIVER_MAX && reply_n(r) > 1; round++) {
+        struct redisReply *next = NULL;
+        int n_breaks = c->n_breaks, rc = 0;
         size_t len;
-        args_init(&a);
-        args_add_i64(&a, 100);
-        for (size_t i = 1; i <= receipt; i++) {
-            const char *text = reply_str(last, i, &len);
-            args_add(&a, text, len);
-        }
-        struct redisReply *r = client_call(s, SCRIPT_MESSAGES, group, &a, &why);
-        args_close(&a);
-        client_reply_free(last);
-        last = r;
-        receipt = 0;
-        while (receipt + 1 < reply_n(r) &&
-               !message_deliver(s, reply_str(r, receipt + 1, &len), answers))
-            receipt++;
-        if (receipt == 0)
-            break;
+        for (size_t i = 1; i < reply_n(r) && rc == 0; i++)
+            rc = message_deliver(c, reply_str(r, i, &len), answers);
+        if (rc == 0 && c->n_breaks == n_breaks)
+            next = courier_fetch(c, group, r);
+        if (rc == 0 && next == NULL)
+            next = courier_fetch(c, group, NULL);
+        client_reply_free(r);
+        r = next;
     }
-    client_reply_free(last);
+    int rc = r != NULL ? 0 : -1;
+    client_reply_free(r);
+    return rc;
 }
 
 void parents_deliver(struct stint *s, const char *group)
 {
-    deliver(s, group, 1);
+    struct courier c = {.s = s};
+    (void)deliver(&c, group, 1); /* a reaper does the rest */
 }

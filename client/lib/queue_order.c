@@ -22,6 +22,7 @@
 struct family {
     struct stint *s;
     stint_task *const *tasks;
+    enum queueing_again again;
     size_t n, room;
     size_t *heads, *next;  /* index + 1; 0: none */
     size_t *edges, *first; /* of task i: edges[first[i] .. first[i + 1]) */
@@ -214,6 +215,30 @@ static int task_name_groups(stint_task *t)
     return whole != NULL ? 0 : -1;
 }
 
+/* A parent of t was not found. Returns 0 if an earlier try of this call has
+ * queued t: the parent was deleted since, and queue_task accepts its own task.
+ * Else -1 and err. */
+static int parent_missed(struct family *f, const stint_task *t, const char *ref,
+                         struct buf *b, struct stint_err *err)
+{
+    struct stint_err missed = *err;
+    int is_again =
+        f->again == QUEUEING_AGAIN || (f->again == QUEUEING_AS_SENT && t->sent);
+    if (err->code != STINT_NOT_FOUND || !is_again)
+        return -1;
+    *err = (struct stint_err){0};
+    int there = family_ask(f, t->group, t->id, err);
+    if (there == 0)
+        *err = missed;
+    if (there <= 0)
+        return -1;
+    int is_bare = strchr(ref, '/') == NULL;
+    if (buf_printf(b, "%s%s%s%s", b->len > 0 ? " " : "",
+                   is_bare ? t->group : "", is_bare ? "/" : "", ref) < 0)
+        return err_set(err, STINT_NOMEM, "out of memory");
+    return 0;
+}
+
 /* Makes every name in t->depends GROUP/ID, and adds an edge for each parent
  * that is queued with it. */
 static int task_complete(struct family *f, stint_task *t, struct stint_err *err)
@@ -227,6 +252,8 @@ static int task_complete(struct family *f, stint_task *t, struct stint_err *err)
     while (rc == 0 && task_parent_next(&at, ref)) {
         size_t done = b.len;
         rc = parent_add(f, t, ref, &b, err);
+        if (rc != 0)
+            rc = parent_missed(f, t, ref, &b, err);
         if (rc == 0 && strchr(ref, '/') == NULL)
             is_far |= !ref_is_own(t, b.data + done + (done > 0));
     }
@@ -380,7 +407,8 @@ static int has_parents(stint_task *const *tasks, size_t n)
 
 int queue_order(struct queueing *q, struct stint_err *err)
 {
-    struct family f = {.s = q->s, .tasks = q->tasks, .n = q->n};
+    struct family f = {
+        .s = q->s, .tasks = q->tasks, .n = q->n, .again = q->again};
     q->given = q->tasks;
     if (!has_parents(q->tasks, q->n))
         return 0;

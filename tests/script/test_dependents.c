@@ -390,6 +390,77 @@ TEST(test_forget_a_group_that_is_telling)
     assert_int_equal(waits(), 0);
 }
 
+/* ---- Calls that are repeated -------------------------------------------- */
+
+static enum stint_code queue_again(const char *id, const char *parent)
+{
+    struct stint_err why = {0};
+    size_t n, bad;
+    add("{'function':'f','id':'%s','depends_on':['%s']}", id, parent);
+    int rc =
+        stint_queue_tasks_again(s, batch.at, 1, &n, &bad, NULL, NULL, &why);
+    stint_task_free(batch.at[--batch.n]);
+    return rc == 0 ? STINT_OK : why.code;
+}
+
+TEST(test_again_after_the_parent_was_deleted)
+{
+    static const char *const cases[][2] = {
+        {"main", "main/p"}, {"other", "other/p"}, {"main", "p"}};
+    for (int i = 0; i < 3; i++) {
+        clean(state);
+        add("{'function':'f','id':'p','group_name':'%s'}", cases[i][0]);
+        queue_batch();
+        assert_int_equal(queue_again("c", cases[i][1]), STINT_OK);
+        assert_int_equal(stint_delete_task(s, cases[i][0], "p", &err), 0);
+        assert_int_equal(queue_again("c", cases[i][1]), STINT_OK);
+        assert_int_equal(queue_again("new", cases[i][1]), STINT_NOT_FOUND);
+    }
+}
+
+static const struct store_ops *real_ops;
+static int calls_to_crash;
+
+/* One call fails, and Redis comes back without the link to the child. */
+static void crashing_call(struct store *store, int argc,
+                          const char *const *argv, const size_t *argv_len,
+                          store_reply_fn fn, void *arg)
+{
+    if (--calls_to_crash != 0) {
+        real_ops->call(store, argc, argv, argv_len, fn, arg);
+        return;
+    }
+    freeReplyObject(redisCommand(redis, "DEL {stint:other}:children:p"));
+    fn(NULL, &(struct stint_err){.code = STINT_UNKNOWN}, arg);
+}
+
+/* The calls: the messages, the link, its answers, the receipt. */
+TEST(test_redis_forgets_a_delivery)
+{
+    for (int call = 1; call <= 4; call++) {
+        clean(state);
+        add("{'function':'f','id':'p','group_name':'other'}");
+        queue_batch();
+        freeReplyObject(redisCommand(
+            redis,
+            "FCALL stint_queue_task 1 {stint:main} 1 0 0 c f +0 %s "
+            "after=other/p {}",
+            ""));
+        real_ops = s->store->ops;
+        struct store_ops ops = *real_ops;
+        ops.call = crashing_call;
+        calls_to_crash = call;
+        s->store->ops = &ops;
+        parents_deliver(s, "main");
+        s->store->ops = real_ops;
+        assert_true(calls_to_crash <= 0);
+        assert_int_equal(waits(), 1);
+        run_one("other", "p");
+        parents_deliver(s, "other");
+        assert_int_equal(waits(), 0);
+    }
+}
+
 /* ---- Names ------------------------------------------------------------------------- */
 
 TEST(test_parent_named_by_id_alone)

@@ -129,16 +129,21 @@ export function parentsAreFar(groups, task) {
 }
 
 // Carries the messages of a part to other parts, and if `isBoth` their answers.
+// Stops at an interruption: Redis may be back with older data, and must get no
+// receipt for a message that it has forgotten.
 export async function deliver(caller, part, isBoth = true) {
+    const losses = caller.connection.losses;
     let told = [];
     for (let round = 0; round < DELIVER_MAX; round++) {
-        const [, ...messages] = await caller.call('messages', part,
+        if (caller.connection.losses !== losses)
+            return;
+        const [, ...messages] = await caller.once('messages', part,
                                                   ['100', ...told]);
         if (messages.length === 0)
             return;
         for (const message of messages) {
             const [kind, to, ...rest] = message.split(' ');
-            await caller.call('deliver', to, [kind, ...rest]);
+            await caller.once('deliver', to, [kind, ...rest]);
             if (isBoth && kind === 'link')
                 await deliver(caller, to, false); // it has ended already?
         }

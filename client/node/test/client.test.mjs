@@ -10,6 +10,7 @@ import test from 'node:test';
 import {setTimeout as sleep} from 'node:timers/promises';
 
 import {Client, Refused, StintError} from '../index.js';
+import {Caller} from '../lib/caller.js';
 import {Proxy, Server, libraries} from './server.mjs';
 
 const server = await new Server().start();
@@ -259,6 +260,22 @@ test(`with ${name}`, async (t) => {
             'f {"args":["\\"depends_on\\":[\\"far1\\"]"],' +
             '"depends_on":["far/far1","child"]}\n');
         await server.stint('fsck');
+    });
+
+    await t.test('no receipt after an interruption', async (t) => {
+        const c = new Client(conn);
+        await server.cli('FLUSHALL');
+        await c.queueTask('f', [], {id: 'p', group_name: 'far'});
+        const send = Caller.prototype.command;
+        let receipts = 0;
+        t.mock.method(Caller.prototype, 'command', function (key, argv) {
+            if (`${argv.at(-1)}`.startsWith('link far p ') && ++receipts === 1)
+                throw new StintError('UNKNOWN', 'no reply');
+            return send.call(this, key, argv);
+        });
+        await c.queueTask('f', [], {depends_on: ['far/p']});
+        assert.equal(receipts, 1);
+        assert.equal(await server.cli('ZCARD', '{stint:main}:messages'), '1\n');
     });
 
     await t.test('many runs come in pages', async () => {

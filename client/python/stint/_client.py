@@ -133,19 +133,24 @@ class Client:
                 self._link.call("fire", part, "10")
             for part in told:
                 self._deliver(part, True)
-        except (Error, ValueError):  # ValueError: a broken message
+        except (Error, Failed, ValueError):  # ValueError: a broken message
             pass
 
     def _deliver(self, part: str, answers: bool) -> None:
-        """Carries the messages of a part to other parts, and their answers."""
+        """Carries the messages of a part to other parts, and their answers.
+        Stops at an interruption: Redis may be back with older data, and must
+        get no receipt for a message that it has forgotten."""
+        once, losses = self._link.caller.once, self._link.deadline.losses
         told: Texts = []
         for _ in range(DELIVER_MAX):
-            told = self._link.call("messages", part, "100", *told)[1:]
+            if self._link.deadline.losses != losses:
+                return
+            told = once("messages", part, "100", *told)[1:]
             if not told:
                 return
             for message in told:
                 kind, to, *rest = message.split(" ")
-                self._link.call("deliver", to, kind, *rest)
+                once("deliver", to, kind, *rest)
                 if answers and kind == "link":  # the parent may have ended
                     self._deliver(to, False)
 

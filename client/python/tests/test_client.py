@@ -309,6 +309,21 @@ class Queueing(WithServer):
         self.server.stint("queue-task", "f", "--id", "d", "--depends-on", "c")
         self.assertEqual(self.assert_alike("d")["reason"], "waits for 1 task")
 
+    def test_no_receipt_after_an_interruption(self):
+        """Redis may have forgotten the link, so its message stays."""
+        self.client.queue_task("f", id="p", group_name="far")
+        send, faults = redis.Redis.execute_command, [redis.ConnectionError()]
+
+        def interrupted(conn, *args, **options):
+            if faults and str(args[-1]).startswith("link far p "):
+                raise faults.pop()
+            return send(conn, *args, **options)
+
+        with mock.patch.object(redis.Redis, "execute_command", interrupted):
+            self.client.queue_task("f", depends_on=["far/p"])
+        self.assertEqual(faults, [])
+        self.assertEqual(self.server.redis.zcard("{stint:main}:messages"), 1)
+
     def test_an_id_in_two_groups(self):
         """Nothing is changed, and both are named."""
         for group in ("a", "b"):
