@@ -615,7 +615,7 @@ int sim_family_is_settled(const struct sim *s, const struct sim_task *t);
 void sim_family_end(struct sim *s);
 
 /* sim_inputs.c: a run begins. parents: the worker's, see executor.h. */
-void sim_inputs_check(struct sim *s, const struct sim_task *t,
+void sim_inputs_check(struct sim *s, const struct sim_run *r,
                       const struct json_t *parents);
 
 /* sim_cast.c */

@@ -134,7 +134,7 @@ static void executor_start(struct executor *base, struct run *run)
                  run->id);
     sim_check_run_start(s, r, life);
     if (!e->is_thread) /* C functions see no results */
-        sim_inputs_check(s, r->task, run->parents);
+        sim_inputs_check(s, r, run->parents);
     r->run = run;
     r->executor = e;
     r->is_thread = e->is_thread;

@@ -42,16 +42,26 @@ static int is_left_out(const struct sim *s, const struct sim_task *t, int i,
            (!is_gone && !(s->finds & FIND_RERUN));
 }
 
+/* After a requeue, parent and child may run side by side. The parent may then
+ * have ended since the child's worker asked. A fence is a time in us. */
+static int is_ended_since(const struct sim *s, const struct sim_task *p,
+                          const struct sim_run *r)
+{
+    return (p->is_requeued || r->task->is_requeued) &&
+           p->changed_ms + s->back_ms >= (int64_t)(r->fence / 1000);
+}
+
 /* A text in their place says that a result is not there: then a parent is gone, or
  * lives again. */
-static void check_missing(struct sim *s, const struct sim_task *t,
+static void check_missing(struct sim *s, const struct sim_run *r,
                           const char *why)
 {
+    const struct sim_task *t = r->task;
     for (int i = 0; i < t->n_parents; i++) {
         const struct sim_task *p = t->parents[i];
         if (!p->exists || p->deleted || p->pruned || p->n_lives > 1 ||
             p->ended == NULL || strcmp(p->ended, "COMPLETED") != 0 ||
-            t->vague & 1u << i || s->back_at_ms != 0)
+            t->vague & 1u << i || s->back_at_ms != 0 || is_ended_since(s, p, r))
             return;
     }
     if (t->n_parents == 0)
@@ -60,11 +70,12 @@ static void check_missing(struct sim *s, const struct sim_task *t,
              why);
 }
 
-void sim_inputs_check(struct sim *s, const struct sim_task *t,
+void sim_inputs_check(struct sim *s, const struct sim_run *r,
                       const json_t *parents)
 {
+    const struct sim_task *t = r->task;
     if (json_is_string(parents)) {
-        check_missing(s, t, json_string_value(parents));
+        check_missing(s, r, json_string_value(parents));
         return;
     }
     for (int i = 0; i < t->n_parents; i++) {

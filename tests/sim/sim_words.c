@@ -167,6 +167,7 @@ static void change_requeued(struct sim *s, const struct sim_call_view *c,
     t->ended = NULL;
     t->is_to_stop = 0;
     t->is_requeued = 1;
+    t->turn = 0; /* when it came first counts no more */
     t->n_failed = t->n_past = t->n_lost = t->n_calm = 0;
     if (strcmp(c->argv[1], "1") == 0)
         t->n_run = 0;
