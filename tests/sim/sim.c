@@ -139,7 +139,7 @@ static int sim_is_over(const struct sim *s)
     int n = 0;
     for (int i = 0; i < s->n_workers; i++)
         n += s->workers[i] != NULL;
-    return s->is_leaving && n == 0;
+    return s->is_leaving && n == 0 && s->n_clients == 0;
 }
 
 static uint64_t sim_first_random(uint64_t seed)

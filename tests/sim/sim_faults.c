@@ -204,6 +204,8 @@ static void end_on_left(struct sim *s, void *arg)
     for (int i = 0; i < s->n_workers; i++)
         if (s->workers[i] != NULL)
             sim_fail(s, "%s does not leave", s->workers[i]->worker.name);
+    if (s->n_clients > 0)
+        sim_fail(s, "all have left, but a client does not end");
 }
 
 static void end_leave(struct sim *s)
