@@ -34,6 +34,9 @@ altered lua/stats.lua "\$i redis.call(string.upper('hscan'), base)"
 exits "one that cannot be read" 1 "$tmp/altered/deploy/acl"
 altered lua/stats.lua "\$i local call = redis.call"
 exits "nor under another name" 1 "$tmp/altered/deploy/acl"
+altered deploy/acl 's/"set_limit"/"limits"/'
+exits "a function that no role has" 1 "$tmp/altered/deploy/acl" --write
+contains "is named" "no role may call set_limit" "$errout"
 altered deploy/users.acl "/stint-monitor/s/+info/+info +slowlog|get/"
 exits "a right that nothing needs" 1 "$tmp/altered/deploy/acl"
 contains "is named as such" "stint-monitor has what nothing needs: +slowlog|get" \
@@ -110,7 +113,10 @@ exits "status" 0 "$STINT" library status --json --url "$(url_of stint-deploy)"
 contains "it is ours" '"state":"same"' "$out"
 STINT_URL=$(url_of stint-client)
 export STINT_URL
-exits "a client queues" 0 "$STINT" queue-task sleep_ms --args '[1]' --id one
+exits "a client sets a limit" 0 "$STINT" limit api --running 1 --rate 5/1
+exits "and lists it" 0 "$STINT" limits
+exits "a client queues" 0 "$STINT" queue-task sleep_ms --args '[1]' --id one \
+    --limit api/acme --unique
 exits "the worker goes on by itself" 0 "$STINT" wait one --timeout 120
 
 # library TEXT: as of another version
@@ -141,6 +147,10 @@ exits "loaded again" 0 "$STINT" library load --url "$(url_of stint-deploy)"
 # By hand, not from what is tested.
 cat >"$tmp/may" <<'END'
 stint-deploy fleet_list
+stint-client set_limit limits
+stint-worker set_limit limits
+stint-broker set_limit limits
+stint-admin set_limit limits
 stint-client queue_task fire deliver messages stop_task requeue_task enable_task
 stint-client disable_task delete_task task_status list stats why family
 stint-client set_priority run_now search postpone_task
