@@ -108,7 +108,7 @@ enum option_kind {
     OPTION_COUNT,  /* int64_t */
     OPTION_TIME,   /* const char *, checked by stint_time_check */
     OPTION_WORDS,  /* struct words: may be given again */
-    OPTION_MAYBE   /* const char *: the value behind =, or "" without one */
+    OPTION_MAYBE   /* const char *: the value, or "" without one */
 };
 
 struct option_row {

@@ -40,7 +40,7 @@ const char cmd_queue_task_usage[] =
     "  --on-dependency fail|run\n"
     "                        what if one of them is not COMPLETED: fail, or\n"
     "                        run all the same (fail)\n"
-    "  --unique[=KEY]        not while another task has that key (function,\n"
+    "  --unique [KEY]        not while another task has that key (function,\n"
     "                        args and vars)\n"
     "  --unique-for S        it has the key for so long, whether it has ended\n"
     "                        or not (until it has ended)\n"

@@ -128,7 +128,7 @@ static int option_take(const struct command *c, const struct option_row *row,
     if (row->kind == OPTION_FLAG) {
         if (value)
             return usage_fail(c, "--%s takes no value", row->name);
-    } else if (!value && row->kind == OPTION_MAYBE) {
+    } else if (!value && !next && row->kind == OPTION_MAYBE) {
         value = "";
     } else if (!value) {
         if (!next)
@@ -144,6 +144,14 @@ static int option_take(const struct command *c, const struct option_row *row,
         return usage_fail(c, "--%s: not a %snumber: %s", row->name,
                           row->kind == OPTION_COUNT ? "whole " : "", value);
     return -1;
+}
+
+/* Is the first of these n words the value of an OPTION_MAYBE? Not if it could be
+ * the command's one word: that must stand before the option, or follow. */
+static bool is_value(const struct common *common, char **rest, int n)
+{
+    return n > 0 && rest[0][0] != '-' &&
+           (common->words.n > 0 || (n > 1 && rest[1][0] != '-'));
 }
 
 static void options_tell(const struct option_visit *visit,
@@ -221,6 +229,9 @@ int options_parse(const struct command *c, const struct option_row *rows,
             return usage_fail(c, "unknown option %.*s", (int)len + 2, word);
         int used_next = 0;
         const char *next = argc - i > 1 ? argv[i + 1] : NULL;
+        if (row->kind == OPTION_MAYBE &&
+            !is_value(common, argv + i + 1, argc - i - 1))
+            next = NULL;
         int status = option_take(c, row, word, next, &used_next);
         if (status >= 0)
             return status;

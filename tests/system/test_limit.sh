@@ -47,5 +47,12 @@ equal "nothing is set" "" "$("$STINT" limit one --delete --json |
     grep -v '"running":null')"
 exits "a limit that is none" 2 "$STINT" limit 'a b' --running 1
 exits "a rate that is none" 2 "$STINT" limit api --rate 5
+
+exits "a unique task" 0 "$STINT" queue-task none --unique=k --id keyed
+exits "one without a key" 0 "$STINT" queue-task none --unique --id bare
+equal "a blank before the key" keyed "$("$STINT" queue-task none --unique k)"
+equal "before the function" keyed "$("$STINT" queue-task --unique k none)"
+equal "a lone word is the function" bare "$("$STINT" queue-task --unique none)"
+exits "a word too many" 2 "$STINT" queue-task none --unique=k more
 fsck_clean
 passed
