@@ -4,9 +4,12 @@
 -- Returns now_us, the next cursor (0 at the end), then six a limit: its name, what is
 -- set for it ('running=5 rate=100 per=60000 ...'; '': nothing), how many tasks have a
 -- slot, how many of these run, how many wait, how many began within `per`. What a
--- NAME counts are tasks that name no key
+-- NAME counts are tasks that name no key. Refuses: INVALID
 local base, one = KEYS[1], ARGV[4]
 local now, now_us = enter(ARGV, base)
+if one and not limits.is_name(one) then
+    return redis.error_reply('INVALID a limit is NAME or NAME/KEY')
+end
 local reply, w = {num(now_us), '0'}, writer(base)
 local found = {one, one and redis.call('HGET', base .. ':limits', one) or ''}
 if not one then

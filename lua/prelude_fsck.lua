@@ -28,7 +28,7 @@ local KEYS_NAMED = {
     parents = {type = 'set'}, children = {type = 'zset'},
     ending = {type = 'zset'}, line = {type = 'zset', walk = 1},
     slots = {type = 'zset', walk = 1}, naming = {type = 'zset', walk = 1},
-    turns = {type = 'zset'}, starts = {type = 'zset'},
+    turns = {type = 'zset'}, claims = {type = 'zset'}, starts = {type = 'zset'},
     signal = {type = 'zset'}, wake = {type = 'zset'},
     history = {type = 'list'}, kept = {type = 'zset'}}
 local KEYS_FLEET = {

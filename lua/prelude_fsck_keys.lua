@@ -66,7 +66,7 @@ local function group_key(f, name, key)
     elseif row.walk then
         limits.check_key(f, kind, key, rest)
         return not is_walked(f, kind, rest)
-    elseif kind == 'turns' or kind == 'starts' then
+    elseif kind == 'turns' or kind == 'claims' or kind == 'starts' then
         limits.check_key(f, kind, key, rest) -- starts go when their time is over
     elseif kind == 'signal' then
         if not score_in(f, base .. ':workers', rest) then

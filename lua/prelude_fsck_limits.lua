@@ -77,13 +77,27 @@ local function check_turns(f, key, name)
     local line = redis.call('ZRANGE', key, '0', '0')[1]
     local first = type_of(f, f.base .. ':line:' .. line) == 'zset'
         and redis.call('ZRANGE', f.base .. ':line:' .. line, '0', '0', 'WITHSCORES')
+    local head = first and limits.head_of(f, line, first[1], tonumber(whole(first[2])))
     if is_moving(f) or score_in(f, f.base .. ':gates', '+' .. name)
-        or first and limits.lack(f, name, first[1], tonumber(whole(first[2])), f.now) then
+        or head and head.names[limits.obstacle(f, head, f.now) or 0] == name then
         return
     end
     fault(f, key .. ': holds lines that could go on')
     if f.w then
         limits.touch(f.w, '+' .. name)
+    end
+end
+
+-- A limit keeps a slot free only for a line that has tasks.
+local function check_claims(f, key, name)
+    for _, line in ipairs(redis.call('ZRANGE', key, '0', '9')) do
+        if type_of(f, f.base .. ':line:' .. line) ~= 'zset' and not is_moving(f) then
+            fault(f, key .. ': keeps a slot for a line without tasks')
+            if f.w then
+                put(f.w, 'ZREM', key, line)
+                limits.touch(f.w, '+' .. name)
+            end
+        end
     end
 end
 
@@ -93,6 +107,8 @@ function limits.check_key(f, kind, key, name)
         check_line(f, key, name)
     elseif kind == 'turns' then
         check_turns(f, key, name)
+    elseif kind == 'claims' then
+        check_claims(f, key, name)
     end
 end
 

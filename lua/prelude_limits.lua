@@ -4,16 +4,23 @@
 --
 -- A line (:line:LIMITS) holds the tasks that name the same limits, so that a
 -- million tasks of a customer are one line. If the first task of a line must wait, the
--- line joins :turns of the full limit; when that has room, its lines are served in
--- turn. :gates says which limits and lines are to be looked at, and when: whatever
--- frees a slot adds its limit, and so does time.
+-- line draws a ticket and joins :turns of the full limit. :gates says which limits and
+-- lines are to be looked at, and when: whatever frees a slot adds its limit, and so
+-- does time.
+--
+-- No line starves (tests/model/limits.pml):
+-- - A limit serves its lines by their tickets. A line keeps its ticket when it moves
+--   to another limit, until its first task passes.
+-- - A line that finds a limit full again, after it has waited for another one, joins
+--   :claims of its limits. Each then keeps ONE slot free from later tickets.
+-- - A limit with running=1 goes by start times instead. A line that waits there has
+--   neither ticket nor claim, or the two orders could wait for each other.
 
 do -- Lua has room for 200 names: others end with this file
 
 local GATES_STEP = 20  -- looks at lines in a call: each takes about 20 us
 local LINES_STEP = 50  -- lines that one look at a changed limit puts into :gates
 local STARTS_STEP = 1000 -- that are forgotten at once
-local PASSED = '!'     -- no name of a limit
 
 -- The names in 'api/acme+gpu'; a line of retries has an ! behind them.
 function limits.names(line)
@@ -82,7 +89,7 @@ function limits.mark_gates(w, now)
         entries[#entries + 1], entries[#entries + 2] = at, entry
     end
     for i = 1, #entries, 1000 do
-        redis.call('ZADD', base .. ':gates',
+        redis.call('ZADD', base .. ':gates', 'LT',
                    unpack(entries, i, math.min(i + 999, #entries)))
     end
     w.touched, w.is_gated = nil, true
@@ -184,44 +191,142 @@ local function is_behind(w, name, id, due)
     end
 end
 
--- What the limit lacks for that task: nil, nothing; running, order or rate; and
--- when there will be room, if time alone makes it.
-function limits.lack(w, name, id, due, now)
+-- Has a line in that set an earlier ticket? nil is the latest.
+local function has_earlier(key, ticket)
+    local first = first_score(key)
+    return first and (not ticket or tonumber(first) < ticket)
+end
+
+-- What the limit lacks for that task if `spare` slots must stay free: nil, running or
+-- rate; and when there will be room, if time alone makes it.
+local function room_lack(w, name, id, now, spare)
     local l = limits.of(w, name)
     local slots = w.base .. ':slots:' .. name
     if l.running and not redis.call('ZSCORE', slots, id) then
-        if redis.call('ZCARD', slots) >= l.running then
+        if redis.call('ZCARD', slots) + spare >= l.running then
             return 'running'
-        elseif l.running == 1 and is_behind(w, name, id, due) then
-            return 'order'
         end
     end
-    local at = l.rate and rate_lack(w, name, id, now, l.rate, l.per)
+    local at = l.rate and rate_lack(w, name, id, now, l.rate - spare, l.per)
     local burst_at = l.burst and l.rate and rate_lack(
-        w, name, id, now, l.burst, math.ceil(l.per * l.burst / l.rate))
+        w, name, id, now, l.burst - spare, math.ceil(l.per * l.burst / l.rate))
     if at or burst_at then
         at = (at == 0 or burst_at == 0) and 0 or math.max(at or 0, burst_at or 0)
         return 'rate', at > 0 and at or nil
     end
 end
 
--- The line is in the turns of that limit (nil: of none). Where tasks run one by one
--- the first is that whose task has waited longest.
-local function stand(w, line, names, limit, score)
-    for _, name in ipairs(names) do
-        local key = w.base .. ':turns:' .. name
-        if name ~= limit then
-            redis.call('ZREM', key, line)
-        elseif limits.of(w, name).running == 1 then
-            redis.call('ZADD', key, score, line)
-        elseif not redis.call('ZSCORE', key, line) then
-            local last = redis.call('ZRANGE', key, '-1', '-1', 'WITHSCORES')[2]
-            redis.call('ZADD', key, num(math.floor(last or 0) + 1), line)
+-- As room_lack, or order: there is room, but another task comes first.
+local function lack(w, name, head, now)
+    local l, base = limits.of(w, name), w.base
+    local what, at = room_lack(w, name, head.id, now, 0)
+    if what or not (l.running or l.rate) then
+        return what, at
+    elseif l.running == 1 then
+        what = is_behind(w, name, head.id, head.due)
+            and not redis.call('ZSCORE', base .. ':slots:' .. name, head.id)
+    elseif has_earlier(base .. ':turns:' .. name, head.ticket) then
+        what = true
+    elseif has_earlier(base .. ':claims:' .. name, head.ticket) then
+        what, at = room_lack(w, name, head.id, now, 1)
+    end
+    return what and 'order', at
+end
+
+-- The first task of a line, and where the line waits: `at` is an index of `names`.
+function limits.head_of(w, line, id, due)
+    local head = {line = line, names = limits.names(line), id = id, due = due}
+    for i, name in ipairs(head.names) do
+        local score = redis.call('ZSCORE', w.base .. ':turns:' .. name, line)
+        if score then
+            head.at = i
+            head.ticket = limits.of(w, name).running ~= 1 and math.floor(score) or nil
+        end
+    end
+    return head
+end
+
+-- The index of a limit that holds the task back, and what lack() says; or nil. The
+-- limit for which it waits is asked first.
+function limits.obstacle(w, head, now)
+    for k = head.at and 0 or 1, #head.names do
+        local i = k == 0 and head.at or k
+        if k ~= head.at then
+            local what, at = lack(w, head.names[i], head, now)
+            if what then
+                return i, what, at
+            end
         end
     end
 end
 
--- The first of a line goes into the queue. Returns false if it is not there.
+local function look_again(w, entry, at)
+    redis.call('ZADD', w.base .. ':gates', 'LT', num(at), entry)
+end
+
+-- The line gives up its turn and its claims.
+local function step_out(w, head, now)
+    for _, name in ipairs(head.names) do
+        if head.at then
+            redis.call('ZREM', w.base .. ':turns:' .. name, head.line)
+        end
+        if #head.names > 1
+            and redis.call('ZREM', w.base .. ':claims:' .. name, head.line) == 1 then
+            look_again(w, '+' .. name, now)
+        end
+    end
+end
+
+-- A ticket behind those of all lines that wait for these limits.
+local function draw_ticket(w, names)
+    local last = 0
+    for _, name in ipairs(names) do
+        if limits.of(w, name).running ~= 1 then
+            for _, set in ipairs({':turns:', ':claims:'}) do
+                last = math.max(last, redis.call('ZRANGE', w.base .. set .. name,
+                                                 '-1', '-1', 'WITHSCORES')[2] or 0)
+            end
+        end
+    end
+    return math.floor(last) + 1
+end
+
+-- The line waits for its limit number i. score: of its first task.
+local function stand(w, head, i, score, now)
+    local base, line, name = w.base, head.line, head.names[i]
+    if limits.of(w, name).running == 1 then
+        step_out(w, head, now)
+        if redis.call('ZSCORE', base .. ':slots:' .. name, head.id) then
+            score = '0' -- a retry: all others wait for its slot
+        end
+    elseif not head.ticket then
+        step_out(w, head, now)
+        score = num(draw_ticket(w, head.names))
+    elseif i == head.at then
+        return
+    else
+        score = num(head.ticket)
+        redis.call('ZREM', base .. ':turns:' .. head.names[head.at], line)
+        -- Limits are asked in order, so a step back says that it was passed.
+        for k = 1, i < head.at and #head.names or 0 do
+            redis.call('ZADD', base .. ':claims:' .. head.names[k], score, line)
+        end
+    end
+    redis.call('ZADD', base .. ':turns:' .. name, score, line)
+end
+
+-- A retry that must wait gives back the slots of limits that no longer say running=1:
+-- a line with an earlier ticket may need them.
+local function drop_kept(w, head, now)
+    for _, name in ipairs(head.names) do
+        if limits.of(w, name).running ~= 1
+            and redis.call('ZREM', w.base .. ':slots:' .. name, head.id) == 1 then
+            look_again(w, '+' .. name, now)
+        end
+    end
+end
+
+-- The first of a line goes into the queue.
 local function pass(w, line, names, id, now)
     local base = w.base
     local key, text = base .. ':line:' .. line, redis.call('HGET', base .. ':state', id)
@@ -245,40 +350,34 @@ local function pass(w, line, names, id, now)
     end
 end
 
--- Lets the first task of a line pass, or puts the line where it waits. Returns PASSED
--- (and another one is behind it), or the limit that has no room.
+-- Lets the first task of a line pass, or puts the line where it waits. Returns the
+-- limit that has no room, or nil.
 local function look_at_line(w, line, now)
-    local base, names = w.base, limits.names(line)
-    local gates, entry = base .. ':gates', '=' .. line
-    local first = redis.call('ZRANGE', base .. ':line:' .. line, '0', '1',
+    local first = redis.call('ZRANGE', w.base .. ':line:' .. line, '0', '1',
                              'WITHSCORES')
     local due = tonumber(whole(first[2]) or nil)
-    if not due then
-        stand(w, line, names)
-        redis.call('ZREM', base .. ':lines', line)
-        return
-    end
-    if due > now then
-        stand(w, line, names)
-        redis.call('ZADD', gates, num(due), entry)
-        return
-    end
-    for _, name in ipairs(names) do
-        local what, at = limits.lack(w, name, first[1], due, now)
-        if what then
-            stand(w, line, names, name, first[2])
-            if at then
-                redis.call('ZADD', gates, num(at), '+' .. name)
+    local head = limits.head_of(w, line, first[1], due)
+    if due and due <= now then
+        local i, _, at = limits.obstacle(w, head, now)
+        if i then
+            stand(w, head, i, first[2], now)
+            if sub(line, -1) == '!' then
+                drop_kept(w, head, now)
             end
-            return name
+            if at then
+                look_again(w, '+' .. head.names[i], at)
+            end
+            return head.names[i]
         end
+        pass(w, line, head.names, head.id, now)
+        due = first[3] and now
     end
-    pass(w, line, names, first[1], now)
-    if first[3] then
-        return PASSED
+    if due then
+        redis.call('ZADD', w.base .. ':gates', num(due), '=' .. line)
+    else
+        redis.call('ZREM', w.base .. ':lines', line)
     end
-    stand(w, line, names)
-    redis.call('ZREM', base .. ':lines', line)
+    step_out(w, head, now)
 end
 
 -- Starts that count no more go, the last of them when its time is over.
@@ -302,13 +401,9 @@ local function look_at_limit(w, name, now, room)
     local key = w.base .. ':turns:' .. name
     for n = 1, room do
         local line = redis.call('ZRANGE', key, '0', '0')[1]
-        local found = line and look_at_line(w, line, now)
-        if not line or found == name then
+        if not line or look_at_line(w, line, now) == name then
             forget_starts(w, name, now)
-            return n
-        elseif found == PASSED and limits.of(w, name).running ~= 1 then
-            redis.call('ZREM', key, line)
-            stand(w, line, {name}, name)
+            return line and n or math.max(n - 1, 1)
         end
     end
     redis.call('ZADD', w.base .. ':gates', num(now), '+' .. name)
@@ -322,7 +417,7 @@ local function look_at_lines(w, after, now)
     rank = rank + (is_there and 1 or 0)
     local lines = redis.call('ZRANGE', key, num(rank), num(rank + LINES_STEP - 1))
     for _, line in ipairs(lines) do
-        redis.call('ZADD', w.base .. ':gates', num(now), '=' .. line)
+        look_again(w, '=' .. line, now)
     end
     if #lines == LINES_STEP then
         redis.call('ZADD', w.base .. ':gates', num(now), '*' .. lines[#lines])
@@ -350,9 +445,7 @@ function limits.open_gates(w, now)
             look_at_lines(w, name, now)
             room = room - 1
         else
-            if look_at_line(w, name, now) == PASSED then
-                redis.call('ZADD', gates, num(now), entry[1])
-            end
+            look_at_line(w, name, now)
             room = room - 1
         end
     end

@@ -51,14 +51,13 @@ end
 local reply = {num(now_us), text, task, due, num(ahead), num(ended), num(live),
                num(rest), waits, paused_since(base) or '0'}
 if r and find(place(base, r, task), base .. ':line:', 1, true) == 1 and r.next <= now then
-    for _, name in ipairs(limits.names(r.limits)) do
-        local what, at = limits.lack({base = base}, name, id, r.next, now)
-        if what then
-            reply[11], reply[12] = name, what
-            reply[13] = num(redis.call('ZRANK', (place(base, r)), id) or 0)
-            reply[14] = at and num(at) or ''
-            break
-        end
+    local w, key = {base = base}, place(base, r)
+    local head = limits.head_of(w, sub(key, #base + #':line:' + 1), id, r.next)
+    local i, what, at = limits.obstacle(w, head, now)
+    if i then
+        reply[11], reply[12] = head.names[i], what
+        reply[13] = num(redis.call('ZRANK', key, id) or 0)
+        reply[14] = at and num(at) or ''
     end
 end
 return reply

@@ -12,7 +12,7 @@ static const char *next_of(const char *id, int n)
 static void nothing_is_left(void)
 {
     static const char *const kinds[] = {
-        "slots:", "line", "turns:", "gates", "naming", "starts:"};
+        "slots:", "line", "turns:", "claims:", "gates", "naming", "starts:"};
     for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++)
         REDIS("", "KEYS *:%s*", kinds[i]);
 }
@@ -209,6 +209,77 @@ TEST(test_all_limits_have_room_or_none_is_taken)
     assert_string_equal(next_of("a1", 9), "");
     assert_string_equal(next_of("b1", 9), "");
     nothing_is_left();
+}
+
+/* Both limits stay full, and ab is passed at each: then both keep a slot for it. */
+static void queue_one_that_claims(void)
+{
+    EXPECT("OK", "set_limit", "a", "running", "2");
+    EXPECT("OK", "set_limit", "b", "running", "2");
+    for (int i = 0; i < 7; i++) {
+        if (i == 2)
+            rules_queue("ab", "limit=a limit=b");
+        rules_queue(rules_text("a%d", i), "limit=a");
+        rules_queue(rules_text("b%d", i), "limit=b");
+    }
+    assert_string_equal(rules_assign("w1", 9, 0, "f"), "a0 b0 a1 b1");
+    assert_string_equal(next_of("a0", 9), "a2");
+    assert_string_equal(next_of("b0", 9), "b2");
+    assert_string_equal(next_of("b1", 9), "");
+}
+
+TEST(test_two_full_limits_starve_nobody)
+{
+    queue_one_that_claims();
+    assert_string_equal(next_of("b2", 9), "b3"); /* one slot, no more */
+    assert_string_equal(next_of("a1", 9), "a3"); /* it had its ticket */
+    assert_string_equal(next_of("a2", 9), "ab");
+    REDIS("", "KEYS *:claims:*");
+}
+
+TEST(test_a_claim_goes_with_its_task)
+{
+    queue_one_that_claims();
+    ASK("stop_task", "ab");
+    assert_string_equal(rules_assign("w1", 9, 0, "f"), "b3");
+}
+
+TEST(test_repair_drops_a_claim_without_a_task)
+{
+    rules_is_quick = 1;
+    EXPECT("OK", "set_limit", "a", "rate", "1", "per", "1000");
+    REDIS("1", "ZADD {stint:main}:claims:a 1 a+b");
+    rules_queue("t", "limit=a");
+    assert_string_equal(rules_assign("w1", 9, 0, "f"), "");
+    ASK("repair_keys", ":claims:a");
+    assert_string_equal(rules_assign("w1", 9, 0, "f"), "t");
+}
+
+/* The end of a task of acme frees both limits at once. */
+TEST(test_a_full_key_leaves_turns_to_others)
+{
+    EXPECT("OK", "set_limit", "api", "running", "2");
+    EXPECT("OK", "set_limit", "gpu", "running", "2");
+    for (int i = 0; i < 9; i++)
+        rules_queue(rules_text("a%d", i), "limit=api/acme limit=gpu");
+    rules_queue("b0", "limit=api/b limit=gpu");
+    assert_string_equal(rules_assign("w1", 9, 0, "f"), "a0 a1");
+    assert_string_equal(next_of("a0", 9), "a2");
+    assert_string_equal(next_of("a1", 9), "b0");
+}
+
+/* It has the slot, so it must not wait behind those that wait for the slot. */
+TEST(test_retry_in_order_waits_for_the_rate)
+{
+    EXPECT("OK", "set_limit", "api", "running", "1", "rate", "1", "per",
+           "1000");
+    rules_queue("t0", "limit=api retry=2 delay=10");
+    rules_queue("t1", "limit=api");
+    rules_run_once("t0", "FAILED");
+    advance(10);
+    assert_string_equal(rules_assign("w1", 9, 0, "f"), "");
+    advance(990);
+    assert_string_equal(rules_assign("w1", 9, 0, "f"), "t0");
 }
 
 /* Order holds among all that name the limit. */

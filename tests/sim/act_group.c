@@ -99,6 +99,12 @@ void act_limit(struct sim_client *c)
         o.rate = dice_between(&c->dice, 1, 4);
         o.per_s = (double)dice_between(&c->dice, 1, 12) / 4;
     }
+    if (sim_limits_are_crowded(c->sim)) {
+        which = 1 + (int)dice_random(&c->dice, 2);
+        o.running = 2;
+        o.rate = which;
+        o.per_s = 1.5 * which - 0.4;
+    }
     for (int i = 0; i < SIM_NAMED; i++)
         if (c->sim->groups >> i & 1)
             group_limit(c, i, limits[which], &o);

@@ -201,18 +201,20 @@ struct sim_task {
     int exists; /* a queue_task that named it was carried out */
     int acked;  /* and the client knows */
     int pruned;
-    int64_t changed_ms;        /* when its record did, by Redis's clock */
-    int64_t starves_ms;        /* it could have begun then (mono); 0: not */
-    int is_to_stop;            /* stop_task said that it will be */
-    int disabled;              /* the last word of disable or enable */
-    int deleted;               /* and not queued again, */
-    int is_coming;             /* but a client is about to */
-    int is_reborn;             /* it was deleted once: fences begin anew */
-    int is_requeued;           /* by requeue_task: due when it says */
-    int is_early;              /* by run_now: the same */
-    int64_t begin_ms;          /* start_time, by Redis's clock */
-    int64_t expire_ms;         /* stop_time, 0: none */
-    int is_late;               /* queued again behind it: it runs once */
+    int64_t changed_ms; /* when its record did, by Redis's clock */
+    int64_t starves_ms; /* it could have begun then (mono); 0: not */
+    int64_t slot_ms;    /* when it got the slots of its limits; 0: none */
+    int was_retry;      /* it kept a slot at the last look */
+    int is_to_stop;     /* stop_task said that it will be */
+    int disabled;       /* the last word of disable or enable */
+    int deleted;        /* and not queued again, */
+    int is_coming;      /* but a client is about to */
+    int is_reborn;      /* it was deleted once: fences begin anew */
+    int is_requeued;    /* by requeue_task: due when it says */
+    int is_early;       /* by run_now: the same */
+    int64_t begin_ms;   /* start_time, by Redis's clock */
+    int64_t expire_ms;  /* stop_time, 0: none */
+    int is_late;        /* queued again behind it: it runs once */
     char text[SIM_RECORD_MAX]; /* its record, "": none yet */
     struct task_state rec;
     struct task_state before; /* its record before it changed */
@@ -304,6 +306,15 @@ struct sim_limit {
     unsigned n_starts;
 };
 
+#define SIM_LINES (2 << SIM_LIMITS)
+
+/* The tasks that name the same limits, since the first of them waits. */
+struct sim_line {
+    uint32_t passed_by; /* lines that got slots meanwhile */
+    unsigned passed_at; /* limits at which one did so again, in this round */
+    int n_rounds;
+};
+
 /* One incarnation of a worker. Kept to the end of the seed, so that events
  * may find it dead. */
 struct sim_life {
@@ -393,6 +404,7 @@ struct sim {
     int is_leaving;               /* and all were asked to leave */
     int is_news_late;             /* a parent ended then: nobody may tell */
     struct sim_limit limits[SIM_GROUPS][SIM_LIMITS];
+    struct sim_line lines[SIM_GROUPS][SIM_LINES];
     int64_t begin_ms;
     int64_t end_ms;    /* when the faults are over */
     int64_t excuse_ms; /* faults of Redis explain all until then */
@@ -656,7 +668,9 @@ void sim_group_end(struct sim *s);
 
 /* sim_limits.c */
 /* What a task may name: a JSON array; constant. */
-const char *sim_limits_draw(uint64_t *dice);
+const char *sim_limits_draw(const struct sim *s, uint64_t *dice);
+/* Do the tasks of this course compete for two narrow limits? */
+int sim_limits_are_crowded(const struct sim *s);
 /* After the records were read. */
 void sim_limits_look(struct sim *s, const struct sim_call_view *c);
 /* It waits in a line, or did, and only its place changed. */

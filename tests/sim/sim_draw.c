@@ -152,7 +152,7 @@ static void draw_features(const struct draw *d, struct sim_task *t,
     dice = draw_dice(d, FEATURE_LIMITS_AT);
     if (dice != NULL && sim_dice(d->s, FEATURE_PARTS_AT) == NULL &&
         !o->broadcast && dice_chance(dice, 700))
-        o->limits = sim_limits_draw(dice);
+        o->limits = sim_limits_draw(d->s, dice);
     dice = draw_dice(d, FEATURE_OUTPUT_AT);
     if (dice != NULL && dice_chance(dice, 200))
         o->sync_output_s = (double)dice_between(dice, 1, 10) / 10;
@@ -270,8 +270,9 @@ static void draw_turn_round(struct sim_client *c)
 void sim_draw_plan(struct sim *s)
 {
     int64_t span_ms = (s->end_ms - s->now_ms) * 2 / 3;
-    int n =
-        s->is_large ? (int)sim_between(s, 20, 50) : (int)sim_between(s, 2, 8);
+    int n = s->is_large || sim_limits_are_crowded(s)
+                ? (int)sim_between(s, 20, 50)
+                : (int)sim_between(s, 2, 8);
     while (s->n_tasks < n) {
         int named = s->groups == 2 || (s->groups == 3 && sim_chance(s, 300));
         int size = (int)sim_between(s, 1, BATCH_MAX);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Limits by key: whatever else happens, there are never more tasks with a slot than
- * the limit says, and all that run have one; nor do more start within its time. */
+ * the limit says, and all that run have one; nor do more start within its time.
+ * No task starves: others pass it a few times only, and tasks never wait for each
+ * other. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,13 +14,24 @@
 static const char *const names[SIM_LIMITS] = {"one/a", "one/b", "two",
                                               "fast/x"};
 
-const char *sim_limits_draw(uint64_t *dice)
+int sim_limits_are_crowded(const struct sim *s)
 {
-    static const char *const texts[] = {
-        "[\"one/a\"]",         "[\"one/b\"]",
-        "[\"two\"]",           "[\"fast/x\"]",
-        "[\"two\",\"one/a\"]", "[\"fast/x\",\"one/b\",\"two\"]"};
-    return texts[dice_random(dice, 6)];
+    return (s->features & FEATURE_LIMITS) && !(s->features & FEATURE_PARTS) &&
+           s->seed % 8 == 0;
+}
+
+const char *sim_limits_draw(const struct sim *s, uint64_t *dice)
+{
+    static const char *const texts[] = {"[\"two\"]",
+                                        "[\"fast/x\"]",
+                                        "[\"fast/x\",\"two\"]",
+                                        "[\"one/a\"]",
+                                        "[\"one/b\"]",
+                                        "[\"two\",\"one/a\"]",
+                                        "[\"fast/x\",\"one/b\",\"two\"]"};
+    if (sim_limits_are_crowded(s))
+        return texts[dice_random(dice, 3)];
+    return texts[dice_random(dice, sizeof(texts) / sizeof(*texts))];
 }
 
 static int64_t value_of(const char *set, const char *name)
@@ -97,6 +110,7 @@ static void limit_look(struct sim *s, const struct sim_call_view *c,
     if (strcmp(set, l->set) != 0) {
         strcpy(l->set, set);
         l->settled_ms = 0;
+        memset(s->lines[c->group], 0, sizeof(s->lines[c->group]));
     }
     for (int i = 0; i < s->n_tasks; i++) {
         const struct sim_task *t = &s->tasks[i];
@@ -121,8 +135,99 @@ static void limit_look(struct sim *s, const struct sim_call_view *c,
         l->settled_ms = s->now_ms;
 }
 
+/* ---- No task starves ---------------------------------------------------- */
+
+#define RETRIES (1u << SIM_LIMITS)
+
+/* Its line: a bit for each limit, and RETRIES. 0: it is not in this group. */
+static unsigned line_of(const struct sim_task *t, int group)
+{
+    unsigned line = 0;
+    if (!t->exists || t->pruned || t->group != group || t->ended != NULL)
+        return 0;
+    for (int i = 0; i < SIM_LIMITS; i++)
+        line |= (unsigned)is_named(t, names[i]) << i;
+    return strstr(t->text, " keeps=") != NULL ? line | RETRIES : line;
+}
+
+static int is_at_gate(const struct sim *s, const struct sim_task *t)
+{
+    return strstr(t->text, " slot=") == NULL && !t->rec.disabled &&
+           !t->rec.parked && t->rec.waits == 0 &&
+           t->rec.next_ms <= sim_redis_ms(s);
+}
+
+/* A task of line `by` got its slots while `line` waited. Each line may do so once.
+ * Beyond that, a round is lost when it has happened at each limit of `line`. */
+static void line_passed(struct sim *s, int group, unsigned line, unsigned by)
+{
+    struct sim_line *l = &s->lines[group][line];
+    unsigned limiting = 0;
+    for (int i = 0; i < SIM_LIMITS; i++) {
+        const char *set = s->limits[group][i].set;
+        if (!(line >> i & 1))
+            continue;
+        if (value_of(set, "running=") == 1)
+            return; /* all earlier tasks come first */
+        if (value_of(set, "running=") > 0 || value_of(set, "rate=") > 0)
+            limiting |= 1u << i;
+    }
+    if (l->passed_by >> by & 1)
+        l->passed_at |= by & limiting;
+    l->passed_by |= 1u << by;
+    if (limiting == 0 || l->passed_at != limiting)
+        return;
+    l->passed_at = 0;
+    if (++l->n_rounds >= 2 * __builtin_popcount(limiting))
+        sim_fail(s, "line %#x starves: it has lost %d rounds, the last to %#x",
+                 line, l->n_rounds, by);
+}
+
+/* Tasks wait and none has a slot: then only time can make room. */
+static void gates_look(struct sim *s, const struct sim_call_view *c)
+{
+    redisReply *r = sim_redis_ask(s, "ZCARD %s:gates", c->key);
+    int is_stuck = r->type == REDIS_REPLY_INTEGER && r->integer == 0;
+    sim_redis_free(s, r);
+    if (is_stuck)
+        sim_fail(s, "after %s tasks wait for their limits for ever", c->verb);
+}
+
+static void lines_look(struct sim *s, const struct sim_call_view *c)
+{
+    uint32_t waiting = 0, passed = 0; /* a bit a line */
+    int n_slots = 0;
+    for (int i = 0; i < s->n_tasks; i++) {
+        struct sim_task *t = &s->tasks[i];
+        unsigned line = line_of(t, c->group);
+        if (line == 0)
+            continue;
+        int64_t slot_ms = value_of(t->text, " slot=");
+        if (slot_ms != 0 && slot_ms != t->slot_ms)
+            passed |= 1u << (t->was_retry ? line | RETRIES : line);
+        waiting |= (uint32_t)is_at_gate(s, t) << line;
+        n_slots += slot_ms != 0;
+        t->slot_ms = slot_ms;
+        t->was_retry = line >= RETRIES;
+    }
+    for (unsigned line = 1; line < SIM_LINES; line++) {
+        if (!((waiting & ~passed) >> line & 1) || s->back_at_ms != 0) {
+            s->lines[c->group][line] = (struct sim_line){0};
+            continue;
+        }
+        for (unsigned by = 1; by < SIM_LINES; by++)
+            if (passed >> by & 1)
+                line_passed(s, c->group, line, by);
+    }
+    if (waiting != 0 && n_slots == 0)
+        gates_look(s, c);
+}
+
 void sim_limits_look(struct sim *s, const struct sim_call_view *c)
 {
-    for (int i = 0; i < SIM_LIMITS && sim_dice(s, FEATURE_LIMITS_AT); i++)
+    if (sim_dice(s, FEATURE_LIMITS_AT) == NULL)
+        return;
+    for (int i = 0; i < SIM_LIMITS; i++)
         limit_look(s, c, &s->limits[c->group][i], names[i]);
+    lines_look(s, c);
 }
