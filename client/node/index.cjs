@@ -17,6 +17,7 @@ class Client {
     static {
         for (const name of ['queueTask', 'queueTasks', 'taskStatus', 'wait',
                             'list', 'stats', 'workers', 'stopTask',
+                            'setLimit', 'deleteLimit', 'limits',
                             'requeueTask', 'enableTask', 'disableTask',
                             'deleteTask', 'close'])
             this.prototype[name] = async function (...args) {

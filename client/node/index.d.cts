@@ -214,6 +214,20 @@ export interface OfGroup {
     group_name?: string;
 }
 
+/** `rate` tasks may start within `per` seconds. 0: no limit; null: not set. */
+export type LimitValues =
+    Record<'running' | 'rate' | 'per' | 'burst' | 'waiting', number | null>;
+
+export interface Limit extends LimitValues {
+    limit: string;
+    tasks_running: number;
+    /** They have a slot, and wait for a worker. */
+    tasks_ready: number;
+    tasks_waiting: number;
+    /** Within `per`. */
+    tasks_started: number;
+}
+
 /** A unique task is not queued, as the task `id` has its key. */
 export type OnDuplicate =
     (what: 'kept' | 'replaced', id: string, index: number) => void;
@@ -239,6 +253,11 @@ export class Client {
     }): Promise<TaskStatus[]>;
     stats(options?: OfGroup): Promise<GroupStats[]>;
     workers(): Promise<WorkerStatus[]>;
+    /** Values that are left out stay as they are. */
+    setLimit(limit: string,
+             options: OfGroup & Partial<LimitValues>): Promise<void>;
+    deleteLimit(limit: string, options?: OfGroup): Promise<void>;
+    limits(options?: OfGroup & {limit?: string}): Promise<Limit[]>;
     /** False: it runs, and its worker is told to stop it. */
     stopTask(id: string, options?: OfGroup): Promise<boolean>;
     /** True: its stop_time has passed, so it runs once. */

@@ -11,6 +11,7 @@ import {isGroup} from './options.js';
 import {flightQueue} from './flight.js';
 import {fleetPages, Groups} from './groups.js';
 import {jsonRead} from './json.js';
+import {limitsList, limitWords} from './limits.js';
 import {BATCH_TASKS_MAX} from './generated.js';
 import {deliver, parentsAreFar, parentsOrder} from './parents.js';
 import {partName} from './parts.js';
@@ -365,6 +366,34 @@ export class Client {
                                                  jsonRead(reply[i + 2]),
                                                  replyMs(reply)));
         return [...rows.values()];
+    }
+
+    // ---- Limits -------------------------------------------------------------
+
+    async #limitSet(limit, words, group = 'main') {
+        if (typeof limit !== 'string')
+            throw new TypeError('the name of a limit is wanted');
+        await this.#caller.deadline.call(async () => {
+            await this.#groups.wanted(group);
+            await this.#groups.register(group);
+            await this.#caller.call('set_limit', group, [limit, ...words]);
+        });
+    }
+
+    // Sets values of the limit NAME or NAME/KEY, as `stint limit` does.
+    async setLimit(limit, options = {}) {
+        const {group_name: group, ...values} = options;
+        await this.#limitSet(limit, limitWords(values), group);
+    }
+
+    async deleteLimit(limit, options = {}) {
+        await this.#limitSet(limit, [], options.group_name);
+    }
+
+    // Returns all limits that are set, or options.limit, as `stint limits --json`.
+    async limits(options = {}) {
+        const [group] = await this.#groups.wanted(options.group_name ?? 'main');
+        return limitsList(this.#caller, group, options.limit);
     }
 
     // ---- Changing -----------------------------------------------------------

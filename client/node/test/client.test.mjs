@@ -148,6 +148,26 @@ test(`with ${name}`, async (t) => {
         await client.deleteTask('twice');
     });
 
+    await t.test('limits', async () => {
+        await client.setLimit('gpu', {running: 1, rate: 10, per: 1.5});
+        await client.setLimit('gpu', {waiting: 1});
+        const ids = await client.queueTasks(
+            Array(2).fill({function: 'f', limits: ['gpu']}));
+        const row = {limit: 'gpu', running: 1, rate: 10, per: 1.5, burst: null,
+                     waiting: 1, tasks_running: 0, tasks_ready: 1,
+                     tasks_waiting: 1, tasks_started: 0};
+        assert.deepEqual(JSON.parse(await server.stint('limits', '--json')), row);
+        for (const wrong of [{}, {runing: 1}, {running: -1}, {running: 1.5},
+                             {rate: 1e8}, {running: 1, group_name: 'a b'}])
+            await assert.rejects(client.setLimit('gpu', wrong), {code: 'INVALID'});
+        assert.deepEqual(await client.limits(), [row]);
+        await client.deleteLimit('gpu');
+        assert.deepEqual(await client.limits(), []);
+        assert.equal((await client.limits({limit: 'gpu'}))[0].tasks_ready, 2);
+        for (const id of ids)
+            await client.deleteTask(id);
+    });
+
     await t.test('unique tasks', async () => {
         const told = [];
         const queue = (n, on_duplicate) => client.queueTask('f', [n],

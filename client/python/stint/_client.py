@@ -12,6 +12,7 @@ from ._durability import durability_check, durability_wait
 from ._errors import Error, NotFound, Refused, WaitTimeout
 from ._flight import Flight, Progress
 from ._generated import BATCH_TASKS_MAX
+from ._limits import Limits, limit_set, limit_words, limits_list
 from ._link import Link
 from ._parents import parents_order
 from ._script import Failed
@@ -255,6 +256,29 @@ class Client:
                 if len(task) > 1:
                     yield _status.status_dict(
                         id, part, _status.State(state, due), task, now_ms)
+
+    # ---- Limits -------------------------------------------------------------
+
+    def set_limit(self, limit: str, *, running: int | None = None,
+                  rate: int | None = None, per: float | None = None,
+                  burst: int | None = None, waiting: int | None = None,
+                  group: str = "main") -> None:
+        """Sets values of the limit NAME or NAME/KEY, as `stint limit` does:
+        `rate` tasks may start within `per` seconds. None keeps a value, and 0
+        means no limit."""
+        limit_set(self._link, group, limit, limit_words(
+            {"running": running, "rate": rate, "per": per, "burst": burst,
+             "waiting": waiting}))
+
+    def delete_limit(self, limit: str, *, group: str = "main") -> None:
+        """Deletes all that is set for the limit."""
+        limit_set(self._link, group, limit, [])
+
+    def limits(self, limit: str | None = None, *,
+               group: str = "main") -> Limits:
+        """Returns all limits that are set, or that one, as `stint limits
+        --json` prints them."""
+        return limits_list(self._link, group, limit)
 
     # ---- Waiting ------------------------------------------------------------
 

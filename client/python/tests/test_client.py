@@ -263,6 +263,28 @@ class Queueing(WithServer):
             self.client.queue_tasks(tasks)
         self.assertEqual(caught.exception.index, 7)
 
+    def test_limits(self):
+        self.client.set_limit("api", running=1, rate=10, per=1.5)
+        self.client.set_limit("api", waiting=1)
+        self.client.queue_tasks([{"function": "f", "limits": ["api"]}] * 2)
+        row = {"limit": "api", "running": 1, "rate": 10, "per": 1.5,
+               "burst": None, "waiting": 1, "tasks_running": 0,
+               "tasks_ready": 1, "tasks_waiting": 1, "tasks_started": 0}
+        self.assertEqual(json.loads(self.server.stint("limits", "--json")), row)
+        for wrong in ({}, {"running": -1}, {"running": 1.5}, {"per": "1"},
+                      {"rate": 10**8}, {"running": 1, "group": "a b"}):
+            with self.assertRaises(stint.Error) as caught:
+                self.client.set_limit("api", **wrong)
+            self.assertEqual(caught.exception.code, "INVALID")
+        self.assertEqual(self.client.limits(), [row])
+        self.assertRaises(stint.Error, self.client.limits, "/")
+        self.client.delete_limit("api")
+        self.assertEqual(self.client.limits(), [])
+        self.assertEqual(self.client.limits("api")[0]["tasks_ready"], 2)
+        for i in range(600):  # several pages
+            self.client.set_limit("api/%d" % i, running=2, group="other")
+        self.assertEqual(len(self.client.limits(group="other")), 600)
+
     def test_unique_tasks(self):
         told = []
 

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: MIT
+// Limits of a group, as set_limit.lua takes them and limits.lua returns them.
+import {StintError} from './errors.js';
+
+const VALUES = ['running', 'rate', 'per', 'burst', 'waiting'];
+
+/** @param {Record<string, number | null | undefined>} values */
+export function limitWords(values) {
+    const words = [];
+    for (const [name, value] of Object.entries(values)) {
+        const isTime = name === 'per';
+        if (!VALUES.includes(name))
+            throw new StintError('INVALID', `${name} is no value of a limit`);
+        if (value === undefined || value === null)
+            continue;
+        if (!(isTime ? Number.isFinite : Number.isInteger)(value) || value < 0)
+            throw new StintError('INVALID', `${name} must be a ${
+                isTime ? '' : 'whole '}number >= 0`);
+        words.push(name, String(isTime ? Math.round(value * 1000) : value));
+    }
+    if (words.length === 0)
+        throw new StintError('INVALID',
+                             `pass at least one of ${VALUES.join(', ')}`);
+    return words;
+}
+
+/** @param {string[]} six */
+function limitRow([limit, text, ...counts]) {
+    const set = Object.fromEntries(text.split(' ').map((one) => one.split('=')));
+    const values = VALUES.map((name) => [name,
+        name in set ? Number(set[name]) / (name === 'per' ? 1000 : 1) : null]);
+    const [slots, running, waiting, started] = counts.map(Number);
+    return {limit, ...Object.fromEntries(values), tasks_running: running,
+            tasks_ready: slots - running, tasks_waiting: waiting,
+            tasks_started: started};
+}
+
+/**
+ * @param {import('./caller.js').Caller} caller
+ * @param {string} group
+ * @param {string} [limit]
+ */
+export async function limitsList(caller, group, limit) {
+    const rows = new Map(); // pages may overlap
+    let cursor = '0';
+    do {
+        const reply = await caller.call('limits', group,
+            limit === undefined ? [cursor] : [cursor, limit]);
+        for (let i = 2; i < reply.length; i += 6)
+            rows.set(reply[i], limitRow(reply.slice(i, i + 6)));
+        cursor = reply[1];
+    } while (cursor !== '0');
+    return [...rows.keys()].sort().map((name) => rows.get(name));
+}
