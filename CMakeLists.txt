@@ -407,7 +407,8 @@ pkg_check_modules(libevent_openssl IMPORTED_TARGET libevent_openssl)
 find_library(crypt_LIBRARY crypt REQUIRED)
 set(web_files
   actions.js api.js app.js chart.js dialog.js dom.js events.js filter.js
-  format.js graph.js group.js groups.js history.js icon.svg index.html live.js
+  format.js graph.js group.js groups.js history.js icon.svg index.html
+  limits.js live.js
   login.js overview.js parts.css parts.js queue.js schedules.js style.css
   table.js task.js tasks.js theme.js workers.js)
 list(TRANSFORM web_files PREPEND ${PROJECT_SOURCE_DIR}/broker/web/

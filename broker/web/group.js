@@ -6,6 +6,7 @@ import {carryOut, countFirst} from './actions.js';
 import {confirm, number} from './dialog.js';
 import {brief, count, duration, tasks, visible} from './format.js';
 import {charts, history, spanChoice} from './history.js';
+import {limits} from './limits.js';
 import {badge, button, select, text, tile} from './parts.js';
 import {pauseButton} from './groups.js';
 import {Table} from './table.js';
@@ -117,6 +118,7 @@ export function page(ctx) {
     const plots = charts();
     const functions = functionsTable();
     const none = h('p', {class: 'empty', hidden: true}, 'Nothing of it has started yet.');
+    const limit = limits(ctx, name);
     let shown = '';
 
     const past = async () => plots.show(await history([name], span, ctx.signal));
@@ -128,7 +130,7 @@ export function page(ctx) {
         if (now !== shown) redraw(places, tools(g, look));
         shown = now;
     };
-    ctx.head(visible(name), state, places, spanChoice(span, (value) => {
+    ctx.head(visible(name), state, limit.add, places, spanChoice(span, (value) => {
         span = value;
         past().catch((e) => ctx.fail(e));
     }));
@@ -136,7 +138,7 @@ export function page(ctx) {
         h('a', {href: `#/tasks?group_name=${seg(name)}`}, 'Its tasks'),
         h('a', {href: `#/events?group_name=${seg(name)}`}, 'Its events'),
         h('a', {href: `#/queue?group_name=${seg(name)}`}, 'Queue a task into it')),
-    plots.node, h('div', {class: 'card flush'}, functions.node, none));
+    plots.node, limit.card, h('div', {class: 'card flush'}, functions.node, none));
     ctx.every(2000, look);
     ctx.every(10000, past);
     ctx.every(5000, async () => {

@@ -3,7 +3,7 @@
  * wrong at the field itself; nothing is decided twice here. */
 import {h, toast} from './dom.js';
 import {get, may, parse, post, session} from './api.js';
-import {field, fieldErrors, taskPath} from './parts.js';
+import {field, fieldErrors, select, taskPath} from './parts.js';
 
 const input = (name, props) => h('input', {name, autocomplete: 'off',
     spellcheck: 'false', ...props});
@@ -16,7 +16,7 @@ const KINDS = {
     args: 'json', vars: 'json', timeout: 'number', repeats: 'number', period: 'number',
     retry_failed: 'number', retry_delay: 'number', retry_backoff: 'number',
     priority: 'number', sync_output: 'number', result_ttl: 'number', tags: 'words',
-    depends_on: 'words',
+    depends_on: 'words', limits: 'words', unique_for: 'number',
 };
 
 function valueOf(control, errors) {
@@ -79,6 +79,12 @@ function rest() {
         field('Factor of the delay', num('retry_backoff', {min: 1, placeholder: '1'})),
         field('Publish output every, s', num('sync_output', {min: 0,
             placeholder: '0'}), {hint: '0: at the end'}),
+        field('Limits', input('limits'), {hint: 'NAME or NAME/KEY, with commas'}),
+        field('Unique key', input('unique')),
+        field('Unique for, s', num('unique_for', {min: 0}),
+            {hint: 'default: until it has ended'}),
+        field('If a task has the key', select('on_duplicate', [['', 'keep that task'],
+            ['refuse', 'refuse this one'], ['replace', 'replace that task']], '')),
         field('Keep the result, s', num('result_ttl', {min: 0,
             placeholder: '86400'}))));
 }
@@ -112,7 +118,8 @@ export function page(ctx) {
         send.disabled = true;
         try {
             const told = await post('/tasks', task);
-            toast(`Queued as ${told.id}.`);
+            toast(told.duplicate ? `Task ${told.id} has the key, and was ${told.duplicate}.`
+                : `Queued as ${told.id}.`);
             location.hash = taskPath({id: told.id, group_name: task.group_name ?? 'main'});
         } catch (problem) {
             const others = fieldErrors(form, problem.errors ?? {});

@@ -141,7 +141,7 @@ function again(task) {
         vars: JSON.stringify(task.vars, null, 1)};
     if (task.task_name !== task.function) like.task_name = task.task_name;
     for (const name of ['timeout', 'repeats', 'period', 'cronline', 'timezone',
-        'priority', 'tags', 'retry_failed'])
+        'priority', 'tags', 'limits', 'retry_failed'])
         if (task[name]) like[name] = task[name];
     sessionStorage.setItem('stint.like', JSON.stringify(like));
     location.hash = '#/queue?like=1';

@@ -41,6 +41,43 @@ export async function groups(browser) {
     await page.context().close();
 }
 
+export async function limits(browser) {
+    const page = await open(browser, '#/groups/side');
+    const set = dialog(page).getByRole('button', {name: 'Set'});
+    const row = page.getByRole('row').filter({hasText: 'api/acme'});
+    await page.getByRole('button', {name: 'Limit…'}).click();
+    await dialog(page).getByLabel('Name').fill('api/acme');
+    await dialog(page).getByLabel('May start', {exact: true}).fill('7');
+    expect(/status of 4.*limits/);
+    await set.click();
+    await dialog(page).getByText('a rate needs a time').waitFor();
+    await dialog(page).getByLabel('Within').fill('1.5');
+    await set.click();
+    await row.getByRole('button', {name: 'Change'}).click();
+    await dialog(page).getByLabel('May run at once').fill('42');
+    await shot(page, 'dialog-limit');
+    await set.click();
+    await row.getByText('42').waitFor();
+    const [{running, rate, per}] = (await api('GET', '/groups/side/limits')).limits;
+    equal('a limit is set and changed', [42, 7, 1.5], [running, rate, per]);
+    await row.getByRole('button', {name: 'Delete'}).click();
+    await dialog(page).getByRole('button', {name: 'Delete'}).click();
+    await row.waitFor({state: 'detached'});
+    equal('and deleted', [], (await api('GET', '/groups/side/limits')).limits);
+
+    const {id} = await api('POST', '/tasks', {function: 'echo', unique: 'k', disabled: true});
+    await go(page, '#/queue', 'Queue a task');
+    await page.locator('[name="function"]').fill('echo');
+    await page.getByLabel('Limits').fill('api/acme, gpu');
+    await page.getByLabel('Unique key').fill('k');
+    await page.getByLabel('If a task has the key').selectOption('replace');
+    await page.getByRole('button', {name: 'Queue it'}).click();
+    await toast(page, `Task ${id} has the key, and was replaced.`);
+    equal('a task names limits', ['api/acme', 'gpu'], (await api('GET', `/tasks/${id}`)).limits);
+    await clean(page, 'limits');
+    await page.context().close();
+}
+
 export async function charts(browser) {
     const page = await open(browser, '#/');
     const plot = page.getByRole('slider').first();

@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: MIT */
+/* The limits of a group: a table, and a form that sets one. */
+import {h, toast} from './dom.js';
+import {call, get, remove, seg} from './api.js';
+import {confirm, open} from './dialog.js';
+import {count, duration} from './format.js';
+import {button, field, fieldErrors, text} from './parts.js';
+import {Table} from './table.js';
+
+const VALUES = {running: 'May run at once', rate: 'May start', per: 'Within, s',
+    burst: 'May start at once', waiting: 'May wait'};
+
+/* Resolves when the limit is set, or the form was left. */
+function edit(path, was) {
+    return open('Set a limit', (close) => {
+        const wrong = h('p', {class: 'notice bad', role: 'alert', hidden: true});
+        const limit = h('input', {name: 'limit', required: true, autocomplete: 'off',
+            spellcheck: 'false', value: was.limit});
+        const inputs = Object.keys(VALUES).map((name) => h('input', {name,
+            type: 'number', min: 0, step: name === 'per' ? 'any' : 1,
+            value: String(was[name] ?? '')}));
+        const submit = async (e) => {
+            e.preventDefault();
+            const given = inputs.filter((input) => input.value !== '')
+                .map((input) => [input.name, input.valueAsNumber]);
+            try {
+                if (given.length === 0) throw new Error('Fill in at least one value.');
+                await call('PUT', `/api/v1${path}`,
+                    {body: {limit: limit.value.trim(), ...Object.fromEntries(given)}});
+                toast('The limit is set.');
+                close(true);
+            } catch (problem) {
+                fieldErrors(limit.form, problem.errors ?? {});
+                wrong.hidden = false;
+                wrong.textContent = problem.message;
+            }
+        };
+        return [h('form', {method: 'dialog', on: {submit}}, wrong,
+            h('p', null, 'An empty field keeps its value. 0 means no limit.'),
+            h('div', {class: 'fields'}, field('Name', limit, {hint: 'NAME or NAME/KEY'}),
+                inputs.map((input) => field(VALUES[input.name], input))),
+            h('div', {class: 'row end'},
+                h('button', {type: 'button', on: {click: () => close(null)}}, 'Cancel'),
+                h('button', {type: 'submit', class: 'main'}, 'Set')))];
+    });
+}
+
+async function forget(path, {limit}) {
+    if (await confirm(`Delete the limit ${limit}?`,
+        'Tasks that wait for it may start at once.', 'Delete', {danger: true}))
+        await remove(path, {limit});
+}
+
+/* Returns the card, which is hidden while no limit is set, and the button that
+ * adds one. */
+export function limits(ctx, group) {
+    const path = `/groups/${seg(group)}/limits`;
+    const counted = (label, name, cls = 'num') => ({label, class: cls,
+        cell: (l) => count(l[name])});
+    const act = (label, fn, l, props) => button(label, 'admin', async () => {
+        await fn(path, l);
+        await look();
+    }, props);
+    const table = new Table('Limits; a name without a key counts only tasks without one', [
+        {label: 'Limit', head: true, cell: (l) => text(l.limit)},
+        counted('May run', 'running'),
+        {label: 'May start', class: 'num', cell: (l) => (l.rate
+            ? `${count(l.rate)} in ${duration(l.per)}` : count(l.rate))},
+        counted('At once', 'burst', 'num opt'),
+        counted('May wait', 'waiting', 'num opt'),
+        counted('Running', 'tasks_running'),
+        counted('Waiting', 'tasks_waiting'),
+        {say: 'Actions', cell: (l) => h('div', {class: 'row'},
+            act('Change…', edit, l), act('Delete', forget, l, {class: 'danger'}))},
+    ], {key: (l) => l.limit, shownCaption: true});
+    const card = h('div', {class: 'card flush', hidden: true}, table.node);
+    async function look() {
+        const told = await get(path, null, ctx.signal);
+        table.show(told.limits.sort((a, b) => a.limit.localeCompare(b.limit)));
+        card.hidden = told.limits.length === 0;
+    }
+    ctx.every(5000, look);
+    return {card, add: act('Limit…', edit, {limit: ''})};
+}
