@@ -42,6 +42,7 @@ find_package(PkgConfig REQUIRED)
 pkg_check_modules(hiredis REQUIRED IMPORTED_TARGET hiredis)
 pkg_check_modules(libevent REQUIRED IMPORTED_TARGET libevent)
 pkg_check_modules(jansson REQUIRED IMPORTED_TARGET jansson)
+pkg_check_modules(seal REQUIRED IMPORTED_TARGET libcrypto>=1.1.1 libzstd>=1.4)
 # TLS: where hiredis has it (since 1.0).
 pkg_check_modules(hiredis_ssl IMPORTED_TARGET hiredis_ssl)
 pkg_check_modules(openssl IMPORTED_TARGET openssl>=1.1.1)
@@ -151,6 +152,8 @@ add_library(stintcore OBJECT
   core/redis/store_sync.c
   core/task/changes.c
   core/task/durability.c
+  core/task/keyring.c
+  core/task/seal.c
   core/task/task.c
   core/task/task_fields.c
   core/task/task_name.c
@@ -231,7 +234,7 @@ target_include_directories(stintcore PUBLIC
   $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/core>)
 target_link_libraries(stintcore
   PUBLIC PkgConfig::hiredis PkgConfig::libevent PkgConfig::jansson
-         ${CMAKE_DL_LIBS}
+         PkgConfig::seal ${CMAKE_DL_LIBS}
   PRIVATE stint_build)
 
 set(stint_tls_libraries)
@@ -292,6 +295,7 @@ add_library(stintworker OBJECT
   worker/held/execute.c
   worker/held/held.c
   worker/held/outcome.c
+  worker/held/sealed.c
   worker/run/grant.c
   worker/run/account.c
   worker/run/capture.c
@@ -508,6 +512,8 @@ endif()
 pkg_check_modules(ncursesw IMPORTED_TARGET ncursesw)
 add_executable(stint-cli
   core/task/changes.c # libstint's own are hidden
+  core/task/keyring.c
+  core/task/seal.c
   core/text/json_text.c
   core/text/log.c
   core/text/text_file.c
@@ -536,6 +542,7 @@ add_executable(stint-cli
   client/cli/cmd_fsck.c
   client/cli/cmd_graph.c
   client/cli/cmd_group.c
+  client/cli/cmd_key.c
   client/cli/cmd_limit.c
   client/cli/cmd_library.c
   client/cli/cmd_list.c
@@ -577,7 +584,7 @@ add_executable(stint-cli
   client/cli/top_panes.c
   client/cli/top_view.c)
 target_link_libraries(stint-cli PRIVATE
-  stint stinthttp PkgConfig::jansson stint_build m)
+  stint stinthttp PkgConfig::jansson PkgConfig::seal stint_build m)
 if(ncursesw_FOUND)
   target_sources(stint-cli PRIVATE
     client/cli/top_screen.c client/cli/top_curses.c)

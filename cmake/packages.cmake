@@ -116,7 +116,7 @@ stint_package(python3 NAME python3-stint SECTION python ARCHITECTURE all
   DESCRIPTION "${stint_what}
 This is the package for Python 3: tasks in Python, and a client."
   DEPENDS "python3 (>= 3.9)"
-  RECOMMENDS python3-redis)
+  RECOMMENDS python3-redis python3-cryptography python3-zstandard)
 file(WRITE ${PROJECT_BINARY_DIR}/control/python3/postinst "#!/bin/sh
 set -e
 if command -v py3compile >/dev/null; then py3compile -p python3-stint; fi

@@ -65,6 +65,8 @@
 #define FUNCTIONS_MAX       256           /* functions */
 #define CONCURRENCY_MAX     1000          /* `concurrency` */
 #define PREFETCH_MAX        1000          /* `prefetch` */
+#define KEYRING_MAX         8             /* keys in `STINT_KEY_FILE`: it asks
+                                             for each function with each */
 
 /* ---- Manual: groups ------------------------------------------------------- */
 
@@ -76,6 +78,9 @@
 /* ---- Within --------------------------------------------------------------- */
 
 #define PAYLOAD_BYTES_MAX   (1024 * 1024) /* a task with all that it has */
+#define SEAL_PLAIN_BYTES    2048          /* more are compressed */
+#define SEAL_BYTES_MAX      (4 * 1024 * 1024) /* decompressed: more than any
+                                             task or run has */
 #define PARTS_SUFFIX_MAX    4             /* "~255" behind a group's name */
 #define HELD_MAX            5000          /* tasks a worker holds, all told */
 #define RUN_FILES           5             /* open files of a program that runs:

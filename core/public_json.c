@@ -134,6 +134,8 @@ json_t *task_json(const struct stint_status *t, const struct task_json *how)
     json_put(o, "group_name", json_of_text(t->group_name));
     json_put(o, "status", json_of_text(t->status));
     payload_put(how, o, t);
+    if (t->locked)
+        json_put(o, "locked", json_of_text(t->locked));
     json_put(o, "start_time", json_of_time(t->start_time_ms));
     json_put(o, "stop_time", json_of_time(t->stop_time_ms));
     json_put(o, "next_run_time", json_of_time(t->next_run_time_ms));

@@ -8,7 +8,8 @@
 -- it holds a suspect already; an r: it rests, and takes no parts of broadcasts
 -- either; behind another blank, for how many of these it has room (absent: for all)
 -- ARGV[6] to prefetch
--- ARGV[7...] functions the worker knows
+-- ARGV[7...] functions the worker knows; and FUNCTION@KEY for each with each of
+-- its keys
 -- Returns now_us, when the next is due (ms, 0: none), 1 if more is due now,
 -- then three a task: id, state record, task
 -- Refuses: LEASE
@@ -156,9 +157,11 @@ end
 
 local last_known, last_mark -- most tasks are of the function of the one before
 
--- Where its runs are counted, or nil: the worker does not know it.
-local function is_known(task)
-    if not last_mark or find(task, last_mark, 1, true) ~= 1 then
+-- Where its runs are counted, or nil: the worker does not know it, or lacks its key.
+local function is_known(task, r)
+    if r and r.seal and not known[asked_as(r, task)] then
+        return nil
+    elseif not last_mark or find(task, last_mark, 1, true) ~= 1 then
         local fn = function_of(task)
         last_known, last_mark = known[fn], fn .. ' '
         if last_known == true then
@@ -180,7 +183,7 @@ for _, id in ipairs(is_plain and {} or due_parts(
     end
     put(w, 'ZREM', cast, id)
     if r and r.status == 'QUEUED' then
-        local t = is_known(task)
+        local t = is_known(task, r)
         if t then
             reply[#reply + 1] = id
             reply[#reply + 1] = take(id, r, nil, t, true)
@@ -219,7 +222,7 @@ local function hand_out(id, score, text, task)
         tell_as(w, verb)
         more = true
     else
-        local t = is_known(task)
+        local t = is_known(task, r)
         if t and r and r.limits and r.parked then -- it waits for its limits first
             r.parked = nil
             requeue(w, id, r, r.next, task)

@@ -59,7 +59,7 @@ local LARGE = 2048          -- bytes: a batch of smaller ones is never too much
 
 local FIELDS = {'begin', 'expire', 'repeats', 'period', 'drift', 'retry',
                 'delay', 'backoff', 'cap', 'level', 'disabled', 'ttl',
-                'discard', 'crashes', 'cron', 'anyway', 'cast', 'run',
+                'discard', 'crashes', 'cron', 'anyway', 'cast', 'seal', 'run',
                 'failed', 'lost', 'away', 'calm', 'parked', 'parents', 'wait',
                 'kids', 'stopping', 'live', 'parts', 'open', 'ran', 'bad',
                 'gone', 'blame', 'match', 'of', 'again', 'born', 'onward',
@@ -70,7 +70,7 @@ for i = 1, #FIELDS do
     KNOWN[FIELDS[i]] = 1
 end
 -- Those that queue_task may be asked for.
-local RULES_ASKED = {repeats = 1, period = 1, drift = 1, retry = 1, delay = 1,
+local RULES_ASKED = {seal = 1, repeats = 1, period = 1, drift = 1, retry = 1, delay = 1,
                      backoff = 1, cap = 1, level = 1, disabled = 1, ttl = 1,
                      discard = 1, crashes = 1, cron = 1, anyway = 1, cast = 1,
                      begin = 1, onward = 1, hold = 1, dup = 1}
@@ -212,6 +212,13 @@ local function function_of(task)
     return sub(task, 1, (find(task, ' ', 1, true) or 1) - 1)
 end
 
+-- The name by which workers ask for a task: its function; FUNCTION@KEY if it is
+-- encrypted. So a worker without the key, also an old one, parks it for others.
+local function asked_as(r, task)
+    local fn = match(function_of(task), '^[^@]*') -- it may be from a set's name
+    return r.seal and format('%s@%s', fn, r.seal) or fn
+end
+
 -- When it is too late to begin a run (ms), or a false value: it never is.
 local function deadline(r)
     return not r.late and r.expire and tonumber(r.expire)
@@ -232,7 +239,7 @@ local function shelf(base, r, task)
     end
     local level = r.level or '0'
     if r.parked then
-        level = level .. ':' .. function_of(task)
+        level = format('%s:%s', level, asked_as(r, task))
     elseif r.lost then
         return base .. ':suspects'
     elseif level == '0' then
@@ -526,7 +533,7 @@ local function requeue(w, id, r, due, task, turn)
     save(w, id, r)
     if not r.disabled and not r.wait and not r.of
         and (not r.limits or r.slot or r.parked) then
-        wake(w, due, r.parked and function_of(task)
+        wake(w, due, r.parked and asked_as(r, task)
              or r.lost and not r.cast and SUSPECTS)
     end
 end

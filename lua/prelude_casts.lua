@@ -109,7 +109,7 @@ local function make_parts(w, id, r, task, workers, now)
                   next = now, start = 0, stop = 0, of = id, retry = r.retry,
                   delay = r.delay, backoff = r.backoff, cap = r.cap,
                   period = r.period, cron = r.cron, discard = r.discard,
-                  parents = r.parents}
+                  parents = r.parents, seal = r.seal}
     if r.cron and tonumber(r.begin or 0) > now then
         part.begin = r.begin -- no match before it
     end

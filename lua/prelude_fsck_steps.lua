@@ -26,7 +26,7 @@ local function check_home(f, id, r, task)
         end
         if r.status == 'QUEUED' and not r.disabled and not r.wait
             and not r.of and (not r.limits or r.slot or r.parked) then
-            wake(w, r.next, r.parked and function_of(task)
+            wake(w, r.next, r.parked and asked_as(r, task)
                  or r.lost and not r.cast and SUSPECTS)
         end
     end

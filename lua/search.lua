@@ -4,7 +4,8 @@
 -- ahead of it comes again; one that moves behind it is missed.
 -- What is looked for in a payload is looked for in its bytes, and only where
 -- these say for certain that it is not there the task is left out: no escaped
--- character (\) and no such text. The caller decides on what it has decoded.
+-- character (\), nothing encrypted and no such text.
+-- The caller decides on what it has decoded.
 -- FLAGS: no-writes
 -- ARGV[3] look at so many  ARGV[4] cursor ('' at first)
 -- ARGV[5] states, with blanks ('': all); with WAITING: of those that are QUEUED
@@ -70,6 +71,7 @@ end
 -- May the text (lower case) be in those bytes?
 local function may_have(bytes_of, text)
     return #bytes_of > SMALL or find(bytes_of, '\\', 1, true)
+        or find(bytes_of, '"sealed":"', 1, true)
         or find(string.lower(bytes_of), text, 1, true)
 end
 

@@ -438,6 +438,7 @@ set(system_tests
   test_rotation
   test_sbom
   test_scheduling_doc
+  test_seal
   test_sentinel
   test_spool
   test_stop
@@ -511,6 +512,7 @@ set(node_tests
   cluster
   json
   readme
+  seal
   vectors
   worker)
 if(NODE_PROGRAM)
@@ -566,6 +568,7 @@ set(python_tests
   test_client
   test_package
   test_readme
+  test_seal
   test_vectors)
 foreach(name IN LISTS python_tests)
   if(PYTHON_PROGRAM)

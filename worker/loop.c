@@ -3,6 +3,7 @@
  * tell it to stop or to reload, and its end. */
 #include <event2/event.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "err.h"
@@ -24,6 +25,29 @@ static int64_t access_tick(stint_worker *sw)
     return next;
 }
 
+/* Follows the key file, about once a heartbeat. While the file cannot be read,
+ * the old keys stay. */
+static void keys_tick(stint_worker *sw, int64_t now_ms)
+{
+    struct worker *w = &sw->w;
+    struct stint_err err = {0};
+    struct keyring keys;
+    if (w->keys.n == 0 || now_ms < sw->keys_mono_ms)
+        return;
+    sw->keys_mono_ms = now_ms + w->times.heartbeat_ms / 2;
+    if (task_keys_load(&keys, &err) < 0)
+        log_warn(&sw->log, log_event("keys"), log_text("error", err.text));
+    if (keys.n > 0 && memcmp(&keys, &w->keys, sizeof(keys)) != 0) {
+        w->keys = keys;
+        log_info(&sw->log, log_event("keys"), log_n("keys", (int64_t)keys.n),
+                 log_n("encrypts", keys.at[0].id));
+        wakeups_stop(w); /* it waits for other names now */
+        for (int i = 0; i < w->groups.n; i++)
+            w->groups.at[i].is_hungry = 1;
+    }
+    keyring_close(&keys);
+}
+
 /* Sets the timer to the microsecond: rounded to milliseconds it would come a
  * tick of the clock too late. */
 static void timer_set(stint_worker *sw, int64_t next_ms)
@@ -40,7 +64,9 @@ static void timer_set(stint_worker *sw, int64_t next_ms)
 
 static void loop_tick(stint_worker *sw)
 {
-    int64_t next = worker_tick(&sw->w, clock_mono_ms());
+    int64_t now_ms = clock_mono_ms();
+    keys_tick(sw, now_ms);
+    int64_t next = worker_tick(&sw->w, now_ms);
     next = sooner(next, announce_tick(sw, clock_mono_ms()));
     if (sw->w.stop.phase == WORKER_GONE) {
         event_active(sw->end, EV_TIMEOUT, 0);

@@ -95,7 +95,7 @@ static int options_read(stint_worker *sw, const struct stint_worker_options *o,
         return err_set(err, STINT_INVALID, "max_empty_runs must be >= 0");
     w->empty.max = o->max_empty_runs;
     name_make(sw, o->name);
-    if (options_keep(sw, o, err) < 0)
+    if (options_keep(sw, o, err) < 0 || task_keys_load(&w->keys, err) < 0)
         return -1;
     w->config = sw->config = config_build(sw, err);
     return w->config != NULL ? groups_make(w, err) : -1;
@@ -257,6 +257,7 @@ void stint_worker_free(stint_worker *sw)
     free(sw->config_path);
     free(sw->w.groups.at);
     awaited_close(&sw->w.drain);
+    keyring_close(&sw->w.keys);
     free(sw->url);
     free(sw->name_space);
     free(sw);

@@ -90,6 +90,7 @@ struct stint_worker {
     int has_warned;                /* of Redis's settings */
 
     /* Executors: executors.c */
+    int64_t keys_mono_ms;      /* when to read the key file again */
     struct grant access;       /* of runs to Redis */
     struct children *children; /* NULL: none */
     int guard_fd;

@@ -74,6 +74,7 @@ struct held {
     size_t text_cap;
     const char *queued; /* in text */
     char *json;         /* the task for programs; owned, or NULL */
+    char *locked;       /* why it cannot be decrypted; owned, or NULL */
     char traceparent[TRACEPARENT_LEN + 1];
     struct held_parents parents;
     int is_cast;          /* a run of a broadcast */
@@ -327,6 +328,7 @@ struct worker {
     int log_runs;                   /* log the start and the end of each */
     int is_disabled;                /* it takes nothing new */
     int64_t reload_mono_ms;         /* when SIGHUP last came; 0: never */
+    struct keyring keys;            /* of STINT_KEY_FILE, as last read */
     struct worker_driver driver;
     struct worker_clock clock;
     struct worker_times times;

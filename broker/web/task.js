@@ -205,7 +205,7 @@ class View {
             task.error && shownText(task.error), 'error'));
         this.put('facts', {...task, output: '', runs: '', at: Math.floor(Date.now() / 5000)},
             () => allFacts(task));
-        this.put('args', task.args, () => (task.args === null || task.args?.length > 0)
+        this.put('args', task.args, () => task.args?.length > 0
             && block('Arguments', pretty(task.args)));
         this.put('vars', task.vars, () => Object.keys(task.vars ?? {}).length > 0
             && block('Named arguments', pretty(task.vars)));
@@ -234,7 +234,7 @@ class View {
                 if (name === 'delete') location.hash = '#/tasks';
                 else await this.look();
             }, {class: ACTIONS[name].danger ? 'danger' : ''})),
-        button('Queue again…', 'queue', () => again(task))];
+        task.args !== null && button('Queue again…', 'queue', () => again(task))];
     }
 
     async look() {

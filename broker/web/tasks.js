@@ -17,6 +17,7 @@ const keyOf = (task) => `${task.group_name}/${task.id}`;
 
 /* What is passed to a task, in a line. */
 function payload(task) {
+    if (task.locked && task.args === null) return '(encrypted)';
     const parts = [];
     if (task.args?.length) parts.push(JSON.stringify(task.args));
     if (task.vars && Object.keys(task.vars).length)

@@ -123,6 +123,7 @@ static void status_print(const struct common *common,
     field_print("group_name", t->group_name);
     field_print("status", t->status);
     field_print("reason", t->reason);
+    field_print("locked", t->locked);
     field_print("args", t->args);
     field_print("vars", t->vars);
     if (strcmp(t->tags, "[]"))

@@ -174,6 +174,8 @@ static int follow_end(struct follow *f, const struct stint_status *t,
     bool completed = !strcmp(t->status, "COMPLETED");
     line_close(f);
     fflush(stdout);
+    if (outputs && t->locked)
+        message("%s: %s", t->id, t->locked);
     if (outputs && !completed)
         message("%s: %s%s%s", t->id, t->status, *t->reason ? ": " : "",
                 t->reason);

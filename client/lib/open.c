@@ -31,6 +31,10 @@ static int settings_read(struct client_settings *to,
                          const struct stint_options *full,
                          struct stint_err *err)
 {
+    struct keyring keys; /* a wrong file is told now, not at the first task */
+    if (task_keys_load(&keys, err))
+        return -1;
+    keyring_close(&keys);
     *to = (struct client_settings){.name_space = full->name_space};
     if (to->name_space == NULL)
         to->name_space = "stint";

@@ -242,7 +242,8 @@ static int json_has(const char *json, const char *text)
     json_t *v = json_read(json, strlen(json), JSON_DECODE_ANY, NULL);
     if (v == NULL)
         return errno == ENOMEM ? -1 : 0;
-    int has = tree_has(v, text, JSON_DEPTH_MAX + 1);
+    /* null stands for arguments that cannot be decrypted. */
+    int has = json_is_null(v) ? 0 : tree_has(v, text, JSON_DEPTH_MAX + 1);
     json_decref(v);
     return has;
 }

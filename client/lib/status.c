@@ -14,6 +14,7 @@
 #include "err.h"
 #include "parts.h"
 #include "redis/part.h"
+#include "task/seal.h"
 #include "text/json_text.h"
 
 /* ---- A status and the memory of its strings ----------------------------- */
@@ -50,12 +51,25 @@ static const char *box_printf(struct status_box *b, const char *fmt, ...)
     return box_keep(b, text, strlen(text));
 }
 
-/* Text as JSON; NULL: it is none, or b->failed. */
+/* Decrypts o. -1: the status says why it cannot. */
+static int box_unseal(struct status_box *b, const char *context, json_t *o)
+{
+    char why[KEYRING_WHY];
+    if (seal_open(NULL, context, o, why) == 0)
+        return 0;
+    b->failed |= errno == ENOMEM;
+    if (b->pub.locked == NULL)
+        b->pub.locked = box_keep(b, why, strlen(why));
+    return -1;
+}
+
+/* What a run left, as JSON; NULL: it is none, or b->failed. */
 static json_t *box_load(struct status_box *b, const char *text, size_t len)
 {
     json_t *v = json_read(text, len, 0, NULL);
     if (v == NULL && errno == ENOMEM)
         b->failed = 1;
+    box_unseal(b, "", v);
     return v;
 }
 
@@ -339,6 +353,9 @@ static const char *queued_reason(struct status_box *b,
     if (st->waits > 0)
         return box_printf(b, "waits for %" PRId64 " task%s", st->waits,
                           st->waits == 1 ? "" : "s");
+    if (st->parked && st->seal != 0)
+        return box_printf(b, "no worker here knows %s and has key %" PRId64,
+                          b->pub.function, st->seal);
     if (st->parked)
         return box_printf(b, "no worker here knows %s", b->pub.function);
     if (st->next_ms > now_ms) {
@@ -429,10 +446,11 @@ static void status_task(struct status_box *b, const struct task_state *st,
     p->function = s != NULL ? s : "";
     s = box_string(b, json_object_get(o, "task_name"));
     p->task_name = s != NULL ? s : p->function;
+    int is_locked = box_unseal(b, p->function, o) < 0;
     s = box_json(b, json_object_get(o, "args"));
-    p->args = s != NULL ? s : "[]";
+    p->args = s != NULL ? s : is_locked ? "null" : "[]";
     s = box_json(b, json_object_get(o, "vars"));
-    p->vars = s != NULL ? s : "{}";
+    p->vars = s != NULL ? s : is_locked ? "null" : "{}";
     s = box_json(b, json_object_get(o, "tags"));
     p->tags = s != NULL ? s : "[]";
     p->traceparent = box_string(b, json_object_get(o, "traceparent"));

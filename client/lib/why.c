@@ -310,7 +310,13 @@ static void why_queued(struct explaining *e)
     /* Nobody to run it is worth knowing before it is due, too. */
     if (due && *e->limit != '\0')
         why_limit(e);
-    if (why_workers(e) && due && *e->limit == '\0')
+    int lacks_key = e->st.parked && e->st.seal != 0;
+    if (lacks_key)
+        say(e,
+            "It is encrypted, and waits for a worker with key %" PRId64
+            " in its STINT_KEY_FILE.",
+            e->st.seal);
+    if (why_workers(e) && !lacks_key && due && *e->limit == '\0')
         why_turn(e);
 }
 

@@ -148,6 +148,8 @@ export interface TaskStatus extends KeptOptions {
     times_failed: number;
     worker: string;
     reason: string;
+    /** Why args, vars or what runs left cannot be decrypted, and are null. */
+    locked?: string;
     /** Of a RUNNING task that says how far it is. */
     progress?: {percent: number | null; text: string};
     /** With `output`. */

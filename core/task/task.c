@@ -13,6 +13,7 @@
 #include "bounds.h"
 #include "err.h"
 #include "redis/part.h"
+#include "seal.h"
 #include "sized.h"
 #include "task_fields.h"
 #include "text/buf.h"
@@ -74,9 +75,10 @@ static void rule_level(struct rules *r, int64_t priority, int immediate)
     rule_add(r, "level", text);
 }
 
-/* key: its unique key; "": none. -1: out of memory. */
+/* key: its unique key; "": none. seal: the id of the key that encrypts it; 0:
+ * none. -1: out of memory. */
 static int task_write_rules(struct stint_task *t, const struct task_fields *f,
-                            const char *key)
+                            const char *key, int64_t seal)
 {
     char text[RULES_CAP] = "";
     struct rules r = {text, 0, sizeof(text)};
@@ -100,6 +102,7 @@ static int task_write_rules(struct stint_task *t, const struct task_fields *f,
              f->on_dependency != NULL && strcmp(f->on_dependency, "run") == 0,
              0);
     rule_i64(&r, "cast", f->broadcast, 0);
+    rule_i64(&r, "seal", seal, 0);
     rule_i64(&r, "onward",
              f->on_failure != NULL ? strcmp(f->on_failure, "next") == 0
                                    : f->cronline != NULL,
@@ -128,7 +131,7 @@ static json_t *durability_json(const struct durability *d)
                         : json_sprintf("replicas=%d", d->replicas);
 }
 
-static json_t *task_rest(const struct task_fields *f)
+static json_t *task_arguments(const struct task_fields *f)
 {
     json_t *rest = json_object();
     int bad = rest == NULL;
@@ -136,6 +139,31 @@ static json_t *task_rest(const struct task_fields *f)
         bad |= json_object_set(rest, "args", f->args);
     if (!bad && json_object_size(f->vars) > 0)
         bad |= json_object_set(rest, "vars", f->vars);
+    if (bad)
+        json_decref(rest);
+    return bad ? NULL : rest;
+}
+
+/* Takes the arguments, and returns them encrypted; NULL: out of memory. Those
+ * that are too big stay as they are, to be refused. */
+static json_t *task_seal(const struct stint_task *t, const struct keyring *keys,
+                         json_t *arguments)
+{
+    char *json = arguments != NULL ? json_write(arguments, JSON_COMPACT) : NULL;
+    json_t *o = NULL;
+    if (json != NULL && strlen(json) > ARGS_BYTES_MAX)
+        o = json_incref(arguments);
+    else if (json != NULL)
+        o = seal_make(keys, t->function, t->id, json);
+    free(json);
+    json_decref(arguments);
+    return o;
+}
+
+/* Takes the arguments, and adds the options. NULL: out of memory. */
+static json_t *task_rest(const struct task_fields *f, json_t *rest)
+{
+    int bad = rest == NULL;
     if (!bad && f->task_name && strcmp(f->task_name, f->function) != 0)
         bad |=
             json_object_set_new(rest, "task_name", json_string(f->task_name));
@@ -188,9 +216,11 @@ static int task_copy_texts(struct stint_task *t, const struct task_fields *f)
     return 0;
 }
 
-static int task_write_text(struct stint_task *t, const struct task_fields *f)
+static int task_write_text(struct stint_task *t, const struct task_fields *f,
+                           const struct keyring *keys)
 {
-    json_t *rest = task_rest(f);
+    json_t *rest = task_arguments(f);
+    rest = task_rest(f, keys->n > 0 ? task_seal(t, keys, rest) : rest);
     char *json = rest != NULL ? json_write(rest, JSON_COMPACT) : NULL;
     size_t name_len = strlen(f->function);
     size_t json_len = json != NULL ? strlen(json) : 0;
@@ -208,21 +238,25 @@ static int task_write_text(struct stint_task *t, const struct task_fields *f)
 
 /* "": it has none. -1: out of memory. */
 static int task_find_key(char key[static STINT_ID_LEN + 1],
-                         const struct task_fields *f)
+                         const struct task_fields *f,
+                         const struct keyring *keys)
 {
     *key = '\0';
     if (f->unique != NULL && *f->unique != '\0')
         snprintf(key, STINT_ID_LEN + 1, "%s", f->unique);
     else if (f->unique != NULL || f->hold_ms > 0)
-        return unique_key_make(key, f->function, f->args, f->vars);
+        return unique_key_make(key, f->function, f->args, f->vars) ||
+                       (keys->n > 0 && seal_digest(keys, key))
+                   ? -1
+                   : 0;
     return 0;
 }
 
 static int task_fill(struct stint_task *t, const struct task_fields *f,
-                     struct stint_err *err)
+                     const struct keyring *keys, struct stint_err *err)
 {
     char key[STINT_ID_LEN + 1];
-    if (task_write_text(t, f) || task_copy_texts(t, f) || task_find_key(key, f))
+    if (task_copy_texts(t, f) || task_find_key(key, f, keys))
         return err_set(err, STINT_NOMEM, "out of memory");
     t->durability = f->durability;
     if (f->id != NULL)
@@ -239,9 +273,19 @@ static int task_fill(struct stint_task *t, const struct task_fields *f,
         time_write(t->start, &f->start_time);
     if (f->stop_time.given)
         time_write(t->stop, &f->stop_time);
-    return task_write_rules(t, f, key)
+    return task_write_text(t, f, keys) ||
+                   task_write_rules(t, f, key, keys->at[0].id)
                ? err_set(err, STINT_NOMEM, "out of memory")
                : 0;
+}
+
+int task_keys_load(struct keyring *keys, struct stint_err *err)
+{
+    char why[KEYRING_WHY];
+    if (keyring_load(keys, keyring_path(), why) == 0)
+        return 0;
+    return err_set(err, errno == ENOMEM ? STINT_NOMEM : STINT_SYSTEM, "%s",
+                   why);
 }
 
 /* Says in err what errors says at length. */
@@ -271,13 +315,17 @@ static struct stint_task *task_from_object(json_t *object,
         err_set(err, STINT_NOMEM, "out of memory");
         return NULL;
     }
-    if (task_fill(t, &f, err)) {
+    struct keyring keys;
+    rc = task_keys_load(&keys, err) || task_fill(t, &f, &keys, err);
+    int is_sealed = keys.n > 0;
+    keyring_close(&keys);
+    if (rc) {
         stint_task_free(t);
         return NULL;
     }
     if (t->text_len - strlen(t->function) - 1 > ARGS_BYTES_MAX) {
-        errors_add(errors, "args", "too big: with vars more than %d bytes",
-                   ARGS_BYTES_MAX);
+        errors_add(errors, "args", "too big: with vars more than %d bytes%s",
+                   ARGS_BYTES_MAX, is_sealed ? ", plain or encrypted" : "");
         errors_sum_up(errors, err);
         stint_task_free(t);
         return NULL;

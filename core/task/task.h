@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* A task before it is queued, and all else of tasks: their names, their
- * durability, and what Redis keeps of them. No I/O. */
+ * durability, and what Redis keeps of them. No I/O but for the key file. */
 #ifndef STINT_CORE_TASK_H
 #define STINT_CORE_TASK_H
 
@@ -10,6 +10,7 @@
 #include <stint/stint.h>
 
 #include "durability.h"
+#include "keyring.h"
 #include "task_name.h"
 #include "task_state.h"
 
@@ -40,6 +41,9 @@ struct stint_task {
                        of args, vars, task_name, timeout… or "{}"; owned */
     size_t text_len;
 };
+
+/* Reads the keys of STINT_KEY_FILE, if that is set. Errors: SYSTEM, NOMEM. */
+int task_keys_load(struct keyring *keys, struct stint_err *err);
 
 /* Reads the next parent, "ID" or "GROUP/ID". *at begins as task->depends. 0:
  * there are no more. */

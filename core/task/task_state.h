@@ -31,6 +31,7 @@ struct task_state {
     int64_t period_ms;  /* 60000 */
     int64_t repeats;    /* 1 */
     int priority, immediate;
+    int64_t seal; /* the id of the key that encrypts it; 0: none */
     int prevent_drift, disabled, parked, discard;
     int cron, cast, live, stopping;
     int anyway;             /* it runs however its parents ended */

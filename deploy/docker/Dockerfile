@@ -3,6 +3,7 @@
 #   docker build -t stint -f deploy/docker/Dockerfile .
 #   docker run -e STINT_URL=redis://redis -v ./worker.json:/etc/stint/worker.json stint
 #   docker run … stint broker --listen 0.0.0.0:7420 --token-file /run/secrets/tokens
+# To encrypt payloads, mount a key file: -e STINT_KEY_FILE=/run/secrets/keys
 # The programs that tasks run have to be in the image, too: build FROM stint.
 # Redis is another container; there is none in this one.
 

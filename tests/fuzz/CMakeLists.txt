@@ -16,6 +16,7 @@ set(fuzz_targets
   record
   reply
   rule
+  seal
   task
   template
   terminal

@@ -28,7 +28,7 @@ target_include_directories(sim_fleet PRIVATE
   ${PROJECT_SOURCE_DIR}/tests/script)
 target_link_libraries(sim_fleet PRIVATE
   PkgConfig::hiredis PkgConfig::libevent PkgConfig::jansson ${CMAKE_DL_LIBS}
-  ${stint_tls_libraries} m stint_build stintmemory)
+  PkgConfig::seal ${stint_tls_libraries} m stint_build stintmemory)
 
 # Thousands of small seeds in a few seconds, some large ones, and some on a real
 # redis-server, too; with sanitizers fewer. By hand: tests/sim/run --seeds N.

@@ -10,7 +10,7 @@ here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 NOOP_MODULE=${NOOP_MODULE:-$(dirname "$STINT")/tests/noop.so}
 tmp=$(mktemp -d "${TMPDIR:-/tmp}/stint-test.XXXXXX")
 export STINT_HOME=$tmp/home
-unset STINT_URL
+unset STINT_URL STINT_KEY_FILE
 mkdir "$STINT_HOME"
 pids=()     # processes of ours still to be ended
 checks=0

@@ -55,7 +55,7 @@ for name in $names; do
 done
 has_field "$library" Provides libstint0
 has_field "$library" Section libs
-for part in libc6 libevent libhiredis libjansson; do
+for part in libc6 libevent libhiredis libjansson libssl libzstd; do
     has_field "$library" Depends "$part"
 done
 has_field libstint-dev Depends "$library (= $version-1)"

@@ -15,7 +15,7 @@ s = json.load(open(sys.argv[1]))
 names = {p["name"]: p["versionInfo"] for p in s["packages"]}
 assert s["spdxVersion"] == "SPDX-2.3"
 assert "stint" in names, names
-for word in ("hiredis", "libevent", "libjansson", "libc6"):
+for word in ("hiredis", "libevent", "libjansson", "libssl", "libzstd", "libc6"):
     found = [n for n in names if n.startswith(word) or
              n.startswith("lib" + word)]
     assert found, (word, names)

@@ -7,6 +7,7 @@
 #include "../test.h"
 #include "redis/conf.h"
 #include "redis/part.h"
+#include "task/seal.h"
 #include "task/task.h"
 #include "text/time_text.h"
 #include "time/cron.h"
@@ -300,6 +301,52 @@ TEST(urls_say_where_redis_is)
         json_object_foreach (env, name, value)
             unsetenv(name);
     }
+    vectors_close(all);
+}
+
+static int sealed_task_fits(const json_t *v)
+{
+    char *json = json_dumps(json_object_get(v, "task"), 0);
+    stint_task *t = stint_task_from_json(json, strlen(json), NULL, NULL);
+    int fits = t != NULL && strcmp(t->text, text_of(v, "text")) == 0 &&
+               strcmp(t->rules, text_of(v, "rules")) == 0;
+    stint_task_free(t);
+    free(json);
+    return fits;
+}
+
+static int opened_fits(const json_t *v)
+{
+    char why[KEYRING_WHY];
+    json_t *o = json_pack("{s:s}", "sealed", text_of(v, "sealed"));
+    const json_t *opens = json_object_get(v, "opens");
+    const char *locked = text_of(opens, "locked");
+    int fits = seal_open(NULL, text_of(v, "context"), o, why) == 0
+                   ? json_equal(o, opens)
+                   : locked != NULL && strcmp(why, locked) == 0;
+    json_decref(o);
+    return fits;
+}
+
+static int key_file_fits(const json_t *v)
+{
+    struct keyring k;
+    const char *got = keyring_parse(&k, text_of(v, "file"));
+    const char *wanted = text_of(v, "error");
+    return got && wanted ? strcmp(got, wanted) == 0 : got == wanted;
+}
+
+TEST(payloads_are_encrypted_and_decrypted)
+{
+    json_t *all = vectors_load("seal.json"), *v;
+    size_t i;
+    setenv("STINT_KEY_FILE", VECTORS_DIR "/seal.keys", 1);
+    json_array_foreach (all, i, v)
+        if (!(text_of(v, "file")     ? key_file_fits(v)
+              : text_of(v, "sealed") ? opened_fits(v)
+                                     : sealed_task_fits(v)))
+            FAILED("%s", text_of(v, "name"));
+    unsetenv("STINT_KEY_FILE");
     vectors_close(all);
 }
 

@@ -5,6 +5,7 @@
 #include <hiredis/hiredis.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
 
@@ -106,6 +107,9 @@ void call_assign(struct worker *w, struct worker_group *g, int n_run,
     args_add_i64(&a, n_prefetch);
     for (int i = 0; i < w->config->n_types; i++)
         args_add_str(&a, w->config->types[i].name);
+    char *sealed = sealed_names(w);
+    for (char *name = sealed; name && *name; name += strlen(name) + 1)
+        args_add_str(&a, name);
     check(g->assigning < ASSIGNING_MAX);
     g->asks[g->assigning].n = n_run + n_prefetch;
     g->asks[g->assigning].config = w->config;
@@ -119,4 +123,5 @@ void call_assign(struct worker *w, struct worker_group *g, int n_run,
     g->is_hungry = 0;
     script_call(w->redis.caller, SCRIPT_ASSIGN, g->name, &a, on_assign, g);
     args_close(&a);
+    free(sealed);
 }

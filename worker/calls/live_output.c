@@ -60,7 +60,7 @@ void call_progress(struct worker *w, struct worker_group *g, int64_t now_ms)
         if (h->group != g || h->live_ms == 0 || h->live_mono_ms > now_ms)
             continue;
         h->live_mono_ms = now_ms + h->live_ms;
-        texts[n] = progress_text(h);
+        texts[n] = held_seal(w, h, progress_text(h));
         if (texts[n] == NULL)
             continue;
         args_add_str(&a, h->run.id);

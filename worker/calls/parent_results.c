@@ -17,6 +17,7 @@
 
 #include "err.h"
 #include "redis/part.h"
+#include "task/seal.h"
 
 /* One call: the parents in one part of a group. */
 struct question {
@@ -57,9 +58,10 @@ static size_t result_size(const json_t *result)
 }
 
 /* Reads a parent from its five elements. Leaves "result" out if that is gone;
- * but a task that runs however its parents end gets null. */
-static json_t *parent_read(struct held *h, const struct redisReply *reply,
-                           size_t at)
+ * but a task that runs however its parents end gets null. "locked" says why it
+ * cannot be decrypted. */
+static json_t *parent_read(const struct worker *w, struct held *h,
+                           const struct redisReply *reply, size_t at)
 {
     struct task_state st;
     size_t len, task_len;
@@ -71,8 +73,11 @@ static json_t *parent_read(struct held *h, const struct redisReply *reply,
         task_state_decode(&st, NULL, 0);
     const char *outcome = reply_str(reply, at + 3, &len);
     json_t *payload = len > 0 ? json_loadb(outcome, len, 0, NULL) : NULL;
-    json_t *result = json_object_get(payload, "result");
     json_t *one = json_object();
+    char why[KEYRING_WHY];
+    if (seal_open(&w->keys, "", payload, why))
+        check(json_object_set_new(one, "locked", json_string(why)) == 0);
+    json_t *result = json_object_get(payload, "result");
     int is_gone = !(is_there && strcmp(st.status, "COMPLETED") == 0) &&
                   !st.discard && !h->record.anyway;
     json_object_set_new(one, "status",
@@ -95,7 +100,7 @@ static void on_task_status(const struct redisReply *reply,
     for (size_t i = 0; i < n_read && i < json_array_size(a->names); i++)
         json_object_set_new(h->run.parents,
                             json_string_value(json_array_get(a->names, i)),
-                            parent_read(h, reply, 1 + 5 * i));
+                            parent_read(w, h, reply, 1 + 5 * i));
     if (n_read < json_array_size(a->names))
         h->parents.withheld += (size_t)reply_i64(reply, 1 + 5 * n_read);
     if (reply == NULL) {
@@ -242,9 +247,12 @@ static void parents_judge(struct held *h)
     json_t *one;
     json_object_foreach (h->run.parents, name, one) {
         const char *is = json_string_value(json_object_get(one, "status"));
-        if (json_object_get(one, "result") != NULL)
+        const char *locked = json_string_value(json_object_get(one, "locked"));
+        if (locked == NULL && json_object_get(one, "result") != NULL)
             continue;
-        if (strcmp(is, "GONE") == 0 || strcmp(is, "COMPLETED") == 0)
+        if (locked != NULL)
+            parents_refuse(h, "the result of %s is %s", name, locked);
+        else if (strcmp(is, "GONE") == 0 || strcmp(is, "COMPLETED") == 0)
             parents_refuse(h,
                            "the result of %s is gone: it was deleted, or its "
                            "time is over",

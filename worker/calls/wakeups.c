@@ -22,7 +22,7 @@
 #include "err.h"
 
 #define WAIT_S  "30"
-#define KEY_CAP (2 * STINT_NAME_LEN + 32)
+#define KEY_CAP (3 * STINT_NAME_LEN + 32)
 
 static void wait_stop(struct worker_wait *wait)
 {
@@ -214,6 +214,7 @@ static void keys_add_wake(struct keys *k, const struct worker_wait *wait,
 static void keys_add_work(struct keys *k, const struct worker_wait *wait)
 {
     const struct worker *w = wait->worker;
+    char *sealed = sealed_names(w);
     for (int i = wait->first; i < wait_end(wait); i++) {
         const struct worker_group *g = &w->groups.at[i];
         if (g->stay != GROUP_SERVED)
@@ -223,7 +224,10 @@ static void keys_add_work(struct keys *k, const struct worker_wait *wait)
         keys_add_wake(k, wait, g->name, NULL);
         for (int f = 0; f < w->config->n_types; f++)
             keys_add_wake(k, wait, g->name, w->config->types[f].name);
+        for (char *name = sealed; name && *name; name += strlen(name) + 1)
+            keys_add_wake(k, wait, g->name, name);
     }
+    free(sealed);
 }
 
 static void keys_add_signals(struct keys *k, const struct worker_wait *wait)
@@ -247,8 +251,9 @@ static void wait_send(struct worker_wait *wait)
 {
     struct keys k = {.n = 0};
     size_t groups = (size_t)(wait_end(wait) - wait->first);
-    k.at = calloc(groups * ((size_t)wait->worker->config->n_types + 2) + 1,
-                  sizeof(*k.at));
+    size_t names =
+        (size_t)wait->worker->config->n_types * (1 + wait->worker->keys.n);
+    k.at = calloc(groups * (names + 2) + 1, sizeof(*k.at));
     check(k.at != NULL);
     args_init(&k.args);
     args_add_str(&k.args, "BZPOPMIN");

@@ -59,6 +59,10 @@ void held_run(struct worker *w, struct held *h)
         held_end(w, h, RUN_STOPPED, "stopped");
         return;
     }
+    if (h->locked != NULL) {
+        held_end(w, h, RUN_FAILED, h->locked);
+        return;
+    }
     if (w->log_runs)
         log_debug(w->log, log_event("start"), log_text("id", h->run.id),
                   log_text("function", h->run.function),

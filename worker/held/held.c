@@ -192,6 +192,7 @@ struct held *held_new(struct worker *w, struct worker_group *g,
     h->run.fence = h->record.fence;
     h->run.attempt = (int)task_attempt(&h->record);
     h->run.how = config_how(h->type);
+    held_unseal(w, h);
     held_read_options(h);
     h->is_cast = strchr(h->run.id, '@') != NULL;
     w->held.casts += h->is_cast;
@@ -218,6 +219,7 @@ void held_free(struct worker *w, struct held *h)
     json_decref(h->run.task);
     json_decref(h->run.parents);
     free(h->json);
+    free(h->locked);
     free(h->payload);
     free(h->doubt);
     held_put_away(&w->held, h);

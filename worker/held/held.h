@@ -69,6 +69,20 @@ void held_note_end(struct worker *w, const struct held *h,
  * Returns the next deadline. */
 int64_t held_tick_undated(struct worker *w, int64_t now_ms, int anyway);
 
+/* ---- sealed.c: encryption ------------------------------------------------ */
+
+/* Returns FUNCTION@KEY for each function and key of the worker: by these names
+ * it asks for encrypted tasks. A NUL ends each, and an empty name the list.
+ * free() it; NULL: there are no keys. */
+char *sealed_names(const struct worker *w);
+/* Decrypts what was queued, if it is encrypted; or locks the task. */
+void held_unseal(const struct worker *w, struct held *h);
+/* Makes the task's run fail before its function is called. */
+void held_lock(const struct worker *w, struct held *h, const char *why);
+/* Takes the JSON of an object, and returns it as Redis may keep it: encrypted,
+ * if the worker has keys. free() it. NULL stays NULL. */
+char *held_seal(const struct worker *w, const struct held *h, char *json);
+
 /* ---- common_signal.c ----------------------------------------------------- */
 
 /* 1: a signal ended the run together with the worker, so release its task. 0:

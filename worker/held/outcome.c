@@ -147,7 +147,8 @@ static json_t *payload_error(const struct held *h, const struct run_result *r)
     return json_sprintf("%s: %s", missing, r->error);
 }
 
-static void held_set_payload(struct held *h, const struct run_result *r)
+static void held_set_payload(const struct worker *w, struct held *h,
+                             const struct run_result *r)
 {
     json_t *o = json_object();
     if (r->result != NULL)
@@ -161,7 +162,7 @@ static void held_set_payload(struct held *h, const struct run_result *r)
         json_object_set_new(o, "error", payload_error(h, r));
     if (r->outcome != RUN_COMPLETED)
         payload_add_exit(o, r);
-    h->payload = json_write(o, JSON_COMPACT);
+    h->payload = held_seal(w, h, json_write(o, JSON_COMPACT));
     check(h->payload != NULL);
     h->payload_len = strlen(h->payload);
     json_decref(o);
@@ -173,7 +174,7 @@ void held_set_outcome(struct worker *w, struct held *h,
     held_set_status(w, h, result);
     if (result->result != NULL || result->output_len > 0 ||
         result->error != NULL || result->has_exit != 0)
-        held_set_payload(h, result);
+        held_set_payload(w, h, result);
 }
 
 /* ---- The log ------------------------------------------------------------- */

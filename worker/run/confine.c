@@ -243,6 +243,7 @@ void confine_close(struct confine *c)
     account_close(&c->user);
     free(c->cwd);
     free(c->access);
+    free(c->keys);
     string_list_free(c->env_allow);
     string_list_free(c->env_set);
     memset(c, 0, sizeof(*c));
@@ -346,7 +347,8 @@ static int env_is_secret(const char *entry, size_t len)
 size_t confine_env_max(const struct confine *c, char *const *inherited)
 {
     return string_list_count(inherited) + string_list_count(c->env_set) +
-           string_list_count(c->user.env) + (c->access != NULL);
+           string_list_count(c->user.env) + (c->access != NULL) +
+           (c->keys != NULL);
 }
 
 size_t confine_env(const struct confine *c, char *const *inherited, char **to)
@@ -368,6 +370,8 @@ size_t confine_env(const struct confine *c, char *const *inherited, char **to)
             to[n++] = *u;
     if (c->access && !confine_sets(c, "STINT_URL"))
         to[n++] = c->access;
+    if (c->keys && !confine_sets(c, "STINT_KEY_FILE"))
+        to[n++] = c->keys;
     for (char *const *e = c->env_set; e && *e; e++)
         to[n++] = *e;
     return n;

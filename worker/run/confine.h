@@ -34,6 +34,7 @@ struct confine {
     char **env_set;     /* "NAME=value"; NULL: none */
     enum { QUEUE_BY_USER, QUEUE_YES, QUEUE_NO } may_queue;
     char *access; /* "STINT_URL=…", see grant.h; NULL: none */
+    char *keys;   /* "STINT_KEY_FILE=…", which goes with it; NULL: none */
     struct cgroup_limits cgroup;
 };
 

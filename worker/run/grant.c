@@ -18,6 +18,7 @@
 #include "err.h"
 #include "redis/conf.h"
 #include "string_list.h"
+#include "task/keyring.h"
 #include "text/buf.h"
 
 #define SECRET_BYTES_MAX (1 << 20) /* a file of many certificates */
@@ -261,6 +262,27 @@ static int secret_place(struct grant *a, struct conf *to,
     return 0;
 }
 
+/* Without the worker's keys a run would queue its tasks as plain text. */
+static int keys_place(struct grant *a, struct confine *c, uid_t uid,
+                      struct stint_err *err)
+{
+    char own[CONF_PATH_CAP];
+    const char *path = keyring_path();
+
+    if (!path)
+        return 0;
+    if (snprintf(own, sizeof(own), "%s", path) >= CONF_PATH_CAP)
+        return err_set(err, STINT_INVALID, "STINT_KEY_FILE is too long");
+    if (path_complete(own, err) < 0)
+        return -1;
+    path = uid == geteuid() ? own : copy_take(a, "keyring", uid, "", own, err);
+    if (!path)
+        return -1;
+    free(c->keys);
+    c->keys = string_entry("STINT_KEY_FILE", path);
+    return c->keys ? 0 : err_set(err, STINT_NOMEM, "out of memory");
+}
+
 static int url_make(struct grant *a, struct confine *c, struct stint_err *err)
 {
     struct conf to = *a->conf;
@@ -270,6 +292,8 @@ static int url_make(struct grant *a, struct confine *c, struct stint_err *err)
     for (size_t i = 0; i < sizeof(secrets) / sizeof(*secrets); i++)
         if (secret_place(a, &to, &secrets[i], uid, err) < 0)
             return -1;
+    if (keys_place(a, c, uid, err) < 0)
+        return -1;
     buf_init(&b, URL_BYTES_MAX);
     if (buf_add_str(&b, "STINT_URL=") < 0 || conf_write_url(&to, &b) < 0) {
         buf_close(&b);

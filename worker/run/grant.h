@@ -25,8 +25,8 @@ struct grant {
     int64_t next_ms;          /* when to look at them again */
 };
 
-/* Sets c->access, unless the function may not queue. Errors: SYSTEM, INVALID,
- * NOMEM. */
+/* Sets c->access and c->keys, unless the function may not queue. Errors: SYSTEM,
+ * INVALID, NOMEM. */
 int grant_give(struct grant *a, struct confine *c, struct stint_err *err);
 /* Every every_ms, renews copies that are gone or whose original has changed.
  * Returns the next deadline. *rc -1: one could not be renewed. */

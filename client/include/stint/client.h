@@ -27,7 +27,7 @@ struct stint_options {
 #define STINT_OPTIONS_INIT {sizeof(struct stint_options), 0, 0, 0, 0, 0}
 
 /* Connects. `o` may be NULL. Errors: INVALID (url), UNREACHABLE, AUTH,
- * LOADING, PROTOCOL, NOMEM, SYSTEM (embedded Redis could not be started). With
+ * LOADING, PROTOCOL, NOMEM, SYSTEM (embedded Redis, STINT_KEY_FILE). With
  * a spool it need not be reached; besides: INVALID (others may read or change
  * the directory; the url is memory:, which is never away). */
 STINT_API STINT_CHECKED stint *stint_open(const struct stint_options *o,
@@ -302,6 +302,8 @@ struct stint_status {
                              args, vars and times, with what holds for those
                              that were not given; null: not set */
     const char *on_failure; /* "next" or "end" */
+    const char *locked; /* why something cannot be decrypted: args and vars are
+                           "null" then, texts of runs NULL. NULL: all is there */
 };
 
 enum { STINT_WITH_OUTPUT = 1, STINT_WITH_RUNS = 2 };

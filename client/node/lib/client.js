@@ -15,9 +15,10 @@ import {limitsList, limitWords} from './limits.js';
 import {BATCH_TASKS_MAX} from './generated.js';
 import {deliver, parentsAreFar, parentsOrder} from './parents.js';
 import {partName} from './parts.js';
+import {keysLoad, sealReady} from './seal.js';
 import {hasEnded, isThere, partIds, partRun, stateRead, statusFull,
         statusMake} from './status.js';
-import {cronStart, taskMake} from './task.js';
+import {cronStart, taskMake, taskSeal} from './task.js';
 import {timeWrite} from './time.js';
 
 const LIST_STEP = 200; // tasks a call
@@ -90,6 +91,7 @@ export class Client {
             throw nowhere();
         if (asked !== undefined)
             namespaceCheck(asked);
+        keysLoad(); // a wrong file is told now, not at the first task
         this.#connection = new Connection(given);
         const namespace = asked ?? this.#connection.namespace ?? 'stint';
         namespaceCheck(namespace);
@@ -123,7 +125,13 @@ export class Client {
     }
 
     async #queue(list, hooks) {
-        const given = Array.from(list, (options, i) => taskMake(options, i));
+        const keys = keysLoad();
+        // Read at once: the caller may change its objects while this waits.
+        const given = Array.from(list, (options, i) => taskMake(options, i, keys));
+        if (keys !== null) {
+            await sealReady();
+            given.forEach((task) => taskSeal(task, keys));
+        }
         const durability = durabilityMost(given);
         if (given.length === 0)
             return [];
@@ -220,6 +228,7 @@ export class Client {
     }
 
     async #look(id, options) {
+        await sealReady();
         const part = await this.#locate(options.group_name, id);
         const reply = await this.#caller.call('task_status', part,
                                               ['runs 0', id]);
@@ -303,6 +312,7 @@ export class Client {
         const {status, group_name: group, function: fn, limit = 100} = options;
         if (status !== undefined && !STATUSES.includes(status))
             throw new StintError('INVALID', `no such status: ${status}`);
+        await sealReady();
         const found = [];
         const most = limit > 0 ? limit : Infinity;
         for (const name of [...await this.#groups.wanted(group)].sort())

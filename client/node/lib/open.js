@@ -9,7 +9,7 @@ import {credentials, tlsOptions} from './secrets.js';
 import {urlRead} from './url.js';
 
 // Returns a module that the program or this package can load, or null.
-function moduleOf(name) {
+export function moduleOf(name) {
     const program = process.argv[1] ?? path.join(process.cwd(), 'program');
     for (const from of [program, import.meta.url]) {
         try {

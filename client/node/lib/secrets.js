@@ -7,17 +7,17 @@ import {StintError} from './errors.js';
 
 // Reads a text, as core/text/text_file.c does. Some editors save a byte-order
 // mark, or UTF-16.
-function fileRead(file, what) {
+export function fileRead(file, what, code = 'NOAUTH') {
     let bytes;
     try {
         bytes = readFileSync(file);
     } catch (err) {
-        throw new StintError('NOAUTH', `cannot read the ${what} ${file}: ${
+        throw new StintError(code, `cannot read the ${what} ${file}: ${
             err.code}`, {cause: err});
     }
     if (/^(\xff\xfe|\xfe\xff|[^\0]\0[^\0]\0|\0[^\0]\0[^\0])/.test(
         bytes.toString('latin1', 0, 4)))
-        throw new StintError('NOAUTH', `the ${what} ${
+        throw new StintError(code, `the ${what} ${
             file} is UTF-16: save it as UTF-8`);
     return bytes.toString().replace(/^\ufeff/, '');
 }

@@ -5,6 +5,7 @@
 import {FIELDS} from './generated.js';
 import {jsonRead} from './json.js';
 import {groupOfPart} from './parts.js';
+import {unseal} from './seal.js';
 import {timeWrite} from './time.js';
 
 const ENDED = ['COMPLETED', 'FAILED', 'TIMEOUT', 'STOPPED', 'EXPIRED'];
@@ -35,12 +36,15 @@ export function stateRead(text, due = '') {
             }))};
 }
 
-function objectRead(text) {
+// Reads and decrypts JSON. The member `locked` says why it could not.
+function objectRead(text, context = '') {
+    let o;
     try {
-        return Object(jsonRead(text));
+        o = Object(jsonRead(text));
     } catch {
         return {};
     }
+    return 'sealed' in o ? {...o, ...unseal(String(o.sealed), context)} : o;
 }
 
 function time(ms) {
@@ -57,7 +61,7 @@ function outcomeRead(text) {
     const o = objectRead(text);
     const evidence = EVIDENCE.filter((key) => o[key] !== undefined);
     return {result: o.result ?? null, output: stringOr(o.output, null),
-            error: stringOr(o.error, null),
+            error: stringOr(o.error, null), locked: o.locked,
             evidence: evidence.length > 0
                 ? Object.fromEntries(evidence.map((key) => [key, o[key]]))
                 : null};
@@ -118,7 +122,8 @@ function queuedReason({rules, next}, fn, nowMs) {
     if (rules.wait > 0)
         return `waits for ${rules.wait} task${rules.wait === 1 ? '' : 's'}`;
     if (rules.parked)
-        return `no worker here knows ${fn}`;
+        return `no worker here knows ${fn}${
+            rules.seal ? ` and has key ${rules.seal}` : ''}`;
     return next <= nowMs ? 'waiting for a worker'
         : `due in ${(Math.floor((next - nowMs + 50) / 100) / 10).toFixed(1)} s`;
 }
@@ -167,7 +172,7 @@ function optionOf(name, rules, task) {
 export function statusMake(id, part, st, text, error, nowMs) {
     const blank = text.indexOf(' ');
     const fn = text.slice(0, Math.max(blank, 0));
-    const task = blank > 0 ? objectRead(text.slice(blank + 1)) : {};
+    const task = blank > 0 ? objectRead(text.slice(blank + 1), fn) : {};
     const next = !hasEnded(st.status) || st.rules.begin ? st.next
         : st.start && st.start + 60000;
     const status = {
@@ -180,6 +185,8 @@ export function statusMake(id, part, st, text, error, nowMs) {
         times_failed: st.rules.failed ?? 0,
         worker: st.worker === '-' ? '' : st.worker,
         reason: reasonOf(st, fn, error, nowMs)};
+    if (task.locked)
+        Object.assign(status, {args: null, vars: null, locked: task.locked});
     for (const name of Object.keys(FIELDS))
         if (!Object.hasOwn(status, name))
             status[name] = optionOf(name, st.rules, task);
@@ -199,6 +206,11 @@ export function statusFull(id, part, st, five, parts, options, nowMs) {
             runs[0] = {...runs[0], ...last};
     }
     const status = statusMake(id, part, st, text, last.error, nowMs);
+    for (const run of [...runs, last]) { // the task says it for all
+        if (run.locked)
+            status.locked ??= run.locked;
+        delete run.locked;
+    }
     const {progress} = objectRead(payload);
     if (st.status === 'RUNNING' && st.rules.live && !isCast && progress)
         status.progress = progress;

@@ -9,6 +9,7 @@ import {ARGS_BYTES_MAX, FIELDS} from './generated.js';
 import {jsonRead, jsonSorted, jsonWrite, realWrite} from './json.js';
 import {optionsRead} from './options.js';
 import {idJoin} from './parts.js';
+import {seal, sealDigest} from './seal.js';
 
 // Members of the stored JSON, in their order, besides args and vars.
 const STORED = ['task_name', 'timeout', 'depends_on', 'cronline', 'timezone',
@@ -30,13 +31,14 @@ export function idMake() {
 
 // The SHA-1 of [function, args, vars] as canonical JSON, or its own key; null: it
 // is not unique.
-function uniqueKey(f) {
+function uniqueKey(f, keys) {
     if (typeof f.unique === 'string')
         return f.unique;
     if (!f.unique && !f.unique_for)
         return null;
     const all = [f.function, jsonRead(f.args ?? '[]'), jsonRead(f.vars ?? '{}')];
-    return createHash('sha1').update(jsonSorted(all)).digest('hex');
+    const sha1 = createHash('sha1').update(jsonSorted(all)).digest('hex');
+    return keys ? sealDigest(keys, sha1) : sha1;
 }
 
 // Writes KEY=NUMBER for what differs from the defaults, and unique=KEY.
@@ -66,11 +68,15 @@ function rulesWrite(given) {
     return rules.join(' ');
 }
 
-// Writes what Redis keeps: the function, and the rest as JSON.
-function textWrite(f) {
-    const members = ['args', 'vars'].filter((name) =>
+function argumentsWrite(f) {
+    return ['args', 'vars'].filter((name) =>
         !['[]', '{}', undefined].includes(f[name])).map((name) =>
         `"${name}":${f[name]}`);
+}
+
+// Writes what Redis keeps: the function, and the rest as JSON.
+function textWrite(f) {
+    const members = f.sealed ? [`"sealed":"${f.sealed}"`] : argumentsWrite(f);
     for (const name of STORED.filter((one) => f[one] != null)) {
         const value = f[name], usual = FIELDS[name][4];
         const isUsual = value === usual ||
@@ -83,12 +89,13 @@ function textWrite(f) {
 }
 
 // Makes a task as the script takes it out of its options. Throws Refused.
-export function taskMake(options, index = 0) {
+// With keys, taskSeal must follow.
+export function taskMake(options, index = 0, keys = null) {
     const {f, errors} = optionsRead(options);
     const id = typeof options?.id === 'string' ? options.id : null;
     if (Object.keys(errors).length > 0)
         throw new Refused('INVALID', errors, index, id);
-    const key = uniqueKey(f);
+    const key = uniqueKey(f, keys);
     if (key !== null)
         f.unique = key;
     const text = textWrite(f), bytes = Buffer.byteLength(text);
@@ -110,6 +117,19 @@ export function taskMake(options, index = 0) {
         generation: 0, // above its parents' that are queued with it
         index, // in the list as it was given
     };
+}
+
+// Encrypts args and vars, and returns the task. Throws Refused.
+export function taskSeal(task, keys) {
+    const f = task.options;
+    f.sealed = seal(keys, f.function, task.id, `{${argumentsWrite(f).join(',')}}`);
+    task.rules = `${task.rules} seal=${keys.id}`.trimStart();
+    task.text = textWrite(f);
+    task.bytes = Buffer.byteLength(task.text);
+    if (task.bytes - f.function.length - 1 > ARGS_BYTES_MAX)
+        throw new Refused('INVALID', {args: `too big: with vars more than ${
+            ARGS_BYTES_MAX} bytes, plain or encrypted`}, task.index, f.id);
+    return task;
 }
 
 // Takes the parents as GROUP/ID, in their order. A worker looks for an id alone

@@ -16,6 +16,7 @@ from ._limits import Limits, limit_set, limit_words, limits_list
 from ._link import Link
 from ._parents import parents_order
 from ._script import Failed
+from ._seal import keys_load
 from ._task import GROUP, Task
 from ._text import part_name
 
@@ -56,6 +57,7 @@ class Client:
 
     def __init__(self, redis: Any = None, *, namespace: str | None = None,
                  timeout: float = 10, library: str | None = None) -> None:
+        keys_load()  # a wrong file is told now, not at the first task
         self._link = Link(redis, namespace, timeout, library)
 
     def close(self) -> None:
@@ -92,7 +94,8 @@ class Client:
         before stay queued. Calls progress(done, all) now and then. If another
         task has the unique key of one, calls duplicate("kept" or "replaced",
         id, index) and returns that id."""
-        given = [Task(options, i) for i, options in enumerate(tasks)]
+        keys = keys_load()
+        given = [Task(options, i, keys) for i, options in enumerate(tasks)]
         if given:
             with self._link.deadline.call():
                 self._queue(given, progress)

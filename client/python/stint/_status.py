@@ -10,6 +10,7 @@ import math
 from typing import Any
 
 from ._generated import FIELDS
+from ._seal import unseal
 from ._task import FUNCTION
 from ._text import time_write
 
@@ -51,12 +52,15 @@ class State:
              and self.start_ms != 0 and self.token != "-"))
 
 
-def _object(text: str) -> dict[str, Any]:
+def _object(text: str, context: str = "") -> dict[str, Any]:
+    """Reads and decrypts JSON. The member "locked" says why it could not."""
     try:
         o = json.loads(text)
     except ValueError:
         return {}
-    return o if isinstance(o, dict) else {}
+    if not isinstance(o, dict):
+        return {}
+    return {**o, **unseal(str(o["sealed"]), context)} if "sealed" in o else o
 
 
 def _time(ms: int) -> str | None:
@@ -69,7 +73,7 @@ def _time(ms: int) -> str | None:
 def _outcome(payload: str) -> dict[str, Any]:
     o = _object(payload)
     texts = {key: o[key] if isinstance(o.get(key), str) else None
-             for key in ("output", "error")}
+             for key in ("output", "error", "locked")}
     return {"result": o.get("result"), **texts, "evidence":
             {key: o[key] for key in _EVIDENCE if key in o} or None}
 
@@ -122,6 +126,9 @@ def _reason(st: State, function: str, error: str | None, now_ms: int) -> str:
             return "disabled"
         if waits > 0:
             return "waits for %d task%s" % (waits, "" if waits == 1 else "s")
+        if st.rule("parked") and st.rule("seal"):
+            return "no worker here knows %s and has key %d" % (
+                function, st.rule("seal"))
         if st.rule("parked"):
             return "no worker here knows %s" % function
         if st.next_ms > now_ms:
@@ -169,7 +176,7 @@ def status_dict(id: str, part: str, st: State, text: str, now_ms: int,
     function, _, rest = text.partition(" ")
     if not FUNCTION.fullmatch(function) or not rest:  # it was pruned
         function = rest = ""
-    task = _object(rest)
+    task = _object(rest, function)
     after_ms = st.next_ms
     if st.has_ended() and not st.rule("begin"):
         after_ms = st.start_ms + 60000 if st.start_ms else 0
@@ -185,6 +192,8 @@ def status_dict(id: str, part: str, st: State, text: str, now_ms: int,
         "worker": "" if st.worker == "-" else st.worker,
         "reason": _reason(st, function, error, now_ms),
     }
+    if "locked" in task:
+        status.update(args=None, vars=None, locked=task["locked"])
     for name in FIELDS:
         if name not in status:
             status[name] = _option(name, st, task)
@@ -207,6 +216,10 @@ def status_full(id: str, part: str, reply: list[Any],
             runs[0].update(last)
     status = status_dict(id, part, st, text, int(reply[0]) // 1000,
                          last["error"])
+    for run in [*runs, last]:  # the task says it for all
+        locked = run.pop("locked", None)
+        if locked:
+            status.setdefault("locked", locked)
     progress = _object(payload).get("progress")
     if st.status == "RUNNING" and st.rule("live") and not is_cast and progress:
         status["progress"] = progress

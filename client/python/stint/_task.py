@@ -21,6 +21,7 @@ from ._generated import (
     TASK_LIMITS_MAX,
     WORD_BYTES_MAX,
 )
+from ._seal import Keys
 
 FUNCTION = re.compile(r"[A-Za-z0-9_.:/-]{1,128}")
 GROUP = re.compile(r"[A-Za-z0-9_.-]{1,128}")
@@ -234,7 +235,7 @@ def options_read(given: Mapping[str, Any], index: int) -> Options:
 # ---- The task ---------------------------------------------------------------
 
 
-def _unique_key(f: Options) -> str | None:
+def _unique_key(f: Options, keys: Keys | None) -> str | None:
     """The SHA-1 of [function, args, vars] as canonical JSON, or its own key."""
     if isinstance(f.get("unique"), str):
         return str(f["unique"])
@@ -243,8 +244,9 @@ def _unique_key(f: Options) -> str | None:
     parts = [_json.dumps(f["function"])]
     parts += [_json.dumps(_json.sort(json.loads(f.get(name) or usual)))
               for name, usual in (("args", "[]"), ("vars", "{}"))]
-    return hashlib.sha1(("[%s]" % ",".join(parts)).encode("utf-8"),
+    sha1 = hashlib.sha1(("[%s]" % ",".join(parts)).encode("utf-8"),
                         usedforsecurity=False).hexdigest()
+    return keys.digest(sha1) if keys else sha1
 
 
 def _rules(f: Options) -> str:
@@ -270,10 +272,15 @@ def _rules(f: Options) -> str:
     return " ".join(rules)
 
 
+def _arguments(f: Options) -> list[str]:
+    return ['"%s":%s' % (name, f[name]) for name in ("args", "vars")
+            if f.get(name, "[]") not in ("[]", "{}")]
+
+
 def _stored(f: Options) -> bytes:
     """Writes what Redis keeps: the function, and the rest as JSON."""
-    members = ['"%s":%s' % (name, f[name]) for name in ("args", "vars")
-               if f.get(name, "[]") not in ("[]", "{}")]
+    members = (['"sealed":"%s"' % f["sealed"]] if "sealed" in f
+               else _arguments(f))
     members += ['"%s":%s' % (name, _json.dumps(f[name])) for name in _STORED
                 if name in f and f[name] != FIELDS[name][4]
                 and (name != "task_name" or f[name] != f["function"])]
@@ -288,12 +295,13 @@ class Task:
                  "made", "replicas", "rules", "start", "stop", "text",
                  "timezone")
 
-    def __init__(self, options: Mapping[str, Any], index: int = 0) -> None:
+    def __init__(self, options: Mapping[str, Any], index: int = 0,
+                 keys: Keys | None = None) -> None:
         f = options_read(options, index)
         self.index = index  # in the list as it was given
         self.made = "id" not in f  # no other task can have the id
         self.id: str = f.get("id") or _text.id_make()
-        key = _unique_key(f)
+        key = _unique_key(f, keys)
         if key is not None:
             f["unique"] = key
             self.id = f.get("id") or _text.id_join(self.id, key)
@@ -304,6 +312,11 @@ class Task:
         self.start: str = f.get("start_time", "+0")
         self.stop: str = f.get("stop_time", "")
         self.rules = _rules(f)
+        if keys:
+            self.rules = ("%s seal=%s" % (self.rules, keys.id)).lstrip()
+            plain = "{%s}" % ",".join(_arguments(f))
+            if len(plain.encode("utf-8")) <= ARGS_BYTES_MAX:  # else refused
+                f["sealed"] = keys.seal(self.function, self.id, plain)
         self.text = _stored(f)
         self.depends: list[str] = f.get("depends_on", [])
         self._options = f if self.depends else None
@@ -315,8 +328,9 @@ class Task:
         self.cronline: str | None = f.get("cronline")
         self.timezone: str = f.get("timezone", "UTC")
         if len(self.text) - len(self.function) - 1 > ARGS_BYTES_MAX:
-            raise Refused({"args": "too big: with vars more than %d bytes"
-                                   % ARGS_BYTES_MAX}, index=index)
+            how = ", plain or encrypted" if keys else ""
+            raise Refused({"args": "too big: with vars more than %d bytes%s"
+                                   % (ARGS_BYTES_MAX, how)}, index=index)
 
     def size(self) -> int:
         return len(self.text) + 1024 + sum(len(ref) + 1 for ref in self.depends)

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: MIT
+// Compresses and encrypts with the keys of STINT_KEY_FILE: docs/keys.md,
+// Encryption. core/task/seal.c does the same in C (tests/vectors).
+import {createCipheriv, createDecipheriv, createHmac} from 'node:crypto';
+
+import {StintError} from './errors.js';
+import {KEYRING_MAX} from './generated.js';
+import {jsonRead} from './json.js';
+import {fileRead} from './secrets.js';
+import {compress, decompress, zstdLoad} from './zstd.js';
+
+/** The key `id` encrypts, all decrypt.
+ * @typedef {{id: string, secrets: Map<string, Buffer>, unique: Buffer}} Keys */
+
+const NONCE = Buffer.alloc(12); // no AES key is used twice
+const DAMAGED = {locked: 'encrypted, but damaged or the key is wrong'};
+
+/** @param {Buffer} secret @param {string} head @param {Buffer | string} rest */
+function mac(secret, head, rest = '') {
+    return createHmac('sha256', secret).update(head).update(rest).digest();
+}
+
+/** Reads STINT_KEY_FILE as it is now; null: it is not set. Throws StintError.
+ * @returns {Keys | null} */
+export function keysLoad() {
+    const file = process.env.STINT_KEY_FILE;
+    if (!file)
+        return null;
+    const wrong = (why) => new StintError('SYSTEM', `the key file ${file} ${why}`);
+    const text = fileRead(file, 'key file', 'SYSTEM'), secrets = new Map();
+    for (const line of text.match(/[^\r\n]+/g) ?? []) {
+        const m = /^(unique|[1-9]\d{0,8}) ([0-9a-fA-F]{64})$/.exec(line);
+        if (m === null || secrets.has(m[1]))
+            throw wrong(m ? 'has a key twice' : 'is not a file of stint key');
+        secrets.set(m[1], Buffer.from(m[2], 'hex'));
+    }
+    const unique = secrets.get('unique');
+    if (!secrets.delete('unique') || secrets.size === 0)
+        throw wrong('is not a file of stint key');
+    if (secrets.size > KEYRING_MAX)
+        throw wrong('has too many keys');
+    return {id: [...secrets.keys()][0], secrets, unique};
+}
+
+/** Wait for this before `seal` and `unseal`. */
+export function sealReady() {
+    return process.env.STINT_KEY_FILE ? zstdLoad() : undefined;
+}
+
+/** Returns the member "sealed" for the JSON of an object.
+ * @param {Keys} keys @param {string} context @param {string} taskId
+ * @param {string} json */
+export function seal(keys, context, taskId, json) {
+    const secret = keys.secrets.get(keys.id), body = compress(Buffer.from(json));
+    const salt = mac(secret, `salt ${context} ${taskId} `, body).subarray(0, 16);
+    const aes = createCipheriv('aes-256-gcm', mac(secret, 'key ', salt), NONCE);
+    aes.setAAD(Buffer.from(context));
+    const box = [salt, aes.update(body), aes.final(), aes.getAuthTag()];
+    return `${keys.id}.${Buffer.concat(box).toString('base64')}`;
+}
+
+/** Returns a digest that only holders of the keys can compute.
+ * @param {Keys} keys @param {string} text */
+export function sealDigest(keys, text) {
+    return mac(keys.unique, text).toString('hex', 0, 20);
+}
+
+/** @param {Buffer} secret @param {Buffer} box @param {string} context */
+function boxOpen(secret, box, context) {
+    const aes = createDecipheriv('aes-256-gcm',
+        mac(secret, 'key ', box.subarray(0, 16)), NONCE, {authTagLength: 16});
+    aes.setAAD(Buffer.from(context)).setAuthTag(box.subarray(-16));
+    const body = Buffer.concat([aes.update(box.subarray(16, -16)), aes.final()]);
+    const isPlain = body.toString('latin1', 0, 1) === '{';
+    const json = (isPlain ? body : decompress(body)).toString();
+    return json.startsWith('{') ? jsonRead(json) : DAMAGED;
+}
+
+/** Returns the members in `sealed`, or {locked: why they cannot be read}. Throws
+ * StintError if the key file or a package is missing.
+ * @param {string} sealed @param {string} context */
+export function unseal(sealed, context) {
+    const id = /^([1-9]\d{0,8})\./.exec(sealed)?.[1];
+    if (id === undefined)
+        return DAMAGED;
+    const secret = keysLoad()?.secrets.get(id);
+    if (secret === undefined)
+        return {locked: `encrypted with key ${id}, which STINT_KEY_FILE lacks`};
+    const box = Buffer.from(sealed.slice(id.length + 1), 'base64');
+    try {
+        return boxOpen(secret, box, context);
+    } catch (err) {
+        if (err instanceof StintError)
+            throw err;
+        return DAMAGED;
+    }
+}

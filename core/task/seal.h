@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: MIT */
+/* Compresses and encrypts JSON objects: docs/keys.md, Encryption.
+ *
+ * Each text gets an AES key of its own, derived from the text. So the same task
+ * always has the same bytes, by which a repeated queue_task recognises it; and
+ * no number of tasks wears a key out, as random nonces of GCM would. */
+#ifndef STINT_CORE_SEAL_H
+#define STINT_CORE_SEAL_H
+
+#include <jansson.h>
+
+#include "keyring.h"
+
+/* Encrypts the JSON of an object with the first key. Returns a new object whose
+ * only member is "sealed"; NULL: out of memory. context: the function for a
+ * task, "" for all else; opening needs the same. id: of the task, so that equal
+ * secrets of two tasks look different. */
+json_t *seal_make(const struct keyring *k, const char *context, const char *id,
+                  const char *json);
+
+/* Replaces the member "sealed" of o by the members in it. Does nothing if there
+ * is none, or o is NULL. k NULL: the keys of STINT_KEY_FILE. -1: why, and errno
+ * is ENOMEM or 0. */
+int seal_open(const struct keyring *k, const char *context, json_t *o,
+              char why[static KEYRING_WHY]);
+
+/* Replaces a digest by one that only holders of the keys can compute. -1: out
+ * of memory. */
+int seal_digest(const struct keyring *k, char hex[static 41]);
+
+#endif
