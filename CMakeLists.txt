@@ -286,6 +286,7 @@ add_library(stintworker OBJECT
   worker/calls/parent_results.c
   worker/calls/record.c
   worker/calls/wakeups.c
+  worker/decide/collect.c
   worker/decide/drain.c
   worker/decide/leave.c
   worker/decide/share.c
@@ -293,6 +294,7 @@ add_library(stintworker OBJECT
   worker/decide/tick.c
   worker/held/common_signal.c
   worker/held/execute.c
+  worker/held/gathering.c
   worker/held/held.c
   worker/held/outcome.c
   worker/held/sealed.c
@@ -302,6 +304,7 @@ add_library(stintworker OBJECT
   worker/run/cgroup.c
   worker/run/child.c
   worker/run/children.c
+  worker/run/collection.c
   worker/run/confine.c
   worker/run/ending.c
   worker/run/environment.c

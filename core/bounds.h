@@ -67,6 +67,11 @@
 #define PREFETCH_MAX        1000          /* `prefetch` */
 #define KEYRING_MAX         8             /* keys in `STINT_KEY_FILE`: it asks
                                              for each function with each */
+#define COLLECT_TASKS_MAX   1000          /* tasks in a call with `collect` */
+#define COLLECT_BYTES_MAX   (3 * 1024 * 1024) /* these tasks together: they fit
+                                             in a frame */
+#define COLLECT_WAIT_S      60            /* `wait` of `collect`: it takes a
+                                             slot */
 
 /* ---- Manual: groups ------------------------------------------------------- */
 

@@ -6,7 +6,8 @@
 -- FLAGS: allow-oom
 -- ARGV[3] worker  ARGV[4] token  ARGV[5] how many to run; behind a blank an s:
 -- it holds a suspect already; an r: it rests, and takes no parts of broadcasts
--- either; behind another blank, for how many of these it has room (absent: for all)
+-- either; an o: it collects, and tasks of other functions than ARGV[7] stay as they
+-- are; behind another blank, for how many parts it has room (absent: for all)
 -- ARGV[6] to prefetch
 -- ARGV[7...] functions the worker knows; and FUNCTION@KEY for each with each of
 -- its keys
@@ -15,10 +16,11 @@
 -- Refuses: LEASE
 local EXPIRE_STEP = 50 -- in passing: the tasks it hands out cost as much
 local BYTES_MAX = 524288 -- of tasks in a reply: Redis takes 5 ms a MiB
+local PICK_PAST = 500 -- tasks of other functions that one who collects looks past
 local base, worker, token = KEYS[1], ARGV[3], ARGV[4]
 local now, now_us = enter(ARGV)
-local n_run, has_suspect, rests, n_parts = string.match(ARGV[5],
-    '^(%d+) ?(s?)(r?) ?(%d*)$')
+local n_run, has_suspect, rests, only, n_parts = string.match(ARGV[5],
+    '^(%d+) ?(s?)(r?)(o?) ?(%d*)$')
 n_run = tonumber(n_run)
 n_parts = rests == '' and (tonumber(n_parts) or CAST_MAX) or 0
 local want = n_run + tonumber(ARGV[6])
@@ -254,9 +256,52 @@ local function fit(ids)
 end
 
 local later = '(' .. num(now + 1) -- not due yet
+
+-- For one who collects: hands out the due tasks of its function. Others count in
+-- `bytes`, too, as a task must be read to learn its function.
+local function pick()
+    local mark, n_read = ARGV[7] .. ' ', 0
+    local function may_go_on()
+        return taken < want and n_read - taken < PICK_PAST and bytes <= BYTES_MAX
+    end
+    for _, key in ipairs(sources) do
+        local at = 0
+        while may_go_on() do
+            local found = redis.call('ZRANGEBYSCORE', key, '-inf', later,
+                                     'WITHSCORES', 'LIMIT', num(at), '100')
+            local ids, own, places = {}, {}, {}
+            for i = 1, #found, 2 do
+                ids[(i + 1) / 2] = found[i]
+            end
+            fit(ids)
+            local tasks = fetch(base .. ':task', ids)
+            for i, id in ipairs(ids) do
+                local task = tasks[i] or ''
+                bytes = bytes + (has_large and 0 or #task)
+                if taken + #own < want and sub(task, 1, #mark) == mark
+                    and not gone[id] then
+                    own[#own + 1], places[#own + 1] = id, i
+                end
+            end
+            local states = fetch(base .. ':state', own)
+            for k, i in ipairs(places) do
+                put(w, 'ZREM', key, ids[i])
+                hand_out(ids[i], found[2 * i], states[k], tasks[i])
+            end
+            at, n_read = at + #ids, n_read + #ids
+            if #ids < 100 then
+                break
+            end
+        end
+    end
+end
+
+if only ~= '' then
+    pick()
+end
 for _, key in ipairs(sources) do
     local limit = want - taken
-    if limit <= 0 or bytes > BYTES_MAX then
+    if only ~= '' or limit <= 0 or bytes > BYTES_MAX then
         break
     end
     if key == suspects then

@@ -376,6 +376,7 @@ set(system_tests
   test_cli
   test_clock
   test_cluster
+  test_collect
   test_completion
   test_control
   test_cron

@@ -21,6 +21,10 @@ struct task_type {
                                  config.pools */
     struct function function; /* of C functions, wherever they run */
     int64_t timeout_ms;       /* 0: the task's own */
+    struct {
+        int tasks;       /* in one call, at most; 0: it does not collect */
+        int64_t wait_ms; /* for more, from the first one on */
+    } collect;
 };
 
 struct config {

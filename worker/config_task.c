@@ -10,6 +10,7 @@
 
 #include "config.h"
 #include "err.h"
+#include "placeholder.h"
 #include "quantity.h"
 #include "string_list.h"
 #include "task/task.h"
@@ -161,6 +162,25 @@ static int read_background(struct entry *e, const json_t *v,
                : err_set(err, STINT_INVALID, "must be true or false");
 }
 
+static int read_collect(struct entry *e, const json_t *v, struct stint_err *err)
+{
+    json_int_t n = 0;
+    double wait_s = 0;
+    if (json_unpack((json_t *)(uintptr_t)v, "{s:I, s?F !}", "tasks", &n, "wait",
+                    &wait_s) < 0)
+        return err_set(err, STINT_INVALID,
+                       "must be as {\"tasks\": 100, \"wait\": 0.2}");
+    if (n < 1 || n > COLLECT_TASKS_MAX)
+        return err_set(err, STINT_INVALID, "tasks must be from 1 to %d",
+                       COLLECT_TASKS_MAX);
+    if (wait_s < 0 || wait_s > COLLECT_WAIT_S)
+        return err_set(err, STINT_INVALID, "wait must be from 0 to %d seconds",
+                       COLLECT_WAIT_S);
+    e->type->collect.tasks = (int)n;
+    e->type->collect.wait_ms = (int64_t)(wait_s * 1000);
+    return 0;
+}
+
 #define KIND_POOL (KIND_CHILD | KIND_FUNCTION)
 
 static const struct entry_key keys[] = {
@@ -169,6 +189,7 @@ static const struct entry_key keys[] = {
     {"module", KIND_FUNCTION, KIND_FUNCTION, read_module},
     {"isolation", KIND_FUNCTION, 0, read_isolation},
     {"timeout", KIND_ANY, 0, read_timeout},
+    {"collect", KIND_ANY, 0, read_collect},
     {"keep_background", KIND_EXEC, 0, read_background},
     {"processes", KIND_POOL, 0, read_processes},
     {"max_tasks", KIND_POOL, 0, read_max_tasks},
@@ -201,6 +222,20 @@ static int entry_read(struct entry *e, const char *name, const json_t *v,
     return rc < 0 ? -1 : 0;
 }
 
+static int argv_has_placeholder(char *const *argv)
+{
+    for (; *argv != NULL; argv++) {
+        const char *at = *argv;
+        struct token t;
+        enum token_kind kind = TOKEN_LITERAL;
+        while (kind == TOKEN_LITERAL)
+            kind = token_read(&at, &t);
+        if (kind != TOKEN_END)
+            return 1;
+    }
+    return 0;
+}
+
 /* Do the keys go together? */
 static int entry_judge(const struct entry *e, const json_t *spec,
                        struct stint_err *err)
@@ -222,6 +257,11 @@ static int entry_judge(const struct entry *e, const json_t *spec,
         return err_set(err, STINT_INVALID,
                        "nice, user, rlimits and the like "
                        "need \"isolation\": \"process\"");
+    if (e->kind == KIND_EXEC && e->type->collect.tasks > 0 &&
+        argv_has_placeholder(e->argv))
+        return err_set(err, STINT_INVALID,
+                       "collect does not go with placeholders: the program "
+                       "reads its tasks from standard input");
     if (e->type->program.keeps_background && e->confine.cgroup.is_set)
         return err_set(err, STINT_INVALID,
                        "keep_background does not go with "
@@ -242,6 +282,7 @@ static struct child_pool *pool_take(struct entry *e, const json_t *spec)
     struct child_pool *pool = NULL;
     json_t *own = json_copy((json_t *)(uintptr_t)spec);
     json_object_del(own, "timeout");
+    json_object_del(own, "collect");
     json_object_del(own, "module");
     char *settings = json_write(own, JSON_COMPACT | JSON_SORT_KEYS);
     json_decref(own);

@@ -125,7 +125,7 @@ static int bed_settle(struct bed *b, uint64_t *n_instant, struct stint_err *err)
         bed_hear_stop(b);
         if (!ran)
             return 0;
-        b->n_runs++;
+        b->n_runs += (uint64_t)ran;
     } while (++*n_instant < RUNS_MAX && !b->is_stopped);
     if (b->is_stopped)
         return bed_rest(b, err);
@@ -255,6 +255,8 @@ static void bed_fill(struct bed *b)
     w->times.lease_ms = LEASE_MS(w->times.heartbeat_ms);
     w->slots.prefetch = w->drain.is_wanted = w->empty.max = 0;
     sw->config->concurrency = 1;
+    for (int i = 0; i < sw->config->n_types; i++)
+        sw->config->types[i].collect.wait_ms = 0; /* it would block the slot */
     reaper_init(&w->reaper, &sw->caller, &sw->log, w->name,
                 2 * w->times.heartbeat_ms, w->times.lease_ms, bed_clock_ms);
     w->reaper.want_tick = w->driver.want_tick;

@@ -18,7 +18,17 @@ const char *worker_status(const struct worker *w)
 int worker_used_slots(const struct worker *w)
 {
     return w->held.in[HELD_RUNNING].n + w->held.in[HELD_STARTING].n -
-           w->held.slotless + w->held.in[HELD_OVERSTAYED].n;
+           w->held.slotless + w->held.in[HELD_OVERSTAYED].n -
+           w->held.n_gathered + w->held.n_gatherings;
+}
+
+int worker_asked_slots(const struct worker *w)
+{
+    int n = 0;
+    for (int i = 0; i < w->groups.n; i++)
+        for (int k = 0; k < w->groups.at[i].assigning; k++)
+            n += w->groups.at[i].asks[k].n;
+    return n;
 }
 
 int worker_free_slots(const struct worker *w)
@@ -26,10 +36,7 @@ int worker_free_slots(const struct worker *w)
     int n = w->config->concurrency + w->slots.ahead;
     if (n > HELD_MAX - w->held.n)
         n = HELD_MAX - w->held.n;
-    n -= worker_used_slots(w);
-    for (int i = 0; i < w->groups.n; i++)
-        for (int k = 0; k < w->groups.at[i].assigning; k++)
-            n -= w->groups.at[i].asks[k].n;
+    n -= worker_used_slots(w) + worker_asked_slots(w);
     return n > 0 ? n : 0;
 }
 

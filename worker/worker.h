@@ -27,6 +27,7 @@
 #define ASSIGNING_MAX   2   /* assigns of a group under way at once */
 #define FOLLOW_MIN      100 /* free slots for a second assign under way */
 
+struct gathering;
 struct worker;
 struct worker_group;
 
@@ -77,6 +78,12 @@ struct held {
     char *locked;       /* why it cannot be decrypted; owned, or NULL */
     char traceparent[TRACEPARENT_LEN + 1];
     struct held_parents parents;
+    struct {                  /* RUNNING, of a function that collects */
+        struct gathering *in; /* NULL: it is not */
+        int at;               /* its index there */
+        int64_t mono_ms;      /* when it joined */
+        int64_t n_news;       /* of the call, as last published */
+    } gathered;
     int is_cast;          /* a run of a broadcast */
     int is_stopping;      /* stop_task was called for it */
     int is_lost;          /* not ours any more: free it when its run ends */
@@ -109,6 +116,10 @@ struct held_tasks {
     int64_t undated_mono_ms; /* when to look for dates again */
     struct held *spare;      /* kept for the next tasks; by next */
     int n_spare;
+    struct gathering *gatherings; /* owned, a list */
+    int n_gatherings;             /* each takes a slot */
+    int n_uncalled;               /* of these, whose call has not begun */
+    int n_gathered;               /* their tasks, which take none */
 };
 
 /* ---- Groups: calls/groups.c ---------------------------------------------- */
@@ -137,13 +148,14 @@ struct worker_group {
     int has_more;        /* the last assign was full, and there is more */
     int64_t due_mono_ms; /* when the next task is due; INT64_MAX: unknown */
     struct {
-        int n;                 /* tasks it asked for */
-        int may_be_suspect;    /* it may bring a suspect */
-        int casts;             /* runs of broadcasts it may bring */
-        struct config *config; /* with its functions */
-    } asks[ASSIGNING_MAX];     /* assigns under way, the oldest first */
-    int assigning;             /* how many of them */
-    int sending;               /* starts, reports and releases under way */
+        int n;                       /* tasks it asked for */
+        int may_be_suspect;          /* it may bring a suspect */
+        int casts;                   /* runs of broadcasts it may bring */
+        struct config *config;       /* with its functions */
+        struct gathering *gathering; /* that it is to fill, or NULL */
+    } asks[ASSIGNING_MAX];           /* assigns under way, the oldest first */
+    int assigning;                   /* how many of them */
+    int sending; /* starts, reports and releases under way */
     struct {
         int weight;  /* how often the configuration names the group */
         int credit;  /* see decide/share.c; as the next two, of part 0 */
@@ -357,6 +369,8 @@ int worker_rests(const struct worker *w);
 const char *worker_status(const struct worker *w);
 /* Slots that runs have, and keep for now. */
 int worker_used_slots(const struct worker *w);
+/* Slots that assigns under way may fill. */
+int worker_asked_slots(const struct worker *w);
 /* How many tasks, and how many runs of broadcasts, may be asked for. */
 int worker_free_slots(const struct worker *w);
 int worker_free_casts(const struct worker *w);

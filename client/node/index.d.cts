@@ -30,12 +30,22 @@ export interface Run {
     progress(percent?: number | null, text?: string | null): void;
     /** Text for the output of the run. */
     log(text: unknown): void;
+    /** Ends one run of a Collector: with a result, or failed with an Error. The
+     * first answer stands. */
+    answer(value?: unknown): void;
 }
 
 export type Handler = (run: Run, ...args: any[]) => unknown;
+/** Gets as many runs as the worker's "collect" allows. It calls their answer(), or
+ * returns an answer, or a promise of one, for each. Runs without an answer end as
+ * it does. */
+export type Collector =
+    (runs: Run[]) => void | unknown[] | Promise<void | unknown[]>;
 
 /** Says which function is done by a handler. Comes before serve(). */
 export function task<H extends Handler>(name: string, handler: H): H;
+export function task<C extends Collector>(name: string, handler: C,
+                                          options: {collect: true}): C;
 
 /** Takes runs from the worker that started this program, until it has none. */
 export function serve(): void;

@@ -7,6 +7,7 @@
 
 option(STINT_FUZZ "Build tests/fuzz for libFuzzer" OFF)
 set(fuzz_targets
+  answers
   arena
   config
   cron

@@ -30,6 +30,20 @@ TEST(test_from_every_state)
     }
 }
 
+TEST(test_who_collects_leaves_other_functions)
+{
+    rules_queue_at("x", "ff", "-50", "", "");
+    rules_queue_at("a", "f", "-40", "", "");
+    rules_queue_at("y", "g", "-30", "", "");
+    rules_queue_at("b", "f", "-20", "", "");
+    rules_queue_at("urgent", "f", "-10", "", "level=5");
+    ASK("assign", "w1", "token", "2 so 0", "0", "f");
+    assert_string_equal(rules_status("urgent"), "RUNNING");
+    assert_string_equal(rules_status("a"), "RUNNING");
+    assert_null(strstr(rules_record("x"), "parked"));
+    assert_string_equal(rules_assign("w2", 9, 0, "f ff g"), "x y b");
+}
+
 TEST(test_order)
 {
     rules_queue_at("p0late", "f", "-10", "", "");

@@ -288,9 +288,12 @@ static int is_missing(int kind)
     X(stint_requeue_task_told,                                                 \
       stint_requeue_task_told(N(s), O("g"), N("there"), 0, O(&level), E))      \
     X(stint_resume_group, stint_resume_group(N(s), N("g"), E))                 \
+    X(stint_run_answer, (stint_run_answer(O(NULL), 0), 0))                     \
     X(stint_run_arg, -(stint_run_arg(O(NULL), 0) != NULL))                     \
     X(stint_run_args, -(stint_run_args(O(NULL)) != NULL))                      \
+    X(stint_run_at, -(stint_run_at(O(NULL), 0) != NULL))                       \
     X(stint_run_attempt, stint_run_attempt(O(NULL)))                           \
+    X(stint_run_count, -(stint_run_count(O(NULL)) != 0))                       \
     X(stint_run_deadline_ms, -(stint_run_deadline_ms(O(NULL)) != 0))           \
     X(stint_run_fence, -(stint_run_fence(O(NULL)) != 0))                       \
     X(stint_run_function, -(stint_run_function(O(NULL)) != NULL))              \

@@ -23,6 +23,7 @@
  *   sim_family.c    parents and children: who may run, who has to fail
  *   sim_inputs.c    what runs are told of their parents
  *   sim_cast.c      broadcasts and their parts
+ *   sim_collect.c   calls for many tasks
  *   sim_limits.c    limits by key: never more than they say
  *   sim_fleet.c     commands for workers
  *   sim_starve.c    what is due starts
@@ -119,7 +120,8 @@ enum sim_fault {
     X(FEATURE_SLOW, "slow", "runs wait until their process has started")       \
     X(FEATURE_ONWARD, "onward", "series say whether a failure ends them")      \
     X(FEATURE_LIMITS, "limits", "tasks name limits, which change")             \
-    X(FEATURE_UNIQUE, "unique", "tasks have unique keys, and replace others")
+    X(FEATURE_UNIQUE, "unique", "tasks have unique keys, and replace others")  \
+    X(FEATURE_COLLECT, "collect", "functions get many tasks in one call")
 
 enum sim_feature_at {
 #define SIM_FEATURE_AT(name, word, text) name##_AT,
@@ -285,6 +287,11 @@ struct sim_run {
     enum run_outcome outcome;
     int signal; /* that it died by; 0: by none */
     int has_result;
+    /* Of one task of a call: */
+    struct sim_run *call;
+    struct member *member; /* the worker's, during the call */
+    int is_answered;
+    int needs_inputs; /* it has parents, and is for a program */
 };
 
 struct sim_executor {
@@ -491,6 +498,12 @@ struct sim_run *sim_run_find(struct sim *s, const char *id, const char *ticket);
 struct sim_run *sim_run_note(struct sim *s, struct sim_task *t,
                              struct sim_life *life);
 void sim_run_end(struct sim *s);
+/* Checks that the run of a task may begin, and notes that it has. */
+struct sim_run *sim_run_begin(struct sim_executor *e, struct run *run);
+/* sim_collect.c. begin returns the call; note_end gives its tasks their ends. */
+void sim_collect_configure(struct sim_life *life);
+struct sim_run *sim_collect_begin(struct sim_executor *e, struct collection *c);
+void sim_collect_note_end(struct sim *s, const struct sim_run *call);
 
 /* sim_worker.c */
 void sim_worker_start(struct sim *s, int slot);

@@ -32,6 +32,12 @@ struct sim_run *sim_run_note(struct sim *s, struct sim_task *t,
     r->fence = t->rec.fence;
     memcpy(r->ticket, t->rec.ticket, sizeof(r->ticket));
     r->life = life;
+    const struct task_type *type =
+        life->dead
+            ? NULL
+            : config_find(&life->config, t->function, strlen(t->function));
+    r->needs_inputs = type != NULL && type->collect.tasks > 0 &&
+                      type->runs_on == EXECUTOR_PROGRAM && t->rec.parents > 0;
     r->next = s->runs;
     s->runs = r;
     return r;
@@ -58,6 +64,8 @@ static void run_note_end(struct sim *s, struct sim_run *r,
 {
     r->end_ms = s->now_ms;
     r->outcome = outcome;
+    if (r->run->collection != NULL)
+        sim_collect_note_end(s, r);
     sim_trace(s, "%s: run of %s %" PRIu64 " ends: %s%s", r->life->worker.name,
               r->task->id, r->fence, outcome_words[outcome], why);
 }
@@ -81,6 +89,9 @@ static void run_deliver(struct sim *s, void *arg)
         result.has_exit = r->signal != 0 ? 2 : 0;
         result.signal = r->signal;
     }
+    if (run->collection !=
+        NULL) /* a worker that was stopped has cancelled more */
+        sim_collect_note_end(s, r);
     r->run = NULL;
     r->executor->n_live--;
     held_on_done(run, &result, &r->life->worker);
@@ -120,9 +131,8 @@ static int64_t run_wait(struct sim *s, struct run *run)
     return run->late_ms;
 }
 
-static void executor_start(struct executor *base, struct run *run)
+struct sim_run *sim_run_begin(struct sim_executor *e, struct run *run)
 {
-    struct sim_executor *e = (struct sim_executor *)base;
     struct sim_life *life = e->life;
     struct sim *s = life->sim;
     const struct held *held = (struct held *)run; /* its first member */
@@ -135,10 +145,20 @@ static void executor_start(struct executor *base, struct run *run)
     sim_check_run_start(s, r, life);
     if (!e->is_thread) /* C functions see no results */
         sim_inputs_check(s, r, run->parents);
+    r->start_ms = s->now_ms;
+    return r;
+}
+
+static void executor_start(struct executor *base, struct run *run)
+{
+    struct sim_executor *e = (struct sim_executor *)base;
+    struct sim *s = e->life->sim;
+    struct sim_run *r = run->collection != NULL
+                            ? sim_collect_begin(e, run->collection)
+                            : sim_run_begin(e, run);
     r->run = run;
     r->executor = e;
     r->is_thread = e->is_thread;
-    r->start_ms = s->now_ms;
     int64_t length = run_length(s, e->is_thread);
     uint64_t dice = sim_random(s, 100);
     r->outcome = dice < 75   ? RUN_COMPLETED

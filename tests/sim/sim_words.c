@@ -40,6 +40,10 @@ static void report_note(struct sim *s, struct sim_task *t,
     /* What is to be stopped before it has begun does not begin. */
     if (is_stopped && r != NULL && r->start_ms == 0)
         return;
+    /* Nor does a program that collects get a task without its inputs. */
+    if (t->judged == outcomes[RUN_FAILED] && r != NULL && r->start_ms == 0 &&
+        r->needs_inputs)
+        return;
     if (r == NULL || r->start_ms == 0 || r->end_ms == 0)
         sim_fail(s, "%s reports a run of %s that was not", worker, t->id);
     t->reported = r;

@@ -83,9 +83,40 @@ static int crash(stint_run *run, void *arg)
     abort();
 }
 
+/* For "collect". The result of a task is how many the call has, unless args[0]
+ * says: bad (fail), skip (no answer), crash, stay (until it is cancelled), hang
+ * (until there is a file "go"). */
+static int many(stint_run *call, void *arg)
+{
+    char count[32];
+    (void)arg;
+    snprintf(count, sizeof(count), "%zu", stint_run_count(call));
+    for (size_t i = 0; i < stint_run_count(call); i++) {
+        stint_run *run = stint_run_at(call, i);
+        const char *args = stint_run_args(run);
+        stint_run_log(run, "seen %s", stint_run_id(run));
+        if (strstr(args, "crash"))
+            _exit(3);
+        while ((strstr(args, "stay") && !stint_run_is_cancelled(run)) ||
+               (strstr(args, "hang") && access("go", F_OK) != 0)) {
+            stint_run_progress(run, 1, "stays");
+            nanosleep(&(struct timespec){0, 10000000}, NULL);
+        }
+        if (strstr(args, "bad")) {
+            stint_run_set_error(run, "bad");
+            stint_run_set_retry(run, STINT_RETRY_NEVER);
+            stint_run_answer(run, 1);
+        } else if (!strstr(args, "skip")) {
+            stint_run_answer(run, stint_run_set_result(run, count));
+        }
+    }
+    return 0;
+}
+
 static const struct stint_function functions[] = {
     {"crash", crash, NULL}, {"noop", noop, NULL}, {"sleep_ms", sleep_ms, NULL},
     {"fail", fail, NULL},   {"pid", pid, NULL},   {"trace", trace, NULL},
+    {"many", many, NULL},
 };
 
 const struct stint_module stint_module = {

@@ -272,6 +272,40 @@ TEST(test_due_tasks_run)
     stint_status_free(t);
 }
 
+/* Takes ten seconds. The task "b" fails once. */
+static int run_many(stint_run *call, void *arg)
+{
+    (void)arg;
+    note_at("call");
+    OK(stint_testing_advance(s, 10, &err));
+    assert_null(stint_run_at(call, stint_run_count(call)));
+    for (size_t i = 0; i < stint_run_count(call); i++) {
+        stint_run *r = stint_run_at(call, i);
+        assert_int_equal(stint_run_is_cancelled(r), stint_run_left_s(r) < 0);
+        note(stint_run_id(r));
+        stint_run_set_retry(r, 30);
+        stint_run_answer(r,
+                         *stint_run_id(r) == 'b' && stint_run_attempt(r) == 1);
+    }
+    return 0;
+}
+
+TEST(test_many_tasks_in_one_call)
+{
+    struct stint_function_options o = STINT_FUNCTION_OPTIONS_INIT;
+    o.settings = "{\"collect\": {\"tasks\": 3, \"wait\": 5}}";
+    OK(stint_worker_register(worker, "many", run_many, NULL, &o, &err));
+    queue("{\"function\":\"many\",\"id\":\"a\"}");
+    queue("{\"function\":\"note\",\"id\":\"other\"}");
+    queue("{\"function\":\"many\",\"id\":\"b\",\"retry_failed\":1}");
+    queue("{\"function\":\"many\",\"id\":\"c\",\"timeout\":9}");
+    assert_int_equal(run_until_s(100), 5);
+    EXPECT_RAN("call@0 a b c other@10 call@40 b ");
+    EXPECT_STATUS("a", "COMPLETED");
+    EXPECT_STATUS("b", "COMPLETED");
+    EXPECT_STATUS("c", "TIMEOUT");
+}
+
 TEST(test_the_clock_moves_only_when_told)
 {
     struct stint_err why = {0};

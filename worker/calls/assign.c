@@ -10,6 +10,7 @@
 #include <sys/random.h>
 
 #include "err.h"
+#include "held/gathering.h"
 
 /* ---- The reply ----------------------------------------------------------- */
 
@@ -52,6 +53,7 @@ static void on_assign(const struct redisReply *reply,
     struct worker_group *g = arg;
     struct worker *w = g->worker;
     struct config *config = g->asks[0].config;
+    struct gathering *gathering = g->asks[0].gathering;
     int casts = g->asks[0].casts, n_casts = 0;
     g->assigning--;
     config->n_uses--; /* unused configurations are freed by the loop only */
@@ -63,15 +65,21 @@ static void on_assign(const struct redisReply *reply,
         if (err->code == STINT_LEASE)
             g->has_lease = 0; /* a heartbeat first */
         call_failed(w, g, err, "assign");
+        if (gathering != NULL)
+            gathering_on_reply(w, gathering, 0);
         return;
     }
     call_heard(w, g, reply);
-    due_set(g, reply_i64(reply, 1));
-    g->has_more = reply_i64(reply, 2) == 1 && reply_n(reply) > 3;
+    if (gathering == NULL) { /* else it has not looked at all functions */
+        due_set(g, reply_i64(reply, 1));
+        g->has_more = reply_i64(reply, 2) == 1 && reply_n(reply) > 3;
+    }
     g->is_hungry |= reply_i64(reply, 2) == 1;
     for (size_t i = 3; i + 2 < reply_n(reply); i += 3)
         n_casts += task_take(g, config, reply, i);
     g->has_casts |= casts > 0 && n_casts == casts; /* there may be more */
+    if (gathering != NULL)
+        gathering_on_reply(w, gathering, reply_n(reply) > 3);
     worker_wake(w);
 }
 
@@ -85,6 +93,18 @@ static void token_write(const struct worker *w, char *text, size_t cap)
     if (getrandom(&token, sizeof(token), 0) != (ssize_t)sizeof(token))
         token = (uint64_t)w->clock.mono_ms() * 2654435761u;
     snprintf(text, cap, "%012" PRIx64, token & 0xffffffffffff);
+}
+
+/* Returns texts that the arguments borrow; free() them after the call. */
+static char *args_add_functions(struct args *a, const struct worker *w,
+                                const struct task_type *types, int n_types)
+{
+    for (int i = 0; i < n_types; i++)
+        args_add_str(a, types[i].name);
+    char *sealed = sealed_names(w, types, n_types);
+    for (char *name = sealed; name && *name; name += strlen(name) + 1)
+        args_add_str(a, name);
+    return sealed;
 }
 
 void call_assign(struct worker *w, struct worker_group *g, int n_run,
@@ -105,22 +125,48 @@ void call_assign(struct worker *w, struct worker_group *g, int n_run,
     args_add_str(&a, token);
     args_add_str(&a, slots);
     args_add_i64(&a, n_prefetch);
-    for (int i = 0; i < w->config->n_types; i++)
-        args_add_str(&a, w->config->types[i].name);
-    char *sealed = sealed_names(w);
-    for (char *name = sealed; name && *name; name += strlen(name) + 1)
-        args_add_str(&a, name);
+    char *sealed =
+        args_add_functions(&a, w, w->config->types, w->config->n_types);
     check(g->assigning < ASSIGNING_MAX);
     g->asks[g->assigning].n = n_run + n_prefetch;
     g->asks[g->assigning].config = w->config;
     g->asks[g->assigning].casts = casts;
     g->asks[g->assigning].may_be_suspect = may_be_suspect;
+    g->asks[g->assigning].gathering = NULL;
     g->assigning++;
     w->held.casts += casts;
     w->config->n_uses++;
     g->has_marker = 0;
     g->has_casts &= casts == 0;
     g->is_hungry = 0;
+    script_call(w->redis.caller, SCRIPT_ASSIGN, g->name, &a, on_assign, g);
+    args_close(&a);
+    free(sealed);
+}
+
+/* It takes no slot, no suspect and no broadcast, and we keep our marker. */
+void call_assign_more(struct worker *w, struct worker_group *g,
+                      struct gathering *gathering)
+{
+    struct args a;
+    char token[20], slots[32];
+    int n = gathering->type->collect.tasks - gathering->n;
+    token_write(w, token, sizeof(token));
+    snprintf(slots, sizeof(slots), "%d so 0",
+             n < BATCH_TASKS_MAX ? n : BATCH_TASKS_MAX);
+    args_init(&a);
+    args_add_str(&a, w->name);
+    args_add_str(&a, token);
+    args_add_str(&a, slots);
+    args_add_i64(&a, 0);
+    char *sealed = args_add_functions(&a, w, gathering->type, 1);
+    check(g->assigning < ASSIGNING_MAX);
+    memset(&g->asks[g->assigning], 0, sizeof(g->asks[0]));
+    g->asks[g->assigning].config = gathering->config;
+    g->asks[g->assigning].gathering = gathering;
+    g->assigning++;
+    gathering->config->n_uses++;
+    gathering->is_asking = 1;
     script_call(w->redis.caller, SCRIPT_ASSIGN, g->name, &a, on_assign, g);
     args_close(&a);
     free(sealed);

@@ -31,6 +31,9 @@ void call_failed(struct worker *w, struct worker_group *g,
  * marker on to another worker. */
 void call_assign(struct worker *w, struct worker_group *g, int n_run,
                  int n_prefetch);
+/* Asks for tasks of a gathering's function only, as many as it has room for. */
+void call_assign_more(struct worker *w, struct worker_group *g,
+                      struct gathering *gathering);
 /* Tells Redis that up to n prefetched tasks begin, and begins them. */
 void call_start(struct worker *w, struct worker_group *g, int n);
 /* Send what is DONE: with a status, or without. */

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "held/gathering.h"
 #include "text/json_text.h"
 
 static void on_progress(const struct redisReply *reply,
@@ -27,7 +28,8 @@ static char *progress_text(struct held *h)
     struct run_news news = {.output = &text};
     char *json = NULL;
     buf_init(&text, 4 * OUTPUT_BYTES_MAX);
-    if (e->ops->news(e, &h->run, &news)) {
+    if (h->gathered.in != NULL ? gathering_news(h, &news)
+                               : e->ops->news(e, &h->run, &news)) {
         json_t *o = json_object();
         json_object_set_new(
             o, "output", json_stringn(text.len > 0 ? text.data : "", text.len));

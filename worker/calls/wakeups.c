@@ -214,7 +214,7 @@ static void keys_add_wake(struct keys *k, const struct worker_wait *wait,
 static void keys_add_work(struct keys *k, const struct worker_wait *wait)
 {
     const struct worker *w = wait->worker;
-    char *sealed = sealed_names(w);
+    char *sealed = sealed_names(w, w->config->types, w->config->n_types);
     for (int i = wait->first; i < wait_end(wait); i++) {
         const struct worker_group *g = &w->groups.at[i];
         if (g->stay != GROUP_SERVED)

@@ -17,7 +17,8 @@ int share_wants(const struct worker_group *g, int slots);
 /* Shares out free slots to the groups that want some: g->share.slots. */
 void share_slots(struct worker *w, int slots);
 
-/* drain.c, leave.c, stop.c */
+/* collect.c, drain.c, leave.c, stop.c */
+int64_t collect_tick(struct worker *w, int64_t now_ms);
 int64_t drain_tick(struct worker *w, int64_t now_ms);
 int64_t leave_tick(struct worker *w, int64_t now_ms);
 int64_t stop_tick(struct worker *w, int64_t now_ms);

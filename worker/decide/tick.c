@@ -262,6 +262,7 @@ int64_t worker_tick(struct worker *w, int64_t now_ms)
     spent_tick(w);
     next = sooner(next, held_tick_undated(w, now_ms, 0));
     next = sooner(next, common_signal_tick(w, now_ms));
+    next = sooner(next, collect_tick(w, now_ms));
     if (w->redis.is_connected && w->stop.phase != WORKER_LEAVING)
         next = sooner(next, tick_connected(w, now_ms));
     return sooner(next, stop_tick(w, now_ms));

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "err.h"
+#include "held/gathering.h"
 #include "held/held.h"
 #include "text/json_text.h"
 
@@ -75,18 +76,33 @@ void held_run(struct worker *w, struct held *h)
         return;
     }
     struct executor *e = held_executor(h);
-    e->ops->start(e, &h->run);
+    if (h->type->collect.tasks == 0)
+        e->ops->start(e, &h->run);
+    else if (h->type->runs_on == EXECUTOR_PROGRAM &&
+             json_is_string(h->run.parents)) /* see stdin_watch in program.c */
+        held_end(w, h, RUN_FAILED, json_string_value(h->run.parents));
+    else
+        gathering_join(w, h);
 }
 
 /* ---- Ending -------------------------------------------------------------- */
 
-void held_drop(struct worker *w, struct held *h)
+/* Ends a RUNNING task early. It may have ended when this returns. */
+static void held_halt(struct worker *w, struct held *h, int at_once)
 {
     struct executor *e = held_executor(h);
+    if (h->gathered.in != NULL)
+        gathering_stop(w, h, at_once);
+    else
+        e->ops->stop(e, &h->run, at_once);
+}
+
+void held_drop(struct worker *w, struct held *h)
+{
     int is_starting = h->state == HELD_STARTING;
     if (h->state == HELD_RUNNING) {
         h->is_lost = 1;
-        e->ops->stop(e, &h->run, 1);
+        held_halt(w, h, 1);
     } else if (h->state == HELD_ASSIGNED || h->state == HELD_DONE ||
                (is_starting && h->parents.stage == PARENTS_WANTED)) {
         held_free(w, h);
@@ -97,14 +113,13 @@ void held_drop(struct worker *w, struct held *h)
 
 void held_stop(struct worker *w, struct held *h)
 {
-    struct executor *e = held_executor(h);
     if (h->is_stopping)
         return;
     h->is_stopping = 1; /* one that is STARTING ends in held_run */
     if (h->state == HELD_RUNNING) {
         log_info(w->log, log_event("stop_task"), log_text("id", h->run.id),
                  log_text("function", h->run.function));
-        e->ops->stop(e, &h->run, 0);
+        held_halt(w, h, 0);
     }
 }
 
@@ -112,11 +127,10 @@ void held_kill_all(struct worker *w)
 {
     struct held *next;
     for (struct held *h = w->held.in[HELD_RUNNING].first; h; h = next) {
-        struct executor *e = held_executor(h);
         next = h->next;
         if (!h->is_released) {
             h->is_released = 1;
-            e->ops->stop(e, &h->run, 1);
+            held_halt(w, h, 1);
         }
     }
 }
@@ -126,6 +140,10 @@ void held_kill_all(struct worker *w)
 void held_on_done(struct run *run, const struct run_result *result, void *arg)
 {
     struct worker *w = arg;
+    if (run->collection != NULL) {
+        gathering_on_done(w, run->collection, result);
+        return;
+    }
     struct held *h = (struct held *)run; /* its first member */
     if (result->overstays) {
         h = held_overstay(&w->held, h);
@@ -157,6 +175,10 @@ void held_on_done(struct run *run, const struct run_result *result, void *arg)
 void held_on_progress(struct run *run, void *arg)
 {
     struct worker *w = arg;
+    if (run->collection != NULL) {
+        gathering_on_progress(w, run->collection);
+        return;
+    }
     struct held *h = (struct held *)run;
     if (h->state != HELD_RUNNING || h->live_ms > 0)
         return;
@@ -169,6 +191,10 @@ void held_on_progress(struct run *run, void *arg)
 void held_on_return(struct run *run, void *arg)
 {
     struct worker *w = arg;
+    if (run->collection != NULL) {
+        gathering_on_return(w, run->collection);
+        return;
+    }
     struct held *h = (struct held *)run;
     log_warn(w->log, log_event("return"), log_text("id", h->run.id),
              log_text("function", h->run.function),

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "err.h"
+#include "held/gathering.h"
 
 /* Kept for the next tasks, so that a busy worker allocates nothing for one. */
 #define SPARE_MAX      1024
@@ -265,6 +266,8 @@ void held_close_spare(struct held_tasks *tasks)
 
 void held_close(struct worker *w)
 {
+    while (w->held.gatherings != NULL)
+        gathering_free(&w->held, w->held.gatherings);
     for (int s = 0; s < HELD_N; s++)
         while (w->held.in[s].first != NULL)
             held_free(w, w->held.in[s].first);

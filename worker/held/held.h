@@ -71,10 +71,11 @@ int64_t held_tick_undated(struct worker *w, int64_t now_ms, int anyway);
 
 /* ---- sealed.c: encryption ------------------------------------------------ */
 
-/* Returns FUNCTION@KEY for each function and key of the worker: by these names
- * it asks for encrypted tasks. A NUL ends each, and an empty name the list.
- * free() it; NULL: there are no keys. */
-char *sealed_names(const struct worker *w);
+/* Returns FUNCTION@KEY for these functions and each key: by these names
+ * a worker asks for encrypted tasks. A NUL ends each, and an empty name the
+ * list. free() it; NULL: there are no keys. */
+char *sealed_names(const struct worker *w, const struct task_type *types,
+                   int n_types);
 /* Decrypts what was queued, if it is encrypted; or locks the task. */
 void held_unseal(const struct worker *w, struct held *h);
 /* Makes the task's run fail before its function is called. */

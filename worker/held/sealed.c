@@ -13,13 +13,14 @@
 #include "text/buf.h"
 #include "text/json_text.h"
 
-char *sealed_names(const struct worker *w)
+char *sealed_names(const struct worker *w, const struct task_type *types,
+                   int n_types)
 {
     struct buf b;
     buf_init(&b, SIZE_MAX / 2);
     for (size_t k = 0; k < w->keys.n; k++)
-        for (int f = 0; f < w->config->n_types; f++)
-            check(buf_printf(&b, "%s@%" PRId64, w->config->types[f].name,
+        for (int f = 0; f < n_types; f++)
+            check(buf_printf(&b, "%s@%" PRId64, types[f].name,
                              w->keys.at[k].id) >= 0 &&
                   buf_add(&b, "", 1) == 0);
     return buf_take(&b);

@@ -13,6 +13,7 @@
 #include "confine.h"
 
 struct buf;
+struct collection;
 struct conf;
 struct children;
 struct log;
@@ -89,6 +90,7 @@ struct run {
     const void *how;        /* what to run: struct program, child_pool or
                              function */
     void *slot;             /* the executor's; NULL: not running */
+    struct collection *collection; /* it is a call for many tasks; or NULL */
 };
 
 struct executor_ops {

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "capture.h"
+#include "collection.h"
 #include "ending.h"
 #include "err.h"
 #include "stint_run.h"
@@ -90,6 +91,8 @@ static void inline_start(struct executor *base, struct run *run)
     r->pub.attempt = run->attempt;
     r->pub.deadline_wall_ms = run->deadline_wall_ms;
     r->pub.end_mono_ms = r->due_ms;
+    if (run->collection != NULL)
+        collection_show(run->collection, &r->pub);
     capture_init(&r->capture);
     *e->end = r;
     e->end = &r->next;
@@ -187,12 +190,13 @@ int inline_executor_run(struct executor *base)
         return 0;
     if (r->ending == RUN_COMPLETED) {
         const struct function *f = e->o.find(r->run->function, e->o.find_arg);
-        status = f->fn(&r->pub, f->arg);
+        status = stint_run_call(&r->pub, f);
         if (e->o.clock() >= r->due_ms)
             slot_end(r, RUN_TIMEOUT);
     }
+    int n = (int)stint_run_count(&r->pub);
     slot_deliver(r, status);
-    return 1;
+    return n;
 }
 
 static void inline_close(struct executor *base)

@@ -20,8 +20,8 @@ struct inline_options {
 
 /* NULL: out of memory. */
 struct executor *inline_executor_new(const struct inline_options *o);
-/* Calls the function of the oldest run, then on_done. 0: there is no run. Not
- * to be called by a function. */
+/* Calls the function of the oldest run, then on_done. Returns for how many
+ * tasks; 0: there is no run. Not to be called by a function. */
 int inline_executor_run(struct executor *e);
 
 #endif

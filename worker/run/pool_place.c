@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/wait.h>
 
+#include "collection.h"
 #include "err.h"
 #include "pools.h"
 #include "text/log.h"
@@ -389,6 +390,7 @@ static void place_on_hello(struct place *p, const json_t *frame,
                                      "protocol");
         return;
     }
+    p->collects = json_is_true(json_object_get(frame, "collect"));
     if (json_is_array(functions)) {
         size_t i;
         json_t *v;
@@ -469,11 +471,18 @@ void place_on_frame(struct resident *r, const char *type, struct json_t *frame,
     const char *run = json_string_value(json_object_get(frame, "run"));
     int is_its =
         p->run != NULL && run != NULL && strcmp(run, p->run->name) == 0;
-    if (h->of_run && !is_its) {
+    struct member *m = NULL;
+    if (h->of_run && !is_its && p->run != NULL &&
+        p->run->run->collection != NULL)
+        m = collection_find(p->run->run->collection, run);
+    if (h->of_run && !is_its && m == NULL) {
         resident_break(r, "it speaks of a run that it does not have");
         return;
     }
     if (h->of_run)
         p->run->is_heard = 1;
-    h->hear(p, frame, json);
+    if (m != NULL)
+        pool_run_on_member(p->run, m, type, frame, json);
+    else
+        h->hear(p, frame, json);
 }

@@ -4,12 +4,12 @@
 #include <event2/event.h>
 #include <inttypes.h>
 #include <jansson.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
 
+#include "collection.h"
 #include "ending.h"
 #include "err.h"
 #include "pools.h"
@@ -17,8 +17,7 @@
 #include "result.h"
 #include "text/utf8.h"
 
-#define RETRY_S_MAX  315360000 /* ten years */
-#define STDERR_SHOWN 2000      /* reported with a failed run */
+#define STDERR_SHOWN 2000 /* reported with a failed run */
 
 struct pool_run *pool_run_new(struct pool *pool, struct run *run,
                               int64_t now_ms)
@@ -39,15 +38,23 @@ struct pool_run *pool_run_new(struct pool *pool, struct run *run,
     e->is_heard = e->has_progress = e->is_new = 0;
     e->percent = -1;
     e->text[0] = e->error[0] = '\0';
-    snprintf(e->name, sizeof(e->name), "%s@%" PRIu64, run->id, run->fence);
+    snprintf(e->name, sizeof(e->name), "%s@%" PRIu64 "%s", run->id, run->fence,
+             run->collection != NULL ? "+" : "");
     run->slot = e;
     return e;
 }
 
 /* ---- Queues -------------------------------------------------------------- */
 
+static void queue_note(const struct pool_run *e, int is_waiting)
+{
+    if (e->run->collection != NULL)
+        e->run->collection->is_waiting = is_waiting;
+}
+
 void queue_add(struct pool *pool, struct pool_run *e)
 {
+    queue_note(e, 1);
     e->prev = pool->last;
     if (pool->last != NULL)
         pool->last->next = e;
@@ -58,6 +65,7 @@ void queue_add(struct pool *pool, struct pool_run *e)
 
 void queue_put_back(struct pool *pool, struct pool_run *e)
 {
+    queue_note(e, 1);
     e->prev = NULL;
     e->next = pool->first;
     if (pool->first != NULL)
@@ -69,6 +77,7 @@ void queue_put_back(struct pool *pool, struct pool_run *e)
 
 void queue_remove(struct pool *pool, struct pool_run *e)
 {
+    queue_note(e, 0);
     if (e->prev != NULL)
         e->prev->next = e->next;
     else
@@ -92,20 +101,69 @@ void pool_run_is_over(struct pool_run *e, enum run_outcome outcome)
 
 /* ---- Frames to its process ----------------------------------------------- */
 
+/* A frame "run" up to its task. */
+static int head_write(struct buf *frame, const char *name,
+                      const struct run *run, int64_t later_ms)
+{
+    return buf_printf(frame,
+                      "{\"type\":\"run\",\"run\":\"%s\",\"timeout\":%" PRId64
+                      ".%03d,\"deadline\":%" PRId64 ",\"task\":",
+                      name, run->timeout_ms / 1000,
+                      (int)(run->timeout_ms % 1000),
+                      run->deadline_wall_ms + later_ms);
+}
+
+/* The task of a call, and "runs". Leaves out those that were stopped while the
+ * call waited for its process. */
+static int members_write(struct buf *frame, const struct collection *c)
+{
+    const char *comma = "";
+    if (buf_printf(frame,
+                   "{\"id\":\"%s\",\"function\":\"%s\",\"args\":[],\"vars\":{}}"
+                   ",\"runs\":[",
+                   c->run.id, c->run.function) < 0)
+        return -1;
+    for (const struct member *m = c->members; m < c->members + c->n; m++) {
+        if (m->state != MEMBER_OPEN)
+            continue;
+        if (buf_add_str(frame, comma) < 0 ||
+            head_write(frame, m->name, m->run, c->run.late_ms) < 0 ||
+            buf_add(frame, m->run->json, m->run->json_len) < 0 ||
+            buf_add_str(frame, "}") < 0)
+            return -1;
+        comma = ",";
+    }
+    return buf_add_str(frame, "]");
+}
+
 /* The task is JSON text already, and is copied. */
 static int run_write(const struct pool_run *e, struct buf *frame)
 {
     const struct run *run = e->run;
-    if (frame_begin(frame) < 0 ||
-        buf_printf(frame,
-                   "{\"type\":\"run\",\"run\":\"%s\",\"timeout\":%" PRId64
-                   ".%03d,\"deadline\":%" PRId64 ",\"task\":",
-                   e->name, run->timeout_ms / 1000,
-                   (int)(run->timeout_ms % 1000), run->deadline_wall_ms) < 0 ||
-        buf_add(frame, run->json, run->json_len) < 0 ||
-        buf_add_str(frame, "}") < 0)
+    if (frame_begin(frame) < 0 || head_write(frame, e->name, run, 0) < 0)
         return -1;
-    return frame_end(frame);
+    int rc = run->collection != NULL ? members_write(frame, run->collection)
+                                     : buf_add(frame, run->json, run->json_len);
+    return rc < 0 || buf_add_str(frame, "}") < 0 ? -1 : frame_end(frame);
+}
+
+static void cancel_send(struct pool_run *e, const char *name,
+                        enum run_outcome why)
+{
+    struct buf *frame = &e->pool->pools->frame;
+    check(frame_begin(frame) == 0 &&
+          buf_printf(frame,
+                     "{\"type\":\"cancel\",\"run\":\"%s\",\"reason\":\"%s\"}",
+                     name, why == RUN_TIMEOUT ? "timeout" : "stopped") == 0 &&
+          frame_end(frame) == 0);
+    resident_send(&e->place->resident, frame);
+}
+
+static void member_on_cancel(struct member *m)
+{
+    struct pool_run *e = m->collection->run.slot;
+    if (e->place != NULL)
+        cancel_send(e, m->name, m->end.outcome);
 }
 
 /* Its timeout counts from now on. May come twice, see run_is_untouched. */
@@ -125,6 +183,14 @@ int pool_run_begin(struct pool_run *e, struct place *place, int64_t now_ms)
                  e->run->function);
         return -1;
     }
+    if (e->run->collection != NULL && !place->collects) {
+        snprintf(e->error, sizeof(e->error),
+                 "the child cannot take many tasks in one call: upgrade it, or "
+                 "remove \"collect\"");
+        return -1;
+    }
+    if (e->run->collection != NULL)
+        e->run->collection->on_cancel = member_on_cancel;
     pool_run_count_from(e, now_ms);
     if (run_write(e, frame) < 0) {
         snprintf(e->error, sizeof(e->error),
@@ -141,14 +207,8 @@ int pool_run_begin(struct pool_run *e, struct place *place, int64_t now_ms)
 
 void pool_run_cancel(struct pool_run *e, enum run_outcome why)
 {
-    struct buf *frame = &e->pool->pools->frame;
     e->ending = why;
-    check(frame_begin(frame) == 0 &&
-          buf_printf(
-              frame, "{\"type\":\"cancel\",\"run\":\"%s\",\"reason\":\"%s\"}",
-              e->name, why == RUN_TIMEOUT ? "timeout" : "stopped") == 0 &&
-          frame_end(frame) == 0);
-    resident_send(&e->place->resident, frame);
+    cancel_send(e, e->name, why);
 }
 
 /* ---- Frames about it ----------------------------------------------------- */
@@ -178,6 +238,26 @@ static void output_add(struct pool_run *e, const json_t *text)
 void pool_run_on_output(struct pool_run *e, const struct json_t *frame)
 {
     output_add(e, json_object_get(frame, "text"));
+}
+
+void pool_run_on_member(struct pool_run *e, struct member *m, const char *type,
+                        const struct json_t *frame, const char *json)
+{
+    char error[ERROR_BYTES_MAX + 1];
+    int is_failed = strcmp(type, "failed") == 0;
+    if (strcmp(type, "progress") == 0) {
+        pool_run_on_progress(e, frame);
+        return;
+    }
+    const json_t *text =
+        json_object_get(frame, is_failed ? "traceback" : "text");
+    if (json_is_string(text))
+        member_log(m, json_string_value(text), json_string_length(text));
+    if (e->ending != RUN_COMPLETED || !(is_failed || strcmp(type, "done") == 0))
+        return;
+    struct run_result r = is_failed ? result_of_failed(frame, error)
+                                    : result_of_done(json, error);
+    member_answer(m, &r);
 }
 
 int pool_run_news(struct pool_run *e, struct run_news *news)
@@ -227,47 +307,16 @@ static void pool_run_deliver(struct pool_run *e, struct resident *r,
 
 void pool_run_on_done(struct pool_run *e, const char *json)
 {
-    struct run_result result = {.outcome = RUN_COMPLETED};
-    const char *why = NULL;
-    result.result = frame_value(json, "result", &result.result_len);
-    if (result.result != NULL)
-        why = result_fault(result.result, result.result_len);
-    if (why != NULL) {
-        snprintf(e->error, sizeof(e->error), "the result %s", why);
-        result = (struct run_result){.outcome = RUN_FAILED};
-    }
+    struct run_result result = result_of_done(json, e->error);
     resident_drain(&e->place->resident);
     pool_run_deliver(e, &e->place->resident, &result);
-}
-
-static void retry_read(const json_t *advice, struct run_result *result)
-{
-    const char *word = json_string_value(advice);
-    double s = json_number_value(advice);
-    if (word != NULL && strcmp(word, "never") == 0) {
-        result->retry = RETRY_NEVER;
-    } else if ((word != NULL && strcmp(word, "now") == 0) ||
-               (json_is_number(advice) && s >= 0)) {
-        result->retry = RETRY_AFTER;
-        result->retry_ms =
-            (int64_t)(1000 * (s < RETRY_S_MAX ? s : RETRY_S_MAX));
-    }
 }
 
 void pool_run_on_failed(struct pool_run *e, const struct json_t *frame)
 {
     struct resident *r = &e->place->resident;
-    struct run_result result = {.outcome = RUN_FAILED};
-    const char *text = json_string_value(json_object_get(frame, "error"));
+    struct run_result result = result_of_failed(frame, e->error);
     struct buf tail;
-    if (text == NULL || text[0] == '\0')
-        text = "it failed, and does not say why";
-    size_t len = utf8_cut(text, strlen(text), ERROR_BYTES_MAX);
-    memcpy(e->error, text, len);
-    e->error[len] = '\0';
-    retry_read(json_object_get(frame, "retry"), &result);
-    double number = json_number_value(json_object_get(frame, "signal"));
-    result.signal = number > 0 && number < NSIG ? (int)number : 0;
     resident_drain(r);
     output_add(e, json_object_get(frame, "traceback"));
     buf_init(&tail, STDERR_SHOWN);

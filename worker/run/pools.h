@@ -8,6 +8,7 @@
 #include "nursery.h"
 #include "resident.h"
 
+struct member;
 struct place;
 struct pool;
 struct pools;
@@ -24,7 +25,7 @@ struct pool_run {
     int has_progress, is_new;
     double percent;
     char text[PROGRESS_BYTES_MAX + 1];
-    char name[STINT_ID_LEN + 24]; /* in frames: ID@FENCE */
+    char name[STINT_ID_LEN + 24]; /* in frames: ID@FENCE; a call adds + */
     char error[ERROR_BYTES_MAX + 1];
 };
 
@@ -45,6 +46,7 @@ struct place {
     int64_t due_ms;
     struct pool_run *run;     /* that it has, or had when it began to end */
     struct json_t *functions; /* an object with those it knows; NULL: any */
+    int collects;             /* it takes many tasks in one call */
     int64_t n_runs;           /* that it has answered */
     int64_t n_pings;
     int is_pinged;
@@ -121,6 +123,9 @@ void pool_run_cancel(struct pool_run *e, enum run_outcome why);
 /* For frames about it. */
 void pool_run_on_progress(struct pool_run *e, const struct json_t *frame);
 void pool_run_on_output(struct pool_run *e, const struct json_t *frame);
+/* For any frame about one task of a call. */
+void pool_run_on_member(struct pool_run *e, struct member *m, const char *type,
+                        const struct json_t *frame, const char *json);
 /* Its answer; json is the text of the frame. Call on_done. */
 void pool_run_on_done(struct pool_run *e, const char *json);
 void pool_run_on_failed(struct pool_run *e, const struct json_t *frame);

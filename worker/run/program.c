@@ -30,6 +30,7 @@
 #include "capture.h"
 #include "child.h"
 #include "children.h"
+#include "collection.h"
 #include "ending.h"
 #include "environment.h"
 #include "err.h"
@@ -158,6 +159,13 @@ static void pipe_close(struct pipe *p)
     fd_close(&p->fd);
 }
 
+/* Answers that come after a timeout or a stop do not count. */
+static void answers_read(struct slot *s, const char *data, size_t len)
+{
+    if (s->ending == RUN_COMPLETED)
+        collection_read(s->run->collection, data, len);
+}
+
 /* One bounded read. 0: nothing more for now, or the end. */
 static int pipe_read(struct slot *s, int which)
 {
@@ -171,7 +179,10 @@ static int pipe_read(struct slot *s, int which)
         pipe_close(p);
         return 0;
     }
-    capture_add(&s->capture, which, data, (size_t)n);
+    if (which == PIPE_RESULT && s->run->collection)
+        answers_read(s, data, (size_t)n);
+    else
+        capture_add(&s->capture, which, data, (size_t)n);
     return 1;
 }
 
@@ -333,6 +344,8 @@ static void slot_on_exit(struct kid *kid)
     }
     pipe_close(&s->pipes[PIPE_IN]);
     stdin_judge(s);
+    if (s->run->collection)
+        answers_read(s, "\n", 1); /* the last line needs none */
     capture_end(&s->capture);
 }
 

@@ -2,9 +2,16 @@
 #include "result.h"
 
 #include <assert.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
 
 #include "bounds.h"
+#include "frame.h"
 #include "text/json_text.h"
+#include "text/utf8.h"
+
+#define RETRY_S_MAX 315360000 /* ten years */
 
 const char *result_fault(const char *s, size_t len)
 {
@@ -19,4 +26,48 @@ const char *result_fault(const char *s, size_t len)
         return json_fault(&why);
     json_decref(value);
     return NULL;
+}
+
+struct run_result result_of_done(const char *json,
+                                 char error[static ERROR_BYTES_MAX + 1])
+{
+    struct run_result result = {.outcome = RUN_COMPLETED};
+    const char *why = NULL;
+    result.result = frame_value(json, "result", &result.result_len);
+    if (result.result != NULL)
+        why = result_fault(result.result, result.result_len);
+    if (why == NULL)
+        return result;
+    snprintf(error, ERROR_BYTES_MAX + 1, "the result %s", why);
+    return (struct run_result){.outcome = RUN_FAILED, .error = error};
+}
+
+static void retry_read(const json_t *advice, struct run_result *result)
+{
+    const char *word = json_string_value(advice);
+    double s = json_number_value(advice);
+    if (word != NULL && strcmp(word, "never") == 0) {
+        result->retry = RETRY_NEVER;
+    } else if ((word != NULL && strcmp(word, "now") == 0) ||
+               (json_is_number(advice) && s >= 0)) {
+        result->retry = RETRY_AFTER;
+        result->retry_ms =
+            (int64_t)(1000 * (s < RETRY_S_MAX ? s : RETRY_S_MAX));
+    }
+}
+
+struct run_result result_of_failed(const struct json_t *frame,
+                                   char error[static ERROR_BYTES_MAX + 1])
+{
+    struct run_result result = {.outcome = RUN_FAILED, .error = error};
+    const char *text = json_string_value(json_object_get(frame, "error"));
+    if (text == NULL || text[0] == '\0')
+        text = "it failed, and does not say why";
+    size_t len = utf8_cut(text, strlen(text), ERROR_BYTES_MAX);
+    memcpy(error, text, len);
+    error[len] = '\0';
+    retry_read(json_object_get(frame, "retry"), &result);
+    double number = json_number_value(json_object_get(frame, "signal"));
+    result.signal = number > 0 && number < NSIG ? (int)number : 0;
+    return result;
 }

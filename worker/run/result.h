@@ -4,8 +4,17 @@
 
 #include <stddef.h>
 
+#include "executor.h"
+
 /* Why a text cannot be the result of a run, as "is not JSON" (a constant).
  * NULL: it can; it is one JSON value of at most RESULT_BYTES_MAX bytes. */
 const char *result_fault(const char *s, size_t len);
+
+/* What the frames "done" (its text, a JSON object) and "failed" say. The result
+ * borrows from the arguments; `error` is written only if the run failed. */
+struct run_result result_of_done(const char *json,
+                                 char error[static ERROR_BYTES_MAX + 1]);
+struct run_result result_of_failed(const struct json_t *frame,
+                                   char error[static ERROR_BYTES_MAX + 1]);
 
 #endif

@@ -14,6 +14,7 @@
 
 #include "frame.h"
 #include "stint_run.h"
+#include "text/utf8.h"
 #include "time/clock.h"
 
 struct server {
@@ -27,6 +28,14 @@ struct server {
     int cancelled;
     int64_t looked_ms;
     int at_end; /* no run will come */
+};
+
+/* One task of a call for many. */
+struct served {
+    struct stint_run pub; /* first */
+    struct server *server;
+    const char *run; /* its id in frames */
+    int cancelled;
 };
 
 /* Exits, as the handler may have used all memory: a new process starts
@@ -76,6 +85,15 @@ static const char *word_of(const json_t *o, const char *key)
     return s != NULL ? s : "";
 }
 
+static void cancel_heed(struct server *s, const char *run)
+{
+    s->cancelled |= strcmp(run, s->run) == 0;
+    for (size_t i = 0; i < s->pub.n_members; i++) {
+        struct served *m = (struct served *)s->pub.members[i];
+        m->cancelled |= strcmp(run, m->run) == 0;
+    }
+}
+
 /* Obeys a frame that is no run. */
 static void frame_heed(struct server *s, const json_t *frame)
 {
@@ -85,9 +103,8 @@ static void frame_heed(struct server *s, const json_t *frame)
     else if (strcmp(type, "ping") == 0)
         frame_send(s, json_pack("{s:s, s:O*}", "type", "pong", "n",
                                 json_object_get(frame, "n")));
-    else if (strcmp(type, "cancel") == 0 && s->run != NULL &&
-             strcmp(word_of(frame, "run"), s->run) == 0)
-        s->cancelled = 1;
+    else if (strcmp(type, "cancel") == 0 && s->run != NULL)
+        cancel_heed(s, word_of(frame, "run"));
 }
 
 /* Obeys the frames that were read, up to the next run. Returns that; decref it.
@@ -154,9 +171,8 @@ static const struct stint_run_ops serve_ops = {serve_is_cancelled,
 
 /* ---- A run --------------------------------------------------------------- */
 
-static void run_show(struct server *s, const json_t *frame)
+static void run_show(struct stint_run *pub, const json_t *frame)
 {
-    struct stint_run *pub = &s->pub;
     json_t *task = json_object_get(frame, "task");
     pub->task = json_incref(task);
     pub->id = word_of(task, "id");
@@ -180,38 +196,113 @@ static json_t *retry_json(const struct run_result *r)
 
 /* The result is JSON (result_fault). If it cannot be parsed now, there is no
  * memory. */
-static void done_send(struct server *s, const struct run_result *r)
+static void done_send(struct server *s, const char *run,
+                      const struct run_result *r)
 {
     json_t *result = r->result == NULL ? NULL
                                        : json_loadb(r->result, r->result_len,
                                                     JSON_DECODE_ANY, NULL);
     if (r->result != NULL && result == NULL)
         memory_end();
-    frame_send(s, json_pack("{s:s, s:s, s:o*}", "type", "done", "run", s->run,
+    frame_send(s, json_pack("{s:s, s:s, s:o*}", "type", "done", "run", run,
                             "result", result));
 }
+
+static void answer_send(struct server *s, const char *run,
+                        const struct run_result *r)
+{
+    if (r->outcome == RUN_COMPLETED)
+        done_send(s, run, r);
+    else
+        frame_send(s,
+                   json_pack("{s:s, s:s, s:s, s:o*}", "type", "failed", "run",
+                             run, "error", r->error, "retry", retry_json(r)));
+}
+
+/* ---- The tasks of a call ------------------------------------------------- */
+
+static int served_is_cancelled(struct stint_run *pub)
+{
+    struct served *m = (struct served *)pub;
+    return serve_is_cancelled(&m->server->pub) || m->cancelled;
+}
+
+static void served_progress(struct stint_run *pub, double percent,
+                            const char *text)
+{
+    serve_progress(&((struct served *)pub)->server->pub, percent, text);
+}
+
+static void served_log(struct stint_run *pub, const char *text, size_t len)
+{
+    struct served *m = (struct served *)pub;
+    struct buf clean;
+    buf_init(&clean, OUTPUT_BYTES_MAX);
+    if (utf8_clean(&clean, text, len) < 0)
+        memory_end();
+    frame_send(m->server, json_pack("{s:s, s:s, s:s}", "type", "output", "run",
+                                    m->run, "text", clean.data));
+    buf_close(&clean);
+}
+
+static void served_on_answer(struct stint_run *pub, const struct run_result *r)
+{
+    struct served *m = (struct served *)pub;
+    answer_send(m->server, m->run, r);
+}
+
+static void members_show(struct server *s, const json_t *runs)
+{
+    static const struct stint_run_ops ops = {.is_cancelled =
+                                                 served_is_cancelled,
+                                             .progress = served_progress,
+                                             .log = served_log};
+    s->pub.n_members = json_array_size(runs);
+    if (s->pub.n_members == 0)
+        return;
+    s->pub.members = calloc(s->pub.n_members, sizeof(struct stint_run *));
+    for (size_t i = 0; i < s->pub.n_members; i++) {
+        struct served *m = calloc(1, sizeof(*m));
+        if (m == NULL || s->pub.members == NULL)
+            memory_end();
+        m->server = s;
+        m->run = word_of(json_array_get(runs, i), "run");
+        m->pub.ops = &ops;
+        m->pub.on_answer = served_on_answer;
+        run_show(&m->pub, json_array_get(runs, i));
+        s->pub.members[i] = &m->pub;
+    }
+}
+
+static void members_free(struct server *s)
+{
+    for (size_t i = 0; i < s->pub.n_members; i++) {
+        stint_run_clear(s->pub.members[i]);
+        free(s->pub.members[i]);
+    }
+    free(s->pub.members);
+}
+
+/* ---- Serving ------------------------------------------------------------- */
 
 static void serve_run(struct server *s, const json_t *frame)
 {
     struct run_result r = {0};
     s->run = word_of(frame, "run");
     s->cancelled = 0;
-    run_show(s, frame);
+    run_show(&s->pub, frame);
+    members_show(s, json_object_get(frame, "runs"));
     const struct function *f = s->find(s->pub.function, s->find_arg);
     int status = 1;
     if (f != NULL)
-        status = f->fn(&s->pub, f->arg);
+        status = stint_run_call(&s->pub, f);
     else
         stint_run_set_error(&s->pub, "there is no such function");
     fflush(stdout);
     fflush(stderr);
     stint_run_judge(&s->pub, status, &r);
-    if (r.outcome == RUN_COMPLETED)
-        done_send(s, &r);
-    else
-        frame_send(s, json_pack("{s:s, s:s, s:s, s:o*}", "type", "failed",
-                                "run", s->run, "error", r.error, "retry",
-                                retry_json(&r)));
+    answer_send(s, s->run, &r);
+    members_free(s);
     stint_run_clear(&s->pub);
     s->run = NULL;
 }
@@ -225,8 +316,9 @@ int serve(int fd, const struct function *(*find)(const char *name, void *arg),
                        .find_arg = find_arg};
     frames_init(&s.in);
     buf_init(&s.out, FRAME_HEAD + FRAME_BYTES_MAX);
-    frame_send(&s, json_pack("{s:s, s:i, s:s}", "type", "hello", "protocol", 1,
-                             "name", "C functions"));
+    frame_send(&s,
+               json_pack("{s:s, s:i, s:b, s:s}", "type", "hello", "protocol", 1,
+                         "collect", 1, "name", "C functions"));
     while (!s.at_end) {
         json_t *run = frames_heed(&s);
         if (run != NULL)

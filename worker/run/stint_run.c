@@ -50,8 +50,7 @@ double stint_run_left_s(const stint_run *r)
 {
     if (r == NULL)
         return -1;
-    int64_t now_ms = r->ops->mono_ms != NULL ? r->ops->mono_ms((stint_run *)r)
-                                             : clock_mono_ms();
+    int64_t now_ms = stint_run_mono_ms((stint_run *)r);
     return (double)(r->end_mono_ms - now_ms) / 1000;
 }
 
@@ -220,7 +219,57 @@ void stint_run_log(stint_run *r, const char *format, ...)
     r->ops->log(r, line, len);
 }
 
+/* ---- Many tasks in one call ---------------------------------------------- */
+
+size_t stint_run_count(const stint_run *r)
+{
+    return r == NULL ? 0 : r->members != NULL ? r->n_members : 1;
+}
+
+stint_run *stint_run_at(stint_run *r, size_t i)
+{
+    if (i >= stint_run_count(r))
+        return NULL;
+    if (r->members == NULL)
+        return r;
+    r->members[i]->is_seen = 1;
+    return r->members[i];
+}
+
+void stint_run_answer(stint_run *r, int status)
+{
+    struct run_result result = {0};
+    if (r == NULL || r->is_answered)
+        return;
+    r->is_answered = 1;
+    r->status = status;
+    if (r->on_answer == NULL)
+        return;
+    stint_run_judge(r, status, &result);
+    r->on_answer(r, &result);
+}
+
 /* ---- For executors ------------------------------------------------------- */
+
+int64_t stint_run_mono_ms(struct stint_run *r)
+{
+    return r->ops->mono_ms != NULL ? r->ops->mono_ms(r) : clock_mono_ms();
+}
+
+/* A handler that knows nothing of "collect" must not complete tasks unseen. */
+int stint_run_call(struct stint_run *r, const struct function *f)
+{
+    int status = f->fn(r, f->arg);
+    if (r->is_answered)
+        status = r->status;
+    for (size_t i = 0; i < r->n_members && status == 0; i++) {
+        if (!r->members[i]->is_seen)
+            refuse(r->members[i],
+                   "the function did not take this task: see stint_run_at");
+        stint_run_answer(r->members[i], 0);
+    }
+    return status;
+}
 
 void stint_run_clear(struct stint_run *r)
 {
@@ -237,6 +286,9 @@ void stint_run_clear(struct stint_run *r)
     r->retry_ms = 0;
     r->result = r->args = r->vars = NULL;
     r->task = NULL;
+    r->is_answered = 0;
+    r->members = NULL;
+    r->n_members = 0;
     r->ops = ops;
 }
 

@@ -40,10 +40,22 @@ struct stint_run {
     enum retry_advice retry;
     int64_t retry_ms;
     char error[ERROR_BYTES_MAX + 1];
+    int is_answered, status; /* by stint_run_answer */
+    /* Of a call for many tasks: their runs, borrowed. Else NULL. */
+    struct stint_run **members;
+    size_t n_members;
+    /* Of such a member: */
+    int is_seen; /* the handler has asked for it */
+    void (*on_answer)(struct stint_run *r, const struct run_result *result);
     /* Made when the handler asks: */
     json_t *task;
     char *args, *vars;
 };
+
+/* Calls the handler, and returns the status of the run. If that is 0, answers for
+ * the members that the handler left. */
+int stint_run_call(struct stint_run *r, const struct function *f);
+int64_t stint_run_mono_ms(struct stint_run *r);
 
 /* Frees what the handler left and clears everything but ops. */
 void stint_run_clear(struct stint_run *r);

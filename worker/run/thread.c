@@ -23,6 +23,7 @@
 
 #include "bounds.h"
 #include "capture.h"
+#include "collection.h"
 #include "ending.h"
 #include "err.h"
 #include "executor.h"
@@ -186,7 +187,7 @@ static void *thread_main(void *arg)
         if (wake)
             pthread_cond_signal(&p->more);
         f = r->run->how;
-        r->status = f->fn(&r->pub, f->arg);
+        r->status = stint_run_call(&r->pub, f);
         atomic_store(&r->returned, 1);
         pthread_mutex_lock(&p->lock);
         back_add(p, r);
@@ -210,6 +211,8 @@ static void run_show(struct slot *r, const struct run *run)
     pub->attempt = run->attempt;
     pub->deadline_wall_ms = run->deadline_wall_ms;
     pub->end_mono_ms = r->due_ms;
+    if (run->collection)
+        collection_show(run->collection, pub);
 }
 
 static void pool_start(struct executor *e, struct run *run)

@@ -71,6 +71,15 @@ STINT_API void stint_run_set_error(stint_run *r, const char *text);
 #define STINT_RETRY_NEVER (-1)
 STINT_API void stint_run_set_retry(stint_run *r, double delay_s);
 
+/* With "collect" in its settings, a handler gets a call for many tasks: how many,
+ * and the run of each (NULL: there are fewer). Any other run has one, itself. */
+STINT_API size_t stint_run_count(const stint_run *call);
+STINT_API stint_run *stint_run_at(stint_run *call, size_t i);
+/* Ends one of these runs with its result, error and retry. Status 0: COMPLETED;
+ * anything else: FAILED. The first answer stands, even if the call fails or times
+ * out later. Runs without an answer end by what the handler returns. */
+STINT_API void stint_run_answer(stint_run *r, int status);
+
 /* Returns 0: COMPLETED; anything else: FAILED. With STINT_THREAD it is called
  * on a pool thread, many at once, and must not fork without exec; with
  * STINT_PROCESS on the only thread of its process. */

@@ -2,7 +2,7 @@
 // Runs tasks as a child process of a worker (worker/PROTOCOL.md).
 import net from 'node:net';
 
-import {failureFrame, traceback} from './failure.js';
+import {failureFrame, isError, traceback} from './failure.js';
 import {FrameReader, frameBytes} from './frames.js';
 import {jsonWrite} from './json.js';
 import {RESULT_BYTES_MAX} from './generated.js';
@@ -10,12 +10,13 @@ import {Run} from './run.js';
 
 const PROTOCOL = 1;
 
-const handlers = new Map(); // function -> handler
+const handlers = new Map(); // function -> {handler, collect}
 let isServing = false;
 
 // Lets workers run `handler(run, ...args)` for tasks of that function. The
-// result is what it returns, or what its promise brings.
-export function task(name, handler) {
+// result is what it returns, or what its promise brings. With `collect` it is
+// `handler(runs)`, see index.d.cts.
+export function task(name, handler, {collect = false} = {}) {
     if (typeof name !== 'string' || !/^[A-Za-z0-9_.:/-]{1,128}$/.test(name))
         throw new TypeError('task: a name of 1 to 128 of A-Za-z0-9_.:/- ' +
                             'is wanted');
@@ -25,7 +26,7 @@ export function task(name, handler) {
         throw new Error(`task ${name}: there is one already`);
     if (isServing)
         throw new Error(`task ${name}: comes after serve()`);
-    handlers.set(name, handler);
+    handlers.set(name, {handler, collect});
     return handler;
 }
 
@@ -58,6 +59,7 @@ class Child {
     #socket;
     #reader = new FrameReader();
     #run = null; // the one going on
+    #early = null; // its last frame, by its own answer()
     #isLeaving = false;
 
     constructor(fd) {
@@ -66,7 +68,7 @@ class Child {
         this.#socket.on('end', () => this.#end());
         this.#socket.on('error', (err) => this.#fault(err.message));
         process.on('uncaughtException', (err) => this.#uncaught(err));
-        this.#send({type: 'hello', protocol: PROTOCOL,
+        this.#send({type: 'hello', protocol: PROTOCOL, collect: true,
                     functions: [...handlers.keys()],
                     name: `node ${process.versions.node}`});
     }
@@ -117,8 +119,9 @@ class Child {
             this.#begin(frame);
             break;
         case 'cancel': // may have crossed with the end of its run
-            if (this.#run?.runId === frame.run)
-                Run.cancel(this.#run, String(frame.reason));
+            for (const run of this.#run ? [this.#run, ...this.#run.runs] : [])
+                if (run.runId === frame.run)
+                    Run.cancel(run, String(frame.reason));
             break;
         case 'ping':
             this.#send({type: 'pong', n: frame.n});
@@ -137,8 +140,10 @@ class Child {
             typeof frame.task !== 'object' ||
             !Array.isArray(frame.task.args ?? []))
             throw new Error('a run without its task');
-        const run = new Run(frame, (more) =>
-            this.#send({...more, run: frame.run}));
+        const run = new Run(
+            frame, (one, more) => this.#send({...more, run: one.runId}),
+            (one, value) => this.#answer(one, value));
+        this.#early = null;
         this.#run = run;
         // Frames that came with this one are read first.
         setImmediate(() => this.#perform(run));
@@ -147,14 +152,23 @@ class Child {
     async #perform(run) {
         let frame;
         try {
-            const handler = handlers.get(run.function);
-            if (handler === undefined)
-                throw new Error(`there is no task ${run.function} here`);
-            frame = doneFrame(await handler(run, ...run.task.args ?? []));
+            frame = doneFrame(await invoke(run));
         } catch (err) {
             frame = JSON.stringify(failureFrame(err));
         }
-        await this.#finish(run, frame);
+        await this.#finish(run, this.#early ?? frame);
+    }
+
+    #answer(run, value) {
+        if (run === this.#run) // that frame frees the process: it must wait
+            this.#early ??= answerFrame(value);
+        else if (!this.#isLeaving)
+            this.#sendLast(run, answerFrame(value));
+    }
+
+    #sendLast(run, frame) {
+        this.#socket.write(frameBytes(
+            `{"run":${JSON.stringify(run.runId)},${frame.slice(1)}`));
     }
 
     // Sends the last frame of a run, once.
@@ -164,8 +178,7 @@ class Child {
             return;
         Run.close(run);
         this.#run = null;
-        this.#socket.write(frameBytes(
-            `{"run":${JSON.stringify(run.runId)},${frame.slice(1)}`));
+        this.#sendLast(run, frame);
     }
 
     // Ends the process: after an error that nobody caught its state is unknown.
@@ -182,6 +195,43 @@ class Child {
             await flushed(this.#socket);
         }
         leave(1);
+    }
+}
+
+// Calls the handler of a run, and returns the run's result.
+function invoke(run) {
+    const {handler, collect} = handlers.get(run.function) ?? {};
+    if (handler === undefined)
+        throw new Error(`there is no task ${run.function} here`);
+    if (collect)
+        return answerEach(handler, run.runs.length > 0 ? run.runs : [run]);
+    if (run.runs.length > 0)
+        throw new TypeError(`the worker collects tasks of ${
+            run.function}: it needs {collect: true}`);
+    return handler(run, ...run.task.args ?? []);
+}
+
+async function answerEach(handler, runs) {
+    const answers = await handler([...runs]);
+    if (answers === undefined)
+        return;
+    if (!Array.isArray(answers) || answers.length !== runs.length)
+        throw new TypeError(`the handler must return nothing or an array of ${
+            runs.length} answers`);
+    await Promise.all(runs.map((run, i) => Promise.resolve(answers[i]).then(
+        (value) => run.answer(value),
+        (err) => run.answer(isError(err) ? err : new Error(String(err))))));
+}
+
+// Returns the text of the frame for a result or an Error, without its run.
+function answerFrame(value) {
+    try {
+        if (typeof value?.then === 'function')
+            throw new TypeError('the answer is a promise: await it');
+        return isError(value) ? JSON.stringify(failureFrame(value))
+                              : doneFrame(value);
+    } catch (err) {
+        return JSON.stringify(failureFrame(err));
     }
 }
 

@@ -20,7 +20,7 @@ function cut(text, bytes) {
     return all.toString('utf8', 0, end);
 }
 
-function isError(thrown) {
+export function isError(thrown) {
     return thrown instanceof Error ||
         Object.prototype.toString.call(thrown) === '[object Error]';
 }

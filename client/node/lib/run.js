@@ -6,17 +6,20 @@ import {textClean} from './frames.js';
 const PROGRESS_MS = 100; // people do not read faster
 const TEXT_CHARS = 256 * 1024; // of a frame: all escaped, 1.5 MiB
 
-// send(frame) adds the run to a frame. Nothing is sent once the run is over.
+// send(run, frame) sends a frame about a run, answer(run, value) its end. Nothing
+// is sent once the run is over.
 export class Run {
     #send;
+    #answer;
     #abort = new AbortController();
     #progress = null; // to be sent when the timer fires
     #timer = null;
     #isOver = false;
 
-    constructor(frame, send) {
+    constructor(frame, send, answer) {
         const task = frame.task;
-        this.#send = send;
+        this.#send = (more) => send(this, more);
+        this.#answer = answer;
         this.id = task.id;
         this.runId = frame.run;
         this.fence = task.fence;
@@ -32,6 +35,15 @@ export class Run {
         this.timeout = frame.timeout;
         this.deadline = frame.deadline;
         this.task = task;
+        // Of a call for many tasks: their runs.
+        this.runs = (frame.runs ?? []).map((one) => new Run(one, send, answer));
+    }
+
+    // Ends one run of a handler that collects: with a result, or failed with an
+    // Error. The first answer stands, whatever the handler does later.
+    answer(value) {
+        if (!this.#isOver)
+            this.#answer(this, value);
     }
 
     // Aborted with a Cancelled when the run has to end.
@@ -81,10 +93,13 @@ export class Run {
     // For this package: asks the handler to end.
     static cancel(run, reason) {
         run.#abort.abort(new Cancelled(reason));
+        for (const one of run.runs)
+            Run.cancel(one, reason);
     }
 
     // For this package: sends no more frames of the run.
     static close(run) {
+        run.runs.forEach(Run.close);
         run.#progressSend();
         run.#isOver = true;
         clearTimeout(run.#timer);

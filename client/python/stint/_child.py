@@ -140,6 +140,26 @@ def _done(value: Any) -> dict[str, Any]:
     return {"type": "done", "result": value}
 
 
+def _invoke(run: Run, handler: Handler) -> Any:
+    if handler.collects:
+        return handler.fn(list(run.runs or [run]))
+    if run.runs:
+        raise TypeError("the worker collects tasks of %s: it needs "
+                        "@task(collect=True)" % run.function)
+    return handler.fn(*run.args, **run.vars)
+
+
+def _answer_each(runs: list[Run], answers: Any) -> None:
+    """Takes what a function that collects has returned."""
+    if answers is None:
+        return
+    if not isinstance(answers, (list, tuple)) or len(answers) != len(runs):
+        raise TypeError("the function must return None or a list of %d answers"
+                        % len(runs))
+    for one, answer in zip(runs, answers):
+        one.answer(answer)
+
+
 class Child:
     def __init__(self, fd: int) -> None:
         os.set_inheritable(fd, False)
@@ -150,6 +170,8 @@ class Child:
         self._lock = threading.Lock()  # for self._run, and to send a frame
         self._runs: queue.SimpleQueue[Run | None] = queue.SimpleQueue()
         self._run: Run | None = None  # not answered yet
+        self._members: dict[str, Run] = {}  # its runs, by run_id
+        self._early: dict[str, Any] | None = None  # by its own `answer`
         self._frames = Frames()
         self._quits = False  # Ctrl-C was pressed
         # The main thread and its signal handler use these:
@@ -178,11 +200,12 @@ class Child:
         """Sends a frame; one of a run only while the run goes on."""
         if run is not None:
             o = dict(o, run=run.run_id)
-        data = frame(_json.dumps(o))
+        data = frame(_json.dumps(o, JSON_DEPTH_MAX + 1))
         self._sending += 1 if self._in_main() else 0
         try:
             with self._lock:
-                if run is None or self._run is run:
+                if (run is None or self._run is run
+                        or self._members.get(run.run_id) is run):
                     self._send(data)
         finally:
             if self._in_main():
@@ -192,6 +215,12 @@ class Child:
     def _send_of_run(self, run: Run, o: dict[str, Any]) -> None:
         if os.getpid() != self._pid:
             raise RuntimeError("a forked process is not part of the run")
+        if o["type"] == "answer":
+            value = o["value"]
+            o = (_failed if isinstance(value, BaseException) else _done)(value)
+            if run is self._run:  # that frame frees the process: it must wait
+                self._early = self._early or o
+                return
         if "text" in o:
             o["text"] = _clean(o["text"], TEXT_BYTES_MAX)
         self._send_frame(o, run)
@@ -214,6 +243,8 @@ class Child:
         with self._lock:
             first, run.cancel_reason = run.cancel_reason is None, reason
             loop, task = self._loop, self._task
+        for one in run.runs:
+            one.cancel_reason = one.cancel_reason or reason
         if first and loop is not None and task is not None:
             with contextlib.suppress(RuntimeError):  # the loop has ended
                 loop.call_soon_threadsafe(task.cancel)
@@ -263,11 +294,15 @@ class Child:
             if self._run is not None:
                 _die("the worker sent a run while there was one")
             self._run = Run(o, self._send_of_run)
+            self._members = {one.run_id: one for one in self._run.runs}
             self._runs.put(self._run)
         elif kind == "cancel":
             run = self._run
             if run is not None and run.run_id == o["run"]:
                 self._cancel(run, str(o.get("reason", "stopped")))
+            member = self._members.get(o["run"])
+            if member is not None:
+                member.cancel_reason = str(o.get("reason", "stopped"))
         elif kind == "exit":
             self._runs.put(None)
 
@@ -300,7 +335,7 @@ class Child:
             with self._lock:
                 self._task = None
         try:
-            return await handler.fn(*run.args, **run.vars)
+            return await _invoke(run, handler)
         except asyncio.CancelledError as e:
             if run.cancel_reason is None:
                 raise
@@ -321,7 +356,7 @@ class Child:
         try:
             self._open = not handler.polls
             self._raise_if_due()
-            return handler.fn(*run.args, **run.vars)
+            return _invoke(run, handler)
         finally:
             self._open = False
 
@@ -331,7 +366,11 @@ class Child:
             return {"type": "failed", "error":
                     "there is no function %s here" % run.function}
         try:
-            return _done(self._call(run, handler))
+            value = self._call(run, handler)
+            if not handler.collects:
+                return _done(value)
+            _answer_each(run.runs or [run], value)
+            return _done(None)
         except SystemExit as e:
             if os.getpid() != self._pid:
                 _flush()
@@ -348,6 +387,7 @@ class Child:
         data = frame(_json.dumps(dict(o, run=run.run_id), JSON_DEPTH_MAX + 1))
         with self._lock:
             self._run = None
+            self._members, self._early = {}, None
             self._send(data)
 
     def _do(self, run: Run) -> None:
@@ -357,7 +397,7 @@ class Child:
             _flush()
             os._exit(0 if out["type"] == "done" else 1)
         _run.set_current(None)
-        self._answer(run, out)
+        self._answer(run, self._early or out)
         if self._quits:
             raise KeyboardInterrupt
 
@@ -368,7 +408,7 @@ class Child:
         signal.signal(signal.SIGURG, lambda *_: self._raise_if_due())
         version = "python %d.%d.%d" % sys.version_info[:3]
         self._send_frame({"type": "hello", "protocol": 1, "name": version,
-                          "functions": list(_run.handlers)})
+                          "functions": list(_run.handlers), "collect": True})
         threading.Thread(target=self._read, name="stint", daemon=True).start()
         while True:
             run = self._runs.get()

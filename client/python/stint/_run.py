@@ -41,8 +41,10 @@ class NoRetry(Exception):
 
 
 class Handler:
-    def __init__(self, fn: Callable[..., Any], cancel: str) -> None:
+    def __init__(self, fn: Callable[..., Any], cancel: str,
+                 collects: bool) -> None:
         self.fn = fn
+        self.collects = collects
         self.is_async = inspect.iscoroutinefunction(fn)
         self.polls = cancel == "poll"
 
@@ -54,13 +56,17 @@ handlers: dict[str, Handler] = {}
 @overload
 def task(fn: F) -> F: ...
 @overload
-def task(*, name: str | None = None,
-         cancel: str = "raise") -> Callable[[F], F]: ...
-def task(fn: F | None = None, *, name: str | None = None,
-         cancel: str = "raise") -> F | Callable[[F], F]:
+def task(*, name: str | None = None, cancel: str = "raise",
+         collect: bool = False) -> Callable[[F], F]: ...
+def task(fn: F | None = None, *, name: str | None = None, cancel: str = "raise",
+         collect: bool = False) -> F | Callable[[F], F]:
     """Lets workers run the function, under its own name or `name`. Calls of it
     work as before. `cancel`: "raise" raises Cancelled in it; with "poll" it
-    asks `current_run().is_cancelled()`. asyncio cancels an `async def`."""
+    asks `current_run().is_cancelled()`. asyncio cancels an `async def`.
+
+    With `collect` it gets a list of runs, as many as the worker's "collect"
+    allows. It calls their `answer`, or returns a list with an answer for each.
+    Runs without an answer end as the function does."""
     if cancel not in ("raise", "poll"):
         raise ValueError('cancel must be "raise" or "poll"')
 
@@ -71,7 +77,7 @@ def task(fn: F | None = None, *, name: str | None = None,
                              "A-Za-z0-9_.:/-" % known_as)
         if known_as in handlers:
             raise ValueError("there are two tasks named %s" % known_as)
-        handlers[known_as] = Handler(fn, cancel)
+        handlers[known_as] = Handler(fn, cancel, collect)
         return fn
 
     return keep if fn is None else keep(fn)
@@ -107,6 +113,14 @@ class Run:
         if isinstance(frame.get("timeout"), (int, float)):
             self._until = time.monotonic() + frame["timeout"]
         self._send = send
+        #: Of a call for many tasks: their runs.
+        self.runs = [Run(one, send) for one in frame.get("runs", ())]
+
+    def answer(self, value: Any = None) -> None:
+        """Ends one run of a function that collects: with a result, or failed
+        with an exception. The first answer stands, whatever the function does
+        later."""
+        self._send(self, {"type": "answer", "value": value})
 
     def is_cancelled(self) -> bool:
         return self.cancel_reason is not None
