@@ -123,6 +123,7 @@ add_library(stintcore OBJECT
   core/redis/conf_resolve.c
   core/redis/conf_write.c
   core/text/crc32c.c
+  core/text/error_digest.c
   core/time/cron.c
   core/redis/embedded.c
   core/err.c
@@ -211,6 +212,7 @@ add_library(stintcore OBJECT
   client/lib/queue_task.c
   client/lib/search.c
   client/lib/search_filter.c
+  client/lib/breakers.c
   client/lib/server.c
   client/lib/limits.c
   client/lib/settings.c
@@ -415,7 +417,7 @@ find_library(crypt_LIBRARY crypt REQUIRED)
 set(web_files
   actions.js api.js app.js chart.js dialog.js dom.js events.js filter.js
   format.js graph.js group.js groups.js history.js icon.svg index.html
-  limits.js live.js
+  breaker.js limits.js live.js
   login.js overview.js parts.css parts.js queue.js schedules.js style.css
   table.js task.js tasks.js theme.js workers.js)
 list(TRANSFORM web_files PREPEND ${PROJECT_SOURCE_DIR}/broker/web/
@@ -451,6 +453,7 @@ add_library(stinthttp OBJECT
   broker/api/api_cron.c
   broker/api/api_events.c
   broker/api/api_filter.c
+  broker/api/api_breaker.c
   broker/api/api_groups.c
   broker/api/api_limits.c
   broker/api/api_history.c

@@ -219,6 +219,30 @@ json_t *event_json(const struct stint_event *e)
     return o;
 }
 
+int breaker_json_add(const struct stint_breaker *b, void *functions)
+{
+    json_t *o = json_new_object();
+    json_put(o, "function", json_of_text(b->function));
+    json_put(o, "state", json_of_text(b->is_open ? "open" : "closing"));
+    json_put(o, "since", json_of_time(b->since_ms));
+    json_put(o, "next_trial",
+             b->is_open ? json_of_time(b->next_ms) : json_null());
+    json_put(o, "tasks_held", json_of_number(b->n_held));
+    json_put(o, "digest", json_of_text(b->digest));
+    json_put(o, "task_id", json_of_text(b->task_id));
+    json_add(functions, o);
+    return 0;
+}
+
+json_t *breakers_json(int64_t failures, double window_s, json_t *functions)
+{
+    json_t *o = json_new_object();
+    json_put(o, "failures", json_of_number(failures));
+    json_put(o, "window", json_of_seconds((int64_t)(window_s * 1000 + 0.5)));
+    json_put(o, "functions", functions);
+    return o;
+}
+
 const char *finding_word(const struct stint_finding *f)
 {
     static const char *const words[] = {"ok", "warning", "fault", "unknown"};

@@ -32,6 +32,9 @@ json_t *task_json(const struct stint_status *t, const struct task_json *how);
 /* A sentence for each wrong field, the first one if it has several. */
 json_t *errors_json(const struct stint_errors *errors);
 json_t *worker_json(const struct stint_worker_status *w);
+/* A stint_breaker_fn that adds to a JSON array; breakers_json takes that. */
+int breaker_json_add(const struct stint_breaker *b, void *functions);
+json_t *breakers_json(int64_t failures, double window_s, json_t *functions);
 json_t *event_json(const struct stint_event *e);
 json_t *limit_json(const struct stint_limit *t);
 /* A finding of stint_doctor, and the word for its state. */

@@ -37,7 +37,7 @@ local w = writer(base, 'assign')
 local suspects, cast = base .. ':suspects', base .. ':cast:' .. worker
 -- Mostly there is one sorted set to look at, and one question finds that out.
 local n_others = redis.call('EXISTS', suspects, cast, base .. ':levels',
-                            base .. ':expiry', base .. ':broadcast',
+                            base .. ':expiry', base .. ':broadcast', base .. ':breakers',
                             base .. ':large', base .. ':settings',
                             base .. ':gates')
 local has_large = n_others > 0
@@ -69,6 +69,7 @@ if not is_plain then
     end
     levels = levels_of(base, ARGV, 7)
 end
+local breakers = has_settings and not is_plain and breaker.begin(w, now, levels, known)
 local plain = base .. ':queued'
 for i = #levels - 1, 1, -2 do
     if plain and tonumber(levels[i + 1]) < 0 then
@@ -225,7 +226,12 @@ local function hand_out(id, score, text, task)
         more = true
     else
         local t = is_known(task, r)
-        if t and r and r.limits and r.parked then -- it waits for its limits first
+        local b = breakers and t and breakers[t.fn]
+        r = r or b and fresh(score)
+        if b and not breaker.admit(w, b, id, r, task, turn_of(score)) then
+            more = true
+        elseif t and r and (r.limits and r.parked or r.lost and r.parked == breaker.HELD) then
+            -- It waits for its limits first, or among the suspects.
             r.parked = nil
             requeue(w, id, r, r.next, task)
             more = true
@@ -306,6 +312,8 @@ for _, key in ipairs(sources) do
     end
     if key == suspects then
         limit = 1
+    elseif breakers and breakers[key] then
+        limit = math.min(limit, breaker.room(breakers[key], key))
     end
     local found = redis.call('ZRANGEBYSCORE', key, '-inf', later,
                              'WITHSCORES', 'LIMIT', '0', num(limit))
@@ -329,6 +337,9 @@ for _, key in ipairs(sources) do
         end
     end
 end
+if breakers then
+    breaker.note(w, breakers, now)
+end
 w.demands[base .. ':wake'] = 'zset' -- written to behind the flush
 if not is_plain then
     w.demands[base .. ':wake:' .. SUSPECTS] = 'zset'
@@ -349,6 +360,9 @@ if left then
 end
 for _, key in ipairs(sources) do
     local score = key ~= suspects and first_score(key)
+    if score and breakers and breakers[key] then
+        score = breaker.due(breakers[key], score)
+    end
     if score then
         more = more or want > 0 and tonumber(score) <= now
         local fn = sources[key] and string.match(sources[key], ':(.+)$')

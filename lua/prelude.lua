@@ -21,7 +21,9 @@
 -- end the series); counters: run, failed, lost; past: the failures of earlier
 -- runs of the series, which count for no retry; late: queued again behind its
 -- stop_time, it runs once;
--- parked: due, but of a function nobody could run; parents: how many it named,
+-- missed: of the matches that have passed 1 all, 2 none are run; planned: the match of a
+-- run that has begun before; trial: a breaker let it go;
+-- parked: due, but 1 of a function nobody could run, 2 held by its breaker; parents: how many it named,
 -- wait: how many of them have not ended; kids: others wait for it; stopping:
 -- its worker is to stop it; live: :run holds output of the run going on;
 -- of a broadcast: parts, open, ran, bad, gone (lost with their workers), match
@@ -59,6 +61,7 @@ local LARGE = 2048          -- bytes: a batch of smaller ones is never too much
 
 local FIELDS = {'begin', 'expire', 'repeats', 'period', 'drift', 'retry',
                 'delay', 'backoff', 'cap', 'level', 'disabled', 'ttl',
+                'missed', 'planned', 'trial',
                 'discard', 'crashes', 'cron', 'anyway', 'cast', 'seal', 'run',
                 'failed', 'lost', 'away', 'calm', 'parked', 'parents', 'wait',
                 'kids', 'stopping', 'live', 'parts', 'open', 'ran', 'bad',
@@ -71,7 +74,7 @@ for i = 1, #FIELDS do
 end
 -- Those that queue_task may be asked for.
 local RULES_ASKED = {seal = 1, repeats = 1, period = 1, drift = 1, retry = 1, delay = 1,
-                     backoff = 1, cap = 1, level = 1, disabled = 1, ttl = 1,
+                     backoff = 1, cap = 1, level = 1, disabled = 1, ttl = 1, missed = 1,
                      discard = 1, crashes = 1, cron = 1, anyway = 1, cast = 1,
                      begin = 1, onward = 1, hold = 1, dup = 1}
 -- In which order write() writes: what leaves a set goes first, as a task may
@@ -318,6 +321,7 @@ local function wake(w, at, fn)
     end
 end
 
+local breaker, read_breakers = {HELD = '2'}, nil -- of prelude_breaker.lua
 local settle -- what follows for others when tasks end: prelude_families.lua
 local unique = {} -- functions of prelude_unique.lua; one name, as Lua has room for 200
 local count_runs -- how long it took: prelude_measures.lua
@@ -511,6 +515,9 @@ local function requeue(w, id, r, due, task, turn)
                                        r.fence, task and function_of(task))
     if l then
         l[#l + 1] = id
+    end
+    if r.missed and r.status == 'RUNNING' and r.planned == nil then -- false: a next run
+        r.planned = not r.renew and num(r.next)
     end
     if r.renew then -- what a worker had was replaced
         due, r.renew, r.start, r.stop = tonumber(r.renew), nil, 0, 0

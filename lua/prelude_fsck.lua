@@ -16,7 +16,7 @@ local KEYS_KNOWN = {
     {':endings', 'zset'}, {':messages', 'zset'}, {':wake', 'zset'},
     {':ended', 'hash'}, {':large', 'string'}, {':written', 'string'},
     {':parts', 'string'}, {':quarantine', 'hash'}, {':events', 'stream'},
-    {':settings', 'hash'}, {':measures', 'hash'},
+    {':settings', 'hash'}, {':measures', 'hash'}, {':breakers', 'hash'}, {':failures', 'zset'},
     {':changed', 'string'}, {':limits', 'hash'}, {':lines', 'zset'},
     {':gates', 'zset'}, {':unique', 'hash'}}
 local KEYS_WALKED = 12

@@ -47,6 +47,24 @@ local function is_walked(f, kind, rest)
     return type_of(f, key) == 'zset' and redis.call('ZSCORE', key, rest)
 end
 
+-- The rules pass over a record that they cannot read. No breaker is open in a group that
+-- has none.
+local function check_breakers(f, key)
+    local all, wrong = read_breakers(f.base, f.now)
+    for _, fn in ipairs(all) do
+        if all[fn].is_open and not breaker.is_set(f) then
+            wrong[#wrong + 1] = fn
+        end
+    end
+    for _, fn in ipairs(wrong) do
+        fault(f, key .. ': the record of ' .. quoted(sub(fn, 1, 128))
+              .. ' cannot be read, or the group has no breaker')
+        if f.w then
+            put(f.w, 'HDEL', key, fn)
+        end
+    end
+end
+
 -- Returns true if its members have to be walked besides.
 local function group_key(f, name, key)
     local base = f.base
@@ -54,6 +72,8 @@ local function group_key(f, name, key)
     local row = kind and KEYS_NAMED[kind]
     if kind == 'quarantine' then
         return
+    elseif name == ':breakers' and type_of(f, key) == 'hash' then
+        check_breakers(f, key)
     elseif not row then
         for _, k in ipairs(KEYS_KNOWN) do
             if k[1] == name then

@@ -118,11 +118,12 @@ end
 -- The task is about to be QUEUED, due at `due`. Each run passes the gate anew. With
 -- running=1 it keeps its slot meanwhile, so that no other one comes before it. A task
 -- of a function that nobody knows stands aside, and lines up when somebody does.
+-- So does one that a breaker holds, but it keeps its slots as a retry does.
 function limits.line_up(w, id, r, due)
-    if r.disabled or r.wait or r.parked then
+    if r.disabled or r.wait or r.parked == '1' then
         limits.free_slots(w, id, r)
         return
-    elseif r.slot and r.status ~= 'RUNNING' then
+    elseif r.slot and r.status ~= 'RUNNING' and not r.parked then
         return -- it has not begun
     end
     local names = limits.names(r.limits)
@@ -136,6 +137,9 @@ function limits.line_up(w, id, r, due)
                 limits.touch(w, '+' .. name)
             end
         end
+    end
+    if r.parked then
+        return
     end
     for i = 1, #names > 1 and not r.keeps and #names or 0 do
         put(w, 'ZADD', w.base .. ':naming:' .. names[i], num(due), id)

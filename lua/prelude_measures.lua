@@ -161,9 +161,17 @@ count_tasks = function(base, now)
             keys[#keys + 1] = base .. ':queued:' .. levels[i]
         end
     end
+    local breakers
     for _, l in ipairs(redis.call('ZRANGE', base .. ':levels', '0',
                                   num(SETS_COUNTED - 1))) do
-        if find(l, ':', 1, true) then
+        local fn = match(l, ':([^@]+)')
+        breakers = breakers or fn and read_breakers(base, now)
+        local b = fn and breakers[fn]
+        if b and b.is_over then
+            keys[#keys + 1] = base .. ':queued:' .. l
+        elseif b then -- as with a limit, more workers would not help
+            c.limited = c.limited + redis.call('ZCARD', base .. ':queued:' .. l)
+        elseif fn then
             c.parked = c.parked + redis.call('ZCARD', base .. ':queued:' .. l)
         end
     end

@@ -35,12 +35,14 @@ end
 -- After a success, or in a new life.
 local function forgive(r)
     r.failed, r.past, r.lost, r.away, r.calm = nil, nil, nil, nil, nil
+    r.planned = false
 end
 
 -- The end state, or nil and when to run again. cron: the next match. advice:
 -- "!MS" or "!never", of a run that failed; it moves tries and adds none.
+-- "!missed", of one that is STOPPED: its worker left it out, and the series goes on.
 local function judge(r, status, now, cron, advice)
-    if r.renew and not r.stopping and status ~= 'STOPPED' then
+    if r.renew and not r.stopping and (status ~= 'STOPPED' or advice == '!missed') then
         forgive(r) -- of what replaced it no run has ended
         r.run = nil
         return nil, now
@@ -58,6 +60,9 @@ local function judge(r, status, now, cron, advice)
             return 'EXPIRED'
         end
         return nil, due
+    elseif advice == '!missed' and not r.stopping then
+        r.next, r.planned = next_run(r, now, cron), false
+        return r.next > tonumber(r.expire or r.next) and 'EXPIRED' or nil, r.next
     elseif status == 'STOPPED' or r.stopping then
         return 'STOPPED'
     end
@@ -71,7 +76,7 @@ local function judge(r, status, now, cron, advice)
     -- Of a broadcast that nobody ran, nobody tells the next match.
     local due = r.onward and (cron or not r.cron) and next_run(r, now, cron)
     if due and due <= tonumber(r.expire or due) then
-        r.past = r.failed
+        r.past, r.planned = r.failed, false
         return nil, due
     end
     return status
@@ -80,7 +85,7 @@ end
 -- A run has failed for good, but its series goes on: who is to hear of failures
 -- hears of this one, too.
 local function tell_failed(w, id, r, status, fn)
-    if r.failed and r.past == r.failed then
+    if r.failed and r.past == r.failed and status ~= 'STOPPED' then
         tell(w, id, {status = status, worker = r.worker, fence = r.fence}, fn)
     end
 end

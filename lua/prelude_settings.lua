@@ -1,7 +1,7 @@
 -- Behind prelude.lua: the settings of a group. Part 0 has them. No script sees
 -- two parts, so each other part has a copy, which set_parts takes over.
 
-local SETTINGS = {'paused', 'events'}
+local SETTINGS = {'paused', 'events', 'breaker', 'window'}
 
 -- 'paused=MS events=N', without what is not set.
 local function settings_text(base)
@@ -52,6 +52,9 @@ local function take_settings(base, now, text)
         elseif paused_since(base) then
             end_pause(w, now)
         end
+    end
+    if set.breaker == '0' then
+        breaker.switch_off(w, now)
     end
     if (set.events or '0') == '0' then
         put(w, 'UNLINK', base .. ':events')

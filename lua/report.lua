@@ -7,7 +7,8 @@
 -- with a cronline the status is followed by a blank and the next match (ms): Lua
 -- in Redis knows no time zones.
 -- Advice of a run that FAILED comes behind that and a blank: !MS (12 digits at
--- most), try again so much later, or !never. Last of all, behind a blank,
+-- most), try again so much later, or !never; of one that is STOPPED !missed.
+-- Behind a blank #DIGEST tells errors apart, for the breaker. Last of all, behind a blank,
 -- @FUNCTION: whose run it was, which an older worker does not tell
 -- Returns now_us, then a word a task: OK, AGAIN (counted before) or STALE;
 -- then MORE, if there are messages to deliver or children to tell
@@ -33,17 +34,22 @@ local said = {} -- most runs end as others did
 local function read_word(text, i)
     local head, fn = match(text, '^(.-) ?@([%w_.:/-]+)$')
     head = head or text
+    local rest, digest = match(head, '^(.-) #(%x+)$')
+    head = fn and digest and #digest <= 40 and rest or head
     local before, late = match(head, '^(.-) ~(%d+)$')
     local status, cron, advice = match(before or head,
                                        '^(%u+) ?(%d*) ?(!?%w*)$')
     if not COUNT[status or ''] or #(fn or '') > 128
         or advice ~= '' and advice ~= '!never'
+            and not (status == 'STOPPED' and advice == '!missed')
             and (#advice > 13 or not match(advice, '^!%d+$')) then
         error({err = 'INVALID report: not a status: ' .. num(i)})
     end
     local t = new_tally(w, ENDS[status], fn or '')
     t.status, t.cron, t.advice = status, tonumber(cron), advice
     t.late = tonumber(late)
+    t.digest, t.has_failed = digest, status == 'FAILED' or status == 'TIMEOUT'
+    t.is_watched = t.has_failed and breaker.is_set(w)
     said[text] = t
     return t
 end
@@ -66,6 +72,9 @@ local turn = now_us % 1000
 
 local function report_ruled(id, text, t, payload)
     local r, cron = decode(text), t.cron
+    if (t.is_watched or r.trial) and breaker.hear(w, id, r, t, now, payload) then
+        return
+    end
     local ended, due = judge(r, t.status, now, cron, t.advice)
     r.start = math.max(r.start, math.min(r.start + (t.late or 0), now))
     tally(t, r.start, now)
@@ -101,7 +110,7 @@ for i, id in ipairs(ids) do
         n_same = n_same + 1
     elseif is_new and find(text, prefix, 1, true) == 1 then
         end_row()
-        if not t.late and not find(text, '=', #prefix, true) then
+        if not t.late and not t.is_watched and not find(text, '=', #prefix, true) then
             -- All rules default and never touched before: no need to parse. The
             -- start has 13 digits until the year 2286.
             is_plain = true

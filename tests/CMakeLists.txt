@@ -26,6 +26,7 @@ set(unit_tests
   test_conf
   test_confine
   test_cores
+  test_error_digest
   test_cron
   test_cron_oracle
   test_frame
@@ -137,6 +138,7 @@ set(script_tests
   test_async_threads
   test_awaited
   test_broadcast
+  test_close_breaker
   test_cluster
   test_delete_task
   test_depends
@@ -184,6 +186,7 @@ set(script_tests
   test_run_now
   test_search
   test_server_usage
+  test_set_breaker
   test_set_limit
   test_set_priority
   test_settings
@@ -238,6 +241,7 @@ endif()
 set(both_tests
   test_assign
   test_broadcast
+  test_close_breaker
   test_delete_task
   test_depends
   test_disable_task
@@ -267,6 +271,7 @@ set(both_tests
   test_rewind
   test_run_now
   test_search
+  test_set_breaker
   test_set_limit
   test_set_priority
   test_start
@@ -368,6 +373,7 @@ set(system_tests
   test_bench
   test_broadcast
   test_broker_acl
+  test_breaker
   test_broker_auth
   test_broker_limits
   test_broker_life
@@ -412,6 +418,7 @@ set(system_tests
   test_limit
   test_limits
   test_log
+  test_missed
   test_man
   test_metrics
   test_notify

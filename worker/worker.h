@@ -47,7 +47,7 @@ enum held_state {
 };
 
 #define TRACEPARENT_LEN 55 /* 00-(32 hex)-(16 hex)-(2 hex) */
-#define STATUS_LEN      80
+#define STATUS_LEN      96
 
 /* The results of the tasks that a task depends on: calls/parent_results.c. */
 struct held_parents {
@@ -91,6 +91,7 @@ struct held {
     int64_t live_ms;      /* publish its output so often; 0: at its end */
     int64_t live_mono_ms; /* when next */
     /* HELD_DONE: */
+    int is_missed;           /* its cron run is too late, and is left out */
     char status[STATUS_LEN]; /* the words for report; "": release it */
     char *payload;           /* JSON for report; owned, or NULL */
     size_t payload_len;

@@ -64,6 +64,10 @@ API_HANDLER(group_pause);
 API_HANDLER(group_resume);
 API_HANDLER(group_events);
 API_HANDLER(group_parts);
+/* api_breaker.c */
+API_HANDLER(breaker);
+API_HANDLER(breaker_set);
+API_HANDLER(breaker_close);
 /* api_limits.c */
 API_HANDLER(limits);
 API_HANDLER(limit_set);

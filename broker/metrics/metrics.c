@@ -141,6 +141,25 @@ static void runs_ended_show(struct metric_writer *e, const struct snapshot *s)
     }
 }
 
+static void breakers_show(struct metric_writer *e, const struct snapshot *s)
+{
+    static const struct {
+        const char *name, *help;
+    } rows[] = {{"stint_breaker_open",
+                 "1: the function's breaker is open; 0: closing."},
+                {"stint_breaker_tasks_held", "Tasks that the breaker holds."}};
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        metric_family(e, rows[i].name, METRIC_GAUGE, rows[i].help);
+        for (size_t k = 0; k < s->n_breakers; k++) {
+            const struct snapshot_breaker *b = &s->breakers[k];
+            const struct metric_label labels[] = {
+                {"group", s->groups[b->group].name}, {"function", b->function}};
+            const int64_t values[] = {b->is_open, b->n_held};
+            metric_count(e, labels, 2, values[i]);
+        }
+    }
+}
+
 static void times_show(struct metric_writer *e, const struct snapshot *s,
                        int is_run)
 {
@@ -284,6 +303,7 @@ int metrics_get(stint *s, struct http_call *c, struct stint_err *err)
         ended_show(&e, &snap);
         rates_show(&e, &snap);
         runs_ended_show(&e, &snap);
+        breakers_show(&e, &snap);
         times_show(&e, &snap, 0);
         times_show(&e, &snap, 1);
         worker_states_show(&e, &snap);

@@ -117,6 +117,35 @@ static int see_worker(const struct stint_worker_status *w, void *arg)
     return 0;
 }
 
+static int see_breaker(const struct stint_breaker *b, void *arg)
+{
+    struct snapshot *s = arg;
+    if (s->n_breakers >= SNAPSHOT_FUNCTIONS_MAX)
+        return 1;
+    struct snapshot_breaker *one =
+        room_for((void **)&s->breakers, s->n_breakers, sizeof(*one));
+    if (one == NULL)
+        return s->failed = 1;
+    s->n_breakers++;
+    snprintf(one->function, sizeof(one->function), "%s", b->function);
+    one->is_open = b->is_open;
+    one->n_held = b->n_held;
+    return 0;
+}
+
+static int see_breakers(struct snapshot *to, stint *s, struct stint_err *err)
+{
+    for (size_t i = 0; i < to->n_groups; i++) {
+        size_t k = to->n_breakers;
+        if (stint_breakers(s, to->groups[i].name, NULL, NULL, see_breaker, to,
+                           err))
+            return -1;
+        for (; k < to->n_breakers; k++)
+            to->breakers[k].group = i;
+    }
+    return 0;
+}
+
 /* rc: the result of a call for all groups, some of which may be missing. */
 static int see_rest(struct snapshot *s, int rc, struct stint_err *err)
 {
@@ -137,6 +166,9 @@ int snapshot_take(struct snapshot *to, stint *s, unsigned what,
     if (rc == 0 && what & SNAPSHOT_MEASURES)
         rc = see_rest(to, stint_measures(s, to->only, see_measure, to, err),
                       err);
+    /* A part that is away would make it wait for the whole timeout. */
+    if (rc == 0 && what & SNAPSHOT_MEASURES && to->missing.code == STINT_OK)
+        rc = see_rest(to, see_breakers(to, s, err), err);
     if (rc == 0 && what & SNAPSHOT_WORKERS)
         rc = see_rest(to, stint_workers(s, see_worker, to, err), err);
     if (rc == 0 && to->failed) {
@@ -156,6 +188,7 @@ void snapshot_close(struct snapshot *s)
         free(s->workers[i].functions);
     }
     free(s->workers);
+    free(s->breakers);
     free(s->functions);
     free(s->groups);
 }

@@ -25,6 +25,13 @@ struct snapshot_group {
     struct snapshot_measure in_all;
 };
 
+struct snapshot_breaker {
+    char function[STINT_NAME_LEN + 1];
+    size_t group; /* its index */
+    int is_open;
+    int64_t n_held;
+};
+
 struct snapshot_worker {
     char *name, *host; /* owned */
     char *groups, *functions;
@@ -39,6 +46,8 @@ struct snapshot {
     size_t n_functions, n_functions_left; /* left out */
     struct snapshot_worker *workers;      /* owned; all of them */
     size_t n_workers;
+    struct snapshot_breaker *breakers; /* owned; with SNAPSHOT_MEASURES */
+    size_t n_breakers;
     const char *only;         /* this group; NULL: all */
     int failed;               /* out of memory on the way */
     struct stint_err missing; /* of a cluster a part is away; OK: none */

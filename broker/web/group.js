@@ -3,6 +3,7 @@
 import {fill, h, redraw, say, toast} from './dom.js';
 import {get, post, seg} from './api.js';
 import {carryOut, countFirst} from './actions.js';
+import {breakerButton, breakerCard} from './breaker.js';
 import {confirm, number} from './dialog.js';
 import {brief, count, duration, tasks, visible} from './format.js';
 import {charts, history, spanChoice} from './history.js';
@@ -106,6 +107,7 @@ function tools(g, look) {
             toast(`The group has ${count(n)} ${n === 1 ? 'part' : 'parts'}.`);
             await look();
         }),
+        breakerButton(g.group_name),
         button('Purge…', 'admin', () => purge(g.group_name, look), {class: 'danger'}),
     ];
 }
@@ -134,7 +136,7 @@ export function page(ctx) {
         span = value;
         past().catch((e) => ctx.fail(e));
     }));
-    ctx.root.append(row, h('div', {class: 'tabs'},
+    ctx.root.append(row, breakerCard(name, ctx), h('div', {class: 'tabs'},
         h('a', {href: `#/tasks?group_name=${seg(name)}`}, 'Its tasks'),
         h('a', {href: `#/events?group_name=${seg(name)}`}, 'Its events'),
         h('a', {href: `#/queue?group_name=${seg(name)}`}, 'Queue a task into it')),

@@ -59,6 +59,8 @@ function times() {
         field('Not after', input('stop_time'), {hint: 'EXPIRED if it did not start'}),
         field('Cron expression', input('cronline', {placeholder: '30 6 * * 1-5'})),
         field('Time zone', input('timezone', {placeholder: 'UTC'})),
+        field('Make up for missed runs', select('missed',
+            [['', 'one'], ['all', 'all'], ['none', 'none']], '')),
         field('Repeats', num('repeats', {min: 0, step: 1, placeholder: '1'}),
             {hint: 'successful runs; 0: without end'}),
         field('Period, s', num('period', {min: 0, placeholder: '60'})),

@@ -139,6 +139,7 @@ function again(task) {
     const like = {function: task.function, group_name: task.group_name,
         args: JSON.stringify(task.args, null, 1),
         vars: JSON.stringify(task.vars, null, 1)};
+    if (task.missed !== 'one') like.missed = task.missed;
     if (task.task_name !== task.function) like.task_name = task.task_name;
     for (const name of ['timeout', 'repeats', 'period', 'cronline', 'timezone',
         'priority', 'tags', 'limits', 'retry_failed'])

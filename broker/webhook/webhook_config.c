@@ -154,8 +154,9 @@ static int list_read(json_t **to, const json_t *v)
 
 static int statuses_check(const struct webhook_config *c, struct stint_err *err)
 {
-    static const char *const ends[] = {"COMPLETED", "FAILED", "TIMEOUT",
-                                       "STOPPED", "EXPIRED"};
+    static const char *const ends[] = {
+        "COMPLETED", "FAILED",       "TIMEOUT",       "STOPPED",
+        "EXPIRED",   "BREAKER_OPEN", "BREAKER_CLOSED"};
     size_t i;
     const json_t *word;
     json_array_foreach (c->statuses, i, word) {

@@ -41,7 +41,8 @@ static int page_add(const struct stint_event *e, void *arg)
     return p->n == WEBHOOK_PAGE;
 }
 
-/* Adds fields of the task, if its status is still that of the event. */
+/* Adds fields of the task, if its status is still that of the event, or it has
+ * opened a breaker. */
 static int body_complete(json_t *o, stint *s, struct stint_err *err)
 {
     struct stint_err why = {0};
@@ -54,8 +55,8 @@ static int body_complete(json_t *o, stint *s, struct stint_err *err)
         *err = why;
         return -1;
     }
-    if (strcmp(t->status, json_string_value(json_object_get(o, "status"))) ==
-        0) {
+    const char *status = json_string_value(json_object_get(o, "status"));
+    if (strcmp(t->status, status) == 0 || strcmp(status, "BREAKER_OPEN") == 0) {
         json_object_set_new(o, "task_name", json_string(t->task_name));
         json_object_set_new(o, "times_run", json_integer(t->times_run));
         json_object_set_new(o, "times_failed", json_integer(t->times_failed));
@@ -88,7 +89,7 @@ static int page_fill(struct webhook_page *p, stint *s,
     memcpy(after, p->cursor, sizeof(after));
     o.after = *after ? after : "$";
     o.limit = 10 * WEBHOOK_PAGE;
-    o.ended = 1;
+    o.ended = 2; /* and breakers */
     if (json_array_size(c->groups) == 1)
         o.group = json_string_value(json_array_get(c->groups, 0));
     int rc = stint_events(s, &o, page_add, &f, p->cursor, err);

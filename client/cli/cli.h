@@ -137,6 +137,8 @@ int options_parse(const struct command *c, const struct option_row *rows,
 /* Read a decimal number. The whole text must be one, without blanks. */
 bool number_parse(const char *text, double *number);
 bool count_parse(const char *text, int64_t *count);
+/* "100/60"; or "0", which leaves *per_s as it is. */
+bool rate_parse(const char *text, int64_t *count, double *per_s);
 /* Prints a message and a hint to --help; returns 2. */
 int usage_fail(const struct command *c, const char *format, ...)
     __attribute__((format(printf, 2, 3)));

@@ -1,12 +1,19 @@
 /* SPDX-License-Identifier: MIT */
 /* stint group: shows a group's parts and changes its settings; pauses and
  * empties it. */
+#include <inttypes.h>
+
 #include "matching.h"
 
 const char cmd_group_usage[] =
     "usage: stint group GROUP [options]\n\n"
     "  --parts N         spread it over N parts, 1 to 256\n"
     "  --events N        keep N entries of its events, about; 0: write none\n"
+    "  --breaker N/SECONDS\n"
+    "                    hold the tasks of a function after N failures with\n"
+    "                    the same error within so many seconds; 0: never\n"
+    "  --close-breaker FUNCTION\n"
+    "                    let its held tasks go\n"
     "  --pause           hand out nothing more of it\n"
     "  --resume          hand out its tasks again\n"
     "  --purge           delete its tasks that are QUEUED, those that are due\n"
@@ -62,6 +69,52 @@ static int part_show(int part, int parts, const struct stint_stats *t,
     return 0;
 }
 
+static int breaker_show(const struct stint_breaker *b, void *arg)
+{
+    struct table *table = arg;
+    table_add(table, b->function);
+    table_add(table, b->is_open ? "open" : "closing");
+    table_add_count(table, b->n_held, PAINT_NONE);
+    table_add(table, b->task_id);
+    return 0;
+}
+
+static int breakers_show(stint *s, const char *group, bool colour,
+                         struct stint_err *err)
+{
+    static const char *const heads[] = {"FUNCTION", "BREAKER", "HELD",
+                                        "OPENED BY"};
+    struct table table = {.colour = colour};
+    int64_t failures;
+    double window_s;
+    table_heads(&table, heads, sizeof heads / sizeof *heads);
+    int rc = stint_breakers(s, group, &failures, &window_s, breaker_show,
+                            &table, err);
+    if (!rc && failures > 0) {
+        printf("breaker: %" PRId64 " failure%s within %g s\n", failures,
+               failures == 1 ? "" : "s", window_s);
+        table_print(&table);
+    }
+    table_free(&table);
+    return rc;
+}
+
+/* Adds "breaker" to the JSON of a group that has one. */
+static int breakers_put(stint *s, const char *group, json_t *o,
+                        struct stint_err *err)
+{
+    json_t *functions = json_new_array();
+    int64_t failures;
+    double window_s;
+    int rc = stint_breakers(s, group, &failures, &window_s, breaker_json_add,
+                            functions, err);
+    if (!rc && failures > 0)
+        json_put(o, "breaker", breakers_json(failures, window_s, functions));
+    else
+        json_decref(functions);
+    return rc;
+}
+
 static int parts_show(stint *s, const char *group, bool json, bool colour,
                       struct stint_err *err)
 {
@@ -72,11 +125,14 @@ static int parts_show(stint *s, const char *group, bool json, bool colour,
     table_heads(&g.table, heads, sizeof heads / sizeof *heads);
     int rc = stint_parts(s, group, part_show, &g, err);
     if (g.all) {
+        if (!rc)
+            rc = breakers_put(s, group, g.all, err);
         json_print(g.all);
     } else if (!rc) {
         printf("group %s: %d part%s%s\n", group, g.parts,
                g.parts == 1 ? "" : "s", g.paused ? ", paused" : "");
         table_print(&g.table);
+        rc = breakers_show(s, group, colour, err);
     }
     table_free(&g.table);
     return rc;
@@ -84,8 +140,12 @@ static int parts_show(stint *s, const char *group, bool json, bool colour,
 
 struct group_options {
     const char *group;
-    int64_t parts; /* 0: not given */
-    int64_t keep;  /* events; -1: as it is */
+    int64_t parts;       /* 0: not given */
+    int64_t keep;        /* events; -1: as it is */
+    const char *breaker; /* NULL: as it is; else these two: */
+    int64_t failures;
+    double window_s;
+    const char *close; /* the function whose breaker is to close; NULL */
     int pause, resume, purge;
     struct matching m; /* for purge */
 };
@@ -103,6 +163,10 @@ static int group_show(const struct common *common,
         message("order and priority of tasks hold within a part of the group");
     if (!rc && g->keep >= 0)
         rc = stint_keep_events(s, g->group, g->keep, &err);
+    if (!rc && g->breaker)
+        rc = stint_set_breaker(s, g->group, g->failures, g->window_s, &err);
+    if (!rc && g->close)
+        rc = stint_close_breaker(s, g->group, g->close, &err);
     if (!rc && g->pause)
         rc = stint_pause_group(s, g->group, &err);
     if (!rc && g->resume)
@@ -125,6 +189,11 @@ static int group_check(const struct command *c, struct group_options *g,
     if (parts &&
         (!count_parse(parts, &g->parts) || g->parts < 1 || g->parts > 256))
         return usage_fail(c, "--parts: must be from 1 to 256");
+    if (g->breaker && !rate_parse(g->breaker, &g->failures, &g->window_s))
+        return usage_fail(c,
+                          "--breaker: must be N/SECONDS, such as 20/60, or 0");
+    if (g->purge && (g->breaker || g->close))
+        return usage_fail(c, "--purge changes no breaker");
     if (!!g->parts + g->pause + g->resume + g->purge > 1)
         return usage_fail(c, "--parts, --pause, --resume, --purge: one at a "
                              "time");
@@ -149,6 +218,8 @@ int cmd_group_run(const struct command *c, int argc, char **argv)
     const struct option_row rows[] = {
         {"parts", OPTION_TEXT, &parts},
         {"events", OPTION_TEXT, &events},
+        {"breaker", OPTION_TEXT, &g.breaker},
+        {"close-breaker", OPTION_TEXT, &g.close},
         {"pause", OPTION_FLAG, &g.pause},
         {"resume", OPTION_FLAG, &g.resume},
         {"purge", OPTION_FLAG, &g.purge},

@@ -100,22 +100,6 @@ static int limit_run(const struct common *common, const struct limit_options *l)
     return status;
 }
 
-/* "100/60" */
-static bool rate_parse(const char *text, struct stint_limit_options *o)
-{
-    char n[24];
-    size_t len = strcspn(text, "/");
-    if (!strcmp(text, "0")) {
-        o->rate = 0;
-        return true;
-    }
-    if (text[len] != '/' || len >= sizeof n)
-        return false;
-    snprintf(n, sizeof n, "%.*s", (int)len, text);
-    return count_parse(n, &o->rate) && o->rate >= 0 &&
-           number_parse(text + len + 1, &o->per_s) && o->per_s >= 0.001;
-}
-
 static int limit_status(const struct command *c, struct common *common,
                         struct limit_options *l)
 {
@@ -146,7 +130,7 @@ int cmd_limit_run(const struct command *c, int argc, char **argv)
         options_parse(c, rows, sizeof rows / sizeof *rows, &common, argc, argv);
     if (status < 0 && common.words.n != 1)
         status = usage_fail(c, "name one limit");
-    if (status < 0 && rate && !rate_parse(rate, &l.o))
+    if (status < 0 && rate && !rate_parse(rate, &l.o.rate, &l.o.per_s))
         status = usage_fail(c, "--rate: must be N/SECONDS, such as 100/60");
     bool is_set =
         rate || l.o.running != -1 || l.o.burst != -1 || l.o.waiting != -1;

@@ -30,6 +30,8 @@ const char cmd_queue_task_usage[] =
     "  --retry-delay S       before a retry (the period)\n"
     "  --retry-backoff X     factor for each further retry (1)\n"
     "  --retry-max-delay S   longest delay that the factor makes (3600)\n"
+    "  --missed one|all|none how many of the runs that a cronline has missed\n"
+    "                        are made up for (one)\n"
     "  --on-failure next|end what if a run of a series fails for good: its\n"
     "                        next run comes all the same, or the series ends\n"
     "                        (next with a cronline, else end)\n"
@@ -170,6 +172,7 @@ static void texts_check(struct stint_task_options *o,
                 {"on_dependency", &o->on_dependency, false},
                 {"durability", &o->durability, false},
                 {"traceparent", &o->traceparent, false},
+                {"missed", &o->missed, false},
                 {"on_failure", &o->on_failure, false},
                 {"unique", &o->unique, false},
                 {"on_duplicate", &o->on_duplicate, false}};
@@ -399,6 +402,7 @@ int cmd_queue_task_run(const struct command *c, int argc, char **argv)
         {"sync-output", OPTION_TEXT, &q.sync_output},
         {"durability", OPTION_TEXT, &q.task.durability},
         {"traceparent", OPTION_TEXT, &q.task.traceparent},
+        {"missed", OPTION_TEXT, &q.task.missed},
         {"on-failure", OPTION_TEXT, &q.task.on_failure},
         {"unique", OPTION_MAYBE, &q.task.unique},
         {"unique-for", OPTION_TEXT, &q.unique_for},

@@ -282,3 +282,18 @@ stint *common_open(const struct common *common, int *status)
         *status = error_print(&err);
     return s;
 }
+
+bool rate_parse(const char *text, int64_t *count, double *per_s)
+{
+    char n[24];
+    size_t len = strcspn(text, "/");
+    if (!strcmp(text, "0")) {
+        *count = 0;
+        return true;
+    }
+    if (text[len] != '/' || len >= sizeof n)
+        return false;
+    snprintf(n, sizeof n, "%.*s", (int)len, text);
+    return count_parse(n, count) && *count >= 0 &&
+           number_parse(text + len + 1, per_s) && *per_s >= 0.001;
+}

@@ -34,6 +34,8 @@ static int row_is_wanted(const struct event_page *p, const char *status,
     static const char *const ends[] = {"COMPLETED", "FAILED", "TIMEOUT",
                                        "STOPPED", "EXPIRED"};
     int ended = 0;
+    if (strncmp(status, "BREAKER_", 8) == 0)
+        return p->task_id == NULL && (p->ended == 0 || p->ended == 2);
     if (p->task_id != NULL) {
         size_t len = strlen(p->task_id);
         if (strncmp(id, p->task_id, len) != 0 ||

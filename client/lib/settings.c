@@ -170,3 +170,39 @@ int stint_keep_events(stint *s, const char *group, int64_t keep,
     args_close(&a);
     return rc ? -1 : 0;
 }
+
+int stint_set_breaker(stint *s, const char *group, int64_t failures,
+                      double window_s, struct stint_err *err)
+{
+    ERR_OWN(err);
+    if (s == NULL)
+        return err_null(err, "s");
+    int fits = window_s > 0 && window_s < 1e9; /* the script has the limits */
+    struct args a;
+    args_init(&a);
+    args_add_i64(&a, failures);
+    args_add_i64(&a, fits ? (int64_t)(window_s * 1000 + 0.5) : 0);
+    int rc = group_check(s, group, err) ||
+             part_tell(s, SCRIPT_SET_BREAKER, group, 0, &a, err) ||
+             client_register(s, group, err) || settings_spread(s, group, err);
+    args_close(&a);
+    return rc ? -1 : 0;
+}
+
+int stint_close_breaker(stint *s, const char *group, const char *function,
+                        struct stint_err *err)
+{
+    ERR_OWN(err);
+    if (s == NULL || function == NULL)
+        return err_null(err, "s, function");
+    if (!task_name_is_valid(function, strlen(function)))
+        return err_set(err, STINT_INVALID, "there is no such function name");
+    struct args a;
+    args_init(&a);
+    args_add_str(&a, function);
+    int rc = group_check(s, group, err);
+    for (int k = 0; rc == 0 && k < parts_of(s, group); k++)
+        rc = part_tell(s, SCRIPT_CLOSE_BREAKER, group, k, &a, err);
+    args_close(&a);
+    return rc;
+}

@@ -75,6 +75,8 @@ static int set_rule(json_t *o, const char *key, const char *value)
     double number = strtod(value, NULL);
     if (strcmp(key, "level") == 0)
         return set_level(o, number);
+    if (strcmp(key, "missed") == 0)
+        return set(o, key, json_string(*value == '1' ? "all" : "none"));
     if (strcmp(key, "begin") == 0) /* of a cronline, whose first match was
                                       looked for already */
         return set_time(o, "start_time", strtoll(value, NULL, 10));

@@ -353,6 +353,8 @@ static const char *queued_reason(struct status_box *b,
     if (st->waits > 0)
         return box_printf(b, "waits for %" PRId64 " task%s", st->waits,
                           st->waits == 1 ? "" : "s");
+    if (st->parked == PARKED_BY_BREAKER)
+        return box_printf(b, "held by the breaker of %s", b->pub.function);
     if (st->parked && st->seal != 0)
         return box_printf(b, "no worker here knows %s and has key %" PRId64,
                           b->pub.function, st->seal);

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "breakers.h"
 #include "err.h"
 #include "missing.h"
 #include "parts.h"
@@ -23,6 +24,8 @@
 struct explaining {
     stint *s;
     const char *group, *id;
+    const char *part;             /* of the group */
+    struct stint_breaker breaker; /* of its function; size 0: none */
     struct task_state st;
     char function[STINT_NAME_LEN + 1];
     int64_t now_ms, due_ms;
@@ -286,6 +289,21 @@ static void why_limit(struct explaining *e)
             ahead == 1 ? "is" : "are");
 }
 
+static void why_breaker(struct explaining *e)
+{
+    const struct stint_breaker *b = &e->breaker;
+    char past[SPAN_LEN], in[SPAN_LEN];
+    if (b->is_open)
+        say(e,
+            "The breaker of %s has been open for %s: too many runs failed as "
+            "task %s did. The next trial is in %s.",
+            b->function, span(e->now_ms - b->since_ms, past), b->task_id,
+            span(b->next_ms - e->now_ms, in));
+    else
+        say(e, "The breaker of %s is closing: its tasks follow, spread out.",
+            b->function);
+}
+
 static void why_paused(struct explaining *e)
 {
     char past[SPAN_LEN];
@@ -305,12 +323,16 @@ static void why_queued(struct explaining *e)
         why_paused(e);
     int due = !e->st.disabled && e->st.waits == 0 && e->due_ms <= e->now_ms &&
               e->paused_ms == 0;
+    if (e->breaker.is_open || (e->breaker.size > 0 && e->st.parked)) {
+        why_breaker(e);
+        due = 0;
+    }
     if (!due)
         e->why->ahead = -1;
     /* Nobody to run it is worth knowing before it is due, too. */
     if (due && *e->limit != '\0')
         why_limit(e);
-    int lacks_key = e->st.parked && e->st.seal != 0;
+    int lacks_key = e->st.parked == PARKED_UNKNOWN && e->st.seal != 0;
     if (lacks_key)
         say(e,
             "It is encrypted, and waits for a worker with key %" PRId64
@@ -431,6 +453,18 @@ static int why_fleet(struct explaining *e, struct stint_err *err)
     return rc;
 }
 
+static int why_waiting(struct explaining *e, struct stint_err *err)
+{
+    struct redisReply *r = breakers_ask(e->s, e->part, err);
+    if (r == NULL)
+        return -1;
+    if (!e->st.cast)
+        breakers_find(r, e->function, &e->breaker);
+    why_queued(e);
+    client_reply_free(r);
+    return 0;
+}
+
 static int why_say(struct explaining *e, struct stint_err *err)
 {
     const char *status = e->st.status;
@@ -442,8 +476,8 @@ static int why_say(struct explaining *e, struct stint_err *err)
     if (why_fleet(e, err))
         return -1;
     if (queued)
-        why_queued(e);
-    else if (strcmp(status, "ASSIGNED") == 0)
+        return why_waiting(e, err);
+    if (strcmp(status, "ASSIGNED") == 0)
         why_assigned(e);
     else if (strcmp(status, "RUNNING") == 0)
         why_running(e);
@@ -457,7 +491,8 @@ static int why_look(stint *s, const char *group, const char *id,
 {
     group_name in, name;
     struct args a;
-    struct explaining e = {.s = s, .group = name, .id = id, .why = why};
+    struct explaining e = {
+        .s = s, .group = name, .part = in, .id = id, .why = why};
     *why = (struct stint_why){.ahead = -1, .about_s = -1};
     if (status_locate(s, group, id, in, err))
         return -1;

@@ -16,6 +16,7 @@ class Client {
 
     static {
         for (const name of ['queueTask', 'queueTasks', 'taskStatus', 'wait',
+                            'setBreaker', 'closeBreaker', 'breakers',
                             'list', 'stats', 'workers', 'stopTask',
                             'setLimit', 'deleteLimit', 'limits',
                             'requeueTask', 'enableTask', 'disableTask',

@@ -96,6 +96,7 @@ export interface TaskOptions {
     depends_on?: string[];
     tags?: string[];
     on_dependency?: 'fail' | 'run';
+    missed?: 'one' | 'all' | 'none';
     on_failure?: 'next' | 'end';
     limits?: string[];
     /** Its key; true: made of function, args and vars. */
@@ -275,6 +276,12 @@ export class Client {
     /** True: its stop_time has passed, so it runs once. */
     requeueTask(id: string,
                 options?: OfGroup & {reset?: boolean}): Promise<boolean>;
+    /** Holds a function after so many equal failures in `window` seconds; 0: never. */
+    setBreaker(failures: number, window?: number, options?: OfGroup): Promise<void>;
+    closeBreaker(name: string, options?: OfGroup): Promise<void>;
+    breakers(options?: OfGroup): Promise<{failures: number, window: number, functions: {
+        function: string, state: 'open' | 'closing', since: string,
+        next_trial: string | null, tasks_held: number, digest: string, task_id: string}[]}>;
     enableTask(id: string, options?: OfGroup): Promise<void>;
     disableTask(id: string, options?: OfGroup): Promise<void>;
     deleteTask(id: string, options?: OfGroup): Promise<void>;

@@ -98,6 +98,8 @@ static int task_write_rules(struct stint_task *t, const struct task_fields *f,
     rule_i64(&r, "discard", f->discard_results, 0);
     rule_i64(&r, "crashes", f->max_crashes, 3);
     rule_i64(&r, "cron", f->cronline != NULL, 0);
+    if (f->missed != NULL && strcmp(f->missed, "one") != 0)
+        rule_add(&r, "missed", strcmp(f->missed, "all") == 0 ? "1" : "2");
     rule_i64(&r, "anyway",
              f->on_dependency != NULL && strcmp(f->on_dependency, "run") == 0,
              0);

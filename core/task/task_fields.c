@@ -82,6 +82,8 @@ static const struct field fields[] = {
      NULL},
     {"traceparent", FIELD_TRACE, AT(traceparent), 0, 0,
      "must be 00-TRACE-SPAN-FLAGS as W3C Trace Context has it", NULL, NULL},
+    {"missed", FIELD_MISSED, AT(missed), 0, 0, "must be one, all or none",
+     "\"one\"", "missed"},
     {"on_failure", FIELD_FAILURE, AT(on_failure), 0, 0, "must be next or end",
      "\"end\"", "onward"},
     {"limits", FIELD_LIMITS, AT(limits), 0, 0,
@@ -287,6 +289,9 @@ static int word_read(const json_t *v, enum field_kind kind, const char **out,
     if (kind == FIELD_DEPENDENCY && strcmp(s, "fail") != 0 &&
         strcmp(s, "run") != 0)
         return -1;
+    if (kind == FIELD_MISSED && strcmp(s, "one") != 0 &&
+        strcmp(s, "all") != 0 && strcmp(s, "none") != 0)
+        return -1;
     if (kind == FIELD_FAILURE && strcmp(s, "next") != 0 &&
         strcmp(s, "end") != 0)
         return -1;
@@ -353,6 +358,7 @@ static int field_read(struct task_fields *f, const struct field *d, json_t *v,
     case FIELD_LIMITS: return limits_read(v, at);
     case FIELD_CRON:
     case FIELD_ZONE:
+    case FIELD_MISSED:
     case FIELD_DEPENDENCY:
     case FIELD_DUPLICATE:
     case FIELD_FAILURE: return word_read(v, d->kind, at, why);
@@ -410,6 +416,9 @@ static void fields_compare(const struct task_fields *f, const json_t *object,
 {
     if (f->timezone != NULL && json_object_get(object, "cronline") == NULL)
         errors_add(errors, "timezone", "has no meaning without a cronline");
+    if (f->missed != NULL && strcmp(f->missed, "one") != 0 &&
+        (json_object_get(object, "cronline") == NULL || f->broadcast))
+        errors_add(errors, "missed", "needs a cronline, and no broadcast");
     if (f->on_dependency != NULL &&
         json_object_get(object, "depends_on") == NULL)
         errors_add(errors, "on_dependency",
@@ -540,6 +549,7 @@ static int put_texts(json_t *object, const struct stint_task_options *o)
            put_text(object, "stop_time", o->stop_time) ||
            put_text(object, "cronline", o->cronline) ||
            put_text(object, "timezone", o->timezone) ||
+           put_text(object, "missed", o->missed) ||
            put_text(object, "on_dependency", o->on_dependency) ||
            put_text(object, "durability", o->durability) ||
            put_text(object, "traceparent", o->traceparent) ||

@@ -19,7 +19,7 @@ struct task_time {
 /* Strings and JSON borrow from the object read; NULL: not given. */
 struct task_fields {
     const char *function, *id, *task_name, *group_name;
-    const char *cronline, *timezone, *on_dependency, *traceparent;
+    const char *cronline, *timezone, *missed, *on_dependency, *traceparent;
     const char *on_failure, *on_duplicate;
     const char *unique; /* "": the default key */
     json_t *args, *vars, *timeout, *depends_on, *tags, *limits;
@@ -51,6 +51,7 @@ enum field_kind {
     FIELD_IDS,
     FIELD_CRON,
     FIELD_ZONE,
+    FIELD_MISSED,
     FIELD_DEPENDENCY,
     FIELD_FAILURE,
     FIELD_DURABILITY,

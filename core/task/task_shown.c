@@ -98,6 +98,8 @@ static int rule_add(struct buf *to, const struct field *d, const char *value,
     case FIELD_DEPENDENCY:
         return buf_add_str(to, is_on ? "\"run\"" : "\"fail\"");
     case FIELD_FAILURE: return buf_add_str(to, is_on ? "\"next\"" : "\"end\"");
+    case FIELD_MISSED:
+        return buf_add_str(to, *value == '1' ? "\"all\"" : "\"none\"");
     case FIELD_DUPLICATE:
         return buf_add_str(to, *value == '1' ? "\"refuse\"" : "\"replace\"");
     default: return buf_add(to, value, len);

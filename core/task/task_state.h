@@ -16,6 +16,9 @@ const char *task_text_split(const char *text, size_t len, size_t *name_len);
  * is ENOMEM without memory, and 0 if it is not that. */
 struct json_t *task_text_load(const char *text, size_t len);
 
+enum { PARKED_UNKNOWN = 1, PARKED_BY_BREAKER };
+enum { MISSED_ONE, MISSED_ALL, MISSED_NONE };
+
 /* The state record, decoded: "STATUS fence token worker next start stop
  * key=value…". Pointers borrow from the text given. */
 struct task_state {
@@ -32,7 +35,11 @@ struct task_state {
     int64_t repeats;    /* 1 */
     int priority, immediate;
     int64_t seal; /* the id of the key that encrypts it; 0: none */
-    int prevent_drift, disabled, parked, discard;
+    int prevent_drift, disabled, discard;
+    int64_t parked;     /* 0, or PARKED_... */
+    int64_t missed;     /* MISSED_... */
+    int64_t planned_ms; /* with that rule: the match of a run that has begun
+                           before; 0: it has not */
     int cron, cast, live, stopping;
     int anyway;             /* it runs however its parents ended */
     int onward;             /* a run that failed does not end the series */

@@ -4,7 +4,7 @@
 import {launch, shot, summary} from './browser.mjs';
 import {literally, pages} from './pages.mjs';
 import {filtered, oneTask, queueing, searching, thousands, waiting} from './tasks.mjs';
-import {charts, events, groups, limits, schedules, workers} from './fleet.mjs';
+import {breaker, charts, events, groups, limits, schedules, workers} from './fleet.mjs';
 import {keys, lost, roles, theme} from './frame.mjs';
 
 const ids = JSON.parse(process.env.IDS);
@@ -21,7 +21,7 @@ const all = {
     pages: (b) => pages(b, ids),
     charts,
     waiting: (b) => waiting(b, ids),
-    filtered, groups, limits, workers,
+    filtered, breaker, groups, limits, workers,
 };
 const wanted = process.argv.slice(2);
 const browser = await launch();

@@ -104,6 +104,23 @@ export async function charts(browser) {
     await page.context().close();
 }
 
+export async function breaker(browser) {
+    const page = await open(browser, '#/groups/main');
+    await page.getByRole('button', {name: 'Breaker'}).click();
+    await dialog(page).getByLabel('After so many failures').fill('1');
+    await dialog(page).getByRole('button', {name: 'Set'}).click();
+    await toast(page, 'The breaker is set.');
+    await api('POST', '/tasks', {function: 'wrong'});
+    const table = page.getByRole('table', {name: 'Held by the circuit breaker'});
+    await table.getByText('open', {exact: true}).waitFor();
+    await shot(page, 'breaker');
+    await table.getByRole('button', {name: 'Close'}).click();
+    await table.getByText('closing').waitFor();
+    await api('POST', '/groups/main/breaker', {failures: 0});
+    await clean(page, 'breaker');
+    await page.context().close();
+}
+
 export async function workers(browser) {
     const page = await open(browser, '#/workers');
     const row = page.getByRole('row').filter({hasText: 'w2'});

@@ -199,6 +199,18 @@ static void fleet(void)
          NULL, NULL);
 }
 
+/* 99 functions are held, with a task each. */
+static void breakers(void)
+{
+    eval("redis.call('HSET', '" G
+         ":settings', 'breaker', 1000, 'window', 60000)"
+         "for i = 1, 99 do"
+         "    redis.call('HSET', '" G ":breakers', 'b' .. i, 'open 5 5 0 aa x')"
+         "    redis.call('ZADD', '" G ":levels', 0, '0:b' .. i)"
+         "    redis.call('ZADD', '" G ":queued:0:b' .. i, 5, 'b' .. i) end",
+         NULL, NULL);
+}
+
 /* 1,000 keys of a limit, with a task each; all could pass. */
 static void lines(void)
 {
@@ -277,6 +289,14 @@ static const struct one ones[] = {
     {"report", "250, and old ones are pruned", .prepare = just_ended,
      .has = {"r", 250, RUNNING, ":running:w1", 10, 0}, .args = {"w1"},
      .id = "r", .n = 250, .each = {"5 t", "COMPLETED @f", ""}},
+    {"report", "250 failures that a breaker counts", .prepare = breakers,
+     .has = {"r", 250, RUNNING, ":running:w1", 10, 0}, .args = {"w1"},
+     .id = "r", .n = 250, .each = {"5 t", "FAILED #aa @f", ""}},
+    {"assign", "beside 99 open breakers", .prepare = breakers,
+     .args = {"w1", "token", "250", "0", "f"}},
+    {"breakers", "99", .prepare = breakers},
+    {"close_breaker", "one of 99", .prepare = breakers, .args = {"b1"}},
+    {"set_breaker", "99 close", .prepare = breakers, .args = {"0", "0"}},
     {"report", "a parent of 1,000", .prepare = many_children,
      .args = {"w1", "a1", "5 t", "COMPLETED @f", ""}},
     {"release", "20 of 1 MiB",

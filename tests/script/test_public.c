@@ -92,6 +92,7 @@ SHOWS(on_stats, stint_stats)
 SHOWS(on_finding, stint_finding)
 SHOWS(on_measure, stint_measure)
 SHOWS(on_point, stint_point)
+SHOWS(on_breaker, stint_breaker)
 SHOWS(on_rate, stint_rate)
 SHOWS(on_limit, stint_limit)
 
@@ -314,6 +315,10 @@ static int is_missing(int kind)
     X(stint_search, stint_search(N(s), O(&searched), N(on_status), O(NULL),    \
                                  N(&page), O(&many), E))                       \
     X(stint_server_usage, stint_server_usage(N(s), N(&usage), E))              \
+    X(stint_breakers, stint_breakers(N(s), N("g"), O(NULL), O(NULL),           \
+                                     N(on_breaker), O(NULL), E))               \
+    X(stint_close_breaker, stint_close_breaker(N(s), N("g"), N("f"), E))       \
+    X(stint_set_breaker, stint_set_breaker(N(s), N("g"), 20, 60, E))           \
     X(stint_set_limit,                                                         \
       stint_set_limit(N(s), N("main"), N("l"), O(&limited), E))                \
     X(stint_set_parts, stint_set_parts(N(s), N("empty"), 1, E))                \

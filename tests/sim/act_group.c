@@ -68,6 +68,8 @@ static void limits_on_end(struct sim *s, void *arg);
 
 void act_group_end(struct sim *s)
 {
+    if (sim_dice(s, FEATURE_BREAKER_AT) != NULL)
+        sim_push(s, s->end_ms, sim_breaker_on_end, NULL);
     if (sim_dice(s, FEATURE_PAUSE_AT) != NULL)
         sim_push(s, s->end_ms, group_on_end, NULL);
     if (sim_dice(s, FEATURE_LIMITS_AT) != NULL)

@@ -24,6 +24,7 @@
  *   sim_inputs.c    what runs are told of their parents
  *   sim_cast.c      broadcasts and their parts
  *   sim_collect.c   calls for many tasks
+ *   sim_breaker.c   circuit breakers: held tasks lose no attempts
  *   sim_limits.c    limits by key: never more than they say
  *   sim_fleet.c     commands for workers
  *   sim_starve.c    what is due starts
@@ -121,7 +122,9 @@ enum sim_fault {
     X(FEATURE_ONWARD, "onward", "series say whether a failure ends them")      \
     X(FEATURE_LIMITS, "limits", "tasks name limits, which change")             \
     X(FEATURE_UNIQUE, "unique", "tasks have unique keys, and replace others")  \
-    X(FEATURE_COLLECT, "collect", "functions get many tasks in one call")
+    X(FEATURE_COLLECT, "collect", "functions get many tasks in one call")      \
+    X(FEATURE_BREAKER, "breaker", "functions that fail are held")              \
+    X(FEATURE_MISSED, "missed", "cronlines say what becomes of missed runs")
 
 enum sim_feature_at {
 #define SIM_FEATURE_AT(name, word, text) name##_AT,
@@ -234,6 +237,7 @@ struct sim_task {
     struct sim_run *last;    /* what that was */
     const struct sim_run *reported; /* the last run that was accepted */
     int is_renewed;     /* replaced while a worker has it: it runs once more */
+    int is_missed;      /* that is what its last report said */
     const char *judged; /* status of the report accepted in this call,
                                  NULL: none */
     const char *ended;  /* constant, NULL: not yet */
@@ -299,6 +303,14 @@ struct sim_executor {
     struct sim_life *life;
     int is_thread;
     int n_live;
+};
+
+#define SIM_BREAKERS 3 /* functions */
+
+struct sim_breaker {
+    int is_open, is_steady; /* after the last call; that did not switch it */
+    int64_t since_ms, until_ms; /* it may hold tasks, by Redis's clock */
+    int64_t trial_ms;           /* the last one; 0: none */
 };
 
 #define SIM_LIMITS 4 /* names, see sim_limits.c */
@@ -405,6 +417,7 @@ struct sim {
     unsigned n_resumes[SIM_NAMED]; /* that were begun */
     int64_t
         paused_ms[SIM_GROUPS]; /* each part, by Redis's clock; 0: it is not */
+    struct sim_breaker breakers[SIM_GROUPS][SIM_BREAKERS];
     int64_t resumed_ms[SIM_GROUPS];
     struct sim_removal *removals; /* of many tasks, under way */
     int ends_quietly;             /* faults are over */
@@ -678,6 +691,18 @@ void sim_group_taken(struct sim *s, const struct sim_task *t);
 void sim_group_queued(struct sim *s, const struct sim_task *t,
                       const char *words);
 void sim_group_end(struct sim *s);
+
+/* sim_breaker.c */
+void sim_breaker_on_end(struct sim *s, void *arg);
+/* Reads the breakers after a call, before its records are checked. */
+void sim_breaker_look(struct sim *s, const struct sim_call_view *c);
+/* Checks a new record, while t->text is still the old one. */
+void sim_breaker_record(struct sim *s, const struct sim_task *t,
+                        const char *text);
+/* May a breaker keep the task waiting? */
+int sim_breaker_holds(const struct sim *s, const struct sim_task *t);
+/* Does the failure that was just reported cost no attempt? */
+int sim_breaker_spares(const struct sim *s, const struct sim_task *t);
 
 /* sim_limits.c */
 /* What a task may name: a JSON array; constant. */

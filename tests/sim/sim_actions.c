@@ -27,6 +27,8 @@ static const struct action {
     {FEATURE_PARTS_AT, 0, 0, 1500, 1500, act_parts},
     {FEATURE_LIMITS_AT, 0, 0, 4000, 500, act_limit},
     {FEATURE_LIMITS_AT, 0, 0, 2000, WHOLE, act_limit},
+    {FEATURE_BREAKER_AT, 0, 0, 2000, 500, act_set_breaker},
+    {FEATURE_BREAKER_AT, 0, 0, 1500, WHOLE, act_close_breaker},
 };
 #define ACTIONS (sizeof(actions) / sizeof(*actions))
 

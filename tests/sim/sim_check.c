@@ -380,6 +380,7 @@ int sim_check_call(struct sim *s, const struct sim_call_view *c,
         sim_fleet_check(s, c);
         return 0;
     }
+    sim_breaker_look(s, c);
     check_before(s, c);
     int n = check_records(s, c, look);
     n += check_ids(s, c, look);

@@ -55,6 +55,8 @@ void act_command(struct sim_client *c);
 void act_bulk(struct sim_client *c);
 void act_pause(struct sim_client *c);
 void act_parts(struct sim_client *c);
+void act_set_breaker(struct sim_client *c);
+void act_close_breaker(struct sim_client *c);
 void act_limit(struct sim_client *c);
 /* From the end on no group stays paused, and no limit holds. */
 void act_group_end(struct sim *s);

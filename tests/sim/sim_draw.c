@@ -98,6 +98,11 @@ static void draw_cron(const struct draw *d, struct sim_kind *k, int per_mille)
     k->timezone = dice_chance(dice, 500) ? zones[dice_random(dice, 4)] : NULL;
     k->options.repeats = dice_chance(dice, 300) ? -1 : dice_between(dice, 1, 2);
     k->options.prevent_drift = 0;
+    dice = draw_dice(d, FEATURE_MISSED_AT);
+    if (dice != NULL && !k->options.broadcast)
+        k->options.missed = dice_chance(dice, 500) ? "all" : "none";
+    if (k->options.missed != NULL && dice_chance(dice, 700))
+        draw_time(k->start, -200000);
 }
 
 /* Each function that nobody knows waits apart, and so does each priority. */

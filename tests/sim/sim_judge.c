@@ -38,10 +38,14 @@ static void judge_cron(const struct sim *s, const struct sim_task *t,
     if (after < t->begin_ms) /* queued again, or run at once, before that */
         after = t->begin_ms - 1;
     int64_t least = before->next_ms;
+    int is_all =
+        t->options.missed != NULL && strcmp(t->options.missed, "all") == 0;
+    if (is_all && before->planned_ms != 0)
+        least = before->planned_ms;
     if (least < t->begin_ms)
         least = t->begin_ms - 1;
     v->next_least_ms = cron_next_ms(&cron, z, least);
-    v->next_most_ms = cron_next_ms(&cron, z, after);
+    v->next_most_ms = cron_next_ms(&cron, z, is_all ? least : after);
     if (t->rec.next_ms > 0 && strcmp(t->rec.status, "QUEUED") == 0 &&
         cron_next_ms(&cron, z, t->rec.next_ms - 1) != t->rec.next_ms)
         v->next_most_ms = 0; /* is no match at all */
@@ -49,7 +53,7 @@ static void judge_cron(const struct sim *s, const struct sim_task *t,
     /* Without faults nothing is older than a few ms: what was missed is not
      * made up for. */
     int64_t fresh = sim_redis_ms(s) - 2000;
-    if (s->faults == 0 && v->next_least_ms < fresh)
+    if (s->faults == 0 && !is_all && v->next_least_ms < fresh)
         v->next_least_ms = fresh;
 }
 
@@ -129,10 +133,16 @@ static struct verdict judge(const struct sim *s, struct sim_task *t,
             v.status = "STOPPED";
         return v;
     }
+    if (t->is_missed && !is_stopping) {
+        judge_series(s, t, before, "EXPIRED", &v);
+        return v;
+    }
     if (strcmp(status, "STOPPED") == 0 || is_stopping) {
         v.status = "STOPPED";
         return v;
     }
+    if (sim_breaker_spares(s, t))
+        return (struct verdict){"QUEUED", sim_redis_ms(s), sim_redis_ms(s)};
     t->n_failed++;
     int is_whole = o->broadcast && t->n_ran > 0; /* its parts were retried */
     if (!is_whole &&

@@ -141,7 +141,7 @@ static void check_late(struct sim *s, const struct sim_task *t, int64_t due_ms)
 {
     int64_t late_ms = sim_redis_ms(s) - due_ms;
     if (s->faults != 0 || s->is_leaving || late_ms < LATE_MS_MAX ||
-        t->of != NULL)
+        t->of != NULL || sim_breaker_holds(s, t))
         return;
     for (int i = 0; i < s->n_workers; i++) {
         const struct sim_life *life = s->workers[i];
@@ -415,6 +415,7 @@ void sim_record_check(struct sim *s, const struct sim_call_view *c,
     t->was_stopping = strstr(t->text, " stopping=") != NULL;
     t->changed = s->n_calls;
     t->starves_ms = 0;
+    sim_breaker_record(s, t, text);
     memcpy(t->text, text, len + 1);
     if (!is_family(t) && !is_cast(t))
         check_move(s, c, t);

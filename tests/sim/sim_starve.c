@@ -23,7 +23,8 @@ static int is_due(const struct sim *s, const struct sim_task *t)
            strcmp(t->rec.status, "QUEUED") == 0 && !t->rec.disabled &&
            t->rec.waits == 0 && t->rec.next_ms <= now_ms &&
            (strstr(t->text, " limits=") == NULL || strstr(t->text, " slot=")) &&
-           !sim_is_too_late(t, now_ms) && s->paused_ms[t->group] == 0;
+           !sim_breaker_holds(s, t) && !sim_is_too_late(t, now_ms) &&
+           s->paused_ms[t->group] == 0;
 }
 
 /* A task that was lost with its worker goes to one that has no other such. */

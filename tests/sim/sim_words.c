@@ -16,7 +16,8 @@ static const char *const outcomes[] = {"COMPLETED", "FAILED", "TIMEOUT",
 
 /* What it reports is what the run was. Behind the status of a task with a
  * cronline stands the next match, then, behind a ~, how long the run has waited
- * for its process, and last, behind an @, the function. */
+ * for its process, behind a # the digest of its error, and last,
+ * behind an @, the function. */
 static void report_note(struct sim *s, struct sim_task *t,
                         const struct sim_run *r, const char *worker,
                         const char *status)
@@ -27,13 +28,20 @@ static void report_note(struct sim *s, struct sim_task *t,
             strncmp(outcomes[i], status, len) == 0)
             t->judged = outcomes[i];
     const char *fn = strstr(status, " @");
-    int has_match = status[len] == ' ' && strchr("~@", status[len + 1]) == NULL;
+    int has_match =
+        status[len] == ' ' && strchr("~#@", status[len + 1]) == NULL;
     if (t->judged == NULL || has_match != (t->cronline != NULL) || fn == NULL ||
         strcmp(fn + 2, t->function) != 0)
         sim_fail(s, "%s reports %s \"%s\"", worker, t->id, status);
     int is_stopped = t->judged == outcomes[RUN_STOPPED];
+    t->is_missed = strstr(status, " !missed") != NULL;
+    if (t->is_missed &&
+        (t->rec.missed != MISSED_NONE || t->n_failed > t->n_past ||
+         (r != NULL && r->start_ms != 0) ||
+         sim_redis_ms(s) + s->back_ms - t->rec.next_ms < 59000))
+        sim_fail(s, "%s leaves out a run of %s: %s", worker, t->id, t->text);
     /* Redis may have forgotten who wanted it. */
-    if (is_stopped && strstr(t->text, " stopping=") == NULL &&
+    if (is_stopped && !t->is_missed && strstr(t->text, " stopping=") == NULL &&
         s->back_at_ms == 0)
         sim_fail(s, "%s reports that %s is STOPPED, which nobody wanted",
                  worker, t->id);

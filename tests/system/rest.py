@@ -104,6 +104,7 @@ def every_option():
         "retry_max_delay": 90, "immediate": True, "priority": -3,
         "disabled": True, "result_ttl": 11, "discard_results": True,
         "cronline": "0 3 * * *", "timezone": "UTC", "max_crashes": -1,
+        "missed": "one",
         "depends_on": ["one"], "on_dependency": "run", "broadcast": True,
         "sync_output": 0.5, "tags": ["x", "y"], "timeout": 2.5,
         "on_failure": "end", "unique": "key/1", "unique_for": 1.5,
@@ -548,6 +549,23 @@ def groups():
     check(f["fail"]["failed"] == 1 and f["echo"]["completed"] >= 3, f)
 
 
+def breaker():
+    path = f"{API}/groups/main/breaker"
+    same("none", {"failures": 0, "window": 0, "functions": []}, c.get(path).json)
+    for wrong in ({}, {"failures": 1}, {"failures": 1001, "window": 1}):
+        c.post(path, wrong, 400)
+    c.post(f"{path}/close", {}, 400)
+    same("set", 0.5, c.post(path, {"failures": 1, "window": 0.5}, 200)["window"])
+    queue(function="fail", id="trips")
+    c.get(f"{API}/tasks/trips/wait?timeout=15")
+    same("open", [("fail", "open", "trips")],
+         [(b["function"], b["state"], b["task_id"])
+          for b in c.get(path)["functions"]])
+    a = c.post(f"{path}/close", {"function": "fail"}, 200)
+    same("closed", "closing", a["functions"][0]["state"])
+    same("off", 0, c.post(path, {"failures": 0}, 200)["failures"])
+
+
 def limits():
     path = f"{API}/groups/main/limits"
     same("none is set", [], c.get(path)["limits"])
@@ -737,7 +755,7 @@ def main():
     good = bulk()
     for test in (pages, actions):
         timed(test, good)
-    for test in (groups, limits, events, stream, cron, service, workers):
+    for test in (groups, breaker, limits, events, stream, cron, service, workers):
         timed(test)
     print("ok all: %d operations, %d kinds of answers" % covered(),
           f"in {time.monotonic() - begin:.1f} s")

@@ -169,7 +169,11 @@ stint-broker task_status set_parts sample queue_task stop_task requeue_task
 stint-broker enable_task disable_task delete_task list stats why family
 stint-broker set_priority run_now search measures history fleet_command
 stint-broker pause_group resume_group keep_events postpone_task
-stint-monitor stats fleet_list measures history
+stint-monitor stats fleet_list measures history breakers
+stint-client breakers
+stint-worker breakers
+stint-broker breakers set_breaker close_breaker
+stint-admin breakers set_breaker close_breaker
 stint-admin queue_task fire deliver messages stop_task requeue_task enable_task
 stint-admin disable_task delete_task task_status list stats why family
 stint-admin fleet_heartbeat fleet_list fleet_command set_parts fsck prune

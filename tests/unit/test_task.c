@@ -253,7 +253,8 @@ TEST(test_options_come_back)
         "\"timezone\":\"UTC\",\"max_crashes\":-1,"
         "\"depends_on\":[\"a\",\"g/b\"],\"on_dependency\":\"run\","
         "\"broadcast\":true,\"sync_output\":0.5,"
-        "\"durability\":\"replicas=2\",\"tags\":[\"x\",\"y\"],"
+        "\"durability\":\"replicas=2\",\"tags\":[\"x\",\"y\"],\"missed\":"
+        "\"one\","
         "\"on_failure\":\"next\",\"unique\":\"a\\\"b\",\"unique_for\":2.5,"
         "\"on_duplicate\":\"replace\",\"traceparent\":"
         "\"00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01\"}";
@@ -288,7 +289,7 @@ TEST(test_options_come_back)
         "\"discard_results\":false,\"cronline\":null,\"timezone\":null,"
         "\"max_crashes\":3,\"depends_on\":[],\"on_dependency\":\"fail\","
         "\"broadcast\":false,\"sync_output\":0,\"durability\":1,"
-        "\"tags\":[],\"traceparent\":null,"
+        "\"tags\":[],\"traceparent\":null,\"missed\":\"one\","
         "\"on_failure\":\"end\",\"limits\":[],\"unique\":false,"
         "\"unique_for\":0,"
         "\"on_duplicate\":\"keep\"}");

@@ -9,6 +9,8 @@
 #include "held/held.h"
 #include "text/json_text.h"
 
+#define MISSED_MS 60000 /* a cron run that begins later was missed */
+
 static struct executor *held_executor(const struct held *h)
 {
     return h->config->executors[h->type->runs_on];
@@ -58,6 +60,13 @@ void held_run(struct worker *w, struct held *h)
     w->held.n_live += h->live_ms > 0;
     if (h->is_stopping) {
         held_end(w, h, RUN_STOPPED, "stopped");
+        return;
+    }
+    h->is_missed = h->record.missed == MISSED_NONE &&
+                   h->record.planned_ms == 0 &&
+                   worker_redis_ms(w) - h->record.next_ms > MISSED_MS;
+    if (h->is_missed) {
+        held_end(w, h, RUN_STOPPED, "missed: it is over a minute late");
         return;
     }
     if (h->locked != NULL) {

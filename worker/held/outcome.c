@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* What report says of a run: its status, and a payload with result, output and
- * error. The status is "WORD[ NEXT_MS][ !ADVICE][ ~LATE_MS]": how the run
- * ended, when a cronline has the task run next, what the run says about its
- * retry, and how long it had waited for its process. */
+ * error. The status is "WORD[ NEXT_MS][ !ADVICE][ ~LATE_MS][ #DIGEST]": how
+ * the run ended, when a cronline has the task run next, what the run says about
+ * its retry, how long it had waited for its process, and which error it had. */
 #include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
@@ -10,6 +10,7 @@
 
 #include "err.h"
 #include "held/held.h"
+#include "text/error_digest.h"
 #include "text/json_text.h"
 
 #define DATE_AGAIN_MS 1000 /* after a date that could not be told */
@@ -28,8 +29,9 @@ static const char *outcome_word(enum run_outcome outcome)
 
 /* ---- The date of the next run -------------------------------------------- */
 
-/* The next match of a cronline: after now, after the match that this run was
- * for, and not before start_time. *next_ms -1: there is none. Errors: those of
+/* The next match of a cronline: after now (unless all missed runs are made up
+ * for), after the match that this run was for,
+ * and not before start_time. *next_ms -1: there is none. Errors: those of
  * task_cron_next_ms. */
 static int next_find(struct worker *w, const struct held *h, int64_t *next_ms,
                      struct stint_err *err)
@@ -40,6 +42,9 @@ static int next_find(struct worker *w, const struct held *h, int64_t *next_ms,
     int64_t after_ms = worker_redis_ms(w);
     if (after_ms < h->record.next_ms)
         after_ms = h->record.next_ms;
+    if (h->record.missed == MISSED_ALL)
+        after_ms =
+            h->record.planned_ms ? h->record.planned_ms : h->record.next_ms;
     if (after_ms < h->record.begin_ms)
         after_ms = h->record.begin_ms - 1;
     return task_cron_next_ms(h->queued, strlen(h->queued), after_ms, next_ms,
@@ -106,8 +111,18 @@ static void status_write(struct held *h, const struct run_result *r)
     else if (r->outcome == RUN_FAILED && r->retry == RETRY_AFTER)
         len += (size_t)snprintf(h->status + len, cap - len, " !%" PRId64,
                                 r->retry_ms);
+    else if (h->is_missed)
+        len += (size_t)snprintf(h->status + len, cap - len, " !missed");
     if (h->run.late_ms >= LATE_MS)
         snprintf(h->status + len, cap - len, " ~%" PRId64, h->run.late_ms);
+}
+
+static void status_add_digest(struct held *h, const struct run_result *r)
+{
+    char digest[ERROR_DIGEST_LEN + 1];
+    size_t len = strlen(h->status);
+    error_digest(r->error, digest);
+    snprintf(h->status + len, sizeof(h->status) - len, " #%s", digest);
 }
 
 static void held_set_status(struct worker *w, struct held *h,
@@ -115,6 +130,8 @@ static void held_set_status(struct worker *w, struct held *h,
 {
     struct stint_err err = {0};
     status_write(h, r);
+    if (r->outcome == RUN_FAILED || r->outcome == RUN_TIMEOUT)
+        status_add_digest(h, r);
     status_add_date(w, h, &err);
     if (h->is_undated)
         log_error(w->log, log_event("next_run_time"), log_text("id", h->run.id),
@@ -185,7 +202,7 @@ void held_note_end(struct worker *w, const struct held *h,
                    const struct run_result *r)
 {
     int is_well = r->outcome == RUN_COMPLETED;
-    w->record.n_failed += !is_well;
+    w->record.n_failed += !is_well && !h->is_missed;
     if (is_well && !w->log_runs)
         return;
     int64_t began_ms = h->run.deadline_wall_ms - h->run.timeout_ms;

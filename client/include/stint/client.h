@@ -94,12 +94,14 @@ struct stint_task_options {
     const char *on_duplicate; /* of another task: NULL or "keep": that stays as
                                it is; "refuse": EXISTS; "replace": it becomes
                                what this one says */
+    const char *missed;       /* of the runs that a cronline has missed, NULL or
+                           "one", "all" or "none" are made up for */
 };
 /* clang-format off */
 #define STINT_TASK_OPTIONS_INIT                                                \
     {sizeof(struct stint_task_options), 0, 0, 0, 0, 0, 0, 0, 0, 60, -1, 60, 0, \
      0, -1, 1, 3600, 0, 0, 0, 86400, 0, 0, 0, 3, 0, 0, 0, 0, 0, 0, 0, 0, 0, \
-     0, 0, 0}
+     0, 0, 0, 0}
 /* clang-format on */
 
 /* A checked task, ready to be queued. */
@@ -118,7 +120,7 @@ STINT_API STINT_CHECKED int stint_time_check(const char *text,
  * stop_time, timeout, repeats, period, prevent_drift, retry_failed,
  * retry_delay, retry_backoff, retry_max_delay, immediate, priority, disabled,
  * result_ttl, discard_results, cronline, timezone, max_crashes, depends_on,
- * on_dependency, broadcast, sync_output, durability, tags, traceparent,
+ * on_dependency, broadcast, sync_output, durability, tags, traceparent, missed,
  * on_failure, limits, unique, unique_for, on_duplicate). An id is made if none is
  * given. On bad input: NULL, err INVALID and *errors with every wrong field. */
 STINT_API STINT_CHECKED stint_task *

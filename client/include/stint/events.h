@@ -25,7 +25,9 @@ struct stint_event {
                                settle (of one whose parent or parts ended)... */
     const char *task_id;  /* of a part of a broadcast ID@N */
     const char *function; /* "": the task is gone, and it was not noted */
-    const char *status;   /* the task's then; GONE: deleted or pruned */
+    const char *status;   /* the task's then; GONE: deleted or pruned.
+                             BREAKER_OPEN, BREAKER_CLOSED: of the function's
+                             breaker, which this task opened */
     const char *worker;   /* who holds it, or had it until then; "" */
     int64_t fence;        /* 0: it was not assigned yet */
 };
@@ -40,7 +42,8 @@ struct stint_events_options {
                             epoch): from then on */
     const char *task_id; /* NULL: any; those of a broadcast's parts, too */
     size_t limit;        /* 0: 100; 10,000 at most */
-    int ended;           /* 1: only of tasks that reached an end state */
+    int ended;           /* 1: only of tasks that reached an end state; 2: these
+                            and those of breakers */
 };
 #define STINT_EVENTS_OPTIONS_INIT                                              \
     {sizeof(struct stint_events_options), 0, 0, 0, 0, 0}

@@ -3,6 +3,7 @@
 import {randomBytes} from 'node:crypto';
 import {setTimeout as sleep} from 'node:timers/promises';
 
+import {breakersRead} from './breaker.js';
 import {Caller, replyMs} from './caller.js';
 import {Connection} from './connection.js';
 import {durabilityCheck, durabilityMost, durabilityWait} from './durability.js';
@@ -404,6 +405,30 @@ export class Client {
     async limits(options = {}) {
         const [group] = await this.#groups.wanted(options.group_name ?? 'main');
         return limitsList(this.#caller, group, options.limit);
+    }
+
+    // ---- Circuit breakers ---------------------------------------------------
+
+    async #callParts(verb, options, args) {
+        const [group] = await this.#groups.wanted(options.group_name ?? 'main');
+        const replies = [];
+        for (const part of this.#groups.partsNamed(group))
+            replies.push(await this.#caller.call(verb, part, args));
+        return replies;
+    }
+
+    async setBreaker(failures, window = 60, options = {}) {
+        await this.#callParts('set_breaker', options,
+                              [String(failures), String(Math.round(window * 1000))]);
+        await this.#groups.register(options.group_name ?? 'main');
+    }
+
+    async closeBreaker(name, options = {}) {
+        await this.#callParts('close_breaker', options, [String(name)]);
+    }
+
+    async breakers(options = {}) {
+        return breakersRead(await this.#callParts('breakers', options, []));
     }
 
     // ---- Changing -----------------------------------------------------------

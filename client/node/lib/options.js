@@ -126,6 +126,7 @@ const READERS = {
     // W3C Trace Context, version 00: no id is all zeros.
     TRACE: matching('00-(?!0{32})[0-9a-f]{32}-(?!0{16})[0-9a-f]{16}-' +
                     '[0-9a-f]{2}'),
+    MISSED: matching('one|all|none'),
     UNIQUE: (v) => typeof v === 'boolean' ? v : matching('[!-~]{1,128}')(v),
     DUPLICATE: matching('keep|refuse|replace')};
 
@@ -135,6 +136,8 @@ const READERS = {
 function compare(f, given, errors) {
     if (f.timezone !== undefined && given.cronline === undefined)
         errors.timezone = 'has no meaning without a cronline';
+    if ((f.missed ?? 'one') !== 'one' && (given.cronline === undefined || f.broadcast))
+        errors.missed = 'needs a cronline, and no broadcast';
     if (f.on_dependency !== undefined && given.depends_on === undefined)
         errors.on_dependency = 'has no meaning without depends_on';
     if (f.on_failure === 'next' && given.cronline === undefined &&

@@ -121,6 +121,8 @@ function queuedReason({rules, next}, fn, nowMs) {
         return 'disabled';
     if (rules.wait > 0)
         return `waits for ${rules.wait} task${rules.wait === 1 ? '' : 's'}`;
+    if (rules.parked === 2)
+        return `held by the breaker of ${fn}`;
     if (rules.parked)
         return `no worker here knows ${fn}${
             rules.seal ? ` and has key ${rules.seal}` : ''}`;
@@ -159,6 +161,8 @@ function optionOf(name, rules, task) {
     if (rule === 'level') // the priority, and .5 for immediate
         return name === 'priority' ? Math.floor(value)
                                    : !Number.isInteger(value);
+    if (kind === 'MISSED')
+        return value === 1 ? 'all' : 'none';
     if (kind === 'DUPLICATE')
         return value === 1 ? 'refuse' : 'replace';
     if (kind === 'FLAG')

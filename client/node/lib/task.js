@@ -59,6 +59,8 @@ function rulesWrite(given) {
             rules.push(`unique=${value}`);
         else if (kind === 'DUPLICATE' && value !== usual)
             rules.push(`dup=${value === 'refuse' ? 1 : 2}`);
+        else if (kind === 'MISSED' && value !== usual)
+            rules.push(`missed=${value === 'all' ? 1 : 2}`);
         else if (rule && value !== usual)
             rules.push(`${rule}=${
                 kind === 'SECONDS' ? Math.round(value * 1000)

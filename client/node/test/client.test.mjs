@@ -601,3 +601,19 @@ test('what is no Redis', () => {
     assert.throws(() => new Client({}), /a connected client/);
     assert.throws(() => new Client(undefined), {code: 'INVALID'});
 });
+
+for (const [name, connect] of Object.entries(found))
+test(`a circuit breaker, with ${name}`, async (t) => {
+    await server.cli('FLUSHALL');
+    const [conn, disconnect] = await connect();
+    const client = new Client(conn);
+    t.after(disconnect);
+    await assert.rejects(client.setBreaker(1001), {code: 'INVALID'});
+    await client.setBreaker(20, 2.5);
+    await server.cli('HSET', '{stint:main}:breakers', 'f', 'open 5 5 0 aa x');
+    const {failures, window, functions: [held]} = await client.breakers();
+    assert.deepEqual([failures, window, held.function, held.state, held.task_id],
+                     [20, 2.5, 'f', 'open', 'x']);
+    await client.closeBreaker('f');
+    assert.equal((await client.breakers()).functions[0].state, 'closing');
+});

@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
 from . import _status
+from ._breaker import breakers_read, call_parts
 from ._durability import durability_check, durability_wait
 from ._errors import Error, NotFound, Refused, WaitTimeout
 from ._flight import Flight, Progress
@@ -321,6 +322,24 @@ class Client:
                 ended.update(_ended(here))
                 ended.update((id, "GONE") for id in open_ if id not in here)
         return {id: ended[id] for id in wanted}
+
+    # ---- Circuit breakers ---------------------------------------------------
+
+    def set_breaker(self, failures: int, window: float = 60, *,
+                    group: str = "main") -> None:
+        """Holds the tasks of a function after so many failures with the same
+        error within `window` seconds. 0 failures: never."""
+        call_parts(self._link, "set_breaker", group, str(failures),
+                   "%.0f" % (window * 1000))
+        self._link.register(group)
+
+    def close_breaker(self, function: str, *, group: str = "main") -> None:
+        """Lets the held tasks of a function go, spread out."""
+        call_parts(self._link, "close_breaker", group, function)
+
+    def breakers(self, *, group: str = "main") -> dict[str, Any]:
+        """Returns failures, window, and the functions whose tasks are held."""
+        return breakers_read(call_parts(self._link, "breakers", group))
 
     # ---- Changing -----------------------------------------------------------
 

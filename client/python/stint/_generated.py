@@ -59,6 +59,7 @@ FIELDS: dict[str, tuple[str, int, int, str, Any, Any]] = {
     "durability": ('DURABILITY', 0, 0, 'must be 1, 2, 3 or replicas=N with N from 1 to 100', 1, None),
     "tags": ('TAGS', 0, 0, 'must be an array of up to 16 words, each 1 to 64 of A-Za-z0-9_.:/-', [], None),
     "traceparent": ('TRACE', 0, 0, 'must be 00-TRACE-SPAN-FLAGS as W3C Trace Context has it', None, None),
+    "missed": ('MISSED', 0, 0, 'must be one, all or none', 'one', 'missed'),
     "on_failure": ('FAILURE', 0, 0, 'must be next or end', 'end', 'onward'),
     "limits": ('LIMITS', 0, 0, 'must be an array of up to three limits, each NAME or NAME/KEY of A-Za-z0-9_.-', [], None),
     "unique": ('UNIQUE', 0, 0, 'must be true, or 1 to 128 visible characters of ASCII', False, 'unique'),

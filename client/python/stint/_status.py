@@ -126,6 +126,8 @@ def _reason(st: State, function: str, error: str | None, now_ms: int) -> str:
             return "disabled"
         if waits > 0:
             return "waits for %d task%s" % (waits, "" if waits == 1 else "s")
+        if st.rule("parked") == 2:
+            return "held by the breaker of %s" % function
         if st.rule("parked") and st.rule("seal"):
             return "no worker here knows %s and has key %d" % (
                 function, st.rule("seal"))
@@ -158,6 +160,8 @@ def _option(name: str, st: State, task: dict[str, Any]) -> Any:
     if kind == "UNIQUE":
         return st.rules[rule]
     n = float(st.rules[rule])
+    if kind == "MISSED":
+        return "all" if n == 1 else "none"
     if kind == "DUPLICATE":
         return "refuse" if n == 1 else "replace"
     if rule == "level":  # the priority, and .5 for immediate

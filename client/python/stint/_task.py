@@ -188,6 +188,7 @@ _READERS: dict[str, _Reader] = {
                     TASK_LIMITS_MAX),
     "TRACE": _matching(  # W3C Trace Context, version 00: no id is all zeros
         r"00-(?!0{32})[0-9a-f]{32}-(?!0{16})[0-9a-f]{16}-[0-9a-f]{2}"),
+    "MISSED": _matching("one|all|none"),
     "UNIQUE": _unique, "DUPLICATE": _matching("keep|refuse|replace"),
 }
 
@@ -197,6 +198,9 @@ def _compare(f: Options, given: Mapping[str, Any],
     """Refuses values that are right alone, but not together."""
     if "timezone" in f and "cronline" not in given:
         errors["timezone"] = "has no meaning without a cronline"
+    if f.get("missed", "one") != "one" and \
+            ("cronline" not in given or f.get("broadcast")):
+        errors["missed"] = "needs a cronline, and no broadcast"
     if "on_dependency" in f and "depends_on" not in given:
         errors["on_dependency"] = "has no meaning without depends_on"
     if f.get("on_failure") == "next" and "cronline" not in given and \
@@ -263,6 +267,8 @@ def _rules(f: Options) -> str:
         elif kind == "DUPLICATE":
             rules += ["dup=%d" % ("keep", "refuse", "replace").index(value)
                       ] if value != usual else []
+        elif kind == "MISSED" and value != usual:
+            rules.append("missed=%d" % (1 if value == "all" else 2))
         elif rule and value != usual:
             number = (round(value * 1000) if kind == "SECONDS" else
                       value if kind in ("COUNT", "FACTOR") else 1)

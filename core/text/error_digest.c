@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: MIT */
+#include "error_digest.h"
+
+#include <stdbool.h>
+#include <string.h>
+
+#include "sha1.h"
+
+#define WORDS_CAP  4096 /* bytes of words that count */
+#define HEX_ID_LEN 8    /* shorter ones may be words: "faded" */
+
+/* Not isalnum, which asks the locale. */
+static bool char_is_in_word(char c)
+{
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
+           (c >= '0' && c <= '9') || c == '_' || c == '-' ||
+           (unsigned char)c >= 0x80;
+}
+
+/* The length of the word at `text`, which may also have characters of `more`. */
+static size_t word_len(const char *text, const char *more)
+{
+    size_t len = 0;
+    while (char_is_in_word(text[len]) ||
+           (text[len] != '\0' && strchr(more, text[len]) != NULL))
+        len++;
+    return len;
+}
+
+static bool word_is_id(const char *word, size_t len)
+{
+    for (size_t i = 0; i < len; i++)
+        if (word[i] >= '0' && word[i] <= '9')
+            return true;
+    return len >= HEX_ID_LEN && strspn(word, "abcdefABCDEF-") >= len;
+}
+
+void error_digest(const char *error, char digest[static ERROR_DIGEST_LEN + 1])
+{
+    char words[WORDS_CAP] = "", hex[41];
+    size_t used = 0;
+    for (const char *at = error != NULL ? error : ""; *at != '\0';) {
+        const char *end = at + word_len(at, ".+@");
+        bool is_address = memchr(at, '@', (size_t)(end - at)) != NULL;
+        while (at < end && !is_address) {
+            size_t len = word_len(at, "");
+            if (len > 0 && !word_is_id(at, len) && used + len < sizeof(words)) {
+                memcpy(words + used, at, len);
+                words[used + len] = ' ';
+                used += len + 1;
+            }
+            at += len > 0 ? len : 1;
+        }
+        at = end + (*end != '\0');
+    }
+    sha1_hex(words, used, hex);
+    memcpy(digest, hex, ERROR_DIGEST_LEN);
+    digest[ERROR_DIGEST_LEN] = '\0';
+}

@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: MIT */
+/* Tells whether two runs failed with the same error. */
+#ifndef STINT_CORE_ERROR_DIGEST_H
+#define STINT_CORE_ERROR_DIGEST_H
+
+enum { ERROR_DIGEST_LEN = 12 };
+
+/* Writes a hash of the error's words in hexadecimal. It leaves out punctuation,
+ * words with a digit, long hexadecimal words and mail addresses: these differ
+ * from task to task. NULL is the empty text. Workers of different versions must
+ * agree on the result. */
+void error_digest(const char *error, char digest[static ERROR_DIGEST_LEN + 1]);
+
+#endif

@@ -1,0 +1,253 @@
+-- Behind prelude_limits.lua: circuit breakers. A function that fails too often with the
+-- same error gets a record in :breakers. assign then parks its tasks (parked=2) as if
+-- nobody knew the function, and lets only some of them go:
+--   open     one from time to time. No failure costs an attempt; a success ends this
+--   closing  more and more. The record goes when no task is held any more
+-- A task that is let go has trial=SINCE in its record, so other successes cost report no
+-- command. Nothing waits for the end of a trial: a lost one blocks nothing.
+
+do -- Lua has room for 200 names: others end with this file
+
+local BREAKERS_MAX = 100    -- records of a group
+local FAILURES_KEPT = 10000 -- members of :failures
+local PAUSE_MIN, PAUSE_MAX = 1000, 60000 -- ms between trials
+-- Closing: one task each TICK at first, twice as many each DOUBLING, all after RAMP (ms).
+local TICK, DOUBLING, RAMP = 100, 2000, 20000
+
+-- A record is "STATE SINCE AT ROOM DIGEST ID". At AT tasks were last let go, and ROOM more
+-- may follow them. The failure of task ID opened the breaker. Returns nil for other text.
+local function decode_breaker(text, now)
+    local state, since, at, room, digest, id = match(
+        text, '^(%l+) (%d+) (%d+) (%d+) (%x+) (%S+)$')
+    if state ~= 'open' and state ~= 'closing' then
+        return nil
+    end
+    local b = {is_open = state == 'open', since = tonumber(since), at = tonumber(at),
+               room = tonumber(room), digest = digest, id = id}
+    b.is_over = not b.is_open and (now >= b.since + RAMP or now < b.since)
+    b.next = b.at + (b.is_open
+        and math.min(math.max(b.at - b.since, PAUSE_MIN), PAUSE_MAX) or TICK)
+    if b.at > now or b.is_over then -- the clock may have gone back
+        b.next = now
+    end
+    return b
+end
+
+-- The names of the functions that have a record, and under each name the record; then the
+-- names whose record cannot be read. Each record gets its `sets` of parked tasks (key -> the
+-- name by which workers ask): of `levels`, as levels_of has them; true: of the first 1000.
+-- It stands outside the table, so that deploy/acl lets its callers write nothing.
+read_breakers = function(base, now, levels)
+    local all, broken = {}, {}
+    local found = redis.call('HGETALL', base .. ':breakers')
+    for i = 1, #found, 2 do
+        local b = decode_breaker(found[i + 1], now)
+        if b then
+            all[#all + 1], all[found[i]], b.sets = found[i], b, {}
+        else
+            broken[#broken + 1] = found[i]
+        end
+    end
+    table.sort(all)
+    if levels == true then
+        levels = all[1] and redis.call('ZRANGE', base .. ':levels', '0', '999', 'WITHSCORES')
+    end
+    for i = 1, all[1] and levels and #levels or 0, 2 do
+        local name, fn = match(levels[i], ':(([^@]+).*)$')
+        if fn and all[fn] then
+            all[fn].sets[base .. ':queued:' .. levels[i]] = name
+        end
+    end
+    return all, broken
+end
+
+local function save_breaker(w, fn, b)
+    local text = table.concat({b.is_open and 'open' or 'closing', num(b.since), num(b.at),
+                               num(b.room), b.digest, b.id}, ' ')
+    put(w, 'HSET', w.base .. ':breakers', fn, text)
+    return text
+end
+
+local function breakers_of(w, now)
+    w.breakers = w.breakers or read_breakers(w.base, now, true)
+    return w.breakers
+end
+
+local function switch_breaker(w, fn, b, is_open, now)
+    b.is_open, b.since, b.at, b.room = is_open, now, now, 0
+    save_breaker(w, fn, b)
+    tell(w, b.id, {status = is_open and 'BREAKER_OPEN' or 'BREAKER_CLOSED',
+                   worker = '-', fence = '0'}, fn)
+end
+
+-- Closes the breaker of a function (nil: of all). Returns how many were open.
+function breaker.close(w, only, now)
+    local all, n = breakers_of(w, now), 0
+    for _, fn in ipairs(all) do
+        if all[fn].is_open and fn == (only or fn) then
+            switch_breaker(w, fn, all[fn], false, now)
+            for _, name in pairs(all[fn].sets) do
+                wake(w, now, name)
+            end
+            n = n + 1
+        end
+    end
+    return n
+end
+
+-- The group has no breaker any more.
+function breaker.switch_off(w, now)
+    breaker.close(w, nil, now)
+    put(w, 'UNLINK', w.base .. ':failures')
+end
+
+-- ---- For report ----
+
+-- Does the group have a breaker?
+function breaker.is_set(w)
+    if not w.failures_max then
+        local set = redis.pcall('HMGET', w.base .. ':settings', 'breaker', 'window')
+        w.failures_max, w.window = tonumber(set[1] or 0) or 0, tonumber(set[2] or 0) or 0
+    end
+    return w.failures_max > 0
+end
+
+local function forget_failures(w, key, now)
+    local n = math.max(redis.call('ZCOUNT', key, '-inf', '(' .. num(now - w.window)),
+                       redis.call('ZCARD', key) - FAILURES_KEPT)
+    if n > 0 then
+        w.heads[#w.heads + 1] = {key, math.min(n, 1000)}
+    end
+end
+
+-- Notes a failure. Returns true if it is the Nth of its kind within the window.
+-- :failures has a ring of N times for each kind, "KIND 0" to "KIND N-1". The member "KIND"
+-- has the time of the last, and its place in the ring as the fraction.
+local function count_failure(w, fn, digest, now)
+    local key, most = w.base .. ':failures', w.failures_max
+    if not w.failures then
+        w.failures = {} -- what this call is going to write
+        forget_failures(w, key, now)
+    end
+    local function get(name)
+        return tonumber(w.failures[name] or redis.call('ZSCORE', key, name) or 0)
+    end
+    local function set(name, score)
+        w.failures[name] = score
+        put(w, 'ZADD', key, score, name)
+    end
+    local kind = table.concat({fn, digest, num(most)}, ' ')
+    local turn = (turn_of(get(kind)) + 1) % most
+    set(kind, score_of(now, turn))
+    set(kind .. ' ' .. num(turn), num(now))
+    local oldest = get(kind .. ' ' .. num((turn + 1) % most))
+    if oldest <= now - w.window or oldest > now then
+        return false
+    end
+    for i = 0, most - 1 do -- these do not open it a second time
+        set(kind .. ' ' .. num(i), '0')
+    end
+    return true
+end
+
+-- A trial has ended, or a run has failed in a group with a breaker. t: what the worker
+-- says. Returns true if the run does not count: its task is QUEUED again.
+function breaker.hear(w, id, r, t, now, payload)
+    local all, trial = breakers_of(w, now), r.trial
+    local b = all[t.fn]
+    r.trial = nil
+    if not t.has_failed then
+        if b and t.status ~= 'STOPPED' and trial == num(b.since) then
+            breaker.close(w, t.fn, now)
+        end
+    elseif r.of or not breaker.is_set(w) then
+        return false -- broadcasts are never held
+    elseif not (b and b.is_open) then
+        if t.digest and (b or #all < BREAKERS_MAX)
+            and count_failure(w, t.fn, t.digest, now) then
+            all[#all + 1] = not b and t.fn or nil
+            all[t.fn] = {digest = t.digest, id = id, sets = {}}
+            switch_breaker(w, t.fn, all[t.fn], true, now)
+        end
+    elseif not r.stopping and not r.renew and t.advice ~= '!never' then
+        tally(t, r.start, now)
+        history(w, id, r, t.status, now, payload)
+        r.stop = now
+        -- Behind the others: the next trial is of another task.
+        requeue(w, id, r, now + (tonumber(sub(t.advice, 2)) or 0))
+        return true
+    end
+    return false
+end
+
+-- ---- For assign ----
+
+-- The trial is of the task that has waited longest, whatever its priority. Otherwise one
+-- urgent task that always fails would keep the breaker open.
+local function oldest_set(sets, known)
+    local oldest, since
+    for key, name in pairs(sets) do
+        local score = known[name] and tonumber(first_score(key) or nil)
+        if score and (not since or score < since or score == since and key < oldest) then
+            oldest, since = key, score
+        end
+    end
+    return oldest
+end
+
+-- Returns the records, also under the key of each of their sets; nil: there are none.
+function breaker.begin(w, now, levels, known)
+    local all = read_breakers(w.base, now, levels)
+    for _, fn in ipairs(all) do
+        local b = all[fn]
+        if b.is_over then
+            all[fn] = nil
+            if not next(b.sets) then
+                put(w, 'HDEL', w.base .. ':breakers', fn)
+            end
+        elseif b.next <= now then
+            b.at, b.source = now, b.is_open and oldest_set(b.sets, known)
+            b.room = b.is_open and 1 or math.floor(2 ^ ((now - b.since) / DOUBLING))
+        end
+        for key in pairs(b.sets) do
+            all[key] = all[fn]
+        end
+    end
+    return all[1] and all
+end
+
+-- How many tasks may be taken from one of its sets.
+function breaker.room(b, key)
+    return b.is_open and key ~= b.source and 0 or b.room
+end
+
+-- When the first task of one of its sets, due at `score`, may go.
+function breaker.due(b, score)
+    return b.room > 0 and score or num(math.max(tonumber(score), b.next))
+end
+
+-- May the due task go? If not, it is parked. One that was let go may come a second time,
+-- when it has passed its limits.
+function breaker.admit(w, b, id, r, task, turn)
+    if r.trial == num(b.since) and not r.parked then
+        return true
+    elseif b.room > 0 and (r.parked or not b.is_open) then
+        b.room, b.is_changed, r.trial = b.room - 1, true, num(b.since)
+        return true
+    end
+    r.parked, r.trial = breaker.HELD, nil
+    requeue(w, id, r, r.next, task, turn)
+    return false
+end
+
+-- Writes what admit has used up.
+function breaker.note(w, all, now)
+    for _, fn in ipairs(all) do
+        local b = all[fn]
+        if b and b.is_changed then
+            b.next = decode_breaker(save_breaker(w, fn, b), now).next
+        end
+    end
+end
+
+end
