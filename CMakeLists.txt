@@ -66,8 +66,10 @@ else() # another project's -Werror is about its own code
 endif()
 target_link_libraries(stint_build INTERFACE Threads::Threads)
 if(STINT_SANITIZE)
+  # At -Og gcc does not see how large numbers get, and warns of every snprintf.
   target_compile_options(stint_build INTERFACE
-    -fsanitize=${STINT_SANITIZE} -fno-omit-frame-pointer -Og -g1)
+    -fsanitize=${STINT_SANITIZE} -fno-omit-frame-pointer -Og -g1
+    $<$<C_COMPILER_ID:GNU>:-Wno-format-truncation>)
   if(STINT_SANITIZE MATCHES "undefined")
     target_compile_options(stint_build INTERFACE -fno-sanitize-recover=undefined)
   endif()

@@ -667,7 +667,8 @@ add_subdirectory(torture)
 # plain      shows a sanitizer nothing new
 # long       repeats the work of another test, or of the build: tests/run --long
 # sanitized  runs in one process, so tests/run leaves it to the address sanitizer
-set_property(TEST system/test_reproducible APPEND PROPERTY LABELS long)
+set_property(TEST system/test_reproducible system/test_subproject
+             APPEND PROPERTY LABELS long)
 add_custom_target(sanitized-tests DEPENDS child_helper noop)
 get_property(tests DIRECTORY PROPERTY TESTS)
 foreach(test IN LISTS tests)
@@ -682,20 +683,13 @@ endforeach()
 # ---- How many fit beside each other --------------------------------------------
 
 # Most tests wait more than they compute: tests/run lets three a core run at once.
-# These keep a core busy, or all of them.
-set(busy_tests model/spin script/test_calls script/test_nomem script/test_random
-  script/test_random_both script/test_storm script/test_wire sim/fleet sim/large
-  sim/twice unit/test_cron_oracle)
 # The disk's test counts on Redis's fsync each second.
-set(greedy_tests system/test_bench
-  system/test_redis_disk system/test_reproducible torture/campaign)
-foreach(test IN LISTS busy_tests)
+set_property(TEST system/test_bench system/test_redis_disk PROPERTY PROCESSORS 2)
+# The longest begin first, so that none is left to run alone.
+foreach(test browser/test_dashboard script/test_calls script/test_nomem
+        script/test_wire system/test_bench system/test_cluster
+        system/test_install_clients system/test_redis_disk)
   if(TEST ${test})
-    set_property(TEST ${test} PROPERTY PROCESSORS 2)
-  endif()
-endforeach()
-foreach(test IN LISTS greedy_tests)
-  if(TEST ${test})
-    set_property(TEST ${test} PROPERTY PROCESSORS 4)
+    set_property(TEST ${test} PROPERTY COST 100)
   endif()
 endforeach()

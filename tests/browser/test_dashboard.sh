@@ -11,7 +11,9 @@ build=$(cd "$(dirname "${STINT:?}")" && pwd)
 MANY=${MANY:-100000}
 
 # ---- the browser and its driver ----
-chromium=${CHROMIUM:-$(command -v chromium || command -v chromium-browser)} ||
+# The headless shell draws the same pages, without the cost of a window for each.
+chromium=${CHROMIUM:-$(command -v chromium-headless-shell ||
+    command -v chromium || command -v chromium-browser)} ||
     fail "no Chromium: deploy/packages test installs it"
 modules=$build/browser
 mkdir -p "$modules"

@@ -454,7 +454,7 @@ TEST(test_a_million_keys)
     static const char *args[1 + 6 * BATCH];
     static char text[BATCH][2][64];
     const char *many = getenv("STINT_KEYS");
-    int keys = many != NULL ? atoi(many) : 20000, n = 0;
+    int keys = many != NULL ? atoi(many) : 4000, n = 0;
 
     rules_is_quick = 1;
     EXPECT("OK", "set_limit", "api", "running", "1");

@@ -31,7 +31,7 @@ for target in test package completions Experimental stint-cli; do
     grep -qx "\.\.\. $target" "$tmp/help" && fail "it has a target $target"
 done
 ok "no targets but the library's"
-nice cmake --build build -j2 >"$tmp/build.log" 2>&1 || fail "it is not built"
+cmake --build build -j2 >"$tmp/build.log" 2>&1 || fail "it is not built"
 id=$(build/queue hello) || fail "its program"
 equal "its program queues" QUEUED "$(field status "$id")"
 exits "it is installed" 0 cmake --install build --prefix "$tmp/prefix"
