@@ -157,6 +157,7 @@ add_library(stintcore OBJECT
   core/task/durability.c
   core/task/keyring.c
   core/task/seal.c
+  core/task/step_value.c
   core/task/task.c
   core/task/task_fields.c
   core/task/task_name.c
@@ -218,6 +219,7 @@ add_library(stintcore OBJECT
   client/lib/server.c
   client/lib/limits.c
   client/lib/settings.c
+  client/lib/signal_task.c
   client/lib/spool.c
   client/lib/spool_dir.c
   client/lib/spool_format.c
@@ -289,6 +291,7 @@ add_library(stintworker OBJECT
   worker/calls/live_output.c
   worker/calls/parent_results.c
   worker/calls/record.c
+  worker/calls/state.c
   worker/calls/wakeups.c
   worker/decide/collect.c
   worker/decide/drain.c
@@ -302,8 +305,10 @@ add_library(stintworker OBJECT
   worker/held/held.c
   worker/held/outcome.c
   worker/held/sealed.c
+  worker/held/step.c
   worker/run/grant.c
   worker/run/account.c
+  worker/run/again.c
   worker/run/capture.c
   worker/run/cgroup.c
   worker/run/child.c
@@ -323,6 +328,7 @@ add_library(stintworker OBJECT
   worker/run/pools.c
   worker/run/process.c
   worker/run/program.c
+  worker/run/program_steps.c
   worker/run/quantity.c
   worker/run/reap.c
   worker/run/resident.c
@@ -420,7 +426,7 @@ set(web_files
   actions.js api.js app.js chart.js dialog.js dom.js events.js filter.js
   format.js graph.js group.js groups.js history.js icon.svg index.html
   breaker.js limits.js live.js
-  login.js overview.js parts.css parts.js queue.js schedules.js style.css
+  login.js overview.js parts.css parts.js queue.js schedules.js signal.js style.css
   table.js task.js tasks.js theme.js workers.js)
 list(TRANSFORM web_files PREPEND ${PROJECT_SOURCE_DIR}/broker/web/
      OUTPUT_VARIABLE web_paths)
@@ -557,6 +563,7 @@ add_executable(stint-cli
   client/cli/filter.c
   client/cli/matching.c
   client/cli/cmd_queue_task.c
+  client/cli/cmd_signal.c
   client/cli/cmd_spool.c
   client/cli/cmd_stats.c
   client/cli/cmd_task_status.c

@@ -45,6 +45,8 @@
 /* ---- Manual: a run -------------------------------------------------------- */
 
 #define RESULT_BYTES_MAX    (256 * 1024)  /* result */
+#define STATE_BYTES_MAX     (256 * 1024)  /* saved state */
+#define SIGNAL_BYTES_MAX    (64 * 1024)   /* data of a signal */
 #define OUTPUT_BYTES_MAX    (64 * 1024)   /* output: of more, the middle is left
                                              out */
 #define ERROR_BYTES_MAX     1000          /* error text */

@@ -67,6 +67,24 @@ static void text_put(const struct task_json *how, json_t *o, const char *name,
              json_of_text(text && is_hidden(how, name) ? JSON_HIDDEN : text));
 }
 
+/* ---- A signal ------------------------------------------------------------ */
+
+const char *signal_word(int what)
+{
+    static const char *const words[] = {[STINT_SIGNAL_WOKEN] = "WOKEN",
+                                        [STINT_SIGNAL_KEPT] = "KEPT",
+                                        [STINT_SIGNAL_AGAIN] = "AGAIN"};
+    return words[what];
+}
+
+json_t *signal_json(const char *id, int what)
+{
+    json_t *o = json_new_object();
+    json_put(o, "id", json_of_text(id));
+    json_put(o, "signal", json_of_text(signal_word(what)));
+    return o;
+}
+
 /* ---- A task ------------------------------------------------------------------ */
 
 static json_t *run_json(const struct stint_run_status *r,
@@ -149,6 +167,8 @@ json_t *task_json(const struct stint_status *t, const struct task_json *how)
     if (how->flags & STINT_WITH_OUTPUT) {
         value_put(how, o, "result", t->result);
         text_put(how, o, "output", t->output);
+        if (t->state)
+            value_put(how, o, "state", t->state);
     }
     if (how->flags & (STINT_WITH_OUTPUT | TASK_JSON_ERROR))
         text_put(how, o, "error", t->error);

@@ -40,5 +40,8 @@ json_t *limit_json(const struct stint_limit *t);
 /* A finding of stint_doctor, and the word for its state. */
 json_t *finding_json(const struct stint_finding *f);
 const char *finding_word(const struct stint_finding *f);
+/* What stint_signal_task returned: {"id", "signal": WOKEN, KEPT or AGAIN}. */
+json_t *signal_json(const char *id, int what);
+const char *signal_word(int what);
 
 #endif

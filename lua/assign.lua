@@ -133,7 +133,7 @@ local function take(id, r, text, t, part)
             put(w, 'ZREM', base .. ':expiry', id)
         end
         r.status, r.fence, r.token, r.worker = status, fence, token, worker
-        r.parked = nil
+        r.parked, r.awaits = nil, nil
         if status == 'RUNNING' then
             tally(t, r.next, now)
             r.start, r.stop = now, 0

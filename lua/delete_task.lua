@@ -23,6 +23,7 @@ put(w, 'HDEL', base .. ':state', id)
 put(w, 'HDEL', base .. ':run', id)
 put(w, 'UNLINK', base .. ':run:' .. id)
 put(w, 'UNLINK', base .. ':parents:' .. id)
+steps.drop(w, id, r)
 if r.unique then
     unique.drop_key(w, id, r)
 end

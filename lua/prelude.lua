@@ -33,6 +33,7 @@
 -- again: the mark of the call that queued it again; born: of a task that waits
 -- for others, when it was queued (us); unique, hold, since, dup, renew: of unique
 -- tasks, see prelude_unique.lua.
+-- saved, sent, heard, woken, awaits: see prelude_steps.lua.
 -- A task without a record is QUEUED as it was queued, all rules default, and
 -- stands in KEYS[1]:queued: most tasks never need one before they are taken.
 --
@@ -65,6 +66,7 @@ local FIELDS = {'begin', 'expire', 'repeats', 'period', 'drift', 'retry',
                 'discard', 'crashes', 'cron', 'anyway', 'cast', 'seal', 'run',
                 'failed', 'lost', 'away', 'calm', 'parked', 'parents', 'wait',
                 'kids', 'stopping', 'live', 'parts', 'open', 'ran', 'bad',
+                'saved', 'sent', 'heard', 'woken', 'awaits',
                 'gone', 'blame', 'match', 'of', 'again', 'born', 'onward',
                 'past', 'late', 'limits', 'slot', 'keeps', 'unique', 'hold', 'since',
                 'dup', 'renew'}
@@ -194,8 +196,9 @@ end
 local function encode(r)
     local s = r.status .. ' ' .. r.fence .. ' ' .. r.token .. ' ' .. r.worker
         .. ' ' .. num(r.next) .. ' ' .. num(r.start) .. ' ' .. num(r.stop)
-    for i = 1, #FIELDS do
-        local v = r[FIELDS[i]]
+    local fields = FIELDS -- quicker than an upvalue, for each field of each record
+    for i = 1, #fields do
+        local v = r[fields[i]]
         if v then
             s = s .. ' ' .. FIELDS[i] .. '=' .. v
         end
@@ -324,6 +327,7 @@ end
 local breaker, read_breakers = {HELD = '2'}, nil -- of prelude_breaker.lua
 local settle -- what follows for others when tasks end: prelude_families.lua
 local unique = {} -- functions of prelude_unique.lua; one name, as Lua has room for 200
+local steps = {} -- functions of prelude_steps.lua
 local count_runs -- how long it took: prelude_measures.lua
 local limits = {} -- functions of prelude_limits.lua
 local events_kept, add_event, told, tell, tell_as, write_events -- of
@@ -521,6 +525,7 @@ local function requeue(w, id, r, due, task, turn)
     end
     if r.renew then -- what a worker had was replaced
         due, r.renew, r.start, r.stop = tonumber(r.renew), nil, 0, 0
+        steps.restart(w, id, r)
     end
     if r.limits then
         limits.line_up(w, id, r, due)
@@ -580,6 +585,7 @@ local function gather(w, id, r, status, now, payload, cron)
     put(w, 'HDEL', w.base .. ':task', id)
     put(w, 'HDEL', w.base .. ':state', id)
     put(w, 'HDEL', w.base .. ':run', id)
+    steps.drop(w, id, r)
     tell(w, id, {status = status == 'SKIPPED' and 'GONE' or status,
                  worker = r.worker, fence = r.fence})
     w.gone[id] = true
@@ -608,7 +614,10 @@ local function finish(w, id, r, status, now, payload, cron)
     end
     r.status, r.stop = status, now
     r.parked, r.wait, r.live, r.parts, r.open = nil, nil, nil, nil, nil
-    r.born, r.renew = nil, nil
+    if r.renew then -- the state is of what was replaced
+        steps.restart(w, id, r)
+    end
+    r.born, r.renew, r.awaits = nil, nil, nil
     if r.unique and not r.hold then
         unique.drop_key(w, id, r)
     end

@@ -25,7 +25,7 @@ local KEYS_NAMED = {
     queued = {type = 'zset', walk = 1}, assigned = {type = 'set', walk = 1},
     running = {type = 'set', walk = 1}, cast = {type = 'zset', walk = 1},
     stops = {type = 'zset', walk = 1}, run = {type = 'list'},
-    parents = {type = 'set'}, children = {type = 'zset'},
+    parents = {type = 'set'}, children = {type = 'zset'}, step = {type = 'hash'},
     ending = {type = 'zset'}, line = {type = 'zset', walk = 1},
     slots = {type = 'zset', walk = 1}, naming = {type = 'zset', walk = 1},
     turns = {type = 'zset'}, claims = {type = 'zset'}, starts = {type = 'zset'},

@@ -102,6 +102,9 @@ local function group_key(f, name, key)
         if kind == 'run' and not r then
             f.moves[#f.moves + 1] = {key, key .. ': holds runs, but there is '
                 .. 'no such task'}
+        elseif kind == 'step' and not (r and (r.saved or r.sent)) then
+            f.moves[#f.moves + 1] = {key, key .. ': holds a state or signals, '
+                .. 'but no task knows of them'}
         elseif kind == 'parents' and not (r and r.wait) then
             orphan(f, key, 'is of a task that does not wait')
         elseif kind == 'children' and not r then

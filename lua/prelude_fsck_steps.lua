@@ -95,6 +95,9 @@ local function check_task(f, id, text, r, task)
     if r.limits then
         limits.check_task(f, id, r)
     end
+    if r.saved or r.sent then
+        steps.check_task(f, id, r)
+    end
     if r.wait and r.status == 'QUEUED' then
         check_parents(f, id, r)
     elseif r.kids and ENDED[r.status] then

@@ -194,6 +194,9 @@ prune_ids = function(w, ids, now, n_ids)
             put(w, 'HDEL', base .. ':state', id)
             put(w, 'HDEL', base .. ':run', id)
             put(w, 'UNLINK', base .. ':run:' .. id)
+            if r then
+                steps.drop(w, id, r)
+            end
             if r and r.kids then
                 put(w, 'UNLINK', base .. ':children:' .. id)
             end

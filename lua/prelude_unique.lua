@@ -170,6 +170,7 @@ function unique.take_key(w, id, r, key, was, now)
         return
     end
     r.fence, r.again = was.fence, was.again
+    steps.replace(w, id, r, was)
     r.kids, r.disabled = was.kids, r.disabled or was.disabled
     if was.status == 'QUEUED' then
         if was.wait then

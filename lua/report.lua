@@ -1,5 +1,5 @@
 -- report: RUNNING -> COMPLETED, FAILED, TIMEOUT, STOPPED, EXPIRED, or QUEUED
--- again (repeat, retry). Each result is judged by itself; the same report
+-- again (repeat, retry, next step). Each result is judged by itself; the same report
 -- twice is counted once.
 -- FLAGS: allow-oom
 -- ARGV[3] worker  ARGV[4...] four a task: id, ticket ('fence token'),
@@ -10,6 +10,7 @@
 -- most), try again so much later, or !never; of one that is STOPPED !missed.
 -- Behind a blank #DIGEST tells errors apart, for the breaker. Last of all, behind a blank,
 -- @FUNCTION: whose run it was, which an older worker does not tell
+-- A run may also be CONTINUED: prelude_steps.lua has its words and its payload
 -- Returns now_us, then a word a task: OK, AGAIN (counted before) or STALE;
 -- then MORE, if there are messages to deliver or children to tell
 local base, worker = KEYS[1], ARGV[3]
@@ -39,6 +40,10 @@ local function read_word(text, i)
     local before, late = match(head, '^(.-) ~(%d+)$')
     local status, cron, advice = match(before or head,
                                        '^(%u+) ?(%d*) ?(!?%w*)$')
+    said[text] = status == 'CONTINUED' and steps.read_word(before or head, fn)
+    if said[text] then
+        return said[text]
+    end
     if not COUNT[status or ''] or #(fn or '') > 128
         or advice ~= '' and advice ~= '!never'
             and not (status == 'STOPPED' and advice == '!missed')
@@ -50,6 +55,7 @@ local function read_word(text, i)
     t.late = tonumber(late)
     t.digest, t.has_failed = digest, status == 'FAILED' or status == 'TIMEOUT'
     t.is_watched = t.has_failed and breaker.is_set(w)
+    t.is_ruled = t.late or t.is_watched
     said[text] = t
     return t
 end
@@ -74,10 +80,17 @@ local function report_ruled(id, text, t, payload)
     local r, cron = decode(text), t.cron
     if (t.is_watched or r.trial) and breaker.hear(w, id, r, t, now, payload) then
         return
+    elseif t.awaits then
+        steps.continue(w, id, r, t, payload, now, turn)
+        return
     end
     local ended, due = judge(r, t.status, now, cron, t.advice)
     r.start = math.max(r.start, math.min(r.start + (t.late or 0), now))
     tally(t, r.start, now)
+    if (r.saved or r.woken)
+        and (t.status == 'COMPLETED' or not ended and r.past == r.failed) then
+        steps.restart(w, id, r) -- each run of a series has its own steps
+    end
     if ended then
         if ended ~= t.status and t.status == 'COMPLETED' then
             history(w, id, r, t.status, now, payload)
@@ -110,7 +123,7 @@ for i, id in ipairs(ids) do
         n_same = n_same + 1
     elseif is_new and find(text, prefix, 1, true) == 1 then
         end_row()
-        if not t.late and not t.is_watched and not find(text, '=', #prefix, true) then
+        if not t.is_ruled and not find(text, '=', #prefix, true) then
             -- All rules default and never touched before: no need to parse. The
             -- start has 13 digits until the year 2286.
             is_plain = true

@@ -43,6 +43,9 @@ r.token, r.again = '-', mark
 if ARGV[4] == '1' then
     r.run = nil
 end
+if ARGV[4] == '1' or ended == 'COMPLETED' then -- others go on from their state
+    steps.drop(w, id, r)
+end
 r.late = r.expire and tonumber(r.expire) < now and '1' or nil
 requeue(w, id, r, now, task, now_us % 1000)
 local refusal = r.kids and end_life(w, id, ended, now, now_us)

@@ -75,7 +75,7 @@ local function mend_tasks(key, fn, room)
     local states = fetch(base .. ':state', ids)
     for i, id in ipairs(ids) do
         local r = states[i] and decode(states[i])
-        if r and r.status == 'QUEUED' and not r.cron and not r.drift
+        if r and r.status == 'QUEUED' and (r.awaits or not r.cron and not r.drift)
             and (r.start > now or r.stop > now) then
             r.start = math.max(0, r.start - back)
             r.stop = math.max(0, r.stop - back)
@@ -104,8 +104,8 @@ elseif at == 1 and stay == 0 then
         limit = 0 -- the rest of them first
     end
 end
-local steps = SETS_STEP
-while at ~= 0 and limit > 0 and steps > 0 do
+local sets = SETS_STEP
+while at ~= 0 and limit > 0 and sets > 0 do
     local key, fn, here, behind = find_set(at)
     local n, is_done = 0, true
     if key then
@@ -116,7 +116,7 @@ while at ~= 0 and limit > 0 and steps > 0 do
         at, stay = behind, 0
     end
     -- A set costs as much as a task.
-    limit, steps = limit - n - math.min(n, 1), steps - 1
+    limit, sets = limit - n - math.min(n, 1), sets - 1
 end
 flush(w, now)
 return {num(now_us), num(changed), num(at), num(stay)}

@@ -7,7 +7,8 @@
 --             are, about, is the last element then
 --   runs N    all of one task, with earlier runs from the Nth on (0: the newest;
 --             beyond, what was queued and the outcome are left out). MORE is the
---             last of them if there may be others
+--             last of them if there may be others. With N = 0 the task's saved
+--             state, if it has one, is the last element
 --   1, 2, 3   what was queued; 2: and outcomes; 3: and earlier runs. For many ids
 --             this is how callers before library 2 ask
 -- Returns now_us, then five a task: state record ('' none), task ('' no such
@@ -66,16 +67,19 @@ end
 
 local function look_at_runs()
     local id, bytes = ids[1], 0
-    local more
+    local more, state
     if first == 0 then
         tasks = fetch(base .. ':task', {id})
         outcomes = fetch(base .. ':run', {id})
-        bytes = #(tasks[1] or '') + #(outcomes[1] or '')
+        state = find(states[1] or '', ' saved=', 1, true)
+            and redis.pcall('HMGET', steps.key(base, id), 'state')[1]
+        bytes = #(tasks[1] or '') + #(outcomes[1] or '') + #(state or '')
     end
     runs[1], more = lines_of(id, first, ROOM - bytes)
     if more then
         runs[1][#runs[1] + 1] = 'MORE'
     end
+    return state
 end
 
 local function look_as_ever()
@@ -106,7 +110,7 @@ if how == 'there' then
 elseif how == 'outcomes' then
     rest = look_at_outcomes()
 elseif first then
-    look_at_runs()
+    rest = look_at_runs()
 else
     look_as_ever()
 end

@@ -184,6 +184,8 @@ set(script_tests
   test_requeue_task
   test_rewind
   test_run_now
+  test_save_state
+  test_signal_task
   test_search
   test_server_usage
   test_set_breaker
@@ -270,6 +272,8 @@ set(both_tests
   test_requeue_task
   test_rewind
   test_run_now
+  test_save_state
+  test_signal_task
   test_search
   test_set_breaker
   test_set_limit
@@ -413,6 +417,7 @@ set(system_tests
   test_kills
   test_keys_doc
   test_languages
+  test_steps
   test_inside_runs
   test_install_clients
   test_limit

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "again.h"
 #include "config.h"
 #include "err.h"
 #include "placeholder.h"
@@ -181,6 +182,14 @@ static int read_collect(struct entry *e, const json_t *v, struct stint_err *err)
     return 0;
 }
 
+static int read_steps(struct entry *e, const json_t *v, struct stint_err *err)
+{
+    e->type->program.has_steps = json_is_true(v);
+    return json_is_boolean(v)
+               ? 0
+               : err_set(err, STINT_INVALID, "must be true or false");
+}
+
 #define KIND_POOL (KIND_CHILD | KIND_FUNCTION)
 
 static const struct entry_key keys[] = {
@@ -191,6 +200,7 @@ static const struct entry_key keys[] = {
     {"timeout", KIND_ANY, 0, read_timeout},
     {"collect", KIND_ANY, 0, read_collect},
     {"keep_background", KIND_EXEC, 0, read_background},
+    {"steps", KIND_EXEC, 0, read_steps},
     {"processes", KIND_POOL, 0, read_processes},
     {"max_tasks", KIND_POOL, 0, read_max_tasks},
     {"max_rss", KIND_POOL, 0, read_max_rss},
@@ -262,6 +272,8 @@ static int entry_judge(const struct entry *e, const json_t *spec,
         return err_set(err, STINT_INVALID,
                        "collect does not go with placeholders: the program "
                        "reads its tasks from standard input");
+    if (e->type->program.has_steps && e->type->collect.tasks > 0)
+        return err_set(err, STINT_INVALID, AGAIN_COLLECTS);
     if (e->type->program.keeps_background && e->confine.cgroup.is_set)
         return err_set(err, STINT_INVALID,
                        "keep_background does not go with "

@@ -269,6 +269,7 @@ static int bed_executors(struct bed *b, struct stint_err *err)
     const struct inline_options o = {.find = config_find_function,
                                      .find_arg = b->sw->config,
                                      .on_done = held_on_done,
+                                     .on_save = held_on_save,
                                      .on_progress = held_on_progress,
                                      .arg = w,
                                      .clock = bed_clock_ms,

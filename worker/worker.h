@@ -49,7 +49,8 @@ enum held_state {
 #define TRACEPARENT_LEN 55 /* 00-(32 hex)-(16 hex)-(2 hex) */
 #define STATUS_LEN      96
 
-/* The results of the tasks that a task depends on: calls/parent_results.c. */
+/* The results of the tasks that a task depends on: calls/parent_results.c.
+ * Before them, its state goes through the same stages: calls/state.c. */
 struct held_parents {
     enum { PARENTS_KNOWN, PARENTS_WANTED, PARENTS_ASKED } stage;
     int n_calls;     /* outstanding */
@@ -59,6 +60,16 @@ struct held_parents {
                          which groups and parts there are */
     int n_groups;    /* parents named without a group were looked for in so many
                          groups of the fleet; 0: in the task's own only */
+};
+
+/* The state of a task: held/step.c, calls/state.c. */
+struct held_step {
+    json_t *given;   /* "state" and "signal" for the run; owned, or NULL */
+    char *unsaved;   /* the last state, until Redis has it: the report waits;
+                      owned, or NULL */
+    int64_t n_saves; /* by this run */
+    int continues;   /* the run is CONTINUED */
+    int is_saving;   /* a call is under way */
 };
 
 /* A task in this worker's hands, from the reply of assign until Redis has its
@@ -84,6 +95,7 @@ struct held {
         int64_t mono_ms;      /* when it joined */
         int64_t n_news;       /* of the call, as last published */
     } gathered;
+    struct held_step step;
     int is_cast;          /* a run of a broadcast */
     int is_stopping;      /* stop_task was called for it */
     int is_lost;          /* not ours any more: free it when its run ends */
@@ -114,6 +126,7 @@ struct held_tasks {
     int n_live;    /* RUNNING ones whose output is published */
     int n_undated; /* DONE ones without a date */
     int n_doubted; /* DONE ones with a doubt */
+    int n_unsaved; /* RUNNING and DONE ones with a state to save */
     int64_t undated_mono_ms; /* when to look for dates again */
     struct held *spare;      /* kept for the next tasks; by next */
     int n_spare;
@@ -206,7 +219,7 @@ struct worker_redis {
     int is_cluster;          /* groups may live at different primaries */
     int sending;             /* reports and releases under way */
     int publishing;          /* calls with live output under way */
-    int64_t parents_mono_ms; /* ask for no parents' results before */
+    int64_t parents_mono_ms; /* no call for parents or states before */
     struct script_meter meter;
 };
 

@@ -92,6 +92,7 @@ API_HANDLER(task_enable);
 API_HANDLER(task_disable);
 API_HANDLER(task_priority);
 API_HANDLER(task_run_now);
+API_HANDLER(task_signal);
 /* api_timeline.c */
 API_HANDLER(task_timeline);
 /* api_queue.c */

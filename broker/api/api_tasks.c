@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 /* One task: its status, waiting for it, changing it. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "api.h"
 #include "api_json.h"
+#include "public_json.h"
 
 /* ---- Looking --------------------------------------------------------------- */
 
@@ -207,4 +209,25 @@ int api_task_priority(stint *s, struct http_call *c, struct stint_err *err)
         return -1;
     call_json(c, 200, changed(c, false));
     return 0;
+}
+
+int api_task_signal(stint *s, struct http_call *c, struct stint_err *err)
+{
+    const char *key, *id = call_segment(c, "id");
+    if (!body_allows(c, "group_name", "data key") ||
+        !member_text(c, call_body(c), "key", &key))
+        return 0;
+    const json_t *data = json_object_get(call_body(c), "data");
+    char *text =
+        json_dumps(data ? data : json_null(), JSON_COMPACT | JSON_ENCODE_ANY);
+    if (!text) {
+        *err = (struct stint_err){STINT_NOMEM, "out of memory"};
+        return -1;
+    }
+    int what =
+        stint_signal_task(s, call_query(c, "group_name"), id, text, key, err);
+    free(text);
+    if (what >= 0)
+        call_json(c, 200, signal_json(id, what));
+    return what < 0 ? -1 : 0;
 }

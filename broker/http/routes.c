@@ -73,6 +73,8 @@ static const struct route routes[] = {
      api_task_priority},
     {"POST", "/api/v1/tasks/{id}/run-now", ROLE_ADMIN, ROUTE_BODY,
      api_task_run_now},
+    {"POST", "/api/v1/tasks/{id}/signal", ROLE_QUEUE, ROUTE_BODY,
+     api_task_signal},
 
     {"GET", "/api/v1/workers", ROLE_READ, ROUTE_SHARED, api_workers},
     {"POST", "/api/v1/workers/disable", ROLE_ADMIN, ROUTE_BODY,

@@ -8,6 +8,7 @@ import {count, duration, pretty, short, tasks as some, time, visible} from './fo
 import {graph} from './graph.js';
 import {ENDED, badge, button, facts, groupLink, moment, text, waits, when}
     from './parts.js';
+import {signalOne} from './signal.js';
 import {Table} from './table.js';
 
 const TEXT_MAX = 400000; /* characters of output that are shown */
@@ -63,7 +64,7 @@ function progressOf(task) {
 
 /* Fields that are shown apart, or are known by the heading. */
 const APART = new Set(['id', 'function', 'status', 'args', 'vars', 'result', 'output',
-    'error', 'runs', 'progress', 'group_name', 'task_name', 'start_time', 'stop_time',
+    'state', 'error', 'runs', 'progress', 'group_name', 'task_name', 'start_time', 'stop_time',
     'next_run_time', 'last_run_time', 'times_run', 'times_failed', 'worker', 'reason',
     'tags', 'cut']);
 
@@ -157,7 +158,7 @@ class View {
         this.fields = {group_name: this.group};
         this.texts = {}; /* what stands where, so that it is drawn only when it changed */
         for (const name of ['state', 'tools', 'progress', 'why', 'facts', 'args', 'vars',
-            'result', 'error', 'time', 'graph'])
+            'result', 'saved', 'error', 'time', 'graph'])
             this[name] = h(name === 'state' || name === 'tools' ? 'span' : 'div');
         this.tools.className = 'row';
         this.pre = h('pre', {tabindex: 0, 'aria-label': 'Output'});
@@ -178,7 +179,7 @@ class View {
         this.ctx.root.append(this.progress, this.why, this.error,
             h('div', {class: 'grid two gap'}, card('Task', this.facts),
                 card('Timeline', this.time)),
-            this.output, this.result,
+            this.output, this.result, this.saved,
             h('div', {class: 'grid two'}, this.args, this.vars), this.lineage,
             this.runsCard);
     }
@@ -212,6 +213,8 @@ class View {
             && block('Named arguments', pretty(task.vars)));
         this.put('result', task.result, () => task.result !== null
             && task.result !== undefined && block('Result', pretty(task.result)));
+        this.put('saved', task.state, () => task.state !== undefined
+            && block('Saved state', pretty(task.state)));
         this.runs.show(task.runs ?? []);
         this.runsCard.hidden = !task.runs?.length;
         this.follow(task.output);
@@ -235,6 +238,10 @@ class View {
                 if (name === 'delete') location.hash = '#/tasks';
                 else await this.look();
             }, {class: ACTIONS[name].danger ? 'danger' : ''})),
+        !ENDED.includes(task.status) && !task.broadcast && button('Signal…', 'queue',
+            async () => {
+                if (await signalOne(task)) await this.look();
+            }),
         task.args !== null && button('Queue again…', 'queue', () => again(task))];
     }
 

@@ -21,7 +21,8 @@ const char cmd_stop_task_usage[] =
 const char cmd_requeue_task_usage[] =
     "usage: stint requeue-task ID... [options]\n"
     "       stint requeue-task --matching [options]\n\n"
-    "  --reset           count its successful runs anew\n" WHICH_USAGE "\n"
+    "  --reset           count its successful runs anew, drop its "
+    "state\n" WHICH_USAGE "\n"
     "An ended task is QUEUED again, due now. Its failures are counted anew.\n"
     "One whose stop_time has passed runs once, and is not repeated. Exit\n"
     "status 1 if any has not ended.\n";

@@ -144,6 +144,7 @@ static void status_print(const struct common *common,
     field_print("worker", t->worker);
     progress_print(t);
     if (flags & STINT_WITH_OUTPUT) {
+        field_print("state", t->state);
         field_print("result", t->result);
         written_print(common, "output", t->output);
         written_print(common, "error", t->error);

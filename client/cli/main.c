@@ -28,6 +28,7 @@ static const struct command commands[] = {
     CHANGE("set-priority", set_priority, CHANGE_PRIORITY,
            "put tasks ahead of others or behind"),
     CHANGE("run-now", run_now, CHANGE_RUN_NOW, "make tasks due now"),
+    COMMAND("signal", signal, "wake a task that waits for a signal"),
     COMMAND("worker", worker, "run a worker"),
     COMMAND("broker", broker, "serve the dashboard, HTTP, metrics"),
     COMMAND("workers", workers, "show the workers"),

@@ -360,6 +360,8 @@ static const char *queued_reason(struct status_box *b,
                           b->pub.function, st->seal);
     if (st->parked)
         return box_printf(b, "no worker here knows %s", b->pub.function);
+    if (st->awaits == AWAITS_SIGNAL && st->next_ms > now_ms)
+        return "waits for a signal";
     if (st->next_ms > now_ms) {
         int64_t tenths = (st->next_ms - now_ms + 50) / 100;
         return box_printf(b, "due in %" PRId64 ".%" PRId64 " s", tenths / 10,
@@ -556,6 +558,16 @@ int status_is_there(const struct redisReply *r, size_t i)
     return len > 0 && strcmp(task, "-") != 0;
 }
 
+/* The saved state is the element behind the runs. */
+static void status_state(struct status_box *b, const struct redisReply *r)
+{
+    size_t len;
+    const char *text = reply_str(r, 6, &len);
+    json_t *o = len > 0 ? box_load(b, text, len) : NULL;
+    b->pub.state = box_json(b, json_object_get(o, "state"));
+    json_decref(o);
+}
+
 /* All of it, out of the reply. -1: err, or b->failed. */
 static int status_build(struct stint *s, struct status_box *b,
                         const char *group, const char *id, unsigned flags,
@@ -572,6 +584,8 @@ static int status_build(struct stint *s, struct status_box *b,
     b->pub.reason = status_reason(b, &st, reply_i64(r, 0) / 1000);
     if (!(flags & STINT_WITH_OUTPUT))
         b->pub.result = b->pub.output = b->pub.error = NULL;
+    else
+        status_state(b, r);
     if (!(flags & STINT_WITH_RUNS)) {
         b->pub.n_runs = 0;
         b->pub.runs = NULL;

@@ -219,7 +219,14 @@ static void why_not_due(struct explaining *e)
     char in[SPAN_LEN];
     span(e->due_ms - e->now_ms, in);
     int64_t tries = e->st.times_failed - e->st.times_past;
-    if (tries > 0 && e->retry > 0)
+    if (e->st.awaits == AWAITS_SIGNAL &&
+        e->due_ms - e->st.stop_ms >= INT64_C(1000) * STINT_NO_DEADLINE)
+        say(e, "It waits for a signal.");
+    else if (e->st.awaits == AWAITS_SIGNAL)
+        say(e, "It waits for a signal; without one it continues in %s.", in);
+    else if (e->st.awaits == AWAITS_TIME)
+        say(e, "Its next step is due in %s.", in);
+    else if (tries > 0 && e->retry > 0)
         say(e, "Retry %" PRId64 " of %" PRId64 " is due in %s.", tries,
             e->retry, in);
     else if (tries > 0)
@@ -483,6 +490,10 @@ static int why_say(struct explaining *e, struct stint_err *err)
         why_running(e);
     else
         say(e, "Its record in Redis cannot be read.");
+    int64_t kept = e->st.sent - e->st.heard;
+    if (kept > 0)
+        say(e, "It keeps %" PRId64 " signal%s for later waits.", kept,
+            plural(kept));
     return 0;
 }
 

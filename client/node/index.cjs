@@ -20,7 +20,7 @@ class Client {
                             'list', 'stats', 'workers', 'stopTask',
                             'setLimit', 'deleteLimit', 'limits',
                             'requeueTask', 'enableTask', 'disableTask',
-                            'deleteTask', 'close'])
+                            'deleteTask', 'signalTask', 'close'])
             this.prototype[name] = async function (...args) {
                 return (await this.#client)[name](...args);
             };

@@ -26,6 +26,15 @@ export interface Run {
     /** Aborted with a Cancelled when the run has to end. */
     readonly signal: AbortSignal;
     readonly isCancelled: boolean;
+    /** What an earlier run left, or null. */
+    readonly state: any;
+    /** Of the signal that began this step; null: none came. */
+    readonly signalData: any;
+    /** True: Redis has it. False: the run is cancelled or over. */
+    save(state: unknown): Promise<boolean>;
+    /** When the handler returns, the task continues after so many seconds; with
+     * `signal`, as soon as a signal comes. */
+    again(options?: {after?: number; state?: unknown; signal?: boolean}): void;
     /** What people see while it runs. */
     progress(percent?: number | null, text?: string | null): void;
     /** Text for the output of the run. */
@@ -164,6 +173,7 @@ export interface TaskStatus extends KeptOptions {
     /** Of a RUNNING task that says how far it is. */
     progress?: {percent: number | null; text: string};
     /** With `output`. */
+    state?: any;
     result?: any;
     output?: string | null;
     error?: string | null;
@@ -282,6 +292,9 @@ export class Client {
     breakers(options?: OfGroup): Promise<{failures: number, window: number, functions: {
         function: string, state: 'open' | 'closing', since: string,
         next_trial: string | null, tasks_held: number, digest: string, task_id: string}[]}>;
+    /** AGAIN: the task has had a signal with this key. */
+    signalTask(id: string, data?: unknown, options?: OfGroup & {key?: string}):
+        Promise<'WOKEN' | 'KEPT' | 'AGAIN'>;
     enableTask(id: string, options?: OfGroup): Promise<void>;
     disableTask(id: string, options?: OfGroup): Promise<void>;
     deleteTask(id: string, options?: OfGroup): Promise<void>;

@@ -147,25 +147,6 @@ static int text_read(const json_t *v, enum field_kind kind, const char **out)
     return 0;
 }
 
-/* Arrays and objects within each other, the value itself counted. */
-static int json_is_deeper(json_t *v, int most)
-{
-    const char *key;
-    json_t *child;
-    size_t i;
-    if (!json_is_array(v) && !json_is_object(v))
-        return 0;
-    if (most == 0)
-        return 1;
-    json_array_foreach (v, i, child)
-        if (json_is_deeper(child, most - 1))
-            return 1;
-    json_object_foreach (v, key, child)
-        if (json_is_deeper(child, most - 1))
-            return 1;
-    return 0;
-}
-
 static int seconds_read(const json_t *v, const struct field *d, int64_t *ms)
 {
     double s = json_number_value(v);

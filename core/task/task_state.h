@@ -19,6 +19,9 @@ struct json_t *task_text_load(const char *text, size_t len);
 enum { PARKED_UNKNOWN = 1, PARKED_BY_BREAKER };
 enum { MISSED_ONE, MISSED_ALL, MISSED_NONE };
 
+/* What a task between two steps waits for. */
+enum { AWAITS_TIME = 1, AWAITS_SIGNAL };
+
 /* The state record, decoded: "STATUS fence token worker next start stop
  * key=value…". Pointers borrow from the text given. */
 struct task_state {
@@ -41,6 +44,9 @@ struct task_state {
     int64_t planned_ms; /* with that rule: the match of a run that has begun
                            before; 0: it has not */
     int cron, cast, live, stopping;
+    int saved, woken;       /* its runs get a state; the data of a signal */
+    int64_t sent, heard;    /* signals that came; that ended a wait */
+    int64_t awaits;         /* AWAITS_TIME, AWAITS_SIGNAL or 0 */
     int anyway;             /* it runs however its parents ended */
     int onward;             /* a run that failed does not end the series */
     int is_limited;         /* it names limits */

@@ -207,3 +207,21 @@ char *json_write(const json_t *v, size_t flags)
         free(all);
     return text;
 }
+
+int json_is_deeper(json_t *v, int most)
+{
+    const char *key;
+    json_t *child;
+    size_t i;
+    if (!json_is_array(v) && !json_is_object(v))
+        return 0;
+    if (most == 0)
+        return 1;
+    json_array_foreach (v, i, child)
+        if (json_is_deeper(child, most - 1))
+            return 1;
+    json_object_foreach (v, key, child)
+        if (json_is_deeper(child, most - 1))
+            return 1;
+    return 0;
+}

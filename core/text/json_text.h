@@ -30,5 +30,7 @@ void json_fault_write(char text[static JSON_FAULT_LEN],
 /* json_dumps, which leaves out keys there was no memory for (2.14), and writes
  * reals with 17 digits. free() it; NULL: out of memory. */
 char *json_write(const json_t *v, size_t flags);
+/* Has it more levels of arrays and objects than that? */
+int json_is_deeper(json_t *v, int most);
 
 #endif

@@ -55,6 +55,11 @@ export async function oneTask(browser) {
     const before = await output.innerText();
     await until('output follows while it runs', async () =>
         (await output.innerText()).length > before.length);
+    await page.getByRole('button', {name: 'Signal…'}).click();
+    await page.getByLabel('Data as JSON').fill('{"by": "hand"}');
+    await answer(page, 'Signal');
+    await until('it gets a signal', async () =>
+        (await api('GET', `/tasks/${id}/why`)).reason.includes('keeps 1 signal'));
     await page.getByRole('button', {name: 'Stop', exact: true}).click();
     await shot(page, 'dialog-stop');
     await answer(page, 'Stop');

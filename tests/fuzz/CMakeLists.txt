@@ -18,6 +18,7 @@ set(fuzz_targets
   reply
   rule
   seal
+  steps
   task
   template
   terminal

@@ -42,7 +42,8 @@ TEXT = set('''
 IN_ERRORS = {'LITERAL', 'num@', 'PROTOCOL', 'r.status', 'key', 'kind', 'is',
              'string.gsub@', 'string.match@'}
 WORKERS_CALL = set('''assign awaited expire heartbeat progress prune recover
-    release report rewind sample settle start wake'''.split())
+    release report rewind sample settle start wake load_state
+    save_state'''.split())
 WHOLE = ('KEYS', 'SMEMBERS', 'LREM', 'FLUSHDB', 'FLUSHALL', 'SORT')
 # HGETALL: of the groups in parts; LRANGE: with a limit.
 

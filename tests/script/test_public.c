@@ -289,11 +289,14 @@ static int is_missing(int kind)
     X(stint_requeue_task_told,                                                 \
       stint_requeue_task_told(N(s), O("g"), N("there"), 0, O(&level), E))      \
     X(stint_resume_group, stint_resume_group(N(s), N("g"), E))                 \
+    X(stint_run_again, -(stint_run_again(O(NULL), 1, "1") != -1))              \
     X(stint_run_answer, (stint_run_answer(O(NULL), 0), 0))                     \
     X(stint_run_arg, -(stint_run_arg(O(NULL), 0) != NULL))                     \
     X(stint_run_args, -(stint_run_args(O(NULL)) != NULL))                      \
     X(stint_run_at, -(stint_run_at(O(NULL), 0) != NULL))                       \
     X(stint_run_attempt, stint_run_attempt(O(NULL)))                           \
+    X(stint_run_await_signal,                                                  \
+      -(stint_run_await_signal(O(NULL), 1, "1") != -1))                        \
     X(stint_run_count, -(stint_run_count(O(NULL)) != 0))                       \
     X(stint_run_deadline_ms, -(stint_run_deadline_ms(O(NULL)) != 0))           \
     X(stint_run_fence, -(stint_run_fence(O(NULL)) != 0))                       \
@@ -304,11 +307,14 @@ static int is_missing(int kind)
     X(stint_run_log, (stint_run_log(O(NULL), "%d", 1), 0))                     \
     X(stint_run_now, stint_run_now(N(s), O("g"), N("there"), E))               \
     X(stint_run_progress, (stint_run_progress(O(NULL), 1, NULL), 0))           \
+    X(stint_run_save, -(stint_run_save(O(NULL), "1") != -1))                   \
     X(stint_run_set_error, (stint_run_set_error(O(NULL), NULL), 0))            \
     X(stint_run_set_result, -(stint_run_set_result(O(NULL), "1") != -1))       \
     X(stint_run_set_result_json,                                               \
       -(stint_run_set_result_json(O(NULL), NULL) != -1))                       \
     X(stint_run_set_retry, (stint_run_set_retry(O(NULL), 1), 0))               \
+    X(stint_run_signal_data, -(stint_run_signal_data(O(NULL)) != NULL))        \
+    X(stint_run_state, -(stint_run_state(O(NULL)) != NULL))                    \
     X(stint_run_traceparent, -(stint_run_traceparent(O(NULL)) != NULL))        \
     X(stint_run_var, -(stint_run_var(O(NULL), NULL) != NULL))                  \
     X(stint_run_vars, -(stint_run_vars(O(NULL)) != NULL))                      \
@@ -323,6 +329,8 @@ static int is_missing(int kind)
       stint_set_limit(N(s), N("main"), N("l"), O(&limited), E))                \
     X(stint_set_parts, stint_set_parts(N(s), N("empty"), 1, E))                \
     X(stint_set_priority, stint_set_priority(N(s), O("g"), N("there"), 1, E))  \
+    X(stint_signal_task,                                                       \
+      stint_signal_task(N(s), O("g"), N("there"), O("1"), O("k"), E))          \
     X(stint_spool_replay, stint_spool_replay(N(spooled), 0, O(NULL), O(NULL),  \
                                              O(&many), O(&more), E))           \
     X(stint_spool_status, stint_spool_status(N(spool_dir), N(&spool), E))      \

@@ -31,6 +31,7 @@
  *   sim_group.c     groups, their parts and pauses
  *   sim_removed.c   what was removed does not run
  *   sim_unique.c    of unique tasks there is one at a time
+ *   sim_steps.c     runs get the last state, and each signal once
  *   sim_refuse.c    a Redis that refuses
  *   sim_rollback.c  and one that comes back with older data
  *   sim_faults.c    when which fault happens; the quiet end
@@ -124,7 +125,8 @@ enum sim_fault {
     X(FEATURE_UNIQUE, "unique", "tasks have unique keys, and replace others")  \
     X(FEATURE_COLLECT, "collect", "functions get many tasks in one call")      \
     X(FEATURE_BREAKER, "breaker", "functions that fail are held")              \
-    X(FEATURE_MISSED, "missed", "cronlines say what becomes of missed runs")
+    X(FEATURE_MISSED, "missed", "cronlines say what becomes of missed runs")   \
+    X(FEATURE_STEPS, "steps", "runs save, continue later, wait for signals")
 
 enum sim_feature_at {
 #define SIM_FEATURE_AT(name, word, text) name##_AT,
@@ -192,6 +194,19 @@ struct sim_kind {
     int anyway;
 };
 
+#define SIM_SIGNALS_MAX 3 /* that a task gets */
+
+/* What Redis must have of a task's steps. States and data are numbers; 0:
+ * none. */
+struct sim_steps {
+    int64_t state, data;
+    int64_t signals[SIM_SIGNALS_MAX];
+    int n_sent, n_heard;
+    int awaits; /* a signal */
+    const struct sim_run *saver;
+    int64_t n_saves; /* of that run */
+};
+
 /* A task, or a part of a broadcast, as it was queued and as Redis had it after
  * the last call. */
 struct sim_task {
@@ -242,6 +257,8 @@ struct sim_task {
                                  NULL: none */
     const char *ended;  /* constant, NULL: not yet */
 
+    struct sim_steps steps;
+
     /* Whom it depends on; bit i of the sets is parents[i]. */
     struct sim_task *parents[SIM_PARENTS_MAX];
     int n_parents;
@@ -291,6 +308,8 @@ struct sim_run {
     enum run_outcome outcome;
     int signal; /* that it died by; 0: by none */
     int has_result;
+    struct run_again again; /* of RUN_CONTINUED */
+    char state[24];         /* the last one that it made; "": none */
     /* Of one task of a call: */
     struct sim_run *call;
     struct member *member; /* the worker's, during the call */
@@ -684,6 +703,16 @@ int sim_unique_is_duplicate(struct sim *s, const struct sim_call_view *c,
                             const struct sim_kind *k, int64_t begin_ms,
                             int64_t expire_ms);
 void sim_unique_look(struct sim *s);
+
+/* sim_steps.c. A run begins, and takes so long. */
+void sim_steps_start(struct sim *s, struct sim_run *r, int64_t length_ms);
+void sim_steps_call(struct sim *s, const struct sim_call_view *c);
+/* A report is accepted. Returns when a task that is CONTINUED is due. */
+int64_t sim_steps_continued(const struct sim *s, struct sim_task *t);
+/* Its next run gets no state. */
+void sim_steps_restart(struct sim_task *t);
+/* Its record has changed. */
+void sim_steps_changed(struct sim *s, struct sim_task *t);
 
 /* sim_group.c */
 void sim_group_call(struct sim *s, const struct sim_call_view *c);

@@ -29,6 +29,7 @@ static const struct action {
     {FEATURE_LIMITS_AT, 0, 0, 2000, WHOLE, act_limit},
     {FEATURE_BREAKER_AT, 0, 0, 2000, 500, act_set_breaker},
     {FEATURE_BREAKER_AT, 0, 0, 1500, WHOLE, act_close_breaker},
+    {FEATURE_STEPS_AT, 600, 0, 0, 4000, act_signal},
 };
 #define ACTIONS (sizeof(actions) / sizeof(*actions))
 

@@ -80,6 +80,7 @@ static void check_born(struct sim *s, const struct sim_call_view *c,
     t->n_lost = t->n_calm = t->n_lines = 0;
     t->n_parts = t->n_open = 0;
     t->reported = NULL;
+    t->steps = (struct sim_steps){0};
     memset(t->told, 0, sizeof(t->told));
     t->disabled = t->options.disabled;
     t->made = s->n_calls;
@@ -170,6 +171,7 @@ static void check_before(struct sim *s, const struct sim_call_view *c)
         strcmp(c->verb, "release") == 0 || strcmp(c->verb, "progress") == 0)
         sim_words_check(s, c);
     sim_words_change(s, c);
+    sim_steps_call(s, c);
     sim_group_call(s, c);
     if (strcmp(c->verb, "heartbeat") == 0 && reply_n(c->reply) > 0)
         check_lease(s, c);

@@ -50,6 +50,7 @@ void act_requeue(struct sim_client *c);
 void act_disable(struct sim_client *c);
 void act_delete(struct sim_client *c);
 void act_run_now(struct sim_client *c);
+void act_signal(struct sim_client *c);
 void act_priority(struct sim_client *c);
 void act_command(struct sim_client *c);
 void act_bulk(struct sim_client *c);

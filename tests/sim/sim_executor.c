@@ -57,7 +57,8 @@ void sim_run_end(struct sim *s)
 static const char *const outcome_words[] = {[RUN_COMPLETED] = "COMPLETED",
                                             [RUN_FAILED] = "FAILED",
                                             [RUN_TIMEOUT] = "TIMEOUT",
-                                            [RUN_STOPPED] = "STOPPED"};
+                                            [RUN_STOPPED] = "STOPPED",
+                                            [RUN_CONTINUED] = "CONTINUED"};
 
 static void run_note_end(struct sim *s, struct sim_run *r,
                          enum run_outcome outcome, const char *why)
@@ -77,14 +78,14 @@ static void run_deliver(struct sim *s, void *arg)
     struct run *run = r->run;
     if (run == NULL || sim_worker_defers(r->life, run_deliver, r))
         return;
-    struct run_result result = {.outcome = r->outcome};
+    struct run_result result = {.outcome = r->outcome, .again = r->again};
     char text[60];
     if (r->outcome == RUN_COMPLETED && sim_chance(s, 500)) {
         result.result = text;
         result.result_len =
             (size_t)snprintf(text, sizeof(text), "{\"of\":\"%s\"}", r->ticket);
         r->has_result = !r->task->options.discard_results;
-    } else if (r->outcome != RUN_COMPLETED) {
+    } else if (r->outcome != RUN_COMPLETED && r->outcome != RUN_CONTINUED) {
         result.error = "as the seed wants";
         result.has_exit = r->signal != 0 ? 2 : 0;
         result.signal = r->signal;
@@ -172,6 +173,8 @@ static void executor_start(struct executor *base, struct run *run)
         r->signal = SIGTERM; /* perhaps its worker is about to get it, too */
     if (!e->is_thread)
         length += run_wait(s, run);
+    if (run->collection == NULL)
+        sim_steps_start(s, r, length);
     run->slot = r;
     e->n_live++;
     s->n_runs++;

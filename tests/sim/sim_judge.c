@@ -123,7 +123,15 @@ static struct verdict judge(const struct sim *s, struct sim_task *t,
     struct verdict v = {.status = status};
     if (t->is_renewed && !is_stopping && strcmp(status, "STOPPED") != 0)
         return (struct verdict){"QUEUED", t->begin_ms, t->begin_ms};
+    if (strcmp(status, "CONTINUED") == 0) {
+        int64_t due_ms = sim_steps_continued(s, t);
+        if (!is_stopping)
+            t->n_lost = t->n_calm = 0;
+        return (struct verdict){is_stopping ? "STOPPED" : "QUEUED", due_ms,
+                                due_ms};
+    }
     if (strcmp(status, "COMPLETED") == 0) {
+        sim_steps_restart(t);
         t->n_run++;
         t->n_failed = t->n_past = t->n_lost = t->n_calm = 0;
         if (t->repeats != 0 && t->n_run >= t->repeats)
@@ -151,8 +159,10 @@ static struct verdict judge(const struct sim *s, struct sim_task *t,
     int has_match = t->cronline == NULL || !o->broadcast || t->n_ran > 0;
     if (sim_goes_on(t) && has_match)
         judge_series(s, t, before, status, &v);
-    if (strcmp(v.status, "QUEUED") == 0)
+    if (strcmp(v.status, "QUEUED") == 0) {
         t->n_past = t->n_failed;
+        sim_steps_restart(t);
+    }
     return v;
 }
 

@@ -56,6 +56,9 @@ static const struct {
     {"delete_task", 0, 0},
     {"run_now", S_QUEUED, S_QUEUED},
     {"set_priority", 0, 0},
+    {"signal_task", 0, 0},
+    {"save_state", 0, 0},
+    {"load_state", 0, 0},
     {"wake", 0, 0},
     {"prune", 0, 0},
     {"stats", 0, 0},
@@ -77,9 +80,10 @@ static int status_bit(const char *word)
 /* These change records of tasks that stay what they are. */
 static int leaves_status(const char *verb)
 {
-    static const char *const verbs[] = {"queue_task", "deliver", "disable_task",
-                                        "enable_task", "set_priority"};
-    for (int i = 0; i < 5; i++)
+    static const char *const verbs[] = {
+        "queue_task",   "deliver",     "disable_task", "enable_task",
+        "set_priority", "signal_task", "save_state"};
+    for (size_t i = 0; i < sizeof(verbs) / sizeof(*verbs); i++)
         if (strcmp(verb, verbs[i]) == 0)
             return 1;
     return 0;
@@ -435,6 +439,7 @@ void sim_record_check(struct sim *s, const struct sim_call_view *c,
         strcmp(t->rec.status, "RUNNING") == 0)
         check_started(s, t);
     check_judged(s, c, t);
+    sim_steps_changed(s, t);
     t->is_renewed = t->is_renewed && sim_is_held(&t->rec);
     t->changed_ms = sim_redis_ms(s);
     if (!is_cast(t))

@@ -38,6 +38,8 @@ static void unique_replace(struct sim_task *t, const struct sim_kind *k,
     t->is_suspect = t->is_late = t->is_early = t->is_requeued = 0;
     t->turn = 0;
     t->is_renewed = sim_is_held(&t->rec);
+    if (!t->is_renewed)
+        sim_steps_restart(t);
 }
 
 int sim_unique_is_duplicate(struct sim *s, const struct sim_call_view *c,

@@ -12,7 +12,7 @@
 /* ---- report ------------------------------------------------------------- */
 
 static const char *const outcomes[] = {"COMPLETED", "FAILED", "TIMEOUT",
-                                       "STOPPED"};
+                                       "STOPPED", "CONTINUED"};
 
 /* What it reports is what the run was. Behind the status of a task with a
  * cronline stands the next match, then, behind a ~, how long the run has waited
@@ -23,13 +23,13 @@ static void report_note(struct sim *s, struct sim_task *t,
                         const char *status)
 {
     size_t len = strcspn(status, " ");
-    for (int i = 0; i < 4; i++)
+    for (int i = 0; i <= RUN_CONTINUED; i++)
         if (strlen(outcomes[i]) == len &&
             strncmp(outcomes[i], status, len) == 0)
             t->judged = outcomes[i];
     const char *fn = strstr(status, " @");
     int has_match =
-        status[len] == ' ' && strchr("~#@", status[len + 1]) == NULL;
+        status[len] == ' ' && strchr("!~#@", status[len + 1]) == NULL;
     if (t->judged == NULL || has_match != (t->cronline != NULL) || fn == NULL ||
         strcmp(fn + 2, t->function) != 0)
         sim_fail(s, "%s reports %s \"%s\"", worker, t->id, status);
@@ -176,6 +176,8 @@ static void change_requeued(struct sim *s, const struct sim_call_view *c,
         return;
     if (t->ended == NULL)
         sim_fail(s, "%s was requeued, but is %s", t->id, t->rec.status);
+    if (strcmp(c->argv[1], "1") == 0 || strcmp(t->ended, "COMPLETED") == 0)
+        t->steps = (struct sim_steps){0};
     t->ended = NULL;
     t->is_to_stop = 0;
     t->is_requeued = 1;

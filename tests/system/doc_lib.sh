@@ -53,7 +53,7 @@ doc_run() {
     while IFS= read -r line; do
         case "$block:$line" in
         ':<!-- file: '*) file=${line#<!-- file: } file=${file% -->} ;;
-        ':```json' | ':```csv') [ -n "$file" ] && block='file' && : >"$file" ;;
+        ':```json' | ':```csv' | ':```sh') [ -n "$file" ] && block='file' && : >"$file" ;;
         ':```console') block=console ;;
         'file:```') block='' file='' ;;
         'console:```')

@@ -113,9 +113,32 @@ static int many(stint_run *call, void *arg)
     return 0;
 }
 
+/* As the functions in test_steps.sh. */
+static int steps(stint_run *run, void *arg)
+{
+    const char *state = stint_run_state(run);
+    const char *data = stint_run_signal_data(run);
+    if (state == NULL)
+        return stint_run_save(run, "0") || stint_run_save(run, "1") ||
+               sleep_ms(run, arg);
+    if (strcmp(state, "1") == 0)
+        return stint_run_again(run, 0.01, "2");
+    if (strcmp(state, "2") == 0)
+        return stint_run_await_signal(run, 0.01, "3");
+    if (data == NULL)
+        return stint_run_await_signal(run, STINT_NO_DEADLINE, "4");
+    return stint_run_set_result(run, data);
+}
+
 static const struct stint_function functions[] = {
-    {"crash", crash, NULL}, {"noop", noop, NULL}, {"sleep_ms", sleep_ms, NULL},
-    {"fail", fail, NULL},   {"pid", pid, NULL},   {"trace", trace, NULL},
+    {"crash", crash, NULL},
+    {"noop", noop, NULL},
+    {"sleep_ms", sleep_ms, NULL},
+    {"fail", fail, NULL},
+    {"pid", pid, NULL},
+    {"trace", trace, NULL},
+    {"steps_thread", steps, NULL},
+    {"steps_process", steps, NULL},
     {"many", many, NULL},
 };
 

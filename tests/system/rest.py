@@ -323,6 +323,11 @@ def changes():
     a = c.post(f"{API}/tasks/c/disable")
     same("id", "c", a["id"])
     check("disabled" in c.get(f"{API}/tasks/c/why")["reason"])
+    for word in ("KEPT", "AGAIN"):
+        same("signal", word, c.post(f"{API}/tasks/c/signal",
+                                    {"data": [1], "key": "k"})["signal"])
+    c.refused("POST", f"{API}/tasks/c/signal", {"key": 1}, "key")
+    c.post(f"{API}/tasks/no-such/signal", wanted=404)
     c.post(f"{API}/tasks/c/run-now", wanted=409)
     c.post(f"{API}/tasks/c/enable", "{}")
     c.refused("POST", f"{API}/tasks/c/priority", {}, "priority")

@@ -174,6 +174,10 @@ stint-client breakers
 stint-worker breakers
 stint-broker breakers set_breaker close_breaker
 stint-admin breakers set_breaker close_breaker
+stint-worker save_state load_state signal_task
+stint-client signal_task
+stint-broker signal_task
+stint-admin signal_task
 stint-admin queue_task fire deliver messages stop_task requeue_task enable_task
 stint-admin disable_task delete_task task_status list stats why family
 stint-admin fleet_heartbeat fleet_list fleet_command set_parts fsck prune

@@ -256,6 +256,30 @@ static const char *status_of(const char *id)
 
 /* ---- Tests --------------------------------------------------------------- */
 
+static int run_steps(stint_run *r, void *arg)
+{
+    const char *state = stint_run_state(r), *data = stint_run_signal_data(r);
+    (void)arg;
+    note_at(data != NULL ? data : state != NULL ? state : "new");
+    if (state == NULL)
+        return stint_run_save(r, "1") || stint_run_again(r, 60, NULL);
+    return data != NULL ? 0 : stint_run_await_signal(r, 3600, "2");
+}
+
+TEST(test_steps)
+{
+    struct stint_task_options o = STINT_TASK_OPTIONS_INIT;
+    o.function = o.id = "steps";
+    OK(stint_worker_register(worker, "steps", run_steps, NULL, NULL, &err));
+    OK(stint_queue_task(s, &o, NULL, NULL, &err));
+    OK(stint_testing_run_until(s, worker, START_MS + 4000000, NULL, &err));
+    EXPECT_RAN("new@0 1@60 2@3660 ");
+    assert_int_equal(stint_signal_task(s, NULL, "steps", NULL, NULL, &err),
+                     STINT_SIGNAL_WOKEN);
+    OK(stint_testing_run(s, worker, NULL, &err));
+    EXPECT_RAN("true@4000 ");
+}
+
 TEST(test_due_tasks_run)
 {
     queue("{\"function\":\"note\",\"id\":\"a\"}");

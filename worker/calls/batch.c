@@ -9,6 +9,8 @@
 
 #include "err.h"
 
+#define CONTINUED_MAX 100 /* runs in a report: each takes Redis 22 us */
+
 struct batch {
     struct worker *worker;
     struct worker_group *group;
@@ -170,9 +172,11 @@ static void done_send(struct worker *w, struct worker_group *g,
          h = next) {
         next = h->next;
         if (h->group != g || (h->status[0] != '\0') != has_status ||
-            h->is_undated || h->doubt != NULL)
+            h->is_undated || h->doubt != NULL || h->step.unsaved != NULL)
             continue;
         bytes += h->payload_len + 256;
+        if (h->step.continues)
+            bytes += BATCH_BYTES_MAX / CONTINUED_MAX;
         held_move(&w->held, h, HELD_SENT);
         b->held[b->n++] = h;
     }

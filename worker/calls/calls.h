@@ -46,6 +46,10 @@ void call_heartbeat(struct worker *w, struct worker_group *g, int64_t now_ms,
 void call_progress(struct worker *w, struct worker_group *g, int64_t now_ms);
 /* Asks for the results of a task's parents, then runs it. */
 void call_task_status(struct worker *w, struct held *h);
+/* Asks for the state and the signal of a task, then begins it. */
+void call_load_state(struct worker *w, struct held *h);
+/* Sends h->step.unsaved. */
+void call_save_state(struct worker *w, struct held *h);
 
 /* ---- Calls to the fleet: fleet_heartbeat.c ------------------------------- */
 

@@ -101,6 +101,19 @@ static int64_t tick_live_output(struct worker *w, int64_t now_ms)
     return next;
 }
 
+static int64_t tick_saves(struct worker *w, int64_t now_ms)
+{
+    if (w->held.n_unsaved == 0)
+        return INT64_MAX;
+    if (now_ms < w->redis.parents_mono_ms)
+        return w->redis.parents_mono_ms;
+    for (int in = HELD_RUNNING; in <= HELD_DONE; in++)
+        for (struct held *h = w->held.in[in].first; h; h = h->next)
+            if (h->step.unsaved != NULL && !h->step.is_saving)
+                call_save_state(w, h);
+    return INT64_MAX;
+}
+
 /* ---- Starts -------------------------------------------------------------- */
 
 /* Starts prefetched tasks in free slots. */
@@ -118,7 +131,7 @@ static void tick_starts(struct worker *w)
     }
 }
 
-/* Tasks that depend on others start with their results. */
+/* Tasks start with their state, and with the results of their parents. */
 static int64_t tick_parents(struct worker *w, int64_t now_ms)
 {
     struct held *next;
@@ -128,7 +141,10 @@ static int64_t tick_parents(struct worker *w, int64_t now_ms)
             continue;
         if (now_ms < w->redis.parents_mono_ms)
             return w->redis.parents_mono_ms;
-        call_task_status(w, h);
+        if (held_lacks_step(h))
+            call_load_state(w, h);
+        else
+            call_task_status(w, h);
     }
     return INT64_MAX;
 }
@@ -239,6 +255,7 @@ static int64_t tick_connected(struct worker *w, int64_t now_ms)
     int64_t next = tick_heartbeats(w, now_ms);
     next = sooner(next, wakeups_tick_signals(w, now_ms));
     tick_reports(w);
+    next = sooner(next, tick_saves(w, now_ms));
     next = sooner(next, tick_parents(w, now_ms));
     next = sooner(next, tick_live_output(w, now_ms));
     if (w->stop.phase == WORKER_ACTIVE && w->stop.n_asked == 0) {

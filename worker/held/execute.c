@@ -27,6 +27,8 @@ static int held_describe(struct held *h)
         return -1;
     if (h->run.parents != NULL)
         json_object_set(h->run.task, "parents", h->run.parents);
+    if (h->step.given != NULL)
+        json_object_set(h->run.task, "step", h->step.given);
     h->json = json_write(h->run.task, JSON_COMPACT);
     check(h->json != NULL);
     h->run.json = h->json;
@@ -44,7 +46,8 @@ static void held_end(struct worker *w, struct held *h, enum run_outcome outcome,
 
 void held_begin(struct worker *w, struct held *h)
 {
-    if (h->record.parents > 0 && h->run.parents == NULL) {
+    if (held_lacks_step(h) ||
+        (h->record.parents > 0 && h->run.parents == NULL)) {
         h->parents.stage = PARENTS_WANTED;
         worker_wake(w);
     } else {
@@ -80,7 +83,8 @@ void held_run(struct worker *w, struct held *h)
                   log_n("attempt", h->run.attempt),
                   log_n("fence", (int64_t)h->run.fence),
                   log_text("traceparent", h->run.traceparent));
-    if (h->type->runs_on != EXECUTOR_THREAD && held_describe(h) < 0) {
+    if ((h->type->runs_on != EXECUTOR_THREAD || h->step.given != NULL) &&
+        held_describe(h) < 0) {
         held_end(w, h, RUN_FAILED, "the task is not JSON");
         return;
     }
@@ -154,6 +158,11 @@ void held_on_done(struct run *run, const struct run_result *result, void *arg)
         return;
     }
     struct held *h = (struct held *)run; /* its first member */
+    static const struct run_result unheard = {
+        .outcome = RUN_FAILED, .error = "a broadcast takes no signals"};
+    if (h->is_cast && result->outcome == RUN_CONTINUED &&
+        result->again.for_signal)
+        result = &unheard;
     if (result->overstays) {
         h = held_overstay(&w->held, h);
         log_warn(w->log, log_event("overstay"), log_text("id", h->run.id),

@@ -219,6 +219,8 @@ void held_free(struct worker *w, struct held *h)
     }
     json_decref(h->run.task);
     json_decref(h->run.parents);
+    json_decref(h->step.given);
+    held_forget_unsaved(w, h);
     free(h->json);
     free(h->locked);
     free(h->payload);
@@ -238,12 +240,14 @@ struct held *held_overstay(struct held_tasks *tasks, struct held *h)
     twin->text_cap = cap;
     twin->queued = text + json_at;
     twin->run.id = text;
-    twin->run.json = text + (h->run.json - h->text);
+    twin->run.json = strchr(twin->queued, ' ') + 1;
+    twin->run.json_len = strlen(twin->run.json);
     twin->run.traceparent =
         h->run.traceparent != NULL ? twin->traceparent : NULL;
     twin->run.task = NULL; /* these stay with the function */
     twin->run.parents = NULL;
     twin->json = NULL;
+    h->step = (struct held_step){0};
     held_unlink(tasks, h);
     held_link(tasks, h, HELD_OVERSTAYED);
     held_link(tasks, twin, HELD_RUNNING);

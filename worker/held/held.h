@@ -40,8 +40,8 @@ void held_close_spare(struct held_tasks *tasks);
 
 /* ---- execute.c: from start to end ---------------------------------------- */
 
-/* Redis counts the task as running: starts it, or first asks for the results
- * of its parents. */
+/* Redis counts the task as running: starts it, or first asks for its state and
+ * the results of its parents. */
 void held_begin(struct worker *w, struct held *h);
 /* Gives the task to its executor. */
 void held_run(struct worker *w, struct held *h);
@@ -83,6 +83,18 @@ void held_lock(const struct worker *w, struct held *h, const char *why);
 /* Takes the JSON of an object, and returns it as Redis may keep it: encrypted,
  * if the worker has keys. free() it. NULL stays NULL. */
 char *held_seal(const struct worker *w, const struct held *h, char *json);
+
+/* ---- step.c: the state of a task ----------------------------------------- */
+
+/* Must its state or signal be loaded before it runs? */
+int held_lacks_step(const struct held *h);
+/* For executors; arg is the worker. */
+void held_on_save(struct run *run, const char *state, size_t len, void *arg);
+/* Nothing is left to save. */
+void held_forget_unsaved(struct worker *w, struct held *h);
+/* Puts the state in front of the payload of a run that is CONTINUED. */
+void held_add_state(const struct worker *w, struct held *h,
+                    const struct run_again *again);
 
 /* ---- common_signal.c ----------------------------------------------------- */
 

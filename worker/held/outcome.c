@@ -23,7 +23,8 @@ static const char *outcome_word(enum run_outcome outcome)
     static const char *const words[] = {[RUN_COMPLETED] = "COMPLETED",
                                         [RUN_FAILED] = "FAILED",
                                         [RUN_TIMEOUT] = "TIMEOUT",
-                                        [RUN_STOPPED] = "STOPPED"};
+                                        [RUN_STOPPED] = "STOPPED",
+                                        [RUN_CONTINUED] = "CONTINUED"};
     return words[outcome];
 }
 
@@ -113,6 +114,10 @@ static void status_write(struct held *h, const struct run_result *r)
                                 r->retry_ms);
     else if (h->is_missed)
         len += (size_t)snprintf(h->status + len, cap - len, " !missed");
+    else if (r->outcome == RUN_CONTINUED)
+        len += (size_t)snprintf(h->status + len, cap - len, " !%s%" PRId64,
+                                r->again.for_signal ? "signal" : "",
+                                r->again.after_ms);
     if (h->run.late_ms >= LATE_MS)
         snprintf(h->status + len, cap - len, " ~%" PRId64, h->run.late_ms);
 }
@@ -192,6 +197,8 @@ void held_set_outcome(struct worker *w, struct held *h,
     if (result->result != NULL || result->output_len > 0 ||
         result->error != NULL || result->has_exit != 0)
         held_set_payload(w, h, result);
+    if (result->outcome == RUN_CONTINUED)
+        held_add_state(w, h, &result->again);
 }
 
 /* ---- The log ------------------------------------------------------------- */
@@ -201,7 +208,7 @@ void held_set_outcome(struct worker *w, struct held *h,
 void held_note_end(struct worker *w, const struct held *h,
                    const struct run_result *r)
 {
-    int is_well = r->outcome == RUN_COMPLETED;
+    int is_well = r->outcome == RUN_COMPLETED || r->outcome == RUN_CONTINUED;
     w->record.n_failed += !is_well && !h->is_missed;
     if (is_well && !w->log_runs)
         return;

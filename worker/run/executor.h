@@ -30,11 +30,25 @@ enum executor_kind {
     EXECUTOR_N
 };
 
-enum run_outcome { RUN_COMPLETED, RUN_FAILED, RUN_TIMEOUT, RUN_STOPPED };
+enum run_outcome {
+    RUN_COMPLETED,
+    RUN_FAILED,
+    RUN_TIMEOUT,
+    RUN_STOPPED,
+    RUN_CONTINUED
+};
 
 /* When a failed run wants its retry. The task says how many retries there
  * are. */
 enum retry_advice { RETRY_AS_ASKED, RETRY_AFTER, RETRY_NEVER };
+
+/* How a task goes on after a run that is RUN_CONTINUED. */
+struct run_again {
+    int64_t after_ms;
+    int for_signal;    /* a signal ends the wait sooner */
+    const char *state; /* checked JSON text; NULL: it stays */
+    size_t state_len;
+};
 
 /* How a run ended. Borrowed during on_done. */
 struct run_result {
@@ -48,6 +62,7 @@ struct run_result {
     int64_t retry_ms;        /* RETRY_AFTER: >= 0, from its end */
     int overstays;           /* 1: its function goes on, and uses the run until
                            on_return */
+    struct run_again again;
     /* Of processes that failed: */
     int has_exit; /* 1: exit_status, 2: signal */
     int exit_status;
@@ -59,6 +74,9 @@ struct run_result {
 typedef void (*executor_done_fn)(struct run *run,
                                  const struct run_result *result, void *arg);
 typedef void (*executor_run_fn)(struct run *run, void *arg);
+/* The run saves a state: checked JSON text, borrowed. */
+typedef void (*executor_save_fn)(struct run *run, const char *state, size_t len,
+                                 void *arg);
 
 /* Output and progress of a run that goes on. */
 struct run_news {
@@ -110,6 +128,8 @@ struct executor_ops {
     /* 1: there is something new since the last call; fills news. 0: nothing is
      * new. */
     int (*news)(struct executor *e, struct run *run, struct run_news *news);
+    /* Redis has the run's n-th state. NULL: runs do not wait for that. */
+    void (*saved)(struct executor *e, struct run *run, int64_t n);
 };
 
 /* The first member of each implementation. */
@@ -123,6 +143,7 @@ struct executor_options {
     const char *worker;        /* STINT_WORKER */
     struct children *children; /* not for threads */
     executor_done_fn on_done;
+    executor_save_fn on_save;
     executor_run_fn on_progress; /* the run has progress; may come often */
     executor_run_fn on_return;   /* a function that overstayed has returned: the
                                     run is the worker's again */
@@ -145,6 +166,7 @@ struct program {
     char **argv;            /* owned; a template, see placeholder.h */
     struct confine confine; /* owned */
     int keeps_background;   /* processes that a successful run leaves live on */
+    int has_steps; /* it may save a state, and exit with AGAIN_STATUS */
 };
 /* Checks the template. Errors: INVALID. */
 int program_check(const struct program *p, struct stint_err *err);

@@ -20,6 +20,7 @@ struct inline_slot {
     int64_t due_ms;          /* when its timeout passes */
     enum run_outcome ending; /* RUN_COMPLETED: nobody ended it */
     struct capture capture;  /* its log */
+    int64_t n_saved;         /* states that the server has */
     int has_progress, is_new;
     double percent;
     char text[PROGRESS_BYTES_MAX + 1];
@@ -64,10 +65,20 @@ static int64_t slot_mono_ms(struct stint_run *pub)
     return ((struct inline_slot *)pub)->executor->o.clock();
 }
 
+static int slot_save(struct stint_run *pub, const char *state)
+{
+    struct inline_slot *r = (struct inline_slot *)pub;
+    struct inline_executor *e = r->executor;
+    e->o.on_save(r->run, state, strlen(state), e->o.arg);
+    e->o.pump(e->o.pump_arg);
+    return r->n_saved == pub->n_saves ? 0 : -1;
+}
+
 static const struct stint_run_ops slot_ops = {
     .is_cancelled = slot_is_cancelled,
     .progress = slot_progress,
     .log = slot_log,
+    .save = slot_save,
     .mono_ms = slot_mono_ms,
 };
 
@@ -142,6 +153,12 @@ static int inline_news(struct executor *base, struct run *run,
     return is_new;
 }
 
+static void inline_saved(struct executor *base, struct run *run, int64_t n)
+{
+    (void)base;
+    ((struct inline_slot *)run->slot)->n_saved = n;
+}
+
 /* As in thread.c. */
 static void slot_judge(struct inline_slot *r, int status,
                        struct run_result *result)
@@ -211,9 +228,9 @@ static void inline_close(struct executor *base)
 
 struct executor *inline_executor_new(const struct inline_options *o)
 {
-    static const struct executor_ops ops = {"inline",     inline_start,
-                                            inline_stop,  inline_tick,
-                                            inline_close, inline_news};
+    static const struct executor_ops ops = {
+        "inline",     inline_start, inline_stop, inline_tick,
+        inline_close, inline_news,  inline_saved};
     struct inline_executor *e = calloc(1, sizeof(*e));
     if (e == NULL)
         return NULL;

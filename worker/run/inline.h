@@ -11,6 +11,7 @@ struct inline_options {
     const struct function *(*find)(const char *name, void *find_arg);
     void *find_arg;
     executor_done_fn on_done;
+    executor_save_fn on_save;
     executor_run_fn on_progress;
     void *arg;
     int64_t (*clock)(void);       /* mono ms */

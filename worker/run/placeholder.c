@@ -104,6 +104,10 @@ static enum token_kind inside_read(struct token *t, const char *text,
         return TOKEN_ARGS;
     if (is_word(t, "id"))
         return TOKEN_ID;
+    if (is_word(t, "step.state"))
+        return TOKEN_STATE;
+    if (is_word(t, "step.signal"))
+        return TOKEN_SIGNAL;
     if (begins(t, "args."))
         return index_read(t);
     if (begins(t, "vars."))

@@ -7,6 +7,8 @@
  *     {id}                 the task's; but ${id} is text, for shells
  *     {parents.ID.result}  of a task this one depends on
  *     {parents.ID.status}
+ *     {step.state}         null if there is none
+ *     {step.signal}
  *
  * Other braces are text, as in {print $1}. Two braces make text of what would
  * be a placeholder: {{args.0}}. */
@@ -25,6 +27,8 @@ enum token_kind {
     TOKEN_ID,
     TOKEN_RESULT,
     TOKEN_STATUS,
+    TOKEN_STATE,
+    TOKEN_SIGNAL,
     TOKEN_BAD
 };
 

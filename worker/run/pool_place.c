@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/wait.h>
 
+#include "again.h"
 #include "collection.h"
 #include "err.h"
 #include "pools.h"
@@ -448,12 +449,27 @@ static void place_on_failed(struct place *p, const json_t *frame,
     place_take_back(p);
 }
 
+static void place_on_save(struct place *p, const json_t *frame,
+                          const char *json)
+{
+    (void)frame;
+    pool_run_on_save(p->run, json);
+}
+
+static void place_on_again(struct place *p, const json_t *frame,
+                           const char *json)
+{
+    pool_run_on_again(p->run, frame, json);
+    place_take_back(p);
+}
+
 static const struct heard {
     const char *type;
     int of_run; /* it must name the run that the process has */
     void (*hear)(struct place *p, const json_t *frame, const char *json);
 } heards[] = {
-    {"done", 1, place_on_done},         {"failed", 1, place_on_failed},
+    {"done", 1, place_on_done},         {"again", 1, place_on_again},
+    {"save", 1, place_on_save},         {"failed", 1, place_on_failed},
     {"progress", 1, place_on_progress}, {"output", 1, place_on_output},
     {"hello", 0, place_on_hello},       {"pong", 0, place_on_pong},
 };
@@ -481,7 +497,10 @@ void place_on_frame(struct resident *r, const char *type, struct json_t *frame,
     }
     if (h->of_run)
         p->run->is_heard = 1;
-    if (m != NULL)
+    if ((h->hear == place_on_again || h->hear == place_on_save) &&
+        p->run->run->collection != NULL)
+        resident_break(r, AGAIN_COLLECTS);
+    else if (m != NULL)
         pool_run_on_member(p->run, m, type, frame, json);
     else
         h->hear(p, frame, json);

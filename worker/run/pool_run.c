@@ -9,12 +9,14 @@
 #include <string.h>
 #include <sys/wait.h>
 
+#include "again.h"
 #include "collection.h"
 #include "ending.h"
 #include "err.h"
 #include "pools.h"
 #include "reap.h"
 #include "result.h"
+#include "task/step_value.h"
 #include "text/utf8.h"
 
 #define STDERR_SHOWN 2000 /* reported with a failed run */
@@ -144,7 +146,8 @@ static int run_write(const struct pool_run *e, struct buf *frame)
         return -1;
     int rc = run->collection != NULL ? members_write(frame, run->collection)
                                      : buf_add(frame, run->json, run->json_len);
-    return rc < 0 || buf_add_str(frame, "}") < 0 ? -1 : frame_end(frame);
+    const char *end = run->collection != NULL ? "}" : ",\"steps\":true}";
+    return rc < 0 || buf_add_str(frame, end) < 0 ? -1 : frame_end(frame);
 }
 
 static void cancel_send(struct pool_run *e, const char *name,
@@ -260,6 +263,29 @@ void pool_run_on_member(struct pool_run *e, struct member *m, const char *type,
     member_answer(m, &r);
 }
 
+void pool_run_on_save(struct pool_run *e, const char *json)
+{
+    const struct executor_options *o = &e->pool->pools->o;
+    struct stint_err why = {0};
+    size_t len;
+    const char *state = frame_value(json, "state", &len);
+    if (state == NULL)
+        resident_break(&e->place->resident, "a save without a state");
+    else if (step_value_check(STEP_STATE, state, len, &why) < 0)
+        resident_break(&e->place->resident, why.text);
+    else
+        o->on_save(e->run, state, len, o->arg);
+}
+
+void pool_run_saved(struct pool_run *e, int64_t n)
+{
+    struct buf *frame = &e->pool->pools->frame;
+    check(frame_write(frame, json_pack("{s:s, s:s, s:I}", "type", "saved",
+                                       "run", e->name, "n", (json_int_t)n)) ==
+          0);
+    resident_send(&e->place->resident, frame);
+}
+
 int pool_run_news(struct pool_run *e, struct run_news *news)
 {
     struct resident *r = e->place != NULL ? &e->place->resident : NULL;
@@ -308,6 +334,19 @@ static void pool_run_deliver(struct pool_run *e, struct resident *r,
 void pool_run_on_done(struct pool_run *e, const char *json)
 {
     struct run_result result = result_of_done(json, e->error);
+    resident_drain(&e->place->resident);
+    pool_run_deliver(e, &e->place->resident, &result);
+}
+
+void pool_run_on_again(struct pool_run *e, const struct json_t *frame,
+                       const char *json)
+{
+    struct run_result result = {.outcome = RUN_CONTINUED};
+    struct stint_err why = {0};
+    if (again_of_frame(&result.again, frame, json, &why) < 0) {
+        snprintf(e->error, sizeof(e->error), "%s", why.text);
+        result.outcome = RUN_FAILED;
+    }
     resident_drain(&e->place->resident);
     pool_run_deliver(e, &e->place->resident, &result);
 }

@@ -118,6 +118,12 @@ static int pools_news(struct executor *e, struct run *run,
     return run->slot != NULL ? pool_run_news(run->slot, news) : 0;
 }
 
+static void pools_saved(struct executor *e, struct run *run, int64_t n)
+{
+    (void)e;
+    pool_run_saved(run->slot, n);
+}
+
 static void pools_free(struct pools *ps)
 {
     for (int i = 0; i < ps->n_pools; i++) {
@@ -271,9 +277,9 @@ static int pools_init(struct pools *ps, struct stint_err *err)
 struct executor *children_executor_new(const struct executor_options *o,
                                        struct stint_err *err)
 {
-    static const struct executor_ops ops = {"children",  pools_start,
-                                            pools_stop,  pools_tick,
-                                            pools_close, pools_news};
+    static const struct executor_ops ops = {"children", pools_start, pools_stop,
+                                            pools_tick, pools_close, pools_news,
+                                            pools_saved};
     struct pools *ps = calloc(1, sizeof(*ps));
     if (ps == NULL) {
         err_set(err, STINT_NOMEM, "out of memory");

@@ -126,9 +126,14 @@ void pool_run_on_output(struct pool_run *e, const struct json_t *frame);
 /* For any frame about one task of a call. */
 void pool_run_on_member(struct pool_run *e, struct member *m, const char *type,
                         const struct json_t *frame, const char *json);
+void pool_run_on_save(struct pool_run *e, const char *json);
+/* Tells its process that Redis has its n-th state. */
+void pool_run_saved(struct pool_run *e, int64_t n);
 /* Its answer; json is the text of the frame. Call on_done. */
 void pool_run_on_done(struct pool_run *e, const char *json);
 void pool_run_on_failed(struct pool_run *e, const struct json_t *frame);
+void pool_run_on_again(struct pool_run *e, const struct json_t *frame,
+                       const char *json);
 /* Its process is gone, or did not start. Calls on_done. */
 void pool_run_lose(struct pool_run *e, struct resident *r, const char *prefix);
 /* Ends a run without a process; on_done comes from the loop. RUN_FAILED: its

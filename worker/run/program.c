@@ -35,6 +35,7 @@
 #include "environment.h"
 #include "err.h"
 #include "executor.h"
+#include "program_steps.h"
 #include "reap.h"
 #include "string_list.h"
 #include "template.h"
@@ -69,6 +70,8 @@ struct slot {
                        -1: that does not matter */
     int has_read;   /* it was */
     struct capture capture;
+    int has_steps;
+    struct program_steps steps;
     char run_entry[STINT_ID_LEN + 40]; /* STINT_RUN_ID=… */
     char error[ERROR_BYTES_MAX + 1];
 };
@@ -181,6 +184,8 @@ static int pipe_read(struct slot *s, int which)
     }
     if (which == PIPE_RESULT && s->run->collection)
         answers_read(s, data, (size_t)n);
+    else if (which == PIPE_RESULT && s->has_steps)
+        program_steps_add(&s->steps, data, (size_t)n, s->run, &s->programs->o);
     else
         capture_add(&s->capture, which, data, (size_t)n);
     return 1;
@@ -291,6 +296,12 @@ static void outcome_find(struct slot *s, struct run_result *r)
         snprintf(s->error, sizeof(s->error), "%s", REAP_UNKNOWN);
     else
         capture_judge(&s->capture, s->status, r, s->error);
+    if (s->has_steps && s->ending == RUN_COMPLETED && s->status != -1)
+        program_steps_judge(&s->steps, s->status, r, s->error);
+    if (r->outcome == RUN_CONTINUED && s->has_read)
+        blind_tell(s, r);
+    if (r->outcome == RUN_CONTINUED)
+        return;
     if (s->kid.was_oom && r->outcome != RUN_COMPLETED)
         oom_tell(s);
     if (r->outcome == RUN_COMPLETED && s->status == -1)
@@ -308,6 +319,7 @@ static void slot_free(struct slot *s)
     for (int i = 0; i < N_PIPES; i++)
         pipe_close(&s->pipes[i]);
     capture_close(&s->capture);
+    program_steps_close(&s->steps);
     free(s);
 }
 
@@ -346,6 +358,9 @@ static void slot_on_exit(struct kid *kid)
     stdin_judge(s);
     if (s->run->collection)
         answers_read(s, "\n", 1); /* the last line needs none */
+    if (s->steps.rest.len > 0)
+        capture_add(&s->capture, PIPE_RESULT, s->steps.rest.data,
+                    s->steps.rest.len);
     capture_end(&s->capture);
 }
 
@@ -372,6 +387,8 @@ static struct slot *slot_new(struct programs *p, struct run *run)
         at->fd = -1;
     }
     capture_init(&s->capture);
+    s->has_steps = ((const struct program *)run->how)->has_steps;
+    program_steps_init(&s->steps);
     snprintf(s->run_entry, sizeof(s->run_entry), "STINT_RUN_ID=%s@%" PRIu64,
              run->id, run->fence);
     return s;
@@ -587,9 +604,9 @@ static int programs_init(struct programs *p, struct stint_err *err)
 struct executor *program_executor_new(const struct executor_options *o,
                                       struct stint_err *err)
 {
-    static const struct executor_ops ops = {"program",      programs_start,
-                                            programs_stop,  programs_tick,
-                                            programs_close, programs_news};
+    static const struct executor_ops ops = {
+        "program",      programs_start, programs_stop, programs_tick,
+        programs_close, programs_news,  NULL};
     struct programs *p = calloc(1, sizeof(*p));
 
     if (!p) {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Has one run at a time. During a run, the socket is read only when the handler
- * asks whether it is cancelled, once a millisecond at most. */
+ * saves, or asks whether it is cancelled: once a millisecond at most. */
 #include "serve.h"
 #include "executor.h"
 
@@ -26,6 +26,7 @@ struct server {
     struct buf out;
     const char *run; /* the run's id in frames; NULL: there is none */
     int cancelled;
+    int64_t n_saved; /* states of the run that Redis has */
     int64_t looked_ms;
     int at_end; /* no run will come */
 };
@@ -105,6 +106,9 @@ static void frame_heed(struct server *s, const json_t *frame)
                                 json_object_get(frame, "n")));
     else if (strcmp(type, "cancel") == 0 && s->run != NULL)
         cancel_heed(s, word_of(frame, "run"));
+    else if (strcmp(type, "saved") == 0 && s->run != NULL &&
+             strcmp(word_of(frame, "run"), s->run) == 0)
+        s->n_saved = json_integer_value(json_object_get(frame, "n"));
 }
 
 /* Obeys the frames that were read, up to the next run. Returns that; decref it.
@@ -130,6 +134,16 @@ static json_t *frames_heed(struct server *s)
 
 /* ---- For the handler ----------------------------------------------------- */
 
+static void run_listen(struct server *s, int flags)
+{
+    socket_read(s, flags);
+    json_t *run = frames_heed(s);
+    if (run != NULL) { /* a second run: no worker sends one */
+        json_decref(run);
+        s->at_end = s->cancelled = 1;
+    }
+}
+
 static int serve_is_cancelled(struct stint_run *pub)
 {
     struct server *s = (struct server *)pub;
@@ -137,12 +151,7 @@ static int serve_is_cancelled(struct stint_run *pub)
     if (s->cancelled || now_ms == s->looked_ms)
         return s->cancelled;
     s->looked_ms = now_ms;
-    socket_read(s, MSG_DONTWAIT);
-    json_t *run = frames_heed(s);
-    if (run != NULL) { /* a second run: no worker sends one */
-        json_decref(run);
-        s->at_end = s->cancelled = 1;
-    }
+    run_listen(s, MSG_DONTWAIT);
     return s->cancelled;
 }
 
@@ -166,8 +175,27 @@ static void serve_log(struct stint_run *pub, const char *text, size_t len)
     fflush(stdout);
 }
 
-static const struct stint_run_ops serve_ops = {serve_is_cancelled,
-                                               serve_progress, serve_log, NULL};
+/* A state is checked: if it cannot be parsed now, there is no memory. */
+static json_t *state_json(const char *state)
+{
+    json_t *v = state != NULL ? json_loads(state, JSON_DECODE_ANY, NULL) : NULL;
+    if (state != NULL && v == NULL)
+        memory_end();
+    return v;
+}
+
+static int serve_save(struct stint_run *pub, const char *state)
+{
+    struct server *s = (struct server *)pub;
+    frame_send(s, json_pack("{s:s, s:s, s:o}", "type", "save", "run", s->run,
+                            "state", state_json(state)));
+    while (s->n_saved < pub->n_saves && !s->cancelled)
+        run_listen(s, 0);
+    return s->n_saved < pub->n_saves ? -1 : 0;
+}
+
+static const struct stint_run_ops serve_ops = {
+    serve_is_cancelled, serve_progress, serve_log, NULL, serve_save};
 
 /* ---- A run --------------------------------------------------------------- */
 
@@ -208,11 +236,21 @@ static void done_send(struct server *s, const char *run,
                             "result", result));
 }
 
+static void again_send(struct server *s, const struct run_again *again)
+{
+    frame_send(
+        s, json_pack("{s:s, s:s, s:f, s:b, s:o*}", "type", "again", "run",
+                     s->run, "after", (double)again->after_ms / 1000, "signal",
+                     again->for_signal, "state", state_json(again->state)));
+}
+
 static void answer_send(struct server *s, const char *run,
                         const struct run_result *r)
 {
     if (r->outcome == RUN_COMPLETED)
         done_send(s, run, r);
+    else if (r->outcome == RUN_CONTINUED)
+        again_send(s, &r->again);
     else
         frame_send(s,
                    json_pack("{s:s, s:s, s:s, s:o*}", "type", "failed", "run",
@@ -290,6 +328,7 @@ static void serve_run(struct server *s, const json_t *frame)
     struct run_result r = {0};
     s->run = word_of(frame, "run");
     s->cancelled = 0;
+    s->n_saved = 0;
     run_show(&s->pub, frame);
     members_show(s, json_object_get(frame, "runs"));
     const struct function *f = s->find(s->pub.function, s->find_arg);

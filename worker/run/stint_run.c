@@ -9,7 +9,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "again.h"
 #include "result.h"
+#include "task/step_value.h"
 #include "task/task.h"
 #include "text/buf.h"
 #include "text/json_text.h"
@@ -249,6 +251,76 @@ void stint_run_answer(stint_run *r, int status)
     r->on_answer(r, &result);
 }
 
+/* ---- Steps --------------------------------------------------------------- */
+
+static const char *step_text(stint_run *r, const char *key, char **text)
+{
+    const json_t *value = json_object_get(run_part(r, "step"), key);
+    if (value != NULL && *text == NULL)
+        *text = json_write(value, JSON_COMPACT | JSON_ENCODE_ANY);
+    if (value != NULL && *text == NULL)
+        refuse(r, "out of memory");
+    return *text;
+}
+
+const char *stint_run_state(const stint_run *r)
+{
+    stint_run *own = (stint_run *)r;
+    return r != NULL ? step_text(own, "state", &own->state) : NULL;
+}
+
+const char *stint_run_signal_data(const stint_run *r)
+{
+    stint_run *own = (stint_run *)r;
+    return r != NULL ? step_text(own, "signal", &own->signal) : NULL;
+}
+
+static int is_collected(const stint_run *r)
+{
+    return r->members != NULL || r->on_answer != NULL;
+}
+
+int stint_run_save(stint_run *r, const char *state)
+{
+    struct stint_err why = {0};
+    if (r == NULL)
+        return -1;
+    if (is_collected(r))
+        return refuse(r, AGAIN_COLLECTS);
+    if (state == NULL)
+        state = "";
+    if (step_value_check(STEP_STATE, state, strlen(state), &why) < 0)
+        return refuse(r, "%s", why.text);
+    r->n_saves++;
+    return r->ops->save(r, state);
+}
+
+int stint_run_again(stint_run *r, double after_s, const char *state)
+{
+    struct stint_err why = {0};
+    if (r == NULL)
+        return -1;
+    if (is_collected(r))
+        return refuse(r, AGAIN_COLLECTS);
+    if (again_fill(&r->again, after_s, state, state != NULL ? strlen(state) : 0,
+                   &why) < 0)
+        return refuse(r, "%s", why.text);
+    free(r->next_state);
+    r->again.state = r->next_state = state != NULL ? strdup(state) : NULL;
+    if (state != NULL && r->next_state == NULL)
+        return refuse(r, "out of memory");
+    r->goes_on = 1;
+    return 0;
+}
+
+int stint_run_await_signal(stint_run *r, double deadline_s, const char *state)
+{
+    if (stint_run_again(r, deadline_s, state) < 0)
+        return -1;
+    r->again.for_signal = 1;
+    return 0;
+}
+
 /* ---- For executors ------------------------------------------------------- */
 
 int64_t stint_run_mono_ms(struct stint_run *r)
@@ -277,6 +349,11 @@ void stint_run_clear(struct stint_run *r)
     json_decref(r->task);
     free(r->args);
     free(r->vars);
+    free(r->state);
+    free(r->signal);
+    free(r->next_state);
+    r->state = r->signal = r->next_state = NULL;
+    r->n_saves = r->goes_on = 0;
     free(r->result);
     r->error[0] = '\0';
     r->id = r->function = r->json = NULL;
@@ -305,7 +382,10 @@ void stint_run_judge(struct stint_run *r, int status, struct run_result *result)
         snprintf(r->error, sizeof(r->error), "returned %d", status);
     result->result = r->refused[0] != '\0' ? NULL : r->result;
     result->result_len = result->result != NULL ? r->result_len : 0;
-    if (result->outcome == RUN_COMPLETED)
+    if (result->outcome == RUN_COMPLETED && r->goes_on)
+        *result =
+            (struct run_result){.outcome = RUN_CONTINUED, .again = r->again};
+    if (result->outcome != RUN_FAILED)
         return;
     result->error = r->error;
     result->retry = r->retry;

@@ -21,6 +21,9 @@ struct stint_run_ops {
     void (*log)(struct stint_run *r, const char *text, size_t len);
     /* Our clock, for end_mono_ms; NULL: clock_mono_ms. */
     int64_t (*mono_ms)(struct stint_run *r);
+    /* Gives the worker a checked state, the n_saves-th. Returns 0 when Redis has
+     * it, -1 when the run is cancelled. */
+    int (*save)(struct stint_run *r, const char *state);
 };
 
 struct stint_run {
@@ -39,6 +42,10 @@ struct stint_run {
     char refused[64]; /* why it fails whatever it returns; "": it does not */
     enum retry_advice retry;
     int64_t retry_ms;
+    int64_t n_saves;
+    int goes_on; /* as `again` says */
+    struct run_again again;
+    char *next_state; /* again.state; owned, or NULL */
     char error[ERROR_BYTES_MAX + 1];
     int is_answered, status; /* by stint_run_answer */
     /* Of a call for many tasks: their runs, borrowed. Else NULL. */
@@ -50,6 +57,7 @@ struct stint_run {
     /* Made when the handler asks: */
     json_t *task;
     char *args, *vars;
+    char *state, *signal;
 };
 
 /* Calls the handler, and returns the status of the run. If that is 0, answers for

@@ -133,6 +133,16 @@ static int parent_add(struct buf *b, const struct token *t,
     return value_add(b, parent && !value ? json_null() : value, t, err);
 }
 
+static int step_add(struct buf *b, const struct token *t, const struct run *run,
+                    struct stint_err *err)
+{
+    const json_t *value =
+        json_object_get(json_object_get(run->task, "step"),
+                        t->kind == TOKEN_STATE ? "state" : "signal");
+
+    return value_add(b, value ? value : json_null(), t, err);
+}
+
 static int args_add(struct buf *b, const struct token *t, const json_t *args,
                     struct stint_err *err)
 {
@@ -159,6 +169,8 @@ static int token_add(struct buf *b, const struct token *t,
     case TOKEN_ID: return buf_add_str(b, run->id) < 0 ? nomem(err) : 0;
     case TOKEN_RESULT:
     case TOKEN_STATUS: return parent_add(b, t, run, err);
+    case TOKEN_STATE:
+    case TOKEN_SIGNAL: return step_add(b, t, run, err);
     case TOKEN_ARGS: return args_add(b, t, args, err);
     case TOKEN_END:
     case TOKEN_BAD: break;

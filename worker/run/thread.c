@@ -56,6 +56,8 @@ struct slot {
     atomic_int spoke;    /* there is progress that the loop has not seen */
     int status;          /* what it returned */
     struct notes notes;  /* under notes_lock */
+    char *state;         /* the same: for the loop to save; owned, or NULL */
+    int64_t n_saved;     /* the same: states that Redis has */
 };
 
 struct thread_pool {
@@ -70,6 +72,8 @@ struct thread_pool {
     pthread_t *threads;
     pthread_mutex_t notes_lock; /* for the notes of all runs, which are rare */
     atomic_int spoken;          /* some run has spoken */
+    atomic_int saving;          /* some run has a state */
+    pthread_cond_t saved; /* with notes_lock: n_saved or cancelled is new */
 
     pthread_mutex_t lock; /* for all below */
     pthread_cond_t more;
@@ -131,8 +135,27 @@ static void run_log(struct stint_run *pub, const char *text, size_t len)
     pthread_mutex_unlock(&r->pool->notes_lock);
 }
 
+static int run_save(struct stint_run *pub, const char *state)
+{
+    struct slot *r = (struct slot *)pub;
+    struct thread_pool *p = r->pool;
+    char *copy = strdup(state);
+
+    check(copy); /* a worker out of memory dies; its lease ends */
+    pthread_mutex_lock(&p->notes_lock);
+    free(r->state);
+    r->state = copy;
+    if (atomic_exchange(&p->saving, 1) == 0)
+        pool_wake(p);
+    while (r->n_saved < pub->n_saves && !atomic_load(&r->cancelled))
+        pthread_cond_wait(&p->saved, &p->notes_lock);
+    int rc = r->n_saved < pub->n_saves ? -1 : 0;
+    pthread_mutex_unlock(&p->notes_lock);
+    return rc;
+}
+
 static const struct stint_run_ops run_ops = {run_is_cancelled, run_progress,
-                                             run_log, NULL};
+                                             run_log, NULL, run_save};
 
 /* ---- The threads --------------------------------------------------------- */
 
@@ -277,6 +300,9 @@ static void run_cancel(struct thread_pool *p, struct slot *r,
     if (r->give_up_ms < p->next_ms)
         p->next_ms = r->give_up_ms;
     atomic_store(&r->cancelled, 1);
+    pthread_mutex_lock(&p->notes_lock);
+    pthread_cond_broadcast(&p->saved);
+    pthread_mutex_unlock(&p->notes_lock);
     waiting_end_early(p, r);
 }
 
@@ -379,6 +405,31 @@ static int pool_news(struct executor *e, struct run *run, struct run_news *news)
     return is_new;
 }
 
+static void pool_saved(struct executor *e, struct run *run, int64_t n)
+{
+    struct thread_pool *p = (struct thread_pool *)e;
+    struct slot *r = run->slot;
+
+    pthread_mutex_lock(&p->notes_lock);
+    r->n_saved = n;
+    pthread_cond_broadcast(&p->saved);
+    pthread_mutex_unlock(&p->notes_lock);
+}
+
+static void states_deliver(struct thread_pool *p)
+{
+    if (atomic_exchange(&p->saving, 0) == 0)
+        return;
+    pthread_mutex_lock(&p->notes_lock);
+    for (struct slot *r = p->all; r; r = r->down) {
+        if (r->state && !r->given_up)
+            p->o.on_save(r->run, r->state, strlen(r->state), p->o.arg);
+        free(r->state);
+        r->state = NULL;
+    }
+    pthread_mutex_unlock(&p->notes_lock);
+}
+
 static void run_unlink(struct thread_pool *p, struct slot *r)
 {
     if (r->up)
@@ -398,6 +449,7 @@ static void slot_free_up(struct thread_pool *p, struct slot *r)
     }
     r->ending = RUN_COMPLETED;
     r->given_up = 0;
+    r->n_saved = 0;
     r->status = 0;
     atomic_store_explicit(&r->cancelled, 0, memory_order_relaxed);
     atomic_store_explicit(&r->returned, 0, memory_order_relaxed);
@@ -449,6 +501,7 @@ static void back_deliver(struct thread_pool *p)
     p->back = NULL;
     p->back_end = &p->back;
     pthread_mutex_unlock(&p->lock);
+    states_deliver(p); /* now it finds the last ones of these runs */
     for (; r; r = next) {
         next = r->next;
         run_deliver(p, r);
@@ -475,6 +528,7 @@ static void pool_free(struct thread_pool *p)
     if (p->fd >= 0)
         close(p->fd);
     pthread_cond_destroy(&p->more);
+    pthread_cond_destroy(&p->saved);
     pthread_mutex_destroy(&p->lock);
     pthread_mutex_destroy(&p->notes_lock);
     free(p->threads);
@@ -548,7 +602,8 @@ struct executor *thread_executor_new(const struct executor_options *o,
                                      struct stint_err *err)
 {
     static const struct executor_ops ops = {"thread",  pool_start, pool_stop,
-                                            pool_tick, pool_close, pool_news};
+                                            pool_tick, pool_close, pool_news,
+                                            pool_saved};
     struct thread_pool *p = calloc(1, sizeof(*p));
     int rc = 0;
 
@@ -569,6 +624,7 @@ struct executor *thread_executor_new(const struct executor_options *o,
     pthread_mutex_init(&p->lock, NULL);
     pthread_mutex_init(&p->notes_lock, NULL);
     pthread_cond_init(&p->more, NULL);
+    pthread_cond_init(&p->saved, NULL);
     p->fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     if (p->fd < 0)
         rc = err_errno(err, "eventfd");

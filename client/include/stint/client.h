@@ -306,6 +306,7 @@ struct stint_status {
     const char *on_failure; /* "next" or "end" */
     const char *locked; /* why something cannot be decrypted: args and vars are
                            "null" then, texts of runs NULL. NULL: all is there */
+    const char *state;  /* with STINT_WITH_OUTPUT: as saved, JSON; NULL: none */
 };
 
 enum { STINT_WITH_OUTPUT = 1, STINT_WITH_RUNS = 2 };
@@ -447,6 +448,16 @@ STINT_API STINT_CHECKED int stint_set_priority(stint *s, const char *group,
 STINT_API STINT_CHECKED int stint_run_now(stint *s, const char *group,
                                           const char *id,
                                           struct stint_err *err);
+/* Wakes a task that waits for a signal. Any other task keeps the signal for
+ * its next wait. data: JSON of up to 64 KiB; for NULL and null the run gets
+ * true. key: 1 to 128 bytes, or NULL; a signal with the key of one of the
+ * task's last 200 does nothing. Returns what happened, or -1. Errors: INVALID,
+ * TOO_BIG; STATE also for a broadcast, and if it keeps 100 signals. */
+enum { STINT_SIGNAL_WOKEN, STINT_SIGNAL_KEPT, STINT_SIGNAL_AGAIN };
+STINT_API STINT_CHECKED int stint_signal_task(stint *s, const char *group,
+                                              const char *id, const char *data,
+                                              const char *key,
+                                              struct stint_err *err);
 /* Removes a task that is QUEUED or has ended, with its runs; its id is free
  * again. What depends on a QUEUED one fails. */
 STINT_API STINT_CHECKED int stint_delete_task(stint *s, const char *group,

@@ -80,6 +80,23 @@ STINT_API stint_run *stint_run_at(stint_run *call, size_t i);
  * out later. Runs without an answer end by what the handler returns. */
 STINT_API void stint_run_answer(stint_run *r, int status);
 
+/* Steps. The state that an earlier run left, and the data of the signal that
+ * began this step: JSON text; NULL: none. */
+STINT_API const char *stint_run_state(const stint_run *r);
+STINT_API const char *stint_run_signal_data(const stint_run *r);
+/* Saves a state for later runs, and waits until Redis has it. -1: it is not
+ * JSON or over 256 KiB, and the run fails; or the run is cancelled, and the
+ * worker saves the state only if the task is still its own. */
+STINT_API int stint_run_save(stint_run *r, const char *state);
+/* If the handler returns 0, the run is CONTINUED: the task runs again after so
+ * many seconds, with this state (copied; NULL: it stays). -1: an argument is
+ * wrong, and the run fails. */
+STINT_API int stint_run_again(stint_run *r, double after_s, const char *state);
+/* The same, but a signal (stint_signal_task) ends the wait sooner. */
+#define STINT_NO_DEADLINE 315576000 /* ten years, the longest wait */
+STINT_API int stint_run_await_signal(stint_run *r, double deadline_s,
+                                     const char *state);
+
 /* Returns 0: COMPLETED; anything else: FAILED. With STINT_THREAD it is called
  * on a pool thread, many at once, and must not fork without exec; with
  * STINT_PROCESS on the only thread of its process. */

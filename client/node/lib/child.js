@@ -75,7 +75,8 @@ class Child {
 
     #send(frame) {
         if (!this.#isLeaving)
-            this.#socket.write(frameBytes(JSON.stringify(frame)));
+            this.#socket.write(frameBytes(
+                typeof frame === 'string' ? frame : JSON.stringify(frame)));
     }
 
     #leave(status) {
@@ -123,6 +124,10 @@ class Child {
                 if (run.runId === frame.run)
                     Run.cancel(run, String(frame.reason));
             break;
+        case 'saved':
+            if (this.#run?.runId === frame.run)
+                Run.saved(this.#run, frame.n, true);
+            break;
         case 'ping':
             this.#send({type: 'pong', n: frame.n});
             break;
@@ -141,7 +146,8 @@ class Child {
             !Array.isArray(frame.task.args ?? []))
             throw new Error('a run without its task');
         const run = new Run(
-            frame, (one, more) => this.#send({...more, run: one.runId}),
+            frame, (one, more) => this.#send(
+                typeof more === 'string' ? more : {...more, run: one.runId}),
             (one, value) => this.#answer(one, value));
         this.#early = null;
         this.#run = run;
@@ -153,6 +159,7 @@ class Child {
         let frame;
         try {
             frame = doneFrame(await invoke(run));
+            frame = Run.againFrame(run) ?? frame;
         } catch (err) {
             frame = JSON.stringify(failureFrame(err));
         }

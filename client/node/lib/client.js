@@ -19,6 +19,7 @@ import {partName} from './parts.js';
 import {keysLoad, sealReady} from './seal.js';
 import {hasEnded, isThere, partIds, partRun, stateRead, statusFull,
         statusMake} from './status.js';
+import {signalEncode} from './step_value.js';
 import {cronStart, taskMake, taskSeal} from './task.js';
 import {timeWrite} from './time.js';
 
@@ -247,7 +248,7 @@ export class Client {
             ids = ids.slice(told);
         }
         reply[5] = await this.#lines(part, id, reply[5], options.runs);
-        return statusFull(id, part, st, reply.slice(1, 6),
+        return statusFull(id, part, st, reply.slice(1),
                           parts.filter((run) => run !== null), options,
                           replyMs(reply));
     }
@@ -473,6 +474,14 @@ export class Client {
                                   [options.reset ? '1' : '0',
                                    String(randomBytes(6).readUIntBE(0, 6))],
                                   ['QUEUED', 'ASSIGNED', 'RUNNING']) === 'ONCE';
+    }
+
+    // Sends a signal. Returns WOKEN; KEPT for the task's next wait; or AGAIN: it
+    // has had a signal with options.key.
+    async signalTask(id, data, options = {}) {
+        const key = String(options.key ?? randomBytes(8).toString('hex'));
+        return this.#change('signal_task', id, options,
+                            [key, await signalEncode(id, data)], []);
     }
 
     async disableTask(id, options = {}) {

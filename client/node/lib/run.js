@@ -2,12 +2,13 @@
 // The run that a handler gets.
 import {Cancelled} from './errors.js';
 import {textClean} from './frames.js';
+import {stateFrame} from './step_value.js';
 
 const PROGRESS_MS = 100; // people do not read faster
 const TEXT_CHARS = 256 * 1024; // of a frame: all escaped, 1.5 MiB
 
-// send(run, frame) sends a frame about a run, answer(run, value) its end. Nothing
-// is sent once the run is over.
+// send(run, frame) sends a frame about a run, or its text; answer(run, value) its
+// end. Nothing is sent once the run is over.
 export class Run {
     #send;
     #answer;
@@ -15,6 +16,10 @@ export class Run {
     #progress = null; // to be sent when the timer fires
     #timer = null;
     #isOver = false;
+    #hasSteps;
+    #again = null; // the text of that frame
+    #saves = []; // of each that waits: its number, and what answers it
+    #nSaves = 0;
 
     constructor(frame, send, answer) {
         const task = frame.task;
@@ -27,6 +32,9 @@ export class Run {
         this.function = task.function;
         this.groupName = task.group_name;
         this.vars = task.vars ?? {};
+        this.#hasSteps = frame.steps === true;
+        this.state = task.step?.state ?? null;
+        this.signalData = task.step?.signal ?? null;
         this.parents = task.parents ?? {};
         if (typeof this.parents === 'string') // why there are no results
             Object.defineProperty(this, 'parents', {get() {
@@ -79,6 +87,36 @@ export class Run {
         }
     }
 
+    // Saves a state for later runs. The promise brings true when Redis has it,
+    // false if the run is cancelled or over.
+    save(state) {
+        this.#stepsCheck();
+        const text = stateFrame({type: 'save', run: this.runId}, state);
+        if (!this.#isOver)
+            this.#send(text);
+        if (this.#isOver || this.isCancelled)
+            return Promise.resolve(false);
+        return new Promise((answer) =>
+            this.#saves.push({n: ++this.#nSaves, answer}));
+    }
+
+    // When the handler returns, the run is CONTINUED.
+    again(options = {}) {
+        this.#stepsCheck();
+        const {after, signal, state, ...rest} = Object(options);
+        if (typeof options !== 'object' || Object.keys(rest).length > 0)
+            throw new TypeError('again: takes {after, signal, state}');
+        const frame = {type: 'again', after, signal};
+        this.#again = state === undefined ? JSON.stringify(frame)
+                                          : stateFrame(frame, state);
+    }
+
+    #stepsCheck() {
+        if (!this.#hasSteps)
+            throw new Error(
+                'steps need a newer worker, or a function without collect');
+    }
+
     #progressSend() {
         if (this.#progress !== null && !this.#isOver) {
             this.#send(this.#progress);
@@ -90,11 +128,23 @@ export class Run {
         }
     }
 
+    // For this package: the frame "again" without its run, or null.
+    static againFrame(run) {
+        return run.#again;
+    }
+
+    // For this package: answers the saves up to the n-th.
+    static saved(run, n, isSaved) {
+        while (run.#saves[0]?.n <= n)
+            run.#saves.shift().answer(isSaved);
+    }
+
     // For this package: asks the handler to end.
     static cancel(run, reason) {
         run.#abort.abort(new Cancelled(reason));
         for (const one of run.runs)
             Run.cancel(one, reason);
+        Run.saved(run, Infinity, false);
     }
 
     // For this package: sends no more frames of the run.
@@ -103,5 +153,6 @@ export class Run {
         run.#progressSend();
         run.#isOver = true;
         clearTimeout(run.#timer);
+        Run.saved(run, Infinity, false);
     }
 }

@@ -12,6 +12,7 @@ const ENDED = ['COMPLETED', 'FAILED', 'TIMEOUT', 'STOPPED', 'EXPIRED'];
 const EVIDENCE = ['exit_status', 'signal', 'max_rss_kb', 'stderr',
                   'worker_end'];
 const WORDS = {DEPENDENCY: ['fail', 'run'], FAILURE: ['end', 'next']};
+const AWAITS_SIGNAL = 2; // as in lua/prelude_steps.lua
 const CAST_MAX = 1000; // parts of a broadcast, as in lua/prelude.lua
 
 export function hasEnded(status) {
@@ -126,6 +127,8 @@ function queuedReason({rules, next}, fn, nowMs) {
     if (rules.parked)
         return `no worker here knows ${fn}${
             rules.seal ? ` and has key ${rules.seal}` : ''}`;
+    if (rules.awaits === AWAITS_SIGNAL && next > nowMs)
+        return 'waits for a signal';
     return next <= nowMs ? 'waiting for a worker'
         : `due in ${(Math.floor((next - nowMs + 50) / 100) / 10).toFixed(1)} s`;
 }
@@ -197,9 +200,9 @@ export function statusMake(id, part, st, text, error, nowMs) {
     return status;
 }
 
-// All of it, out of the five elements of task_status's reply.
-export function statusFull(id, part, st, five, parts, options, nowMs) {
-    const [, text, , payload, lines] = five;
+// All of it, out of the elements of task_status's reply.
+export function statusFull(id, part, st, reply, parts, options, nowMs) {
+    const [, text, , payload, lines, state] = reply;
     const runs = runsRead(id, st, parts, lines);
     const isCast = st.status === 'RUNNING' && Boolean(st.rules.cast);
     let last = isCast ? outcomeRead('') : runs[0] ?? outcomeRead('');
@@ -221,6 +224,10 @@ export function statusFull(id, part, st, five, parts, options, nowMs) {
     if (options.output)
         Object.assign(status, {result: last.result, output: last.output,
                                error: last.error});
+    if (options.output && state !== undefined)
+        for (const [key, value] of Object.entries(objectRead(state)))
+            if (key === 'state' || key === 'locked')
+                status[key] = value;
     if (options.runs)
         status.runs = runs;
     return status;

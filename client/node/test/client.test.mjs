@@ -226,6 +226,10 @@ test(`with ${name}`, async (t) => {
     await t.test('tasks change', async () => {
         const c = new Client(conn);
         const id = await c.queueTask('f', [], {group_name: 'g'});
+        assert.equal(await c.signalTask(id, [1], {key: 'k'}), 'KEPT');
+        assert.equal(await c.signalTask(id, [2], {key: 'k'}), 'AGAIN');
+        assert.equal(await c.signalTask(id), 'KEPT');
+        await assert.rejects(c.signalTask(id, NaN), {code: 'INVALID'});
         await c.disableTask(id);
         assert.equal((await c.taskStatus(id)).reason, 'disabled');
         await c.enableTask(id);

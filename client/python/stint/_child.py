@@ -245,6 +245,7 @@ class Child:
             loop, task = self._loop, self._task
         for one in run.runs:
             one.cancel_reason = one.cancel_reason or reason
+        run._saved.put(False)
         if first and loop is not None and task is not None:
             with contextlib.suppress(RuntimeError):  # the loop has ended
                 loop.call_soon_threadsafe(task.cancel)
@@ -303,6 +304,10 @@ class Child:
             member = self._members.get(o["run"])
             if member is not None:
                 member.cancel_reason = str(o.get("reason", "stopped"))
+        elif kind == "saved":
+            run = self._run
+            if run is not None and run.run_id == o["run"]:
+                run._saved.put(True)
         elif kind == "exit":
             self._runs.put(None)
 
@@ -371,6 +376,9 @@ class Child:
                 return _done(value)
             _answer_each(run.runs or [run], value)
             return _done(None)
+        except _run.Again as e:
+            return e.frame if run._has_steps else {"type": "failed",
+                                                   "error": _run.NO_STEPS}
         except SystemExit as e:
             if os.getpid() != self._pid:
                 _flush()
@@ -389,6 +397,7 @@ class Child:
             self._run = None
             self._members, self._early = {}, None
             self._send(data)
+        run._saved.put(False)
 
     def _do(self, run: Run) -> None:
         _run.set_current(run)

@@ -18,6 +18,7 @@ from ._link import Link
 from ._parents import parents_order
 from ._script import Failed
 from ._seal import keys_load
+from ._step_value import signal_encode
 from ._task import GROUP, Task
 from ._text import part_name
 
@@ -379,6 +380,14 @@ class Client:
         return self._change(
             "requeue_task", group, id, ("QUEUED", "ASSIGNED", "RUNNING"),
             "1" if reset else "0", str(secrets.randbits(48))) == "ONCE"
+
+    def signal_task(self, id: str, data: Any = None, *, key: str | None = None,
+                    group: str | None = None) -> str:
+        """Sends a signal. Returns "WOKEN"; "KEPT" for the task's next wait; or
+        "AGAIN": it has had a signal with this key."""
+        return self._change("signal_task", group, id, (),
+                            secrets.token_hex(8) if key is None else key,
+                            signal_encode(id, data))
 
     def disable_task(self, id: str, *, group: str | None = None) -> None:
         """Holds a task back until it is enabled."""

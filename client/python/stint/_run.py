@@ -4,9 +4,12 @@ from __future__ import annotations
 
 import inspect
 import math
+import queue
+import threading
 import time
 from typing import Any, Callable, TypeVar, overload
 
+from ._step_value import state_copy
 from ._task import FUNCTION
 
 F = TypeVar("F", bound=Callable[..., Any])
@@ -38,6 +41,26 @@ class NoRetry(Exception):
 
     def __init__(self, text: str = "another try would not help") -> None:
         super().__init__(text)
+
+
+class Again(BaseException):
+    """Ends the run as CONTINUED: the task runs again `after` so many seconds,
+    with `state` (left out: it stays). With `signal` it runs when a signal
+    comes, and `after` is its deadline. `except Exception` does not catch it."""
+
+    def __init__(self, *, after: float | None = None, state: Any = ...,
+                 signal: bool = False) -> None:
+        super().__init__("the task continues later")
+        self.frame: dict[str, Any] = {"type": "again", "signal": bool(signal)}
+        if after is not None:
+            if not (after >= 0 and math.isfinite(after)):
+                raise ValueError("after must be a number of seconds >= 0")
+            self.frame["after"] = float(after)
+        if state is not ...:
+            self.frame["state"] = state_copy(state)
+
+
+NO_STEPS = "steps need a newer worker, or a function without collect"
 
 
 class Handler:
@@ -103,6 +126,14 @@ class Run:
         self.attempt: int = self.task.get("attempt", 1)
         #: Status and result of the tasks it depends on, by id.
         self.parents: dict[str, Any] = self.task.get("parents") or {}
+        #: What an earlier run left, or None.
+        self.state: Any = self.task.get("step", {}).get("state")
+        #: Of the signal that began this step; None: none came.
+        self.signal_data: Any = self.task.get("step", {}).get("signal")
+        self._has_steps = frame.get("steps") is True
+        self._saving = threading.Lock()
+        # True for each state that Redis has; False: no answer will come.
+        self._saved: queue.SimpleQueue[bool] = queue.SimpleQueue()
         #: When it times out: seconds since the epoch, by Redis's clock.
         self.deadline: float | None = None
         if isinstance(frame.get("deadline"), (int, float)):
@@ -141,6 +172,18 @@ class Run:
         if text is not None:
             frame["text"] = str(text)
         self._send(self, frame)
+
+    def save(self, state: Any) -> bool:
+        """Saves a state for later runs, and waits until Redis has it. Returns
+        False if the run is cancelled or over."""
+        if not self._has_steps:
+            raise RuntimeError(NO_STEPS)
+        with self._saving:
+            self._send(self, {"type": "save", "state": state_copy(state)})
+            if not self.is_cancelled() and self._saved.get():
+                return True
+            self._saved.put(False)  # for the next call
+            return False
 
     def log(self, text: str) -> None:
         """Adds a line to the run's output. A text with `!clear!` drops all

@@ -16,6 +16,7 @@ from ._text import time_write
 
 ENDED = ("COMPLETED", "FAILED", "TIMEOUT", "STOPPED", "EXPIRED")
 CAST_MAX = 1000  # parts of a broadcast, as in lua/prelude.lua
+_AWAITS_SIGNAL = 2  # as in lua/prelude_steps.lua
 _EVIDENCE = ("exit_status", "signal", "max_rss_kb", "stderr", "worker_end")
 _WORDS = {"DEPENDENCY": ("fail", "run"), "FAILURE": ("end", "next")}
 
@@ -133,6 +134,8 @@ def _reason(st: State, function: str, error: str | None, now_ms: int) -> str:
                 function, st.rule("seal"))
         if st.rule("parked"):
             return "no worker here knows %s" % function
+        if st.next_ms > now_ms and st.rule("awaits") == _AWAITS_SIGNAL:
+            return "waits for a signal"
         if st.next_ms > now_ms:
             return "due in %d.%d s" % divmod(
                 (st.next_ms - now_ms + 50) // 100, 10)
@@ -229,6 +232,9 @@ def status_full(id: str, part: str, reply: list[Any],
         status["progress"] = progress
     if output:
         status.update((key, last[key]) for key in ("result", "output", "error"))
+    if output and len(reply) > 6:
+        status.update(item for item in _object(reply[6]).items()
+                      if item[0] in ("state", "locked"))
     if with_runs:
         status["runs"] = runs
     return status

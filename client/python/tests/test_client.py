@@ -606,6 +606,22 @@ class Faults(WithServer):
         c = stint.Client(Repeats())
         self.assertEqual(len(c.queue_task("f")), 26)
 
+    def test_a_repeated_signal_counts_once(self):
+        class Repeats:
+            def execute_command(_, *args):
+                self.server.redis.execute_command(*args)
+                return self.server.redis.execute_command(*args)
+
+        self.client.queue_task("f", id="a")
+        self.assertEqual(stint.Client(Repeats()).signal_task("a"), "AGAIN")
+        self.assertEqual(self.client.signal_task("a", [1], key="k"), "KEPT")
+        self.assertEqual(self.client.signal_task("a", [2], key="k"), "AGAIN")
+        self.assertEqual([self.server.redis.hstrlen("{stint:main}:step:a", n)
+                          for n in "123"],
+                         [len('{"signal":true}'), len('{"signal":[1]}'), 0])
+        with self.assertRaisesRegex(stint.Error, "larger than 65536"):
+            self.client.signal_task("a", "x" * 65535)
+
     def test_lost_replies_of_changes(self):
         for verb, args in (("stop_task", ()), ("requeue_task", ()),
                            ("disable_task", ()), ("enable_task", ()),

@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: MIT */
+/* stint signal: wakes a task that waits for a signal. */
+#include "cli.h"
+
+const char cmd_signal_usage[] =
+    "usage: stint signal ID [options]\n\n"
+    "  --data JSON       what its next run gets (true)\n"
+    "  --key KEY         a second signal with this key does nothing\n"
+    "  --group-name G    the group of the task (looked up in all)\n\n"
+    "Prints WOKEN if the task waited for a signal, KEPT if it keeps this one\n"
+    "for its next wait, AGAIN if it has had this one. Exit status 1 if the\n"
+    "task has ended or is not there.\n";
+
+static int signal_send(const struct common *common, const char *group,
+                       const char *data, const char *key)
+{
+    int status = EXIT_DONE;
+    const char *id = common->words.at[0];
+    stint *s = common_open(common, &status);
+    if (!s)
+        return status;
+    struct stint_err err = {0};
+    int what = stint_signal_task(s, group, id, data, key, &err);
+    stint_close(s);
+    if (err.code == STINT_NOT_FOUND || err.code == STINT_STATE) {
+        message("%s: %s", id,
+                err.code == STINT_STATE ? err.text : "no such task");
+        return EXIT_FAILED;
+    }
+    if (what < 0)
+        return error_print(&err);
+    if (common->json)
+        json_print(signal_json(id, what));
+    else
+        printf("%s %s\n", id, signal_word(what));
+    return EXIT_DONE;
+}
+
+int cmd_signal_run(const struct command *c, int argc, char **argv)
+{
+    struct common common = {0};
+    const char *group = NULL, *data = NULL, *key = NULL;
+    const struct option_row rows[] = {
+        {"data", OPTION_TEXT, &data},
+        {"key", OPTION_TEXT, &key},
+        {"group-name", OPTION_TEXT, &group},
+    };
+    int status =
+        options_parse(c, rows, sizeof rows / sizeof *rows, &common, argc, argv);
+    if (status < 0 && common.words.n != 1)
+        status = usage_fail(c, "signal needs one ID");
+    if (status < 0)
+        status = signal_send(&common, group, data, key);
+    words_free(&common.words);
+    return status;
+}

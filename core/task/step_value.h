@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: MIT */
+/* The state of a task and the data of a signal: JSON for users, opaque bytes
+ * for Lua. Redis has {"state": V} or {"signal": V}, encrypted like what a run
+ * leaves. */
+#ifndef STINT_CORE_STEP_VALUE_H
+#define STINT_CORE_STEP_VALUE_H
+
+#include <jansson.h>
+#include <stddef.h>
+#include <stint/base.h>
+
+#include "keyring.h"
+
+enum step_value { STEP_STATE, STEP_SIGNAL };
+
+/* Checks JSON text of a user. Errors: INVALID, TOO_BIG, NOMEM. */
+int step_value_check(enum step_value kind, const char *json, size_t len,
+                     struct stint_err *err);
+/* Returns the text for Redis of a checked value; free it. NULL: out of
+ * memory. */
+char *step_value_encode(const struct keyring *k, enum step_value kind,
+                        const char *id, const char *json, size_t len);
+/* Adds the member that such a text has to an object. k NULL: the keys of
+ * STINT_KEY_FILE. Errors: INVALID, NOMEM. */
+int step_value_decode(const struct keyring *k, enum step_value kind,
+                      const char *text, json_t *to, struct stint_err *err);
+
+#endif

@@ -1,0 +1,49 @@
+-- signal_task: QUEUED and waiting for a signal -> due now. Any other task that has not
+-- ended keeps the signal for its next wait.
+-- FLAGS:
+-- ARGV[3] id  ARGV[4] a key: a call with that of one of the task's last 200 signals
+-- changes nothing, even if the task has ended since
+-- ARGV[5] {"signal": DATA}, perhaps encrypted
+-- Returns now_us, then WOKEN, KEPT or AGAIN. Refuses: NOTFOUND, INVALID, STATE (it has
+-- ended, is a broadcast, or keeps too many signals)
+local KEYS_KEPT, DIGITS = 200, 16
+local base, id, data = KEYS[1], ARGV[3], ARGV[5]
+local now, now_us = enter(ARGV, base)
+if #ARGV[4] == 0 or #ARGV[4] > 128 then
+    return redis.error_reply('INVALID key: must be 1 to 128 bytes')
+elseif #data == 0 or #data > PAYLOAD_MAX / 8 then
+    return redis.error_reply('INVALID data: is empty or too large')
+end
+local r, task = look_up(base, id)
+if not r or r.of then
+    return redis.error_reply('NOTFOUND no such task')
+end
+local key, entry = steps.key(base, id), sub(redis.sha1hex(ARGV[4]), 1, DIGITS) .. ' '
+local seen = r.sent and redis.call('HGET', key, 'keys') or ''
+if find(seen, entry, 1, true) then
+    return {num(now_us), 'AGAIN'}
+elseif ENDED[r.status] or r.status == 'BROKEN' then
+    return redis.error_reply('STATE it is ' .. r.status)
+elseif r.cast then
+    return redis.error_reply('STATE a broadcast takes no signals')
+elseif steps.unheard(r) >= steps.SIGNALS_MAX then
+    return redis.error_reply('STATE it keeps ' .. num(steps.SIGNALS_MAX)
+                             .. ' signals already')
+end
+local w, wakes = writer(base, 'signal_task'), r.awaits == steps.SIGNAL
+r.sent = num(tonumber(r.sent or 0) + 1)
+put(w, 'HSET', key, r.sent, data)
+put(w, 'HSET', key, 'keys', sub(entry .. seen, 1, KEYS_KEPT * #entry))
+if wakes then
+    steps.hear(r)
+end
+if wakes and r.next > now then
+    r.slot = r.slot and num(now)
+    put(w, 'ZREM', (place(base, r, task)), id)
+    requeue(w, id, r, now, task, now_us % 1000)
+else
+    save(w, id, r)
+    tell(w, id, r, function_of(task))
+end
+flush(w, now)
+return {num(now_us), wakes and 'WOKEN' or 'KEPT'}

@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: MIT */
+/* signal_task: each signal ends one wait, whenever it comes. */
+#include "rules.h"
+
+#define TAKES(ids)  assert_string_equal(rules_assign("w1", 9, 0, "f"), ids)
+#define GETS(words) EXPECT("OK " words, "load_state", "a", rules_ticket("a"))
+#define ENDS(status, payload)                                                  \
+    EXPECT("OK", "report", "w1", "a", rules_ticket("a"), status, payload)
+#define WAITS() ENDS("CONTINUED !signal500", "1:s")
+
+TEST(test_from_every_state)
+{
+    for (int i = 0; i < RULES_STATES; i++) {
+        rules_clean(NULL);
+        rules_bring("a", rules_states[i], "");
+        EXPECT(i < 3 ? "KEPT" : rules_text("-STATE it is %s", rules_states[i]),
+               "signal_task", "a", "k", "x");
+    }
+    EXPECT_START("-NOTFOUND", "signal_task", "b", "k", "x");
+    rules_queue_at("b", "f", "+5", "", "cast=1");
+    EXPECT_START("-STATE a broadcast", "signal_task", "b", "k", "x");
+}
+
+TEST(test_wakes_once)
+{
+    rules_bring("a", "RUNNING", "retry=1 delay=0 level=3");
+    WAITS();
+    TAKES("");
+    EXPECT("WOKEN", "signal_task", "a", "k", "yes");
+    ASSERT_NO_WRITE(EXPECT("AGAIN", "signal_task", "a", "k", "yes"));
+    TAKES("a");
+    ENDS("FAILED", "");
+    TAKES("a");
+    GETS("s yes");
+    ENDS("COMPLETED", "");
+    ASSERT_NO_WRITE(EXPECT("AGAIN", "signal_task", "a", "k", "yes"));
+}
+
+TEST(test_early_ones_in_order_then_the_deadline)
+{
+    rules_queue("a", "");
+    EXPECT("KEPT", "signal_task", "a", "1", "one");
+    TAKES("a");
+    GETS(" ");
+    ENDS("CONTINUED !5", "0:");
+    EXPECT("KEPT", "signal_task", "a", "2", "two");
+    TAKES("");
+    rules_now += 5;
+    TAKES("a");
+    WAITS();
+    TAKES("a");
+    GETS("s one");
+    WAITS();
+    TAKES("a");
+    GETS("s two");
+    WAITS();
+    TAKES("");
+    rules_now += 500;
+    TAKES("a");
+    EXPECT("KEPT", "signal_task", "a", "3", "late");
+    GETS("s ");
+}
+
+TEST(test_disabled_stays_so)
+{
+    rules_bring("a", "RUNNING", "");
+    WAITS();
+    EXPECT("OK", "disable_task", "a");
+    EXPECT("WOKEN", "signal_task", "a", "k", "yes");
+    TAKES("");
+    EXPECT("OK", "enable_task", "a");
+    TAKES("a");
+    GETS("s yes");
+}
+
+TEST(test_at_most_100_are_kept)
+{
+    rules_is_quick = 1;
+    rules_queue("a", "");
+    for (int i = 0; i < 100; i++)
+        EXPECT("KEPT", "signal_task", "a", rules_text("%d", i), "x");
+    ASSERT_NO_WRITE(
+        EXPECT_START("-STATE it keeps 100", "signal_task", "a", "k", "x"));
+    EXPECT("AGAIN", "signal_task", "a", "0", "x");
+}
+
+RULES_MAIN()
