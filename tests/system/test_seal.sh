@@ -46,6 +46,7 @@ exits "a ninth is refused" 2 "$STINT" key rotate --file many
 
 # ---- Workers -----------------------------------------------------------------
 
+exits "a breaker, which notes hashes of errors" 0 "$STINT" group main --breaker 50/600
 queue a say --args '["s3cr-t-a"]' --vars '{"k": "s3cr-t-var"}'
 keyless worker bare
 bare=$worker_pid
@@ -164,9 +165,14 @@ keyless queue blind heir --depends-on a
 exits "a parent's result without its key" 1 "$STINT" wait blind
 contains "is named" "result of a is encrypted with key $first" \
     "$(field error blind --output)"
-kill "$bare"
-ended "$bare" 10
 fsck_clean
 grep -rq "\"sealed\":\"$second" home || fail "Redis has no log of its writes"
 equal "no file has a secret" "" "$(grep -rl s3cr-t home spool ./*.log)"
+
+keyless queue plain fail
+exits "the same error without keys" 1 "$STINT" wait plain
+equal "has another hash" 2 \
+    "$(redis ZRANGE '{stint:main}:failures' 0 -1 | grep -cE '^fail [0-9a-f]+ 50$')"
+kill "$bare"
+ended "$bare" 10
 passed

@@ -84,6 +84,7 @@ static int64_t worker_end(struct worker *w, const struct sum *sum,
            log_text("text", sum->unknown > 0
                                 ? "tasks are left of functions that this "
                                   "worker does not know"
+                                  ", or with keys that it lacks"
                             : sum->waiting > 0
                                 ? "tasks are left that wait for others, which "
                                   "nobody will run"

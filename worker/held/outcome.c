@@ -10,6 +10,7 @@
 
 #include "err.h"
 #include "held/held.h"
+#include "task/seal.h"
 #include "text/error_digest.h"
 #include "text/json_text.h"
 
@@ -122,12 +123,17 @@ static void status_write(struct held *h, const struct run_result *r)
         snprintf(h->status + len, cap - len, " ~%" PRId64, h->run.late_ms);
 }
 
-static void status_add_digest(struct held *h, const struct run_result *r)
+/* With keys the digest is keyed: else readers of Redis could guess the error. */
+static void status_add_digest(const struct worker *w, struct held *h,
+                              const struct run_result *r)
 {
-    char digest[ERROR_DIGEST_LEN + 1];
+    char digest[41];
     size_t len = strlen(h->status);
     error_digest(r->error, digest);
-    snprintf(h->status + len, sizeof(h->status) - len, " #%s", digest);
+    if (w->keys.n > 0)
+        check(seal_digest(&w->keys, digest) == 0);
+    snprintf(h->status + len, sizeof(h->status) - len, " #%.*s",
+             ERROR_DIGEST_LEN, digest);
 }
 
 static void held_set_status(struct worker *w, struct held *h,
@@ -136,7 +142,7 @@ static void held_set_status(struct worker *w, struct held *h,
     struct stint_err err = {0};
     status_write(h, r);
     if (r->outcome == RUN_FAILED || r->outcome == RUN_TIMEOUT)
-        status_add_digest(h, r);
+        status_add_digest(w, h, r);
     status_add_date(w, h, &err);
     if (h->is_undated)
         log_error(w->log, log_event("next_run_time"), log_text("id", h->run.id),
