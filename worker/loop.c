@@ -85,10 +85,11 @@ static void on_timer(evutil_socket_t fd, short what, void *arg)
 
 /* ---- For the worker: struct worker_driver -------------------------------- */
 
+/* Not as EV_TIMEOUT: timer_set would cancel a tick that a tick has asked for. */
 static void loop_want_tick(void *arg)
 {
     stint_worker *sw = arg;
-    event_active(sw->timer, EV_TIMEOUT, 0);
+    event_active(sw->timer, 0, 0);
 }
 
 static int loop_is_signalled(void *arg)

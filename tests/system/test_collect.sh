@@ -55,6 +55,7 @@ for line in "${lines[@]}"; do
     case $line in
     *'["crash"'*) exit 3 ;;
     *'["stay"'*) echo stays; sleep 1000 ;;
+    *'["late"'*) sleep 20 ;;
     *'["skip"'*) ;;
     *'["garble"'*) echo "{$id" >&3 ;;
     *'["bad"'*) echo "{\"id\":\"$id\",\"error\":\"bad\",\"retry\":\"never\"}" >&3 ;;
@@ -115,6 +116,9 @@ for kind in "${!how[@]}"; do
     queue many ok ok 'stay,"timeout":0.1'
     equal "its timeout" "COMPLETED 3 COMPLETED 3 TIMEOUT" "$(ends)"
     if [ "$kind" = exec ]; then
+        queue many ok ok 'late,"timeout":0.3'
+        equal "also where nothing wakes the worker" \
+            "COMPLETED 3 COMPLETED 3 TIMEOUT" "$(ends)"
         queue many ok garble skip
         equal "a wrong line" "COMPLETED 3 FAILED FAILED" "$(ends)"
         contains "is named" "line 2 of the answers" "$(shown "${ids[2]}")"
@@ -196,6 +200,24 @@ queue many ok
 until_true 10 "a task waits" has_status RUNNING "${ids[0]}"
 leave
 equal "a shutdown ends the wait" "COMPLETED 1" "$(ends)"
+
+configure exec 3 60
+queue many ok ok
+heartbeat=0.5 worker dies
+until_true 10 "two tasks wait" has_status RUNNING "${ids[1]}"
+kill_hard "$worker_pid"
+configure exec 1 0
+heartbeat=0.5 worker heir
+equal "tasks of a lost worker run elsewhere" "COMPLETED 1 COMPLETED 1" "$(ends)"
+leave
+
+configure exec 3 60
+export STINT_KEY_FILE=$tmp/keys
+exits "a key" 0 "$STINT" key add
+queue many ok bad ok
+worker keyed
+equal "encrypted tasks" "COMPLETED 3 FAILED COMPLETED 3" "$(ends)"
+leave
 
 how[filled]='"exec": ["echo", "{args}"]'
 while read -r kind tasks wait why; do
