@@ -263,19 +263,27 @@ end
 
 local later = '(' .. num(now + 1) -- not due yet
 
+-- How many more tasks may be taken from a set.
+local function room_in(key)
+    local b = breakers and breakers[key]
+    return b and math.min(want - taken, breaker.room(b, key)) or want - taken
+end
+
 -- For one who collects: hands out the due tasks of its function. Others count in
 -- `bytes`, too, as a task must be read to learn its function.
 local function pick()
     local mark, n_read = ARGV[7] .. ' ', 0
-    local function may_go_on()
-        return taken < want and n_read - taken < PICK_PAST and bytes <= BYTES_MAX
+    local past = breakers and breakers[ARGV[7]] and 100 or PICK_PAST -- parking costs more
+    local function may_go_on(key)
+        return room_in(key) > 0 and n_read - taken < past and bytes <= BYTES_MAX
     end
     for _, key in ipairs(sources) do
         local at = 0
-        while may_go_on() do
+        while may_go_on(key) do
             local found = redis.call('ZRANGEBYSCORE', key, '-inf', later,
                                      'WITHSCORES', 'LIMIT', num(at), '100')
             local ids, own, places = {}, {}, {}
+            local room = room_in(key)
             for i = 1, #found, 2 do
                 ids[(i + 1) / 2] = found[i]
             end
@@ -284,7 +292,7 @@ local function pick()
             for i, id in ipairs(ids) do
                 local task = tasks[i] or ''
                 bytes = bytes + (has_large and 0 or #task)
-                if taken + #own < want and sub(task, 1, #mark) == mark
+                if #own < room and sub(task, 1, #mark) == mark
                     and not gone[id] then
                     own[#own + 1], places[#own + 1] = id, i
                 end
@@ -312,8 +320,8 @@ for _, key in ipairs(sources) do
     end
     if key == suspects then
         limit = 1
-    elseif breakers and breakers[key] then
-        limit = math.min(limit, breaker.room(breakers[key], key))
+    elseif breakers then
+        limit = room_in(key)
     end
     local found = redis.call('ZRANGEBYSCORE', key, '-inf', later,
                              'WITHSCORES', 'LIMIT', '0', num(limit))

@@ -164,6 +164,18 @@ TEST(test_encrypted_tasks_are_held_with_their_function)
     REDIS("1", "EXISTS {stint:main}:wake:f@7");
 }
 
+TEST(test_who_collects_gets_one_trial_and_rests)
+{
+    trip();
+    rules_queue("a", "");
+    rules_queue("b", "");
+    TAKES("");
+    EXPECT("0 0", "assign", "w1", "t", "9 so 0", "0", "f");
+    rules_now += 1000;
+    EXPECT_START("0 0 a ", "assign", "w1", "t", "9 so 0", "0", "f");
+    assert_string_equal(rules_status("b"), "QUEUED");
+}
+
 TEST(test_held_tasks_can_be_changed)
 {
     trip();
