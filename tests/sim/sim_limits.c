@@ -206,7 +206,8 @@ static void lines_look(struct sim *s, const struct sim_call_view *c)
         if (slot_ms != 0 && slot_ms != t->slot_ms)
             passed |= 1u << (t->was_retry ? line | RETRIES : line);
         waiting |= (uint32_t)is_at_gate(s, t) << line;
-        n_slots += slot_ms != 0;
+        n_slots += slot_ms != 0 || /* or it keeps one until its trial */
+                   (t->rec.parked == PARKED_BY_BREAKER && line >= RETRIES);
         t->slot_ms = slot_ms;
         t->was_retry = line >= RETRIES;
     }

@@ -556,11 +556,13 @@ def groups():
 
 def breaker():
     path = f"{API}/groups/main/breaker"
-    same("none", {"failures": 0, "window": 0, "functions": []}, c.get(path).json)
+    same("none", {"failures": 0, "window": 0, "functions": []},
+         c.get(path).json)
     for wrong in ({}, {"failures": 1}, {"failures": 1001, "window": 1}):
         c.post(path, wrong, 400)
     c.post(f"{path}/close", {}, 400)
-    same("set", 0.5, c.post(path, {"failures": 1, "window": 0.5}, 200)["window"])
+    same("set", 0.5,
+         c.post(path, {"failures": 1, "window": 0.5}, 200)["window"])
     queue(function="fail", id="trips")
     c.get(f"{API}/tasks/trips/wait?timeout=15")
     same("open", [("fail", "open", "trips")],
@@ -760,7 +762,8 @@ def main():
     good = bulk()
     for test in (pages, actions):
         timed(test, good)
-    for test in (groups, breaker, limits, events, stream, cron, service, workers):
+    for test in (groups, breaker, limits, events, stream, cron, service,
+                 workers):
         timed(test)
     print("ok all: %d operations, %d kinds of answers" % covered(),
           f"in {time.monotonic() - begin:.1f} s")

@@ -8,7 +8,8 @@ from ._link import Link
 from ._text import part_name, time_write
 
 
-def call_parts(link: Link, verb: str, group: str, *args: str) -> list[list[Any]]:
+def call_parts(link: Link, verb: str, group: str,
+               *args: str) -> list[list[Any]]:
     link.groups_wanted(group)
     return [link.call(verb, part_name(group, k), *args)
             for k in range(link.parts_of(group))]
@@ -20,7 +21,8 @@ def breakers_read(replies: list[list[Any]]) -> dict[str, Any]:
     for reply in replies:
         for i in range(4, len(reply), 7):
             function, state, since, trial, held, digest, id = reply[i:i + 7]
-            row = rows.setdefault(function, {"function": function, "tasks_held": 0})
+            row = rows.setdefault(function,
+                                  {"function": function, "tasks_held": 0})
             row["tasks_held"] += int(held)
             if row.get("state") not in ("open", state):
                 row.update(state=state, since=time_write(int(since)),
