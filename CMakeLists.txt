@@ -177,6 +177,8 @@ add_library(stintcore OBJECT
   client/lib/client.c
   client/lib/change_task.c
   client/lib/cron_next.c
+  client/lib/batch_join.c
+  client/lib/batches.c
   client/lib/change_matching.c
   client/lib/ask.c
   client/lib/doctor.c
@@ -191,6 +193,7 @@ add_library(stintcore OBJECT
   client/lib/event_reader.c
   client/lib/events.c
   client/lib/fsck.c
+  client/lib/fsck_batches.c
   client/lib/fsck_keys.c
   client/lib/graph.c
   client/lib/history.c
@@ -423,7 +426,8 @@ endif()
 pkg_check_modules(libevent_openssl IMPORTED_TARGET libevent_openssl)
 find_library(crypt_LIBRARY crypt REQUIRED)
 set(web_files
-  actions.js api.js app.js chart.js dialog.js dom.js events.js filter.js
+  actions.js api.js app.js batches.js
+  chart.js dialog.js dom.js events.js filter.js
   format.js graph.js group.js groups.js history.js icon.svg index.html
   breaker.js limits.js live.js
   login.js overview.js parts.css parts.js queue.js schedules.js signal.js style.css
@@ -458,6 +462,7 @@ add_library(stinthttp OBJECT
   core/public_json.c # these two are not for libstint
   core/text/json_build.c
   broker/api/api_actions.c
+  broker/api/api_batches.c
   broker/api/api_cron.c
   broker/api/api_events.c
   broker/api/api_filter.c
@@ -544,6 +549,7 @@ add_executable(stint-cli
   client/cli/bench_schedule.c
   client/cli/bench_show.c
   client/cli/colour.c
+  client/cli/cmd_batch.c
   client/cli/cmd_bench.c
   client/cli/cmd_broker.c
   client/cli/cmd_change.c

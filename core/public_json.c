@@ -279,6 +279,37 @@ json_t *finding_json(const struct stint_finding *f)
     return o;
 }
 
+json_t *batch_json(const struct stint_batch *b)
+{
+    json_t *o = json_new_object();
+    json_put(o, "batch", json_of_text(b->name));
+    json_put(o, "status", json_of_text(b->status));
+    json_put(o, "total", json_of_number(b->total));
+    json_put(o, "pending", json_of_number(b->pending));
+    json_put(o, "completed", json_of_number(b->completed));
+    json_put(o, "failed", json_of_number(b->failed));
+    json_put(o, "timeout", json_of_number(b->timeout));
+    json_put(o, "stopped", json_of_number(b->stopped));
+    json_put(o, "expired", json_of_number(b->expired));
+    json_put(o, "deleted", json_of_number(b->deleted));
+    json_put(o, "rate", json_of_real(b->rate));
+    json_put(o, "remaining_s",
+             b->remaining_s < 0
+                 ? json_null()
+                 : json_of_seconds((int64_t)(b->remaining_s * 1000)));
+    json_put(o, "created", json_of_time(b->created_ms));
+    json_put(o, "ended", json_of_time(b->ended_ms));
+    return o;
+}
+
+json_t *batch_deleted_json(const char *name)
+{
+    json_t *o = json_new_object();
+    json_put(o, "batch", json_of_text(name));
+    json_put(o, "status", json_of_text("deleted"));
+    return o;
+}
+
 json_t *limit_json(const struct stint_limit *t)
 {
     json_t *o = json_new_object();

@@ -207,6 +207,9 @@ local UNTOUCHED = '^QUEUED 0 %- %- %d+ 0 0$'
 -- A due task: taken, parked, or too late.
 local function hand_out(id, score, text, task)
     local r = text and not find(text, UNTOUCHED) and decode(text)
+    if not text and task and byte(task, -2) == 34 and batch_of(task) then -- 34 is "
+        r = fresh(score, task)
+    end
     if not task or task == LOST or r and r.status == 'BROKEN' then
         if not r or not ENDED[r.status] then -- be loud
             lose(w, id, r or fresh(score), now, now_us, task,

@@ -15,7 +15,8 @@ local reply = {num(now_us), 'STANDS', ''}
 local function add_parents(id, far)
     local refs = redis.call('SRANDMEMBER', base .. ':parents:' .. id, '1000')
     for _, ref in ipairs(refs) do
-        if not seen[ref] and not (far and find(ref, own .. '/', 1, true) == 1) then
+        if not seen[ref] and (find(ref, '/@')
+                or not (far and find(ref, own .. '/', 1, true) == 1)) then
             seen[ref] = true
             reply[#reply + 1] = ref
         end
@@ -23,7 +24,32 @@ local function add_parents(id, far)
     return #refs
 end
 
+-- @NAME is a batch at its home, which waits for +NAME, its members in each part. No
+-- key lists these: they may end as long as the part has any task that may.
+local function batch_may_end(kind, name)
+    if kind == '@' then
+        local b = batches.load(base, name)
+        for _, group in ipairs(b and b.closed and b.parts or {}) do
+            reply[#reply + 1] = group .. '/+' .. name
+        end
+        return false
+    end
+    local c = batches.decode(redis.call('HGET', base .. ':batched', name) or '')
+    local n = redis.call('HLEN', base .. ':task')
+    for _, set in ipairs({':finished', ':ids', ':held', ':waiting'}) do
+        n = n - redis.call('ZCARD', base .. set)
+    end
+    for _, level in ipairs(levels_of(base)) do
+        n = n - (find(level, ':') and redis.call('ZCARD', base .. ':queued:' .. level) or 0)
+    end
+    return c.pending > 0 and n > 0
+        and redis.call('ZCOUNT', base .. ':workers', num(now), '+inf') > 0
+end
+
 local function may_end(id, text)
+    if find(id, '^[@+]') then
+        return #reply > PARENTS * 2 or batch_may_end(match(id, '^(.)(.*)$'))
+    end
     local r = text and decode(text)
     if not r and redis.call('HSTRLEN', base .. ':task', id) < 2
         or r and ENDED[r.status] then

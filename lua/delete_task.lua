@@ -17,6 +17,9 @@ leave(w, id, r, task)
 if r.limits and not ENDED[r.status] then
     limits.free_slots(w, id, r)
 end
+if r.batch and not ENDED[r.status] then
+    batches.end_member(w, r, 'DELETED')
+end
 tell(w, id, {status = 'GONE', worker = '-', fence = r.fence}, function_of(task))
 put(w, 'HDEL', base .. ':task', id)
 put(w, 'HDEL', base .. ':state', id)

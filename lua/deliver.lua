@@ -4,6 +4,7 @@
 -- message says so. word: @ and the child's mark (`born`), or -
 -- ended: FROM, on which ID may depend, has ended; word: as what, and the child's
 -- mark, STATUS@MARK
+-- An ID @NAME is a batch: see prelude_batch_home.lua
 -- FLAGS: allow-oom
 -- ARGV[3...] four a message: kind, id, from, word
 -- Returns now_us, how many
@@ -15,7 +16,9 @@ local n = 0
 for i = 3, #ARGV, 4 do
     local kind, id, from, word = ARGV[i], ARGV[i + 1], ARGV[i + 2], ARGV[i + 3]
     n = n + 1
-    if kind == 'ended' then
+    if find(id, '^@') then
+        batches.send(w, now, kind, own, sub(id, 2), word, from)
+    elseif kind == 'ended' then
         parent_ended(w, id, from, word, now, recs)
     elseif kind == 'link' and string.find(from, '^[^/ ]+/[^/ ]+$') then
         local r, born = recs[id], string.match(word, '^@(%d+)$')

@@ -34,6 +34,7 @@
 -- for others, when it was queued (us); unique, hold, since, dup, renew: of unique
 -- tasks, see prelude_unique.lua.
 -- saved, sent, heard, woken, awaits: see prelude_steps.lua.
+-- batch, counted: of members of batches, see prelude_batches.lua.
 -- A task without a record is QUEUED as it was queued, all rules default, and
 -- stands in KEYS[1]:queued: most tasks never need one before they are taken.
 --
@@ -70,7 +71,7 @@ local FIELDS = {'begin', 'expire', 'repeats', 'period', 'drift', 'retry',
                 'gone', 'blame', 'match', 'of', 'again', 'born', 'onward',
                 'past', 'late', 'limits', 'slot', 'keeps', 'unique', 'hold', 'since',
                 'dup', 'renew'}
-local KNOWN = {}
+local KNOWN = {batch = 1, counted = 1} -- encode asks once for both
 for i = 1, #FIELDS do
     KNOWN[FIELDS[i]] = 1
 end
@@ -203,13 +204,20 @@ local function encode(r)
             s = s .. ' ' .. FIELDS[i] .. '=' .. v
         end
     end
+    if r.batch then
+        s = format(r.counted and '%s batch=%s counted=%s' or '%s batch=%s', s, r.batch, r.counted)
+    end
     return r.more and s .. r.more or s
 end
 
--- The record of a task nobody has touched yet.
-local function fresh(due)
+local batches = {} -- functions of prelude_batches.lua and prelude_batch_home.lua
+local batch_of     -- of prelude_batches.lua
+
+-- The record of a task nobody has touched yet. task: what was queued, if it is there.
+local function fresh(due, task)
     return {status = 'QUEUED', fence = '0', token = '-', worker = '-',
-            next = math.floor(due), start = 0, stop = 0}
+            next = math.floor(due), start = 0, stop = 0,
+            batch = task and batch_of(task) or nil}
 end
 
 -- What was queued is "FUNCTION {the rest as JSON}", or "-" once pruned. The name
@@ -448,6 +456,9 @@ demand_all = function(w)
 end
 
 flush = function(w, now)
+    if w.batches then
+        batches.save(w, now)
+    end
     demand_all(w)
     if w.touched then
         limits.mark_gates(w, now)
@@ -456,6 +467,9 @@ flush = function(w, now)
     if w.family then -- it reads what has just been written
         settle(w, now)
         write(w)
+    end
+    if w.batches then
+        batches.settle(w, now, write)
     end
     if w.touched or w.is_gated then
         limits.open_gates(w, now)
@@ -607,6 +621,9 @@ local function finish(w, id, r, status, now, payload, cron)
     end
     if r.limits then
         limits.free_slots(w, id, r)
+    end
+    if r.batch then
+        batches.end_member(w, r, status)
     end
     local keep = payload and payload ~= '' and not r.discard
     if not keep then
@@ -845,7 +862,7 @@ local function look_up(base, id)
     end
     local text = redis.call('HGET', base .. ':state', id)
     return text and decode(text) or fresh(
-        redis.call('ZSCORE', base .. ':queued', id) or 0), task
+        redis.call('ZSCORE', base .. ':queued', id) or 0, task), task
 end
 
 -- The same, of one that has not ended and is no part of a broadcast; or nil,

@@ -18,7 +18,7 @@ end
 
 -- GROUP/ID as people write it: groups may be in parts, GROUP~PART.
 shown = function(ref)
-    return (string.gsub(ref, '~%d+/', '/'))
+    return (string.gsub(string.gsub(ref, '^.*/@', 'batch '), '~%d+/', '/'))
 end
 
 -- A parent and what became of it, for the error of its child. status: how it
@@ -51,7 +51,7 @@ end
 link = function(w, now, id, r, ref)
     local own = own_group(w.base)
     local group, parent = string.match(ref, '^([^/]+)/(.+)$')
-    if group == own then
+    if group == own and not find(parent, '^@') then -- @NAME is a batch
         put(w, 'ZADD', w.base .. ':children:' .. parent, untold(r.born),
             own .. '/' .. id)
     else
@@ -83,7 +83,7 @@ parent_ended = function(w, id, from, word, now, recs)
         return
     elseif born ~= '' and born ~= r.born then
         -- Meant for an older task of that id. Was that taken for this one there?
-        if match(from, '^[^/]+') ~= own_group(w.base) then
+        if match(from, '^[^/]+') ~= own_group(w.base) or find(from, '/@') then
             link(w, now, id, r, from)
         end
         return

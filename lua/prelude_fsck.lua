@@ -17,6 +17,7 @@ local KEYS_KNOWN = {
     {':ended', 'hash'}, {':large', 'string'}, {':written', 'string'},
     {':parts', 'string'}, {':quarantine', 'hash'}, {':events', 'stream'},
     {':settings', 'hash'}, {':measures', 'hash'}, {':breakers', 'hash'}, {':failures', 'zset'},
+    {':batches', 'zset'}, {':batched', 'hash'},
     {':changed', 'string'}, {':limits', 'hash'}, {':lines', 'zset'},
     {':gates', 'zset'}, {':unique', 'hash'}}
 local KEYS_WALKED = 12
@@ -26,6 +27,7 @@ local KEYS_NAMED = {
     running = {type = 'set', walk = 1}, cast = {type = 'zset', walk = 1},
     stops = {type = 'zset', walk = 1}, run = {type = 'list'},
     parents = {type = 'set'}, children = {type = 'zset'}, step = {type = 'hash'},
+    batch = {type = 'hash'},
     ending = {type = 'zset'}, line = {type = 'zset', walk = 1},
     slots = {type = 'zset', walk = 1}, naming = {type = 'zset', walk = 1},
     turns = {type = 'zset'}, claims = {type = 'zset'}, starts = {type = 'zset'},

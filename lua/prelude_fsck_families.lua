@@ -71,12 +71,13 @@ check_parents = function(f, id, r)
     f.effort = f.effort + ASKING / 4 * #refs
     for _, ref in ipairs(refs) do
         local group, parent = string.match(ref, '^([^/]+)/(.+)$')
-        if not group or group == own
+        local is_near = group == own and not find(parent, '^@') -- no batch
+        if not group or is_near
             and not knows_child(f, parent, own .. '/' .. id, r) then
             fault(f, id .. ': waits for ' .. shown(ref)
                   .. ', which does not know of it', 'PARENTS')
             return
-        elseif group ~= own and f.w then
+        elseif not is_near and f.w then
             link(f.w, f.now, id, r, ref) -- it may have got lost
         end
     end

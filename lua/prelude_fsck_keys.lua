@@ -35,7 +35,8 @@ local function record_of(f, id)
     if redis.call('HSTRLEN', f.base .. ':task', id) > 1 then
         local text = redis.call('HGET', f.base .. ':state', id)
         return text and decode(text)
-            or fresh(redis.call('ZSCORE', f.base .. ':queued', id) or 0)
+            or fresh(redis.call('ZSCORE', f.base .. ':queued', id) or 0,
+                     batches.task(f.base, id))
     end
 end
 
@@ -95,6 +96,8 @@ local function group_key(f, name, key)
     elseif kind == 'wake' or kind == 'history' or kind == 'kept' then
         return -- a hint; the worker that it wakes finds that out. Or samples, or
                -- what expires by itself
+    elseif kind == 'batch' or kind == 'children' and find(rest, '^@') then
+        check_batch_key(f, key, match(rest, '^@?(.*)'))
     elseif kind == 'ending' then
         check_ending(f, key, rest)
     else

@@ -98,6 +98,10 @@ local function check_task(f, id, text, r, task)
     if r.saved or r.sent then
         steps.check_task(f, id, r)
     end
+    local batch = not text and batch_of(task) or r.batch
+    if batch and not ENDED[r.status] then
+        check_batch_member(f, id, batch)
+    end
     if r.wait and r.status == 'QUEUED' then
         check_parents(f, id, r)
     elseif r.kids and ENDED[r.status] then

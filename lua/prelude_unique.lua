@@ -93,6 +93,8 @@ local function obstacle(q, i, r)
     local is_held = r.status ~= 'QUEUED'
     if r.cast or find(q.plain[i], 'cast=1', 1, true) then
         return 'broadcasts are not replaced'
+    elseif r.batch ~= q.batches[i] then
+        return 'what replaces it must be of the same batch'
     elseif r.stopping then
         return 'it is being stopped'
     elseif q.parents[i] and (r.kids or is_held) then
@@ -125,7 +127,7 @@ function unique.find_holders(base, now, q, refuse)
         local how = key and match(q.plain[i], 'dup=(%d)') or KEEP
         local first, id, r = key and earlier[key], nil, nil
         if first then
-            id, r = q.ids[first], {status = 'QUEUED', kids = '1'}
+            id, r = q.ids[first], {status = 'QUEUED', kids = '1', batch = q.batches[first]}
         elseif key then
             id, r = unique.holder_of(base, key, now)
         end

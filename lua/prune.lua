@@ -25,5 +25,8 @@ more = more or (#old > 0 and #ids == limit)
 local w = writer(base, 'prune')
 local n = prune_ids(w, ids, now, #old)
 more = drop_hour(w, now, ARGV[2] ~= '0') or more or w.has_more
+if own_group(base) == batches.HOME then
+    batches.prune(w, now)
+end
 flush(w, now)
 return {num(now_us), num(n), more and '1' or '0'}

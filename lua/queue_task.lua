@@ -2,7 +2,8 @@
 -- FLAGS:
 -- ARGV[3] 1: a repeated call; a task that is there with equal content is fine.
 -- Behind a blank: over how many parts the caller believes the group is spread
--- (absent: 1)
+-- (absent: 1). Behind that the tickets of join_batch, if rules name batches:
+-- batch=NAME, of which the task is a member; behind=NAME, for which it waits
 -- ARGV[4...] six a task: id, function, start (ms, or +n/-n from now), stop
 -- (the same, or ''), rules ('key=value ...', see the prelude; after=GROUP/ID or
 -- after=ID: a parent, which is there or comes earlier in this call; limit=NAME or
@@ -14,7 +15,7 @@
 -- Refuses: PARTS and the number there is; 0: it is being changed
 local base = KEYS[1]
 local now, now_us = enter(ARGV)
-local again, believed = string.match(ARGV[3] or '', '^([01]) ?(%d*)$')
+local again, believed, tickets = string.match(ARGV[3] or '', '^([01]) ?(%d*)(.*)$')
 again = again == '1'
 -- One command for a plain task: it also does what enter() would with the base.
 local there = has_key(base, ':parts') and redis.call('GET', base .. ':parts')
@@ -29,6 +30,7 @@ local own = own_group(base)
 -- a parent of a later one.
 local parents, plain, kids = {}, {}, {}
 local keys -- of unique ones
+local members -- the batch of each task that has one
 -- A task may have a thousand parents, and many tasks the same ones. So what is
 -- known of a parent is kept once, by its name: ref, GROUP/ID; id, if it is of our
 -- group; then also its record (not decoded), its status, and what its children
@@ -118,6 +120,28 @@ local function add_parent(i, name)
         local earlier = p.id and seen[p.id]
         if earlier and earlier < i then
             kids[earlier] = '1'
+        end
+    end
+end
+
+local last_batched, last_rest, last_batch, last_behind -- rules, and what they say
+
+-- A batch that the task waits for is a parent, which a message will tell.
+local function read_batches(i)
+    if plain[i] ~= last_batched then
+        last_batched = plain[i]
+        last_rest, last_batch, last_behind = batches.read_rules(plain[i])
+    end
+    members = members or {}
+    plain[i], members[i] = last_rest, last_batch
+    if last_behind and last_behind == last_batch then
+        refuse(i, 'INVALID', 'after_batch', 'must not be the batch of the task')
+    elseif last_behind then
+        parents[i] = parents[i] or {}
+        parents[i].n_tasks = #parents[i]
+        table.insert(parents[i], {ref = format('%s/@%s', batches.HOME, last_behind)})
+        if #parents[i] > PARENTS_MAX then
+            refuse(i, 'INVALID', 'depends_on', 'names too many tasks')
         end
     end
 end
@@ -215,6 +239,9 @@ for i = 1, n do
             end
             plain[i] = string.gsub(plain[i], 'after=%S+ ?', '')
         end
+        if find(plain[i], 'batch=', 1, true) or find(plain[i], 'behind=', 1, true) then
+            read_batches(i)
+        end
         if find(plain[i], 'limit=', 1, true) then
             if plain[i] ~= last_limited then -- most name what the one before does
                 local n_bad = #bad
@@ -279,11 +306,13 @@ end
 
 local asked = keys and {keys = keys, ids = ids, tasks = tasks, plain = plain,
                         parents = parents, kids = kids, old = old, lines = lines,
+                        batches = members or NONE,
                         argv = ARGV, was = {}, told = {}}
 if asked then
     unique.find_holders(base, now, asked, refuse)
 end
 
+local has_batches = #ask > 0 and redis.call('EXISTS', base .. ':batched') == 1
 local names = {}
 for k, p in ipairs(ask) do
     names[k] = p.id
@@ -297,6 +326,9 @@ for k, record in ipairs(fetch(base .. ':state', names)) do
     elseif not seen[p.id] or old[seen[p.id]] then
         local due = redis.call('ZSCORE', queued_key, p.id)
         p.record = due and 'QUEUED 0 - - ' .. whole(due) .. ' 0 0'
+        if due and has_batches then
+            p.record = encode(fresh(due, batches.task(base, p.id)))
+        end
     end
 end
 for i = 1, n do
@@ -312,6 +344,19 @@ local w = writer(base, 'queue_task')
 for i = 1, next(lines) and n or 0 do
     if lines[i] and not old[i] then
         check_waiting(w, i)
+    end
+end
+local last_member, obstacle
+for i = 1, members and n or 0 do
+    if members[i] and not old[i] then
+        if members[i] ~= last_member then
+            last_member, obstacle = members[i], batches.obstacle(w, tickets, members[i])
+        end
+        if obstacle then
+            refuse(i, 'STATE', 'batch', obstacle)
+        elseif not (asked and asked.was[i]) then
+            batches.move(w, members[i], nil, 'pending', 1)
+        end
     end
 end
 if #bad > 1 then
@@ -357,7 +402,7 @@ end
 -- The parent that failed the task already; otherwise r.wait is set.
 local function wait_for(i, r)
     local open, failed = {}, nil
-    r.parents = num(#parents[i])
+    r.parents = parents[i].n_tasks ~= 0 and num(parents[i].n_tasks or #parents[i]) or nil
     for _, p in ipairs(parents[i]) do
         if ENDED[p.status] then
             if p.status ~= 'COMPLETED' and not r.anyway then
@@ -422,6 +467,11 @@ for i = 1, n do
     local at = 4 + (i - 1) * 6
     if not old[i] then
         local rules = ARGV[at + 4]
+        local name = members and members[i]
+        if name and #rules == #'batch=' + #name and #tasks[i] <= LARGE
+            and batch_of(tasks[i]) == name then
+            rules = '' -- its JSON says it
+        end
         task[#task + 1] = ids[i]
         task[#task + 1] = tasks[i]
         has_large = has_large or #tasks[i] > LARGE
@@ -437,7 +487,8 @@ for i = 1, n do
             queued[#queued + 1] = ids[i]
             if row.record then
                 states[#states + 1] = ids[i]
-                states[#states + 1] = row.record
+                states[#states + 1] = name and format('%s batch=%s', row.record, name)
+                    or row.record
             end
             if ARGV[at + 1] ~= fn_told then
                 fn_told = ARGV[at + 1]
@@ -450,6 +501,7 @@ for i = 1, n do
             local r = decode('QUEUED 0 - - 0 0 0 ' .. (plain[i] or ''))
             r.begin = r.begin or when(ARGV[at + 2])
             r.kids, r.limits = kids[i], lines[i]
+            r.batch = name
             if keys and keys[i] then
                 unique.take_key(w, ids[i], r, keys[i], asked.was[i], now)
             end

@@ -26,13 +26,13 @@ local w, open, seen, gone, failed = writer(base, 'repair_parents'), {}, {}, nil,
 local changed, near = {}, {} -- near: ids of those in this group
 for i = 4, #ARGV do
     local ref = ARGV[i]
-    local group, parent = string.match(ref, '^([%w_.~-]+)/([%w_.:-]+)$')
+    local group, parent = string.match(ref, '^([%w_.~-]+)/(@?[%w_.:-]+)$')
     if not group then
         return redis.error_reply('INVALID not GROUP/ID: ' .. num(i))
     end
     if seen[ref] then
         -- named twice
-    elseif group ~= own then
+    elseif group ~= own or find(parent, '^@') then -- or a batch
         open[#open + 1] = ref
     else
         local text = record_of_parent(parent)
@@ -43,7 +43,8 @@ for i = 4, #ARGV do
             open[#open + 1], near[ref] = ref, parent
             if not find(text, ' kids=1', 1, true) then
                 local p = text ~= '' and decode(text) or fresh(
-                    redis.call('ZSCORE', base .. ':queued', parent) or 0)
+                    redis.call('ZSCORE', base .. ':queued', parent) or 0,
+                    batches.task(base, parent))
                 p.kids = '1'
                 changed[parent] = p
             end

@@ -38,6 +38,9 @@ if last then
     put(w, 'HDEL', base .. ':run', id)
 end
 put(w, 'ZREM', base .. ':finished', id)
+if r.batch then
+    batches.requeue_member(w, r)
+end
 forgive(r)
 r.token, r.again = '-', mark
 if ARGV[4] == '1' then

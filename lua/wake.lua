@@ -16,9 +16,11 @@ for key, score in pairs(paused and {} or markers(base, now)) do
     redis.call('ZADD', key, 'LT', num(score), 'w')
 end
 local retained = first_score(base .. ':finished') or ''
-local ids = first_score(base .. ':ids')
-if ids and (retained == '' or tonumber(ids) < tonumber(retained)) then
-    retained = ids
+for _, name in ipairs({':ids', own_group(base) == batches.HOME and ':batches' or nil}) do
+    local at = first_score(base .. name)
+    if at and (retained == '' or tonumber(at) < tonumber(retained)) then
+        retained = at
+    end
 end
 local lease = ''
 local leases = redis.call('ZRANGE', base .. ':workers', 0, 1, 'WITHSCORES')

@@ -137,6 +137,7 @@ set(script_tests
   test_async
   test_async_threads
   test_awaited
+  test_batches
   test_broadcast
   test_close_breaker
   test_cluster
@@ -242,6 +243,7 @@ endif()
 # Tests of the rules once more, with the memory server beside Redis: see both.c.
 set(both_tests
   test_assign
+  test_batches
   test_broadcast
   test_close_breaker
   test_delete_task
@@ -374,6 +376,7 @@ set_target_properties(eio PROPERTIES PREFIX "")
 
 set(system_tests
   test_acl
+  test_batch
   test_bench
   test_broadcast
   test_broker_acl

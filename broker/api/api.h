@@ -57,6 +57,13 @@ API_HANDLER(doctor);
 API_HANDLER(fsck);
 API_HANDLER(quarantine);
 API_HANDLER(openapi);
+/* api_batches.c */
+API_HANDLER(batches);
+API_HANDLER(batch);
+API_HANDLER(batch_close);
+API_HANDLER(batch_stop);
+API_HANDLER(batch_requeue);
+API_HANDLER(batch_delete);
 /* api_groups.c */
 API_HANDLER(groups);
 API_HANDLER(group);

@@ -33,10 +33,10 @@ static bool is_refusal(enum stint_code code)
 /* "ID: FIELD what is wrong": the field and the sentence. */
 static json_t *refusal_errors(const struct stint_err *err, const char *id)
 {
-    static const char *const fields[] = {"id",         "function",  "args",
-                                         "start_time", "stop_time", "tags",
-                                         "depends_on", "cronline",  "timezone",
-                                         "durability", "limits",    "unique"};
+    static const char *const fields[] = {
+        "id",     "function",   "args",     "start_time", "stop_time",
+        "tags",   "depends_on", "cronline", "timezone",   "durability",
+        "limits", "unique",     "batch"};
     const char *text = err->text[0] ? err->text : stint_code_text(err->code);
     size_t len = strlen(id);
     len = len > 90 ? 90 : len; /* the library cuts it there */

@@ -76,6 +76,17 @@ static const struct route routes[] = {
     {"POST", "/api/v1/tasks/{id}/signal", ROLE_QUEUE, ROUTE_BODY,
      api_task_signal},
 
+    {"GET", "/api/v1/batches", ROLE_READ, ROUTE_SHARED, api_batches},
+    {"GET", "/api/v1/batches/{batch}", ROLE_READ, 0, api_batch},
+    {"DELETE", "/api/v1/batches/{batch}", ROLE_ADMIN, ROUTE_LONG,
+     api_batch_delete},
+    {"POST", "/api/v1/batches/{batch}/close", ROLE_QUEUE, ROUTE_BODY,
+     api_batch_close},
+    {"POST", "/api/v1/batches/{batch}/stop", ROLE_ADMIN,
+     ROUTE_BODY | ROUTE_LONG, api_batch_stop},
+    {"POST", "/api/v1/batches/{batch}/requeue", ROLE_ADMIN,
+     ROUTE_BODY | ROUTE_LONG, api_batch_requeue},
+
     {"GET", "/api/v1/workers", ROLE_READ, ROUTE_SHARED, api_workers},
     {"POST", "/api/v1/workers/disable", ROLE_ADMIN, ROUTE_BODY,
      api_workers_disable},

@@ -6,7 +6,7 @@ import {seg} from './api.js';
 import {STATES, field, select} from './parts.js';
 
 const WORDS = ['status', 'text', 'group_name', 'function', 'id', 'task_name', 'tag',
-    'error', 'from', 'until', 'scheduled'];
+    'batch', 'error', 'from', 'until', 'scheduled'];
 
 /* {status: 'FAILED', …} of an address, without what is empty. */
 export function read(query) {
@@ -50,6 +50,7 @@ export function filterForm(change) {
             field('Id begins with', input('id')),
             field('Label', input('task_name')),
             field('Tag', input('tag')),
+            field('Batch', input('batch')),
             field('Error contains', input('error')),
             field('From', input('from', {type: 'datetime-local', step: 1})),
             field('Until', input('until', {type: 'datetime-local', step: 1}))));

@@ -43,6 +43,8 @@ function basics() {
         field('Group', input('group_name', {placeholder: 'main', list: 'groups'})),
         field('Label', input('task_name'), {hint: 'default: the function'}),
         field('Id', input('id'), {hint: 'a second task with it is refused'}),
+        field('Batch', input('batch')),
+        field('After batch', input('after_batch')),
         field('Tags', input('tags'), {hint: 'words, with commas'})),
     h('div', {class: 'grid two'},
         field('Arguments', h('textarea', {name: 'args', rows: 4,

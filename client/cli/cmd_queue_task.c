@@ -39,6 +39,9 @@ const char cmd_queue_task_usage[] =
     "                        -1: tried always (3)\n"
     "  --depends-on ID,...   run after these tasks; again for more. GROUP/ID\n"
     "                        for one of another group\n"
+    "  --batch B             add it to this batch; also with --file\n"
+    "  --after-batch B       run when this batch is closed, and its tasks\n"
+    "                        have ended\n"
     "  --on-dependency fail|run\n"
     "                        what if one of them is not COMPLETED: fail, or\n"
     "                        run all the same (fail)\n"
@@ -356,13 +359,25 @@ static int task_run(const struct common *common, struct queue_options *q)
 
 /* ---- The command ------------------------------------------------------- */
 
-/* With --file the tasks say everything themselves. */
+/* With --file the tasks say everything themselves, but for their batch. */
 static bool has_task_option(const struct queue_options *q)
 {
     struct queue_options none;
     memcpy(&none, &no_options, sizeof none);
     none.file = q->file;
+    none.task.batch = q->task.batch;
     return memcmp(&none, q, sizeof none) != 0;
+}
+
+static bool batch_is_valid(const char *name)
+{
+    struct stint_task_options o = STINT_TASK_OPTIONS_INIT;
+    o.function = "f";
+    o.batch = name;
+    stint_task *task = stint_task_new(&o, NULL, NULL);
+    bool is_valid = task != NULL;
+    stint_task_free(task);
+    return is_valid;
 }
 
 int cmd_queue_task_run(const struct command *c, int argc, char **argv)
@@ -397,6 +412,8 @@ int cmd_queue_task_run(const struct command *c, int argc, char **argv)
         {"depends-on", OPTION_WORDS, &q.depends_on},
         {"tag", OPTION_WORDS, &q.tags},
         {"limit", OPTION_WORDS, &q.limits},
+        {"batch", OPTION_TEXT, &q.task.batch},
+        {"after-batch", OPTION_TEXT, &q.task.after_batch},
         {"on-dependency", OPTION_TEXT, &q.task.on_dependency},
         {"broadcast", OPTION_FLAG, &q.task.broadcast},
         {"sync-output", OPTION_TEXT, &q.sync_output},
@@ -417,13 +434,16 @@ int cmd_queue_task_run(const struct command *c, int argc, char **argv)
         status = usage_fail(c, "unexpected word %s",
                             common.words.at[q.file ? 0 : 1]);
     if (status < 0 && q.file && has_task_option(&q))
-        status = usage_fail(c, "--file goes with no option of a task");
+        status =
+            usage_fail(c, "--file goes with no option of a task but --batch");
+    if (status < 0 && q.file && q.task.batch && !batch_is_valid(q.task.batch))
+        status = usage_fail(c, "--batch: must be 1 to 64 of A-Za-z0-9_.:-");
     if (status < 0 && common.spool_max < 0)
         status = usage_fail(c, "--spool-max must not be negative");
     common_spool(&common);
     if (status < 0)
-        status =
-            q.file ? queue_file_run(&common, q.file) : task_run(&common, &q);
+        status = q.file ? queue_file_run(&common, q.file, q.task.batch)
+                        : task_run(&common, &q);
     words_free(&q.depends_on);
     words_free(&q.tags);
     words_free(&q.limits);

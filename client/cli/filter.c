@@ -12,6 +12,7 @@ size_t filter_rows(struct option_row *rows, struct stint_search_options *o)
         {"id", OPTION_TEXT, &o->id},
         {"task-name", OPTION_TEXT, &o->task_name},
         {"tag", OPTION_TEXT, &o->tag},
+        {"batch", OPTION_TEXT, &o->batch},
         {"error", OPTION_TEXT, &o->error},
         {"text", OPTION_TEXT, &o->text},
         {"from", OPTION_TIME, &o->from},
@@ -25,5 +26,6 @@ size_t filter_rows(struct option_row *rows, struct stint_search_options *o)
 bool filter_is_given(const struct stint_search_options *o)
 {
     return o->status || o->group || o->function || o->id || o->task_name ||
-           o->tag || o->error || o->text || o->from || o->until || o->scheduled;
+           o->tag || o->batch || o->error || o->text || o->from || o->until ||
+           o->scheduled;
 }

@@ -5,7 +5,7 @@
 
 #include "cli.h"
 
-enum { FILTER_ROWS = 11 };
+enum { FILTER_ROWS = 12 };
 
 /* Fills FILTER_ROWS rows, which store into *o (STINT_SEARCH_OPTIONS_INIT
  * before), and returns that number. */
@@ -24,6 +24,7 @@ bool filter_is_given(const struct stint_search_options *o);
     "  --task-name TEXT  has it in its label; case does not matter here and\n" \
     "                    in the next ones\n"                                   \
     "  --tag T           has this tag\n"                                       \
+    "  --batch B         of this batch\n"                                      \
     "  --error TEXT      has it in the error of its last run\n"                \
     "  --text TEXT       has it in function, id, label, args, vars or error\n" \
     "  --from T          due (what waits), begun (what runs) or ended then "   \

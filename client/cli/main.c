@@ -19,6 +19,7 @@ static const struct command commands[] = {
     COMMAND("wait", wait, "wait until tasks have ended"),
     COMMAND("why", why, "why a task does not run"),
     COMMAND("graph", graph, "the tasks one depends on, and the others"),
+    COMMAND("batch", batch, "show, follow, close or change a batch"),
     CHANGE("stop-task", stop_task, CHANGE_STOP, "stop tasks"),
     CHANGE("requeue-task", requeue_task, CHANGE_REQUEUE,
            "bring ended tasks back"),
@@ -65,7 +66,7 @@ static const struct {
     {"retry", "requeue-task"}, {"requeue", "requeue-task"},
     {"delete", "delete-task"}, {"enable", "enable-task"},
     {"version", "--version"},  {"-v", "--version"},
-    {"-V", "--version"},
+    {"-V", "--version"},       {"batches", "batch"},
 };
 
 static void help_print(FILE *to)

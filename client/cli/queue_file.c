@@ -38,7 +38,8 @@ struct asked {
 
 struct bulk {
     const struct common *common;
-    const char *name; /* of the file, for messages */
+    const char *name;  /* of the file, for messages */
+    const char *batch; /* of --batch, or NULL */
     struct entries in;
     stint *s;     /* opened when first needed */
     size_t lines; /* that hold a task */
@@ -233,12 +234,34 @@ static bool syntax_bad(struct bulk *b, size_t len, const char *text)
     return true;
 }
 
+/* --batch goes into the text, so that numbers stay as they were written. If that
+ * makes no task, the entry names a batch itself, is its callback, or is wrong. */
+static stint_task *entry_task(const struct bulk *b, size_t len,
+                              struct stint_errors *errors,
+                              struct stint_err *err)
+{
+    const char *text = b->in.text;
+    size_t at = strspn(text, " \t\r\n") + 1;
+    if (b->batch && at < len && text[at - 1] == '{') {
+        size_t cap = len + strlen(b->batch) + sizeof "{'batch':'',";
+        char *with = memory_new(cap, 1);
+        size_t n = (size_t)snprintf(with, cap, "{\"batch\":\"%s\",", b->batch);
+        memcpy(with + n, text + at, len - at);
+        stint_task *task =
+            stint_task_from_json(with, n + len - at, errors, err);
+        free(with);
+        if (task || !errors->n || !strcmp(errors->at[0].field, "args"))
+            return task; /* args: it may be too big only with the batch */
+        *err = (struct stint_err){0};
+    }
+    return stint_task_from_json(text, len, errors, err);
+}
+
 static stint_task *line_task(struct bulk *b, size_t len)
 {
     struct stint_errors errors = b->in.errors; /* of a row of CSV */
     struct stint_err err = {0};
-    stint_task *task =
-        errors.n ? NULL : stint_task_from_json(b->in.text, len, &errors, &err);
+    stint_task *task = errors.n ? NULL : entry_task(b, len, &errors, &err);
     if (task || (errors.n == 1 && !strcmp(errors.at[0].field, "task") &&
                  syntax_bad(b, len, errors.at[0].text)))
         return task;
@@ -438,9 +461,11 @@ static int file_queue(struct bulk *b)
     return status;
 }
 
-int queue_file_run(const struct common *common, const char *path)
+int queue_file_run(const struct common *common, const char *path,
+                   const char *batch)
 {
     struct bulk b = {.common = common,
+                     .batch = batch,
                      .name = strcmp(path, "-") ? path : "stdin"};
     if (entries_open(&b.in, path)) {
         message("%s: %s", b.name, strerror(errno));

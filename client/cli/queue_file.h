@@ -5,8 +5,10 @@
 
 #include "cli.h"
 
-/* Queues the tasks of a file ("-": stdin); returns the exit status. */
-int queue_file_run(const struct common *common, const char *path);
+/* Queues the tasks of a file ("-": stdin); returns the exit status. batch: a
+ * valid name, for tasks that name no batch; or NULL. */
+int queue_file_run(const struct common *common, const char *path,
+                   const char *batch);
 
 /* What err says of depends_on, without the name; NULL: it is of something
  * else. */

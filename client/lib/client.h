@@ -41,6 +41,7 @@ struct stint {
     int64_t until_ms;        /* mono: the end of several calls together; 0: each
                               has timeout_ms */
     int tries;               /* of the last call */
+    int is_run;              /* a running task has opened it */
     struct learnt *learnt;   /* borrowed */
     struct learnt own;       /* what learnt points to, unless it is shared */
     struct spool *spool;     /* borrowed; NULL: none */

@@ -171,20 +171,22 @@ static void group_deliver(struct stint *s, const char *group)
     }
 }
 
-/* 1: a part has still to tell somebody something, 0, or -1 and err. */
+/* 1: a part has still to tell somebody something, or (with_batches) may have to
+ * for a batch; 0, or -1 and err. */
 static int group_is_telling(struct stint *s, const char *group,
-                            struct stint_err *err)
+                            int with_batches, struct stint_err *err)
 {
     int64_t n = 0;
     for (int k = 0; k < parts_of(s, group) && n == 0; k++) {
-        static const char *const kinds[] = {"messages", "endings"};
-        char key[2][2 * STINT_NAME_LEN + 24];
+        static const char *const kinds[] = {"messages", "endings", "batches",
+                                            "batched"};
+        char key[4][2 * STINT_NAME_LEN + 24];
         group_name part;
         struct args a;
         part_name(part, group, k);
         args_init(&a);
         args_add_str(&a, "EXISTS");
-        for (int i = 0; i < 2; i++) {
+        for (int i = 0; i < (with_batches ? 4 : 2); i++) {
             snprintf(key[i], sizeof(key[i]), "{%s:%s}:%s", s->caller.base, part,
                      kinds[i]);
             args_add_str(&a, key[i]);
@@ -210,7 +212,7 @@ static int forget_news(struct stint *s, const char *group,
             group_deliver(s, groups[i]);
     free(groups);
     group_deliver(s, group);
-    int is = group_is_telling(s, group, err);
+    int is = group_is_telling(s, group, 0, err);
     return is <= 0 ? is
                    : err_set(err, STINT_STATE,
                              "group %.60s has still to tell others how tasks "
@@ -239,7 +241,7 @@ int stint_forget_group(stint *s, const char *group, uint64_t *n,
         return -1;
     if (f.in_use > 0 || f.retained > 0)
         return 0;
-    int is_telling = group_is_telling(s, group, err);
+    int is_telling = group_is_telling(s, group, 1, err);
     if (is_telling != 0)
         return is_telling < 0 ? -1 : 0;
     /* Those that it had before have counted, too. It may hold messages: then it

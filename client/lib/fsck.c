@@ -189,7 +189,7 @@ static int fsck_group(struct fsck *f, const char *group, struct stint_err *err)
     for (f->part = 0; f->part < f->parts; f->part++) {
         group_name base;
         part_name(base, group, f->part);
-        if (fsck_walk(f, base, 1, "0", err) ||
+        if (fsck_walk(f, base, 1, "0", err) || fsck_batches(f, base, err) ||
             (!f->o->is_dry && group_wake(f, base, err)))
             return -1;
     }

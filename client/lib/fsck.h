@@ -30,6 +30,9 @@ int fsck_hear(struct fsck *f, const char *base, const struct redisReply *r,
 int fsck_walk(struct fsck *f, const char *base, int64_t key, const char *cursor,
               struct stint_err *err);
 
+/* Compares what a part has counted for its batches with its tasks. */
+int fsck_batches(struct fsck *f, const char *base, struct stint_err *err);
+
 /* Looks at the names of all keys of the namespace. */
 int fsck_keys(struct fsck *f, struct stint_err *err);
 

@@ -93,6 +93,7 @@ static int client_connect(struct stint *s, const struct stint_options *o,
         settings_read(&to, &full, err))
         return -1;
     s->timeout_ms = to.timeout_ms;
+    s->is_run = conf_is_of_run();
     if (spool_of_options(&s->own_spool, &full, err))
         return -1;
     s->spool = s->own_spool;

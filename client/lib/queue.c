@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "batch_join.h"
 #include "bounds.h"
 #include "parents.h"
 #include "parts.h"
@@ -34,7 +35,8 @@ static void queue_nudge(const struct queueing *q)
     for (size_t i = 0; i < q->done; i++) {
         const struct stint_task *t = q->tasks[i];
         int is_broadcast = strstr(t->rules, "cast=1") != NULL;
-        if (!is_broadcast && t->depends == NULL)
+        int is_callback = batch_rule(t->rules, "behind=") != NULL;
+        if (!is_broadcast && !is_callback && t->depends == NULL)
             continue;
         parts_route(q->s, t->group, t->id, base);
         if (is_broadcast && n_fired < PARTS_MAX &&
@@ -42,7 +44,7 @@ static void queue_nudge(const struct queueing *q)
             group_fire(q->s, base);
             memcpy(fired[n_fired++], base, sizeof(*fired));
         }
-        if (parents_are_far(q->s, t) && n_told < PARTS_MAX &&
+        if ((is_callback || parents_are_far(q->s, t)) && n_told < PARTS_MAX &&
             !groups_has(told, n_told, base)) {
             parents_deliver(q->s, base);
             memcpy(told[n_told++], base, sizeof(*told));

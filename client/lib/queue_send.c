@@ -15,6 +15,7 @@
 #include <string.h>
 
 #include "array.h"
+#include "batch_join.h"
 #include "bounds.h"
 #include "err.h"
 #include "parents.h"
@@ -41,6 +42,8 @@ struct batch {
     int is_open;       /* takes more tasks */
     size_t n, bytes, parents;
     size_t first, last; /* a chain through window.next */
+    char head[16];      /* the first argument of the call */
+    char *tickets;      /* the same if its tasks name batches, or NULL; owned */
     struct client_answer answer;
 };
 
@@ -97,18 +100,33 @@ static char *rules_with_parents(struct stint *s, const struct stint_task *t)
     return text;
 }
 
+static int batch_prepare(const struct window *w, struct batch *b,
+                         struct stint_err *err)
+{
+    const stint_task *tasks[BATCH_TASKS_MAX];
+    group_name base;
+    size_t n = 0;
+    if (b->parts > 1)
+        snprintf(b->head, sizeof(b->head), "%d %d", b->again, b->parts);
+    else
+        snprintf(b->head, sizeof(b->head), "%d", b->again);
+    for (size_t k = 0, i = b->first; k < b->n; k++, i = w->next[i])
+        if (*window_task(w, i)->rules != '\0')
+            tasks[n++] = window_task(w, i);
+    if (n == 0)
+        return 0;
+    part_name(base, b->group, b->part);
+    return batch_join(w->q->s, base, tasks, n, b->head, &b->tickets, err);
+}
+
 static void batch_send(const struct window *w, struct batch *b)
 {
     struct args a;
     group_name base;
-    char head[16], *rules[BATCH_TASKS_MAX];
+    char *rules[BATCH_TASKS_MAX];
     size_t n_rules = 0;
     args_init(&a);
-    if (b->parts > 1)
-        snprintf(head, sizeof(head), "%d %d", b->again, b->parts);
-    else
-        snprintf(head, sizeof(head), "%d", b->again);
-    args_add_str(&a, head);
+    args_add_str(&a, b->tickets != NULL ? b->tickets : b->head);
     for (size_t k = 0, i = b->first; k < b->n; k++, i = w->next[i]) {
         const struct stint_task *t = window_task(w, i);
         args_add_str(&a, t->id);
@@ -357,8 +375,15 @@ static int window_send(struct window *w, struct stint_err *err)
     int rc = 0;
     for (size_t i = 0; i < w->n; i++)
         done += w->state[i] == TASK_DONE;
-    for (size_t k = 0; k < w->n_batches; k++)
-        batch_send(w, &w->batches[k]);
+    for (size_t k = 0; k < w->n_batches && rc == 0; k++)
+        rc = batch_prepare(w, &w->batches[k], err);
+    for (size_t k = 0; k < w->n_batches; k++) {
+        if (rc == 0)
+            batch_send(w, &w->batches[k]);
+        free(w->batches[k].tickets);
+    }
+    if (rc)
+        return -1;
     w->q->s->store->ops->wait(w->q->s->store);
     w->heard = 0;
     w->last = (struct stint_err){0};

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "batch_join.h"
 #include "bounds.h"
 #include "err.h"
 #include "fsck.h"
@@ -61,6 +62,9 @@ static char (*refs_read(struct fsck *f, const char *group, const char *task,
             refs = NULL;
         }
     }
+    const char *batch = json_string_value(json_object_get(o, "after_batch"));
+    if (refs != NULL && batch != NULL)
+        snprintf(refs[(*n)++], REF_LEN, BATCH_HOME "/@%.64s", batch);
     json_decref(o);
     return refs;
 }

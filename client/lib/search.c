@@ -105,11 +105,25 @@ static void time_add(struct args *a, int64_t ms)
         args_add_str(a, "");
 }
 
+enum { WORD_CAP = STINT_NAME_LEN + 3 };
+
+/* A JSON string that the task must have, unless the word is "". */
+static void word_add(struct args *a, char text[static WORD_CAP],
+                     const char *word)
+{
+    int n = snprintf(text, WORD_CAP, "\"%s\"", word);
+    for (int i = 0; i < n; i++)
+        if (text[i] >= 'A' && text[i] <= 'Z')
+            text[i] = (char)(text[i] - 'A' + 'a');
+    if (*word)
+        args_add_str(a, text);
+}
+
 static struct redisReply *search_call(struct search *q, const char *part,
                                       const char *rest, struct stint_err *err)
 {
     const struct search_filter *f = &q->f;
-    char tag[STINT_NAME_LEN + 3];
+    char tag[WORD_CAP], batch[WORD_CAP];
     struct args a;
     uint64_t step = *f->id ? STEP_IDS : STEP;
     if (step > q->o.scan - q->scanned)
@@ -127,13 +141,8 @@ static struct redisReply *search_call(struct search *q, const char *part,
     args_add_str(&a, f->text);
     if (f->name[0])
         args_add_str(&a, f->name);
-    if (*f->tag) {
-        int n = snprintf(tag, sizeof(tag), "\"%s\"", f->tag);
-        for (int i = 0; i < n; i++)
-            if (tag[i] >= 'A' && tag[i] <= 'Z')
-                tag[i] = (char)(tag[i] - 'A' + 'a');
-        args_add_str(&a, tag);
-    }
+    word_add(&a, tag, f->tag);
+    word_add(&a, batch, f->batch);
     struct redisReply *r = client_call(q->s, SCRIPT_SEARCH, part, &a, err);
     args_close(&a);
     return r;

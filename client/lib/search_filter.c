@@ -119,6 +119,10 @@ static int names_read(struct search_filter *f,
     f->function = o->function != NULL ? o->function : "";
     f->id = o->id != NULL ? o->id : "";
     f->tag = o->tag != NULL ? o->tag : "";
+    f->batch = o->batch != NULL ? o->batch : "";
+    if (*f->batch && !task_batch_is_valid(f->batch, strlen(f->batch)))
+        return err_set(err, STINT_INVALID,
+                       "batch: must be 1 to 64 of A-Za-z0-9_.:-");
     if (*f->function && !task_name_is_valid(f->function, strlen(f->function)))
         return err_set(err, STINT_INVALID,
                        "function: must be 1 to 128 of A-Za-z0-9_.:/-");
@@ -289,6 +293,13 @@ static int tag_fits(const char *tag, const struct stint_status *t)
     return has;
 }
 
+static int batch_fits(const char *batch, const struct stint_status *t)
+{
+    char member[BATCH_NAME_LEN + 16];
+    snprintf(member, sizeof(member), ",\"batch\":\"%s\"", batch);
+    return strstr(t->options, member) != NULL;
+}
+
 static int time_fits(const struct search_filter *f, const struct task_state *st)
 {
     int waits = strcmp(st->status, "QUEUED") == 0 ||
@@ -310,6 +321,7 @@ int search_fits(const struct search_filter *f, const struct stint_status *t,
     if ((f->states[0] && !word_is_in(f->states, t->status)) ||
         (*f->function && strcmp(f->function, t->function) != 0) ||
         strncmp(f->id, t->id, strlen(f->id)) != 0 || !time_fits(f, st) ||
+        (*f->batch && !batch_fits(f->batch, t)) ||
         (f->scheduled && t->repeats == 1 && !st->cron))
         return 0;
     if (*f->tag)

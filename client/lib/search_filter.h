@@ -14,7 +14,7 @@ struct search_filter {
     char states[100];     /* words with blanks between them; "": all */
     const char *function; /* borrowed from the options, as is id; "": any */
     const char *id;       /* how it begins */
-    const char *tag;
+    const char *tag, *batch;
     /* Lower case; "": any. */
     char name[SEARCH_TEXT_MAX + 1], error[SEARCH_TEXT_MAX + 1];
     char text[SEARCH_TEXT_MAX + 1];

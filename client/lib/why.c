@@ -187,18 +187,46 @@ static void parent_status(struct explaining *e, const char *ref,
     client_reply_free(r);
 }
 
+enum { PARENT_CAP = STINT_NAME_LEN + STINT_ID_LEN + 20 };
+
+/* A stint_batch_fn; arg has room for PARENT_CAP bytes. */
+static int batch_describe(const struct stint_batch *b, void *arg)
+{
+    snprintf(arg, PARENT_CAP,
+             "batch %.64s (%s; %" PRId64 " of %" PRId64 " tasks have ended)",
+             b->name,
+             strcmp(b->status, "open") == 0 ? "open until somebody closes it"
+                                            : b->status,
+             b->total - b->pending, b->total);
+    return 0;
+}
+
+/* named: GROUP/ID of a task, or GROUP/@NAME of a batch. */
+static void parent_describe(struct explaining *e, const char *named,
+                            char text[static PARENT_CAP])
+{
+    struct stint_err ignored = {0};
+    char status[12], ref[STINT_NAME_LEN + STINT_ID_LEN + 2];
+    const char *batch = strstr(named, "/@");
+    if (batch != NULL) {
+        if (stint_batches(e->s, batch + 2, batch_describe, text, &ignored))
+            snprintf(text, PARENT_CAP, "batch %.64s (?)", batch + 2);
+        return;
+    }
+    snprintf(ref, sizeof(ref), "%s", named);
+    parent_status(e, ref, status);
+    part_ref_fold(ref);
+    snprintf(text, PARENT_CAP, "%s (%s)", ref, status);
+}
+
 static void why_parents(struct explaining *e)
 {
     char text[400] = "";
     size_t used = 0, n = 0, len;
     for (; n < reply_n(e->parents) && n < PARENTS_NAMED; n++) {
-        char status[12], one[STINT_NAME_LEN + STINT_ID_LEN + 20];
-        char ref[STINT_NAME_LEN + STINT_ID_LEN + 2];
-        snprintf(ref, sizeof(ref), "%s", reply_str(e->parents, n, &len));
-        parent_status(e, ref, status);
-        part_ref_fold(ref);
-        int k = snprintf(one, sizeof(one), "%s%s (%s)", n > 0 ? ", " : "", ref,
-                         status);
+        char parent[PARENT_CAP], one[PARENT_CAP + 2];
+        parent_describe(e, reply_str(e->parents, n, &len), parent);
+        int k = snprintf(one, sizeof(one), "%s%s", n > 0 ? ", " : "", parent);
         if (k < 0 || used + (size_t)k >= sizeof(text))
             break;
         memcpy(text + used, one, (size_t)k + 1);

@@ -104,6 +104,8 @@ export interface TaskOptions {
     priority?: number;
     depends_on?: string[];
     tags?: string[];
+    batch?: string;
+    after_batch?: string;
     on_dependency?: 'fail' | 'run';
     missed?: 'one' | 'all' | 'none';
     on_failure?: 'next' | 'end';
@@ -202,6 +204,23 @@ export interface GroupStats {
     paused: boolean;
 }
 
+export interface BatchStatus {
+    batch: string;
+    status: 'open' | 'closed' | 'stopped' | 'ended';
+    total: number;
+    pending: number;
+    completed: number;
+    failed: number;
+    timeout: number;
+    stopped: number;
+    expired: number;
+    deleted: number;
+    rate: number;
+    remaining_s: number | null;
+    created: string;
+    ended: string | null;
+}
+
 export interface WorkerStatus {
     name: string;
     host: string;
@@ -276,6 +295,16 @@ export class Client {
     }): Promise<TaskStatus[]>;
     stats(options?: OfGroup): Promise<GroupStats[]>;
     workers(): Promise<WorkerStatus[]>;
+    /** Returns what `stint batch NAME --json` prints. Throws NOTFOUND. */
+    batch(name: string): Promise<BatchStatus>;
+    /** Lets only running tasks add more. It ends with its last task. */
+    closeBatch(name: string): Promise<void>;
+    /** Lets nobody add more, and stops its tasks. */
+    stopBatch(name: string): Promise<void>;
+    /** Queues its FAILED and TIMEOUT tasks again. */
+    requeueBatch(name: string): Promise<void>;
+    /** Stops it, and removes it with its tasks. */
+    deleteBatch(name: string): Promise<void>;
     /** Values that are left out stay as they are. */
     setLimit(limit: string,
              options: OfGroup & Partial<LimitValues>): Promise<void>;

@@ -103,6 +103,8 @@ int conf_resolve(struct conf *c, const char *url, struct stint_err *err);
 /* Makes conf_resolve find c on the calling thread, for C functions that a
  * worker runs. NULL: nothing. Borrowed until the thread ends. */
 void conf_inherit(const struct conf *c);
+/* Is the caller a task that a worker runs? */
+int conf_is_of_run(void);
 
 /* How the keys begin: `given`, else the namespace of the URL, else "stint". */
 const char *conf_name_space(const struct conf *c, const char *given);

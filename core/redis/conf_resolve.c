@@ -33,6 +33,11 @@ static int is_inside_run(void)
             mark.rlim_cur != RLIM_INFINITY && mark.rlim_cur >= MARK_LEAST);
 }
 
+int conf_is_of_run(void)
+{
+    return inherited != NULL || is_inside_run();
+}
+
 static int access_refuse(struct stint_err *err)
 {
     const char *function = getenv("STINT_FUNCTION");

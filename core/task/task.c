@@ -116,6 +116,10 @@ static int task_write_rules(struct stint_task *t, const struct task_fields *f,
     rule_i64(&r, "hold", f->hold_ms, 0);
     if (f->on_duplicate != NULL && strcmp(f->on_duplicate, "keep") != 0)
         rule_add(&r, "dup", strcmp(f->on_duplicate, "refuse") == 0 ? "1" : "2");
+    if (f->after_batch != NULL)
+        rule_add(&r, "behind", f->after_batch);
+    if (f->batch != NULL)
+        rule_add(&r, "batch", f->batch);
     t->rules = strdup(text);
     return t->rules != NULL ? 0 : -1;
 }
@@ -190,6 +194,11 @@ static json_t *task_rest(const struct task_fields *f, json_t *rest)
     if (!bad && f->sync_ms > 0)
         bad |= json_object_set_new(rest, "sync_output",
                                    json_real((double)f->sync_ms / 1000));
+    if (!bad && f->after_batch)
+        bad |= json_object_set_new(rest, "after_batch",
+                                   json_string(f->after_batch));
+    if (!bad && f->batch) /* last: then it needs no record */
+        bad |= json_object_set_new(rest, "batch", json_string(f->batch));
     if (bad) {
         json_decref(rest);
         return NULL;

@@ -84,6 +84,10 @@ static const struct field fields[] = {
      "must be 00-TRACE-SPAN-FLAGS as W3C Trace Context has it", NULL, NULL},
     {"missed", FIELD_MISSED, AT(missed), 0, 0, "must be one, all or none",
      "\"one\"", "missed"},
+    {"batch", FIELD_BATCH, AT(batch), 0, 0, "must be 1 to 64 of A-Za-z0-9_.:-",
+     NULL, NULL},
+    {"after_batch", FIELD_BATCH, AT(after_batch), 0, 0,
+     "must be 1 to 64 of A-Za-z0-9_.:-", NULL, NULL},
     {"on_failure", FIELD_FAILURE, AT(on_failure), 0, 0, "must be next or end",
      "\"end\"", "onward"},
     {"limits", FIELD_LIMITS, AT(limits), 0, 0,
@@ -139,6 +143,7 @@ static int text_read(const json_t *v, enum field_kind kind, const char **out)
     int ok = kind == FIELD_FUNCTION ? task_name_is_valid(s, len)
              : kind == FIELD_ID     ? task_id_is_valid(s, len)
              : kind == FIELD_GROUP  ? task_group_is_valid(s, len)
+             : kind == FIELD_BATCH  ? task_batch_is_valid(s, len)
              : kind == FIELD_TRACE  ? text_is_trace(s, len)
                                     : text_is_label(s, len);
     if (!ok)
@@ -324,6 +329,7 @@ static int field_read(struct task_fields *f, const struct field *d, json_t *v,
     case FIELD_FUNCTION:
     case FIELD_ID:
     case FIELD_LABEL:
+    case FIELD_BATCH:
     case FIELD_TRACE:
     case FIELD_GROUP: return text_read(v, d->kind, at);
     case FIELD_ARRAY:
@@ -400,7 +406,11 @@ static void fields_compare(const struct task_fields *f, const json_t *object,
     if (f->missed != NULL && strcmp(f->missed, "one") != 0 &&
         (json_object_get(object, "cronline") == NULL || f->broadcast))
         errors_add(errors, "missed", "needs a cronline, and no broadcast");
+    if (f->batch != NULL && f->after_batch != NULL &&
+        strcmp(f->batch, f->after_batch) == 0)
+        errors_add(errors, "after_batch", "must not be the batch of the task");
     if (f->on_dependency != NULL &&
+        json_object_get(object, "after_batch") == NULL &&
         json_object_get(object, "depends_on") == NULL)
         errors_add(errors, "on_dependency",
                    "has no meaning without depends_on");
@@ -532,6 +542,8 @@ static int put_texts(json_t *object, const struct stint_task_options *o)
            put_text(object, "timezone", o->timezone) ||
            put_text(object, "missed", o->missed) ||
            put_text(object, "on_dependency", o->on_dependency) ||
+           put_text(object, "batch", o->batch) ||
+           put_text(object, "after_batch", o->after_batch) ||
            put_text(object, "durability", o->durability) ||
            put_text(object, "traceparent", o->traceparent) ||
            put_text(object, "on_failure", o->on_failure) ||

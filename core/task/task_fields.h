@@ -21,6 +21,7 @@ struct task_fields {
     const char *function, *id, *task_name, *group_name;
     const char *cronline, *timezone, *missed, *on_dependency, *traceparent;
     const char *on_failure, *on_duplicate;
+    const char *batch, *after_batch;
     const char *unique; /* "": the default key */
     json_t *args, *vars, *timeout, *depends_on, *tags, *limits;
     struct task_time start_time, stop_time;
@@ -58,6 +59,7 @@ enum field_kind {
     FIELD_TAGS,
     FIELD_LIMITS,
     FIELD_TRACE,
+    FIELD_BATCH,
     FIELD_UNIQUE,
     FIELD_DUPLICATE
 };

@@ -39,6 +39,11 @@ int task_group_is_valid(const char *name, size_t len)
     return name_is_of(name, len, STINT_NAME_LEN, "_.-");
 }
 
+int task_batch_is_valid(const char *name, size_t len)
+{
+    return name_is_of(name, len, BATCH_NAME_LEN, "_.:-");
+}
+
 int task_limit_is_valid(const char *s, size_t len)
 {
     const char *slash = memchr(s, '/', len);

@@ -20,4 +20,8 @@ int task_ref_is_valid(const char *ref, size_t len); /* ID or GROUP/ID */
  * character counts. */
 void task_id_make(char id[static STINT_ID_LEN + 1]);
 
+/* 1 to BATCH_NAME_LEN of the characters of an id. */
+enum { BATCH_NAME_LEN = 64 };
+int task_batch_is_valid(const char *name, size_t len);
+
 #endif

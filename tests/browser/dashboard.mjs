@@ -4,7 +4,7 @@
 import {launch, shot, summary} from './browser.mjs';
 import {literally, pages} from './pages.mjs';
 import {filtered, oneTask, queueing, searching, thousands, waiting} from './tasks.mjs';
-import {breaker, charts, events, groups, limits, schedules, workers} from './fleet.mjs';
+import {batches, breaker, charts, events, groups, limits, schedules, workers} from './fleet.mjs';
 import {keys, lost, roles, theme} from './frame.mjs';
 
 const ids = JSON.parse(process.env.IDS);
@@ -16,7 +16,7 @@ const all = {
     searching: (b) => searching(b, ids),
     thousands: (b) => thousands(b, many),
     schedules: (b) => schedules(b, ids),
-    events, keys, theme, lost,
+    batches, events, keys, theme, lost,
     roles: (b) => roles(b, process.env.SAFE_URL),
     pages: (b) => pages(b, ids),
     charts,

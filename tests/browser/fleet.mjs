@@ -121,6 +121,21 @@ export async function breaker(browser) {
     await page.context().close();
 }
 
+export async function batches(browser) {
+    const page = await open(browser, '#/batches');
+    await api('POST', '/tasks', {function: 'echo', batch: 'import', disabled: true});
+    const row = page.getByRole('row').filter({hasText: 'import'});
+    for (const [name, then] of [['Close', row.getByText('closed')],
+        ['Stop', row.getByText('1 of 1')], ['Delete', page.getByText('No batch yet')]]) {
+        await row.getByRole('button', {name}).click();
+        await dialog(page).getByRole('button', {name}).click();
+        await then.waitFor();
+        ok(`${name} a batch`);
+    }
+    await clean(page, 'batches');
+    await page.context().close();
+}
+
 export async function workers(browser) {
     const page = await open(browser, '#/workers');
     const row = page.getByRole('row').filter({hasText: 'w2'});

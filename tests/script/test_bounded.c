@@ -225,6 +225,23 @@ static void lines(void)
          NULL, NULL);
 }
 
+/* Closed batches b1 to b250 with one running member each; b0 has 512 parts. */
+static void batches(void)
+{
+    eval("for i = 0, 250 do "
+         "    redis.call('HSET', '" G ":task', 'm' .. i, 'f {}')"
+         "    redis.call('HSET', '" G ":state', 'm' .. i,"
+         "        'RUNNING 5 t w1 5 5 0 batch=b' .. i)"
+         "    redis.call('HSET', '" G ":batched', 'b' .. i,"
+         "        '7 1 1 1 0 0 0 0 0 0 0 0 0 0')"
+         "    redis.call('ZADD', '" G ":batches', 5, 'b' .. i)"
+         "    redis.call('HSET', '" G ":batch:b' .. i, 'life', 7,"
+         "        'closed', 'COMPLETED', '/main', '1 busy 0') end "
+         "for i = 1, 511 do "
+         "    redis.call('HSET', '" G ":batch:b0', '/g' .. i, '0 good 0') end",
+         NULL, NULL);
+}
+
 /* One call, on what was made before. Behind its arguments may come ids ID1, ID2…,
  * each followed by others. */
 struct one {
@@ -250,6 +267,18 @@ static const struct one ones[] = {
      .each = {"f", "+0", "", "limit=api", "{\"args\":[1,2,3]}"}},
     {"assign", "while 1,000 keys of a limit could go on", .prepare = lines,
      .args = {"w1", "token", "250", "0", "f"}},
+    {"join_batch", "250 new ones", .args = {"main", "0"}, .id = "batch=b",
+     .n = 250},
+    {"change_batch", "of 512 parts", .prepare = batches,
+     .args = {"b0", "close"}},
+    {"batches", "a list", .prepare = batches},
+    {"prune", "250 batches", .prepare = batches, .args = {"250", "9"}},
+    {"report", "the last members of 250 batches", .is_known = 1,
+     .prepare = batches, .args = {"w1"}, .id = "m", .n = 250,
+     .each = {"5 t", "COMPLETED", ""}},
+    {"fsck_batches", "250 members", .prepare = batches,
+     .args = {"members", "0"}},
+    {"repair_batch", "that ends", .prepare = batches, .args = {"b1", "0", "1"}},
     {"set_limit", "of 1,000 keys", .prepare = lines,
      .args = {"api", "running", "2"}},
     {"limits", "a page of 1,000", .prepare = lines, .args = {"0"}},

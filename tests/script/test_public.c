@@ -94,6 +94,7 @@ SHOWS(on_measure, stint_measure)
 SHOWS(on_point, stint_point)
 SHOWS(on_breaker, stint_breaker)
 SHOWS(on_rate, stint_rate)
+SHOWS(on_batch, stint_batch)
 SHOWS(on_limit, stint_limit)
 
 static int on_count(const struct stint_status *t, void *arg)
@@ -231,6 +232,8 @@ static int is_missing(int kind)
                               O(&call), E))                                    \
     X(stint_async_wait, stint_async_wait(N(async), O("g"), N(ids), 1, 0,       \
                                          O(NULL), NULL, O(&call), E))          \
+    X(stint_batches, stint_batches(N(s), O("b"), N(on_batch), O(NULL), E))     \
+    X(stint_change_batch, stint_change_batch(N(s), N("b"), N("close"), E))     \
     X(stint_close, (stint_close(O(NULL)), 0))                                  \
     X(stint_code_text, -(stint_code_text(STINT_OK) == NULL))                   \
     X(stint_command, stint_command(N(s), N("resume"), O(&told), O(on_worker),  \

@@ -39,8 +39,10 @@ static const char *queue_parents(const struct sim_kind *k, char text[static 96])
     return n > 0 ? text : NULL;
 }
 
-static stint_task *queue_build(struct sim *s, const struct sim_task *t)
+static stint_task *queue_build(const struct sim_client *c,
+                               const struct sim_task *t)
 {
+    struct sim *s = c->sim;
     const struct sim_kind *k = sim_task_kind(s, t);
     struct stint_task_options o = k->options;
     struct stint_errors errors;
@@ -55,7 +57,9 @@ static stint_task *queue_build(struct sim *s, const struct sim_task *t)
     o.cronline = k->cronline;
     o.timezone = k->timezone;
     o.depends_on = queue_parents(k, parents);
-    o.on_dependency = k->anyway && o.depends_on != NULL ? "run" : NULL;
+    o.batch = c->is_shut_out ? NULL : o.batch;
+    o.on_dependency =
+        k->anyway && (o.depends_on || o.after_batch) ? "run" : NULL;
     stint_task *task = stint_task_new(&o, &errors, &err);
     if (task == NULL)
         sim_fail(s, "a task that cannot be queued: %s", err.text);
@@ -71,7 +75,7 @@ static void queue_build_all(struct sim_client *c, stint_task **tasks)
         if (tasks[i] != NULL && c->tasks[i]->exists)
             continue;
         stint_task_free(tasks[i]);
-        tasks[i] = queue_build(c->sim, c->tasks[i]);
+        tasks[i] = queue_build(c, c->tasks[i]);
     }
 }
 
@@ -110,6 +114,7 @@ void act_queue(struct sim_client *c)
 {
     stint_task *tasks[BATCH_MAX] = {0};
     int again = 0;
+    c->s.is_run = c->dice % 3 != 0;
     while (c->n > 0) {
         struct stint_err err = {0};
         size_t done, bad = 0;
@@ -120,6 +125,8 @@ void act_queue(struct sim_client *c)
             break;
         if (err.code == STINT_NOT_FOUND) /* a parent was deleted just now */
             sim_client_sleep(c, 20, 400);
+        else if (err.code == STINT_STATE && strstr(err.text, " batch "))
+            c->is_shut_out = 1;
         else if (!sim_client_again(c, &err) &&
                  !(err.code == STINT_EXISTS && queue_was(c, tasks, bad)))
             sim_fail(c->sim, "queueing %s is refused: %s", c->tasks[bad]->id,

@@ -22,6 +22,7 @@
  *   sim_judge.c     what must come of a report, worked out a second time
  *   sim_family.c    parents and children: who may run, who has to fail
  *   sim_inputs.c    what runs are told of their parents
+ *   sim_batch.c     a batch: its counts, and when its callbacks go on
  *   sim_cast.c      broadcasts and their parts
  *   sim_collect.c   calls for many tasks
  *   sim_breaker.c   circuit breakers: held tasks lose no attempts
@@ -126,7 +127,8 @@ enum sim_fault {
     X(FEATURE_COLLECT, "collect", "functions get many tasks in one call")      \
     X(FEATURE_BREAKER, "breaker", "functions that fail are held")              \
     X(FEATURE_MISSED, "missed", "cronlines say what becomes of missed runs")   \
-    X(FEATURE_STEPS, "steps", "runs save, continue later, wait for signals")
+    X(FEATURE_STEPS, "steps", "runs save, continue later, wait for signals")   \
+    X(FEATURE_BATCH, "batch", "tasks are members of a batch, or wait for it")
 
 enum sim_feature_at {
 #define SIM_FEATURE_AT(name, word, text) name##_AT,
@@ -207,6 +209,17 @@ struct sim_steps {
     int64_t n_saves; /* of that run */
 };
 
+#define SIM_BATCH_COUNTS 7
+
+/* What a task is to the batch. */
+struct sim_batched {
+    int is_member;
+    int at;                  /* the count that this life is in */
+    int n[SIM_BATCH_COUNTS]; /* of all its lives */
+    int waits;               /* it is a callback, and has not gone on */
+    int saw_good, saw_bad;   /* since it was queued, the batch was over so */
+};
+
 /* A task, or a part of a broadcast, as it was queued and as Redis had it after
  * the last call. */
 struct sim_task {
@@ -273,6 +286,8 @@ struct sim_task {
     } told[SIM_PARENTS_MAX]; /* what each ended as */
     unsigned vague;          /* began anew, and Redis may have linked it to
                                  either life: those of the other group */
+
+    struct sim_batched batched;
 
     /* A part of a broadcast. */
     struct sim_task *of;        /* NULL: it is none */
@@ -441,7 +456,8 @@ struct sim {
     struct sim_removal *removals; /* of many tasks, under way */
     int ends_quietly;             /* faults are over */
     int is_leaving;               /* and all were asked to leave */
-    int is_news_late;             /* a parent ended then: nobody may tell */
+    int is_batch_closed;
+    int is_news_late; /* a parent ended then: nobody may tell */
     struct sim_limit limits[SIM_GROUPS][SIM_LIMITS];
     struct sim_line lines[SIM_GROUPS][SIM_LINES];
     int64_t begin_ms;
@@ -674,6 +690,13 @@ void sim_family_end(struct sim *s);
 /* sim_inputs.c: a run begins. parents: the worker's, see executor.h. */
 void sim_inputs_check(struct sim *s, const struct sim_run *r,
                       const struct json_t *parents);
+
+/* sim_batch.c. dice NULL: the seed has no batch. */
+void sim_batch_draw(uint64_t *dice, struct sim_kind *k);
+void sim_batch_queued(struct sim_task *t, const char *rules);
+void sim_batch_look(struct sim *s);
+/* It is open, or has members that have not ended. */
+int sim_batch_stands(const struct sim *s);
 
 /* sim_cast.c */
 struct sim_task *sim_cast_part(struct sim *s, const struct sim_call_view *c,

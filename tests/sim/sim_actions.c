@@ -30,6 +30,7 @@ static const struct action {
     {FEATURE_BREAKER_AT, 0, 0, 2000, 500, act_set_breaker},
     {FEATURE_BREAKER_AT, 0, 0, 1500, WHOLE, act_close_breaker},
     {FEATURE_STEPS_AT, 600, 0, 0, 4000, act_signal},
+    {FEATURE_BATCH_AT, 0, 0, 2500, WHOLE, act_close_batch},
 };
 #define ACTIONS (sizeof(actions) / sizeof(*actions))
 

@@ -113,6 +113,7 @@ static void check_queued(struct sim *s, const struct sim_call_view *c)
         int has_turn =
             strcmp(c->argv[i + 2], "+0") == 0 && t->options.limits == NULL;
         t->turn = has_turn ? ++s->n_turns : 0;
+        sim_batch_queued(t, c->argv[i + 4]);
         sim_family_queued(s, t);
         if (t->is_reborn)
             sim_family_again(s, t);
@@ -389,6 +390,7 @@ int sim_check_call(struct sim *s, const struct sim_call_view *c,
     check_unjudged(s);
     sim_cast_look(s, c);
     sim_family_look(s, c);
+    sim_batch_look(s);
     sim_limits_look(s, c);
     sim_unique_look(s);
     if (strcmp(c->verb, "recover") == 0 && reply_n(c->reply) > 0)

@@ -25,6 +25,7 @@ struct sim_client {
     struct sim_life *life; /* the same */
     struct fiber *fiber;   /* NULL: not begun, or over */
     int n_asked;           /* calls without an answer */
+    int is_shut_out;       /* the batch has refused its tasks */
     int is_resting;        /* it lets time pass */
 };
 
@@ -53,6 +54,7 @@ void act_run_now(struct sim_client *c);
 void act_signal(struct sim_client *c);
 void act_priority(struct sim_client *c);
 void act_command(struct sim_client *c);
+void act_close_batch(struct sim_client *c);
 void act_bulk(struct sim_client *c);
 void act_pause(struct sim_client *c);
 void act_parts(struct sim_client *c);

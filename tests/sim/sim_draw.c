@@ -165,6 +165,7 @@ static void draw_features(const struct draw *d, struct sim_task *t,
     if (dice != NULL && dice_chance(dice, 300))
         o->max_crashes = dice_chance(dice, 500) ? dice_between(dice, 1, 2) : -1;
     draw_unique(d, t, k);
+    sim_batch_draw(draw_dice(d, FEATURE_BATCH_AT), k);
 }
 
 static void draw_kind(const struct draw *d, struct sim_task *t,

@@ -168,7 +168,7 @@ static void family_waits(struct sim *s, const struct sim_call_view *c,
 static void family_linked(struct sim *s, const struct sim_call_view *c)
 {
     for (int at = 0; at + 3 < c->argc; at += 4) {
-        if (strcmp(c->argv[at], "link") != 0)
+        if (strcmp(c->argv[at], "link") != 0 || *c->argv[at + 1] == '@')
             continue;
         const struct sim_task *p = sim_task_find(s, c->argv[at + 1]);
         struct sim_task *t = sim_task_find(s, strchr(c->argv[at + 2], '/') + 1);
@@ -207,6 +207,8 @@ int sim_family_is_settled(const struct sim *s, const struct sim_task *t)
 {
     if (t->rec.waits == 0)
         return 0;
+    if (t->batched.waits)
+        return sim_batch_stands(s);
     for (int i = 0; i < t->n_parents; i++)
         if ((family_open(t) | t->vague) & 1u << i && t->parents[i]->exists &&
             t->parents[i]->ended == NULL &&
@@ -236,7 +238,7 @@ static void family_end_parents(struct sim *s)
 /* Whoever has children is there, and has told them if it has ended. */
 static void family_end_children(struct sim *s)
 {
-    redisReply *r = sim_redis_ask(s, "KEYS {stint:*}:children:*");
+    redisReply *r = sim_redis_ask(s, "KEYS {stint:*}:children:t*");
     for (size_t i = 0; i < reply_n(r); i++) {
         const char *key = r->element[i]->str;
         const struct sim_task *t = family_of_key(s, key);

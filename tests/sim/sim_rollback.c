@@ -108,7 +108,10 @@ static void back_task(struct sim *s, struct sim_task *t,
 {
     uint64_t fence = t->fence;
     int is_known = t->acked || t->deleted;
+    struct sim_batched b = t->batched;
     *t = *was;
+    t->batched.saw_good |= b.saw_good; /* news of that may be on its way */
+    t->batched.saw_bad |= b.saw_bad;
     t->fence = fence;
     if (t->is_foreign) /* of ends that Redis forgot, workers may tell */
         t->vague = (1u << t->n_parents) - 1;

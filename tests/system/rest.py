@@ -107,6 +107,7 @@ def every_option():
         "missed": "one",
         "depends_on": ["one"], "on_dependency": "run", "broadcast": True,
         "sync_output": 0.5, "tags": ["x", "y"], "timeout": 2.5,
+        "batch": "own", "after_batch": "other",
         "on_failure": "end", "unique": "key/1", "unique_for": 1.5,
         "on_duplicate": "replace", "traceparent":
             "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01",
@@ -573,6 +574,25 @@ def breaker():
     same("off", 0, c.post(path, {"failures": 0}, 200)["failures"])
 
 
+def batches():
+    path = f"{API}/batches/b"
+    queue(function="nap", id="b1", args=["no number"], batch="b")
+    queue(function="nap", id="b2", args=[0], batch="b", disabled=True)
+    same("closed", "closed", c.post(f"{path}/close", {}, 200)["status"])
+    c.refused("POST", f"{API}/tasks", {"function": "nap", "batch": "b"}, "batch")
+    ended("b1")
+    c.post(f"{path}/requeue", {}, 200)
+    ended("b1")
+    a = c.post(f"{path}/stop", {}, 200)
+    same("counts", ["ended", 2, 1, 1],
+         [a[name] for name in ("status", "total", "failed", "stopped")])
+    same("it is listed", True, c.get(path).json in c.get(f"{API}/batches")["batches"])
+    same("its tasks", ["b2"], [t["id"] for t in c.get(
+        f"{API}/tasks?batch=b&status=STOPPED&id=b")["tasks"]])
+    c.call("DELETE", path, None, 200)
+    c.call("GET", path, None, 404)
+
+
 def limits():
     path = f"{API}/groups/main/limits"
     same("none is set", [], c.get(path)["limits"])
@@ -762,8 +782,8 @@ def main():
     good = bulk()
     for test in (pages, actions):
         timed(test, good)
-    for test in (groups, breaker, limits, events, stream, cron, service,
-                 workers):
+    for test in (groups, batches, breaker, limits, events, stream, cron,
+                 service, workers):
         timed(test)
     print("ok all: %d operations, %d kinds of answers" % covered(),
           f"in {time.monotonic() - begin:.1f} s")

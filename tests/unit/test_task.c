@@ -255,6 +255,7 @@ TEST(test_options_come_back)
         "\"broadcast\":true,\"sync_output\":0.5,"
         "\"durability\":\"replicas=2\",\"tags\":[\"x\",\"y\"],\"missed\":"
         "\"one\","
+        "\"batch\":\"b\",\"after_batch\":\"c\","
         "\"on_failure\":\"next\",\"unique\":\"a\\\"b\",\"unique_for\":2.5,"
         "\"on_duplicate\":\"replace\",\"traceparent\":"
         "\"00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01\"}";
@@ -290,6 +291,7 @@ TEST(test_options_come_back)
         "\"max_crashes\":3,\"depends_on\":[],\"on_dependency\":\"fail\","
         "\"broadcast\":false,\"sync_output\":0,\"durability\":1,"
         "\"tags\":[],\"traceparent\":null,\"missed\":\"one\","
+        "\"batch\":null,\"after_batch\":null,"
         "\"on_failure\":\"end\",\"limits\":[],\"unique\":false,"
         "\"unique_for\":0,"
         "\"on_duplicate\":\"keep\"}");

@@ -76,12 +76,13 @@ static int group_is_served(const struct worker *w, const char *name, size_t len)
 }
 
 /* Asks for GROUP/ID later, unless that was done, or the group is ours: ours
- * have nothing to do. */
+ * have nothing to do. A batch, @NAME, may have members in other groups. */
 static void ref_add(struct worker *w, const char *ref)
 {
     struct drain *d = &w->drain;
     const char *slash = strchr(ref, '/');
-    if (slash == NULL || group_is_served(w, ref, (size_t)(slash - ref)) ||
+    if (slash == NULL ||
+        (slash[1] != '@' && group_is_served(w, ref, (size_t)(slash - ref))) ||
         json_object_get(d->seen, ref) != NULL)
         return;
     check(json_object_set_new(d->seen, ref, json_true()) == 0);

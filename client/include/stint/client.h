@@ -96,12 +96,14 @@ struct stint_task_options {
                                what this one says */
     const char *missed;       /* of the runs that a cronline has missed, NULL or
                            "one", "all" or "none" are made up for */
+    const char *batch;        /* of which it is a member: see batches.h */
+    const char *after_batch;  /* on which it depends as on a task */
 };
 /* clang-format off */
 #define STINT_TASK_OPTIONS_INIT                                                \
     {sizeof(struct stint_task_options), 0, 0, 0, 0, 0, 0, 0, 0, 60, -1, 60, 0, \
      0, -1, 1, 3600, 0, 0, 0, 86400, 0, 0, 0, 3, 0, 0, 0, 0, 0, 0, 0, 0, 0, \
-     0, 0, 0, 0}
+     0, 0, 0, 0, 0, 0}
 /* clang-format on */
 
 /* A checked task, ready to be queued. */
@@ -121,6 +123,7 @@ STINT_API STINT_CHECKED int stint_time_check(const char *text,
  * retry_delay, retry_backoff, retry_max_delay, immediate, priority, disabled,
  * result_ttl, discard_results, cronline, timezone, max_crashes, depends_on,
  * on_dependency, broadcast, sync_output, durability, tags, traceparent, missed,
+ * batch, after_batch,
  * on_failure, limits, unique, unique_for, on_duplicate). An id is made if none is
  * given. On bad input: NULL, err INVALID and *errors with every wrong field. */
 STINT_API STINT_CHECKED stint_task *
@@ -356,6 +359,7 @@ struct stint_search_options {
     size_t limit;             /* tells of so many at most; 0: no limit */
     size_t scan;              /* looks at about so many at most; 0: 2,000 */
     const char *cursor;       /* where to go on; NULL: at the beginning */
+    const char *batch;        /* of which it is a member */
 };
 #define STINT_SEARCH_OPTIONS_INIT                                              \
     {sizeof(struct stint_search_options),                                      \
@@ -371,6 +375,7 @@ struct stint_search_options {
      0,                                                                        \
      0,                                                                        \
      100,                                                                      \
+     0,                                                                        \
      0,                                                                        \
      0}
 /* A page of the tasks that fit, in the order of stint_list: running, assigned,

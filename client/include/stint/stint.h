@@ -30,6 +30,7 @@
 
 #include <stint/async.h> /* the same on an event loop */
 #include <stint/base.h>
+#include <stint/batches.h>  /* tasks that are counted together */
 #include <stint/breaker.h>  /* hold the tasks of a function that fails */
 #include <stint/client.h>   /* queue tasks, look at them */
 #include <stint/duties.h>   /* keep the fleet's time without running tasks */

@@ -3,6 +3,7 @@
 import {randomBytes} from 'node:crypto';
 import {setTimeout as sleep} from 'node:timers/promises';
 
+import {Batch} from './batches.js';
 import {breakersRead} from './breaker.js';
 import {Caller, replyMs} from './caller.js';
 import {Connection} from './connection.js';
@@ -174,7 +175,8 @@ export class Client {
             const part = this.#groups.route(task.group, task.id);
             if (task.isBroadcast)
                 fired.add(part);
-            if (task.depends.length > 0 && parentsAreFar(this.#groups, task))
+            if (task.options.after_batch ||
+                (task.depends.length > 0 && parentsAreFar(this.#groups, task)))
                 told.add(part);
         }
         try {
@@ -430,6 +432,33 @@ export class Client {
 
     async breakers(options = {}) {
         return breakersRead(await this.#callParts('breakers', options, []));
+    }
+
+    // ---- Batches ------------------------------------------------------------
+
+    // Returns what `stint batch NAME --json` prints. Throws NOTFOUND.
+    batch(name) {
+        return new Batch(this.#caller, name).status();
+    }
+
+    // Lets only running tasks add more. It ends with its last task.
+    closeBatch(name) {
+        return new Batch(this.#caller, name).change('close');
+    }
+
+    // Lets nobody add more, and stops its tasks.
+    stopBatch(name) {
+        return new Batch(this.#caller, name).stop();
+    }
+
+    // Queues its FAILED and TIMEOUT tasks again.
+    requeueBatch(name) {
+        return new Batch(this.#caller, name).requeue();
+    }
+
+    // Stops it, and removes it with its tasks.
+    deleteBatch(name) {
+        return new Batch(this.#caller, name).delete();
     }
 
     // ---- Changing -----------------------------------------------------------

@@ -3,6 +3,7 @@
 // a window go out together; the next window waits for them. A batch whose reply
 // was lost is sent again, marked as repeated. A batch for a wrong number of
 // parts wrote nothing; its tasks go out anew.
+import {batchesJoin} from './batches.js';
 import {mayRetry} from './caller.js';
 import {Refused, StintError} from './errors.js';
 import {BATCH_BYTES_MAX, BATCH_PARENTS_MAX,
@@ -51,7 +52,7 @@ function deal(groups, tasks, unknown) {
             batch.bytes + bytes > BATCH_BYTES_MAX) {
             batch = {group: task.group, base, isAgain,
                      parts: groups.partsOf(task.group), tasks: [], bytes: 0,
-                     parents: 0};
+                     parents: 0, tickets: ''};
             open.set(base, batch);
             batches.push(batch);
         }
@@ -70,7 +71,7 @@ function rulesOf(groups, task) {
 
 async function batchSend(caller, groups, batch) {
     const args = [`${batch.isAgain ? 1 : 0}${
-        batch.parts > 1 ? ` ${batch.parts}` : ''}`];
+        batch.parts > 1 ? ` ${batch.parts}` : ''}${batch.tickets}`];
     for (const task of batch.tasks)
         args.push(task.id, task.function, task.start, task.stop,
                   rulesOf(groups, task), task.text);
@@ -101,6 +102,8 @@ async function windowQueue(caller, groups, tasks, onDone) {
         for (const group of new Set(left.map((task) => task.group)))
             await groups.register(group);
         const batches = deal(groups, left, unknown);
+        for (const batch of batches)
+            batch.tickets = await batchesJoin(caller, groups, batch);
         const answers = await Promise.all(batches.map((batch) =>
             batchSend(caller, groups, batch).catch((err) => err)));
         const there = new Set();

@@ -59,6 +59,8 @@ export const FIELDS = {
     tags: ["TAGS", 0, 0, "must be an array of up to 16 words, each 1 to 64 of A-Za-z0-9_.:/-", [], null],
     traceparent: ["TRACE", 0, 0, "must be 00-TRACE-SPAN-FLAGS as W3C Trace Context has it", null, null],
     missed: ["MISSED", 0, 0, "must be one, all or none", "one", "missed"],
+    batch: ["BATCH", 0, 0, "must be 1 to 64 of A-Za-z0-9_.:-", null, null],
+    after_batch: ["BATCH", 0, 0, "must be 1 to 64 of A-Za-z0-9_.:-", null, null],
     on_failure: ["FAILURE", 0, 0, "must be next or end", "end", "onward"],
     limits: ["LIMITS", 0, 0, "must be an array of up to three limits, each NAME or NAME/KEY of A-Za-z0-9_.-", [], null],
     unique: ["UNIQUE", 0, 0, "must be true, or 1 to 128 visible characters of ASCII", false, "unique"],

@@ -123,6 +123,7 @@ const READERS = {
     DURABILITY: durability, TAGS: list('[A-Za-z0-9_.:/-]{1,64}', TAGS_MAX),
     LIMITS: list('(?=.{1,128}$)[A-Za-z0-9_.-]+(/[A-Za-z0-9_.:@-]+)?',
                  TASK_LIMITS_MAX),
+    BATCH: matching('[A-Za-z0-9_.:-]{1,64}'),
     // W3C Trace Context, version 00: no id is all zeros.
     TRACE: matching('00-(?!0{32})[0-9a-f]{32}-(?!0{16})[0-9a-f]{16}-' +
                     '[0-9a-f]{2}'),
@@ -138,7 +139,10 @@ function compare(f, given, errors) {
         errors.timezone = 'has no meaning without a cronline';
     if ((f.missed ?? 'one') !== 'one' && (given.cronline === undefined || f.broadcast))
         errors.missed = 'needs a cronline, and no broadcast';
-    if (f.on_dependency !== undefined && given.depends_on === undefined)
+    if (f.batch !== undefined && f.batch === f.after_batch)
+        errors.after_batch = 'must not be the batch of the task';
+    if (f.on_dependency !== undefined && given.depends_on === undefined &&
+        given.after_batch === undefined)
         errors.on_dependency = 'has no meaning without depends_on';
     if (f.on_failure === 'next' && given.cronline === undefined &&
         (f.repeats ?? 1) === 1)

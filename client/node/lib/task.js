@@ -13,7 +13,8 @@ import {seal, sealDigest} from './seal.js';
 
 // Members of the stored JSON, in their order, besides args and vars.
 const STORED = ['task_name', 'timeout', 'depends_on', 'cronline', 'timezone',
-                'tags', 'limits', 'traceparent', 'durability', 'sync_output'];
+                'tags', 'limits', 'traceparent', 'durability', 'sync_output',
+                'after_batch', 'batch']; // batch last: then it needs no record
 
 // Makes a UUIDv7, which sorts by time to the microsecond, in base 32.
 export function idMake() {
@@ -67,6 +68,10 @@ function rulesWrite(given) {
                     : typeof value === 'number' ? value : 1}`);
     }
     rules.push(...(f.limits ?? []).map((name) => `limit=${name}`));
+    if (f.after_batch)
+        rules.push(`behind=${f.after_batch}`);
+    if (f.batch)
+        rules.push(`batch=${f.batch}`);
     return rules.join(' ');
 }
 

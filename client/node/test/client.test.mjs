@@ -168,6 +168,27 @@ test(`with ${name}`, async (t) => {
             await client.deleteTask(id);
     });
 
+    await t.test('batches', async () => {
+        const queue = (options) => client.queueTask('member', ['B'], options);
+        const first = await queue({batch: 'other'});
+        await queue({batch: 'B', depends_on: [first]});
+        await queue({batch: 'B'});
+        const then = await queue({after_batch: 'B'});
+        await client.closeBatch('B');
+        await assert.rejects(queue({batch: 'B'}), {errors: {batch: 'is closed'}});
+        await client.deleteBatch('other');
+        assert.equal((await client.batch('B')).failed, 1);
+        await client.requeueBatch('B');
+        await client.stopBatch('B');
+        const {status, stopped} = await client.batch('B');
+        assert.deepEqual([status, stopped], ['ended', 2]);
+        await client.deleteBatch('B');
+        assert.equal((await client.taskStatus(then)).status, 'FAILED');
+        await assert.rejects(client.batch('B'), {code: 'NOTFOUND'});
+        await assert.rejects(client.taskStatus(first), {code: 'NOTFOUND'});
+        await client.deleteTask(then);
+    });
+
     await t.test('unique tasks', async () => {
         const told = [];
         const queue = (n, on_duplicate) => client.queueTask('f', [n],

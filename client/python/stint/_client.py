@@ -7,7 +7,7 @@ import time
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
-from . import _status
+from . import _batches, _status
 from ._breaker import breakers_read, call_parts
 from ._durability import durability_check, durability_wait
 from ._errors import Error, NotFound, Refused, WaitTimeout
@@ -15,7 +15,7 @@ from ._flight import Flight, Progress
 from ._generated import BATCH_TASKS_MAX
 from ._limits import Limits, limit_set, limit_words, limits_list
 from ._link import Link
-from ._parents import parents_order
+from ._parents import deliver, parents_order
 from ._script import Failed
 from ._seal import keys_load
 from ._step_value import signal_encode
@@ -26,8 +26,6 @@ Reply = list[Any]  # Client has a `list` of its own
 Tasks = list[Task]
 Texts = list[str]
 Duplicate = Callable[[str, str, int], None]
-
-DELIVER_MAX = 1000  # rounds; the reaper does the rest
 
 
 def _not_found(id: str) -> NotFound:
@@ -132,33 +130,15 @@ class Client:
             part = self._link.route(t.group, t.id)
             if t.broadcast:
                 fired.add(part)
-            if t.depends and self._link.is_far(t):
+            if "behind=" in t.rules or (t.depends and self._link.is_far(t)):
                 told.add(part)
         try:
             for part in fired:
                 self._link.call("fire", part, "10")
             for part in told:
-                self._deliver(part, True)
+                deliver(self._link, part)
         except (Error, Failed, ValueError):  # ValueError: a broken message
             pass
-
-    def _deliver(self, part: str, answers: bool) -> None:
-        """Carries the messages of a part to other parts, and their answers.
-        Stops at an interruption: Redis may be back with older data, and must
-        get no receipt for a message that it has forgotten."""
-        once, losses = self._link.caller.once, self._link.deadline.losses
-        told: Texts = []
-        for _ in range(DELIVER_MAX):
-            if self._link.deadline.losses != losses:
-                return
-            told = once("messages", part, "100", *told)[1:]
-            if not told:
-                return
-            for message in told:
-                kind, to, *rest = message.split(" ")
-                once("deliver", to, kind, *rest)
-                if answers and kind == "link":  # the parent may have ended
-                    self._deliver(to, False)
 
     # ---- Looking ------------------------------------------------------------
 
@@ -341,6 +321,30 @@ class Client:
     def breakers(self, *, group: str = "main") -> dict[str, Any]:
         """Returns failures, window, and the functions whose tasks are held."""
         return breakers_read(call_parts(self._link, "breakers", group))
+
+    # ---- Batches ------------------------------------------------------------
+
+    def batch(self, name: str) -> dict[str, Any]:
+        """Returns what `stint batch NAME --json` prints. Like the calls below
+        it raises NotFound."""
+        return _batches.Batch(self._link, name).status()
+
+    def close_batch(self, name: str) -> None:
+        """Lets only running tasks add more. It ends with its last task."""
+        _batches.Batch(self._link, name).change("close")
+
+    def stop_batch(self, name: str) -> None:
+        """Lets nobody add more, and stops its tasks."""
+        _batches.Batch(self._link, name).stop()
+
+    def requeue_batch(self, name: str) -> None:
+        """Queues its FAILED and TIMEOUT tasks again."""
+        _batches.Batch(self._link, name).requeue()
+
+    def delete_batch(self, name: str) -> None:
+        """Stops it, and removes it with its tasks. Raises StateError if some
+        still run after ten seconds."""
+        _batches.Batch(self._link, name).delete()
 
     # ---- Changing -----------------------------------------------------------
 

@@ -8,6 +8,7 @@ from collections import deque
 from collections.abc import Callable
 from typing import Any
 
+from ._batches import batches_join
 from ._errors import Refused
 from ._generated import BATCH_BYTES_MAX, BATCH_PARENTS_MAX, BATCH_TASKS_MAX
 from ._link import Link
@@ -114,7 +115,7 @@ class Flight:
         head = "1" if batch.again else "0"
         if batch.parts > 1:
             head = "%s %d" % (head, batch.parts)
-        args: list[Any] = [head]
+        args: list[Any] = [head + batches_join(link, batch.base, batch.tasks)]
         for t in batch.tasks:
             rules = [t.rules] if t.rules else []
             for ref in t.depends:

@@ -62,6 +62,8 @@ FIELDS: dict[str, tuple[str, int, int, str, Any, Any]] = {
     "tags": ('TAGS', 0, 0, 'must be an array of up to 16 words, each 1 to 64 of A-Za-z0-9_.:/-', [], None),
     "traceparent": ('TRACE', 0, 0, 'must be 00-TRACE-SPAN-FLAGS as W3C Trace Context has it', None, None),
     "missed": ('MISSED', 0, 0, 'must be one, all or none', 'one', 'missed'),
+    "batch": ('BATCH', 0, 0, 'must be 1 to 64 of A-Za-z0-9_.:-', None, None),
+    "after_batch": ('BATCH', 0, 0, 'must be 1 to 64 of A-Za-z0-9_.:-', None, None),
     "on_failure": ('FAILURE', 0, 0, 'must be next or end', 'end', 'onward'),
     "limits": ('LIMITS', 0, 0, 'must be an array of up to three limits, each NAME or NAME/KEY of A-Za-z0-9_.-', [], None),
     "unique": ('UNIQUE', 0, 0, 'must be true, or 1 to 128 visible characters of ASCII', False, 'unique'),

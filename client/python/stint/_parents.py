@@ -16,6 +16,8 @@ from ._task import Task
 
 Parents = dict[Task, list[Task]]  # that are queued with it
 
+DELIVER_MAX = 1000  # rounds; the reaper does the rest
+
 
 def _refuse(t: Task, text: str, code: str = "INVALID") -> Refused:
     return Refused({"depends_on": text}, code, t.index)
@@ -98,3 +100,22 @@ def parents_order(link: Link, tasks: list[Task]) -> list[Task]:
         link.refresh(group)  # its parts may have changed
     _generations_set(tasks, _parents_find(link, tasks))
     return sorted(tasks, key=lambda t: t.generation)
+
+
+def deliver(link: Link, part: str, answers: bool = True) -> None:
+    """Carries the messages of a part to other parts, and their answers.
+    Stops at an interruption: Redis may be back with older data, and must
+    get no receipt for a message that it has forgotten."""
+    once, losses = link.caller.once, link.deadline.losses
+    told: list[str] = []
+    for _ in range(DELIVER_MAX):
+        if link.deadline.losses != losses:
+            return
+        told = once("messages", part, "100", *told)[1:]
+        if not told:
+            return
+        for message in told:
+            kind, to, *rest = message.split(" ")
+            once("deliver", to, kind, *rest)
+            if answers and kind == "link":  # the parent may have ended
+                deliver(link, to, False)

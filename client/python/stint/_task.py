@@ -29,7 +29,8 @@ _ID = r"[A-Za-z0-9_.:-]{1,128}"
 _TIME_RANGE = "must be a time in the years 1970 to 9999"
 # Members of the stored JSON, in their order, besides args and vars.
 _STORED = ("task_name", "timeout", "depends_on", "cronline", "timezone", "tags",
-           "limits", "traceparent", "durability", "sync_output")
+           "limits", "traceparent", "durability", "sync_output",
+           "after_batch", "batch")  # batch last: then it needs no record
 
 Options = dict[str, Any]
 _Reader = Callable[[Any, float, float], Any]
@@ -186,6 +187,7 @@ _READERS: dict[str, _Reader] = {
     "TAGS": _list("[A-Za-z0-9_.:/-]{1,64}", TAGS_MAX),
     "LIMITS": _list("(?=.{1,128}$)[A-Za-z0-9_.-]+(/[A-Za-z0-9_.:@-]+)?",
                     TASK_LIMITS_MAX),
+    "BATCH": _matching("[A-Za-z0-9_.:-]{1,64}"),
     "TRACE": _matching(  # W3C Trace Context, version 00: no id is all zeros
         r"00-(?!0{32})[0-9a-f]{32}-(?!0{16})[0-9a-f]{16}-[0-9a-f]{2}"),
     "MISSED": _matching("one|all|none"),
@@ -201,7 +203,9 @@ def _compare(f: Options, given: Mapping[str, Any],
     if f.get("missed", "one") != "one" and \
             ("cronline" not in given or f.get("broadcast")):
         errors["missed"] = "needs a cronline, and no broadcast"
-    if "on_dependency" in f and "depends_on" not in given:
+    if "batch" in f and f["batch"] == f.get("after_batch"):
+        errors["after_batch"] = "must not be the batch of the task"
+    if "on_dependency" in f and not {"depends_on", "after_batch"} & set(given):
         errors["on_dependency"] = "has no meaning without depends_on"
     if f.get("on_failure") == "next" and "cronline" not in given and \
             f.get("repeats", 1) == 1:
@@ -275,6 +279,10 @@ def _rules(f: Options) -> str:
             rules.append("%s=%s" % (rule, ("%.5f" % number).rstrip("0")
                                     .rstrip(".")))
     rules += ["limit=" + name for name in f.get("limits", [])]
+    if "after_batch" in f:
+        rules.append("behind=" + f["after_batch"])
+    if "batch" in f:
+        rules.append("batch=" + f["batch"])
     return " ".join(rules)
 
 

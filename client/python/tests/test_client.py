@@ -285,6 +285,29 @@ class Queueing(WithServer):
             self.client.set_limit("api/%d" % i, running=2, group="other")
         self.assertEqual(len(self.client.limits(group="other")), 600)
 
+    def test_batches(self):
+        c = self.client
+        first = c.queue_task("f", batch="other")
+        c.queue_task("f", batch="B", depends_on=[first])
+        c.queue_task("f", batch="B", group_name="far")
+        then = c.queue_task("f", ["B"], after_batch="B")
+        c.close_batch("B")
+        with self.assertRaises(stint.Refused) as caught:
+            c.queue_task("f", batch="B")
+        self.assertEqual(caught.exception.errors, {"batch": "is closed"})
+        with mock.patch.dict(os.environ, {"STINT_WORKER": "w"}):
+            c.queue_task("f", batch="B")
+        c.delete_batch("other")
+        self.assertEqual(c.batch("B")["failed"], 1)
+        c.requeue_batch("B")
+        c.stop_batch("B")
+        got = c.batch("B")
+        self.assertEqual((got["status"], got["stopped"]), ("ended", 3))
+        c.delete_batch("B")
+        self.assertEqual(c.task_status(then)["status"], "FAILED")
+        self.assertRaises(stint.NotFound, c.batch, "B")
+        self.assertRaises(stint.NotFound, c.task_status, first)
+
     def test_unique_tasks(self):
         told = []
 

@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: MIT
+// Batches, as client/lib/batches.c and batch_join.c have them.
+import {randomBytes} from 'node:crypto';
+import {setTimeout as sleep} from 'node:timers/promises';
+
+import {replyMs} from './caller.js';
+import {StintError} from './errors.js';
+import {deliver} from './parents.js';
+import {timeWrite} from './time.js';
+
+const HOME = 'main'; // the group that keeps all batches
+const STOP_PASSES = 3; // a search misses tasks that workers take meanwhile
+const STOP_MS = 10000; // that delete waits for runs to end
+const POSTPONE_MS = 600000;
+
+// Returns the tickets that queue_task wants for these tasks of the part `base`.
+export async function batchesJoin(caller, groups, {base, tasks}) {
+    const named = new Set();
+    for (const {options} of tasks) {
+        if (options.batch)
+            named.add(`batch=${options.batch}`);
+        if (options.after_batch)
+            named.add(`behind=${options.after_batch}`);
+    }
+    if (named.size === 0)
+        return '';
+    await groups.register(HOME);
+    const join = () => caller.call('join_batch', HOME,
+        [base, process.env.STINT_WORKER ? '1' : '0', ...named]);
+    const [, tickets, ...parts] = await join();
+    for (const part of parts)
+        await deliver(caller, part);
+    return parts.length > 0 ? (await join())[1] : tickets;
+}
+
+// Makes a handler that throws all errors but those with these codes.
+const allow = (...codes) => (err) => {
+    if (!codes.includes(err.code))
+        throw err;
+};
+
+export class Batch {
+    #caller;
+    #name;
+    #parts = [];
+
+    constructor(caller, name) {
+        this.#caller = caller;
+        this.#name = name;
+    }
+
+    async #home(verb, ...args) {
+        if (typeof this.#name !== 'string')
+            throw new TypeError('the name of a batch is wanted');
+        const reply = await this.#caller.call(verb, HOME, [this.#name, ...args])
+            .catch(allow('NOTFOUND'));
+        if (!reply)
+            throw new StintError('NOTFOUND', `there is no batch ${this.#name}`);
+        return reply.slice(1);
+    }
+
+    // Carries news to the home, then its questions and their answers. If that
+    // fails, a reaper does it a little later.
+    async #deliver() {
+        for (const part of [...this.#parts, HOME, ...this.#parts, HOME])
+            await deliver(this.#caller, part)
+                .catch(allow('UNKNOWN', 'UNREACHABLE'));
+    }
+
+    async #read() {
+        const [said, life, endedMs, ...parts] = await this.#home('batches');
+        const rows = await Promise.all(parts.map((part) =>
+            this.#caller.call('batches', part, [this.#name, life])));
+        const sum = (i) => rows.reduce((n, row) => n + Number(row[i]), 0);
+        const counts = {pending: sum(1), completed: sum(2), failed: sum(3),
+            timeout: sum(4), stopped: sum(5), expired: sum(6), deleted: sum(7)};
+        const {pending} = counts, rate = sum(8) / 86400;
+        const status = pending && said === 'ended' ? 'closed' : said; // requeued
+        this.#parts = parts;
+        return {batch: this.#name, status,
+                total: Object.values(counts).reduce((a, b) => a + b), ...counts,
+                rate, remaining_s: rate ? pending / rate : pending ? null : 0,
+                created: timeWrite(Math.floor(life / 1000)),
+                ended: status === 'ended' ? timeWrite(Number(endedMs)) : null};
+    }
+
+    async status() {
+        const got = await this.#read();
+        if (got.pending || ['open', 'ended'].includes(got.status))
+            return got;
+        await this.#deliver(); // the last worker may have left
+        return this.#read();
+    }
+
+    async change(action) {
+        this.#parts = await this.#home('change_batch', action);
+        await this.#deliver();
+    }
+
+    // Yields the ids of members, a page at a time.
+    async *#members(part, states) {
+        let cursor = '';
+        do {
+            const reply = await this.#caller.call('search', part, ['200', cursor,
+                states, ...Array(7).fill(''), `"${this.#name.toLowerCase()}"`]);
+            yield reply.filter((_, i) => i % 6 === 3 &&
+                JSON.parse(reply[i + 2].replace(/^\S+/, '')).batch === this.#name);
+            cursor = reply[1];
+        } while (cursor !== '');
+    }
+
+    // Leaves out members that have changed meanwhile. Throws the first other
+    // refusal when all others are done.
+    async #each(states, verb, ...args) {
+        let refused;
+        const onError = (err) => {
+            allow('NOTFOUND', 'STATE', 'EXISTS')(err);
+            refused ??= err.code === 'EXISTS' ? err : undefined;
+        };
+        for (const part of this.#parts)
+            for await (const ids of this.#members(part, states))
+                await Promise.all(ids.map((id) =>
+                    this.#caller.call(verb, part, [id, ...args]).catch(onError)));
+        if (refused)
+            throw refused;
+    }
+
+    // Returns false if all had ended. Members that wait for others must not run
+    // because these are stopped first.
+    async #stopMembers() {
+        if ((await this.#read()).pending === 0)
+            return false;
+        const nowMs = replyMs(await this.#caller.call('fleet_list', null,
+                                                      ['none']));
+        await this.#each('QUEUED WAITING', 'postpone_task',
+                         String(nowMs + POSTPONE_MS));
+        await this.#each('QUEUED WAITING', 'stop_task');
+        await this.#each('QUEUED ASSIGNED RUNNING', 'stop_task');
+        await this.#deliver();
+        return true;
+    }
+
+    async stop() {
+        await this.change('stop');
+        for (let i = 0; i < STOP_PASSES; i++)
+            await this.#stopMembers();
+    }
+
+    async requeue() {
+        await this.#read();
+        await this.#each('FAILED TIMEOUT', 'requeue_task', '0',
+                         String(randomBytes(6).readUIntBE(0, 6)));
+        await this.#deliver();
+    }
+
+    async delete() {
+        await this.stop();
+        const until = performance.now() + STOP_MS;
+        while (await this.#stopMembers()) {
+            if (performance.now() > until)
+                throw new StintError('STATE', `tasks of batch ${this.#name} are ` +
+                                     'still being stopped: try again');
+            await sleep(100);
+        }
+        await this.#each('', 'delete_task');
+        await this.change('delete').catch(allow('NOTFOUND')); // a repeated call
+    }
+}

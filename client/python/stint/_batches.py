@@ -1,0 +1,145 @@
+# SPDX-License-Identifier: MIT
+"""Batches, as client/lib/batches.c and batch_join.c have them."""
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import secrets
+import time
+from collections.abc import Iterator
+from typing import Any
+
+from ._errors import NotFound, StateError
+from ._link import Link
+from ._parents import deliver
+from ._script import Failed
+from ._task import Task
+from ._text import time_write
+
+HOME = "main"  # the group that keeps all batches
+COUNTS = ("pending", "completed", "failed", "timeout", "stopped", "expired",
+          "deleted")
+STOP_PASSES = 3  # a search misses tasks that workers take meanwhile
+STOP_S = 10  # that delete waits for runs to end
+POSTPONE_MS = 600000
+
+
+def batches_join(link: Link, part: str, tasks: list[Task]) -> str:
+    """Returns the tickets that queue_task wants for these tasks of a part."""
+    named = {rule for rules in {t.rules for t in tasks} for rule in rules.split()
+             if rule.startswith(("batch=", "behind="))}
+    if not named:
+        return ""
+    link.register(HOME)
+    args = [part, "1" if os.environ.get("STINT_WORKER") else "0", *named]
+    _, tickets, *parts = link.call("join_batch", HOME, *args)
+    for other in parts:
+        deliver(link, other)
+    return str(link.call("join_batch", HOME, *args)[1] if parts else tickets)
+
+
+class Batch:
+    def __init__(self, link: Link, name: str) -> None:
+        self.link, self.name = link, name
+        self.parts: list[str] = []
+
+    def _home(self, verb: str, *args: str) -> list[Any]:
+        try:
+            return self.link.caller.call(verb, HOME, self.name, *args)[1:]
+        except Failed as why:
+            if why.code == "NOTFOUND":
+                raise NotFound("there is no batch %.64s" % self.name) from None
+            raise why.as_error() from why.__cause__
+
+    def _deliver(self) -> None:
+        """Carries news to the home, then its questions and their answers."""
+        for part in [*self.parts, HOME] * 2:
+            deliver(self.link, part)
+
+    def _read(self) -> dict[str, Any]:
+        status, life, ended, *self.parts = self._home("batches")
+        rows = [self.link.call("batches", part, self.name, life)
+                for part in self.parts]
+        *counts, per_day = (sum(int(row[i]) for row in rows)
+                            for i in range(1, 9))
+        pending, rate = counts[0], per_day / 86400
+        if pending and status == "ended":  # requeued just now
+            status = "closed"
+        return {"batch": self.name, "status": status, "total": sum(counts),
+                **dict(zip(COUNTS, counts)), "rate": rate,
+                "remaining_s": pending / rate if rate else None if pending else 0,
+                "created": time_write(int(life) // 1000),
+                "ended": time_write(int(ended)) if status == "ended" else None}
+
+    def status(self) -> dict[str, Any]:
+        got = self._read()
+        if got["pending"] or got["status"] in ("open", "ended"):
+            return got
+        self._deliver()  # the last worker may have left
+        return self._read()
+
+    def change(self, action: str) -> None:
+        self.parts = self._home("change_batch", action)
+        self._deliver()
+
+    def _members(self, part: str, states: str) -> Iterator[str]:
+        cursor = None
+        while cursor != "":
+            _, cursor, _, *found = self.link.call(
+                "search", part, "200", cursor or "", states, *[""] * 7,
+                '"%s"' % self.name.lower())
+            for id, task in zip(found[::6], found[2::6]):
+                if json.loads(task.partition(" ")[2]).get("batch") == self.name:
+                    yield id
+
+    def _each(self, states: str, verb: str, *args: str) -> None:
+        """Leaves out members that have changed meanwhile. Raises the first
+        other refusal when all others are done."""
+        refused = None
+        for part in self.parts:
+            for id in self._members(part, states):
+                try:
+                    self.link.caller.call(verb, part, id, *args)
+                except Failed as why:
+                    if why.code == "EXISTS":
+                        refused = refused or why
+                    elif why.code not in ("NOTFOUND", "STATE"):
+                        raise why.as_error() from why.__cause__
+        if refused:
+            raise refused.as_error()
+
+    def _stop_members(self) -> bool:
+        """Returns False if all had ended. Members that wait for others must
+        not run because these are stopped first."""
+        if not self._read()["pending"]:
+            return False
+        self._each("QUEUED WAITING", "postpone_task",
+                   str(self.link.now_ms() + POSTPONE_MS))
+        self._each("QUEUED WAITING", "stop_task")
+        self._each("QUEUED ASSIGNED RUNNING", "stop_task")
+        self._deliver()
+        return True
+
+    def stop(self) -> None:
+        self.change("stop")
+        for _ in range(STOP_PASSES):
+            self._stop_members()
+
+    def requeue(self) -> None:
+        self._read()
+        self._each("FAILED TIMEOUT", "requeue_task", "0",
+                   str(secrets.randbits(48)))
+        self._deliver()
+
+    def delete(self) -> None:
+        self.stop()
+        until = time.monotonic() + STOP_S
+        while self._stop_members():
+            if time.monotonic() > until:
+                raise StateError("tasks of batch %s are still being stopped: "
+                                 "try again" % self.name)
+            time.sleep(0.1)
+        self._each("", "delete_task")
+        with contextlib.suppress(NotFound):  # a repeated call
+            self.change("delete")

@@ -1,0 +1,210 @@
+/* SPDX-License-Identifier: MIT */
+/* Batches: counts, when one has ended, and who may add to it. The tests deliver
+ * messages between the groups by hand. */
+#include <stdio.h>
+
+#include "rules.h"
+
+/* The first argument of queue_task for batch b in the group at hand. */
+static const char *join(const char *is_run)
+{
+    const char *group = rules_group;
+    rules_group = "main";
+    const char *tickets = ASK("join_batch", group, is_run, "batch=b");
+    rules_group = group;
+    return rules_text("0%s", tickets);
+}
+
+static const char *add_with(const char *head, const char *id, const char *rules)
+{
+    return ASK("queue_task", head, id, "f", "+0", "",
+               rules_text("%sbatch=b", rules), "{\"batch\":\"b\"}");
+}
+
+static void add(const char *id, const char *rules)
+{
+    assert_string_equal(add_with(join("0"), id, rules), "");
+}
+
+/* Delivers what a group has to say; leaves main at hand. */
+static void deliver(const char *from)
+{
+    char w[5][100];
+    for (;;) {
+        rules_group = from;
+        const char *m = ASK("messages", "1");
+        if (sscanf(m, "%99s %99s %99s %99s %99s", w[0], w[1], w[2], w[3],
+                   w[4]) != 5)
+            break;
+        ASK("messages", "0", m);
+        rules_group = strcmp(w[1], "main") == 0 ? "main" : "other";
+        EXPECT("1", "deliver", w[0], w[2], w[3], w[4]);
+    }
+    rules_group = "main";
+}
+
+static void deliver_all(void)
+{
+    for (int i = 0; i < 6; i++)
+        deliver(i % 2 ? "main" : "other");
+}
+
+static void callback(const char *id, const char *rules)
+{
+    ASK("join_batch", "main", "0", "behind=b");
+    rules_queue_at(id, "g", "+0", "", rules_text("%sbehind=b", rules));
+    deliver("main");
+}
+
+#define COUNTS(words)                                                          \
+    EXPECT_START(words " ", "batches", "b",                                    \
+                 rules_redis("HGET {stint:main}:batch:b life"))
+#define WAITS(id, n) assert_string_equal(rules_field(id, "wait"), n)
+
+TEST(test_the_callback_goes_on_with_the_last_member)
+{
+    callback("then", "");
+    add("a", "");
+    add("c", "retry=1 delay=0 ");
+    assert_string_equal(rules_record("a"), "");
+    rules_run_once("a", "COMPLETED");
+    rules_run_once("c", "FAILED");
+    EXPECT("main", "change_batch", "b", "close");
+    COUNTS("1 1 0 0 0 0 0");
+    WAITS("then", "1");
+    rules_run_once("c", "COMPLETED");
+    ASSERT_NO_WRITE(rules_report("c", "COMPLETED"));
+    EXPECT_START("ended", "batches", "b");
+    assert_string_equal(rules_assign("w1", 9, 0, "g"), "then");
+    EXPECT("OK", "requeue_task", "a", "0");
+    EXPECT_START("closed", "batches", "b");
+    rules_run_once("a", "COMPLETED");
+    assert_string_equal(rules_assign("w1", 9, 0, "g"), "");
+    COUNTS("0 2 0 0 0 0 0");
+}
+
+TEST(test_each_end_counts)
+{
+    callback("strict", "");
+    callback("always", "anyway=1 ");
+    add("a", "");
+    add("child", "after=a ");
+    rules_run_once("a", "TIMEOUT");
+    add("z", "");
+    add("y", ""); /* it has a record for its turn */
+    EXPECT("STOPPED", "stop_task", "z");
+    EXPECT("OK", "delete_task", "y");
+    EXPECT("OK", "delete_task", "z");
+    add("parked", "");
+    rules_assign("w1", 1, 0, "h");
+    rules_run_once("parked", "COMPLETED");
+    EXPECT("", "queue_task", join("0"), "e", "f", "+0", "+1", "batch=b", "{}");
+    rules_now += 2;
+    EXPECT("1 0", "expire", "9");
+    COUNTS("0 1 1 1 1 1 1");
+    WAITS("always", "1");
+    ASK("change_batch", "b", "close");
+    REDIS("{\"error\":\"it depends on batch b, which ended FAILED\"}",
+          "HGET {stint:main}:run strict");
+    assert_string_equal(rules_assign("w1", 9, 0, "g"), "always");
+}
+
+TEST(test_only_runs_add_to_a_closed_batch)
+{
+    const char *early = join("0");
+    add("a", "");
+    ASK("change_batch", "b", "close");
+    ASSERT_NO_WRITE(assert_string_equal(add_with(early, "c", ""),
+                                        "0 STATE batch is closed"));
+    assert_string_equal(add_with(join("0"), "c", ""),
+                        "0 STATE batch is closed");
+    assert_string_equal(add_with(rules_text("1%s", join("0") + 1), "a", ""),
+                        "");
+    assert_string_equal(add_with(join("1"), "c", ""), "");
+    ASK("change_batch", "b", "stop");
+    assert_string_equal(add_with(join("1"), "d", ""),
+                        "0 STATE batch is stopped");
+    COUNTS("2 0");
+}
+
+TEST(test_a_member_in_another_group_holds_the_callback)
+{
+    callback("then", "");
+    add("a", "");
+    ASK("change_batch", "b", "close");
+    rules_group = "other";
+    assert_string_equal(add_with(join("1"), "far", ""), "");
+    rules_group = "main";
+    rules_run_once("a", "COMPLETED"); /* before the home hears of far */
+    deliver_all();
+    WAITS("then", "1");
+    rules_group = "other";
+    EXPECT("STOPPED", "stop_task", "far");
+    REDIS("1", "DEL {stint:other}:messages"); /* as by a failover */
+    rules_group = "main";
+    rules_now += 60000;
+    ASK("prune", "9", "9");
+    deliver_all();
+    assert_string_equal(rules_status("then"), "FAILED");
+}
+
+TEST(test_a_client_that_dies_leaves_nothing_behind)
+{
+    callback("then", "");
+    rules_group = "other";
+    join("0");
+    rules_group = "main";
+    rules_now += 7 * DAY;
+    ASK("prune", "9", "9");
+    deliver_all();
+    REDIS("{\"error\":\"it depends on batch b, which ended EXPIRED\"}",
+          "HGET {stint:main}:run then");
+    rules_now += DAY - 1;
+    ASK("prune", "9", "9");
+    EXPECT_START("ended", "batches", "b");
+    rules_now += 1;
+    ASK("prune", "9", "9");
+    deliver_all();
+    REDIS("", "KEYS *batch*");
+}
+
+TEST(test_a_name_is_used_again)
+{
+    callback("then", "");
+    add("a", "");
+    rules_run_once("a", "FAILED");
+    ASK("change_batch", "b", "delete");
+    assert_string_equal(rules_status("then"), "FAILED");
+    rules_now += 1;
+    add("c", "");
+    rules_run_once("c", "FAILED");
+    EXPECT("OK", "requeue_task", "a", "0");
+    rules_run_once("a", "COMPLETED");
+    COUNTS("0 0 1");
+}
+
+TEST(test_a_unique_task_counts_once)
+{
+    add("a", "unique=k ");
+    assert_string_equal(add_with(join("0"), "c", "unique=k "), "0 KEPT id a");
+    assert_string_equal(add_with(join("0"), "c", "unique=k dup=2 "),
+                        "0 REPLACED id a");
+    EXPECT_START("0 EXISTS", "queue_task", "0", "c", "f", "+0", "",
+                 "unique=k dup=2", "{}");
+    rules_run_once("a", "COMPLETED");
+    COUNTS("0 1 0");
+}
+
+TEST(test_the_rate_counts_from_the_first_end)
+{
+    add("a", "");
+    add("c", "");
+    add("d", "");
+    rules_now += 700;
+    rules_run_once("a", "COMPLETED");
+    rules_now += 500;
+    rules_run_once("c", "COMPLETED");
+    EXPECT("1 2 0 0 0 0 0 172800", "batches", "b", "1000000000000000");
+}
+
+RULES_MAIN()
