@@ -128,7 +128,8 @@ export class Run {
         }
     }
 
-    // For this package: the frame "again" without its run, or null.
+    /** For this package: the frame "again" without its run, or null.
+     * @param {Run} run */
     static againFrame(run) {
         return run.#again;
     }
