@@ -28,6 +28,11 @@ target_include_directories(torture_module PRIVATE ${torture_includes})
 target_link_libraries(torture_module PRIVATE stint_build)
 set_target_properties(torture_module PROPERTIES PREFIX "")
 
+add_library(torture_rounds MODULE rounds_module.c control.c)
+target_include_directories(torture_rounds PRIVATE ${torture_includes})
+target_link_libraries(torture_rounds PRIVATE stint_build)
+set_target_properties(torture_rounds PROPERTIES PREFIX "")
+
 stint_torture(torture_task script_task.c effect.c tickets.c)
 stint_torture(torture_resource resource.c)
 target_link_libraries(torture_resource PRIVATE PkgConfig::libevent)
@@ -39,17 +44,17 @@ target_link_libraries(torture_worker PRIVATE
   stintcore stintworker stintbroker)
 target_link_options(torture_worker PRIVATE -Wl,--wrap=store_async_open)
 set_target_properties(torture_worker PROPERTIES ENABLE_EXPORTS ON) # for the module
-stint_torture(torture_client client.c spec.c)
+stint_torture(torture_client client.c rounds.c spec.c)
 target_link_libraries(torture_client PRIVATE stintcore stintbroker stintworker)
 
 stint_torture(torture torture.c dump.c fleet.c nemesis.c netns.c node.c plan.c
-  spec.c)
+  rounds.c rounds_check.c rounds_judge.c spec.c)
 target_link_libraries(torture PRIVATE stintcore stintworker stintbroker)
 add_custom_target(torture-all DEPENDS torture torture_shim torture_module
   torture_task torture_resource torture_proxy torture_worker torture_client
-  check)
+  torture_rounds check)
 
-stint_torture(test_pieces test_pieces.c plan.c spec.c resp.c)
+stint_torture(test_pieces test_pieces.c plan.c rounds_judge.c spec.c resp.c)
 target_link_libraries(test_pieces PRIVATE PkgConfig::cmocka)
 add_test(NAME torture/test_pieces COMMAND ${guard} $<TARGET_FILE:test_pieces>)
 set_tests_properties(torture/test_pieces PROPERTIES

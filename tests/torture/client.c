@@ -20,6 +20,7 @@
 #include "client.h"
 #include "control.h"
 #include "history_file.h"
+#include "rounds.h"
 #include "spec.h"
 
 #define BATCH 50
@@ -356,6 +357,8 @@ static void queuer_run(struct queuer *q)
     queuer_rest(q);
     int64_t begun_us = (int64_t)history_now_us(), first = q->next;
     while (q->next < q->total) {
+        rounds_queue(q->s, q->control, q->dir, q->slot, q->level,
+                     (double)q->next / (double)q->total);
         queuer_batch(q, queuer_now_ms(q));
         for (int i = 0; i < 2; i++)
             queuer_see(q);
@@ -367,6 +370,7 @@ static void queuer_run(struct queuer *q)
         if (left_us > 0)
             queuer_pause(left_us / 1000);
     }
+    rounds_queue(q->s, q->control, q->dir, q->slot, q->level, 1);
 }
 
 int main(int argc, char **argv)
@@ -379,6 +383,7 @@ int main(int argc, char **argv)
         return 64;
     }
     prctl(PR_SET_PDEATHSIG, SIGKILL);
+    unsetenv("STINT_KEY_FILE"); /* only rounds are encrypted */
     q.dir = argv[1];
     q.slot = (int)strtol(argv[2], NULL, 10);
     q.url = argv[3];

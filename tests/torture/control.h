@@ -54,6 +54,9 @@ struct control {
     _Atomic uint64_t queued[SLOTS_MAX]; /* of a client: with a clear answer */
     _Atomic uint32_t actor[SLOTS_MAX];  /* who is there now */
     _Atomic int32_t pid[SLOTS_MAX];     /* of the worker itself */
+    int n_rounds, n_clients;            /* see rounds.h */
+    _Atomic int round_steps[SLOTS_MAX]; /* a client has done: two a round */
+    _Atomic int is_mended;              /* 1: "flaky" fails no more */
     struct control_link links[SLOTS_MAX];
     struct control_shim redis[2];
     struct control_shim workers[SLOTS_MAX];

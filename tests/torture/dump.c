@@ -3,6 +3,7 @@
  * belongs together is judged by fsck besides. */
 #include "dump.h"
 
+#include <fnmatch.h>
 #include <hiredis/hiredis.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -11,6 +12,7 @@
 
 #include <stint/stint.h>
 
+#include "rounds.h"
 #include "spec.h"
 #include "task/task.h"
 
@@ -157,27 +159,36 @@ static int dump_pruned(stint *s, const struct history *h, struct dump *d)
     return dump_pruned_some(s, h, d, ids, n);
 }
 
-/* Keys that may be there when all has ended and everybody has left. A part of
- * a name followed by '*' stands for what begins so. */
+static int key_is_among(const char *key, const char *const *patterns, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        if (fnmatch(patterns[i], key, 0) == 0)
+            return 1;
+    return 0;
+}
+
+/* Keys that may be there when all has ended and everybody has left. */
 static int key_is_known(const char *key)
 {
     static const char *const known[] = {
-        ":task",     ":state",     ":finished",   ":ids",
-        ":run",      ":run:*",     ":ended",      ":wake",
-        ":wake:*",   ":large",     ":children:*", ":levels",
-        ":measures", ":history:*", ":kept:*",     ":settings"};
+        ":task",       ":state",  ":finished", ":ids",       ":run",
+        ":run:*",      ":ended",  ":wake",     ":wake:*",    ":large",
+        ":children:*", ":levels", ":measures", ":history:*", ":kept:*",
+        ":settings",   ":batch*"};
+    /* Starts of the last moments count for the rate; a breaker closes slowly. */
+    static const char *const of_rounds[] = {
+        ":events",   ":limits",   ":starts:pace", ":gates",
+        ":breakers", ":failures", ":step:*"};
+    static const char rounds[] = "{stint:" ROUNDS_GROUP "}";
     if (strncmp(key, "{stint}", 7) == 0)
         return 1;
-    if (strncmp(key, GROUP, strlen(GROUP)) != 0)
+    int is_rounds = strncmp(key, rounds, strlen(rounds)) == 0;
+    if (!is_rounds && strncmp(key, GROUP, strlen(GROUP)) != 0)
         return 0;
-    key += strlen(GROUP);
-    for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++) {
-        size_t n = strcspn(known[i], "*");
-        if (strncmp(key, known[i], n) == 0 &&
-            (known[i][n] == '*' || key[n] == '\0'))
-            return 1;
-    }
-    return 0;
+    key += strlen(is_rounds ? rounds : GROUP);
+    return key_is_among(key, known, sizeof(known) / sizeof(*known)) ||
+           (is_rounds && key_is_among(key, of_rounds,
+                                      sizeof(of_rounds) / sizeof(*of_rounds)));
 }
 
 static int dump_keys(struct node *node, struct dump *d)

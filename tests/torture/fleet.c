@@ -16,6 +16,7 @@
 
 #include "history_file.h"
 #include "netns.h"
+#include "rounds.h"
 
 #define LOG_BYTES_MAX (4 << 20) /* of a member; then it starts anew */
 #define ARGS_MAX      (SLOTS_MAX + 8)
@@ -126,19 +127,31 @@ static void slot_start(struct fleet *f, int slot)
 
 static int worker_configure(const struct fleet *f, int slot)
 {
+    static const char *const rounds[][2] = {
+        {"echo", ""},
+        {"second_try", ""},
+        {"stepped", ""},
+        {"flaky", ""},
+        {"collected", ", \"collect\": {\"tasks\": 4, \"wait\": 0.1}"}};
     char path[400];
     snprintf(path, sizeof(path), "%s/worker.%d.json", f->o.dir, slot);
     FILE *out = fopen(path, "w");
     if (out == NULL)
         return -1;
     fprintf(out,
-            "{\"groups\": [\"main\"], \"concurrency\": %d, \"tasks\": {\n"
+            "{\"groups\": [\"main\", \"" ROUNDS_GROUP
+            "\"], \"concurrency\": %d, \"tasks\": {\n",
+            f->o.concurrency);
+    for (size_t i = 0; i < sizeof(rounds) / sizeof(*rounds); i++)
+        fprintf(out, "\"%s\": {\"module\": \"%s/torture_rounds.so\"%s},\n",
+                rounds[i][0], f->o.bin, rounds[i][1]);
+    fprintf(out,
             "\"quick\": {\"module\": \"%s/torture_module.so\"},\n"
             "\"guarded\": {\"module\": \"%s/torture_module.so\", "
             "\"isolation\": \"process\", \"processes\": 2},\n"
             "\"script\": {\"exec\": [\"%s/torture_task\", \"%s\", \"%d\", "
             "\"[{args.0},{args.1}]\"]}}}\n",
-            f->o.concurrency, f->o.bin, f->o.bin, f->o.bin, f->o.dir, slot);
+            f->o.bin, f->o.bin, f->o.bin, f->o.dir, slot);
     return fclose(out);
 }
 

@@ -16,6 +16,7 @@
 #include "tickets.h"
 #include "time/clock.h"
 
+#define GROUP    "{stint:main}"
 #define USAGE_MS 1000
 
 /* One worker a process: what the decorator cannot be handed. */
@@ -189,6 +190,9 @@ static enum tape_kind tape_kind(int argc, const char *const *argv,
                                 const size_t *len)
 {
     if (argc < 7 || len[0] != 5 || memcmp(argv[0], "FCALL", 5) != 0)
+        return TAPE_NONE;
+    /* Rounds are judged by their events. */
+    if (len[3] != strlen(GROUP) || memcmp(argv[3], GROUP, len[3]) != 0)
         return TAPE_NONE;
     for (int k = 1; k < TAPE_KINDS; k++)
         if (strlen(tape_calls[k].name) == len[1] &&

@@ -7,6 +7,7 @@
 #include "history_file.h"
 #include "plan.h"
 #include "resp.h"
+#include "rounds.h"
 
 static const struct plan_options options = {.seed = 17,
                                             .length_ms = 60000,
@@ -28,6 +29,47 @@ static int plans_are_equal(const struct plan *a, const struct plan *b)
             return 0;
     }
     return 1;
+}
+
+/* Events such as "Q3 R3 C3": queued, runs, completed; N: reported, and runs again;
+ * B: opens a breaker. Returns the violations. */
+static int rounds_replay(const char *text)
+{
+    static const char letters[] = "QRNCB";
+    static const char *const words[][2] = {{"queue_task", "QUEUED"},
+                                           {"assign", "RUNNING"},
+                                           {"report", "QUEUED"},
+                                           {"report", "COMPLETED"},
+                                           {"report", "BREAKER_OPEN"}};
+    static struct rounds_judge j;
+    char letter, id[8];
+    memset(&j, 0, sizeof(j));
+    for (int used; sscanf(text, " %c%7s%n", &letter, id, &used) == 2;
+         text += used) {
+        const char *const *word = words[strchr(letters, letter) - letters];
+        struct stint_event e = {
+            .verb = word[0], .status = word[1], .task_id = id};
+        rounds_on_event(&e, &j);
+    }
+    return j.n_violations;
+}
+
+TEST(test_each_rule_of_the_rounds_can_be_broken)
+{
+    static const char *const good_and_bad[][2] = {
+        {"R3 R4 C3 R6", "R3 R4 R6"},        /* the pool */
+        {"R0 R21", "R0 R42"},               /* one slot a key */
+        {"Q0 Q1 R0", "Q0 Q1 R1"},           /* in order */
+        {"R1 C1 R0", "R1 N1 R0"},           /* a retry keeps its slot */
+        {"Q19 C19 Q40", "Q19 Q40"},         /* unique */
+        {"Q9 Q20 C9 R20", "Q9 Q20 R20"},    /* the callback is last */
+        {"R20 Q20 R20 C20", "R20 C20 R20"}, /* and completes once */
+        {"N16 N16 C16", "N16 C16"},         /* steps */
+        {"B17", "B0"}};
+    for (size_t i = 0; i < sizeof(good_and_bad) / sizeof(*good_and_bad); i++) {
+        assert_int_equal(rounds_replay(good_and_bad[i][0]), 0);
+        assert_int_equal(rounds_replay(good_and_bad[i][1]), 1);
+    }
 }
 
 TEST(a_seed_is_a_plan)

@@ -22,6 +22,7 @@
 #include "nemesis.h"
 #include "netns.h"
 #include "plan.h"
+#include "rounds.h"
 
 struct size {
     const char *name;
@@ -55,6 +56,7 @@ struct campaign {
     struct dump dump;
     char shim[300], control_path[300];
     int64_t begun_ms, loaded_ms, drained_ms;
+    int n_violations;   /* of the rounds */
     int stuck, verdict; /* of the checker; -1: it did not run */
 };
 
@@ -79,6 +81,15 @@ static void pause_ms(long ms)
 
 /* ---- Setting up ----------------------------------------------------------------- */
 
+/* Waits until the replica, if there is one, has all writes. */
+static int campaign_replicate(struct campaign *c)
+{
+    for (int i = 0; i < 100 && c->n_nodes == 2; i++, pause_ms(50))
+        if (node_has_replica(&c->nodes[0]))
+            return 0;
+    return c->n_nodes == 2 ? -1 : 0;
+}
+
 static int campaign_nodes(struct campaign *c)
 {
     c->n_nodes = c->level == 2 ? 1 : 2;
@@ -99,10 +110,7 @@ static int campaign_nodes(struct campaign *c)
         }
         nemesis_boot(&c->nemesis, n, 0);
     }
-    for (int i = 0; i < 100 && c->n_nodes == 2; i++, pause_ms(50))
-        if (node_has_replica(&c->nodes[0]))
-            return 0;
-    return c->n_nodes == 2 ? -1 : 0;
+    return campaign_replicate(c);
 }
 
 static int campaign_plan(struct campaign *c)
@@ -123,8 +131,53 @@ static int campaign_plan(struct campaign *c)
                                                                          : 0;
 }
 
+/* Does the plan have that fault, with an argument below `below`? */
+static int campaign_has(const struct campaign *c, int fault, int64_t below)
+{
+    for (int i = 0; i < c->plan.n; i++)
+        if (c->plan.acts[i].fault == fault && c->plan.acts[i].arg < below)
+            return 1;
+    return 0;
+}
+
+/* A handle for the primary, past the proxy. NULL: err. */
+static stint *campaign_connect(const struct campaign *c, struct stint_err *err)
+{
+    struct stint_options o = STINT_OPTIONS_INIT;
+    char url[300];
+    snprintf(url, sizeof(url), "unix://%s/redis.sock",
+             nemesis_primary(&c->nemesis)->dir);
+    o.url = url;
+    return stint_open(&o, err);
+}
+
+/* One round a second. No fault may lose their settings, so these reach disks and
+ * replica first. Workers inherit the key. */
+static int campaign_rounds(struct campaign *c)
+{
+    struct stint_err err = {0};
+    int64_t n = c->size.length_ms / 1000;
+    c->control->n_rounds = n < ROUNDS_MAX ? (int)n : ROUNDS_MAX;
+    c->control->n_clients = c->size.clients;
+    for (int i = 0; i < c->n_nodes; i++)
+        node_do(&c->nodes[i], "CONFIG SET appendfsync always");
+    stint *s = campaign_connect(c, &err);
+    int rc = s != NULL ? rounds_prepare(s, c->dir) : -1;
+    stint_close(s);
+    if (rc < 0 || campaign_replicate(c) < 0) {
+        fprintf(stderr, "torture: the rounds cannot be set up %s\n", err.text);
+        return -1;
+    }
+    for (int i = 0; i < c->n_nodes && c->level == 1; i++)
+        node_do(&c->nodes[i], "CONFIG SET appendfsync everysec");
+    rounds_use_key(c->dir);
+    return 0;
+}
+
 static void campaign_netns(struct campaign *c)
 {
+    if (!campaign_has(c, FAULT_PARTITION, INT64_MAX))
+        return;
     while (c->far < 2 && netns_make(getpid(), c->far) == 0)
         c->far++;
     if (c->far < 2)
@@ -153,6 +206,8 @@ static int campaign_open(struct campaign *c)
     if (campaign_plan(c) < 0 || campaign_nodes(c) < 0)
         return -1;
     c->nemesis.n_nodes = c->n_nodes;
+    if (campaign_rounds(c) < 0)
+        return -1;
     campaign_netns(c);
     c->fleet.o = (struct fleet_options){
         .dir = c->dir,
@@ -271,7 +326,7 @@ static int left_on_task(const struct stint_status *t, void *arg)
     struct left *left = arg;
     struct stint_why why;
     struct stint_err err = {0};
-    if (stint_why(left->s, "main", t->id, &why, &err) < 0)
+    if (stint_why(left->s, t->group_name, t->id, &why, &err) < 0)
         snprintf(why.reason, sizeof(why.reason), "%s", err.text);
     fprintf(stderr, "torture: stuck: %s %s: %s\n", t->id, t->status,
             why.reason);
@@ -293,14 +348,9 @@ static void left_show(struct left *left)
 
 static void campaign_drain(struct campaign *c)
 {
-    struct stint_options o = STINT_OPTIONS_INIT;
     struct stint_err err = {0};
-    struct left left = {0};
-    char url[300];
-    snprintf(url, sizeof(url), "unix://%s/redis.sock",
-             nemesis_primary(&c->nemesis)->dir);
-    o.url = url;
-    left.s = stint_open(&o, &err);
+    struct left left = {.s = campaign_connect(c, &err)};
+    int is_released = 0;
     int64_t now_ms = mono_ms(), end_ms = now_ms + c->size.drain_ms;
     for (left.n = 1; left.s != NULL && left.n > 0 && now_ms < end_ms &&
                      !interrupted && !c->nemesis.is_over;
@@ -308,8 +358,10 @@ static void campaign_drain(struct campaign *c)
         fleet_tick(&c->fleet, now_ms);
         nemesis_tick(&c->nemesis, now_ms);
         campaign_show(c, now_ms);
+        is_released = is_released || rounds_release(left.s, c->control) == 0;
         left.n = 0;
-        if (stint_stats(left.s, "main", left_on_stats, &left, &err) < 0)
+        if (stint_stats(left.s, "main", left_on_stats, &left, &err) < 0 ||
+            stint_stats(left.s, ROUNDS_GROUP, left_on_stats, &left, &err) < 0)
             left.n = 1;
         if (left.n > 0)
             pause_ms(50);
@@ -346,6 +398,21 @@ static void campaign_dump(struct campaign *c)
 
 /* ---- Judging ---------------------------------------------------------------------------- */
 
+static void campaign_check_rounds(struct campaign *c)
+{
+    struct stint_err err = {0};
+    struct rounds_check o = {.s = campaign_connect(c, &err),
+                             .node = nemesis_primary(&c->nemesis),
+                             .n_rounds = c->control->n_rounds,
+                             .may_lose = c->level == 1,
+                             .clock_went_back =
+                                 campaign_has(c, FAULT_REDIS_CLOCK, 0)};
+    if (o.s == NULL)
+        fprintf(stderr, "torture: %s\n", err.text);
+    c->n_violations = o.s != NULL ? rounds_check(&o) : 1;
+    stint_close(o.s);
+}
+
 /* The checker is a program of its own. */
 static void campaign_check(struct campaign *c)
 {
@@ -377,7 +444,7 @@ static int campaign_is_good(const struct campaign *c)
 {
     return c->stuck == 0 && c->fleet.n_crashes == 0 &&
            c->nemesis.n_crashes == 0 && c->dump.n_faults == 0 &&
-           c->dump.n_strange == 0 && c->verdict <= 0;
+           c->dump.n_strange == 0 && c->verdict <= 0 && c->n_violations == 0;
 }
 
 static void campaign_table(const struct campaign *c)
@@ -557,6 +624,7 @@ int main(int argc, char **argv)
         campaign_drain(&c);
         campaign_dump(&c);
         campaign_check(&c);
+        campaign_check_rounds(&c);
         campaign_summary(&c);
     } else {
         c.stuck = 1;
