@@ -579,14 +579,16 @@ def batches():
     queue(function="nap", id="b1", args=["no number"], batch="b")
     queue(function="nap", id="b2", args=[0], batch="b", disabled=True)
     same("closed", "closed", c.post(f"{path}/close", {}, 200)["status"])
-    c.refused("POST", f"{API}/tasks", {"function": "nap", "batch": "b"}, "batch")
+    c.refused("POST", f"{API}/tasks", {"function": "nap", "batch": "b"},
+              "batch")
     ended("b1")
     c.post(f"{path}/requeue", {}, 200)
     ended("b1")
     a = c.post(f"{path}/stop", {}, 200)
     same("counts", ["ended", 2, 1, 1],
          [a[name] for name in ("status", "total", "failed", "stopped")])
-    same("it is listed", True, c.get(path).json in c.get(f"{API}/batches")["batches"])
+    same("it is listed", True,
+         c.get(path).json in c.get(f"{API}/batches")["batches"])
     same("its tasks", ["b2"], [t["id"] for t in c.get(
         f"{API}/tasks?batch=b&status=STOPPED&id=b")["tasks"]])
     c.call("DELETE", path, None, 200)

@@ -27,7 +27,8 @@ POSTPONE_MS = 600000
 
 def batches_join(link: Link, part: str, tasks: list[Task]) -> str:
     """Returns the tickets that queue_task wants for these tasks of a part."""
-    named = {rule for rules in {t.rules for t in tasks} for rule in rules.split()
+    named = {rule for rules in {t.rules for t in tasks}
+             for rule in rules.split()
              if rule.startswith(("batch=", "behind="))}
     if not named:
         return ""
@@ -68,7 +69,8 @@ class Batch:
             status = "closed"
         return {"batch": self.name, "status": status, "total": sum(counts),
                 **dict(zip(COUNTS, counts)), "rate": rate,
-                "remaining_s": pending / rate if rate else None if pending else 0,
+                "remaining_s":
+                    pending / rate if rate else None if pending else 0,
                 "created": time_write(int(life) // 1000),
                 "ended": time_write(int(ended)) if status == "ended" else None}
 
