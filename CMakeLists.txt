@@ -292,6 +292,7 @@ add_library(stintworker OBJECT
   worker/calls/heartbeat.c
   worker/calls/left_tasks.c
   worker/calls/live_output.c
+  worker/calls/offer.c
   worker/calls/parent_results.c
   worker/calls/record.c
   worker/calls/state.c
@@ -299,6 +300,7 @@ add_library(stintworker OBJECT
   worker/decide/collect.c
   worker/decide/drain.c
   worker/decide/leave.c
+  worker/decide/offers.c
   worker/decide/share.c
   worker/decide/stop.c
   worker/decide/tick.c

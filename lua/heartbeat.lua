@@ -134,4 +134,7 @@ else
     put(w, 'ZADD', base .. ':workers', num(now + tonumber(ARGV[4])), worker)
 end
 flush(w, now)
+if listed == '1' or ARGV[4] == '0' then -- it has no open offer
+    offers.forget(base, worker)
+end
 return reply

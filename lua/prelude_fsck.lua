@@ -13,6 +13,7 @@ local KEYS_KNOWN = {
     {':held', 'zset'}, {':ids', 'zset'}, {':waiting', 'zset'},
     {':broadcast', 'zset'}, {':casting', 'zset'}, {':suspects', 'zset'},
     {':levels', 'zset'}, {':workers', 'zset'}, {':resting', 'zset'},
+    {':idle', 'zset'}, {':offers', 'hash'},
     {':endings', 'zset'}, {':messages', 'zset'}, {':wake', 'zset'},
     {':ended', 'hash'}, {':large', 'string'}, {':written', 'string'},
     {':parts', 'string'}, {':quarantine', 'hash'}, {':events', 'stream'},

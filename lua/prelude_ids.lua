@@ -50,11 +50,11 @@ end
 
 local NO_HOURS = {}
 
--- The same for queue_task, which wants to know how many events are kept, too.
+-- For queue_task: how many events are kept, the hours, and since when the group is paused.
 read_settings = function(base, now)
-    local found = redis.pcall('HMGET', base .. ':settings', 'events', 'ids')
+    local found = redis.pcall('HMGET', base .. ':settings', 'events', 'ids', 'paused')
     return found[1] and tonumber(found[1]) or EVENTS_KEPT,
-           found[2] and read_hours(found[2], now) or NO_HOURS
+           found[2] and read_hours(found[2], now) or NO_HOURS, found[3]
 end
 
 -- The key that an id is kept in, and its member there.

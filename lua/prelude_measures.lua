@@ -6,6 +6,8 @@
 --   qI          runs started that were due so long: bucket I
 --   CI FI TI SI runs that took so long and were reported COMPLETED, FAILED,
 --               TIMEOUT, STOPPED
+--   HI          both q1 and CI, in one command: a run that was handed over. Such runs
+--               count as started when they are reported
 --   L           runs lost with their worker: how long they took nobody knows
 --   qs rs       ms in all, of those started and of those reported
 -- Besides: "bounds" (ms, up to which each bucket counts; the last has none),
@@ -13,7 +15,7 @@
 -- A script adds to a field once, however many tasks it moves. Measures are no
 -- truth: they never make a call fail (pcall), and are written last.
 
-local OTHER, ENDS, new_tally, tally, tally_lost, count_tasks, sample_of, RINGS
+local OTHER, ENDS, new_tally, tally, tally_lost, count_run, count_tasks, sample_of, RINGS
 do -- Lua has room for 200 names: others end with this file
 
 local BOUNDS = {1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 5000, 10000,
@@ -32,14 +34,19 @@ new_tally = function(w, kind, fn)
     return t
 end
 
+local function bucket_of(ms)
+    local i = 1
+    while BOUNDS[i] and ms > BOUNDS[i] do
+        i = i + 1
+    end
+    return i
+end
+
 local function close_row(t, now)
     if t.n > 0 then
         local since = tonumber(t.at) or tonumber(match(t.at, '%d+$')) or now
         local ms = math.max(now - since, 0)
-        local i = 1
-        while BOUNDS[i] and ms > BOUNDS[i] do
-            i = i + 1
-        end
+        local i = bucket_of(ms)
         t[i] = (t[i] or 0) + t.n
         t.first, t.last = math.min(t.first, i), math.max(t.last, i)
         t.sum = t.sum + ms * t.n
@@ -92,6 +99,17 @@ local function count_for(key, kind, fn, n)
         return count_for(key, kind, OTHER, n)
     end
     return is_new and fn
+end
+
+-- One run that took so many ms, without a writer.
+count_run = function(base, kind, fn, ms)
+    local key, field = base .. ':measures', kind .. num(bucket_of(ms))
+    fn = count_for(key, field, fn, 1)
+    count(key, field, 1)
+    if fn and ms > 0 then
+        count_for(key, 'rs', fn, ms)
+        count(key, 'rs', ms)
+    end
 end
 
 -- Called by flush, last.
@@ -230,7 +248,7 @@ sample_of = function(base, now)
     for i = 1, 5 do
         line = line .. ' ' .. (ended[i] or '0')
     end
-    local fields, kinds = {'qs', 'rs'}, {'q', 'C', 'F', 'T', 'S'}
+    local fields, kinds = {'qs', 'rs'}, {'q', 'C', 'F', 'T', 'S', 'H'}
     for _, kind in ipairs(kinds) do
         for i = 1, #BOUNDS + 1 do
             fields[#fields + 1] = kind .. num(i)
@@ -239,11 +257,14 @@ sample_of = function(base, now)
     local values = fetch(base .. ':measures', fields)
     line = line .. ' ' .. (values[1] or '0') .. ' ' .. (values[2] or '0')
     local n, runs = #BOUNDS + 1, {}
+    for i = 2 + 5 * n + 1, #values do -- each H counts in q1, too
+        values[3] = values[i] and num((values[3] or 0) + values[i]) or values[3]
+    end
     for i = 1, n do
         if values[2 + i] then
             line = line .. ' q' .. num(i) .. '=' .. values[2 + i]
         end
-        for kind = 1, 4 do
+        for kind = 1, 5 do
             runs[i] = (runs[i] or 0) + (values[2 + kind * n + i] or 0)
         end
     end

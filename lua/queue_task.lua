@@ -1,4 +1,5 @@
--- queue_task: - -> QUEUED. Any number of tasks, all or none of them.
+-- queue_task: - -> QUEUED. Any number of tasks, all or none of them. A lone task
+-- is RUNNING at once if a worker has offered a slot: prelude_lone.lua.
 -- FLAGS:
 -- ARGV[3] 1: a repeated call; a task that is there with equal content is fine.
 -- Behind a blank: over how many parts the caller believes the group is spread
@@ -15,6 +16,10 @@
 -- Refuses: PARTS and the number there is; 0: it is being changed
 local base = KEYS[1]
 local now, now_us = enter(ARGV)
+local lone = #ARGV == 9 and queue_lone(base, ARGV, now, now_us)
+if lone then
+    return lone
+end
 local again, believed, tickets = string.match(ARGV[3] or '', '^([01]) ?(%d*)(.*)$')
 again = again == '1'
 -- One command for a plain task: it also does what enter() would with the base.
@@ -269,7 +274,7 @@ end
 
 local kept, hours = read_settings(base, now) -- events; ids of pruned tasks
 
--- One plain task, as a web request queues it: there is nothing to collect.
+-- One plain task for later: there is nothing to collect.
 if n == 1 and #bad == 1 and not again and ARGV[7] == '' and ARGV[8] == ''
     and #tasks[1] <= LARGE then
     local due = when(ARGV[6])

@@ -62,6 +62,7 @@ end
 
 for k = 1, #lapsed, 2 do
     local worker, left = lapsed[k], false
+    local unread = offers.unread(base, worker)
     for _, kind in ipairs({':running:', ':assigned:', ':cast:'}) do
         local key = base .. kind .. worker
         local of = kind == ':cast:' and 'Z' or 'S'
@@ -81,11 +82,13 @@ for k = 1, #lapsed, 2 do
         for i, id in ipairs(ids) do
             local r = states[i] and decode(states[i])
             if r and tasks[i] and place(base, r, tasks[i]) == key then
-                if r.status == 'RUNNING' then
+                leave(w, id, r, tasks[i])
+                if r.token == unread then -- handed over, and never received: no run began
+                    r.status, r.start = 'ASSIGNED', 0
+                elseif r.status == 'RUNNING' then
                     local fn = function_of(tasks[i])
                     tally_lost(w, fn ~= '*' and fn or OTHER)
                 end
-                leave(w, id, r, tasks[i])
                 local blame = r.status == 'RUNNING'
                     and blame_for(r, worker, lapsed[k + 1])
                 if r.of then
@@ -119,5 +122,8 @@ for k = 1, #lapsed, 2 do
     end
 end
 flush(w, now)
+for k = 1, #lapsed, 2 do
+    offers.forget(base, lapsed[k])
+end
 return {num(now_us), num(moved),
         (more or #lapsed == 40) and '1' or '0'}

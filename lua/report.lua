@@ -2,7 +2,8 @@
 -- again (repeat, retry, next step). Each result is judged by itself; the same report
 -- twice is counted once.
 -- FLAGS: allow-oom
--- ARGV[3] worker  ARGV[4...] four a task: id, ticket ('fence token'),
+-- ARGV[3] worker; behind a blank the number of a new offer, as for `offer`
+-- ARGV[4...] four a task: id, ticket ('fence token'),
 -- COMPLETED|FAILED|TIMEOUT|STOPPED, what came of it (JSON, or ''). Of a task
 -- with a cronline the status is followed by a blank and the next match (ms): Lua
 -- in Redis knows no time zones.
@@ -13,8 +14,16 @@
 -- A run may also be CONTINUED: prelude_steps.lua has its words and its payload
 -- Returns now_us, then a word a task: OK, AGAIN (counted before) or STALE;
 -- then MORE, if there are messages to deliver or children to tell
-local base, worker = KEYS[1], ARGV[3]
+local base = KEYS[1]
 local now, now_us = enter(ARGV)
+local worker, offer = match(ARGV[3], '^(%S*) ?(.*)$')
+local lone = #ARGV == 7 and report_lone(base, worker, ARGV, now, now_us)
+if lone then
+    if offer ~= '' then
+        offers.open(base, worker, offer)
+    end
+    return lone
+end
 local ids = {}
 for i = 4, #ARGV, 4 do
     ids[#ids + 1] = ARGV[i]
@@ -123,6 +132,9 @@ for i, id in ipairs(ids) do
         n_same = n_same + 1
     elseif is_new and find(text, prefix, 1, true) == 1 then
         end_row()
+        if offers.is_ticket(ticket) then -- it has not waited, and nobody has counted that
+            tally(new_tally(w, 'q', t.fn), now, now)
+        end
         if not t.is_ruled and not find(text, '=', #prefix, true) then
             -- All rules default and never touched before: no need to parse. The
             -- start has 13 digits until the year 2286.
@@ -169,11 +181,14 @@ end_row()
 
 -- As many as it reports, but a call may take 5 ms in all: prune does the rest.
 local old = redis.call('ZRANGEBYSCORE', base .. ':finished', '-inf', now_text,
-                       'LIMIT', '0', num(math.min(#ids, 50)))
+                       'LIMIT', '0', num(math.min(math.max(#ids, PRUNE_EVERY), 50)))
 if #old > 0 then
     prune_ids(w, old, now)
 end
 flush(w, now)
+if offer ~= '' then
+    offers.open(base, worker, offer)
+end
 if w.posted or w.family and redis.call('EXISTS', base .. ':endings') == 1 then
     reply[#reply + 1] = 'MORE'
 end

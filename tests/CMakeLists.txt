@@ -141,6 +141,7 @@ set(script_tests
   test_broadcast
   test_close_breaker
   test_cluster
+  test_close_offer
   test_delete_task
   test_depends
   test_dependents
@@ -165,6 +166,7 @@ set(script_tests
   test_lost_reply
   test_measures
   test_names
+  test_offer
   test_order
   test_parts
   test_parts_counts
@@ -246,6 +248,7 @@ set(both_tests
   test_batches
   test_broadcast
   test_close_breaker
+  test_close_offer
   test_delete_task
   test_depends
   test_disable_task
@@ -260,6 +263,7 @@ set(both_tests
   test_limits
   test_list
   test_measures
+  test_offer
   test_order
   test_parts
   test_pause_group

@@ -22,9 +22,17 @@ int worker_used_slots(const struct worker *w)
            w->held.n_gathered + w->held.n_gatherings;
 }
 
-int worker_asked_slots(const struct worker *w)
+int worker_offered_slots(const struct worker *w)
 {
     int n = 0;
+    for (int i = 0; i < w->groups.n; i++)
+        n += w->groups.at[i].offer.stage != OFFER_NONE;
+    return n;
+}
+
+int worker_asked_slots(const struct worker *w)
+{
+    int n = worker_offered_slots(w);
     for (int i = 0; i < w->groups.n; i++)
         for (int k = 0; k < w->groups.at[i].assigning; k++)
             n += w->groups.at[i].asks[k].n;

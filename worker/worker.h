@@ -169,7 +169,7 @@ struct worker_group {
         struct gathering *gathering; /* that it is to fill, or NULL */
     } asks[ASSIGNING_MAX];           /* assigns under way, the oldest first */
     int assigning;                   /* how many of them */
-    int sending; /* starts, reports and releases under way */
+    int sending; /* offers, starts, reports and releases under way */
     struct {
         int weight;  /* how often the configuration names the group */
         int credit;  /* see decide/share.c; as the next two, of part 0 */
@@ -177,6 +177,14 @@ struct worker_group {
         int turn;    /* the part that is next */
         int slots;   /* to be filled from this part now */
     } share;
+
+    struct { /* a slot for the next task that is queued: calls/offer.c */
+        enum { OFFER_NONE, OFFER_OPEN, OFFER_CLOSING } stage;
+        int64_t number;    /* of the last one */
+        int64_t mono_ms;   /* when it began, or ended */
+        int has_functions; /* Redis knows those of our configuration */
+        int is_denied;     /* our Redis user may not offer */
+    } offer;
 
     /* The lease, which heartbeats renew. */
     int has_lease;
@@ -287,6 +295,7 @@ struct drain {
 /* How many tasks to take. */
 struct worker_slots {
     int prefetch;         /* tasks to hold beside those that run */
+    int never_offers;     /* in the testing mode tasks wait until it runs */
     int follow_min;       /* FOLLOW_MIN, or fewer in the simulator */
     int ahead;            /* tasks to take beyond the slots, where C functions
                               take microseconds */
@@ -383,7 +392,9 @@ int worker_rests(const struct worker *w);
 const char *worker_status(const struct worker *w);
 /* Slots that runs have, and keep for now. */
 int worker_used_slots(const struct worker *w);
-/* Slots that assigns under way may fill. */
+/* Slots that offers keep. */
+int worker_offered_slots(const struct worker *w);
+/* Slots that offers and assigns under way may fill. */
 int worker_asked_slots(const struct worker *w);
 /* How many tasks, and how many runs of broadcasts, may be asked for. */
 int worker_free_slots(const struct worker *w);

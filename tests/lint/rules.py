@@ -33,6 +33,7 @@ TEXT = set('''
     following p.base p.workers% redis.call@%
     f.base h.keys p.status r.bad r.born r.fence r.lost r.more r.ran r.status r.token r.worker
     r.wait s.worker w.base
+    record rules task
     limit line_of@ lines% r.limits set
     num@ format@ quoted@ fate@ function_of@ shown@ sub@ match@ string.gsub@ string.match@
     redis.call@ whole@ when@ start turn
@@ -41,7 +42,8 @@ TEXT = set('''
 # kind and is only what a key is made of.
 IN_ERRORS = {'LITERAL', 'num@', 'PROTOCOL', 'r.status', 'key', 'kind', 'is',
              'string.gsub@', 'string.match@'}
-WORKERS_CALL = set('''assign awaited expire heartbeat progress prune recover
+WORKERS_CALL = set('''close_offer offer
+    assign awaited expire heartbeat progress prune recover
     release report rewind sample settle start wake load_state
     save_state'''.split())
 WHOLE = ('KEYS', 'SMEMBERS', 'LREM', 'FLUSHDB', 'FLUSHALL', 'SORT')

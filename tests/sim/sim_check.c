@@ -220,6 +220,16 @@ static void check_assigned(struct sim *s, const struct sim_call_view *c)
     }
 }
 
+/* A task that is handed over passes no other. */
+static void check_handed(struct sim *s, const struct sim_call_view *c)
+{
+    const struct sim_task *t = sim_task_find(s, c->argv[1]);
+    if (t != NULL && t->made == s->n_calls && sim_is_held(&t->rec)) {
+        sim_trace(s, "%s is handed to %s", t->id, t->rec.worker);
+        check_turn(s, t);
+    }
+}
+
 static int is_suspect_of(const struct sim_task *t, const char *worker)
 {
     return t->exists && t->is_suspect && sim_is_held(&t->rec) &&
@@ -395,6 +405,8 @@ int sim_check_call(struct sim *s, const struct sim_call_view *c,
     sim_unique_look(s);
     if (strcmp(c->verb, "recover") == 0 && reply_n(c->reply) > 0)
         check_lapsed(s, c);
+    if (strcmp(c->verb, "queue_task") == 0)
+        check_handed(s, c);
     if (strcmp(c->verb, "assign") == 0) {
         check_assigned(s, c);
         check_suspects(s, c);

@@ -22,6 +22,13 @@ static uint64_t *draw_dice(const struct draw *d, enum sim_feature_at feature)
     return sim_dice(d->s, feature) != NULL ? &d->dice[feature] : NULL;
 }
 
+/* Some seeds queue many tasks one by one, most of them due at once: those are
+ * handed to idle workers. */
+static int is_lone(const struct sim *s)
+{
+    return s->seed % 8 == 5;
+}
+
 /* ---- One task ----------------------------------------------------------- */
 
 static void draw_time(char text[static 24], int64_t ms)
@@ -177,7 +184,7 @@ static void draw_kind(const struct draw *d, struct sim_task *t,
     k->options = (struct stint_task_options)STINT_TASK_OPTIONS_INIT;
     k->function =
         dice_chance(dice, 30) ? SIM_NOBODY : functions[dice_random(dice, 4)];
-    if (dice_chance(dice, 500)) {
+    if (dice_chance(dice, is_lone(d->s) ? 100 : 500)) {
         start_ms =
             dice_chance(dice, 30) ? 3600000 : dice_between(dice, -20000, 15000);
         draw_time(k->start, start_ms);
@@ -276,12 +283,12 @@ static void draw_turn_round(struct sim_client *c)
 void sim_draw_plan(struct sim *s)
 {
     int64_t span_ms = (s->end_ms - s->now_ms) * 2 / 3;
-    int n = s->is_large || sim_limits_are_crowded(s)
+    int n = s->is_large || is_lone(s) || sim_limits_are_crowded(s)
                 ? (int)sim_between(s, 20, 50)
                 : (int)sim_between(s, 2, 8);
     while (s->n_tasks < n) {
         int named = s->groups == 2 || (s->groups == 3 && sim_chance(s, 300));
-        int size = (int)sim_between(s, 1, BATCH_MAX);
+        int size = is_lone(s) ? 1 : (int)sim_between(s, 1, BATCH_MAX);
         int64_t at_ms = s->now_ms + sim_between(s, 0, span_ms);
         struct sim_client *c = sim_client_new(s, at_ms, act_queue, s->random);
         for (; c->n < size && s->n_tasks < n; c->n++) {

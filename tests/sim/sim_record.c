@@ -35,6 +35,9 @@ static const struct {
     int from, to; /* sets */
 } moves[] = {
     {"queue_task", S_QUEUED, S_QUEUED | S_FAILED}, /* by its parents */
+    {"queue_task", S_QUEUED, S_RUNNING},           /* handed over */
+    {"offer", 0, 0},
+    {"close_offer", 0, 0},
     {"assign", S_QUEUED, S_QUEUED | S_HELD | S_EXPIRED},
     {"assign", S_ASSIGNED, S_EXPIRED},
     {"start", S_ASSIGNED, S_RUNNING | S_EXPIRED},
@@ -191,12 +194,13 @@ static void check_taken(struct sim *s, const struct sim_call_view *c,
     struct sim_life *life = sim_worker_find(s, t->rec.worker);
     int64_t now_ms = sim_redis_ms(s);
     struct sim_run *last = t->last;
-    if (strcmp(c->verb, "assign") != 0)
+    int is_handed = strcmp(c->verb, "queue_task") == 0 && t->made == s->n_calls;
+    if (strcmp(c->verb, "assign") != 0 && !is_handed)
         sim_fail(s, "%s gave %s a new fence", c->verb, t->id);
     sim_check_fence(s, t);
     if (sim_is_held(before) || (last != NULL && last->fate == FATE_NONE))
         sim_fail(s, "%s has a second live fence", t->id);
-    if (life == NULL || strcmp(c->argv[0], t->rec.worker) != 0)
+    if (life == NULL || (!is_handed && strcmp(c->argv[0], t->rec.worker) != 0))
         sim_fail(s, "%s was given to %s, which did not ask", t->id,
                  t->rec.worker);
     /* After its first run the clock may have jumped back before its begin. */
@@ -221,7 +225,8 @@ static void check_taken(struct sim *s, const struct sim_call_view *c,
         sim_fail(s, "%s was taken, but waits for others", t->id);
     if (t->of != NULL && life != t->caster)
         sim_fail(s, "%s is not a part for %s", t->id, life->worker.name);
-    check_says(s, t, life);
+    if (!is_handed || s->faults == 0) /* a fault may leave an offer behind */
+        check_says(s, t, life);
     sim_group_taken(s, t);
     sim_removal_taken(s, t);
     /* Parked ones come as they come, and so does what was asked for by a
@@ -269,6 +274,15 @@ static void fate_lost(struct sim *s, struct sim_task *t,
     t->n_calm += calm;
 }
 
+/* Does the recovered task count a run as lost? Not one that was handed over and
+ * still waited for its worker to read it. */
+static int has_lost_run(const struct sim_task *t,
+                        const struct task_state *before)
+{
+    return strcmp(before->status, "RUNNING") == 0 &&
+           (strchr(before->ticket, 'h') == NULL || t->rec.start_ms != 0);
+}
+
 void sim_check_fate(struct sim *s, const struct sim_call_view *c,
                     struct sim_task *t, const struct task_state *before)
 {
@@ -287,8 +301,11 @@ void sim_check_fate(struct sim *s, const struct sim_call_view *c,
         if (!is_excused(s, life))
             sim_fail(s, "%s was taken from %s, which did nothing wrong", t->id,
                      life->worker.name);
-        if (strcmp(before->status, "RUNNING") == 0)
+        if (has_lost_run(t, before))
             fate_lost(s, t, before, life->lease_ms[t->group]);
+        else if (before->status[0] == 'R' && r->start_ms != 0 &&
+                 s->back_at_ms == 0)
+            sim_fail(s, "%s ran, but its run is not counted", t->id);
     } else if (strcmp(c->verb, "release") == 0) {
         r->fate = FATE_RELEASED;
         if (r->start_ms != 0 && r->signal == 0 &&
@@ -347,7 +364,7 @@ const char *sim_lost_status(const struct sim_task *t)
 
 static void check_lost(struct sim *s, const struct sim_task *t)
 {
-    int is_running = strcmp(t->before.status, "RUNNING") == 0;
+    int is_running = has_lost_run(t, &t->before);
     const char *status = t->was_stopping ? "STOPPED"
                          : is_running    ? sim_lost_status(t)
                                          : "QUEUED";

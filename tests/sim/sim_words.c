@@ -137,6 +137,9 @@ void sim_words_check(struct sim *s, const struct sim_call_view *c)
     int is_progress = strcmp(c->verb, "progress") == 0;
     int stride = is_report ? 4 : is_progress ? 3 : 2;
     int n_tasks = (c->argc - 1) / stride;
+    char worker[STINT_NAME_LEN + 1]; /* without the offer behind it */
+    snprintf(worker, sizeof(worker), "%.*s", (int)strcspn(c->argv[0], " "),
+             c->argv[0]);
     if (n == 0)
         return;
     if (n < (size_t)n_tasks + 1)
@@ -149,7 +152,7 @@ void sim_words_check(struct sim *s, const struct sim_call_view *c)
         if (t == NULL)
             sim_fail(s, "%s of %s, which is not there", c->verb, a[0]);
         if (is_report)
-            check_report(s, t, c->argv[0], a, word);
+            check_report(s, t, worker, a, word);
         else if (is_progress)
             check_progress(s, c, t, a, word);
         else

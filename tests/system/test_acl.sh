@@ -27,9 +27,9 @@ contains "is named" "does ZLEXCOUNT read or write" "$errout"
 altered lua/stats.lua "\$i redis.call('SSCAN', base .. ':task', '0')"
 exits "a command that a role lacks" 1 "$tmp/altered/deploy/acl"
 contains "is named, with the role" "stint-monitor lacks +sscan" "$out"
-altered lua/prelude.lua "s/put(w, 'ZREM', w.base .. ':stops:'/put(w, 'ZPOPMIN', w.base .. ':stops:'/"
+altered lua/prelude.lua "s/put(w, 'ZREM', w.base .. ':stops:'/put(w, 'ZPOPMAX', w.base .. ':stops:'/"
 exits "one in the prelude, by a writer" 1 "$tmp/altered/deploy/acl"
-contains "is named, too" "ZPOPMIN" "$errout"
+contains "is named, too" "ZPOPMAX" "$errout"
 altered lua/stats.lua "\$i redis.call(string.upper('hscan'), base)"
 exits "one that cannot be read" 1 "$tmp/altered/deploy/acl"
 altered lua/stats.lua "\$i local call = redis.call"
@@ -158,7 +158,7 @@ stint-client fleet_heartbeat fleet_list set_parts measures history
 stint-client events event_functions
 stint-worker assign start progress report release heartbeat expire fire settle
 stint-worker recover rewind prune wake messages deliver fleet_heartbeat
-stint-worker fleet_list sample
+stint-worker fleet_list sample offer close_offer
 stint-worker task_status stats set_parts awaited queue_task stop_task
 stint-worker requeue_task enable_task disable_task delete_task list why family
 stint-worker set_priority run_now search postpone_task measures history events

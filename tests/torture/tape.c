@@ -28,6 +28,7 @@ static struct tape {
     struct history history;
     pid_t pid;             /* whose history it is */
     int64_t sequence;      /* of reports */
+    uint64_t handed;       /* token of the last task that was handed over */
     int64_t usage_mono_ms; /* when the next is due */
 } tape = {.history = {.fd = -1}};
 
@@ -38,7 +39,9 @@ struct tape_store {
 
 enum tape_kind {
     TAPE_NONE,
+    TAPE_SIGNAL, /* it may be a task that was handed over */
     TAPE_ASSIGN,
+    TAPE_CLOSE_OFFER,
     TAPE_START,
     TAPE_REPORT,
     TAPE_PROGRESS,
@@ -53,6 +56,7 @@ static const struct {
     int first;  /* of them, in argv */
 } tape_calls[TAPE_KINDS] = {
     [TAPE_ASSIGN] = {"stint_assign", 0, 0},
+    [TAPE_CLOSE_OFFER] = {"stint_close_offer", 0, 0},
     [TAPE_START] = {"stint_start", 2, 7},
     [TAPE_REPORT] = {"stint_report", 4, 7},
     [TAPE_PROGRESS] = {"stint_progress", 3, 7},
@@ -189,12 +193,14 @@ static void ticket_parse(const char *text, size_t len, uint64_t *fence,
 static enum tape_kind tape_kind(int argc, const char *const *argv,
                                 const size_t *len)
 {
+    if (len[0] == 8 && memcmp(argv[0], "BZPOPMIN", 8) == 0)
+        return TAPE_SIGNAL;
     if (argc < 7 || len[0] != 5 || memcmp(argv[0], "FCALL", 5) != 0)
         return TAPE_NONE;
     /* Rounds are judged by their events. */
     if (len[3] != strlen(GROUP) || memcmp(argv[3], GROUP, len[3]) != 0)
         return TAPE_NONE;
-    for (int k = 1; k < TAPE_KINDS; k++)
+    for (int k = TAPE_ASSIGN; k < TAPE_KINDS; k++)
         if (strlen(tape_calls[k].name) == len[1] &&
             memcmp(tape_calls[k].name, argv[1], len[1]) == 0)
             return k;
@@ -239,26 +245,41 @@ static void tape_add(const struct tape_task *t, int kind, int outcome,
 
 /* ---- Replies -------------------------------------------------------------------- */
 
-static void tape_on_assign(const struct redisReply *r)
+/* now_us 0: it was handed over, at the time that its fence tells. */
+static void tape_on_task(const char *id, const char *record, int64_t now_us)
 {
-    int64_t now_us = reply_i64(r, 0);
-    for (size_t i = 3; i + 2 < reply_n(r); i += 3) {
-        struct tape_task t = {{0}, 0, 0, 0};
-        struct task_state st;
-        size_t len;
-        snprintf(t.id, sizeof(t.id), "%s", reply_str(r, i, &len));
-        const char *record = reply_str(r, i + 1, &len);
-        if (task_state_decode(&st, record, len) < 0)
-            continue; /* the worker will say so */
-        const char *level = strstr(record, " level=");
-        ticket_parse(st.ticket, strlen(st.ticket), &t.fence, &t.token);
-        tickets_put(tape.tickets, t.id, t.fence,
-                    (struct ticket){t.token, tape.history.actor});
-        history_add(
-            &tape.history, HISTORY_ASSIGN, OUTCOME_OK, t.id, t.fence, t.token,
-            now_us, history_status(st.status, strlen(st.status)),
-            level != NULL ? strtoll(level + 7, NULL, 10) : 0, st.next_ms);
+    struct tape_task t = {{0}, 0, 0, 0};
+    struct task_state st;
+    snprintf(t.id, sizeof(t.id), "%.*s", (int)strcspn(id, "\n"), id);
+    if (task_state_decode(&st, record, strcspn(record, "\n")) < 0)
+        return; /* the worker will say so */
+    const char *level = strstr(record, " level=");
+    ticket_parse(st.ticket, strlen(st.ticket), &t.fence, &t.token);
+    if (now_us == 0 && t.token == tape.handed)
+        return; /* as a signal, and from close_offer */
+    if (now_us == 0) {
+        tape.handed = t.token;
+        now_us = (int64_t)t.fence;
     }
+    tickets_put(tape.tickets, t.id, t.fence,
+                (struct ticket){t.token, tape.history.actor});
+    history_add(&tape.history, HISTORY_ASSIGN, OUTCOME_OK, t.id, t.fence,
+                t.token, now_us, history_status(st.status, strlen(st.status)),
+                level != NULL ? strtoll(level + 7, NULL, 10) : 0, st.next_ms);
+}
+
+static void tape_on_assign(enum tape_kind kind, const struct redisReply *r)
+{
+    size_t len;
+    const char *first = reply_str(r, 1, &len);
+    if (kind == TAPE_SIGNAL && strchr(first, '\n') != NULL &&
+        strncmp(reply_str(r, 0, &len), GROUP, strlen(GROUP)) == 0)
+        tape_on_task(first, strchr(first, '\n') + 1, 0);
+    if (kind == TAPE_CLOSE_OFFER)
+        tape_on_task(first, reply_str(r, 2, &len), 0);
+    for (size_t i = 3; kind == TAPE_ASSIGN && i + 2 < reply_n(r); i += 3)
+        tape_on_task(reply_str(r, i, &len), reply_str(r, i + 1, &len),
+                     reply_i64(r, 0));
 }
 
 static int outcome_of(const char *word)
@@ -321,11 +342,11 @@ static void tape_on_reply(const struct redisReply *r,
         failed = err->code == STINT_UNKNOWN ? OUTCOME_UNKNOWN : OUTCOME_REFUSED;
     else if (r->type != REDIS_REPLY_ARRAY)
         failed = OUTCOME_REFUSED;
-    if (c->kind == TAPE_ASSIGN && !failed)
-        tape_on_assign(r);
+    if (c->kind <= TAPE_CLOSE_OFFER)
+        tape_on_assign(c->kind, r);
     else if (c->kind == TAPE_HEARTBEAT)
         tape_on_heartbeat(c, r, failed);
-    else if (c->kind != TAPE_ASSIGN)
+    else
         tape_on_tasks(c, r, failed);
     store_reply_fn fn = c->fn;
     void *fn_arg = c->arg;

@@ -22,18 +22,24 @@ static void due_set(struct worker_group *g, int64_t due_ms)
         g->due_mono_ms = mono_ms;
 }
 
-/* Takes on the i-th task of the reply. Returns whether it runs a broadcast. */
-static int task_take(struct worker_group *g, struct config *config,
-                     const struct redisReply *reply, size_t i)
+struct held_given assigned_read(const struct redisReply *reply, size_t i)
 {
-    struct worker *w = g->worker;
     struct held_given given;
     given.id = reply_str(reply, i, &given.id_len);
     given.record = reply_str(reply, i + 1, &given.record_len);
     given.task = reply_str(reply, i + 2, &given.task_len);
+    return given;
+}
+
+int assigned_take(struct worker_group *g, struct config *config,
+                  struct held_given given)
+{
+    struct worker *w = g->worker;
     struct held *h = held_new(w, g, config, &given);
     if (h == NULL) {
-        log_error(w->log, log_event("assign"), log_text("id", given.id),
+        char id[STINT_ID_LEN + 1];
+        snprintf(id, sizeof(id), "%.*s", (int)given.id_len, given.id);
+        log_error(w->log, log_event("assign"), log_text("id", id),
                   log_text("group", g->name),
                   log_text("error", "the task cannot be read"));
         g->must_list = 1; /* Redis takes back what the list lacks */
@@ -76,7 +82,7 @@ static void on_assign(const struct redisReply *reply,
     }
     g->is_hungry |= reply_i64(reply, 2) == 1;
     for (size_t i = 3; i + 2 < reply_n(reply); i += 3)
-        n_casts += task_take(g, config, reply, i);
+        n_casts += assigned_take(g, config, assigned_read(reply, i));
     g->has_casts |= casts > 0 && n_casts == casts; /* there may be more */
     if (gathering != NULL)
         gathering_on_reply(w, gathering, reply_n(reply) > 3);

@@ -4,6 +4,8 @@
 #include "calls/calls.h"
 
 #include <hiredis/hiredis.h>
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -15,6 +17,7 @@ struct batch {
     struct worker *worker;
     struct worker_group *group;
     enum script_id script;
+    int with_offer; /* a report that also offers a slot */
     int n;
     struct held *held[BATCH_TASKS_MAX];
 };
@@ -27,6 +30,7 @@ static struct batch *batch_new(struct worker *w, struct worker_group *g,
     b->worker = w;
     b->group = g;
     b->script = script;
+    b->with_offer = 0;
     b->n = 0;
     return b;
 }
@@ -112,8 +116,12 @@ static void batch_call(struct batch *b)
     struct worker *w = b->worker;
     struct args a;
     struct labels l = {0};
+    char offer[WORKER_NAME_LEN + 24];
+    if (b->with_offer)
+        snprintf(offer, sizeof(offer), "%s %" PRId64, w->name,
+                 offer_begin(w, b->group));
     args_init(&a);
-    args_add_str(&a, w->name);
+    args_add_str(&a, b->with_offer ? offer : w->name);
     if (b->script != SCRIPT_RELEASE)
         labels_init(&l, b);
     for (int i = 0; i < b->n; i++) {
@@ -161,9 +169,10 @@ void call_start(struct worker *w, struct worker_group *g, int n)
 /* Sends tasks that are DONE: those with a status to report, or those
  * without. */
 static void done_send(struct worker *w, struct worker_group *g,
-                      enum script_id script)
+                      enum script_id script, int with_offer)
 {
     struct batch *b = batch_new(w, g, script);
+    b->with_offer = with_offer;
     int has_status = script == SCRIPT_REPORT;
     struct held *next;
     size_t bytes = 0;
@@ -183,12 +192,12 @@ static void done_send(struct worker *w, struct worker_group *g,
     batch_send(b);
 }
 
-void call_report(struct worker *w, struct worker_group *g)
+void call_report(struct worker *w, struct worker_group *g, int with_offer)
 {
-    done_send(w, g, SCRIPT_REPORT);
+    done_send(w, g, SCRIPT_REPORT, with_offer);
 }
 
 void call_release(struct worker *w, struct worker_group *g)
 {
-    done_send(w, g, SCRIPT_RELEASE);
+    done_send(w, g, SCRIPT_RELEASE, 0);
 }

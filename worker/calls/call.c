@@ -15,6 +15,8 @@ void worker_on_connected(struct worker *w, int connected)
     if (!connected) {
         w->fleet.is_leader = 0;
         reaper_missed(&w->reaper, NULL);
+        for (int i = 0; i < w->groups.n; i++)
+            offer_forget(&w->groups.at[i]);
     } else {
         w->redis.parents_mono_ms = 0;
         w->fleet.due_mono_ms = 0;
@@ -24,6 +26,7 @@ void worker_on_connected(struct worker *w, int connected)
             g->must_list = 1;
             g->is_hungry = 1;
             g->pause_mono_ms = 0;
+            g->offer.is_denied = 0;
         }
     }
     worker_wake(w);
@@ -57,6 +60,7 @@ void call_failed(struct worker *w, struct worker_group *g,
         g->pause_mono_ms = w->clock.mono_ms() +
                            (err->code == STINT_AUTH ? REFUSED_MS : BACK_OFF_MS);
         g->must_list = 1; /* it may have happened */
+        offer_forget(g);
         if (err->code != STINT_LEASE)
             reaper_missed(&w->reaper, g->name);
     }

@@ -34,10 +34,17 @@ void call_assign(struct worker *w, struct worker_group *g, int n_run,
 /* Asks for tasks of a gathering's function only, as many as it has room for. */
 void call_assign_more(struct worker *w, struct worker_group *g,
                       struct gathering *gathering);
+/* Reads id, record and task, from element i of a reply on. */
+struct held_given assigned_read(const struct redisReply *reply, size_t i);
+/* Takes a task in hand, and begins it if it is RUNNING. Returns whether it runs
+ * a broadcast. */
+int assigned_take(struct worker_group *g, struct config *config,
+                  struct held_given given);
 /* Tells Redis that up to n prefetched tasks begin, and begins them. */
 void call_start(struct worker *w, struct worker_group *g, int n);
-/* Send what is DONE: with a status, or without. */
-void call_report(struct worker *w, struct worker_group *g);
+/* Send what is DONE: with a status, or without. with_offer: the report also
+ * offers a slot. */
+void call_report(struct worker *w, struct worker_group *g, int with_offer);
 void call_release(struct worker *w, struct worker_group *g);
 /* leave: it is the last one. */
 void call_heartbeat(struct worker *w, struct worker_group *g, int64_t now_ms,
@@ -50,6 +57,18 @@ void call_task_status(struct worker *w, struct held *h);
 void call_load_state(struct worker *w, struct held *h);
 /* Sends h->step.unsaved. */
 void call_save_state(struct worker *w, struct held *h);
+
+/* ---- offer.c ------------------------------------------------------------- */
+
+void call_offer(struct worker *w, struct worker_group *g);
+void call_close_offer(struct worker *w, struct worker_group *g);
+/* Opens an offer. Returns its number as the scripts take it. */
+int64_t offer_begin(struct worker *w, struct worker_group *g);
+/* Ends an offer of which we do not know whether Redis has it. */
+void offer_forget(struct worker_group *g);
+/* Reads a signal; text ends with NUL. Returns 1 if it was the task of our last
+ * offer, so that no heartbeat has to ask what it meant. */
+int offer_hear(struct worker_group *g, const char *text, size_t len);
 
 /* ---- Calls to the fleet: fleet_heartbeat.c ------------------------------- */
 
@@ -97,6 +116,8 @@ int wait_key(const struct worker_wait *wait, const struct script_caller *c,
              char *key, size_t cap);
 /* Its connection is there (1) or lost (0). */
 void wait_on_state(struct worker_wait *wait, int connected);
+/* Is there a connection for the signals of the group? */
+int wakeups_hear_signals(const struct worker_group *g);
 /* Begin to wait, where that is due; return the next deadline. */
 int64_t wakeups_tick_work(struct worker *w, int64_t now_ms, int has_room);
 int64_t wakeups_tick_signals(struct worker *w, int64_t now_ms);

@@ -34,6 +34,8 @@ static void lease_renew(struct worker_group *g, int is_new, int was_listed)
     g->leased_mono_ms = g->sent_mono_ms;
     w->record.leases_lost += is_new && g->had_lease;
     g->had_lease = 1;
+    if (is_new)
+        offer_forget(g);
     if (is_new && !was_listed && w->held.n > 0)
         g->must_list = 1; /* what we hold may have been given to others */
     else
@@ -72,7 +74,8 @@ static void on_heartbeat(const struct redisReply *reply,
     }
     g->is_parting = 0;
     if (reply == NULL) {
-        int must_list = g->must_list | was_listed;
+        int must_list =
+            g->must_list || was_listed || g->offer.stage != OFFER_NONE;
         call_failed(w, g, err, "heartbeat");
         g->must_list = must_list;
         return;
@@ -125,6 +128,8 @@ void call_heartbeat(struct worker *w, struct worker_group *g, int64_t now_ms,
     args_add_str(&a, listed);
     if (g->must_list)
         args_add_held(&a, g);
+    if (g->must_list || leave)
+        offer_forget(g); /* as Redis does */
     g->is_listing = g->must_list;
     g->must_list = 0;
     g->is_nudged = 0;

@@ -7,8 +7,9 @@
  * marker back, which wakes the next. If a worker dies with a marker, the reaper
  * puts it back (lua/wake.lua).
  *
- * Signals: they hold nothing, and only make the worker send its heartbeat at
- * once. That brings what there is to do, so a lost signal costs one heartbeat.
+ * Signals: one may hold the task for an offer (offer.c). All others make the
+ * worker send its heartbeat at once. That brings what there is to do, so a lost
+ * signal costs one heartbeat.
  *
  * With one Redis there is one connection of each kind for all groups. In a
  * cluster each group has its own, as a command cannot name keys of several
@@ -91,6 +92,13 @@ int wait_key(const struct worker_wait *wait, const struct script_caller *c,
                           : script_signal_key(c, key, cap, group, w->name);
 }
 
+int wakeups_hear_signals(const struct worker_group *g)
+{
+    const struct worker *w = g->worker;
+    int at = w->redis.is_cluster ? 2 + 2 * (int)(g - w->groups.at) : 1;
+    return at < w->wakeups.n && w->wakeups.at[at].is_connected;
+}
+
 void wait_on_state(struct worker_wait *wait, int connected)
 {
     struct worker *w = wait->worker;
@@ -131,15 +139,21 @@ static void wait_hear_marker(struct worker_wait *wait, const char *key,
     }
 }
 
-static void wait_hear_signal(struct worker_wait *wait, const char *key)
+static void wait_hear_signal(struct worker_wait *wait, const char *key,
+                             const struct redisReply *reply)
 {
+    size_t len;
+    const char *text = reply_str(reply, 1, &len);
     struct worker *w = wait->worker;
     char own[KEY_CAP];
     for (int i = wait->first; i < wait_end(wait); i++) {
         script_signal_key(wait->caller, own, sizeof(own), w->groups.at[i].name,
                           w->name);
-        if (strcmp(key, own) == 0)
+        if (strcmp(key, own) != 0)
+            continue;
+        if (!offer_hear(&w->groups.at[i], text, len))
             w->groups.at[i].is_nudged = 1;
+        return;
     }
     script_signal_key(wait->caller, own, sizeof(own), NULL, w->name);
     if (strcmp(key, own) == 0)
@@ -181,7 +195,7 @@ static void wait_on_reply(const struct redisReply *reply,
             wait_hear_marker(wait, key,
                              strtod(reply_str(reply, 2, &len), NULL));
         else
-            wait_hear_signal(wait, key);
+            wait_hear_signal(wait, key, reply);
     }
     worker_wake(w);
 }

@@ -17,6 +17,11 @@ int share_wants(const struct worker_group *g, int slots);
 /* Shares out free slots to the groups that want some: g->share.slots. */
 void share_slots(struct worker *w, int slots);
 
+/* offers.c. Is the group's next report to offer a slot? */
+int offer_fits_report(const struct worker_group *g);
+int64_t offers_tick_open(struct worker *w, int64_t now_ms);
+void offers_tick_close(struct worker *w, int64_t now_ms);
+
 /* collect.c, drain.c, leave.c, stop.c */
 int64_t collect_tick(struct worker *w, int64_t now_ms);
 int64_t drain_tick(struct worker *w, int64_t now_ms);

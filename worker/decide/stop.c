@@ -120,7 +120,8 @@ static int is_busy(const struct worker *w, int64_t now_ms, int64_t limit_ms,
     if (at_once && !w->redis.is_connected && w->held.in[HELD_RUNNING].n == 0)
         busy = 0; /* Redis is away: the lease will end */
     for (int i = 0; i < w->groups.n; i++)
-        busy |= w->groups.at[i].assigning;
+        busy |= w->groups.at[i].assigning ||
+                w->groups.at[i].offer.stage != OFFER_NONE;
     return busy;
 }
 

@@ -26,7 +26,8 @@ static void lease_lose(struct worker_group *g)
     w->record.leases_lost += g->had_lease;
     g->had_lease = 0; /* counted */
     g->has_lease = 0;
-    g->must_list = w->held.n > 0;
+    g->must_list |= w->held.n > 0;
+    offer_forget(g);
 }
 
 static int64_t group_tick_heartbeat(struct worker_group *g, int64_t now_ms)
@@ -80,7 +81,7 @@ static void tick_reports(struct worker *w)
         if (g->must_list || g->is_listing)
             continue;
         if (may_send(w))
-            call_report(w, g);
+            call_report(w, g, offer_fits_report(g));
         if (may_send(w))
             call_release(w, g);
         if (w->redis.sending > sending)
@@ -193,15 +194,16 @@ static int groups_want(const struct worker *w, int slots)
     return 0;
 }
 
-static int64_t tick_assigns(struct worker *w, int64_t now_ms)
+static void tick_assigns(struct worker *w)
 {
-    int64_t next = groups_look(w, now_ms);
     int free_slots = w->is_disabled ? 0 : worker_free_slots(w);
     const int all = free_slots, first = w->groups.cast_turn;
     int prefetch =
         w->is_disabled ? 0 : w->slots.prefetch - w->held.in[HELD_ASSIGNED].n;
     if (!groups_want(w, all))
-        return next;
+        return;
+    if (all == 0 && worker_offered_slots(w) > 0)
+        return; /* the offers are being closed */
     share_slots(w, free_slots);
     for (int i = 0; i < w->groups.n; i++) {
         int at = (first + i) % w->groups.n;
@@ -225,14 +227,13 @@ static int64_t tick_assigns(struct worker *w, int64_t now_ms)
         free_slots -= n;
         prefetch -= p;
     }
-    return next;
 }
 
 static int64_t tick_wait(struct worker *w, int64_t now_ms)
 {
-    int has_room =
-        !w->is_disabled && (worker_free_slots(w) > 0 ||
-                            w->held.in[HELD_ASSIGNED].n < w->slots.prefetch);
+    int has_room = !w->is_disabled &&
+                   (worker_free_slots(w) + worker_offered_slots(w) > 0 ||
+                    w->held.in[HELD_ASSIGNED].n < w->slots.prefetch);
     return wakeups_tick_work(w, now_ms, has_room);
 }
 
@@ -252,7 +253,9 @@ static int64_t tick_executors(struct worker *w, int64_t now_ms)
 /* What needs Redis. */
 static int64_t tick_connected(struct worker *w, int64_t now_ms)
 {
-    int64_t next = tick_heartbeats(w, now_ms);
+    int64_t next = groups_look(w, now_ms);
+    offers_tick_close(w, now_ms); /* before a heartbeat lists what we hold */
+    next = sooner(next, tick_heartbeats(w, now_ms));
     next = sooner(next, wakeups_tick_signals(w, now_ms));
     tick_reports(w);
     next = sooner(next, tick_saves(w, now_ms));
@@ -262,7 +265,8 @@ static int64_t tick_connected(struct worker *w, int64_t now_ms)
         next = sooner(next, leave_tick(w, now_ms));
         if (!w->is_disabled)
             tick_starts(w);
-        next = sooner(next, tick_assigns(w, now_ms));
+        tick_assigns(w);
+        next = sooner(next, offers_tick_open(w, now_ms));
         next = sooner(next, tick_wait(w, now_ms));
         next = sooner(next, drain_tick(w, now_ms));
         next = sooner(next, empty_tick(w, now_ms));

@@ -1,0 +1,141 @@
+/* SPDX-License-Identifier: MIT */
+/* Offers, and the short ways of queue_task and report for a lone task. */
+#include "rules.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define G "{stint:main}"
+
+static const char *queued_as(const char *id, const char *rules)
+{
+    rules_queue(id, rules);
+    return rules_status(id);
+}
+
+TEST(test_one_task_takes_an_offer)
+{
+    EXPECT("", "offer", "w1", "-7", "f");
+    rules_queue("a", "");
+    assert_string_equal(
+        rules_record("a"),
+        "RUNNING 1000000000000000 h7 w1 1000000000000 1000000000000 0");
+    assert_non_null(strstr(rules_redis("ZRANGE " G ":signal:w1 0 -1"),
+                           rules_text("a\n%s\nf {", rules_record("a"))));
+    REDIS("0", "EXISTS " G ":wake " G ":idle");
+    assert_string_equal(queued_as("b", ""), "QUEUED");
+}
+
+TEST(test_a_report_offers_again_and_counts_the_start)
+{
+    EXPECT("", "offer", "w1", "-7", "f");
+    rules_queue("a", "");
+    rules_now += 4;
+    const char *ticket = rules_ticket("a");
+    EXPECT("OK", "report", "w1 -8", "a", ticket, "COMPLETED @f", "{}");
+    EXPECT("AGAIN", "report", "w1", "a", ticket, "COMPLETED @f", "{}");
+    REDIS("{}", "HGET " G ":run a");
+    REDIS("1", "HGET " G ":ended COMPLETED");
+    assert_non_null(strstr(ASK("measures", "0", "100"), "q1 f 1 C3 f 1"));
+    rules_queue("b", "retry=2 delay=50");
+    assert_string_equal(rules_field("b", "token"), "h8");
+    EXPECT("OK", "report", "w1 -9", "b", rules_ticket("b"), "FAILED @f", "");
+    assert_int_equal(rules_number("b", "next"), rules_now + 50);
+    REDIS("1", "HGET " G ":measures q1");
+    assert_string_equal(queued_as("c", ""), "RUNNING");
+}
+
+TEST(test_idle_workers_come_first_if_they_know_the_function)
+{
+    EXPECT("", "offer", "w1", "5", "f", "g");
+    EXPECT("", "offer", "w2", "-6", "f", "gg");
+    rules_queue_at("a", "g", "+0", "", "");
+    assert_string_equal(rules_field("a", "worker"), "w1");
+    EXPECT("", "offer", "w1", "7", "f", "g");
+    rules_queue("b", "");
+    assert_string_equal(rules_field("b", "worker"), "w2");
+}
+
+TEST(test_it_passes_no_due_task)
+{
+    static const char *const before[] = {"", "level=5", "level=-5", "limit=x"};
+    for (int i = 0; i < 4; i++) {
+        rules_clean(NULL);
+        rules_queue_at("a", "f", "+5", "", before[i]);
+        EXPECT("", "offer", "w1", "-7", "f");
+        assert_string_equal(queued_as("b", ""), "RUNNING");
+        rules_now += 5;
+        EXPECT("", "offer", "w1", "8", "f");
+        assert_string_equal(queued_as("c", ""), "QUEUED");
+    }
+}
+
+TEST(test_some_tasks_are_for_assign)
+{
+    static const char *const rules[] = {"disabled=1", "crashes=1", "limit=x",
+                                        "unique=k"};
+    for (int i = 0; i < 4; i++) {
+        rules_clean(NULL);
+        EXPECT("", "offer", "w1", "-7", "f");
+        assert_string_equal(queued_as("a", rules[i]), "QUEUED");
+    }
+}
+
+TEST(test_not_in_a_pause)
+{
+    EXPECT("", "offer", "w1", "-7", "f");
+    ASK("pause_group");
+    assert_string_equal(queued_as("a", ""), "QUEUED");
+}
+
+TEST(test_not_without_a_lease)
+{
+    EXPECT_START("-LEASE", "offer", "w3", "-7", "f");
+    EXPECT_START("-INVALID", "offer", "w1", "x", "f");
+    ASK("heartbeat", "w1", "1000", "0");
+    EXPECT("", "offer", "w1", "-7", "f");
+    rules_now += 1001;
+    assert_string_equal(queued_as("a", ""), "QUEUED");
+}
+
+TEST(test_a_task_that_is_there_leaves_the_offer)
+{
+    rules_bring("a", "COMPLETED", "");
+    EXPECT("", "offer", "w1", "-7", "f");
+    ASSERT_NO_WRITE(EXPECT_START("0 EXISTS", "queue_task", "0", "a", "f", "+0",
+                                 "", "", "{}"));
+}
+
+TEST(test_a_dead_worker_loses_a_run_only_if_it_read_the_task)
+{
+    for (int has_read = 0; has_read < 2; has_read++) {
+        rules_clean(NULL);
+        ASK("heartbeat", "w1", "1000", "0");
+        EXPECT("", "offer", "w1", "-7", "f");
+        rules_queue("a", "");
+        if (has_read)
+            rules_redis("ZPOPMIN " G ":signal:w1");
+        rules_now += 1001;
+        EXPECT("1 0", "recover", "10", "0");
+        assert_string_equal(rules_status("a"), "QUEUED");
+        assert_string_equal(rules_field("a", "away"), has_read ? "1" : "");
+        assert_string_equal(rules_field("a", "failed"), "");
+        REDIS("0", "EXISTS " G ":offers " G ":signal:w1");
+    }
+}
+
+TEST(test_a_foreign_key_undoes_a_lone_report)
+{
+    static const char *const keys[] = {G ":finished", G ":run", G ":ended"};
+    for (int i = 0; i < 3; i++) {
+        rules_clean(NULL);
+        const char *args[] = {"w1", "a", rules_bring("a", "RUNNING", ""),
+                              "COMPLETED @f", "{}"};
+        rules_us = 1; /* it does not look for tasks to prune */
+        rules_redis("SET %s x", keys[i]);
+        ASSERT_NO_WRITE(
+            assert_non_null(strstr(rules_raw("report", 5, args), "WRONGTYPE")));
+    }
+}
+
+RULES_MAIN()

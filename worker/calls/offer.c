@@ -1,0 +1,139 @@
+/* SPDX-License-Identifier: MIT */
+/* Offers a free slot to a group, and takes the task that is handed over for it:
+ * lua/prelude_offers.lua. An offer keeps its slot until it ends in one of three
+ * ways:
+ *
+ * - its task comes as a signal;
+ * - close_offer is answered, and brings the task if there is one;
+ * - a call fails or the lease ends: we forget it, and our next list gives its
+ *   task back. */
+#include "calls/calls.h"
+
+#include <hiredis/hiredis.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+static void offer_end(struct worker_group *g)
+{
+    g->offer.stage = OFFER_NONE;
+    g->offer.mono_ms = g->worker->clock.mono_ms();
+}
+
+void offer_forget(struct worker_group *g)
+{
+    g->must_list |= g->offer.stage != OFFER_NONE;
+    g->offer.has_functions = 0;
+    if (g->offer.stage == OFFER_OPEN)
+        offer_end(g);
+}
+
+int64_t offer_begin(struct worker *w, struct worker_group *g)
+{
+    int64_t number = g->offer.number + 1;
+    g->offer.number = number > g->heard_us ? number : g->heard_us;
+    g->offer.stage = OFFER_OPEN;
+    g->offer.mono_ms = w->clock.mono_ms();
+    return worker_used_slots(w) > 0 ? g->offer.number : -g->offer.number;
+}
+
+/* ---- Opening ------------------------------------------------------------- */
+
+static void on_offer(const struct redisReply *reply,
+                     const struct stint_err *err, void *arg)
+{
+    struct worker_group *g = arg;
+    struct worker *w = g->worker;
+    g->sending--;
+    if (reply != NULL) {
+        call_heard(w, g, reply);
+    } else {
+        /* A Redis user from before offers: assign does all the work. */
+        g->offer.is_denied = err->code == STINT_AUTH;
+        offer_forget(g);
+        if (!g->offer.is_denied)
+            call_failed(w, g, err, "offer");
+    }
+    worker_wake(w);
+}
+
+void call_offer(struct worker *w, struct worker_group *g)
+{
+    struct args a;
+    args_init(&a);
+    args_add_str(&a, w->name);
+    args_add_i64(&a, offer_begin(w, g));
+    for (int i = 0; i < w->config->n_types; i++)
+        args_add_str(&a, w->config->types[i].name);
+    g->offer.has_functions = 1;
+    g->sending++;
+    script_call(w->redis.caller, SCRIPT_OFFER, g->name, &a, on_offer, g);
+    args_close(&a);
+}
+
+/* ---- Closing ------------------------------------------------------------- */
+
+static void on_close_offer(const struct redisReply *reply,
+                           const struct stint_err *err, void *arg)
+{
+    struct worker_group *g = arg;
+    struct worker *w = g->worker;
+    g->sending--;
+    offer_end(g);
+    if (reply == NULL) {
+        g->must_list = 1;
+        call_failed(w, g, err, "close_offer");
+        return;
+    }
+    call_heard(w, g, reply);
+    if (reply_n(reply) == 4)
+        (void)assigned_take(g, w->config, assigned_read(reply, 1));
+    worker_wake(w);
+}
+
+void call_close_offer(struct worker *w, struct worker_group *g)
+{
+    struct args a;
+    args_init(&a);
+    args_add_str(&a, w->name);
+    args_add_i64(&a, g->offer.number);
+    g->offer.stage = OFFER_CLOSING;
+    g->sending++;
+    script_call(w->redis.caller, SCRIPT_CLOSE_OFFER, g->name, &a,
+                on_close_offer, g);
+    args_close(&a);
+}
+
+/* ---- The hand-over ------------------------------------------------------- */
+
+/* Is the token in "RUNNING FENCE TOKEN ..." that of the group's last offer? */
+static int is_for_offer(const struct worker_group *g, const char *record)
+{
+    char token[32];
+    const char *at = strchr(record, 'h');
+    int n = snprintf(token, sizeof(token), "h%" PRId64 " ", g->offer.number);
+    return at != NULL && strncmp(at, token, (size_t)n) == 0;
+}
+
+int offer_hear(struct worker_group *g, const char *text, size_t len)
+{
+    struct worker *w = g->worker;
+    const char *record = strchr(text, '\n');
+    const char *task = record != NULL ? strchr(record + 1, '\n') : NULL;
+    if (task == NULL || !is_for_offer(g, record))
+        return 0;
+    if (g->offer.stage != OFFER_OPEN)
+        return 1; /* close_offer brings it, or a list gives it back */
+    if (w->clock.mono_ms() - g->leased_mono_ms > w->times.lease_ms)
+        return 0; /* we have slept, and it may run elsewhere */
+    offer_end(g);
+    const struct held_given given = {.id = text,
+                                     .id_len = (size_t)(record - text),
+                                     .record = record + 1,
+                                     .record_len = (size_t)(task - record - 1),
+                                     .task = task + 1,
+                                     .task_len =
+                                         len - (size_t)(task + 1 - text)};
+    (void)assigned_take(g, w->config, given); /* never a broadcast */
+    return 1;
+}
