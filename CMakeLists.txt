@@ -547,6 +547,7 @@ add_executable(stint-cli
   client/cli/bench_crew.c
   client/cli/bench_groups.c
   client/cli/bench_load.c
+  client/cli/bench_lone.c
   client/cli/bench_open.c
   client/cli/bench_schedule.c
   client/cli/bench_show.c

@@ -1,14 +1,15 @@
 # SPDX-License-Identifier: MIT
 # The raw scripts' speed, for `stint bench --ceiling` and bench/run to compare
 # with: a program beside stint, as it knows the core.
-add_executable(stint-bench-ceiling ceiling.c ceiling_redis.c)
-target_link_libraries(stint-bench-ceiling PRIVATE stintcore stint_build)
+find_package(Threads REQUIRED)
+add_executable(stint-bench-ceiling ceiling.c ceiling_pickup.c ceiling_redis.c)
+target_link_libraries(stint-bench-ceiling PRIVATE
+  stintcore Threads::Threads stint_build)
 install(TARGETS stint-bench-ceiling
         RUNTIME DESTINATION ${CMAKE_INSTALL_LIBEXECDIR}/stint
         COMPONENT program)
 
 # Queues, workers and a watch on Redis, for bench/scale to set going.
-find_package(Threads REQUIRED)
 add_executable(stint-bench-fleet fleet.c)
 target_link_libraries(stint-bench-fleet PRIVATE
   stint PkgConfig::hiredis Threads::Threads stint_build)

@@ -228,7 +228,10 @@ static long number(const char *text, long least, long most)
 static _Noreturn void usage(void)
 {
     fputs("usage: stint-bench-ceiling [-n NAMESPACE] URL drain|queue [TASKS "
-          "[PAYLOAD\n                           [BATCH [DEPTH]]]]\n\n"
+          "[PAYLOAD\n                           [BATCH [DEPTH]]]]\n"
+          "       stint-bench-ceiling [-n NAMESPACE] URL latency TASKS PAYLOAD "
+          "GAP_US\n"
+          "       stint-bench-ceiling URL waits\n\n"
           "URL -: that of STINT_URL, or the embedded Redis. BATCH tasks a "
           "call (250),\nDEPTH calls in flight (1). The group bench of "
           "NAMESPACE (stint.ceiling) is\nremoved before and after.\n",
@@ -239,10 +242,18 @@ static _Noreturn void usage(void)
 /* The words after the URL. */
 static void arguments_take(struct ceiling *c, int n, char **words)
 {
+    c->what = words[0];
+    if (n == 1 && strcmp(c->what, "waits") == 0)
+        return;
+    if (n == 4 && strcmp(c->what, "latency") == 0) {
+        c->tasks = number(words[1], 1, 100000000);
+        c->payload = number(words[2], 24, PAYLOAD_BYTES_MAX / 2);
+        c->gap_us = number(words[3], 1, 1000000000);
+        return;
+    }
     if (n < 1 || n > 5 ||
         (strcmp(words[0], "drain") != 0 && strcmp(words[0], "queue") != 0))
         usage();
-    c->what = words[0];
     if (n > 1)
         c->tasks = number(words[1], 1, 100000000);
     if (n > 2)
@@ -273,7 +284,12 @@ int main(int argc, char **argv)
     snprintf(c.base, sizeof(c.base), "{%s:%s}", c.name_space, GROUP);
     redis_open(&c, argv[optind]);
     keys_remove(&c);
-    ceiling_run(&c);
+    if (strcmp(c.what, "latency") == 0)
+        pickup_run(&c, argv[optind]);
+    else if (strcmp(c.what, "waits") == 0)
+        waits_print(&c);
+    else
+        ceiling_run(&c);
     keys_remove(&c);
     redisFree(c.redis);
     return fflush(stdout) != 0;

@@ -15,10 +15,11 @@ struct redisReply;
 
 struct ceiling {
     struct redisContext *redis;
-    const char *what; /* drain or queue */
+    const char *what; /* drain, queue, latency or waits */
     const char *name_space;
     char base[2 * STINT_NAME_LEN + 32]; /* of the group */
     long tasks, payload, batch, depth;
+    int64_t gap_us; /* latency: from one send to the next */
 };
 
 _Noreturn void fail(const char *format, ...)
@@ -39,5 +40,10 @@ void call_append(struct ceiling *c, struct args *a);
 void call_flush(struct ceiling *c);
 /* The next reply, no error; the caller frees it. */
 struct redisReply *reply_get(struct ceiling *c);
+
+/* Runs the bare hand-over loop and prints its times. */
+void pickup_run(struct ceiling *c, const char *url);
+/* Prints how many blocking pops Redis has served so far. */
+void waits_print(struct ceiling *c);
 
 #endif

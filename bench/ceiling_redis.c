@@ -140,6 +140,8 @@ void keys_remove(struct ceiling *c)
         "ended",
         "measures",
         "wake",
+        "bare-idle",
+        "bare-hand",
         "workers",
         "assigned:" CEILING_WORKER,
         "running:" CEILING_WORKER,

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /* stint bench. A kind of bench is a row of a table in cmd_bench.c with a
  * function that runs it once: bench_bulk.c (drain, queue), bench_open.c
- * (latency, mixed), bench_schedule.c, bench_clean.c. They share the crew
- * (workers in processes of their own, bench_crew.c), the load (making and
- * queueing tasks, bench_load.c), the groups (bench_groups.c) and the figures
- * (bench_show.c). */
+ * (latency, mixed), bench_lone.c (latency --ceiling), bench_schedule.c,
+ * bench_clean.c. They share the crew (workers in processes of their own,
+ * bench_crew.c), the load (making and queueing tasks, bench_load.c), the groups
+ * (bench_groups.c) and the figures (bench_show.c). */
 #ifndef STINT_CLI_BENCH_H
 #define STINT_CLI_BENCH_H
 
@@ -40,8 +40,10 @@ struct bench_kind {
     double rate;         /* default; 0: takes no --rate */
     double seconds;      /* default; 0: takes no --seconds */
     int64_t payload_min; /* bytes: what the args need */
-    bool ceiling;        /* takes --ceiling and --rounds */
-    bool no_figures;     /* it is no bench */
+    /* One round with --ceiling; NULL: takes no --ceiling and no --rounds. */
+    int (*ceiling)(const struct bench *b, struct measures *m,
+                   struct histogram *times);
+    bool no_figures; /* it is no bench */
 };
 
 struct bench {
@@ -52,6 +54,9 @@ struct bench {
     int ceiling, keep, fsck;
     char names[BENCH_GROUPS_MAX][16]; /* of the groups */
 };
+
+/* Does it take --rounds? */
+bool bench_has_rounds(const struct bench *b);
 
 /* ---- Figures ------------------------------------------------------------- */
 
@@ -69,6 +74,7 @@ enum measure {
     M_WORKER_SYSTEM_S,
     M_SCRIPT_CALLS,
     M_COMMANDS,
+    M_SCRIPT_COMMANDS,
     M_BYTES,
     M_RUNS,
     M_WARM_UP,
@@ -81,6 +87,12 @@ enum measure {
     M_P99_MS,
     M_P99_9_MS,
     M_MAX_MS,
+    M_RESULT_P50_MS,
+    M_RESULT_P99_MS,
+    M_BARE_P50_MS,
+    M_BARE_P99_MS,
+    M_PICKUP_RATIO,
+    M_RESULT_RATIO,
     M_N
 };
 
@@ -126,6 +138,11 @@ int load_queue(struct load *l, int64_t n, struct stint_err *err);
 int load_queue_one(struct load *l, struct stint_err *err);
 /* As load_queue until there are n, with a progress bar; the exit status. */
 int load_fill_up(struct load *l, int64_t n);
+
+/* Sleeps until that time of clock_mono_us. */
+void bench_sleep_until(int64_t us);
+/* From one send to the next, by --rate; at most 1,000 s. */
+int64_t bench_gap_us(const struct bench *b);
 
 /* JSON arrays of `bytes` bytes; args_time writes a time and a mark into one.
  * The caller frees it. */
@@ -214,6 +231,8 @@ int bench_queue(const struct bench *b, struct measures *m,
                 struct histogram *times);
 int bench_latency(const struct bench *b, struct measures *m,
                   struct histogram *times);
+int bench_lone(const struct bench *b, struct measures *m,
+               struct histogram *times);
 int bench_mixed(const struct bench *b, struct measures *m,
                 struct histogram *times);
 int bench_schedule(const struct bench *b, struct measures *m,
@@ -222,8 +241,16 @@ int bench_schedule(const struct bench *b, struct measures *m,
 int bench_clean(const struct bench *b, struct measures *m,
                 struct histogram *times);
 
-/* The raw scripts' program: is it there, and its tasks a second. */
+/* ---- The bare loops; all return the exit status -------------------------- */
+
+/* Finds their program. */
 int ceiling_find(char path[4096]);
-int ceiling_run(const struct bench *b, double *tasks_per_s);
+/* One round of drain or queue: the raw scripts, then Stint. */
+int ceiling_bulk(const struct bench *b, struct measures *m,
+                 struct histogram *times);
+/* Measures the bare hand-over loop. */
+int ceiling_pickup(const struct bench *b, struct measures *m);
+/* Counts the blocking pops that Redis has served so far. */
+int ceiling_waits(const struct bench *b, double *n);
 
 #endif

@@ -6,13 +6,14 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #define PROGRAM "stint-bench-ceiling"
-enum { PATH_ROOM = 4096 };
+enum { PATH_ROOM = 4096, TEXT_ROOM = 1024 };
 
 /* The directory of this program, with a '/' at the end; "" if not known. */
 static void own_dir(char dir[PATH_ROOM])
@@ -49,19 +50,27 @@ int ceiling_find(char path[PATH_ROOM])
     return EXIT_FAILED;
 }
 
+/* The program's verb, and the numbers after it up to the first 0. */
+struct request {
+    const char *verb;
+    int64_t numbers[4];
+};
+
 static _Noreturn void ceiling_exec(const struct bench *b, const char *path,
-                                   int out)
+                                   const struct request *r, int out)
 {
-    char name_space[2 * STINT_NAME_LEN], tasks[24], payload[24];
-    bool drain = !strcmp(b->kind->name, "drain");
+    char name_space[2 * STINT_NAME_LEN], numbers[4][24];
+    const char *words[4] = {0};
     snprintf(name_space, sizeof name_space, "%s.ceiling",
              b->common.name_space ? b->common.name_space : "stint");
-    snprintf(tasks, sizeof tasks, "%" PRId64, b->tasks);
-    snprintf(payload, sizeof payload, "%" PRId64, b->payload);
+    for (int i = 0; i < 4 && r->numbers[i]; i++) {
+        snprintf(numbers[i], sizeof numbers[i], "%" PRId64, r->numbers[i]);
+        words[i] = numbers[i];
+    }
     if (dup2(out, STDOUT_FILENO) >= 0 &&
         (!b->common.url || !setenv("STINT_URL", b->common.url, 1))) {
-        execl(path, PROGRAM, "-n", name_space, "-", b->kind->name, tasks,
-              payload, "250", drain ? "2" : "4", (char *)NULL);
+        execl(path, PROGRAM, "-n", name_space, "-", r->verb, words[0], words[1],
+              words[2], words[3], (char *)NULL);
     }
     message("%s: %s", path, strerror(errno));
     _exit(127);
@@ -79,10 +88,11 @@ static void text_read(int fd, char *text, size_t room)
     text[have] = '\0';
 }
 
-int ceiling_run(const struct bench *b, double *tasks_per_s)
+/* Runs the program; its JSON object goes to `text`. */
+static int ceiling_run(const struct bench *b, const struct request *r,
+                       char text[TEXT_ROOM])
 {
-    static const char key[] = "\"tasks_per_s\":";
-    char path[PATH_ROOM], text[1024];
+    char path[PATH_ROOM];
     int ends[2], how = -1;
     int status = ceiling_find(path);
     if (status)
@@ -95,17 +105,55 @@ int ceiling_run(const struct bench *b, double *tasks_per_s)
     }
     if (pid == 0) {
         close(ends[0]);
-        ceiling_exec(b, path, ends[1]);
+        ceiling_exec(b, path, r, ends[1]);
     }
     close(ends[1]);
-    text_read(ends[0], text, sizeof text);
+    text_read(ends[0], text, TEXT_ROOM);
     close(ends[0]);
     while (waitpid(pid, &how, 0) < 0 && errno == EINTR)
         continue;
-    const char *at = strstr(text, key);
-    *tasks_per_s = at ? strtod(at + sizeof key - 1, NULL) : 0;
-    if (WIFEXITED(how) && !WEXITSTATUS(how) && *tasks_per_s > 0)
+    if (WIFEXITED(how) && !WEXITSTATUS(how) && text[0] == '{')
         return EXIT_DONE;
     message(PROGRAM " failed");
     return EXIT_FAILED;
+}
+
+static double number_after(const char *text, const char *key)
+{
+    const char *at = strstr(text, key);
+    return at ? strtod(at + strlen(key), NULL) : NAN;
+}
+
+int ceiling_bulk(const struct bench *b, struct measures *m,
+                 struct histogram *times)
+{
+    int depth = strcmp(b->kind->name, "drain") ? 4 : 2;
+    const struct request r = {b->kind->name,
+                              {b->tasks, b->payload, BENCH_RUN, depth}};
+    char text[TEXT_ROOM] = "";
+    int status = ceiling_run(b, &r, text);
+    if (!status)
+        status = b->kind->run(b, m, times);
+    m->at[M_CEILING] = number_after(text, "\"tasks_per_s\":");
+    m->at[M_RATIO] = m->at[M_TASKS_PER_S] / m->at[M_CEILING];
+    return status;
+}
+
+int ceiling_pickup(const struct bench *b, struct measures *m)
+{
+    const struct request r = {"latency",
+                              {b->tasks, b->payload, bench_gap_us(b)}};
+    char text[TEXT_ROOM] = "";
+    int status = ceiling_run(b, &r, text);
+    m->at[M_BARE_P50_MS] = number_after(text, "\"p50_ms\":");
+    m->at[M_BARE_P99_MS] = number_after(text, "\"p99_ms\":");
+    return status;
+}
+
+int ceiling_waits(const struct bench *b, double *n)
+{
+    char text[TEXT_ROOM] = "";
+    int status = ceiling_run(b, &(struct request){.verb = "waits"}, text);
+    *n = number_after(text, "\"waits\":");
+    return status;
 }

@@ -2,9 +2,12 @@
 /* Making tasks and queueing them. */
 #include "bench.h"
 
+#include <errno.h>
 #include <inttypes.h>
+#include <math.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "time/clock.h"
 
@@ -15,6 +18,19 @@ int bench_usage(stint *s, struct stint_server_usage *u)
     struct stint_err err = {0};
     *u = (struct stint_server_usage)STINT_SERVER_USAGE_INIT;
     return stint_server_usage(s, u, &err) ? error_print(&err) : EXIT_DONE;
+}
+
+void bench_sleep_until(int64_t us)
+{
+    const struct timespec t = {.tv_sec = us / 1000000,
+                               .tv_nsec = us % 1000000 * 1000};
+    while (clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &t, NULL) == EINTR)
+        continue;
+}
+
+int64_t bench_gap_us(const struct bench *b)
+{
+    return (int64_t)fmin(1e6 / b->rate, 1e9);
 }
 
 /* ---- Arguments ----------------------------------------------------------- */

@@ -8,11 +8,9 @@
  * bulk call sends them, so that the sender catches up. */
 #include "bench.h"
 
-#include <errno.h>
 #include <math.h>
 #include <stdlib.h>
 #include <sys/prctl.h>
-#include <time.h>
 
 #include "time/clock.h"
 
@@ -109,14 +107,6 @@ static void open_fill(struct stint_task_options *o, int64_t i, void *arg)
     open_rules(l, o, i);
 }
 
-static void sleep_until(int64_t us)
-{
-    const struct timespec t = {.tv_sec = us / 1000000,
-                               .tv_nsec = us % 1000000 * 1000};
-    while (clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &t, NULL) == EINTR)
-        continue;
-}
-
 /* Sends what is due now, at least the next; -1: err. */
 static int open_send(struct open_loop *l, struct stint_err *err)
 {
@@ -139,7 +129,7 @@ static int open_send_all(struct open_loop *l)
     l->t0_us = clock_mono_us() + 10000;
     progress_start(&bar, (size_t)l->tasks);
     while (!rc && l->load.n < l->tasks) {
-        sleep_until(due_us(l, l->load.n));
+        bench_sleep_until(due_us(l, l->load.n));
         rc = open_send(l, &err);
         progress_update((size_t)l->load.n, (size_t)l->tasks, &bar);
     }

@@ -33,6 +33,8 @@ static const struct figure figures[M_N] = {
                         "/task"},
     [M_COMMANDS] = {"commands_per_task", "commands, also inside of scripts",
                     "%.4f", "/task"},
+    [M_SCRIPT_COMMANDS] = {"script_commands_per_task",
+                           "commands inside of scripts", "%.4f", "/task"},
     [M_BYTES] = {"bytes_per_task", "memory of a queued task", "%.1f", "bytes"},
     [M_RUNS] = {"runs", "runs", "%.0f", ""},
     [M_WARM_UP] = {"warm_up_tasks", "tasks before, not counted", "%.0f", ""},
@@ -45,6 +47,14 @@ static const struct figure figures[M_N] = {
     [M_P99_MS] = {"p99_ms", "p99", "%.3f", "ms"},
     [M_P99_9_MS] = {"p99_9_ms", "p99.9", "%.3f", "ms"},
     [M_MAX_MS] = {"max_ms", "longest", "%.3f", "ms"},
+    [M_RESULT_P50_MS] = {"result_p50_ms", "to the result, p50", "%.3f", "ms"},
+    [M_RESULT_P99_MS] = {"result_p99_ms", "to the result, p99", "%.3f", "ms"},
+    [M_BARE_P50_MS] = {"ceiling_p50_ms", "bare hand-over, p50", "%.3f", "ms"},
+    [M_BARE_P99_MS] = {"ceiling_p99_ms", "bare hand-over, p99", "%.3f", "ms"},
+    [M_PICKUP_RATIO] = {"pickup_ratio", "pick-up, of the bare p50", "%.2f",
+                        "times"},
+    [M_RESULT_RATIO] = {"result_ratio", "to the result, of the bare p50",
+                        "%.2f", "times"},
 };
 
 double bench_rate(int64_t n, double s)
@@ -123,7 +133,7 @@ static size_t settings_list(const struct bench *b, struct setting at[static 8])
         {"prefetch", "prefetch of each", "", (double)b->prefetch},
         {"rate_per_s", "sends a second", "", b->kind->rate > 0 ? b->rate : NAN},
         {"rounds", "rounds (figures: medians)", "",
-         b->kind->ceiling ? (double)b->rounds : NAN},
+         bench_has_rounds(b) ? (double)b->rounds : NAN},
     };
     size_t n = 0;
     for (size_t i = 0; i < sizeof all / sizeof *all; i++)

@@ -35,9 +35,13 @@ const char cmd_bench_usage[] =
     "  --rate N          latency, mixed: tasks a second (200)\n"
     "  --seconds S       latency, mixed, schedule: for so long (10)\n"
     "  --ceiling         drain, queue: also what the raw scripts reach, in\n"
-    "                    turns with Stint\n"
-    "  --rounds N        drain, queue: so often; medians are printed (1, with\n"
-    "                    --ceiling 3)\n"
+    "                    turns with Stint. latency: a bare hand-over loop,\n"
+    "                    Stint's pick-up and the time to the result, in turns\n"
+    "                    of --seconds, each from just before the client's "
+    "call\n"
+    "  --rounds N        drain, queue, --ceiling: so often; medians are "
+    "printed\n"
+    "                    (1, with --ceiling 3)\n"
     "  --keep            leave the tasks in Redis (for one round)\n"
     "  --fsck            check the groups' keys before they are removed\n\n"
     "The groups bench, bench.2 and so on are for this alone: they must hold\n"
@@ -51,12 +55,12 @@ const char cmd_bench_usage[] =
     "faults.\n";
 
 static const struct bench_kind kinds[] = {
-    {"drain", bench_drain, 100000, 0, 0, 4, true, false},
-    {"queue", bench_queue, 100000, 0, 0, 4, true, false},
-    {"latency", bench_latency, 0, 200, 10, TIMED_BYTES, false, false},
-    {"schedule", bench_schedule, 2000, 0, 10, TIMED_BYTES, false, false},
-    {"mixed", bench_mixed, 0, 200, 10, TIMED_BYTES, false, false},
-    {"clean", bench_clean, 0, 0, 0, 0, false, true},
+    {"drain", bench_drain, 100000, 0, 0, 4, ceiling_bulk, false},
+    {"queue", bench_queue, 100000, 0, 0, 4, ceiling_bulk, false},
+    {"latency", bench_latency, 0, 200, 10, TIMED_BYTES, bench_lone, false},
+    {"schedule", bench_schedule, 2000, 0, 10, TIMED_BYTES, NULL, false},
+    {"mixed", bench_mixed, 0, 200, 10, TIMED_BYTES, NULL, false},
+    {"clean", bench_clean, 0, 0, 0, 0, NULL, true},
 };
 
 /* ---- Rounds -------------------------------------------------------------- */
@@ -64,16 +68,13 @@ static const struct bench_kind kinds[] = {
 static int bench_round(const struct bench *b, struct measures *m,
                        struct histogram *times)
 {
-    double ceiling = NAN;
-    int status = EXIT_DONE;
     measures_init(m);
-    if (b->ceiling)
-        status = ceiling_run(b, &ceiling);
-    if (!status)
-        status = b->kind->run(b, m, times);
-    m->at[M_CEILING] = ceiling;
-    m->at[M_RATIO] = m->at[M_TASKS_PER_S] / ceiling;
-    return status;
+    return (b->ceiling ? b->kind->ceiling : b->kind->run)(b, m, times);
+}
+
+bool bench_has_rounds(const struct bench *b)
+{
+    return b->kind->ceiling && (b->ceiling || b->kind->tasks > 0);
 }
 
 /* Checks early what would otherwise fail after the first round of the raw
@@ -136,8 +137,8 @@ static int bench_refuse(const struct command *c, const struct bench *b)
         {"tasks", b->tasks != NOT_GIVEN, b->kind->tasks > 0},
         {"rate", !isnan(b->rate), b->kind->rate > 0},
         {"seconds", !isnan(b->seconds), b->kind->seconds > 0},
-        {"ceiling", b->ceiling, b->kind->ceiling},
-        {"rounds", b->rounds != NOT_GIVEN, b->kind->ceiling},
+        {"ceiling", b->ceiling, b->kind->ceiling != NULL},
+        {"rounds", b->rounds != NOT_GIVEN, bench_has_rounds(b)},
     };
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++)
         if (rows[i].given && !rows[i].taken)

@@ -102,6 +102,16 @@ has ceiling_tasks_per_s ratio rounds
 is rounds 2
 bench queue --tasks $n --ceiling --rounds 1
 has ceiling_tasks_per_s ratio
+bench latency --rate 200 --seconds 0.2 --ceiling --rounds 1
+has p50_ms ceiling_p99_ms result_p99_ms redis_cpu_us_per_task
+is n 40
+bare=$(value ceiling_p50_ms)
+holds "the ratios are of the bare loop" \
+    "($(value p50_ms) / $bare - $(value pickup_ratio))^2 < 0.0001 &&
+     ($(value result_p50_ms) / $bare - $(value result_ratio))^2 < 0.0001"
+holds "script calls and waits are not inside of scripts" \
+    "$(value script_commands_per_task) > 0 &&
+     $(value script_commands_per_task) < $(value commands_per_task) - 1"
 clean
 
 # By TCP, with a password and a database of its own.
