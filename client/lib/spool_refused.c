@@ -12,40 +12,9 @@
 
 #include "err.h"
 #include "spool.h"
+#include "task/task_fields.h"
 #include "text/json_text.h"
 #include "text/time_text.h"
-
-enum rule_kind {
-    RULE_COUNT,
-    RULE_MS,
-    RULE_NUMBER,
-    RULE_FLAG,
-    RULE_RUN,
-    RULE_END,
-    RULE_NEXT
-};
-
-/* The options behind the rules of core/task/task.c. */
-static const struct rule {
-    const char *key, *name;
-    enum rule_kind kind;
-} rules[] = {
-    {"repeats", "repeats", RULE_COUNT},
-    {"period", "period", RULE_MS},
-    {"drift", "prevent_drift", RULE_FLAG},
-    {"retry", "retry_failed", RULE_COUNT},
-    {"delay", "retry_delay", RULE_MS},
-    {"backoff", "retry_backoff", RULE_NUMBER},
-    {"cap", "retry_max_delay", RULE_MS},
-    {"disabled", "disabled", RULE_FLAG},
-    {"ttl", "result_ttl", RULE_MS},
-    {"discard", "discard_results", RULE_FLAG},
-    {"crashes", "max_crashes", RULE_COUNT},
-    {"anyway", "on_dependency", RULE_RUN},
-    {"cast", "broadcast", RULE_FLAG},
-    {"cron", "on_failure", RULE_END}, /* unless this follows: */
-    {"onward", "on_failure", RULE_NEXT},
-};
 
 static int set(json_t *o, const char *name, json_t *v)
 {
@@ -59,59 +28,36 @@ static int set_time(json_t *o, const char *name, int64_t ms)
     return set(o, name, json_string(text));
 }
 
-/* priority, and half a step above it: immediate. */
-static int set_level(json_t *o, double level)
+/* Must the option be named? A cronline has other defaults for two. */
+static int is_said(const struct field *d, const json_t *task,
+                   const char *record)
 {
-    double whole = level >= 0 || level <= (double)(int64_t)level
-                       ? (double)(int64_t)level
-                       : (double)(int64_t)level - 1;
-    if (set(o, "priority", json_integer((json_int_t)whole)))
-        return -1;
-    return level > whole ? set(o, "immediate", json_true()) : 0;
+    char word[32];
+    snprintf(word, sizeof(word), " %s=", d->rule);
+    return strstr(record, word) != NULL ||
+           (json_object_get(task, "cronline") != NULL &&
+            (d->kind == FIELD_FAILURE || strcmp(d->name, "repeats") == 0));
 }
 
-static int set_rule(json_t *o, const char *key, const char *value)
+/* Adds the options behind the rules, as a task's status would show them. */
+static int set_rules(json_t *o, const char *rules)
 {
-    double number = strtod(value, NULL);
-    if (strcmp(key, "level") == 0)
-        return set_level(o, number);
-    if (strcmp(key, "missed") == 0)
-        return set(o, key, json_string(*value == '1' ? "all" : "none"));
-    if (strcmp(key, "begin") == 0) /* of a cronline, whose first match was
-                                      looked for already */
-        return set_time(o, "start_time", strtoll(value, NULL, 10));
-    for (size_t i = 0; i < sizeof(rules) / sizeof(*rules); i++) {
-        if (strcmp(rules[i].key, key) != 0)
-            continue;
-        switch (rules[i].kind) {
-        case RULE_COUNT:
-            return set(o, rules[i].name,
-                       json_integer(strtoll(value, NULL, 10)));
-        case RULE_MS: return set(o, rules[i].name, json_real(number / 1000));
-        case RULE_NUMBER: return set(o, rules[i].name, json_real(number));
-        case RULE_FLAG: return set(o, rules[i].name, json_true());
-        case RULE_RUN: return set(o, rules[i].name, json_string("run"));
-        case RULE_END: return set(o, rules[i].name, json_string("end"));
-        case RULE_NEXT: return set(o, rules[i].name, json_string("next"));
-        }
-    }
-    return 0;
-}
-
-static int set_rules(json_t *o, const char *text)
-{
-    char copy[RULES_CAP], *rest;
-    snprintf(copy, sizeof(copy), "%s", text);
-    for (char *word = strtok_r(copy, " ", &rest); word != NULL;
-         word = strtok_r(NULL, " ", &rest)) {
-        char *value = strchr(word, '=');
-        if (value == NULL)
-            continue;
-        *value++ = '\0';
-        if (set_rule(o, word, value))
-            return -1;
-    }
-    return 0;
+    char record[RULES_CAP + 64];
+    struct task_state st;
+    const struct field *d;
+    snprintf(record, sizeof(record), "QUEUED 0 - - 0 0 0 %s", rules);
+    if (*rules == '\0' || task_state_decode(&st, record, strlen(record)))
+        return 0;
+    char *text = task_options_write(NULL, &st, record, strlen(record));
+    json_t *all = text != NULL ? json_read(text, strlen(text), 0, NULL) : NULL;
+    int bad = all == NULL;
+    for (size_t i = 0; !bad && (d = task_field_at(i)) != NULL; i++)
+        if (d->rule != NULL && is_said(d, o, record))
+            bad = json_object_set(o, d->name, json_object_get(all, d->name));
+    free(text);
+    json_decref(all);
+    /* The start of a task with a cronline is its first match already. */
+    return bad || (st.begin_ms != 0 && set_time(o, "start_time", st.begin_ms));
 }
 
 static int set_durability(json_t *o, const struct durability *d)

@@ -704,4 +704,39 @@ TEST(by_an_event_loop)
     stint_close(s);
 }
 
+TEST(test_a_refused_task_keeps_its_options)
+{
+    static const char *const options[] = {
+        "'cronline':'@daily','repeats':1,'on_failure':'end','missed':'all'",
+        "'cronline':'@daily','timezone':'UTC','broadcast':true",
+        "'unique':'level=7','unique_for':1.5,'on_duplicate':'replace'",
+        "'unique':true,'args':[1],'limits':['a/b','c'],'tags':['t']",
+        "'batch':'a','after_batch':'b','on_dependency':'run'",
+        "'repeats':3,'period':0.25,'prevent_drift':true,'on_failure':'next'",
+        "'retry_failed':-1,'retry_delay':2,'retry_backoff':1.5",
+        "'priority':-3,'immediate':true,'disabled':true,'retry_max_delay':9",
+        "'result_ttl':0,'discard_results':true,'max_crashes':-1,'timeout':5"};
+    for (size_t i = 0; i < sizeof(options) / sizeof(*options); i++) {
+        struct stint_err err = {0};
+        struct buf line;
+        char json[200];
+        snprintf(json, sizeof(json), "{'function':'f',%s}", options[i]);
+        for (char *at = json; (at = strchr(at, '\'')) != NULL;)
+            *at = '"';
+        stint_task *t = stint_task_from_json(json, strlen(json), NULL, &err);
+        assert_non_null(t);
+        buf_init(&line, 4096);
+        assert_int_equal(spool_refused_line(&line, t, &err, 1, 2), 0);
+        const char *task = strstr(line.data, "{\"function\"");
+        stint_task *again =
+            stint_task_from_json(task, strlen(task) - 2, NULL, &err);
+        assert_non_null(again);
+        assert_string_equal(again->rules, t->rules);
+        assert_string_equal(again->text, t->text);
+        stint_task_free(again);
+        stint_task_free(t);
+        buf_close(&line);
+    }
+}
+
 TEST_MAIN(.up = up, .down = down, .before = begin)
