@@ -111,7 +111,7 @@ local function move_up(q, from, to)
     for k = 1, 5 do
         q.argv[4 + (to - 1) * 6 + k] = q.argv[4 + (from - 1) * 6 + k]
     end
-    q.tasks[to], q.parents[to] = q.tasks[from], nil
+    q.tasks[to], q.lines[to], q.parents[to] = q.tasks[from], q.lines[from], nil
     local text = q.plain[from]
     q.plain[to] = text .. rest
 end
@@ -127,7 +127,9 @@ function unique.find_holders(base, now, q, refuse)
         local how = key and match(q.plain[i], 'dup=(%d)') or KEEP
         local first, id, r = key and earlier[key], nil, nil
         if first then
-            id, r = q.ids[first], {status = 'QUEUED', kids = '1', batch = q.batches[first]}
+            id, r = q.ids[first], {status = q.was[first] and q.was[first].status or 'QUEUED',
+                                   kids = '1', batch = q.batches[first],
+                                   limits = q.lines[first]}
         elseif key then
             id, r = unique.holder_of(base, key, now)
         end

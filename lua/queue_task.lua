@@ -347,7 +347,8 @@ for i = 1, n do
 end
 local w = writer(base, 'queue_task')
 for i = 1, next(lines) and n or 0 do
-    if lines[i] and not old[i] then
+    local was = asked and asked.was[i] -- what replaces it adds no task to its line
+    if lines[i] and not old[i] and not (was and was.limits == lines[i]) then
         check_waiting(w, i)
     end
 end

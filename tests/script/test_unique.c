@@ -363,4 +363,21 @@ TEST(test_a_key_may_look_like_another_rule)
     }
 }
 
+TEST(test_the_last_of_a_call_brings_its_limits)
+{
+    EXPECT("1 REPLACED id a", "queue_task", "0", "a", "f", "+5", "",
+           "limit=x unique=k", "{}", "b", "f", "+5", "",
+           "limit=y unique=k dup=2", "{}");
+    REDIS("0", "ZCARD {stint:main}:line:x");
+    REDIS("1", "ZCARD {stint:main}:line:y");
+}
+
+TEST(test_it_is_replaced_in_a_full_line)
+{
+    REDIS("1", "HSET {stint:main}:limits x waiting=1");
+    rules_queue_at("a", "f", "+5", "", "limit=x unique=k");
+    EXPECT("0 REPLACED id a", "queue_task", "0", "b", "f", "+9", "",
+           "limit=x unique=k dup=2", "{}");
+}
+
 RULES_MAIN()
