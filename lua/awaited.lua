@@ -24,6 +24,18 @@ local function add_parents(id, far)
     return #refs
 end
 
+local n_moving
+
+-- Has this part a worker, and any task that may run?
+local function part_moves()
+    if not n_moving then
+        local c = count_tasks(base, now, true)
+        n_moving = c.live == 0 and 0 or c.queued - c.dormant + c.assigned + c.running
+            + redis.call('EXISTS', base .. ':broadcast', base .. ':casting')
+    end
+    return n_moving > 0
+end
+
 -- @NAME is a batch at its home, which waits for +NAME, its members in each part. No
 -- key lists these: they may end as long as the part has any task that may.
 local function batch_may_end(kind, name)
@@ -35,15 +47,7 @@ local function batch_may_end(kind, name)
         return false
     end
     local c = batches.decode(redis.call('HGET', base .. ':batched', name) or '')
-    local n = redis.call('HLEN', base .. ':task')
-    for _, set in ipairs({':finished', ':ids', ':held', ':waiting'}) do
-        n = n - redis.call('ZCARD', base .. set)
-    end
-    for _, level in ipairs(levels_of(base)) do
-        n = n - (find(level, ':') and redis.call('ZCARD', base .. ':queued:' .. level) or 0)
-    end
-    return c.pending > 0 and n > 0
-        and redis.call('ZCOUNT', base .. ':workers', num(now), '+inf') > 0
+    return c.pending > 0 and part_moves()
 end
 
 local function may_end(id, text)
@@ -56,11 +60,13 @@ local function may_end(id, text)
         return false -- who waits for it is told, see below
     elseif r and r.status ~= 'QUEUED' then
         return true
-    elseif r and (r.disabled or r.parked == '1') then
+    elseif r and (r.disabled or r.parked == '1' or r.next >= now + steps.DORMANT_MS) then
         return false
     elseif r and r.wait then
         add_parents(id)
         return false
+    elseif r and r.limits then -- a dormant task may keep its slot
+        return part_moves()
     end
     return redis.call('ZCOUNT', base .. ':workers', num(now), '+inf') > 0
 end

@@ -165,10 +165,27 @@ local function uncounted(base, c)
     return math.max(n, 0)
 end
 
+-- How many tasks of these sets and lines cannot start before `far`, unless another one
+-- runs first. n_lined: how many stand in all lines.
+local function count_dormant(base, far, keys, lines, n_lined)
+    local n, gates = 0, base .. ':gates'
+    for _, key in ipairs(keys) do
+        n = n + redis.call('ZCOUNT', key, far, '+inf')
+    end
+    local n_far = redis.call('ZCOUNT', gates, far, '+inf')
+    if n_far > 0 and n_far == redis.call('ZCARD', gates) then
+        return n + n_lined -- time opens no gate
+    end
+    for i = 1, n_far > 0 and math.min(#lines, 200) or 0 do
+        n = n + redis.call('ZCOUNT', base .. ':line:' .. lines[i], far, '+inf')
+    end
+    return n
+end
+
 -- Counts of a group now: what waits at any level or for a limit (limited: of these),
 -- what is due of it, since when the oldest is, when the first is, what workers hold,
--- how many of them live.
-count_tasks = function(base, now)
+-- how many of them live. If asked: how many of the queued are dormant (prelude_steps.lua).
+count_tasks = function(base, now, wants_dormant)
     local c = {queued = 0, parked = 0, due = 0, assigned = 0, running = 0,
                limited = 0}
     local keys, t = {base .. ':queued', base .. ':suspects'}, num(now)
@@ -212,8 +229,9 @@ count_tasks = function(base, now)
         c.running = c.running
             + redis.call('SCARD', base .. ':running:' .. worker)
     end
-    for _, line in ipairs(redis.call('ZRANGE', base .. ':lines', '0',
-                                     num(SETS_COUNTED - 1))) do
+    local n_held = c.limited
+    local lines = redis.call('ZRANGE', base .. ':lines', '0', num(SETS_COUNTED - 1))
+    for _, line in ipairs(lines) do
         c.limited = c.limited + redis.call('ZCARD', base .. ':line:' .. line)
     end
     c.live = redis.call('ZCOUNT', workers, t, '+inf')
@@ -225,6 +243,8 @@ count_tasks = function(base, now)
         c.running = c.running + uncounted(base, c)
     end
     c.queued = c.queued + c.limited
+    c.dormant = wants_dormant and count_dormant(base, num(now + steps.DORMANT_MS), keys,
+                                                lines, c.limited - n_held)
     return c
 end
 

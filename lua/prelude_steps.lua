@@ -4,17 +4,26 @@
 --
 -- The hash :step:ID has `state`; `save`, the ticket and number of the last save; the data
 -- of signals under their numbers; and `keys`, digests of the keys of the last signals.
--- State and data are opaque bytes.
+-- Of state and data the rules read only which key encrypts them.
 --
 -- Fields of the record: saved, there is a state; sent, how many signals came; heard, how
 -- many of them ended a wait; woken, the last of these began the present step; awaits, of
 -- a task between two steps: its TIME, or a SIGNAL.
 
 steps.TIME, steps.SIGNAL = '1', '2'
+-- A wait without a deadline is one of ten years. A task that is due in over five is
+-- dormant: workers that drain do not wait for it.
+steps.DORMANT_MS = 5 * 365 * DAY
 steps.SIGNALS_MAX = 100 -- that no wait has taken yet
 
 function steps.key(base, id)
     return base .. ':step:' .. id
+end
+
+-- The key that encrypts the JSON at text[from], or nil. A plain task takes the key of its
+-- state or signal as its `seal`: a worker without that key would fail it.
+function steps.seal_of(text, from)
+    return match(text, '^{"sealed":"([1-9]%d?%d?%d?%d?%d?%d?%d?%d?)%.', from)
 end
 
 -- The task is gone, or begins another life.
@@ -44,6 +53,7 @@ end
 -- r replaces the unique task `was`. A run in a worker's hands keeps its state.
 function steps.replace(w, id, r, was)
     r.saved, r.sent, r.heard, r.woken = was.saved, was.sent, was.heard, was.woken
+    r.seal = r.seal or steps.unheard(r) > 0 and was.seal or nil
     if was.status == 'QUEUED' then
         steps.restart(w, id, r)
     end
@@ -86,7 +96,7 @@ function steps.continue(w, id, r, t, payload, now, turn)
     if length ~= '0' and not r.renew then
         put(w, 'HSET', steps.key(w.base, id), 'state',
             sub(payload, from, from + length - 1))
-        r.saved = '1'
+        r.saved, r.seal = '1', r.seal or steps.seal_of(payload, from)
     end
     steps.forget_signal(w, id, r)
     if r.stopping then

@@ -20,8 +20,9 @@ end
 local w = writer(base, 'save_state')
 put(w, 'HSET', key, 'state', state)
 put(w, 'HSET', key, 'save', ticket .. ' ' .. ARGV[5])
-if not r.saved then
-    r.saved = '1'
+local seal = r.seal or steps.seal_of(state)
+if not r.saved or seal ~= r.seal then
+    r.saved, r.seal = '1', seal
     save(w, id, r)
 end
 flush(w, now)

@@ -5,7 +5,7 @@
 -- changes nothing, even if the task has ended since
 -- ARGV[5] {"signal": DATA}, perhaps encrypted
 -- Returns now_us, then WOKEN, KEPT or AGAIN. Refuses: NOTFOUND, INVALID, STATE (it has
--- ended, is a broadcast, or keeps too many signals)
+-- ended, is a broadcast, keeps too many signals, or is encrypted and the data is not)
 local KEYS_KEPT, DIGITS = 200, 16
 local base, id, data = KEYS[1], ARGV[3], ARGV[5]
 local now, now_us = enter(ARGV, base)
@@ -26,6 +26,8 @@ elseif ENDED[r.status] or r.status == 'BROKEN' then
     return redis.error_reply('STATE it is ' .. r.status)
 elseif r.cast then
     return redis.error_reply('STATE a broadcast takes no signals')
+elseif steps.seal_of(task, #function_of(task) + 2) and not steps.seal_of(data) then
+    return redis.error_reply('STATE it is encrypted: a signal needs STINT_KEY_FILE')
 elseif steps.unheard(r) >= steps.SIGNALS_MAX then
     return redis.error_reply('STATE it keeps ' .. num(steps.SIGNALS_MAX)
                              .. ' signals already')
@@ -37,10 +39,15 @@ put(w, 'HSET', key, 'keys', sub(entry .. seen, 1, KEYS_KEPT * #entry))
 if wakes then
     steps.hear(r)
 end
+local from = place(base, r, task)
+r.seal = r.seal or steps.seal_of(data)
 if wakes and r.next > now then
     r.slot = r.slot and num(now)
-    put(w, 'ZREM', (place(base, r, task)), id)
+    put(w, 'ZREM', from, id)
     requeue(w, id, r, now, task, now_us % 1000)
+elseif from ~= place(base, r, task) then -- it is parked, now under its key
+    put(w, 'ZREM', from, id)
+    requeue(w, id, r, r.next, task)
 else
     save(w, id, r)
     tell(w, id, r, function_of(task))

@@ -1,5 +1,6 @@
 -- stats: the counts of a group.
 -- FLAGS: no-writes
+-- ARGV[3] 'dormant': the reply ends with the parts (or '') and how many are dormant
 -- Returns now_us, queued, unknown (parked), disabled, assigned, running, due,
 -- COMPLETED, FAILED, TIMEOUT, STOPPED, EXPIRED, retained, oldest due (ms since
 -- the epoch, 0), live workers, next due (ms since the epoch, 0), waiting for
@@ -8,7 +9,7 @@
 -- parts than it has: how many, as they keep what they have counted
 local base = KEYS[1]
 local now, now_us = enter(ARGV, base)
-local c = count_tasks(base, now)
+local c = count_tasks(base, now, ARGV[3] == 'dormant')
 local ended = redis.call('HMGET', base .. ':ended', 'COMPLETED', 'FAILED',
                          'TIMEOUT', 'STOPPED', 'EXPIRED', 'parts')
 local reply = {num(now_us), num(c.queued), num(c.parked),
@@ -26,7 +27,10 @@ reply[#reply + 1] = num(redis.call('ZCARD', base .. ':broadcast')
     + redis.call('ZCARD', base .. ':casting'))
 reply[#reply + 1] = paused_since(base) or '0'
 reply[#reply + 1] = redis.call('HGET', base .. ':settings', 'events') or ''
-if ended[6] then
+if c.dormant then
+    reply[#reply + 1] = ended[6] or ''
+    reply[#reply + 1] = num(c.dormant)
+elseif ended[6] then
     reply[#reply + 1] = ended[6]
 end
 return reply

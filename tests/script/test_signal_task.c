@@ -84,4 +84,53 @@ TEST(test_at_most_100_are_kept)
     EXPECT("AGAIN", "signal_task", "a", "0", "x");
 }
 
+#define SEALED "{\"sealed\":\"7.AAAA\"}"
+
+TEST(test_an_encrypted_task_takes_no_plain_signal)
+{
+    EXPECT("", "queue_task", "0", "a", "f", "+0", "", "seal=7", SEALED);
+    ASSERT_NO_WRITE(
+        EXPECT_START("-STATE it is encrypted", "signal_task", "a", "k", "x"));
+    EXPECT("KEPT", "signal_task", "a", "k", SEALED);
+}
+
+TEST(test_a_plain_task_waits_for_the_key_of_its_state_or_signal)
+{
+    for (int i = 0; i < 3; i++) {
+        rules_clean(NULL);
+        rules_bring("a", "RUNNING", "");
+        if (i == 0)
+            EXPECT("OK", "save_state", "a", rules_ticket("a"), "1", SEALED);
+        ENDS("CONTINUED !0", i == 1 ? "19:" SEALED : "0:");
+        assert_string_equal(rules_assign("w1", 9, 0, "g"), ""); /* parks it */
+        EXPECT("KEPT", "signal_task", "a", "k", i == 2 ? SEALED : "x");
+        TAKES("");
+        assert_non_null(
+            strstr(ASK("assign", "w1", "t", "1", "0", "f", "f@7"), "RUNNING"));
+    }
+}
+
+/* Nor for those behind it, while it keeps their slot. */
+TEST(test_who_drains_does_not_wait_for_a_signal)
+{
+    for (int n = 1; n <= 2; n++) {
+        rules_clean(NULL);
+        REDIS("1", "HSET {stint:main}:limits one running=1");
+        rules_bring("a", "RUNNING", n == 2 ? "limit=one" : "");
+        if (n == 2)
+            rules_queue("b", "limit=one");
+        WAITS();
+        EXPECT("MOVES ", "awaited", "", "a", "b");
+        assert_string_equal(strrchr(ASK("stats", "dormant"), ' '), " 0");
+        rules_now += 500;
+        TAKES("a");
+        ENDS("CONTINUED !signal315576000000", "0:");
+        EXPECT("STANDS ", "awaited", "", "a", "b");
+        assert_string_equal(strrchr(ASK("stats", "dormant"), ' '),
+                            rules_text(" %d", n));
+        EXPECT("WOKEN", "signal_task", "a", "k", "x");
+        EXPECT("MOVES ", "awaited", "", n == 2 ? "b" : "a");
+    }
+}
+
 RULES_MAIN()

@@ -116,6 +116,12 @@ exits "a worker that collects" 0 \
     "$STINT" worker --config collect.json --group bulk --drain
 contains "has no steps" "collect does not go" "$(field reason collected)"
 
+queue script asleep --group-name night \
+    --args '["echo {\\\"signal\\\":true} >&3; exit 75"]'
+exits "a drain does not wait for a signal" 0 \
+    timeout 60 "$STINT" worker --config worker.json --group night --drain
+equal "the task does" "waits for a signal" "$(field reason asleep)"
+
 queue script last --args '["echo save 7 >&3; exit 1"]'
 exits "a run saves and fails" 1 "$STINT" wait last
 equal "the state came before the report" 7 "$(field state last --output)"
@@ -138,6 +144,8 @@ ended "$worker_pid" 20
 export STINT_KEY_FILE=$root/tests/vectors/seal.keys
 worker third
 queue script sealed --args '["echo save 4711.5 >&3; exit 1"]' --disabled
+STINT_KEY_FILE='' exits "a signal without keys" 1 "$STINT" signal sealed
+contains "is refused" "needs STINT_KEY_FILE" "$errout"
 exits "a signal, with keys" 0 "$STINT" signal sealed --data 4711.5
 exits "enable" 0 "$STINT" enable-task sealed
 exits "it saves" 1 "$STINT" wait sealed

@@ -28,7 +28,8 @@ static void on_stats(const struct redisReply *reply,
     }
     g->count.left = reply_i64(reply, 1) + reply_i64(reply, 4) +
                     reply_i64(reply, 5) +
-                    reply_i64(reply, 17); /* queued, held, and broadcasts */
+                    reply_i64(reply, 17);  /* queued, held, and broadcasts */
+    g->count.left -= reply_i64(reply, 21); /* these wait for a signal */
     g->count.unknown = reply_i64(reply, 2);
     g->count.waiting = reply_i64(reply, 16);
     g->count.ended = 0;
@@ -39,11 +40,13 @@ static void on_stats(const struct redisReply *reply,
 
 void call_stats(struct worker *w, struct worker_group *g)
 {
-    struct args none;
-    args_init(&none);
+    struct args a;
+    args_init(&a);
+    args_add_str(&a, "dormant");
     g->count.is_asked = 1;
     g->count.left = -1;
-    script_call(w->redis.caller, SCRIPT_STATS, g->name, &none, on_stats, g);
+    script_call(w->redis.caller, SCRIPT_STATS, g->name, &a, on_stats, g);
+    args_close(&a);
 }
 
 /* ---- For whom they wait -------------------------------------------------- */
