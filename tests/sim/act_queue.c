@@ -60,7 +60,9 @@ static stint_task *queue_build(const struct sim_client *c,
     o.batch = c->is_shut_out ? NULL : o.batch;
     o.on_dependency =
         k->anyway && (o.depends_on || o.after_batch) ? "run" : NULL;
+    o.args = sim_seal_client(s, t);
     stint_task *task = stint_task_new(&o, &errors, &err);
+    sim_seal_client(s, NULL);
     if (task == NULL)
         sim_fail(s, "a task that cannot be queued: %s", err.text);
     return task;

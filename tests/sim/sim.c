@@ -70,14 +70,19 @@ static int sim_draw_faults(struct sim *s)
     return is_calm ? 0 : is_clock ? FAULT_CLOCK : faults;
 }
 
-/* Each with a chance of a half; one seed in ten has none. */
+/* Each with a chance of a half; one seed in ten has none. About as many have
+ * all, but for parts, which would leave out limits. */
 static int sim_draw_features(struct sim *s)
 {
     uint64_t dice = s->seed * 0xd1342543de82ef95u + 7;
     int features = (int)dice_random(&dice, 1 << SIM_FEATURES_N);
     for (int i = 0; i < SIM_FEATURES_N; i++)
         s->dice[i] = s->seed * 0x2545f4914f6cdd1du + (uint64_t)i * 977;
-    return dice_chance(&dice, 100) ? 0 : features;
+    if (dice_chance(&dice, 100))
+        return 0;
+    return dice_chance(&dice, 100)
+               ? ((1 << SIM_FEATURES_N) - 1) & ~FEATURE_PARTS
+               : features;
 }
 
 /* Clocks change here and there, half a minute after these. */
@@ -125,6 +130,7 @@ static void sim_begin(struct sim *s, const struct sim_options *o)
         s->groups = dice < 45 ? 2 : dice < 70 ? 1 : 3;
     }
     s->latency_ms_max = (int)sim_between(s, 1, 4); /* 0: no time passes */
+    sim_seal_client(s, NULL);
     sim_redis_begin(s);
     for (int i = 0; i < s->n_workers; i++)
         sim_worker_start(s, i);

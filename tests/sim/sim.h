@@ -128,7 +128,9 @@ enum sim_fault {
     X(FEATURE_BREAKER, "breaker", "functions that fail are held")              \
     X(FEATURE_MISSED, "missed", "cronlines say what becomes of missed runs")   \
     X(FEATURE_STEPS, "steps", "runs save, continue later, wait for signals")   \
-    X(FEATURE_BATCH, "batch", "tasks are members of a batch, or wait for it")
+    X(FEATURE_BATCH, "batch", "tasks are members of a batch, or wait for it")  \
+    X(FEATURE_SEAL, "seal",                                                    \
+      "most tasks are encrypted; a worker may lack the key")
 
 enum sim_feature_at {
 #define SIM_FEATURE_AT(name, word, text) name##_AT,
@@ -778,5 +780,17 @@ void sim_excuse(struct sim *s, struct sim_life *life, int64_t for_ms);
 void sim_faults_plan(struct sim *s);
 /* Another worker comes into the slot, if it is empty then. */
 void sim_faults_return(struct sim *s, int slot, int64_t at_ms);
+
+/* ---- sim_seal.c ---------------------------------------------------------- */
+
+/* Gives clients the keys, if the seed has any; not to build a plain task t. Returns
+ * the args for t, or NULL. */
+const char *sim_seal_client(const struct sim *s, const struct sim_task *t);
+void sim_seal_worker(struct sim_life *life);
+/* Does the worker know the task's function, and have its key? */
+int sim_seal_may_run(const struct sim_life *life, const struct sim_task *t);
+void sim_seal_start(struct sim *s, const struct sim_run *r,
+                    const struct run *run);
+void sim_seal_call(struct sim *s, const struct sim_call_view *c);
 
 #endif

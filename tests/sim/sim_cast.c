@@ -76,9 +76,7 @@ static const char *part_outcome(struct sim *s, const struct sim_call_view *c,
         return "STOPPED";
     if (strcmp(c->verb, "assign") == 0 && !is_held &&
         strcmp(c->argv[0], part->caster->worker.name) == 0 &&
-        (part->caster->dead ||
-         !config_find(&part->caster->config, part->function,
-                      strlen(part->function))))
+        (part->caster->dead || !sim_seal_may_run(part->caster, part)))
         return "SKIPPED";
     sim_fail(s, "%s ended the part %s, which was %s", c->verb, part->id,
              part->rec.status);

@@ -144,6 +144,7 @@ struct sim_run *sim_run_begin(struct sim_executor *e, struct run *run)
         sim_fail(s, "%s runs %s, which nobody gave it", life->worker.name,
                  run->id);
     sim_check_run_start(s, r, life);
+    sim_seal_start(s, r, run);
     if (!e->is_thread) /* C functions see no results */
         sim_inputs_check(s, r, run->parents);
     r->start_ms = s->now_ms;

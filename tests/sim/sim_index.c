@@ -90,7 +90,9 @@ static const struct object *index_shelf(const struct index_look *l,
     }
     (void)record_get(text, " level=", level);
     if (rec->parked) {
-        snprintf(rest, sizeof(rest), "%s:%s", level, function);
+        char seal[24] = "";
+        const char *at = record_get(text, " seal=", seal) ? "@" : "";
+        snprintf(rest, sizeof(rest), "%s:%s%s%s", level, function, at, seal);
         return index_key(l, ":queued:", rest, key);
     }
     if (strstr(text, " lost=") != NULL)

@@ -154,8 +154,7 @@ static void check_late(struct sim *s, const struct sim_task *t, int64_t due_ms)
         const struct sim_life *life = s->workers[i];
         if (life == NULL || life->idle_ms == 0 ||
             s->now_ms - life->idle_ms < LATE_MS_MAX ||
-            life->lease_ms[t->group] == 0 ||
-            !config_find(&life->config, t->function, strlen(t->function)))
+            life->lease_ms[t->group] == 0 || !sim_seal_may_run(life, t))
             continue;
         sim_fail(s, "%s is %" PRId64 " ms late, but %s was idle", t->id,
                  late_ms, life->worker.name);
@@ -232,8 +231,7 @@ static void check_taken(struct sim *s, const struct sim_call_view *c,
     /* Parked ones come as they come, and so does what was asked for by a
      * connection that is dead. */
     t->is_suspect = before->lost > 0 && !before->parked && !s->from_dead;
-    if (!config_find(&life->config, t->function, strlen(t->function)) &&
-        !life->dead)
+    if (!sim_seal_may_run(life, t) && !life->dead)
         sim_fail(s, "%s was given to a worker that does not know %s", t->id,
                  t->function);
     if (life->lease_ms[t->group] < now_ms)

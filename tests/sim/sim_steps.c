@@ -8,6 +8,7 @@
 
 #include "err.h"
 #include "sim_client.h"
+#include "task/seal.h"
 
 /* ---- What runs and clients do -------------------------------------------- */
 
@@ -76,7 +77,12 @@ void act_signal(struct sim_client *c)
 /* Of an object with one member. */
 static int64_t value_of(const char *json)
 {
-    return strtoll(strchr(json, ':') + 1, NULL, 10);
+    char why[KEYRING_WHY];
+    json_t *o = json_loads(json, 0, NULL);
+    check(seal_open(NULL, "", o, why) == 0);
+    int64_t n = json_integer_value(json_object_iter_value(json_object_iter(o)));
+    json_decref(o);
+    return n;
 }
 
 static void steps_hear(struct sim_steps *st)

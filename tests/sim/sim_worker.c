@@ -257,6 +257,7 @@ void sim_worker_start(struct sim *s, int slot)
     worker_configure(life);
     sim_collect_configure(life);
     worker_fill(life, incarnation);
+    sim_seal_worker(life);
     sim_trace(s, "%s: starts, %d functions, %d at once, %d ahead",
               life->worker.name, life->config.n_types, life->config.concurrency,
               life->worker.slots.prefetch);
