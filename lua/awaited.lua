@@ -60,7 +60,7 @@ local function may_end(id, text)
         return false -- who waits for it is told, see below
     elseif r and r.status ~= 'QUEUED' then
         return true
-    elseif r and (r.disabled or r.parked == '1' or r.next >= now + steps.DORMANT_MS) then
+    elseif r and (r.disabled or r.parked == '1' or r.next >= now + DORMANT_MS) then
         return false
     elseif r and r.wait then
         add_parents(id)

@@ -243,7 +243,7 @@ count_tasks = function(base, now, wants_dormant)
         c.running = c.running + uncounted(base, c)
     end
     c.queued = c.queued + c.limited
-    c.dormant = wants_dormant and count_dormant(base, num(now + steps.DORMANT_MS), keys,
+    c.dormant = wants_dormant and count_dormant(base, num(now + DORMANT_MS), keys,
                                                 lines, c.limited - n_held)
     return c
 end

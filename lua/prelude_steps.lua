@@ -10,10 +10,12 @@
 -- many of them ended a wait; woken, the last of these began the present step; awaits, of
 -- a task between two steps: its TIME, or a SIGNAL.
 
-steps.TIME, steps.SIGNAL = '1', '2'
 -- A wait without a deadline is one of ten years. A task that is due in over five is
--- dormant: workers that drain do not wait for it.
-steps.DORMANT_MS = 5 * 365 * DAY
+-- dormant: workers that drain do not wait for it. This stands outside the table, so that
+-- deploy/acl lets those who count write nothing.
+local DORMANT_MS = 5 * 365 * DAY
+
+steps.TIME, steps.SIGNAL = '1', '2'
 steps.SIGNALS_MAX = 100 -- that no wait has taken yet
 
 function steps.key(base, id)
