@@ -286,7 +286,7 @@ static redisReply *real_fsck(struct sim_server *v, const char *base,
 static redisReply *memory_fsck(struct sim_server *v, const char *base,
                                int64_t now_ms)
 {
-    char key[24] = "1", cursor[24] = "0";
+    char key[24] = "1", cursor[300] = "0";
     for (int steps = 0; strcmp(key, "0") != 0; steps++) {
         check(steps < 10000);
         redisReply *r =
