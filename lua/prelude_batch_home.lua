@@ -112,7 +112,10 @@ end
 function batches.on_counted(w, now, name, part, text)
     local life, version, word, round = match(text, '^(%d+),(%d+),(%l+),(%d+)$')
     local b = batches.load(w.base, name)
-    if not b or b.life ~= life then
+    if b and not b.ended and word == 'busy' and tonumber(life) < tonumber(b.life) then
+        -- A failover between join_batch and queue_task: the batch was made twice.
+        return batches.send(w, now, 'adopt', part, name, b.life)
+    elseif not b or b.life ~= life then
         return life and batches.send(w, now, 'drop', part, name, life)
     elseif not b.said[part] then
         b.parts[#b.parts + 1] = part

@@ -165,6 +165,17 @@ function batches.on_ask(w, now, name, _, word)
     end
 end
 
+-- Members that have not ended count for the batch of that life from now on.
+function batches.on_adopt(w, now, name, _, life)
+    local c = batches.counts(w, name)
+    if c and c.pending > 0 and c.life < (tonumber(life) or 0) then
+        c = batches.counts(w, name, tonumber(life))
+        c.version = now
+        store(w, name, c)
+        tell_home(w, now, name, c, '0')
+    end
+end
+
 -- The batch is gone. If members are left, the home says so again after their end.
 function batches.on_drop(w, _, name, _, life)
     local c = batches.counts(w, name)

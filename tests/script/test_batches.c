@@ -207,4 +207,16 @@ TEST(test_the_rate_counts_from_the_first_end)
     EXPECT("1 2 0 0 0 0 0 172800", "batches", "b", "1000000000000000");
 }
 
+/* Redis forgot the join_batch that gave the ticket, and made the batch anew. */
+TEST(test_a_ticket_from_before_a_failover)
+{
+    EXPECT("|", "join_batch", "main", "0", "behind=b");
+    EXPECT("", "queue_task", "0| b=open,5", "a", "f", "+0", "", "batch=b",
+           "{}");
+    EXPECT("main", "change_batch", "b", "close");
+    REDIS("0", "HEXISTS {stint:main}:batch:b ended");
+    EXPECT("STOPPED", "stop_task", "a");
+    REDIS("1", "HEXISTS {stint:main}:batch:b ended");
+}
+
 RULES_MAIN()
