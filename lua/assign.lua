@@ -93,39 +93,12 @@ local state = list(w, 'HSET', base .. ':state')
 local running = list(w, 'SADD', base .. ':running:' .. worker)
 local assigned = list(w, 'SADD', base .. ':assigned:' .. worker)
 
--- Tasks that were queued together are due together, get the same record, and are
--- told of together.
-local row_score, row_due, row_status, row_t, row_text, row_told
-
--- Of a task that has no record, with that score.
-local function first_record(score, status, t)
-    local due = row_due
-    if score ~= row_score then
-        row_score, due = score, whole(score)
-    end
-    if due ~= row_due or status ~= row_status or t ~= row_t then
-        row_due, row_status, row_t = due, status, t
-        row_told = told(w, status, worker, fence_text, t.fn)
-        if status == 'RUNNING' then
-            tally(t, due, now)
-            row_text = 'RUNNING' .. head .. due .. tail
-        else
-            row_text = 'ASSIGNED' .. head .. due .. ' 0 0'
-        end
-    elseif status == 'RUNNING' then
-        t.n = t.n + 1
-    end
-    return row_text
-end
-
 -- r: its record; nil: it has none, and `text` is its score. t: where runs
--- of its function are counted.
+-- of its function are counted. Returns the new record, and the ids of its event.
 local function take(id, r, text, t, part)
-    local ids -- told with it
     local status = (part or taken < n_run) and 'RUNNING' or 'ASSIGNED'
+    local fence = fence_text
     if r then
-        row_score, row_due = nil, nil
-        local fence = fence_text
         if tonumber(r.fence) >= now_us then
             fence = num(tonumber(r.fence) + 1)
         end
@@ -142,11 +115,14 @@ local function take(id, r, text, t, part)
             end
         end
         text = encode(r)
-        ids = told(w, status, worker, fence, t.fn)
+    elseif status == 'RUNNING' then
+        local due = whole(text)
+        tally(t, due, now)
+        text = 'RUNNING' .. head .. due .. tail
     else
-        text = first_record(text, status, t)
-        ids = row_told
+        text = 'ASSIGNED' .. head .. whole(text) .. ' 0 0'
     end
+    local ids = w.told ~= false and told(w, status, worker, fence, t.fn)
     if ids then
         ids[#ids + 1] = id
     end
@@ -155,7 +131,7 @@ local function take(id, r, text, t, part)
     local held = status == 'RUNNING' and running or assigned
     held[#held + 1] = id
     taken = taken + (part and 0 or 1)
-    return text
+    return text, ids
 end
 
 local last_known, last_mark -- most tasks are of the function of the one before
@@ -204,7 +180,8 @@ end
 -- The record of a task that needs none but for its turn.
 local UNTOUCHED = '^QUEUED 0 %- %- %d+ 0 0$'
 
--- A due task: taken, parked, or too late.
+-- A due task: taken, parked, or too late. If it is taken and simple, returns where
+-- it is counted, and what take returns.
 local function hand_out(id, score, text, task)
     local r = text and not find(text, UNTOUCHED) and decode(text)
     if not text and task and byte(task, -2) == 34 and batch_of(task) then -- 34 is "
@@ -239,15 +216,57 @@ local function hand_out(id, score, text, task)
             requeue(w, id, r, r.next, task)
             more = true
         elseif t then
-            reply[#reply + 1] = id
-            reply[#reply + 1] = take(id, r, score, t)
-            reply[#reply + 1] = task
+            local n, record, event = #reply, take(id, r, score, t)
+            reply[n + 1], reply[n + 2], reply[n + 3] = id, record, task
+            return not b and (not r or r.was_simple) and t, record, event
         else
             r = r or fresh(score)
             r.parked = '1'
             requeue(w, id, r, r.next, task, turn_of(score))
             more = true
         end
+    end
+end
+
+-- Tasks that were queued together are alike. Takes those behind the task `from`, which
+-- hand_out has just taken, with the same record. Returns the last index.
+local function take_alike(due, from, t, record, event)
+    local ids, scores, states, tasks = due.ids, due.scores, due.states, due.tasks
+    local is_run = taken <= n_run
+    local held, score, text = is_run and running or assigned, scores[from], states[from]
+    local last, n_held, n_state, n_reply = from, #held, #state, #reply
+    for i = from + 1, is_run and math.min(#ids, from + n_run - taken) or #ids do
+        local id, task = ids[i], tasks[i]
+        if states[i] ~= text or not text and scores[i] ~= score
+            or gone[id] or not task or find(task, last_mark, 1, true) ~= 1
+            or byte(task, -2) == 34 and batch_of(task) then
+            break
+        end
+        held[n_held + 1] = id
+        state[n_state + 1], state[n_state + 2] = id, record
+        reply[n_reply + 1], reply[n_reply + 2], reply[n_reply + 3] = id, record, task
+        last, n_held, n_state, n_reply = i, n_held + 1, n_state + 2, n_reply + 3
+        if event then
+            event[#event + 1] = id
+        end
+    end
+    taken = taken + last - from
+    t.n = t.n + (is_run and last - from or 0)
+    return last
+end
+
+-- due: the lists ids, scores, states and tasks.
+local function hand_out_all(due)
+    local ids, scores, states, i = due.ids, due.scores, due.states, 1
+    while ids[i] do
+        if not gone[ids[i]] then
+            local t, record, event = hand_out(ids[i], scores[i], states[i], due.tasks[i])
+            if t and states[i + 1] == states[i]
+                and (states[i] or scores[i + 1] == scores[i]) then
+                i = take_alike(due, i, t, record, event)
+            end
+        end
+        i = i + 1
     end
 end
 
@@ -274,7 +293,7 @@ end
 
 -- For one who collects: hands out the due tasks of its function. Others count in
 -- `bytes`, too, as a task must be read to learn its function.
-local function pick()
+if only ~= '' then
     local mark, n_read = ARGV[7] .. ' ', 0
     local past = breakers and breakers[ARGV[7]] and 100 or PICK_PAST -- parking costs more
     local function may_go_on(key)
@@ -300,11 +319,13 @@ local function pick()
                     own[#own + 1], places[#own + 1] = id, i
                 end
             end
-            local states = fetch(base .. ':state', own)
+            local due = {ids = own, scores = {}, tasks = {},
+                         states = fetch(base .. ':state', own)}
             for k, i in ipairs(places) do
                 put(w, 'ZREM', key, ids[i])
-                hand_out(ids[i], found[2 * i], states[k], tasks[i])
+                due.scores[k], due.tasks[k] = found[2 * i], tasks[i]
             end
+            hand_out_all(due)
             at, n_read = at + #ids, n_read + #ids
             if #ids < 100 then
                 break
@@ -313,9 +334,6 @@ local function pick()
     end
 end
 
-if only ~= '' then
-    pick()
-end
 for _, key in ipairs(sources) do
     local limit = want - taken
     if only ~= '' or limit <= 0 or bytes > BYTES_MAX then
@@ -326,26 +344,19 @@ for _, key in ipairs(sources) do
     elseif breakers then
         limit = room_in(key)
     end
-    local found = redis.call('ZRANGEBYSCORE', key, '-inf', later,
-                             'WITHSCORES', 'LIMIT', '0', num(limit))
-    local ids = {}
-    for i = 1, #found, 2 do
-        ids[(i + 1) / 2] = found[i]
-    end
+    local ids, scores = first_of(key, later, limit)
     fit(ids)
-    local states, tasks = fetch(base .. ':state', ids),
-                          fetch(base .. ':task', ids)
-    local out = n_gone > 0 and list(w, 'ZREM', key)
-    if not out and #ids > 0 then
+    if n_gone > 0 then
+        for _, id in ipairs(ids) do
+            put(w, 'ZREM', key, id)
+        end
+    elseif ids[1] then
         w.heads[#w.heads + 1] = {key, #ids}
     end
-    for i, id in ipairs(ids) do
-        if not gone[id] then
-            if out then
-                out[#out + 1] = id
-            end
-            hand_out(id, found[2 * i], states[i], tasks[i])
-        end
+    if ids[1] then
+        hand_out_all({ids = ids, scores = scores, states = fetch(state.key, ids),
+                      tasks = fetch(base .. ':task', ids)})
+        state.is_ours = true -- it was read as a hash
     end
 end
 if breakers then
@@ -375,14 +386,15 @@ for _, key in ipairs(sources) do
         score = breaker.due(breakers[key], score)
     end
     if score then
-        more = more or want > 0 and tonumber(score) <= now
+        local at = tonumber(score)
+        more = more or want > 0 and at <= now
         local fn = sources[key] and string.match(sources[key], ':(.+)$')
         if fn then
             redis.call('ZADD', base .. ':wake:' .. fn, 'LT', score, 'w')
         else
             redis.call('ZADD', base .. ':wake', 'LT', score, 'w')
-            if not due or tonumber(score) < due then
-                due = tonumber(score)
+            if not due or at < due then
+                due = at
             end
         end
     end

@@ -70,11 +70,16 @@ local FIELDS = {'begin', 'expire', 'repeats', 'period', 'drift', 'retry',
                 'saved', 'sent', 'heard', 'woken', 'awaits',
                 'gone', 'blame', 'match', 'of', 'again', 'born', 'onward',
                 'past', 'late', 'limits', 'slot', 'keeps', 'unique', 'hold', 'since',
-                'dup', 'renew'}
-local KNOWN = {batch = 1, counted = 1} -- encode asks once for both
+                'dup', 'renew', 'batch', 'counted'}
+local KNOWN = {} -- the index of each
 for i = 1, #FIELDS do
-    KNOWN[FIELDS[i]] = 1
+    KNOWN[FIELDS[i]] = i
 end
+-- A task is simple if its record has no other keys than these. To queue, assign or
+-- complete it changes only its record and its place. So in a row of equal simple tasks,
+-- scripts work out the first one, and copy its record to the others.
+local SIMPLE = {begin = 1, retry = 1, delay = 1, backoff = 1, cap = 1, level = 1,
+                crashes = 1, seal = 1}
 -- Those that queue_task may be asked for.
 local RULES_ASKED = {seal = 1, repeats = 1, period = 1, drift = 1, retry = 1, delay = 1,
                      backoff = 1, cap = 1, level = 1, disabled = 1, ttl = 1, missed = 1,
@@ -92,7 +97,8 @@ local ENDED = {COMPLETED = 1, FAILED = 1, TIMEOUT = 1, STOPPED = 1,
                EXPIRED = 1}
 
 local function num(n)
-    return format(n % 1 == 0 and '%d' or '%.0f', n)
+    return n == 0 and '0' or n == 1 and '1' -- format is slow, and these are common
+        or format(n % 1 == 0 and '%d' or '%.0f', n)
 end
 
 -- A score as the time in ms, as text.
@@ -170,10 +176,11 @@ local function decode(text)
         return {status = 'BROKEN', fence = '0', token = '-', worker = '-',
                 next = 0, start = 0, stop = 0}
     end
+    -- tonumber would parse each text twice.
     local r = {status = status, fence = fence, token = token, worker = worker,
-               next = tonumber(due), start = tonumber(start),
-               stop = tonumber(stop)}
+               next = due + 0, start = start + 0, stop = stop + 0, was_simple = true}
     for k, v in string.gmatch(rest, ' (%l+)=(%S+)') do
+        r.was_simple = r.was_simple and SIMPLE[k]
         if KNOWN[k] then
             r[k] = v
         else -- of a newer minor version: it stays
@@ -197,15 +204,17 @@ end
 local function encode(r)
     local s = r.status .. ' ' .. r.fence .. ' ' .. r.token .. ' ' .. r.worker
         .. ' ' .. num(r.next) .. ' ' .. num(r.start) .. ' ' .. num(r.stop)
-    local fields = FIELDS -- quicker than an upvalue, for each field of each record
-    for i = 1, #fields do
-        local v = r[fields[i]]
-        if v then
-            s = s .. ' ' .. FIELDS[i] .. '=' .. v
+    local present = {} -- a record has few of the fields
+    for k, v in pairs(r) do
+        if KNOWN[k] and v then
+            present[#present + 1] = KNOWN[k]
         end
     end
-    if r.batch then
-        s = format(r.counted and '%s batch=%s counted=%s' or '%s batch=%s', s, r.batch, r.counted)
+    table.sort(present)
+    for i = 1, #present do
+        local k = FIELDS[present[i]]
+        local v = r[k]
+        s = s .. ' ' .. k .. '=' .. v
     end
     return r.more and s .. r.more or s
 end
@@ -362,8 +371,9 @@ local function write(w)
         left[#left + 1] = head[1]
     end
     w.heads = {}
-    local unlinked = {}
-    for _, l in ipairs(w.order) do
+    local order, unlinked = w.order, {}
+    for k = 1, #order do
+        local l = order[k]
         if l.cmd == 'UNLINK' then -- has no arguments but the key
             unlinked[#unlinked + 1] = l.key
         end
@@ -373,13 +383,16 @@ local function write(w)
                                     math.min(i + 999, #unlinked)))
     end
     for pass = 1, PASSES do
-        for _, l in ipairs(w.order) do
-            local n = l.pass == pass and #l or 0
-            for i = 1, n, 1000 do
-                redis.call(l.cmd, l.key, unpack(l, i, math.min(i + 999, n)))
-            end
-            if n > 0 and l.cmd == 'ZREM' then
-                left[#left + 1] = l.key
+        for k = 1, #order do
+            local l = order[k]
+            if l.pass == pass and l[1] then
+                local n = #l
+                for i = 1, n, 1000 do
+                    redis.call(l.cmd, l.key, unpack(l, i, i + 999 < n and i + 999 or n))
+                end
+                if l.cmd == 'ZREM' then
+                    left[#left + 1] = l.key
+                end
             end
         end
     end
@@ -421,8 +434,7 @@ demand_all = function(w)
             has_level = has_level or is_level(w.base, l.key)
         end
     end
-    for _, head in ipairs(w.heads) do
-        demand(head[1], 'zset')
+    for _, head in ipairs(w.heads) do -- these sets were read, so their type is right
         has_level = has_level or is_level(w.base, head[1])
     end
     if has_level then

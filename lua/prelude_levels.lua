@@ -1,10 +1,38 @@
--- Behind prelude.lua: priorities, and the markers that wake idle workers.
+-- Behind prelude.lua: the order of tasks, priorities, and the markers that wake idle workers.
 
-local levels_of, markers
+local first_of, levels_of, markers
 do -- Lua has room for 200 names: others end with this file
 
 local LEVELS_READ = 64      -- members of :levels that are read as they are
 local LEVELS_STEP = 500     -- that are looked at in passing
+local PROBE = 8             -- scores that show whether tasks share theirs
+
+-- The first members of a sorted set up to the score `max`, and their scores. Redis 7.0
+-- takes long to print a score, so a row of equal ones is read without them.
+first_of = function(key, max, limit)
+    local ids, scores, n = {}, {}, 0
+    local has_rows = true
+    while n < limit do
+        local step = has_rows and limit - n > 3 * PROBE and PROBE or limit - n
+        local found = redis.call('ZRANGEBYSCORE', key, '-inf', max,
+                                 'WITHSCORES', 'LIMIT', num(n), num(step))
+        for i = 2, #found, 2 do
+            n = n + 1
+            ids[n], scores[n] = found[i - 1], found[i]
+        end
+        if #found < 2 * step or n == limit then
+            break
+        end
+        local score = scores[n]
+        local row = redis.call('ZRANGEBYSCORE', key, '-inf', score,
+                               'LIMIT', num(n), num(limit - n))
+        for i = 1, #row do
+            ids[n + i], scores[n + i] = row[i], score
+        end
+        n, has_rows = n + #row, #row >= PROBE
+    end
+    return ids, scores
+end
 
 -- Where tasks wait that are parked or of another priority than 0, lowest first:
 -- members of :levels, each followed by its priority. There may be one for each

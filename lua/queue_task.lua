@@ -51,6 +51,7 @@ local PARENTS_MAX = 1000
 local LIMITS_LEN = 150 -- together: what workers read of a record is bounded
 local LARGE = 2048 -- bytes: a batch of smaller ones is never too much
 local NONE = {}
+local ID = '^[0-9a-zA-Z_.:-]+$' -- ranges are quicker than %w
 local OPEN, CLOSE = byte('{', 1), byte('}', 1)
 
 local function refuse(i, code, field, text)
@@ -196,7 +197,32 @@ local function check_waiting(w, i)
     end
 end
 
-for i = 1, n do
+-- Most tasks differ from the one before only in id and JSON. Accepts such tasks behind
+-- the valid task `from`, and returns the last index. What it doubts gets the full check.
+local function check_alike(from)
+    local fn, start, stop, rules = unpack(ARGV, 6 * from - 1, 6 * from + 2)
+    local opening = fn .. ' {'
+    for i = from + 1, n do
+        local at = 6 * i - 2
+        local id, task = ARGV[at], ARGV[at + 5]
+        if ARGV[at + 1] ~= fn or ARGV[at + 2] ~= start or ARGV[at + 3] ~= stop
+            or ARGV[at + 4] ~= rules or seen[id] or #id > 120 or not find(id, ID)
+            or #task > LARGE or find(task, opening, 1, true) ~= 1
+            or byte(task, -1) ~= CLOSE then
+            return i - 1
+        end
+        ids[i], tasks[i], seen[id] = id, task, i
+        if rules ~= '' then
+            plain[i] = rules
+        end
+    end
+    return n
+end
+
+local last_alike = {} -- by the index of a task that others are like
+local n_checked = 0
+while n_checked + 1 <= n do
+    local i = n_checked + 1
     local at = 4 + (i - 1) * 6
     local id, fn, rest = ARGV[at], ARGV[at + 1], ARGV[at + 5]
     ids[i] = id
@@ -204,7 +230,7 @@ for i = 1, n do
     -- A long text is not put together here: Lua would hash it once more.
     local json = mark and find(rest, mark, 1, true) == 1 and #mark + 1 or 1
     tasks[i] = json > 1 and rest or fn .. ' ' .. rest
-    if #id == 0 or #id > 128 or find(id, '[^%w_.:-]') then
+    if #id > 128 or not find(id, ID) then
         refuse(i, 'INVALID', 'id', 'must be 1 to 128 of A-Za-z0-9_.:-')
     elseif seen[id] then
         refuse(i, 'EXISTS', 'id', 'is named twice')
@@ -266,6 +292,13 @@ for i = 1, n do
                        'must be up to 120 characters with broadcast')
             end
         end
+    end
+    n_checked = i
+    if #bad == 1 and json > 1 and ARGV[at + 7] == fn and ARGV[at + 8] == start
+        and (plain[i] or '') == ARGV[at + 4] then
+        n_checked = check_alike(i)
+        last_alike[i] = n_checked
+        named[start] = named[start] and named[start] + n_checked - i
     end
 end
 if n < 1 or n ~= math.floor(n) then
@@ -336,7 +369,7 @@ for k, record in ipairs(fetch(base .. ':state', names)) do
         end
     end
 end
-for i = 1, n do
+for i = 1, next(parents) and n or 0 do
     for _, p in ipairs(not old[i] and parents[i] or NONE) do
         if p.id and not p.record and (seen[p.id] or i) >= i then
             refuse(i, 'NOTFOUND', 'depends_on',
@@ -469,8 +502,35 @@ local function link_all()
     end
 end
 
-for i = 1, n do
+-- Queues the tasks behind `from`, up to `to`, like that one, as long as they can share
+-- its turn. Returns the last index.
+local function queue_alike(from, to, its_row, set, record, event)
+    local n_task, n_set, n_states, score = #task, #set, #states, its_row.score
+    for i = from + 1, to do
+        local id = ids[i]
+        if old[i] or kids[i] or not IN_BYTES or id < its_row.id then
+            return i - 1
+        end
+        its_row.id = id
+        task[n_task + 1], task[n_task + 2] = id, tasks[i]
+        set[n_set + 1], set[n_set + 2] = score, id
+        n_task, n_set = n_task + 2, n_set + 2
+        if record then
+            states[n_states + 1], states[n_states + 2] = id, record
+            n_states = n_states + 2
+        end
+        if event then
+            event[#event + 1] = id
+        end
+    end
+    return to
+end
+
+local n_queued, alike_to = 0, 0
+while n_queued < n do
+    local i = n_queued + 1
     local at = 4 + (i - 1) * 6
+    n_queued, alike_to = i, last_alike[i] or alike_to
     if not old[i] then
         local rules = ARGV[at + 4]
         local name = members and members[i]
@@ -503,6 +563,9 @@ for i = 1, n do
             if ids_told then
                 ids_told[#ids_told + 1] = ids[i]
             end
+            if alike_to > i then
+                n_queued = queue_alike(i, alike_to, row, queued, row.record, ids_told)
+            end
         else
             local r = decode('QUEUED 0 - - 0 0 0 ' .. (plain[i] or ''))
             r.begin = r.begin or when(ARGV[at + 2])
@@ -530,8 +593,12 @@ for i = 1, n do
                        '{"error":"it depends on ' .. failed .. '"}')
             else
                 local key = shelf(base, r, tasks[i])
-                requeue(w, ids[i], r, tonumber(when(ARGV[at + 2])), tasks[i],
-                        row_of(ARGV[at + 2], key, ids[i]).turn)
+                local its_row = row_of(ARGV[at + 2], key, ids[i])
+                requeue(w, ids[i], r, tonumber(when(ARGV[at + 2])), tasks[i], its_row.turn)
+                if alike_to > i and r.was_simple and not r.expire and not r.kids then
+                    n_queued = queue_alike(i, alike_to, its_row, list(w, 'ZADD', key),
+                        states[#states], told(w, 'QUEUED', '-', '0', ARGV[at + 1]))
+                end
             end
         end
     end

@@ -25,14 +25,15 @@ if lone then
     return lone
 end
 local ids = {}
-for i = 4, #ARGV, 4 do
-    ids[#ids + 1] = ARGV[i]
+for i = 1, #ARGV / 4 do
+    ids[i] = ARGV[4 * i]
 end
 local states = fetch(base .. ':state', ids)
 local w, reply, seen = writer(base, 'report'), {num(now_us)}, {}
 local state = list(w, 'HSET', base .. ':state')
 local running = list(w, 'SREM', base .. ':running:' .. worker)
 local finished = list(w, 'ZADD', base .. ':finished')
+local results -- the same for :run, once there is one
 local keep, now_text = num(now + DAY), num(now)
 local last, prefix -- the ticket before: one assign gives many the same
 local COUNT = {COMPLETED = ' run=1', FAILED = ' failed=1',
@@ -106,6 +107,10 @@ local function report_ruled(id, text, t, payload)
             payload = ''
         end
         finish(w, id, r, ended, now, payload, cron)
+        if r.was_simple and ended == 'COMPLETED' and not t.is_ruled then
+            same, same_t, done = text, t, state[#state]
+            row_told = told(w, ended, worker, r.fence)
+        end
     else
         history(w, id, r, t.status, now, payload)
         tell_failed(w, id, r, t.status, t.fn ~= OTHER and t.fn or nil)
@@ -118,8 +123,8 @@ local function report_ruled(id, text, t, payload)
     end
 end
 
-for i, id in ipairs(ids) do
-    local at = 4 * i
+for i = 1, #ids do
+    local id, at = ids[i], 4 * i
     local ticket, payload = ARGV[at + 1], ARGV[at + 3]
     local text, word = states[i], 'STALE'
     local t = said[ARGV[at + 2]] or read_word(ARGV[at + 2], i)
@@ -164,18 +169,19 @@ for i, id in ipairs(ids) do
         word = 'OK'
         seen[id] = true
         running[#running + 1] = id
-        state[#state + 1] = id
-        state[#state + 1] = done
-        finished[#finished + 1] = keep
-        finished[#finished + 1] = id
+        local n_state, n_finished = #state, #finished
+        state[n_state + 1], state[n_state + 2] = id, done
+        finished[n_finished + 1], finished[n_finished + 2] = keep, id
         if row_told then
             row_told[#row_told + 1] = id
         end
         if payload ~= '' then
-            put(w, 'HSET', base .. ':run', id, payload)
+            results = results or list(w, 'HSET', base .. ':run')
+            local n_results = #results
+            results[n_results + 1], results[n_results + 2] = id, payload
         end
     end
-    reply[#reply + 1] = word
+    reply[i + 1] = word
 end
 end_row()
 

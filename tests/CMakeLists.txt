@@ -133,6 +133,7 @@ endif()
 # ---- script ------------------------------------------------------------------
 
 set(script_tests
+  test_alike
   test_assign
   test_async
   test_async_threads
@@ -244,6 +245,7 @@ endif()
 
 # Tests of the rules once more, with the memory server beside Redis: see both.c.
 set(both_tests
+  test_alike
   test_assign
   test_batches
   test_broadcast
