@@ -34,6 +34,12 @@ static void inserted(void)
 
 static const struct sender sender = {put, inserted};
 
+static void put_one(int64_t stamp_ns)
+{
+    put(stamp_ns);
+    inserted();
+}
+
 static void reserve(void)
 {
     wire_put(&wire, "reserve\r\n", 9);
@@ -77,8 +83,8 @@ int main(int argc, char **argv)
     wire_open(&wire, t.address);
     if (turn_is(&t, "queue"))
         turn_queue(&t, &wire, BULK, &sender);
-    else if (turn_is(&t, "send"))
-        turn_send(&t, &sender);
+    else if (!turn_is_worker(&t))
+        turn_send(&t, put_one);
     else
         work(&t, turn_is(&t, "listen") ? 1 : WINDOW);
     return 0;

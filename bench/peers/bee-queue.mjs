@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 import {
-  Count, address, go, load, payload, queueAll, sendAll, what,
+  Count, address, go, hasResults, isWorker, load, payload, queueAll, sendAll,
+  what,
 } from './node_turn.mjs';
 
 const BeeQueue = load('bee-queue');
@@ -8,8 +9,8 @@ const CHUNK = 500;
 const CONCURRENCY = 200;
 const options = {
   redis: { path: address },
-  getEvents: false, // nobody waits for a job's end
-  sendEvents: false,
+  getEvents: what === 'ask',
+  sendEvents: hasResults,
   storeJobs: false,
   removeOnSuccess: true,
 };
@@ -20,14 +21,17 @@ async function work() {
   await queue.ready();
   await go();
   queue.process(CONCURRENCY, async (job) => count.take(job.data[0]));
-  await count.all;
-  await queue.close();
 }
 
 async function produce() {
   const queue = new BeeQueue('bench', { ...options, isWorker: false });
   await queue.ready();
-  if (what === 'send') {
+  if (hasResults) {
+    await sendAll((text) => new Promise((resolve, reject) => {
+      queue.once('job succeeded', (_id, result) => resolve(result));
+      queue.createJob([text]).save().catch(reject);
+    }));
+  } else if (what === 'send') {
     await sendAll((text) => queue.createJob([text]).save());
   } else {
     await queueAll(CHUNK, (n) => queue.saveAll(
@@ -36,4 +40,4 @@ async function produce() {
   await queue.close();
 }
 
-await (what === 'queue' || what === 'send' ? produce() : work());
+await (isWorker ? work() : produce());

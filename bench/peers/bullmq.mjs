@@ -1,31 +1,36 @@
 // SPDX-License-Identifier: MIT
 import {
-  Count, address, go, load, payload, queueAll, sendAll, tasks, what,
+  Count, address, go, hasResults, isWorker, load, payload, queueAll, sendAll,
+  what,
 } from './node_turn.mjs';
 
-const { Queue, Worker } = load('bullmq');
+const { Queue, QueueEvents, Worker } = load('bullmq');
 const connection = { path: address, maxRetriesPerRequest: null };
-const options = { removeOnComplete: true, removeOnFail: true };
+const options = { removeOnComplete: !hasResults, removeOnFail: true };
 const CHUNK = 250;
-const CONCURRENCY = 200;
+const CONCURRENCY = what === 'solo' ? 1 : 200;
 
 async function work() {
   const count = new Count();
   const worker = new Worker(
     'bench', async (job) => count.take(job.data[0]),
-    { connection, concurrency: CONCURRENCY, autorun: false, ...options });
+    { connection, concurrency: CONCURRENCY, autorun: false });
   await worker.waitUntilReady();
   await go();
   worker.run();
-  await count.all;
-  await worker.close();
 }
 
 async function produce() {
   const queue = new Queue('bench',
     { connection, defaultJobOptions: options });
   await queue.waitUntilReady();
-  if (what === 'send') {
+  if (hasResults) {
+    const events = new QueueEvents('bench', { connection, lastEventId: '0' });
+    await events.waitUntilReady();
+    await sendAll(async (text) => (
+      await queue.add('noop', [text])).waitUntilFinished(events));
+    await events.close();
+  } else if (what !== 'queue') {
     await sendAll((text) => queue.add('noop', [text]));
   } else {
     await queueAll(CHUNK, (n) => queue.addBulk(
@@ -34,4 +39,4 @@ async function produce() {
   await queue.close();
 }
 
-await (what === 'queue' || what === 'send' ? produce() : work());
+await (isWorker ? work() : produce());

@@ -2,20 +2,17 @@
 """Celery on Redis. It has no call for many tasks; what is sent shares one
 connection and one producer."""
 
-import os
-import signal
-import threading
-
 import celery
 from celery.signals import worker_ready
 
 import python_turn as turn
 
-END_S = 0.3  # the last task is to be acknowledged first
+URL = f"redis+socket://{turn.address}"
 
-app = celery.Celery("bench", broker=f"redis+socket://{turn.address}")
+app = celery.Celery("bench", broker=URL,
+                    backend=URL if turn.has_results else None)
 app.conf.update(
-    task_ignore_result=True,
+    task_ignore_result=not turn.has_results,
     task_acks_late=True,  # acknowledged after the handler, as the others
     task_default_queue="bench",
     worker_prefetch_multiplier=0,
@@ -27,11 +24,9 @@ app.conf.update(
 )
 
 
-@app.task(name="noop", ignore_result=True)
+@app.task(name="noop")
 def noop(text):
-    if turn.count.take(text):
-        end = threading.Timer(END_S, os.kill, (os.getpid(), signal.SIGTERM))
-        end.start()
+    return turn.handle(text)
 
 
 @worker_ready.connect
@@ -40,20 +35,17 @@ def on_ready(**_):
 
 
 def main():
-    if turn.what in ("work", "listen"):
+    if turn.is_worker:
         worker = app.Worker(
             pool="solo", concurrency=1, loglevel="ERROR", quiet=True,
             without_gossip=True, without_mingle=True, without_heartbeat=True)
         worker.start()
         return
     with app.producer_pool.acquire(block=True) as producer:
-        def send(text):
-            noop.apply_async((text,), producer=producer)
-        if turn.what == "send":
-            turn.send_all(send)
-        else:
-            turn.queue_all(
-                1000, lambda n: [send(turn.payload()) for _ in range(n)])
+        for text in turn.payloads():
+            result = noop.apply_async((text,), producer=producer)
+            if turn.has_results:
+                turn.check(result.get(turn.WAIT_S))
 
 
 main()

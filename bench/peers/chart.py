@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The results as an SVG bar chart: three panels on logarithmic scales, as the
+"""The results as an SVG bar chart: four panels on logarithmic scales, as the
 peers are up to a thousand times apart. Colours follow the reader's theme."""
 
 import html
@@ -27,8 +27,6 @@ text { font: 13px system-ui, -apple-system, "Segoe UI", "Liberation Sans",
 .ours { fill: #0969da; }
 .peer { fill: #8c959f; }
 .most { fill-opacity: 0.4; }
-.reference { fill: none; stroke: #8c959f; stroke-width: 1.5;
-             stroke-dasharray: 4 3; }
 .strong { font-weight: 600; }
 @media (prefers-color-scheme: dark) {
   text { fill: #e6edf3; }
@@ -37,7 +35,6 @@ text { font: 13px system-ui, -apple-system, "Segoe UI", "Liberation Sans",
   .grid { stroke: #2f3742; }
   .ours { fill: #4493f8; }
   .peer { fill: #7d8590; }
-  .reference { stroke: #9198a1; }
 }
 """
 
@@ -91,8 +88,7 @@ class Panel:
 
     def row(self, row, scale, y):
         key, peer, values = row
-        kind = ("reference" if peer["reference"] else
-                "ours" if key == "stint" else "peer")
+        kind = "ours" if key == "stint" else "peer"
         strong = "strong" if kind == "ours" else ""
         lengths = [scale.length(value) for value in values]
         top = y + (ROW - BAR) / 2
@@ -134,6 +130,9 @@ PANELS = (
     Panel("Pick-up by an idle worker",
           "milliseconds, median / 99th percentile, logarithmic scale; "
           "less is better", report.LATENCY, False),
+    Panel("From the call to the result",
+          "milliseconds, median, logarithmic scale; less is better",
+          report.RESULT, False),
 )
 
 

@@ -106,7 +106,7 @@ class Child:
         if status:
             raise Failed(f"exit status {status}{self.why()}")
 
-    def end(self, grace_s=3):
+    def end(self, grace_s):
         """Ends it and all of its group."""
         for number, wait_s in ((signal.SIGTERM, grace_s), (signal.SIGKILL, 5)):
             if self.process.poll() is not None:
@@ -144,10 +144,10 @@ class Children:
         self.alive.append(child)
         return child
 
-    def end(self, child):
+    def end(self, child, grace_s=3):
         if child in self.alive:
             self.alive.remove(child)
-            child.end()
+            child.end(grace_s)
 
     def run(self, argv, limit_s):
         """Runs one to its end; returns the JSON object it printed."""

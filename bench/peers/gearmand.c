@@ -19,6 +19,7 @@ enum {
     CAN_DO = 1,
     PRE_SLEEP = 4,
     NOOP = 6,
+    SUBMIT_JOB = 7,
     JOB_CREATED = 8,
     GRAB_JOB = 9,
     NO_JOB = 10,
@@ -61,14 +62,19 @@ static struct packet packet_get(void)
     return p;
 }
 
-static void submit(int64_t stamp_ns)
+static void job_put(uint32_t type, int64_t stamp_ns)
 {
     char data[64 + PAYLOAD_BYTES];
     const size_t name = sizeof FUNCTION; /* with its zero */
     memcpy(data, FUNCTION, name);
     data[name] = '\0'; /* no unique id */
     payload_make(data + name + 1, stamp_ns);
-    packet_put(SUBMIT_JOB_BG, data, name + 1 + PAYLOAD_BYTES);
+    packet_put(type, data, name + 1 + PAYLOAD_BYTES);
+}
+
+static void submit(int64_t stamp_ns)
+{
+    job_put(SUBMIT_JOB_BG, stamp_ns);
 }
 
 static void created(void)
@@ -79,6 +85,20 @@ static void created(void)
 }
 
 static const struct sender sender = {submit, created};
+
+static void submit_one(int64_t stamp_ns)
+{
+    submit(stamp_ns);
+    created();
+}
+
+static void ask(int64_t stamp_ns)
+{
+    job_put(SUBMIT_JOB, stamp_ns);
+    created();
+    if (packet_get().type != WORK_COMPLETE)
+        fail("a job did not complete");
+}
 
 /* A job: handle, function and payload, with zeros between. */
 static void assigned(struct turn *t, const struct packet *p)
@@ -135,9 +155,9 @@ int main(int argc, char **argv)
     wire_open(&wire, t.address);
     if (turn_is(&t, "queue"))
         turn_queue(&t, &wire, BULK, &sender);
-    else if (turn_is(&t, "send"))
-        turn_send(&t, &sender);
+    else if (!turn_is_worker(&t))
+        turn_send(&t, turn_is(&t, "ask") ? ask : submit_one);
     else
-        work(&t, turn_is(&t, "listen") ? 1 : WINDOW);
+        work(&t, turn_is(&t, "work") ? WINDOW : 1);
     return 0;
 }

@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: MIT
-"""Gets what a peer needs: Debian packages by apt-get, npm packages and the
-compiled clients in a cache directory of our own. Services that come with
-packages are neither started now nor at the next boot."""
+"""Gets what a peer needs: Debian packages by apt-get; packages of npm, PyPI
+and Go and the compiled clients in a cache directory of our own. Services that
+come with packages are neither started now nor at the next boot."""
 
+import importlib.metadata
 import json
 import os
 import shutil
@@ -170,10 +171,38 @@ def npm(wanted, may_install):
          "--no-fund", "--ignore-scripts", *missing], "npm")
 
 
+# ---- PyPI packages -----------------------------------------------------------
+
+def pip_directory(key: str) -> str:
+    """One for each peer: they need different versions of redis-py."""
+    return os.path.join(cache_directory(), sys.implementation.cache_tag, key)
+
+
+def pip(key: str, wanted: dict[str, str], may_install: bool) -> None:
+    """wanted: name to version."""
+    path = pip_directory(key)
+    have = {found.metadata["Name"].lower(): found.version
+            for found in importlib.metadata.distributions(path=[path])}
+    if wanted.items() <= have.items():
+        return
+    names = [f"{name}=={version}" for name, version in wanted.items()]
+    if not may_install:
+        raise Failed(f"not installed: {' '.join(names)}")
+    say(f"installing {' '.join(names)}")
+    shutil.rmtree(path, ignore_errors=True)
+    run([sys.executable, "-m", "pip", "install", "--quiet", "--target", path,
+         *names], "pip")
+
+
 # ---- Our own clients ---------------------------------------------------------
 
 def client_path(name):
     return os.path.join(cache_directory(), name)
+
+
+def is_current(path: str, sources: list[str]) -> bool:
+    return os.path.exists(path) and all(
+        os.path.getmtime(source) < os.path.getmtime(path) for source in sources)
 
 
 def client(name):
@@ -181,10 +210,28 @@ def client(name):
     sources = [os.path.join(HERE, file)
                for file in (f"{name}.c", "wire.c", "wire.h")]
     path = client_path(name)
-    if os.path.exists(path) and all(
-            os.path.getmtime(source) < os.path.getmtime(path)
-            for source in sources):
+    if is_current(path, sources):
         return
     os.makedirs(cache_directory(), exist_ok=True)
     run(["cc", "-std=c11", "-D_GNU_SOURCE", "-O2", "-Wall", "-o", path,
          *sources[:2]], "cc")
+
+
+def go(name: str, may_install: bool) -> None:
+    """Builds the Go module in the folder NAME."""
+    folder, path = os.path.join(HERE, name), client_path(name)
+    if is_current(path, [file.path for file in os.scandir(folder)]):
+        return
+    env = dict(os.environ, CGO_ENABLED="0",
+               GOCACHE=os.path.join(cache_directory(), "go-build"),
+               GOMODCACHE=os.path.join(cache_directory(), "go-modules"))
+    if not may_install:
+        env["GOPROXY"] = "off"
+    run(["go", "build", "-trimpath", "-modcacherw", "-buildvcs=false", "-o",
+         path], "go", cwd=folder, env=env)
+
+
+def go_version(name: str, module: str) -> str:
+    with open(os.path.join(HERE, name, "go.mod"), encoding="utf-8") as file:
+        words = file.read().split()
+    return words[words.index(module) + 1].lstrip("v")

@@ -12,6 +12,8 @@ export const load = createRequire(process.env.STINT_BENCH_NPM + '/');
 export const [address, what] = process.argv.slice(2, 4);
 export const tasks = Number(process.argv[4]);
 const rate = Number(process.argv[5] || 0);
+export const isWorker = ['work', 'solo', 'listen', 'serve'].includes(what);
+export const hasResults = what === 'serve' || what === 'ask';
 
 export const now = () => process.hrtime.bigint();
 const seconds = (from, to) => Number(to - from) / 1e9;
@@ -41,15 +43,25 @@ function sleepUntil(at) {
   if (left > 0n) Atomics.wait(cell, 0, 0, Number(left) / 1e6);
 }
 
+// `each`, `send` and `ask`. For `ask`, sendOne resolves to the result.
 export async function sendAll(sendOne) {
-  const step = BigInt(Math.round(1e9 / rate));
-  const from = now() + 200_000_000n;
-  for (let i = 0; i < tasks; i++) {
-    const at = from + BigInt(i) * step;
-    sleepUntil(at);
-    await sendOne(payload(at));
+  if (what === 'each') {
+    for (let i = 0; i < tasks / 2; i++) await sendOne(payload());
+    await go();
+    await queueAll(1, () => sendOne(payload()));
+    return;
   }
-  answer({ tasks, seconds: seconds(from, now()) });
+  const step = BigInt(Math.round(1e9 / rate));
+  const from = now();
+  const late = [];
+  for (let i = 0, at = from; i < tasks; i++) {
+    sleepUntil(at + step);
+    at = now();
+    const result = await sendOne(payload(at));
+    late.push(Number(now() - at) / 1e6);
+    if (hasResults && result !== 1) throw new Error('the result is not 1');
+  }
+  answer({ tasks, seconds: seconds(from, now()), late_ms: late });
 }
 
 export async function go() {
@@ -59,14 +71,10 @@ export async function go() {
   lines.close();
 }
 
-// The handler's part: take() for each task, `all` resolves after the last.
+// The handler's part: take() for each task.
 export class Count {
   n = 0;
   late = [];
-
-  constructor() {
-    this.all = new Promise((resolve) => (this.resolve = resolve));
-  }
 
   take(text) {
     const at = now();
@@ -78,7 +86,7 @@ export class Count {
       answer({
         tasks, seconds: seconds(this.from, now()), late_ms: this.late,
       });
-      this.resolve();
     }
+    return hasResults ? 1 : undefined;
   }
 }

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The results as text: a table for the terminal, tables in markdown, JSON.
+"""The results as text: tables in Markdown, and JSON.
 `results` is what bench/compare has gathered; results_new says what is in it."""
 
 import datetime
@@ -8,6 +8,8 @@ import os
 import platform
 import statistics
 from collections import namedtuple
+
+from turns import CROWD, RATE
 
 # name: in the values of a turn. form: of a number.
 Measure = namedtuple("Measure", "name title short form")
@@ -28,10 +30,18 @@ COSTS = (
             "{:,.0f}"),
 )
 LATENCY = (
-    Measure("latency_p50_ms", "p50, ms", "p50 ms", "{:,.2f}"),
+    Measure("latency_p50_ms", "pick-up p50, ms", "p50 ms", "{:,.2f}"),
     Measure("latency_p99_ms", "p99, ms", "p99 ms", "{:,.2f}"),
 )
-ALL = SPEED + COSTS + LATENCY
+RESULT = (
+    Measure("result_p50_ms", "to the result, p50, ms", "result ms", "{:,.2f}"),
+)
+SINGLY = (
+    Measure("each_per_s", f"queue one at a time, {CROWD} processes, tasks/s",
+            "each/s", "{:,.0f}"),
+    Measure("solo_per_s", "drain, concurrency 1, tasks/s", "solo/s", "{:,.0f}"),
+)
+MAIN = LATENCY + RESULT + SPEED + SINGLY
 
 
 def cpu_model():
@@ -52,7 +62,7 @@ def system_name():
         return platform.system()
 
 
-def results_new(rounds, quick, redis_version):
+def results_new(rounds, seconds, quick, redis_version):
     now = datetime.datetime.now(datetime.timezone.utc)
     return {
         "date": now.isoformat(timespec="seconds"),
@@ -60,7 +70,8 @@ def results_new(rounds, quick, redis_version):
                     "cpu": cpu_model(), "system": system_name(),
                     "kernel": platform.release()},
         "redis": redis_version,
-        "rounds": rounds,      # asked for
+        "rounds": rounds,      # that were run
+        "seconds": seconds,    # of pick-ups, in each turn
         "quick": quick,        # small counts, for trying out
         "peers": {},           # key: title, version, settings, values, ...
         "left_out": {},        # title: reason
@@ -107,67 +118,38 @@ def conditions(results):
                if results["quick"] else ""))
 
 
-def schedule(results):
-    peer = next(iter(results["peers"].values()))
-    return (f"{peer['rate']:g} sends a second for {peer['seconds']:g} s on a "
-            "fixed schedule to one idle worker, from when a send was due to "
-            "when the task's code began")
-
-
-# ---- The terminal ------------------------------------------------------------
-
-def text(results):
-    peers = list(results["peers"].values())
-    lines = [conditions(results), ""]
-    if peers:
-        width = max(len(name_of(peer)) for peer in peers)
-        lines.append(" " * width
-                     + "".join(f"{m.short:>11}" for m in ALL))
-        for peer in peers:
-            lines.append(name_of(peer).ljust(width) + "".join(
-                f"{cell(peer, m, False):>11}" for m in ALL))
-        lines += ["", "medians; CPU of the server and the worker per task; "
-                  "p50 and p99: pick-up by an idle worker"]
-    lines += [f"{key}: {note}" for key, note in notes(results)]
-    return "\n".join(lines)
-
-
-def notes(results):
-    for peer in results["peers"].values():
-        for note in peer["notes"]:
-            yield peer["title"], note
-    for title, reason in results["left_out"].items():
-        yield title, f"left out: {reason}"
-
-
-# ---- Markdown ----------------------------------------------------------------
-
-def markdown_table(results, measures):
+def markdown_table(results, measures, spread):
     rows = ["| | " + " | ".join(m.title for m in measures) + " |",
             "|---|" + "--:|" * len(measures)]
     for peer in results["peers"].values():
         if any(values_of(peer, m) for m in measures):
             rows.append(f"| {name_of(peer)} | " + " | ".join(
-                cell(peer, m, True) for m in measures) + " |")
+                cell(peer, m, spread) for m in measures) + " |")
     return rows
 
 
-def markdown(results):
+def summary(results):
+    """The medians in one table, and who was left out."""
     lines = [conditions(results) + ".", "",
-             "No-op tasks with 100 bytes of arguments. Medians "
-             "(least–most)."]
-    if results["peers"]:
-        lines += ["", "Throughput, and what it costs:", "",
-                  *markdown_table(results, SPEED), "",
-                  *markdown_table(results, COSTS), "",
-                  f"Pick-up latency: {schedule(results)}.", "",
-                  *markdown_table(results, LATENCY), "",
-                  "| | settings | tasks queued, drained |", "|---|---|--:|"]
+             *markdown_table(results, MAIN, False), "",
+             "Medians, of no-op tasks with 100 bytes of arguments. Pick-up and "
+             "result count from just before the client's call, at up to "
+             f"{RATE} tasks a second to an idle worker."]
+    lines += [f"- {title} is left out: {reason}"
+              for title, reason in results["left_out"].items()]
+    return "\n".join(lines)
+
+
+def markdown(results):
+    """The summary, then spreads, costs and settings."""
+    lines = [summary(results), "", "Medians (least–most):", ""]
+    for measures in (LATENCY + RESULT, SPEED, SINGLY, COSTS):
+        lines += [*markdown_table(results, measures, True), ""]
+    lines += ["| | settings | tasks queued, drained |", "|---|---|--:|"]
     for peer in results["peers"].values():
         lines.append(f"| {name_of(peer)} | {peer['settings']} | "
                      f"{peer['tasks'][0]:,}, {peer['tasks'][1]:,} |")
-    more = [f"- {key}: {note}" for key, note in notes(results)]
-    return "\n".join(lines + ([""] + more if more else [])) + "\n"
+    return "\n".join(lines) + "\n"
 
 
 def to_json(results):

@@ -11,31 +11,34 @@ import python_turn as turn
 
 CHUNK = 500
 HANDLER = "python_turn.handle"
-JOB = {"result_ttl": 0, "failure_ttl": 0}
+JOB = {"result_ttl": 60 if turn.has_results else 0, "failure_ttl": 0}
 
 
 def work(queue):
     logging.disable(logging.CRITICAL)
     worker = rq.SimpleWorker([queue], connection=queue.connection)
     turn.go()
-    worker.work(max_jobs=turn.tasks, logging_level="CRITICAL")
+    worker.work(logging_level="CRITICAL")
 
 
-def queue_some(queue, n):
+def queue_some(queue, chunk):
     queue.enqueue_many([
-        rq.Queue.prepare_data(HANDLER, (turn.payload(),), **JOB)
-        for _ in range(n)])
+        rq.Queue.prepare_data(HANDLER, (text,), **JOB) for text in chunk])
 
 
 def main():
     queue = rq.Queue("bench",
                      connection=redis.Redis(unix_socket_path=turn.address))
-    if turn.what == "queue":
-        turn.queue_all(CHUNK, lambda n: queue_some(queue, n))
-    elif turn.what == "send":
-        turn.send_all(lambda text: queue.enqueue(HANDLER, text, **JOB))
-    else:
+    if turn.is_worker:
         work(queue)
+    elif turn.what == "queue":
+        for chunk in turn.chunks(CHUNK):
+            queue_some(queue, chunk)
+    else:
+        for text in turn.paced():
+            job = queue.enqueue(HANDLER, text, **JOB)
+            if turn.has_results:
+                turn.check(job.latest_result(turn.WAIT_S).return_value)
 
 
 main()

@@ -12,6 +12,11 @@ from child import Failed
 START_S = 10
 
 
+def free_port():
+    with socket.create_server(("127.0.0.1", 0)) as free:
+        return free.getsockname()[1]
+
+
 class Server:
     """A server process: fresh() gives an empty one, cpu_s() what it used."""
 
@@ -70,7 +75,6 @@ class Redis(Server):
     def __init__(self, children, directory):
         super().__init__(children, directory)
         self.address = os.path.join(directory, "redis.sock")
-        self.url = f"unix://{self.address}"
         self.stream = None
 
     def argv(self):
@@ -121,7 +125,30 @@ class Redis(Server):
 
     def left(self, keys):
         """How many of these keys are not empty."""
-        return self.call("EXISTS", *keys) if keys else 0
+        return sum(map(self.holds, keys))
+
+    def holds(self, key):
+        kind = self.call("TYPE", key)  # an empty stream stays
+        if kind == "stream":
+            return self.call("XLEN", key) > 0
+        return kind != "none"
+
+    def end(self):
+        self.stream = None
+        super().end()
+
+
+class RedisOnTcp(Redis):
+    """For a peer whose client cannot use a unix socket."""
+
+    def argv(self):
+        self.port = free_port()
+        self.address = f"127.0.0.1:{self.port}"
+        return [self.name, "--bind", "127.0.0.1", "--port", str(self.port),
+                "--save", "", "--appendonly", "no", "--dir", self.directory]
+
+    def connect(self):
+        return socket.create_connection(("127.0.0.1", self.port), START_S)
 
 
 class Beanstalkd(Server):
@@ -145,8 +172,7 @@ class Gearmand(Server):
     name = "gearmand"
 
     def argv(self):
-        with socket.create_server(("127.0.0.1", 0)) as free:
-            self.port = free.getsockname()[1]
+        self.port = free_port()
         self.address = f"127.0.0.1:{self.port}"
         # Threads: 0, 1 and 2 were tried. Its table of jobs has 991 chains
         # by default; with them 150,000 jobs took five times as long to drain.
@@ -159,4 +185,5 @@ class Gearmand(Server):
         return socket.create_connection(("127.0.0.1", self.port), START_S)
 
 
-KINDS = {"redis": Redis, "beanstalkd": Beanstalkd, "gearmand": Gearmand}
+KINDS = {"redis": Redis, "redis-tcp": RedisOnTcp, "beanstalkd": Beanstalkd,
+         "gearmand": Gearmand}

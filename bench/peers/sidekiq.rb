@@ -8,8 +8,8 @@ require "sidekiq/launcher"
 
 PAYLOAD_CHARS = 96 # 100 bytes as ["..."]
 CHUNK = 1000
-CONCURRENCY = 5
 ADDRESS, WHAT = ARGV
+CONCURRENCY = WHAT == "solo" ? 1 : 5
 TASKS = Integer(ARGV[2])
 RATE = Float(ARGV[3] || 0)
 
@@ -68,12 +68,16 @@ class Noop
   end
 end
 
+def go
+  puts "ready"
+  $stdin.gets
+end
+
 def work
   options = Sidekiq.options.merge(
     queues: ["bench"], concurrency: CONCURRENCY, timeout: 1)
   launcher = Sidekiq::Launcher.new(options)
-  puts "ready"
-  $stdin.gets
+  go
   launcher.run
   COUNT.wait
   exit!(0) # nothing to give back
@@ -92,17 +96,26 @@ def queue_all
 end
 
 def send_all
-  start = now + 200_000_000
-  TASKS.times do |i|
-    at = start + (i * 1e9 / RATE).round
-    left = at - now
+  start = at = now
+  TASKS.times do
+    left = at + 1e9 / RATE - now
     sleep(left / 1e9) if left.positive?
+    at = now
     Noop.perform_async(payload(at))
   end
   answer((now - start) / 1e9)
 end
 
+def queue_each
+  (TASKS / 2).times { Noop.perform_async(payload) }
+  go
+  start = now
+  TASKS.times { Noop.perform_async(payload) }
+  answer((now - start) / 1e9)
+end
+
 case WHAT
+when "each" then queue_each
 when "queue" then queue_all
 when "send" then send_all
 else work

@@ -1,137 +1,143 @@
 # SPDX-License-Identifier: MIT
-"""One turn of one peer: tasks are queued in bulk, drained by one worker
-process, and then sent on a fixed schedule to a worker that is idle.
+"""One turn of one peer. Each peer, Stint too, is a program with the same words:
 
-Each peer is a program with the same words:
+    PROGRAM ADDRESS queue TASKS       queues them in bulk
+    PROGRAM ADDRESS each TASKS        queues them one at a time
+    PROGRAM ADDRESS send TASKS RATE   the same, at most RATE a second
+    PROGRAM ADDRESS ask TASKS RATE    the same, and waits for each result
+    PROGRAM ADDRESS work TASKS        one worker process
+    PROGRAM ADDRESS solo TASKS        the same, with concurrency 1
+    PROGRAM ADDRESS listen TASKS      a worker that times each pick-up
+    PROGRAM ADDRESS serve TASKS       a worker that keeps results
 
-    PROGRAM ADDRESS queue TASKS         queues them in bulk
-    PROGRAM ADDRESS work TASKS          one worker process; ends after them
-    PROGRAM ADDRESS listen TASKS        the same, says how late each began
-    PROGRAM ADDRESS send TASKS RATE     sends one by one, RATE a second
+Each prints one JSON object {"tasks", "seconds"} after the last task. `listen`
+and `ask` add "late_ms": a time for each task, from just before the client's
+call. A task carries that moment as 20 digits of nanoseconds of CLOCK_MONOTONIC.
+A worker's seconds are from the first task's start to the last one's end.
 
-Each prints one JSON object {"tasks", "seconds"}, `listen` also "late_ms".
-Seconds of `work` are from the first task's start to the last one's end.
-`work` and `listen` first print "ready" and wait for a line on stdin, so that
-starting an interpreter is not counted. What is sent carries, as 20 digits of
-nanoseconds of CLOCK_MONOTONIC, when it was due to be sent; so a sender that
-falls behind its schedule makes the tasks late, too."""
+Workers and `each` first print "ready" and wait for a line on stdin, so that
+starting an interpreter is not counted. Before that, `each` warms up with half
+as many tasks. The turn ends the workers."""
 
+import contextlib
+import math
 import time
 
 from child import Failed
 
-LIMIT_S = 120  # for any one answer
-IDLE_S = 0.5   # a worker that has begun has nothing to do for so long
-WARM_S = 1     # of sends before those that count
+LIMIT_S = 30  # for any one answer
+RATE = 100    # of lone tasks, a second
+WARM_UP = 30  # lone tasks before those that count
+CROWD = 16    # processes that queue one at a time
 
 
-def part(sorted_values, share):
+def part(values, share):
     """The value that this share of all does not exceed."""
-    at = min(int(len(sorted_values) * share), len(sorted_values) - 1)
-    return sorted_values[at]
-
-
-def fresh(server, left):
-    """Empties the server; `left` are keys of a turn that should be gone."""
-    if server.left(left):
-        raise Failed("tasks were left that nobody acknowledged")
-    server.fresh()
+    return sorted(values)[math.ceil(len(values) * share) - 1]
 
 
 class Turn:
-    """The counts and the place of a turn; all values in one dict."""
+    """Measures one peer once; `values` holds the figures by name."""
 
-    def __init__(self, children, server, counts):
+    def __init__(self, children, server, peer, seconds):
         self.children = children
         self.server = server
-        self.counts = counts
+        self.peer = peer
+        self.lone = math.ceil(RATE * seconds)
         self.values = {}
-        self.notes = []
 
-    def note(self, text):
-        self.notes.append(text)
+    def take(self):
+        counts = self.peer.counts
+        self.values.update(self.queue(counts.queue))
+        if counts.drain != counts.queue:
+            self.queue(counts.drain)
+        self.values.update(self.drain("work", counts.drain))
+        self.pickup()
+        if self.peer.results:
+            self.result()
+        if counts.each:
+            self.crowd(counts.each)
+        if counts.solo:
+            self.queue(counts.solo)
+            solo = self.drain("solo", counts.solo)
+            self.values["solo_per_s"] = solo["drain_per_s"]
 
-    def keep(self, name, value):
-        if value is not None:
-            self.values[name] = value
+    def argv(self, *words):
+        return [*self.peer.argv, self.server.address, *map(str, words)]
 
-    def take(self, peer):
-        self.server.fresh()
-        peer.take(self)
-        return self.values
+    def call(self, *words):
+        return self.children.run(self.argv(*words), LIMIT_S)
 
+    @contextlib.contextmanager
+    def ready(self, what, tasks, processes=1):
+        """Starts processes that wait for go(), and ends them afterwards."""
+        started = []
+        try:
+            for i in range(processes):
+                started.append(
+                    self.children.start(self.argv(what, tasks), f"{i}.log"))
+            for child in started:
+                child.ready(LIMIT_S)
+            yield started
+        finally:
+            for child in started:
+                self.children.end(child, grace_s=0)
 
-class Program:
-    """A peer that speaks the words above."""
-
-    def __init__(self, argv, left=()):
-        self.argv = argv
-        self.left = left
-
-    def take(self, turn):
-        self.queue(turn)
-        if turn.counts.drain != turn.counts.queue:
-            turn.server.fresh()
-            self.call(turn, "queue", turn.counts.drain)
-        self.drain(turn)
-        fresh(turn.server, self.left)
-        self.latency(turn)
-
-    def words(self, turn, what, tasks, *more):
-        return self.argv + [turn.server.address, what, str(tasks), *more]
-
-    def call(self, turn, what, tasks, *more):
-        return turn.children.run(self.words(turn, what, tasks, *more),
-                                 LIMIT_S)
-
-    def queue(self, turn):
-        server, n = turn.server, turn.counts.queue
+    def queue(self, n):
+        server = self.server
+        server.fresh()
         bytes_before, cpu_s = server.memory(), server.cpu_s()
-        answer = self.call(turn, "queue", n)
-        turn.keep("queue_server_cpu_us", (server.cpu_s() - cpu_s) * 1e6 / n)
-        turn.keep("queue_per_s", n / answer["seconds"])
+        values = {"queue_per_s": n / self.call("queue", n)["seconds"],
+                  "queue_server_cpu_us": (server.cpu_s() - cpu_s) * 1e6 / n}
         if bytes_before is not None:
-            turn.keep("bytes_per_task", (server.memory() - bytes_before) / n)
+            values["bytes_per_task"] = (server.memory() - bytes_before) / n
+        if self.peer.left and not server.left(self.peer.left):
+            raise Failed(f"no tasks are in {', '.join(self.peer.left)}")
+        return values
 
-    def worker(self, turn, what, tasks):
-        child = turn.children.start(self.words(turn, what, tasks))
-        child.ready(LIMIT_S)
-        return child
+    def drain(self, what, n):
+        server = self.server
+        with self.ready(what, n) as (worker,):
+            server_s, worker_s = server.cpu_s(), worker.cpu_s()
+            worker.go()
+            seconds = worker.answer(LIMIT_S)["seconds"]
+            until_s = time.monotonic() + LIMIT_S
+            while server.left(self.peer.left):
+                if time.monotonic() > until_s:
+                    raise Failed("tasks were left that nobody acknowledged")
+                time.sleep(0.01)
+            return {
+                "drain_per_s": n / seconds,
+                "drain_server_cpu_us": (server.cpu_s() - server_s) * 1e6 / n,
+                "worker_cpu_us": (worker.cpu_s() - worker_s) * 1e6 / n}
 
-    def drain(self, turn):
-        server, n = turn.server, turn.counts.drain
-        child = self.worker(turn, "work", n)
-        try:
-            server_s, worker_s = server.cpu_s(), child.cpu_s()
-            child.go()
-            answer = child.answer(LIMIT_S)
-            worker_s = child.cpu_s() - worker_s
-            server_s = server.cpu_s() - server_s
-            child.done(LIMIT_S)
-        finally:
-            turn.children.end(child)
-        turn.keep("drain_per_s", n / answer["seconds"])
-        turn.keep("drain_server_cpu_us", server_s * 1e6 / n)
-        turn.keep("worker_cpu_us", worker_s * 1e6 / n)
+    def exchange(self, client_word, worker_word, n):
+        """Sends lone tasks; returns the answers of client and worker."""
+        self.server.fresh()
+        with self.ready(worker_word, WARM_UP + n) as (worker,):
+            worker.go()
+            return (self.call(client_word, WARM_UP + n, RATE),
+                    worker.answer(LIMIT_S))
 
-    def latency(self, turn):
-        warm = round(turn.counts.rate * WARM_S)
-        n = warm + round(turn.counts.rate * turn.counts.seconds)
-        child = self.worker(turn, "listen", n)
-        sender = None
-        try:
-            child.go()
-            time.sleep(IDLE_S)
-            sender = turn.children.start(
-                self.words(turn, "send", n, str(turn.counts.rate)),
-                "sender.log")
-            sender.answer(LIMIT_S)
-            late = sorted(child.answer(LIMIT_S)["late_ms"][warm:])
-            sender.done(LIMIT_S)
-            child.done(LIMIT_S)
-        finally:
-            turn.children.end(child)
-            if sender:
-                turn.children.end(sender)
-        turn.keep("latency_p50_ms", part(late, 0.5))
-        turn.keep("latency_p99_ms", part(late, 0.99))
+    def pickup(self):
+        _, worker = self.exchange("send", "listen", self.lone)
+        late = worker["late_ms"][WARM_UP:]
+        self.values["latency_p50_ms"] = part(late, 0.5)
+        self.values["latency_p99_ms"] = part(late, 0.99)
+
+    def result(self):
+        """A median needs fewer tasks than a p99."""
+        client, _ = self.exchange("ask", "serve", math.ceil(self.lone / 3))
+        self.values["result_p50_ms"] = part(client["late_ms"][WARM_UP:], 0.5)
+
+    def crowd(self, n):
+        self.server.fresh()
+        each = math.ceil(n / CROWD)
+        with self.ready("each", each, CROWD) as clients:
+            start_s = time.monotonic()
+            for client in clients:
+                client.go()
+            for client in clients:
+                client.answer(LIMIT_S)
+            seconds = time.monotonic() - start_s
+        self.values["each_per_s"] = CROWD * each / seconds

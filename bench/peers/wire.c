@@ -164,18 +164,24 @@ int turn_is(const struct turn *t, const char *what)
     return strcmp(t->what, what) == 0;
 }
 
+int turn_is_worker(const struct turn *t)
+{
+    return turn_is(t, "work") || turn_is(t, "solo") || turn_is(t, "listen") ||
+           turn_is(t, "serve");
+}
+
 void turn_init(struct turn *t, int argc, char **argv)
 {
     *t = (struct turn){0};
     if (argc < 4 || argc > 5)
-        fail("usage: %s ADDRESS queue|send|work|listen TASKS [RATE]", argv[0]);
+        fail("usage: %s ADDRESS WORD TASKS [RATE]", argv[0]);
     t->address = argv[1];
     t->what = argv[2];
     t->tasks = strtol(argv[3], NULL, 10);
     t->rate = argc > 4 ? strtod(argv[4], NULL) : 100;
     if (t->tasks < 1 || t->tasks > TASKS_MAX || !(t->rate > 0))
         fail("TASKS and RATE must be positive");
-    if (turn_is(t, "listen")) {
+    if (turn_is(t, "listen") || turn_is(t, "ask")) {
         t->late_ms = calloc((size_t)t->tasks, sizeof *t->late_ms);
         if (!t->late_ms)
             fail("out of memory");
@@ -197,16 +203,12 @@ void turn_start(struct turn *t)
     t->start_ns = now_ns();
 }
 
-int64_t turn_wait(struct turn *t, long i)
+static void sleep_until(int64_t due_ns)
 {
-    if (i == 0)
-        t->start_ns = now_ns() + 200000000;
-    int64_t due_ns = t->start_ns + (int64_t)((double)i * 1e9 / t->rate);
     struct timespec due = {.tv_sec = due_ns / 1000000000,
                            .tv_nsec = due_ns % 1000000000};
     while (clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &due, NULL))
         continue;
-    return due_ns;
 }
 
 void turn_go(void)
@@ -263,11 +265,22 @@ void turn_queue(struct turn *t, struct wire *w, int bulk,
     turn_answer(t);
 }
 
-void turn_send(struct turn *t, const struct sender *s)
+void turn_send(struct turn *t, void (*call)(int64_t stamp_ns))
 {
-    for (long i = 0; i < t->tasks; i++) {
-        s->send(turn_wait(t, i));
-        s->hear();
+    int paced = !turn_is(t, "each");
+    if (!paced) {
+        for (long i = 0; i < t->tasks / 2; i++)
+            call(-1);
+        turn_go();
+    }
+    turn_start(t);
+    for (int64_t at_ns = t->start_ns; t->taken < t->tasks; t->taken++) {
+        if (paced)
+            sleep_until(at_ns + (int64_t)(1e9 / t->rate));
+        at_ns = now_ns();
+        call(at_ns);
+        if (t->late_ms)
+            t->late_ms[t->taken] = (double)(now_ns() - at_ns) / 1e6;
     }
     turn_answer(t);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* What the clients of beanstalkd and gearmand share: a connection with
+/* What the peers that are written in C share: a connection with
  * buffers, so that many commands travel in one write, and the words with
  * bench/compare, which are described in turns.py. Any failure ends the
  * program with a message. */
@@ -38,20 +38,19 @@ char *wire_line(struct wire *w);
 /* One turn, as the arguments ask for it. */
 struct turn {
     const char *address;
-    const char *what; /* queue, send, work or listen */
+    const char *what; /* a word of turns.py */
     long tasks;
     double rate; /* sends a second */
     long taken;
     int64_t start_ns; /* of the first task */
-    double *late_ms;  /* listen: of each task, else NULL */
+    double *late_ms;  /* listen, ask: of each task, else NULL */
 };
 
 void turn_init(struct turn *t, int argc, char **argv);
 int turn_is(const struct turn *t, const char *what);
+int turn_is_worker(const struct turn *t);
 /* stamp_ns < 0: none. */
 void payload_make(char payload[static PAYLOAD_BYTES], int64_t stamp_ns);
-/* Sleeps until the i-th send is due; returns when it was due. */
-int64_t turn_wait(struct turn *t, long i);
 /* Says that it can begin, and waits for the word. */
 void turn_go(void);
 /* A task of this payload has come. */
@@ -65,8 +64,8 @@ struct sender {
 /* All tasks, `bulk` a write, with one such write unanswered. */
 void turn_queue(struct turn *t, struct wire *w, int bulk,
                 const struct sender *s);
-/* One at a time, when each is due. */
-void turn_send(struct turn *t, const struct sender *s);
+/* each, send and ask: one `call` after the other. */
+void turn_send(struct turn *t, void (*call)(int64_t stamp_ns));
 /* Prints the answer; the seconds are those since turn_start, the first send
  * or the first task. */
 void turn_start(struct turn *t);

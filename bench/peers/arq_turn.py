@@ -1,0 +1,32 @@
+# SPDX-License-Identifier: MIT
+"""arq. Its worker polls, and so does a client that waits for a result."""
+
+import arq
+import uvloop
+
+import python_turn as turn
+
+
+async def noop(_context: object, text: str) -> object:
+    return turn.handle(text)
+
+
+async def main() -> None:
+    pool = arq.ArqRedis(unix_socket_path=turn.address)
+
+    async def send(text: str) -> None:
+        job = await pool.enqueue_job("noop", text)
+        if turn.has_results:
+            turn.check(await job.result(turn.WAIT_S, poll_delay=turn.POLL_S))
+
+    if turn.is_worker:
+        worker = arq.Worker(
+            [noop], redis_pool=pool, max_jobs=100, poll_delay=turn.POLL_S,
+            keep_result=60 if turn.has_results else 0, log_results=False)
+        turn.go()
+        await worker.async_run()
+    else:
+        await turn.produce(send, 20)
+
+
+uvloop.run(main())

@@ -1,0 +1,39 @@
+# SPDX-License-Identifier: MIT
+"""ChasquiMQ: an engine in Rust on Redis streams, here with a handler in
+Python. A client polls for a result."""
+
+import uvloop
+from chasquimq import Job, Queue, Worker
+
+import python_turn as turn
+
+URL = f"redis://{turn.address}"
+
+
+async def noop(job: Job) -> object:
+    return turn.handle(job.data[0])
+
+
+async def work() -> None:
+    worker = Worker("bench", noop, redis_url=URL, concurrency=256,
+                    read_count=256, events_enabled=False, delayed_enabled=False,
+                    run_scheduler=False, store_results=turn.has_results)
+    turn.go()
+    await worker.run()
+
+
+async def produce() -> None:
+    queue = Queue("bench", redis_url=URL)
+    if turn.what == "queue":
+        for chunk in turn.chunks(500):
+            await queue.add_bulk(
+                [{"name": "noop", "data": [text]} for text in chunk])
+    else:
+        for text in turn.paced():
+            job = await queue.add("noop", [text])
+            if turn.has_results:
+                turn.check(await job.wait_for_result(poll_interval=turn.POLL_S))
+    await queue.close()
+
+
+uvloop.run(work() if turn.is_worker else produce())

@@ -1,0 +1,42 @@
+# SPDX-License-Identifier: MIT
+"""taskiq on a Redis stream: of its Redis brokers, that one acknowledges. A
+client polls for a result."""
+
+import asyncio
+
+import uvloop
+from taskiq.receiver import Receiver
+from taskiq_redis import RedisAsyncResultBackend, RedisStreamBroker
+
+import python_turn as turn
+
+URL = f"unix://{turn.address}"
+broker = RedisStreamBroker(URL, queue_name="bench", xread_count=100)
+if turn.has_results:
+    broker = broker.with_result_backend(RedisAsyncResultBackend(URL))
+
+
+@broker.task(task_name="noop")
+async def noop(text: str) -> object:
+    return turn.handle(text)
+
+
+async def send(text: str) -> None:
+    task = await noop.kiq(text)
+    if turn.has_results:
+        result = await task.wait_result(turn.POLL_S, turn.WAIT_S)
+        turn.check(result.return_value)
+
+
+async def main() -> None:
+    await broker.startup()
+    if turn.is_worker:
+        receiver = Receiver(broker, validate_params=False, run_startup=False,
+                            max_async_tasks=40, max_prefetch=100)
+        turn.go()
+        await receiver.listen(asyncio.Event())
+    else:
+        await turn.produce(send, 20)
+
+
+uvloop.run(main())
