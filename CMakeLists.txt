@@ -173,6 +173,7 @@ add_library(stintcore OBJECT
   core/time/zone_rule.c
   client/lib/async.c
   client/lib/async_calls.c
+  client/lib/async_listen.c
   client/lib/async_wait.c
   client/lib/client.c
   client/lib/change_task.c
@@ -187,6 +188,7 @@ add_library(stintcore OBJECT
   client/lib/doctor_version.c
   client/lib/fiber.c
   client/lib/fleet.c
+  client/lib/follow_task.c
   client/lib/forget.c
   client/lib/event_cursor.c
   client/lib/event_page.c
@@ -236,6 +238,7 @@ add_library(stintcore OBJECT
   client/lib/store_fiber.c
   client/lib/time_check.c
   client/lib/wait.c
+  client/lib/watch.c
   client/lib/why.c
   ${PROJECT_BINARY_DIR}/lua/scripts.c)
 target_include_directories(stintcore PUBLIC

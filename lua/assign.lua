@@ -114,6 +114,9 @@ local function take(id, r, text, t, part)
                 limits.note_start(w, id, r, now)
             end
         end
+        if r.watch then
+            watch.note(w, id, r)
+        end
         text = encode(r)
     elseif status == 'RUNNING' then
         local due = whole(text)

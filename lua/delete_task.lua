@@ -27,6 +27,9 @@ put(w, 'HDEL', base .. ':run', id)
 put(w, 'UNLINK', base .. ':run:' .. id)
 put(w, 'UNLINK', base .. ':parents:' .. id)
 steps.drop(w, id, r)
+if r.watch then
+    watch.note(w, id, r, true)
+end
 if r.unique then
     unique.drop_key(w, id, r)
 end

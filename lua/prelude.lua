@@ -34,6 +34,7 @@
 -- for others, when it was queued (us); unique, hold, since, dup, renew: of unique
 -- tasks, see prelude_unique.lua.
 -- saved, sent, heard, woken, awaits: see prelude_steps.lua.
+-- watch: who waits for it, see prelude_watch.lua.
 -- batch, counted: of members of batches, see prelude_batches.lua.
 -- A task without a record is QUEUED as it was queued, all rules default, and
 -- stands in KEYS[1]:queued: most tasks never need one before they are taken.
@@ -70,7 +71,7 @@ local FIELDS = {'begin', 'expire', 'repeats', 'period', 'drift', 'retry',
                 'saved', 'sent', 'heard', 'woken', 'awaits',
                 'gone', 'blame', 'match', 'of', 'again', 'born', 'onward',
                 'past', 'late', 'limits', 'slot', 'keeps', 'unique', 'hold', 'since',
-                'dup', 'renew', 'batch', 'counted'}
+                'dup', 'renew', 'batch', 'counted', 'watch'}
 local KNOWN = {} -- the index of each
 for i = 1, #FIELDS do
     KNOWN[FIELDS[i]] = i
@@ -89,10 +90,7 @@ local RULES_ASKED = {seal = 1, repeats = 1, period = 1, drift = 1, retry = 1, de
 -- leave one and come back to it; records go last, so that whoever makes the call
 -- again after an error in its middle finds that nothing has happened yet.
 local PASS = {HDEL = 1, ZREM = 2, SREM = 2, UNLINK = 0}
-local RECORDS, PASSES = 4, 5
--- What a key has to be for a command of the writer's.
-local TYPE_FOR = {ZADD = 'zset', ZREM = 'zset', SADD = 'set', SREM = 'set',
-                  HSET = 'hash', HDEL = 'hash'}
+local RECORDS = 4
 local ENDED = {COMPLETED = 1, FAILED = 1, TIMEOUT = 1, STOPPED = 1,
                EXPIRED = 1}
 
@@ -344,6 +342,7 @@ end
 local breaker, read_breakers = {HELD = '2'}, nil -- of prelude_breaker.lua
 local settle -- what follows for others when tasks end: prelude_families.lua
 local unique = {} -- functions of prelude_unique.lua; one name, as Lua has room for 200
+local watch = {FOLLOWED = '1'} -- functions of prelude_watch.lua
 local steps = {} -- functions of prelude_steps.lua
 local count_runs -- how long it took: prelude_measures.lua
 local limits = {} -- functions of prelude_limits.lua
@@ -352,6 +351,11 @@ local events_kept, add_event, told, tell, tell_as, write_events -- of
 
 local demand, next_turn, demand_all, flush
 do -- Lua has room for 200 names: others end with this block
+
+local PASSES = 5
+-- What a key has to be for a command of the writer's.
+local TYPE_FOR = {ZADD = 'zset', ZREM = 'zset', SADD = 'set', SREM = 'set',
+                  HSET = 'hash', HDEL = 'hash'}
 
 local function is_level(base, key)
     return find(key, ':queued:', #base + 1, true) == #base + 1
@@ -500,6 +504,9 @@ flush = function(w, now)
     if w.tallies or w.lost then
         count_runs(w, now)
     end
+    if w.watched then
+        watch.wake(w)
+    end
     if w.told then
         write_events(w)
     end
@@ -508,6 +515,9 @@ end
 end
 
 local function save(w, id, r)
+    if r.watch then
+        watch.note(w, id, r)
+    end
     put(w, 'HSET', w.base .. ':state', id, encode(r))
 end
 
@@ -612,6 +622,9 @@ local function gather(w, id, r, status, now, payload, cron)
     put(w, 'HDEL', w.base .. ':state', id)
     put(w, 'HDEL', w.base .. ':run', id)
     steps.drop(w, id, r)
+    if r.watch then
+        watch.note(w, id, r, true)
+    end
     tell(w, id, {status = status == 'SKIPPED' and 'GONE' or status,
                  worker = r.worker, fence = r.fence})
     w.gone[id] = true

@@ -28,7 +28,7 @@ local KEYS_NAMED = {
     running = {type = 'set', walk = 1}, cast = {type = 'zset', walk = 1},
     stops = {type = 'zset', walk = 1}, run = {type = 'list'},
     parents = {type = 'set'}, children = {type = 'zset'}, step = {type = 'hash'},
-    batch = {type = 'hash'},
+    batch = {type = 'hash'}, inbox = {type = 'zset'}, watchers = {type = 'zset'},
     ending = {type = 'zset'}, line = {type = 'zset', walk = 1},
     slots = {type = 'zset', walk = 1}, naming = {type = 'zset', walk = 1},
     turns = {type = 'zset'}, claims = {type = 'zset'}, starts = {type = 'zset'},

@@ -93,7 +93,8 @@ local function group_key(f, name, key)
         if not score_in(f, base .. ':workers', rest) then
             orphan(f, key, 'is of a worker that is gone')
         end
-    elseif kind == 'wake' or kind == 'history' or kind == 'kept' then
+    elseif kind == 'wake' or kind == 'history' or kind == 'kept'
+        or kind == 'inbox' or kind == 'watchers' then
         return -- a hint; the worker that it wakes finds that out. Or samples, or
                -- what expires by itself
     elseif kind == 'batch' or kind == 'children' and find(rest, '^@') then

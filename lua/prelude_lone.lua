@@ -46,13 +46,13 @@ local function has_others(base, fn, now)
 end
 
 -- Returns the worker that has the task now, or nil. at, fence: the time as text, in ms and us.
-local function hand_over(base, id, fn, task, rules, now, at, fence)
+local function hand_over(base, id, fn, task, rules, now, at, fence, mark)
     local worker, score = offers.take(base, fn, now, 0)
     if not worker then
         return
     end
     local record = 'RUNNING ' .. fence .. ' h' .. format('%d', math.abs(score)) .. ' '
-        .. worker .. ' ' .. at .. ' ' .. at .. ' 0'
+        .. worker .. ' ' .. at .. ' ' .. at .. ' 0' .. mark
     if rules ~= '' then
         record = encode(decode(record .. ' begin=' .. at .. ' ' .. rules))
     end
@@ -65,18 +65,20 @@ local function hand_over(base, id, fn, task, rules, now, at, fence)
     offers.open(base, worker, score)
 end
 
-local function enqueue(base, id, task, at)
+local function enqueue(base, id, task, at, mark)
     if redis.pcall('HSETNX', base .. ':task', id, task) ~= 1 then
         return false
-    elseif not is_done(redis.pcall('ZADD', base .. ':wake', 'LT', at, 'w')) then
+    elseif not is_done(redis.pcall('ZADD', base .. ':wake', 'LT', at, 'w'))
+        or mark ~= '' and not is_done(redis.pcall('HSET', base .. ':state', id,
+                                                  'QUEUED 0 - - ' .. at .. ' 0 0' .. mark)) then
         redis.call('HDEL', base .. ':task', id)
         return false
     end
     return redis.call('ZADD', base .. ':queued', at, id)
 end
 
--- One small task that is due now.
-queue_lone = function(base, argv, now, now_us)
+-- One small task that is due now. waiter: the name of who waits for it, if anybody does.
+queue_lone = function(base, argv, now, now_us, waiter)
     local id, fn, rules, task = argv[4], argv[5], argv[8], argv[9]
     if argv[6] ~= '+0' or argv[7] ~= '' or #id > 128 or #fn > 128
         or #fn + #task >= LARGE or not find(id, '^[%w_.:-]+$')
@@ -119,8 +121,9 @@ queue_lone = function(base, argv, now, now_us)
     if parts ~= (#argv[3] == 1 and '1' or sub(argv[3], 3)) then
         return
     end
-    local worker = is_first and hand_over(base, id, fn, task, rules, now, at, fence)
-    if not worker and (rules ~= '' or not enqueue(base, id, task, at)) then
+    local mark = waiter and ' watch=' .. waiter or '' -- ends its record
+    local worker = is_first and hand_over(base, id, fn, task, rules, now, at, fence, mark)
+    if not worker and (rules ~= '' or not enqueue(base, id, task, at, mark)) then
         return
     end
     if kept > 0 then
@@ -156,14 +159,21 @@ report_lone = function(base, worker, argv, now, now_us)
     local fn = match(argv[6], '^COMPLETED @([%w_.:/-]+)$')
     local text = fn and #fn <= 128 and redis.call('HGET', base .. ':state', id)
     local prefix = 'RUNNING ' .. ticket .. ' ' .. worker .. ' '
+    local mark = text and find(text, ' watch=', #prefix, true)
+    local waiter = mark and match(text, '^ watch=(%d%d+)$', mark)
+    text = waiter and sub(text, 1, mark - 1) or text
     local start = text and find(text, prefix, 1, true) == 1
         and match(text, '^%d+ (%d+) 0$', #prefix + 1)
     if not start or now_us % PRUNE_EVERY == 0 and has_due(base .. ':finished', now)
         or not complete(base, worker, id, argv[7], now) then
         return
     end
-    redis.call('HSET', base .. ':state', id,
-               'COMPLETED' .. sub(text, 8, -2) .. format('%d', now) .. ' run=1')
+    text = 'COMPLETED' .. sub(text, 8, -2) .. format('%d', now) .. ' run=1'
+    redis.call('HSET', base .. ':state', id, text)
+    if waiter then
+        watch.post(base, waiter,
+                   #argv[7] < LARGE and id .. '\n' .. text .. '\n' .. argv[7] or id)
+    end
     count_run(base, offers.is_ticket(ticket) and 'H' or 'C', fn, now - start)
     local kept = events_kept(base)
     if kept > 0 then

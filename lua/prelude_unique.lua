@@ -173,7 +173,7 @@ function unique.take_key(w, id, r, key, was, now)
     if not was then
         return
     end
-    r.fence, r.again = was.fence, was.again
+    r.fence, r.again, r.watch = was.fence, was.again, was.watch
     steps.replace(w, id, r, was)
     r.kids, r.disabled = was.kids, r.disabled or was.disabled
     if was.status == 'QUEUED' then

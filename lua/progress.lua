@@ -17,7 +17,7 @@ for i, id in ipairs(ids) do
     if r and r.status == 'RUNNING' and r.worker == worker
         and r.fence .. ' ' .. r.token == ARGV[2 + 3 * i] then
         word = 'OK'
-        if not r.live then
+        if not r.live or r.watch == watch.FOLLOWED then
             r.live = '1'
             save(w, id, r)
         end

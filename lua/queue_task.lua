@@ -10,13 +10,19 @@
 -- after=ID: a parent, which is there or comes earlier in this call; limit=NAME or
 -- limit=NAME/KEY, up to three; unique=KEY), and the rest of the task as a JSON
 -- object, alone or as it is kept: behind the function and a blank
+-- watch=NAME, the only rule of the only task: as the verb watch; or else NAME is woken
+-- at once, and calls that
 -- Returns now_us, then for each refused task: index (from 0), code, field, text.
 -- If none is refused: index, KEPT or REPLACED, 'id' and the id of the task that has
 -- the key, for each one that was not queued for its unique key
 -- Refuses: PARTS and the number there is; 0: it is being changed
 local base = KEYS[1]
 local now, now_us = enter(ARGV)
-local lone = #ARGV == 9 and queue_lone(base, ARGV, now, now_us)
+local waiter = #ARGV == 9 and #ARGV[8] <= 26 and match(ARGV[8], '^watch=(%d%d+)$')
+if waiter then
+    ARGV[8] = ''
+end
+local lone = #ARGV == 9 and queue_lone(base, ARGV, now, now_us, waiter)
 if lone then
     return lone
 end
@@ -308,7 +314,7 @@ end
 local kept, hours = read_settings(base, now) -- events; ids of pruned tasks
 
 -- One plain task for later: there is nothing to collect.
-if n == 1 and #bad == 1 and not again and ARGV[7] == '' and ARGV[8] == ''
+if n == 1 and #bad == 1 and not (again or waiter) and ARGV[7] == '' and ARGV[8] == ''
     and #tasks[1] <= LARGE then
     local due = when(ARGV[6])
     demand(base .. ':wake', 'zset')
@@ -614,6 +620,9 @@ if #linked > 0 then
     link_all()
 end
 flush(w, now)
+if waiter then
+    watch.post(base, waiter, ids[1])
+end
 for i = 1, asked and #asked.told or 0 do
     bad[i + 1] = asked.told[i]
 end

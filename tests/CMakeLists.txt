@@ -204,6 +204,7 @@ set(script_tests
   test_storm
   test_unique
   test_wait
+  test_watch
   test_wake
   test_why
   test_wire)
@@ -423,6 +424,7 @@ set(system_tests
   test_herd
   test_http_doc
   test_idle
+  test_woken
   test_kills
   test_keys_doc
   test_languages

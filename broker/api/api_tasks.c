@@ -52,8 +52,8 @@ int api_task_wait(stint *s, struct http_call *c, struct stint_err *err)
     struct stint_status *before = stint_task_status(s, group, id, flags, err);
     if (!before)
         return -1;
-    int rc = stint_wait(s, group, &id, 1, (double)timeout_s, NULL, NULL, &other,
-                        err);
+    int rc = stint_wait(s, before->group_name, &id, 1, (double)timeout_s, NULL,
+                        NULL, &other, err);
     if (!rc || err->code == STINT_TIMEOUT) {
         *err = (struct stint_err){0};
         rc = task_answer(s, c, flags, err);

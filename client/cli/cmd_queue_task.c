@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* stint queue-task: one task from options. queue_file.c does the files. */
+#include "follow.h"
 #include "queue_file.h"
 
 #include <jansson.h>
@@ -69,6 +70,8 @@ const char cmd_queue_task_usage[] =
     "  --tag T               a word to find it by; again for more\n"
     "  --limit NAME[/KEY]    wait until this limit has room, see stint limit\n"
     "                        --help; up to three\n"
+    "  --wait                print its result, or else its output, when it\n"
+    "                        has ended; exit status 0 only if COMPLETED\n"
     "  --spool DIR           where tasks go, on disk, while Redis is away; "
     "see\n"
     "                        stint spool --help. Else STINT_SPOOL (none)\n"
@@ -91,6 +94,7 @@ struct queue_options {
     const char *max_crashes, *sync_output, *unique_for;
     struct words depends_on, tags, limits;
     const char *file;
+    int waits;
 };
 
 static const struct queue_options no_options = {.task =
@@ -291,8 +295,9 @@ static int task_refused(const struct common *common,
     return errors->n ? EXIT_USAGE : error_print(err);
 }
 
+/* waits_in: the group of the task; NULL: do not wait. */
 static int task_queue(const struct common *common, const stint_task *task,
-                      const char *durability)
+                      const char *durability, const char *waits_in)
 {
     int status = EXIT_DONE;
     stint *s = common_open(common, &status);
@@ -307,7 +312,9 @@ static int task_queue(const struct common *common, const stint_task *task,
         if (stint_task_duplicate(task) && !common->json)
             message("task %s has the unique key, and was %s",
                     stint_task_id(task), stint_task_duplicate(task));
-        if (common->json)
+        if (waits_in)
+            status = follow_result(s, common, waits_in, stint_task_id(task));
+        else if (common->json)
             answer_json(task, durability, rc, &errors);
         else
             puts(stint_task_id(task));
@@ -352,7 +359,8 @@ static int task_run(const struct common *common, struct queue_options *q)
     stint_task *task = options_task(q, &errors, &err);
     if (!task)
         return task_refused(common, &errors, &err);
-    int status = task_queue(common, task, durability);
+    const char *group = q->task.group_name ? q->task.group_name : "main";
+    int status = task_queue(common, task, durability, q->waits ? group : NULL);
     stint_task_free(task);
     return status;
 }
@@ -424,6 +432,7 @@ int cmd_queue_task_run(const struct command *c, int argc, char **argv)
         {"unique", OPTION_MAYBE, &q.task.unique},
         {"unique-for", OPTION_TEXT, &q.unique_for},
         {"on-duplicate", OPTION_TEXT, &q.task.on_duplicate},
+        {"wait", OPTION_FLAG, &q.waits},
         {"spool", OPTION_TEXT, &common.spool},
         {"spool-max", OPTION_COUNT, &common.spool_max},
         {"file", OPTION_TEXT, &q.file},
@@ -433,6 +442,8 @@ int cmd_queue_task_run(const struct command *c, int argc, char **argv)
     if (status < 0 && common.words.n > (q.file ? 0 : 1))
         status = usage_fail(c, "unexpected word %s",
                             common.words.at[q.file ? 0 : 1]);
+    if (status < 0 && q.waits && (q.file || common.spool))
+        status = usage_fail(c, "--wait goes with neither --file nor --spool");
     if (status < 0 && q.file && has_task_option(&q))
         status =
             usage_fail(c, "--file goes with no option of a task but --batch");
@@ -440,7 +451,8 @@ int cmd_queue_task_run(const struct command *c, int argc, char **argv)
         status = usage_fail(c, "--batch: must be 1 to 64 of A-Za-z0-9_.:-");
     if (status < 0 && common.spool_max < 0)
         status = usage_fail(c, "--spool-max must not be negative");
-    common_spool(&common);
+    if (!q.waits)
+        common_spool(&common);
     if (status < 0)
         status = q.file ? queue_file_run(&common, q.file, q.task.batch)
                         : task_run(&common, &q);

@@ -136,8 +136,6 @@ static void wait_on_progress(size_t done, size_t total, void *arg)
 {
     struct waited *w = arg;
     double now = progress_now_s(), percent = -1;
-    if (!w->bar.on)
-        return;
     if (total == 1 && !done) {
         if (now - w->looked_s < LOOK_S)
             return;
@@ -211,7 +209,7 @@ static int wait_for(const struct common *common, const struct words *ids,
     w.moved_s = progress_now_s();
     progress_start(&w.bar, 0);
     int rc = stint_wait_each(s, group, ids->at, ids->n, timeout_s, wait_on_end,
-                             wait_on_progress, &w, &err);
+                             w.bar.on ? wait_on_progress : NULL, &w, &err);
     progress_end(&w.bar);
     if (!rc)
         status = wait_end(&w, common->json);

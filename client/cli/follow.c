@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Follows a task by looking at it ten times a second. Prints its output as tail
+/* Follows a task as it changes. Prints its output as tail
  * -f does. If a run has cleared its output, or the middle was cut, it prints
  * all of it again. */
 #define _GNU_SOURCE /* memmem */
@@ -7,13 +7,11 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "terminal.h"
 #include "time/clock.h"
 
 enum {
-    LOOK_MS = 100,
     ANCHOR = 256 /* bytes that are enough to find the place again */
 };
 
@@ -31,6 +29,9 @@ struct follow {
     bool open_line; /* what was printed last does not end in a line feed */
     char *shown;    /* the last line of state, or object */
     bool is_terminal;
+    bool json, outputs, is_found;
+    unsigned flags;
+    int status; /* to exit with; -1: it goes on */
     struct terminal terminal;
 };
 
@@ -182,44 +183,66 @@ static int follow_end(struct follow *f, const struct stint_status *t,
     return completed ? EXIT_DONE : EXIT_FAILED;
 }
 
+static int follow_on_status(const struct stint_status *t, void *arg)
+{
+    struct follow *f = arg;
+    f->is_found = true;
+    if (f->outputs)
+        outputs_print(f, t);
+    else
+        state_print(f, t, f->flags, f->json);
+    if (status_is_end(t->status))
+        f->status = follow_end(f, t, f->outputs);
+    if (fflush(stdout) || ferror(stdout))
+        f->status = EXIT_FAILED;
+    return f->status >= 0;
+}
+
 int follow_task(stint *s, const struct common *common, const char *group,
                 const char *id, unsigned flags)
 {
-    struct follow f = {0};
+    struct stint_err err = {0};
+    struct follow f = {.json = common->json, .flags = flags, .status = -1};
     f.is_terminal = terminal_of_stdout(&f.terminal, common);
-    bool json = common->json;
-    bool outputs = (flags & STINT_WITH_OUTPUT) && !json;
-    unsigned wanted = outputs ? STINT_WITH_OUTPUT | STINT_WITH_RUNS : flags;
-    char *in = NULL; /* its group, once that is known */
-    int status = -1;
-    while (status < 0) {
-        struct stint_err err = {0};
-        struct stint_status *t =
-            stint_task_status(s, in ? in : group, id, wanted, &err);
-        if (!t && err.code == STINT_NOT_FOUND)
-            message("%s: %s", id, in ? "is gone" : "no such task");
-        if (!t) {
-            line_close(&f);
-            status =
-                err.code == STINT_NOT_FOUND ? EXIT_FAILED : error_print(&err);
-            break;
-        }
-        if (!in)
-            in = text_copy(t->group_name, strlen(t->group_name));
-        if (outputs)
-            outputs_print(&f, t);
-        else
-            state_print(&f, t, flags, json);
-        if (status_is_end(t->status))
-            status = follow_end(&f, t, outputs);
-        stint_status_free(t);
-        if (fflush(stdout) || ferror(stdout))
-            status = EXIT_FAILED;
-        if (status < 0)
-            nanosleep(&(struct timespec){0, LOOK_MS * 1000000L}, NULL);
+    f.outputs = (flags & STINT_WITH_OUTPUT) && !f.json;
+    unsigned wanted = f.outputs ? STINT_WITH_OUTPUT | STINT_WITH_RUNS : flags;
+    if (stint_follow_task(s, group, id, wanted, follow_on_status, &f, &err)) {
+        if (err.code == STINT_NOT_FOUND)
+            message("%s: %s", id, f.is_found ? "is gone" : "no such task");
+        line_close(&f);
+        f.status =
+            err.code == STINT_NOT_FOUND ? EXIT_FAILED : error_print(&err);
     }
     printed_free(f.runs, f.n);
     free(f.shown);
-    free(in);
+    return f.status;
+}
+
+int follow_result(stint *s, const struct common *common, const char *group,
+                  const char *id)
+{
+    struct stint_err err = {0};
+    struct stint_status *t = NULL;
+    struct follow f = {0};
+    if (!stint_wait(s, group, &id, 1, -1, NULL, NULL, NULL, &err))
+        t = stint_task_status(s, group, id, STINT_WITH_OUTPUT, &err);
+    if (!t && err.code == STINT_NOT_FOUND) {
+        message("%s: is gone", id);
+        return EXIT_FAILED;
+    }
+    if (!t) {
+        message("the task is queued: stint wait %s", id);
+        return error_print(&err);
+    }
+    f.is_terminal = terminal_of_stdout(&f.terminal, common);
+    if (common->json)
+        json_print(
+            task_json(t, &(struct task_json){.flags = STINT_WITH_OUTPUT}));
+    else if (t->result && strcmp(t->result, "null") != 0)
+        output_write(&f, t->result);
+    else if (t->output)
+        output_write(&f, t->output);
+    int status = follow_end(&f, t, !common->json);
+    stint_status_free(t);
     return status;
 }

@@ -10,5 +10,9 @@
  * Returns the exit status: 0 only if the task is COMPLETED in the end. */
 int follow_task(stint *s, const struct common *common, const char *group,
                 const char *id, unsigned flags);
+/* Waits for the task's end, and prints its result, or else its output. Returns
+ * the exit status. */
+int follow_result(stint *s, const struct common *common, const char *group,
+                  const char *id);
 
 #endif

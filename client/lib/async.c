@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/time.h>
 
+#include "async_listen.h"
 #include "async_wait.h"
 #include "err.h"
 #include "fiber.h"
@@ -74,6 +75,7 @@ static struct stint_call *call_new(struct stint_async *a)
     c->s.caller.store = &c->store;
     c->s.timeout_ms = a->timeout_ms;
     c->s.learnt = &a->learnt;
+    c->s.listen = async_listen;
     c->s.spool = a->spool;
     c->next = a->calls;
     if (a->calls != NULL)
@@ -170,6 +172,7 @@ size_t stint_async_pending(const stint_async *a)
 
 static void async_free(struct stint_async *a)
 {
+    async_listeners_sweep(a);
     if (a->net != NULL)
         a->net->ops->close(a->net);
     if (a->soon != NULL)
@@ -233,6 +236,7 @@ static int async_connect(struct stint_async *a, const struct stint_options *o,
         spool_of_options(&a->spool, &full, err))
         return -1;
     a->timeout_ms = to.timeout_ms;
+    a->conf = to.conf;
     a->is_cluster = to.conf.n_nodes > 0;
     err_set(&a->why, STINT_UNREACHABLE,
             "cannot reach Redis at %.100s: no "

@@ -12,11 +12,13 @@
 
 #include "bounds.h"
 #include "client.h"
+#include "redis/conf.h"
 #include "redis/store_net.h"
 
 struct event;
 struct event_base;
 struct fiber;
+struct listener;
 
 /* What a call waits for. */
 enum call_state {
@@ -47,6 +49,8 @@ struct stint_call {
     struct pending_list failed;     /* commands not sent; `wait` tells */
     struct stint_call *next, *prev; /* all calls of the handle */
     struct stint_call *next_woken;
+    struct listener *listener; /* that tells `watch`, or NULL */
+    struct watch *watch;
 };
 
 struct stint_async {
@@ -54,6 +58,9 @@ struct stint_async {
     struct store *net;           /* shared by all */
     struct script_caller caller; /* of net; to load the rules */
     struct learnt learnt;
+    struct conf conf;
+    struct listener *listeners; /* a list, see async_listen.h */
+    size_t n_listeners;
     int64_t timeout_ms;
     struct spool *spool; /* NULL: none */
     int is_connected;    /* net is */

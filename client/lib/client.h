@@ -17,6 +17,7 @@
 struct redisReply;
 struct group_known;
 struct spool;
+struct watch;
 
 typedef char group_name[STINT_NAME_LEN + 1];
 
@@ -30,6 +31,7 @@ struct learnt {
     int64_t n_times;          /* TIMEs asked for by stint_server_usage */
     int64_t away_until_ms; /* mono; only with a spool. Redis was away just now:
                               until then calls are tried once */
+    int may_not_watch;     /* Redis has refused it to this user */
     group_name away;       /* ""; else only this group of a cluster was away */
 };
 void learnt_close(struct learnt *l);
@@ -47,6 +49,9 @@ struct stint {
     struct spool *spool;     /* borrowed; NULL: none */
     struct spool *own_spool; /* what spool points to, unless it is shared */
     struct memory_link memory; /* of "memory:"; all zero: a real Redis */
+    /* Of a store that must not block: names the watch, and lets its wake-up end
+     * client_sleep; w NULL: no longer. -1: it cannot. NULL: the store blocks. */
+    int (*listen)(struct stint *s, struct watch *w);
 };
 
 /* The answer of one call in flight; zeroed before use. */

@@ -31,6 +31,10 @@ struct queueing {
     stint_progress_fn fn; /* hears how many are queued; NULL: nobody does */
     void *arg;
     struct stint_errors *errors; /* by field; NULL: not wanted */
+    /* Of one task without rules or parents; NULL: nobody waits. Its first
+     * sending has this rule, and on_sent(arg) may add to the same packet. */
+    const char *watch_rule;
+    void (*on_sent)(const char *part, void *arg);
 
     size_t done;      /* the first so many are in Redis */
     int is_refused;   /* one of them was refused: */

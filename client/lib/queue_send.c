@@ -133,7 +133,8 @@ static void batch_send(const struct window *w, struct batch *b)
         args_add_str(&a, t->function);
         args_add_str(&a, t->start);
         args_add_str(&a, t->stop);
-        const char *told = t->rules;
+        const char *told =
+            w->q->watch_rule != NULL ? w->q->watch_rule : t->rules;
         if (t->depends != NULL)
             told = rules[n_rules++] = rules_with_parents(w->q->s, t);
         if (told != NULL)
@@ -146,6 +147,9 @@ static void batch_send(const struct window *w, struct batch *b)
     script_call(&w->q->s->caller, SCRIPT_QUEUE_TASK, base, &a, client_keep,
                 &b->answer);
     args_close(&a);
+    if (w->q->watch_rule != NULL)
+        w->q->on_sent(base, w->q->arg);
+    w->q->watch_rule = NULL;
     while (n_rules > 0)
         free(rules[--n_rules]);
 }

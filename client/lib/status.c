@@ -593,6 +593,24 @@ static int status_build(struct stint *s, struct status_box *b,
     return b->failed ? -1 : 0;
 }
 
+struct stint_status *status_of_reply(struct stint *s, const char *in,
+                                     const char *id, unsigned flags,
+                                     const struct redisReply *r,
+                                     struct stint_err *err)
+{
+    struct status_box *b = NULL;
+    int rc = -1;
+    if (!status_is_there(r, 2))
+        err_set(err, STINT_NOT_FOUND, "there is no task %.128s", id);
+    else if ((b = calloc(1, sizeof(*b))) != NULL)
+        rc = status_build(s, b, in, id, flags, r, err);
+    if (rc == 0)
+        return &b->pub;
+    err_set(err, STINT_NOMEM, "out of memory"); /* unless it is set */
+    stint_status_free(b != NULL ? &b->pub : NULL);
+    return NULL;
+}
+
 static struct stint_status *status_look(stint *s, const char *group,
                                         const char *id, unsigned flags,
                                         struct stint_err *err)
@@ -603,18 +621,9 @@ static struct stint_status *status_look(stint *s, const char *group,
     struct redisReply *r = status_call(s, in, "runs 0", &id, 1, err);
     if (r == NULL)
         return NULL;
-    struct status_box *b = NULL;
-    int rc = -1;
-    if (!status_is_there(r, 2))
-        err_set(err, STINT_NOT_FOUND, "there is no task %.128s", id);
-    else if ((b = calloc(1, sizeof(*b))) != NULL)
-        rc = status_build(s, b, in, id, flags, r, err);
+    struct stint_status *t = status_of_reply(s, in, id, flags, r, err);
     client_reply_free(r);
-    if (rc == 0)
-        return &b->pub;
-    err_set(err, STINT_NOMEM, "out of memory"); /* unless it is set */
-    stint_status_free(b != NULL ? &b->pub : NULL);
-    return NULL;
+    return t;
 }
 
 struct stint_status *stint_task_status(stint *s, const char *group,

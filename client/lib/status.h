@@ -36,6 +36,13 @@ struct redisReply *status_call(struct stint *s, const char *group,
                                const char *how, const char *const *ids,
                                size_t n, struct stint_err *err);
 
+/* Makes the status of a task of the part `in` from the reply to "runs 0".
+ * NULL: err. */
+struct stint_status *status_of_reply(struct stint *s, const char *in,
+                                     const char *id, unsigned flags,
+                                     const struct redisReply *r,
+                                     struct stint_err *err);
+
 /* Is the task at element i of a reply there (and not pruned)? */
 int status_is_there(const struct redisReply *r, size_t i);
 

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: MIT */
-/* Waiting for tasks to end. Redis is asked again and again, after ever longer
- * pauses; only for those that have not ended, and each in its own group once
- * that is known. Of a few ids all groups are asked first, in case that several
- * have one; of many only until one is found, as that would take too long. */
+/* Waiting for tasks to end. It looks at those that have not ended, watches the
+ * last of them, and sleeps until one of these ends. Each is looked for in its own
+ * group once that is known. Of a few ids all groups are asked first, in case that
+ * several have one; of many only until one is found, as that would take too
+ * long. */
+#include "wait.h"
+
 #include <hiredis/hiredis.h>
 #include <math.h>
 #include <stdio.h>
@@ -17,8 +20,9 @@
 #include "status.h"
 #include "time/clock.h"
 
-#define LOOK_MS    1000
-#define WAIT_S_MAX 1e12 /* as good as for ever */
+#define LOOK_MS      1000
+#define UNWATCHED_MS 5000 /* until on_end hears of a task that wakes nobody */
+#define WAIT_S_MAX   1e12 /* as good as for ever */
 
 enum { WAIT_LOST = -1, WAIT_ENDED = -2 };
 
@@ -26,6 +30,7 @@ static const char GONE[] = "GONE"; /* deleted while somebody waited */
 
 struct waiting {
     stint *s;
+    struct watch *watch;
     const char *const *ids;
     size_t n, ended, not_completed;
     int *where;   /* index of its group, or one of the above */
@@ -143,11 +148,47 @@ static int wait_locate(struct waiting *w, struct stint_err *err)
     return 0;
 }
 
+/* Picks the last open tasks of one part: mostly they end last. To watch all
+ * would slow down their workers. */
+static void wait_pick(struct waiting *w)
+{
+    struct watch *watch = w->watch;
+    size_t i = w->n;
+    while (w->where[i - 1] == WAIT_ENDED)
+        i--;
+    int group = w->where[i - 1], parts = parts_of(w->s, w->groups[group]);
+    int part = w->slots[i - 1] % parts;
+    part_name(watch->part, w->groups[group], part);
+    for (watch->n = 0; i-- > 0 && watch->n < WATCH_IDS_MAX;)
+        if (w->where[i] == group && w->slots[i] % parts == part)
+            watch->ids[watch->n++] = w->ids[i];
+}
+
+/* Sleeps until it is worth looking again, for ms at most. */
+static void wait_sleep(struct waiting *w, int64_t ms)
+{
+    size_t n_open = w->n - w->ended;
+    /* Many tasks share a look, as it costs more. */
+    int64_t rest_ms =
+        n_open / 8 < WATCH_PAUSE_MS ? (int64_t)(n_open / 8) : WATCH_PAUSE_MS;
+    wait_pick(w);
+    if (w->on_end != NULL && w->watch->n < n_open && ms > UNWATCHED_MS)
+        ms = UNWATCHED_MS;
+    if (rest_ms > 0)
+        client_sleep(w->s, rest_ms < ms ? rest_ms : ms);
+    if (rest_ms >= ms)
+        return;
+    client_limit(w->s, w->limit_ms);
+    watch_begin(w->watch);
+    client_limit(w->s, 0);
+    watch_sleep(w->watch, ms - rest_ms);
+}
+
 /* until_ms 0: for ever. */
 static int wait_loop(struct waiting *w, int64_t until_ms, stint_progress_fn fn,
                      struct stint_err *err)
 {
-    int64_t pause = 5;
+    int64_t most_ms = fn != NULL ? WATCH_PAUSE_MS : WATCH_RENEW_MS;
     if (wait_locate(w, err))
         return -1;
     for (;;) {
@@ -159,8 +200,7 @@ static int wait_loop(struct waiting *w, int64_t until_ms, stint_progress_fn fn,
         if (until_ms != 0 && left <= 0)
             return err_set(err, STINT_TIMEOUT, "%zu of %zu have not ended",
                            w->n - w->ended, w->n);
-        client_sleep(w->s, until_ms != 0 && left < pause ? left : pause);
-        pause = pause * 3 / 2 > 250 ? 250 : pause * 3 / 2;
+        wait_sleep(w, until_ms != 0 && left < most_ms ? left : most_ms);
         for (size_t g = 0; g < w->n_groups; g++)
             if (wait_ask(w, (int)g, (int)g, err))
                 return -1;
@@ -175,6 +215,13 @@ static int64_t wait_until(const struct stint *s, double timeout_s)
     return timeout_s >= 0 && timeout_s < WAIT_S_MAX
                ? clock_mono_ms() + (int64_t)(timeout_s * 1000)
                : 0;
+}
+
+/* By when to have looked: it has to look once. */
+static int64_t wait_limit(int64_t until_ms)
+{
+    int64_t least_ms = clock_mono_ms() + LOOK_MS;
+    return until_ms == 0 || until_ms > least_ms ? until_ms : least_ms;
 }
 
 /* Redis was away until the time was up: what was waited for did not happen. */
@@ -200,14 +247,19 @@ static int wait_all(stint *s, const char *group, const char *const *ids,
     ERR_OWN(err);
     if (s == NULL || has_null(ids, n))
         return err_null(err, "s, ids");
-    struct waiting w = {
-        .s = s, .ids = ids, .n = n, .on_end = on_end, .arg = arg};
+    struct watch watch;
+    watch_init(&watch, s);
+    struct waiting w = {.s = s,
+                        .watch = &watch,
+                        .ids = ids,
+                        .n = n,
+                        .on_end = on_end,
+                        .arg = arg};
     int rc = -1;
     if (isnan(timeout_s))
         return err_set(err, STINT_INVALID, "timeout_s is not a number");
     int64_t until_ms = wait_until(s, timeout_s);
-    int64_t least_ms = clock_mono_ms() + LOOK_MS; /* it has to look once */
-    w.limit_ms = until_ms == 0 || until_ms > least_ms ? until_ms : least_ms;
+    w.limit_ms = wait_limit(until_ms);
     client_limit(s, w.limit_ms);
     w.groups = client_groups_wanted(s, group, &w.n_groups, err);
     client_limit(s, 0);
@@ -234,6 +286,27 @@ static int wait_all(stint *s, const char *group, const char *const *ids,
     free(w.holder);
     free(w.slots);
     return rc;
+}
+
+int wait_queued(struct watch *watch, const char *group, const char *id,
+                double timeout_s, struct stint_err *err)
+{
+    group_name in;
+    int where = WAIT_LOST;
+    unsigned short slot = (unsigned short)part_slot(id);
+    int64_t until_ms = wait_until(watch->s, timeout_s);
+    struct waiting w = {.s = watch->s,
+                        .watch = watch,
+                        .ids = &id,
+                        .n = 1,
+                        .where = &where,
+                        .slots = &slot,
+                        .groups = &in,
+                        .n_groups = 1,
+                        .limit_ms = wait_limit(until_ms)};
+    snprintf(in, sizeof(in), "%s", group);
+    return wait_loop(&w, until_ms, NULL, err) ? wait_in_vain(&w, until_ms, err)
+                                              : 0;
 }
 
 int stint_wait(stint *s, const char *group, const char *const *ids, size_t n,

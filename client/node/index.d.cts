@@ -280,6 +280,9 @@ export class Client {
     queueTask(fn: string, args?: unknown[],
               options?: TaskOptions,
               hooks?: {onDuplicate?: OnDuplicate}): Promise<string>;
+    /** The ended task with its result. An error TIMEOUT has its `id`. */
+    queueAndWait(fn: string, args?: unknown[], options?: TaskOptions,
+                 waiting?: {timeout?: number}): Promise<TaskStatus>;
     queueTasks(tasks: Iterable<Task>, options?: {
         onProgress?: (queued: number, all: number) => void;
         onDuplicate?: OnDuplicate;

@@ -66,6 +66,9 @@ struct store {
     /* Set by the caller, by clock_mono_ms: `wait` fails what is not answered by
      * then. 0: the deadline of the store. */
     int64_t until_ms;
+    /* Set by the caller of a blocking store: a reply may take so much longer,
+     * as its command blocks. */
+    int64_t block_ms;
 };
 
 static inline void store_call(struct store *s, int argc,

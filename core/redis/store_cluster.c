@@ -328,6 +328,7 @@ static void cluster_send(struct cluster *c, int index, int argc,
     *r = (struct routed){n, fn, arg};
     c->outstanding++;
     n->store->until_ms = c->base.until_ms;
+    n->store->block_ms = c->base.block_ms;
     store_call(n->store, argc, argv, argv_len, routed_on_reply, r);
 }
 

@@ -427,7 +427,8 @@ static void sync_step(struct store_sync *s)
     sync_flush(s);
     if (!s->c)
         return;
-    if (sync_read(s, &reply, store_until(&s->base, s->timeout_ms)) == 0)
+    if (sync_read(s, &reply,
+                  store_until(&s->base, s->timeout_ms + s->base.block_ms)) == 0)
         sync_deliver(s, reply);
     else
         sync_fail(s, STINT_UNKNOWN, sync_reason(s, errno));

@@ -28,7 +28,7 @@ TEXT = set('''
     rest s seen status tail text ticket token v verb wanted
     at at% dues% ids% next_at score s.head s.name
     due entry entry% fence line prefix p.id p.record p.ref sample_of@ t.kind t.status values% who ring.name
-    table.concat@ l% KEYS%
+    table.concat@ l% KEYS% mark waiter
     worker own from born format_there PROTOCOL SUSPECTS
     following p.base p.workers% redis.call@%
     f.base h.keys p.status r.bad r.born r.fence r.lost r.more r.ran r.status r.token r.worker

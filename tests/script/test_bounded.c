@@ -340,6 +340,8 @@ static const struct one ones[] = {
     {"load_state", "of a task of 1 MiB",
      .has = {"r", 1, RUNNING, ":running:w1", LARGEST, 0},
      .args = {"r1", "5 t"}},
+    {"watch", "100", .has = {"r", 100, RUNNING, ":running:w1", 10, 0},
+     .args = {"77", "change"}, .id = "r", .n = 100},
     {"signal_task", "64 KiB for 1 MiB",
      .has = {"q", 1, "-", ":queued", LARGEST, 0}, .args = {"q1", "key", kib64}},
     {"release", "20 of 1 MiB",

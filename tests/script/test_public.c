@@ -97,6 +97,12 @@ SHOWS(on_rate, stint_rate)
 SHOWS(on_batch, stint_batch)
 SHOWS(on_limit, stint_limit)
 
+static int on_first(const struct stint_status *t, void *arg)
+{
+    (void)t, (void)arg;
+    return 1;
+}
+
 static int on_count(const struct stint_status *t, void *arg)
 {
     (void)t;
@@ -254,6 +260,8 @@ static int is_missing(int kind)
       stint_event_reader(N(s), N("r"), N("me"), 1, O("1"), N(cursor), E))      \
     X(stint_events,                                                            \
       stint_events(N(s), O(&events), O(on_event), O(NULL), N(cursor), E))      \
+    X(stint_follow_task,                                                       \
+      stint_follow_task(N(s), O("g"), N("there"), 0, N(on_first), O(NULL), E)) \
     X(stint_forget_group, stint_forget_group(N(s), N("old"), O(&many), E))     \
     X(stint_fsck, stint_fsck(N(s), O(NULL), O(NULL), O(&many), O(&more), E))   \
     X(stint_graph,                                                             \

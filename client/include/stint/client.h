@@ -413,6 +413,16 @@ stint_wait_each(stint *s, const char *group, const char *const *ids, size_t n,
                 double timeout_s, stint_end_fn on_end, stint_progress_fn fn,
                 void *arg, struct stint_err *err);
 
+/* Hears how a task is now, which may be as before. It must not wait with the
+ * same handle. Not 0: enough. */
+typedef int (*stint_follow_fn)(const struct stint_status *t, void *arg);
+/* Calls fn at once and when state or output change, until the task has ended.
+ * Arguments and errors are those of stint_task_status. */
+STINT_API STINT_CHECKED int stint_follow_task(stint *s, const char *group,
+                                              const char *id, unsigned flags,
+                                              stint_follow_fn fn, void *arg,
+                                              struct stint_err *err);
+
 /* ---- Changing ---------------------------------------------------------- */
 
 /* For all: `group` NULL: looked up in every group. Errors: NOT_FOUND, STATE

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The client: queues tasks, looks at them and changes them through Redis.
 import {randomBytes} from 'node:crypto';
-import {setTimeout as sleep} from 'node:timers/promises';
 
 import {Batch} from './batches.js';
 import {breakersRead} from './breaker.js';
@@ -23,6 +22,7 @@ import {hasEnded, isThere, partIds, partRun, stateRead, statusFull,
 import {signalEncode} from './step_value.js';
 import {cronStart, taskMake, taskSeal} from './task.js';
 import {timeWrite} from './time.js';
+import {Watches} from './watch.js';
 
 const LIST_STEP = 200; // tasks a call
 const STATUSES = ['QUEUED', 'ASSIGNED', 'RUNNING', 'COMPLETED', 'FAILED',
@@ -82,6 +82,7 @@ export class Client {
     #connection;
     #caller;
     #groups;
+    #watches;
 
     // given: a connected client of redis or ioredis, or a URL; by default
     // $STINT_URL, which a worker sets for its runs. namespace: the start of all
@@ -100,10 +101,12 @@ export class Client {
         namespaceCheck(namespace);
         this.#caller = new Caller(this.#connection, namespace, timeout * 1000);
         this.#groups = new Groups(this.#caller);
+        this.#watches = new Watches(this.#caller);
     }
 
     // Closes the connection, unless it was passed in.
     close() {
+        this.#watches.close();
         return this.#connection.close();
     }
 
@@ -131,6 +134,10 @@ export class Client {
         const keys = keysLoad();
         // Read at once: the caller may change its objects while this waits.
         const given = Array.from(list, (options, i) => taskMake(options, i, keys));
+        return this.#send(given, keys, hooks);
+    }
+
+    async #send(given, keys, hooks) {
         if (keys !== null) {
             await sealReady();
             given.forEach((task) => taskSeal(task, keys));
@@ -293,15 +300,15 @@ export class Client {
         const lost = all.find((id) => !where.has(id));
         if (lost !== undefined)
             throw notFound(lost);
-        for (let ms = 5; ; ms = Math.min(ms * 1.5, 250)) {
+        for (let pauseMs = 0; ;) {
             const open = all.filter((id) => !ended.has(id));
             if (open.length === 0)
                 return all.map((id) => ended.get(id));
-            const left = until - performance.now();
-            if (left <= 0)
+            if (performance.now() >= until)
                 throw new StintError('TIMEOUT', `${open.length} of ${
                     all.length} have not ended`);
-            await sleep(Math.min(ms, left));
+            pauseMs = await this.#watches.sleep(
+                open, (id) => this.#groups.route(where.get(id), id), until, pauseMs);
             for (const name of new Set(open.map((id) => where.get(id)))) {
                 const some = open.filter((id) => where.get(id) === name);
                 const found = await look(name, some);
@@ -309,6 +316,55 @@ export class Client {
                     .forEach((id) => ended.set(id, 'GONE'));
             }
         }
+    }
+
+    // Queues a plain task, and sleeps until it is woken. Returns the status if
+    // the wake-up has it.
+    async #sendWatched(task, ms, send) {
+        const route = () => this.#groups.route(task.group, task.id);
+        const part = route(), listener = this.#watches.listener(part);
+        if (listener === undefined) {
+            await send();
+            return undefined;
+        }
+        task.rules = `watch=${listener.name}`;
+        const woken = await listener.sleep([task.id], ms, async () => {
+            await send().catch((err) => {
+                if (err.errors?.rules === undefined)
+                    throw err;
+                this.#watches.close(); // older functions
+                task.rules = '';
+                return send();
+            });
+            return route() === part;
+        });
+        if (woken?.wakesOthers)
+            await this.#watches.call(listener, part, [task.id]);
+        return woken?.record && statusFull(task.id, part, stateRead(woken.record),
+            [woken.record, task.text, '', woken.outcome, []], [], {output: true}, 0);
+    }
+
+    // Queues a task, and returns its status with the result once it has ended
+    // in any way. After waiting.timeout seconds it throws TIMEOUT with the
+    // task's `id`, and the task goes on.
+    async queueAndWait(fn, args, options = {}, waiting = {}) {
+        const ms = (waiting.timeout ?? Infinity) * 1000;
+        const until = performance.now() + ms, keys = keysLoad();
+        const task = taskMake(
+            {...options, function: fn, ...args !== undefined && {args}}, 0, keys);
+        const send = () => this.#caller.deadline.call(async () => {
+            await this.#send([task], keys, {});
+        });
+        // The inbox may have the result of an earlier task with a given id.
+        const isPlain = !options.id && keys === null && task.rules === '' &&
+            task.depends.length === 0;
+        const status = await (isPlain ? this.#sendWatched(task, ms, send) : send());
+        if (status)
+            return status;
+        const id = task.duplicate?.id ?? task.id, where = {group_name: task.group};
+        await this.wait(id, {...where, timeout: (until - performance.now()) / 1000})
+            .catch((err) => { throw Object.assign(err, {id}); });
+        return this.taskStatus(id, {...where, output: true});
     }
 
     // Returns tasks, as taskStatus has them without options. limit 0: all.

@@ -60,6 +60,8 @@ export class Connection {
     #why = ''; // it was lost
     #node; // that may be in protected mode; null: has been asked
     #lateMs = -Infinity; // when an answer came late
+    #url;
+    onLoss; // called if a connection of our own is lost
     namespace; // that the URL says; undefined: none
     shown = 'Redis'; // where it is, for messages
 
@@ -68,6 +70,7 @@ export class Connection {
         if (typeof given === 'string') {
             const {conn, connect, leave, primary, node, namespace, shown} =
                 open(given);
+            this.#url = given;
             this.#leave = leave;
             this.#node = node;
             this.#isOwn = true;
@@ -80,6 +83,21 @@ export class Connection {
         } else {
             this.#take(given);
         }
+    }
+
+    // Returns a new connection to the same Redis, or null if there is no way.
+    another() {
+        if (this.#url !== undefined)
+            return new Connection(this.#url);
+        const conn = this.#conn.duplicate?.();
+        if (conn === undefined)
+            return null;
+        const other = new Connection(conn);
+        other.#isOwn = true;
+        other.#take(conn);
+        if (typeof conn.call !== 'function') // ioredis connects by itself
+            other.#connect = () => conn.connect();
+        return other;
     }
 
     #take(conn) {
@@ -100,6 +118,10 @@ export class Connection {
     }
 
     #lost(why) {
+        if (this.onLoss !== undefined) {
+            setImmediate(this.onLoss);
+            return;
+        }
         if (!this.#why.startsWith('DENIED'))
             this.#why = why;
         if (this.#node)
@@ -184,7 +206,7 @@ export class Connection {
                 throw err;
             }));
         if (typeof conn.call === 'function') // ioredis
-            return conn.isCluster && argv[0] !== 'FCALL'
+            return conn.isCluster && !['FCALL', 'BZPOPMIN'].includes(argv[0])
                 ? this.#toAll(argv) : conn.call(...argv);
         if (this.isCluster)
             return conn.sendCommand(key, false, argv);

@@ -60,6 +60,17 @@ test('tasks through a worker', {
         return client.taskStatus(id, {output: true, runs: true});
     };
 
+    for (const [fn, options, status] of [['echo', {}, 'COMPLETED'],
+        ['echo', {priority: 1}, 'COMPLETED'], ['bug', {}, 'FAILED']]) {
+        const ended = await client.queueAndWait(fn, ['é'], options);
+        assert.equal(ended.status, status);
+        assert.deepEqual(ended, await client.taskStatus(ended.id, {output: true}));
+    }
+    await assert.rejects(client.queueAndWait('echo', [], {id: 'held', disabled: true},
+                                             {timeout: 0.05}),
+                         {code: 'TIMEOUT', id: 'held'});
+    await client.deleteTask('held');
+
     let t = await end('echo', ['é', 1.5, 2n ** 62n, null], {vars: {a: [1]}});
     assert.equal(t.status, 'COMPLETED', t.reason);
     assert.deepEqual(t.result, {args: ['é', 1.5, 2n ** 62n, null],

@@ -16,11 +16,12 @@ from ._generated import BATCH_TASKS_MAX
 from ._limits import Limits, limit_set, limit_words, limits_list
 from ._link import Link
 from ._parents import deliver, parents_order
-from ._script import Failed
+from ._script import Failed, text_of
 from ._seal import keys_load
 from ._step_value import signal_encode
 from ._task import GROUP, Task
 from ._text import part_name
+from ._watch import Watch
 
 Reply = list[Any]  # Client has a `list` of its own
 Tasks = list[Task]
@@ -36,6 +37,14 @@ def _several(one: str, other: str, id: str) -> Error:
     """Ids are unique in a group only."""
     return Error("groups %s and %s have a task %s: say which one is meant "
                  "(group=)" % (one, other, id), "INVALID")
+
+
+def _task_options(function: str, args: Sequence[Any],
+                  vars: Mapping[str, Any] | None,
+                  options: dict[str, Any]) -> dict[str, Any]:
+    return {"function": function, "args": args,
+            "vars": {} if vars is None else vars,
+            **{k: v for k, v in options.items() if v is not None}}
 
 
 def _ended(found: dict[str, Texts]) -> dict[str, str]:
@@ -79,9 +88,7 @@ class Client:
         """Queues one task and returns its id. The options are those of `stint
         queue-task` (start_time, timeout, retry_failed…); None means not given.
         Raises Refused, which names every wrong option."""
-        wanted: dict[str, Any] = {"function": function, "args": args,
-                                  "vars": {} if vars is None else vars}
-        wanted.update((k, v) for k, v in options.items() if v is not None)
+        wanted = _task_options(function, args, vars, options)
         return self.queue_tasks([wanted], duplicate=duplicate)[0]
 
     def queue_tasks(self, tasks: Iterable[Mapping[str, Any]],
@@ -287,22 +294,60 @@ class Client:
         for id in wanted:
             if id not in where:
                 raise _not_found(id)
-        pause = 0.005
+        self._wait(Watch(self._link), wanted, where, ended, until)
+        return {id: ended[id] for id in wanted}
+
+    def _wait(self, watch: Watch, wanted: Texts, where: dict[str, str],
+              ended: dict[str, str], until: float) -> None:
         while len(ended) < len(where):
-            left = until - time.monotonic()
-            if left <= 0:
-                still = [id for id in wanted if id not in ended]
+            still = [id for id in wanted if id not in ended]
+            if time.monotonic() >= until:
                 raise WaitTimeout("%d of %d have not ended"
                                   % (len(still), len(wanted)), still)
-            time.sleep(min(pause, left))
-            pause = min(pause * 1.5, 0.25)
+            watch.sleep_for_all({id: where[id] for id in still}, until)
             for name in set(where.values()):
                 open_ = [id for id in where if where[id] == name
                          and id not in ended]
                 here = self._link.look(name, open_)
                 ended.update(_ended(here))
                 ended.update((id, "GONE") for id in open_ if id not in here)
-        return {id: ended[id] for id in wanted}
+
+    def _queue_watched(self, t: Task, watch: Watch) -> bool:
+        """Returns True if Redis has noted the watch, too."""
+        with self._link.deadline.call():
+            if watch.may_block() and not t.rules and not t.depends:
+                t.rules = "watch=" + watch.name
+                try:
+                    self._queue([t], None)
+                    return True
+                except Refused as why:
+                    if "rules" not in why.errors:
+                        raise
+                    t.rules, self._link.may_watch = "", False  # older functions
+            self._queue([t], None)
+            return False
+
+    def queue_and_wait(self, function: str, args: Sequence[Any] = (),
+                       vars: Mapping[str, Any] | None = None, *,
+                       wait: float | None = None,
+                       **options: Any) -> dict[str, Any]:
+        """Queues one task, and returns task_status(output=True) once it has
+        ended in any way. After `wait` seconds it raises WaitTimeout with the
+        id, and the task goes on."""
+        until = time.monotonic() + (float("inf") if wait is None else wait)
+        t = Task(_task_options(function, args, vars, options), 0, keys_load())
+        watch = Watch(self._link)
+        if self._queue_watched(t, watch):
+            part = self._link.route(t.group, t.id)
+            told = watch.sleep(part, [t.id], until, is_known=True)
+            if told:
+                reply: Reply = ["0", told[0], text_of(t.text), "",
+                                told[1], []]
+                return _status.status_full(t.id, part, reply, [], True, False)
+        id = t.duplicate[1] if t.duplicate else t.id
+        ended = _ended(self._link.look(t.group, [id]))
+        self._wait(watch, [id], {id: t.group}, ended, until)
+        return self.task_status(id, group=t.group, output=True)
 
     # ---- Circuit breakers ---------------------------------------------------
 

@@ -21,6 +21,7 @@ class Deadline(threading.local):
         self.timeout_s = timeout_s
         self.tries = 0  # of the last call
         self.losses = 0  # of connections: the client of a cluster repeats calls
+        self.block_s = 0.0  # a reply may take so much longer
         self._until: float | None = None
 
     @contextmanager
@@ -59,11 +60,11 @@ def timely(kind: Any, deadline: Deadline, most_s: float = REPLY_S) -> Any:
     from redis.exceptions import ConnectionError, ResponseError, TimeoutError
 
     class Timely(kind):  # type: ignore[misc]
-        def _hurry(self) -> None:
+        def _hurry(self, more_s: float = 0) -> None:
             left = max(0.01, min(most_s, deadline.left()))
             self.socket_timeout = self.socket_connect_timeout = left
             if self._sock is not None:
-                self._sock.settimeout(left)
+                self._sock.settimeout(left + more_s)
 
         def connect(self, *args: Any, **named: Any) -> Any:
             self._hurry()
@@ -89,7 +90,7 @@ def timely(kind: Any, deadline: Deadline, most_s: float = REPLY_S) -> Any:
             super().disconnect(*args, **named)
 
         def read_response(self, *args: Any, **named: Any) -> Any:
-            self._hurry()
+            self._hurry(deadline.block_s)
             try:
                 return super().read_response(*args, **named)
             except ResponseError as why:

@@ -35,6 +35,7 @@ class Link:
         self.redis, self.is_made = opened.redis, opened.is_made
         self.pool = getattr(self.redis, "connection_pool", None)
         self.is_cluster = isinstance(self.redis, Cluster)
+        self.may_watch = True  # until Redis refuses it
         self.repeats = opened.repeats
         self.caller = Caller(self.redis, opened.shown, namespace,
                              self.deadline, Library(library))

@@ -172,11 +172,12 @@ class Cluster:
         with self._lock:
             if self._redis is None:
                 self._redis = self._make()
-        if args[0] != "FCALL":
+        at = {"FCALL": 3, "BZPOPMIN": 1}.get(args[0])  # its key
+        if at is None:
             return self._redis.execute_command(*args)
         try:
             return self._redis.execute_command(
-                *args, target_nodes=self._redis.get_node_from_key(args[3]))
+                *args, target_nodes=self._redis.get_node_from_key(args[at]))
         except AttributeError as why:  # redis-py 4 without any node
             raise ConnectionError("no node answers") from why
 

@@ -828,6 +828,26 @@ class Running(WithServer):
         self.addCleanup(p.wait)
         self.addCleanup(p.kill)
 
+    def test_queue_and_wait(self):
+        c = self.client
+        with self.assertRaises(stint.WaitTimeout):
+            c.queue_and_wait("sum", wait=0.05)
+        self.worker()
+        for function, options, result in (
+                ("sum", {}, [42]), ("sum", {}, [42]), ("fail", {}, None),
+                ("sum", {"priority": 1}, [42])):
+            t = c.queue_and_wait(function, wait=60, **options)
+            self.assertEqual(t["result"], result)
+            self.assertEqual(t, c.task_status(t["id"], output=True))
+
+    def test_waiting_does_not_poll(self):
+        id = self.client.queue_task("sum")
+        self.server.redis.config_resetstat()
+        with self.assertRaises(stint.WaitTimeout):
+            self.client.wait(id, 0.5)
+        calls = self.server.redis.info("commandstats")["cmdstat_fcall"]["calls"]
+        self.assertLessEqual(calls, 4)  # groups, look, watch, look
+
     def test_what_came_of_them(self):
         self.worker()
         c = self.client

@@ -1,0 +1,12 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef STINT_LIB_WAIT_H
+#define STINT_LIB_WAIT_H
+
+#include "watch.h"
+
+/* As stint_wait, for a task that was just queued: the handle knows the parts of
+ * its group, and Redis may know the watch. */
+int wait_queued(struct watch *watch, const char *group, const char *id,
+                double timeout_s, struct stint_err *err);
+
+#endif

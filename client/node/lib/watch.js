@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: MIT
+// Sleeps until Redis says that a task has ended: lua/prelude_watch.lua. The
+// program's connection must not block, so all that wait in one part of a group
+// share a listener: one more connection, and one inbox. A wake-up is a hint,
+// and the caller looks at its tasks after each. If Redis cannot wake us, the
+// sleep is a short pause.
+import {randomBytes} from 'node:crypto';
+import {setTimeout as sleep} from 'node:timers/promises';
+
+import {StintError} from './errors.js';
+import {CALL_DEADLINE_MS} from './generated.js';
+
+const IDS_MAX = 100; // as in lua/watch.lua
+const RENEW_MS = 20000; // the longest sleep
+const PAUSE_MS = 250; // the longest pause
+const IDLE_MS = 200; // an unused listener keeps the process alive so long
+const LISTENERS_MAX = 64;
+
+class Listener {
+    name = String(randomBytes(8).readBigUInt64BE()).padStart(20, '0');
+    #sleepers = new Map(); // the function that wakes it -> its ids
+    #connection;
+    #onClose;
+    #idle;
+    #late;
+    #isClosed = false;
+
+    constructor(connection, base, onClose) {
+        this.#connection = connection;
+        this.#onClose = onClose;
+        this.#listen(`${base}:inbox:${this.name}`)
+            .catch((err) => this.close(err));
+    }
+
+    async #listen(key) {
+        const connection = this.#connection;
+        this.#late = setTimeout(() => this.close(), RENEW_MS + CALL_DEADLINE_MS);
+        connection.onLoss = () => this.close();
+        while (!this.#isClosed) {
+            this.#late.refresh();
+            const reply = await connection.command(
+                key, ['BZPOPMIN', key, String(RENEW_MS / 1000)]);
+            const [id, record, ...lines] = String(reply?.[1] ?? '').split('\n');
+            for (const [wake, ids] of this.#sleepers)
+                if (ids.includes(id))
+                    wake({record, outcome: lines.join('\n'),
+                          wakesOthers: Number(reply[2]) === 1});
+        }
+    }
+
+    // Listens, then calls begin(). If that returns true, returns the wake-up;
+    // {} after ms. null: it has not slept, or the connection failed.
+    async sleep(ids, ms, begin) {
+        let wake, timer;
+        const woken = new Promise((resolve) => {
+            wake = resolve;
+            timer = setTimeout(resolve, Math.max(0, Math.min(ms, RENEW_MS)), {});
+        });
+        clearTimeout(this.#idle);
+        this.#sleepers.set(wake, ids);
+        try {
+            return await begin() ? await woken : null;
+        } finally {
+            clearTimeout(timer);
+            this.#sleepers.delete(wake);
+            if (this.#sleepers.size === 0)
+                this.#idle = setTimeout(() => this.close(), IDLE_MS).unref();
+        }
+    }
+
+    close(err) {
+        if (this.#isClosed)
+            return;
+        this.#isClosed = true;
+        clearTimeout(this.#late);
+        this.#onClose(err);
+        this.#sleepers.forEach((_, wake) => wake(null));
+        this.#connection.close();
+    }
+}
+
+export class Watches {
+    #caller;
+    #listeners = new Map(); // by part
+    #isOff = false;
+
+    constructor(caller) {
+        this.#caller = caller;
+    }
+
+    // Returns undefined if there can be none.
+    listener(part) {
+        if (this.#isOff)
+            return undefined;
+        const all = this.#listeners;
+        const connection = !all.has(part) && all.size < LISTENERS_MAX &&
+            this.#caller.connection.another();
+        if (connection)
+            all.set(part, new Listener(connection, this.#caller.base(part), (err) => {
+                all.delete(part);
+                this.#isOff ||= /^NOPERM/.test(err?.message);
+            }));
+        return all.get(part);
+    }
+
+    // Returns true if Redis will wake the listener.
+    async call(listener, part, ids) {
+        try {
+            const reply = await this.#caller.once(
+                'watch', part, [listener.name, 'end', ...ids]);
+            return reply[1] === 'OK';
+        } catch (err) {
+            if (!(err instanceof StintError))
+                throw err;
+            this.#isOff ||= err.code === 'NOAUTH';
+            return false;
+        }
+    }
+
+    // Watches the last of the open tasks, which mostly end last. Many tasks
+    // share a look, as it costs more. Returns the next pauseMs.
+    async sleep(open, partOf, until, pauseMs) {
+        const pause = (ms) => ms >= 1 && sleep(
+            Math.max(0, Math.min(ms, PAUSE_MS, until - performance.now())));
+        await pause(open.length / 8);
+        const part = partOf(open.at(-1));
+        const ids = open.slice(-IDS_MAX).filter((id) => partOf(id) === part);
+        const listener = this.listener(part);
+        const call = () => this.call(listener, part, ids);
+        const woken = await listener?.sleep(ids, until - performance.now(), call);
+        if (woken?.wakesOthers)
+            await call();
+        if (woken)
+            return 0;
+        await pause(pauseMs);
+        return Math.max(5, pauseMs * 1.5);
+    }
+
+    // From now on waiters pause and look.
+    close() {
+        this.#isOff = true;
+        this.#listeners.forEach((listener) => listener.close());
+    }
+}
