@@ -15,6 +15,7 @@
 -- was given back), how many it has lost, these
 -- (id and ticket of each), then the ids it is to stop
 local BLANK, R, A = 32, 82, 65 -- of " ", "RUNNING" and "ASSIGNED"
+local HELD_MAX = 5000 -- tasks a worker may hold
 local base, worker = KEYS[1], ARGV[3]
 local now, now_us = enter(ARGV)
 local reply = {num(now_us), 'OK', '0', '0', '0', '0'}

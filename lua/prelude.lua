@@ -57,7 +57,6 @@ local CAST_MAX = 1000       -- workers a broadcast reaches
 local CAST_PARTS = 150      -- parts that are made at once
 local CAST_BYTES = 524288   -- of these, for what was queued
 local CAST_STEP = 50        -- parts that a worker takes at once
-local HELD_MAX = 5000       -- tasks a worker may hold
 local STEP = 250            -- side work a script does in passing
 local PAYLOAD_MAX = 1048576 -- bytes of a task
 local LARGE = 2048          -- bytes: a batch of smaller ones is never too much
@@ -90,7 +89,10 @@ local RULES_ASKED = {seal = 1, repeats = 1, period = 1, drift = 1, retry = 1, de
 -- leave one and come back to it; records go last, so that whoever makes the call
 -- again after an error in its middle finds that nothing has happened yet.
 local PASS = {HDEL = 1, ZREM = 2, SREM = 2, UNLINK = 0}
-local RECORDS = 4
+local RECORDS, PASSES = 4, 5
+-- What a key has to be for a command of the writer's.
+local TYPE_FOR = {ZADD = 'zset', ZREM = 'zset', SADD = 'set', SREM = 'set',
+                  HSET = 'hash', HDEL = 'hash'}
 local ENDED = {COMPLETED = 1, FAILED = 1, TIMEOUT = 1, STOPPED = 1,
                EXPIRED = 1}
 
@@ -351,11 +353,6 @@ local events_kept, add_event, told, tell, tell_as, write_events -- of
 
 local demand, next_turn, demand_all, flush
 do -- Lua has room for 200 names: others end with this block
-
-local PASSES = 5
--- What a key has to be for a command of the writer's.
-local TYPE_FOR = {ZADD = 'zset', ZREM = 'zset', SADD = 'set', SREM = 'set',
-                  HSET = 'hash', HDEL = 'hash'}
 
 local function is_level(base, key)
     return find(key, ':queued:', #base + 1, true) == #base + 1
