@@ -252,8 +252,9 @@ static int async_send(struct store_async *s, int argc, const char *const *argv,
         return -1;
     s->queued += sdslen(s->c->obuf) - before;
     pending_push(&s->calls, &call);
-    if (event_add(s->writable, NULL)) /* written without waiting, then */
-        event_active(s->writable, EV_WRITE, 0);
+    /* Written in this turn of the loop, with the commands that follow: to ask
+     * first whether there is room would take three more system calls. */
+    event_active(s->writable, EV_WRITE, 0);
     return 0;
 }
 

@@ -159,16 +159,15 @@ static const struct stint_run_ops run_ops = {run_is_cancelled, run_progress,
 
 /* ---- The threads --------------------------------------------------------- */
 
-/* With the lock held. */
-static void back_add(struct thread_pool *p, struct slot *r)
+/* With the lock held. Returns whether the loop is to be woken. */
+static int back_add(struct thread_pool *p, struct slot *r)
 {
     int was_empty = p->back == NULL;
 
     r->next = NULL;
     *p->back_end = r;
     p->back_end = &r->next;
-    if (was_empty)
-        pool_wake(p);
+    return was_empty;
 }
 
 /* Should a thread be woken? Only one at a time: it wakes the next if there is
@@ -213,7 +212,11 @@ static void *thread_main(void *arg)
         r->status = stint_run_call(&r->pub, f);
         atomic_store(&r->returned, 1);
         pthread_mutex_lock(&p->lock);
-        back_add(p, r);
+        if (back_add(p, r)) { /* the loop would wake up to wait for the lock */
+            pthread_mutex_unlock(&p->lock);
+            pool_wake(p);
+            pthread_mutex_lock(&p->lock);
+        }
     }
     pthread_mutex_unlock(&p->lock);
     return NULL;
@@ -283,7 +286,8 @@ static void waiting_end_early(struct thread_pool *p, struct slot *r)
         if (!*at)
             p->waiting_end = at;
         atomic_store(&r->returned, 1); /* it never runs: do not give it up */
-        back_add(p, r);
+        if (back_add(p, r))
+            pool_wake(p);
         break;
     }
     pthread_mutex_unlock(&p->lock);
