@@ -33,13 +33,15 @@ end
 
 -- Is the child still to be told that the parent has ended, or will be?
 local function knows_child(f, parent, child, r)
-    local keys = {':children:' .. parent}
-    for _, entry in ipairs(former_endings(f, parent)) do
-        keys[#keys + 1] = ':ending:' .. entry
-    end
-    for _, key in ipairs(keys) do
+    local function is_in(key)
         local score = untold_score(f, f.base .. key, child)
-        if score == 0 or score == tonumber(untold(r.born)) then
+        return score == 0 or r.born and score == -r.born
+    end
+    if is_in(':children:' .. parent) then
+        return true
+    end
+    for _, entry in ipairs(former_endings(f, parent)) do
+        if is_in(':ending:' .. entry) then
             return true
         end
     end

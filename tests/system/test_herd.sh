@@ -19,13 +19,12 @@ for n in 1 2 3; do
     sleep 0.5
     calls_end
     equal "queue_task" 1 "$(calls queue_task)"
-    equal "assign" 1 "$(calls assign)"
+    equal "handed over, without assign" 0 "$(calls assign)"
     equal "report" 1 "$(calls report)"
     equal "the worker that was woken waits again" 1 "$(calls BZPOPMIN)"
     equal "heartbeat" 0 "$(calls heartbeat)"
     equal "the client names the group" 1 "$(calls fleet_heartbeat)"
     equal "the client asks which library there is" 1 "$(calls fleet_list)"
-    # Four slots were free: one asked for what there was, one task.
     equal "one worker had to do with it" 1 "$(callers)"
 done
 

@@ -81,7 +81,7 @@ test('its version is that of the library', () => {
 test('the declarations name what there is', () => {
     const declared = [...types.matchAll(
         /^export (?:class|function) (\w+)/gm)].map((m) => m[1]);
-    assert.deepEqual(declared.sort(), Object.keys(stint).sort());
+    assert.deepEqual([...new Set(declared)].sort(), Object.keys(stint).sort());
     const body = (name) => new RegExp(
         `^export (?:class|interface) ${name}\\b.*?\\{\n(.*?)^\\}`, 'ms')
         .exec(types)[1];
