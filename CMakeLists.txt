@@ -130,6 +130,7 @@ add_library(stintcore OBJECT
   core/redis/embedded.c
   core/err.c
   core/redis/info.c
+  core/text/json_flat.c
   core/text/json_text.c
   core/text/log.c
   core/redis/memory_link.c

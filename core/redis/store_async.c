@@ -463,12 +463,8 @@ static void async_connected(struct store_async *s)
 
 static void async_write(struct store_async *s)
 {
-    struct net_sigpipe hold;
     int done = 0;
-
-    net_sigpipe_hold(&hold);
-    int rc = redisBufferWrite(s->c, &done);
-    net_sigpipe_release(&hold);
+    int rc = net_write(s->c, s->tls != NULL, &done);
     unsigned gen = s->gen;
     if (rc != REDIS_OK && s->state == ASYNC_HELLO && net_is_cut(s->c)) {
         s->c->err = 0; /* why it was closed may be there to read */

@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <hiredis/hiredis.h>
+#include <hiredis/sds.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
@@ -157,6 +158,31 @@ void net_sigpipe_release(const struct net_sigpipe *p)
             ;
     pthread_sigmask(SIG_SETMASK, &p->old, NULL);
     errno = saved;
+}
+
+#define SEND_BYTES_MAX 16384 /* hiredis is to free a larger buffer */
+
+int net_write(redisContext *c, int is_tls, int *done)
+{
+    /* One system call instead of five. Whatever is left, an error too, is for
+     * hiredis. */
+    if (!is_tls && c->err == 0 && c->obuf != NULL &&
+        sdslen(c->obuf) <= SEND_BYTES_MAX) {
+        ssize_t n =
+            send(c->fd, c->obuf, sdslen(c->obuf), MSG_NOSIGNAL | MSG_DONTWAIT);
+        if (n > 0) {
+            size_t left = sdslen(c->obuf) - (size_t)n;
+            memmove(c->obuf, c->obuf + n, left + 1);
+            sdssetlen(c->obuf, left);
+            *done = left == 0;
+            return REDIS_OK;
+        }
+    }
+    struct net_sigpipe hold;
+    net_sigpipe_hold(&hold);
+    int rc = redisBufferWrite(c, done);
+    net_sigpipe_release(&hold);
+    return rc;
 }
 
 static void hello_auth(const struct conf *conf, struct hello_words *w)

@@ -57,6 +57,9 @@ struct net_sigpipe {
 };
 void net_sigpipe_hold(struct net_sigpipe *p);
 void net_sigpipe_release(const struct net_sigpipe *p);
+/* As redisBufferWrite, without SIGPIPE. */
+struct redisContext;
+int net_write(struct redisContext *c, int is_tls, int *done);
 
 /* The commands of the handshake. */
 enum hello { HELLO_AUTH, HELLO_SELECT, HELLO_NAME, HELLO_PING, HELLO_N };

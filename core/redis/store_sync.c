@@ -386,16 +386,13 @@ static size_t sync_unwritten(const struct store_sync *s)
 static void sync_flush(struct store_sync *s)
 {
     size_t before = sync_unwritten(s);
-    struct net_sigpipe hold;
     int done = before == 0, rc = REDIS_OK;
 
     if (done)
         return;
-    net_sigpipe_hold(&hold);
     while (!done && rc == REDIS_OK)
-        rc = redisBufferWrite(s->c, &done);
+        rc = net_write(s->c, s->tls != NULL, &done);
     int saved = errno;
-    net_sigpipe_release(&hold);
     if (rc == REDIS_OK) {
         s->n_sent = s->calls.n;
         return;

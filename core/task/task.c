@@ -17,6 +17,7 @@
 #include "sized.h"
 #include "task_fields.h"
 #include "text/buf.h"
+#include "text/json_flat.h"
 #include "text/json_text.h"
 #include "time/cron.h"
 #include "unique_key.h"
@@ -232,17 +233,23 @@ static int task_write_text(struct stint_task *t, const struct task_fields *f,
 {
     json_t *rest = task_arguments(f);
     rest = task_rest(f, keys->n > 0 ? task_seal(t, keys, rest) : rest);
-    char *json = rest != NULL ? json_write(rest, JSON_COMPACT) : NULL;
-    size_t name_len = strlen(f->function);
-    size_t json_len = json != NULL ? strlen(json) : 0;
+    int has_rest = json_object_size(rest) > 0;
+    char *json = has_rest ? json_write(rest, JSON_COMPACT) : NULL;
+    int has_failed = rest == NULL || (has_rest && json == NULL);
     json_decref(rest);
-    t->text = json != NULL ? malloc(name_len + json_len + 2) : NULL;
-    if (t->text != NULL) {
-        memcpy(t->text, f->function, name_len);
-        t->text[name_len] = ' ';
-        memcpy(t->text + name_len + 1, json, json_len + 1);
-        t->text_len = name_len + 1 + json_len;
-    }
+    if (has_failed)
+        return -1;
+    const char *flat = f->flat_args;
+    const char *parts[] = {f->function, flat != NULL ? " {\"args\":" : " {",
+                           flat != NULL ? flat : "",
+                           flat != NULL && has_rest ? "," : "",
+                           has_rest ? json + 1 : "}"};
+    const size_t n = sizeof(parts) / sizeof(*parts);
+    for (size_t i = 0; i < n; i++)
+        t->text_len += strlen(parts[i]);
+    char *at = t->text = malloc(t->text_len + 1);
+    for (size_t i = 0; i < n && at != NULL; i++)
+        at = stpcpy(at, parts[i]);
     free(json);
     return t->text != NULL ? 0 : -1;
 }
@@ -312,11 +319,13 @@ static void errors_sum_up(const struct stint_errors *errors,
 }
 
 static struct stint_task *task_from_object(json_t *object,
+                                           const char *flat_args,
                                            struct stint_errors *errors,
                                            struct stint_err *err)
 {
     struct task_fields f;
     int rc = task_fields_read(&f, object, errors);
+    f.flat_args = flat_args;
     if (rc == 0 && errors->n > 0) {
         errors_sum_up(errors, err);
         return NULL;
@@ -372,9 +381,21 @@ stint_task *stint_task_from_json(const char *json, size_t len,
         errors_sum_up(errors, err);
         return NULL;
     }
-    struct stint_task *t = task_from_object(object, errors, err);
+    struct stint_task *t = task_from_object(object, NULL, errors, err);
     json_decref(object);
     return t;
+}
+
+/* Takes the arguments out of the options if they can be copied unread. A unique
+ * key and encryption need them as a tree. */
+static const char *flat_args_take(struct stint_task_options *o)
+{
+    const char *args = o->args;
+    if (args == NULL || o->unique != NULL || o->unique_for_s > 0 ||
+        keyring_path() != NULL || !json_is_flat(args))
+        return NULL;
+    o->args = NULL;
+    return args;
 }
 
 stint_task *stint_task_new(const struct stint_task_options *o,
@@ -391,12 +412,13 @@ stint_task *stint_task_new(const struct stint_task_options *o,
     }
     if (sized_read(&full, o, "stint_task_options", err))
         return NULL;
+    const char *flat_args = flat_args_take(&full);
     json_t *object = task_fields_from_options(&full, errors);
     if (object == NULL) {
         err_set(err, STINT_NOMEM, "out of memory");
         return NULL;
     }
-    struct stint_task *t = task_from_object(object, errors, err);
+    struct stint_task *t = task_from_object(object, flat_args, errors, err);
     json_decref(object);
     return t;
 }

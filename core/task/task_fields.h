@@ -18,6 +18,7 @@ struct task_time {
 
 /* Strings and JSON borrow from the object read; NULL: not given. */
 struct task_fields {
+    const char *flat_args; /* instead of args, see text/json_flat.h; or NULL */
     const char *function, *id, *task_name, *group_name;
     const char *cronline, *timezone, *missed, *on_dependency, *traceparent;
     const char *on_failure, *on_duplicate;

@@ -8,6 +8,8 @@
 
 #include "err.h"
 #include "task/task.h"
+#include "text/json_flat.h"
+#include "text/json_text.h"
 
 static void task_look(struct stint_task *t)
 {
@@ -34,11 +36,24 @@ static void task_look(struct stint_task *t)
                                  &next, &err);
 }
 
+/* What is copied unread is what reading and writing would give. */
+static void flat_look(const char *text)
+{
+    json_t *tree = json_loads(text, 0, NULL);
+    must(tree != NULL);
+    char *again = json_write(tree, JSON_COMPACT);
+    must(strcmp(again, text) == 0);
+    free(again);
+    json_decref(tree);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct stint_errors errors = {0};
     struct stint_err err = {0};
     char *text = text_of(data, size);
+    if (json_is_flat(text))
+        flat_look(text);
     struct stint_task *t = stint_task_from_json(text, size, &errors, &err);
     if (t != NULL) {
         task_look(t);

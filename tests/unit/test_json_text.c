@@ -5,6 +5,7 @@
 #include <math.h>
 
 #include "../test.h"
+#include "text/json_flat.h"
 #include "text/json_text.h"
 
 static const struct {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Runs C functions on threads. Two lists carry runs, both under `lock`:
- * `waiting` to the threads, with a condition, and `back` to the loop, with an
+ * `waiting` to the threads, each with a semaphore, and `back` to the loop, with an
  * eventfd that is written only if the list was empty, so a batch costs one
  * wake-up.
  *
@@ -13,6 +13,7 @@
 #include <errno.h>
 #include <event2/event.h>
 #include <pthread.h>
+#include <semaphore.h>
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -60,6 +61,12 @@ struct slot {
     int64_t n_saved;     /* the same: states that Redis has */
 };
 
+/* An idle thread; on its own stack. */
+struct sleeper {
+    sem_t bell;
+    struct sleeper *next;
+};
+
 struct thread_pool {
     struct executor executor; /* first */
     struct executor_options o;
@@ -76,10 +83,10 @@ struct thread_pool {
     pthread_cond_t saved; /* with notes_lock: n_saved or cancelled is new */
 
     pthread_mutex_t lock; /* for all below */
-    pthread_cond_t more;
     struct slot *waiting, **waiting_end;
     struct slot *back, **back_end;
-    int n_idle;
+    struct sleeper
+        *idle;  /* the last to fall asleep first: its caches are warm */
     int waking; /* a thread was woken, and has not come yet */
     int closing;
 };
@@ -170,35 +177,59 @@ static int back_add(struct thread_pool *p, struct slot *r)
     return was_empty;
 }
 
-/* Should a thread be woken? Only one at a time: it wakes the next if there is
+/* The thread to wake, or NULL. Only one at a time: it wakes the next if there is
  * more than it takes. So a batch of short runs costs few wake-ups, and long
  * runs still get all threads. */
-static int pool_wants_thread(struct thread_pool *p)
+static struct sleeper *pool_wants_thread(struct thread_pool *p)
 {
-    if (!p->waiting || p->n_idle == 0 || p->waking)
-        return 0;
+    struct sleeper *s = p->idle;
+
+    if (!p->waiting || !s || p->waking)
+        return NULL;
     p->waking = 1;
-    return 1;
+    p->idle = s->next;
+    return s;
+}
+
+/* With the lock held. */
+static void thread_sleep(struct thread_pool *p, struct sleeper *self)
+{
+    self->next = p->idle;
+    p->idle = self;
+    pthread_mutex_unlock(&p->lock);
+    while (sem_wait(&self->bell) < 0)
+        check(errno == EINTR);
+    pthread_mutex_lock(&p->lock);
+    p->waking = 0;
+}
+
+/* Threads end when they have nothing to do. */
+static void threads_dismiss(struct thread_pool *p)
+{
+    pthread_mutex_lock(&p->lock);
+    p->closing = 1;
+    for (; p->idle; p->idle = p->idle->next)
+        sem_post(&p->idle->bell);
+    pthread_mutex_unlock(&p->lock);
 }
 
 static void *thread_main(void *arg)
 {
     struct thread_pool *p = arg;
+    struct sleeper self;
 
+    sem_init(&self.bell, 0, 0);
     conf_inherit(p->o.conf);
     pthread_mutex_lock(&p->lock);
     for (;;) {
         struct slot *r = p->waiting;
         const struct function *f;
-        int wake;
+        struct sleeper *wake;
 
         if (!r && p->closing)
             break;
         if (!r) {
-            p->n_idle++;
-            pthread_cond_wait(&p->more, &p->lock);
-            p->n_idle--;
-            p->waking = 0;
+            thread_sleep(p, &self);
             continue;
         }
         p->waiting = r->next;
@@ -207,7 +238,7 @@ static void *thread_main(void *arg)
         wake = pool_wants_thread(p);
         pthread_mutex_unlock(&p->lock);
         if (wake)
-            pthread_cond_signal(&p->more);
+            sem_post(&wake->bell);
         f = r->run->how;
         r->status = stint_run_call(&r->pub, f);
         atomic_store(&r->returned, 1);
@@ -219,6 +250,7 @@ static void *thread_main(void *arg)
         }
     }
     pthread_mutex_unlock(&p->lock);
+    sem_destroy(&self.bell);
     return NULL;
 }
 
@@ -245,7 +277,7 @@ static void pool_start(struct executor *e, struct run *run)
 {
     struct thread_pool *p = (struct thread_pool *)e;
     struct slot *r = p->free;
-    int wake;
+    struct sleeper *wake;
 
     if (r)
         p->free = r->next;
@@ -272,7 +304,7 @@ static void pool_start(struct executor *e, struct run *run)
     wake = pool_wants_thread(p);
     pthread_mutex_unlock(&p->lock);
     if (wake)
-        pthread_cond_signal(&p->more);
+        sem_post(&wake->bell);
 }
 
 /* If no thread has taken the run yet, gives it back. */
@@ -531,7 +563,6 @@ static void pool_free(struct thread_pool *p)
         event_free(p->event);
     if (p->fd >= 0)
         close(p->fd);
-    pthread_cond_destroy(&p->more);
     pthread_cond_destroy(&p->saved);
     pthread_mutex_destroy(&p->lock);
     pthread_mutex_destroy(&p->notes_lock);
@@ -541,10 +572,7 @@ static void pool_free(struct thread_pool *p)
 
 static void threads_join(struct thread_pool *p)
 {
-    pthread_mutex_lock(&p->lock);
-    p->closing = 1;
-    pthread_cond_broadcast(&p->more);
-    pthread_mutex_unlock(&p->lock);
+    threads_dismiss(p);
     for (int i = 0; i < p->n_threads; i++)
         pthread_join(p->threads[i], NULL);
 }
@@ -567,10 +595,7 @@ void thread_executor_abandon(struct executor *e)
 
     event_free(p->event);
     p->event = NULL;
-    pthread_mutex_lock(&p->lock);
-    p->closing = 1; /* idle threads end */
-    pthread_cond_broadcast(&p->more);
-    pthread_mutex_unlock(&p->lock);
+    threads_dismiss(p);
 }
 
 /* Threads block all signals, which are for the loop. */
@@ -627,7 +652,6 @@ struct executor *thread_executor_new(const struct executor_options *o,
     p->back_end = &p->back;
     pthread_mutex_init(&p->lock, NULL);
     pthread_mutex_init(&p->notes_lock, NULL);
-    pthread_cond_init(&p->more, NULL);
     pthread_cond_init(&p->saved, NULL);
     p->fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     if (p->fd < 0)
