@@ -242,6 +242,7 @@ struct worker_wait {
     int is_waiting;        /* BZPOPMIN is under way */
     int no_suspects;       /* it does not wait for suspects */
     int64_t again_mono_ms; /* after an error: not before */
+    int64_t rest_mono_ms;  /* after a hand-over: not before, unless we offer */
 };
 
 struct wakeups {

@@ -60,6 +60,9 @@ void call_save_state(struct worker *w, struct held *h);
 
 /* ---- offer.c ------------------------------------------------------------- */
 
+/* An offer costs no call if it goes with a report: wait so long for one. */
+#define OFFER_PAUSE_MS 10
+
 void call_offer(struct worker *w, struct worker_group *g);
 void call_close_offer(struct worker *w, struct worker_group *g);
 /* Opens an offer. Returns its number as the scripts take it. */

@@ -153,6 +153,8 @@ static void wait_hear_signal(struct worker_wait *wait, const char *key,
             continue;
         if (!offer_hear(&w->groups.at[i], text, len))
             w->groups.at[i].is_nudged = 1;
+        else /* to block again at once would compete with the run for the CPU */
+            wait->rest_mono_ms = w->clock.mono_ms() + OFFER_PAUSE_MS;
         return;
     }
     script_signal_key(wait->caller, own, sizeof(own), NULL, w->name);
@@ -313,10 +315,13 @@ static int64_t waits_tick(struct worker *w, int64_t now_ms, int for_work)
         if (wait->for_work != for_work || wait->is_waiting ||
             !wait->is_connected || !wait_has_keys(wait))
             continue;
-        if (now_ms >= wait->again_mono_ms)
+        int64_t due_ms = wait->again_mono_ms;
+        if (due_ms < wait->rest_mono_ms && worker_offered_slots(w) == 0)
+            due_ms = wait->rest_mono_ms;
+        if (now_ms >= due_ms)
             wait_send(wait);
-        else if (wait->again_mono_ms < next)
-            next = wait->again_mono_ms;
+        else if (due_ms < next)
+            next = due_ms;
     }
     return next;
 }

@@ -3,8 +3,6 @@
  * calls/offer.c. Tasks that wait come before tasks that may come. */
 #include "decide/decide.h"
 
-/* An offer costs no call if it goes with a report: wait so long for one. */
-#define OFFER_PAUSE_MS 10
 /* close_offer looks for its task among those that we hold. */
 #define OFFER_HELD_MAX 200
 /* queue_task reads the names of our functions. */

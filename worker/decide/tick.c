@@ -256,7 +256,6 @@ static int64_t tick_connected(struct worker *w, int64_t now_ms)
     int64_t next = groups_look(w, now_ms);
     offers_tick_close(w, now_ms); /* before a heartbeat lists what we hold */
     next = sooner(next, tick_heartbeats(w, now_ms));
-    next = sooner(next, wakeups_tick_signals(w, now_ms));
     tick_reports(w);
     next = sooner(next, tick_saves(w, now_ms));
     next = sooner(next, tick_parents(w, now_ms));
@@ -271,6 +270,7 @@ static int64_t tick_connected(struct worker *w, int64_t now_ms)
         next = sooner(next, drain_tick(w, now_ms));
         next = sooner(next, empty_tick(w, now_ms));
     }
+    next = sooner(next, wakeups_tick_signals(w, now_ms));
     if (w->fleet.is_leader)
         next = sooner(next, reaper_tick(&w->reaper, now_ms));
     return next;
