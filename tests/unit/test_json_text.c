@@ -128,6 +128,17 @@ TEST(a_fault_says_what_stint_does_not_take)
     }
 }
 
+TEST(test_only_what_is_written_so_is_flat)
+{
+    static const char *const others[] = {
+        "",     "[",         "[]",       "[1,]",       "[01]",
+        "[-0]", "[-]",       "[1.5]",    "[1, 2]",     "[1]x",
+        "[\"a", "[\"\\/\"]", "[\"\n\"]", "[\"\xff\"]", "[9223372036854775808]"};
+    assert_true(json_is_flat("[0,-12,\"a b/c\",\"\"]"));
+    for (size_t i = 0; i < sizeof(others) / sizeof(*others); i++)
+        assert_false(json_is_flat(others[i]));
+}
+
 int main(void)
 {
     setlocale(LC_ALL, ""); /* whose decimal point may be another */
