@@ -588,6 +588,7 @@ endif()
 # The system's Python, for which there is a package of redis-py.
 find_program(PYTHON_PROGRAM python3 PATHS /usr/bin NO_DEFAULT_PATH)
 set(python_tests
+  test_calling
   test_child
   test_client
   test_package

@@ -1,12 +1,17 @@
 # SPDX-License-Identifier: MIT
 """Stint, a distributed task queue on Redis: tasks in Python, and a client."""
+from ._calling import TaskFunction, task
 from ._child import run
 from ._client import Client
-from ._errors import (Error, NotFound, Refused, StateError, Unreachable,
-                      WaitTimeout)
-from ._run import Again, Cancelled, NoRetry, Retry, Run, current_run, task
+from ._default import default_client, set_default_client
+from ._errors import (Error, NotFound, Refused, StateError, TaskFailed,
+                      Unreachable, WaitTimeout)
+from ._job import Job
+from ._options import Options
+from ._run import Again, Cancelled, NoRetry, Retry, Run, current_run
 
 __version__ = "0.1.0"
-__all__ = ["Again", "Cancelled", "Client", "Error", "NoRetry", "NotFound",
-           "Refused", "Retry", "Run", "StateError", "Unreachable",
-           "WaitTimeout", "current_run", "run", "task"]
+__all__ = ["Again", "Cancelled", "Client", "Error", "Job", "NoRetry",
+           "NotFound", "Options", "Refused", "Retry", "Run", "StateError",
+           "TaskFailed", "TaskFunction", "Unreachable", "WaitTimeout",
+           "current_run", "default_client", "run", "set_default_client", "task"]

@@ -2,6 +2,7 @@
 """Errors of the client."""
 from __future__ import annotations
 
+from typing import Any
 
 
 class Error(Exception):
@@ -52,6 +53,27 @@ class WaitTimeout(Error, TimeoutError):
     def __init__(self, text: str, left: list[str] | None = None) -> None:
         super().__init__(text, "TIMEOUT")
         self.left = left or []
+
+
+class TaskFailed(Error):
+    """A task ended in another `status` than COMPLETED. `error` says why,
+    `traceback` is that of its last run or None, and `task` is its
+    task_status."""
+
+    def __init__(self, task: dict[str, Any]) -> None:
+        self.task = task
+        self.id: str = task["id"]
+        self.status: str = task["status"]
+        self.error: str = task["error"] or task["reason"]
+        _, head, rest = (task["output"] or "").partition(
+            "Traceback (most recent call last):")
+        self.traceback: str | None = head + rest or None
+        super().__init__(("task %s (%s) ended %s: %s\n\n%s" % (
+            self.id, task["function"], self.status, self.error,
+            head + rest)).rstrip())
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return TaskFailed, (self.task,)
 
 
 def error(code: str, text: str) -> Error:

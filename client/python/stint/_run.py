@@ -7,6 +7,7 @@ import math
 import queue
 import threading
 import time
+from contextvars import ContextVar
 from typing import Any, Callable, TypeVar, overload
 
 from ._step_value import state_copy
@@ -119,6 +120,7 @@ class Run:
         self.id: str = self.task["id"]
         self.function: str = self.task["function"]
         self.group_name: str = self.task.get("group_name", "main")
+        self.group = self.group_name
         #: Grows with every run of the task. A store that keeps the highest
         #: fence can refuse a run that was given up.
         self.fence: int = self.task.get("fence", 0)
@@ -192,14 +194,17 @@ class Run:
 
 
 _current: Run | None = None
+# The run of a plain call. A worker's run comes first.
+plain: ContextVar[Run | None] = ContextVar("stint.plain", default=None)
 
 
 def current_run() -> Run:
     """Returns the run of this process, in any thread. Raises RuntimeError if no
     task is running."""
-    if _current is None:
+    run = _current or plain.get()
+    if run is None:
         raise RuntimeError("no task is running here")
-    return _current
+    return run
 
 
 def set_current(run: Run | None) -> None:

@@ -221,19 +221,43 @@ def _compare(f: Options, given: Mapping[str, Any],
         errors["id"] = "must be up to 120 characters with broadcast"
 
 
-def options_read(given: Mapping[str, Any], index: int) -> Options:
-    """Raises Refused with a text for each wrong option."""
+def _field(name: str) -> str:
+    return "group_name" if name == "group" else name
+
+
+def _each_read(given: Mapping[str, Any], errors: dict[str, str]) -> Options:
     f: Options = {}
-    errors = {} if "function" in given else {"function": "is required"}
     for name, value in given.items():
-        if name not in FIELDS:
+        field = _field(name)
+        if field not in FIELDS:
             errors[str(name)] = "unknown option"
             continue
-        kind, least, most, text, _, _ = FIELDS[name]
+        kind, least, most, text, _, _ = FIELDS[field]
         try:
-            f[name] = _READERS[kind](value, least, most)
+            f[field] = _READERS[kind](value, least, most)
         except Wrong as why:
             errors[name] = str(why) or text
+        if field != name and given.get(field, value) != value:
+            errors[name] = "differs from %s, its other name" % field
+    return f
+
+
+def defaults_read(given: Mapping[str, Any]) -> Options:
+    """Checks each option by itself, since more may join them. Returns them by
+    their names in FIELDS. Raises Refused."""
+    errors = {name: "unknown option" for name in given
+              if name in ("function", "args", "vars")
+              or _field(name) not in FIELDS}
+    _each_read({k: v for k, v in given.items() if v is not None}, errors)
+    if errors:
+        raise Refused(errors)
+    return {_field(name): value for name, value in given.items()}
+
+
+def options_read(given: Mapping[str, Any], index: int) -> Options:
+    """Raises Refused with a text for each wrong option."""
+    errors = {} if "function" in given else {"function": "is required"}
+    f = _each_read(given, errors)
     _compare(f, given, errors)
     if errors:
         raise Refused(errors, index=index)

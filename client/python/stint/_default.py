@@ -1,0 +1,35 @@
+# SPDX-License-Identifier: MIT
+"""The client with which `delay` queues tasks."""
+from __future__ import annotations
+
+import os
+from functools import cache
+
+from ._client import Client
+
+_chosen: Client | None = None
+
+
+@cache
+def _own() -> Client:
+    return Client()
+
+
+os.register_at_fork(after_in_child=_own.cache_clear)
+
+
+def default_client() -> Client:
+    """Returns the client that was set. Otherwise each process makes one for
+    $STINT_URL when it first needs it."""
+    return _own() if _chosen is None else _chosen
+
+
+def set_default_client(client: Client | None) -> Client | None:
+    """Sets the client of `delay` and `adelay`, and returns the one that was set
+    before. None stands for that of $STINT_URL."""
+    global _chosen
+    if client is not None and not isinstance(client, Client):
+        raise TypeError("pass a stint.Client or None, not %s.%s" % (
+            type(client).__module__, type(client).__name__))
+    before, _chosen = _chosen, client
+    return before

@@ -1,0 +1,57 @@
+# SPDX-License-Identifier: MIT
+"""What `delay` returns."""
+from __future__ import annotations
+
+import asyncio
+from typing import Any, Generic, TypeVar, cast
+
+from ._client import Client
+from ._default import default_client
+from ._errors import Error, TaskFailed
+from ._status import ENDED
+
+R = TypeVar("R", covariant=True)
+
+
+class Job(Generic[R]):
+    """A queued task. Job(id) finds it again, in any process."""
+
+    def __init__(self, id: str, *, group: str | None = None,
+                 client: Client | None = None) -> None:
+        self.id, self.group = id, group
+        self._client = default_client() if client is None else client
+
+    def __repr__(self) -> str:
+        return "Job(%r, group=%r)" % (self.id, self.group)
+
+    def _status(self, client: Client) -> dict[str, Any]:
+        return client.task_status(self.id, group=self.group, output=True)
+
+    def _get(self, client: Client, timeout: float | None) -> R:
+        task = self._status(client)
+        while task["status"] not in ENDED:  # again, if somebody requeued it
+            client.wait(self.id, timeout, group=task["group_name"])
+            task = self._status(client)
+        if task["status"] != "COMPLETED":
+            raise TaskFailed(task)
+        if "locked" in task and task["result"] is None:
+            raise Error("task %s: %s" % (self.id, task["locked"]), "NOAUTH")
+        return cast(R, task["result"])
+
+    def status(self) -> dict[str, Any]:
+        """Returns what `stint task-status --json --output` prints."""
+        return self._status(self._client)
+
+    def get(self, timeout: float | None = None) -> R:
+        """Waits until the task has ended, and returns its result. Raises
+        TaskFailed unless it is COMPLETED, and NotFound if it is gone. After
+        `timeout` seconds it raises WaitTimeout, and the task goes on."""
+        return self._get(self._client, timeout)
+
+    async def astatus(self) -> dict[str, Any]:
+        """The same as `status`, for asyncio."""
+        return await asyncio.to_thread(self._status, self._client)
+
+    async def aget(self, timeout: float | None = None) -> R:
+        """The same as `get`, for asyncio."""
+        return await asyncio.to_thread(self._get, self._client, timeout)
