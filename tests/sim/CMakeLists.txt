@@ -3,7 +3,7 @@
 # make real connections, on the program's loop or the caller's.
 
 set(sim_objects
-  "$<FILTER:$<TARGET_OBJECTS:stintcore>,EXCLUDE,/(clock|store_(cluster_|open_)?async|sentinel_async|store_fiber|async|async_calls|async_wait)\.c>"
+  "$<FILTER:$<TARGET_OBJECTS:stintcore>,EXCLUDE,/(clock|store_(cluster_|open_)?async|sentinel_async|store_fiber|async|async_calls|async_listen|async_wait)\.c>"
   "$<FILTER:$<TARGET_OBJECTS:stintworker>,EXCLUDE,/(announce|config_build|connections|executors|stint_worker|loop|reload|supervisor|testing)\.c>"
   "$<FILTER:$<TARGET_OBJECTS:stintbroker>,EXCLUDE,/duties\.c>")
 
