@@ -75,6 +75,7 @@ struct thread_pool {
     struct slot *all, *free;
     int64_t next_ms;
     struct conf conf; /* a copy of o.conf, as a thread may outlive that */
+    int n_started;    /* runs, since `event` last came */
     int n_threads;
     pthread_t *threads;
     pthread_mutex_t notes_lock; /* for the notes of all runs, which are rare */
@@ -273,11 +274,19 @@ static void run_show(struct slot *r, const struct run *run)
         collection_show(run->collection, pub);
 }
 
+static void thread_wake(struct thread_pool *p)
+{
+    pthread_mutex_lock(&p->lock);
+    struct sleeper *wake = pool_wants_thread(p);
+    pthread_mutex_unlock(&p->lock);
+    if (wake)
+        sem_post(&wake->bell);
+}
+
 static void pool_start(struct executor *e, struct run *run)
 {
     struct thread_pool *p = (struct thread_pool *)e;
     struct slot *r = p->free;
-    struct sleeper *wake;
 
     if (r)
         p->free = r->next;
@@ -301,10 +310,14 @@ static void pool_start(struct executor *e, struct run *run)
     pthread_mutex_lock(&p->lock);
     *p->waiting_end = r;
     p->waiting_end = &r->next;
-    wake = pool_wants_thread(p);
     pthread_mutex_unlock(&p->lock);
-    if (wake)
-        sem_post(&wake->bell);
+    /* The first run of a batch wakes a thread at once, the others together when
+     * the loop goes on: a thread would take the CPU for each by itself. */
+    if (p->n_started == 0)
+        thread_wake(p);
+    else if (p->n_started == 1)
+        event_active(p->event, EV_READ, 0);
+    p->n_started++;
 }
 
 /* If no thread has taken the run yet, gives it back. */
@@ -529,6 +542,9 @@ static void back_deliver(struct thread_pool *p)
     struct slot *r, *next;
     uint64_t count;
 
+    if (p->n_started > 1)
+        thread_wake(p);
+    p->n_started = 0;
     if (read(p->fd, &count, sizeof(count)) < 0)
         check(errno == EAGAIN || errno == EINTR);
     progress_deliver(p);
