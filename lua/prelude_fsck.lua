@@ -40,7 +40,7 @@ local KEYS_FLEET = {
     {':format', 'string'}, {':readers', 'hash'},
     {':quarantine', 'hash'}}
 local ASKING = 4000 -- bytes: reading them takes as long as a look at one task
-local MENDED_MAX = 10 -- faults that a step mends
+local MENDED_MAX = 15 -- faults that a step mends
 local STATES = {QUEUED = 1, ASSIGNED = 1, RUNNING = 1, COMPLETED = 1,
                 FAILED = 1, TIMEOUT = 1, STOPPED = 1, EXPIRED = 1}
 

@@ -331,7 +331,7 @@ local function check_ids(f, at, name, key, found, after, seen)
         if not seen[id] and (after == '' or id > after) then
             seen[id] = true
             ids[#ids + 1], values[id] = id, found[i + 1]
-            f.effort = f.effort + (at <= 3 and #found[i + 1] or ASKING / 4)
+            f.effort = f.effort + (at <= 3 and #found[i + 1] or 0) + ASKING / 4
         end
     end
     if f.w then
