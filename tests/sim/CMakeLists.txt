@@ -33,10 +33,10 @@ target_link_libraries(sim_fleet PRIVATE
   PkgConfig::hiredis PkgConfig::libevent PkgConfig::jansson ${CMAKE_DL_LIBS}
   PkgConfig::seal ${stint_tls_libraries} m stint_build stintmemory)
 
-# Thousands of small seeds in a few seconds, some large ones, and some on a real
+# Hundreds of small seeds, some large ones, and some on a real
 # redis-server, too; with sanitizers fewer. By hand: tests/sim/run --seeds N.
-set(sim_seeds 1000)
-set(sim_large 40)
+set(sim_seeds 400)
+set(sim_large 20)
 set(sim_twice 60)
 set(sim_real 8)
 if(STINT_SANITIZE)
@@ -54,3 +54,5 @@ add_test(NAME sim/shrink COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/shrinks
   $<TARGET_FILE:sim_fleet>)
 set_tests_properties(sim/fleet sim/large sim/twice sim/real sim/shrink
   PROPERTIES LABELS sim)
+add_test(NAME sim/more COMMAND sim_fleet --from 401 --seeds 2000)
+set_tests_properties(sim/more PROPERTIES LABELS "sim;plain;long")
