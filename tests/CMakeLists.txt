@@ -534,6 +534,7 @@ set(node_tests
   child
   client
   cluster
+  job
   json
   readme
   seal

@@ -2,7 +2,9 @@
 // The package for require('stint'). Not every Node.js can require an ES module,
 // so this file imports it, and calls wait for that.
 'use strict';
+const {defaultClientOf, setDefaultClient} = require('./lib/default_client.cjs');
 const errors = require('./lib/errors.cjs');
+const {callableMake, definitionRead} = require('./lib/job.cjs');
 
 const imported = import('./index.js');
 
@@ -16,6 +18,8 @@ class Client {
 
     static {
         for (const name of ['queueTask', 'queueTasks', 'taskStatus', 'wait',
+                            'queueAndWait', 'batch', 'closeBatch', 'stopBatch',
+                            'requeueBatch', 'deleteBatch',
                             'setBreaker', 'closeBreaker', 'breakers',
                             'list', 'stats', 'workers', 'stopTask',
                             'setLimit', 'deleteLimit', 'limits',
@@ -27,14 +31,19 @@ class Client {
     }
 }
 
+function defaultClient() {
+    return defaultClientOf(Client);
+}
+
 // An error in these ends the process, since nobody catches it.
-function task(name, handler) {
-    imported.then((stint) => stint.task(name, handler));
-    return handler;
+function task(name, second, third) {
+    const definition = definitionRead(name, second, third);
+    imported.then((stint) => stint.task(name, second, third));
+    return callableMake(definition, defaultClient);
 }
 
 function serve() {
     imported.then((stint) => stint.serve());
 }
 
-module.exports = {...errors, Client, serve, task};
+module.exports = {...errors, Client, defaultClient, serve, setDefaultClient, task};

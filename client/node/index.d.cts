@@ -51,10 +51,55 @@ export type Handler = (run: Run, ...args: any[]) => unknown;
 export type Collector =
     (runs: Run[]) => void | unknown[] | Promise<void | unknown[]>;
 
-/** Says which function is done by a handler. Comes before serve(). */
-export function task<H extends Handler>(name: string, handler: H): H;
+/** A task that was queued. */
+export interface Job<Result = any> {
+    readonly id: string;
+    /** undefined: it is looked up in all groups. */
+    readonly group: string | undefined;
+    status(options?: {output?: boolean; runs?: boolean}): Promise<TaskStatus>;
+    /** Waits for its end. Throws TaskFailed unless it completed. After `timeout`
+     * seconds it throws TIMEOUT, and the task goes on. */
+    result(options?: {timeout?: number; signal?: AbortSignal}): Promise<Result>;
+    /** False: it runs, and its worker is told to stop it. */
+    stop(): Promise<boolean>;
+}
+
+export interface Queueable<Args extends unknown[], Result> {
+    /** Queues a task with the default client. */
+    delay(...args: Args): Promise<Job<Result>>;
+    /** Returns a copy with these options over the defaults. */
+    options(options: TaskOptions): Queueable<Args, Result>;
+    /** The job of a task that was queued before. */
+    job(id: string): Job<Result>;
+}
+
+export interface Callable<Args extends unknown[], Returned>
+    extends Queueable<Args, Awaited<Returned>> {
+    options(options: TaskOptions): Callable<Args, Returned>;
+    /** Calls the handler here and now, with a run that reports to nobody. */
+    direct(...args: Args): Returned;
+}
+
+export type TaskFunction<H extends Handler> = H & Callable<
+    Parameters<H> extends [] ? []
+        : H extends (run: Run, ...args: infer Args) => unknown ? Args : never,
+    ReturnType<H>>;
+
+/** Says which function is done by a handler. Comes before serve(). `defaults` are
+ * the options of each delay(). */
+export function task<H extends Handler>(name: string, handler: H): TaskFunction<H>;
 export function task<C extends Collector>(name: string, handler: C,
-                                          options: {collect: true}): C;
+    options: {collect: true}): C & Queueable<any[], any>;
+export function task<C extends Collector>(name: string,
+    defaults: TaskOptions & {collect: true}, handler: C): C & Queueable<any[], any>;
+export function task<H extends Handler>(name: string, defaults: TaskOptions,
+    handler: H): TaskFunction<H>;
+
+/** The client of delay(). Unless one is set, it uses STINT_URL or else the embedded
+ * Redis, and lets the program end. */
+export function defaultClient(): Client;
+/** Returns the client before, or null, and closes neither. */
+export function setDefaultClient(client: Client | null): Client | null;
 
 /** Takes runs from the worker that started this program, until it has none. */
 export function serve(): void;
@@ -82,10 +127,11 @@ export class Cancelled extends Error {
 /** 'now', '+45s', '-2h', RFC 3339, or seconds since the epoch. */
 export type Time = string | number | Date;
 
-export interface TaskOptions {
+export interface TaskOptions extends OfGroup {
     vars?: Record<string, unknown>;
     id?: string;
     task_name?: string;
+    /** @deprecated Use `group`. */
     group_name?: string;
     start_time?: Time;
     stop_time?: Time;
@@ -148,7 +194,7 @@ export interface RunStatus {
 
 /** The options as they were given, or their defaults. */
 type KeptOptions = Required<Omit<TaskOptions, 'vars' | 'id' | 'task_name' |
-    'group_name' | 'start_time' | 'stop_time' | Unset>> &
+    'group' | 'group_name' | 'start_time' | 'stop_time' | Unset>> &
     {[Option in Unset]: Required<TaskOptions>[Option] | null};
 /** null: that of the function or 60; the period; none. */
 type Unset = 'timeout' | 'retry_delay' | 'cronline' | 'timezone' | 'traceparent';
@@ -253,6 +299,8 @@ export type RedisConnection =
     | {call(command: string, ...args: any[]): Promise<any>};
 
 export interface OfGroup {
+    group?: string;
+    /** @deprecated Use `group`. */
     group_name?: string;
 }
 
@@ -276,7 +324,7 @@ export type OnDuplicate =
 
 export class Client {
     constructor(connection?: RedisConnection | string,
-                options?: {namespace?: string; timeout?: number});
+                options?: {namespace?: string; timeout?: number; unref?: boolean});
     queueTask(fn: string, args?: unknown[],
               options?: TaskOptions,
               hooks?: {onDuplicate?: OnDuplicate}): Promise<string>;
@@ -291,7 +339,7 @@ export class Client {
         output?: boolean; runs?: boolean;
     }): Promise<TaskStatus>;
     wait(ids: string | Iterable<string>, options?: OfGroup & {
-        timeout?: number;
+        timeout?: number; signal?: AbortSignal;
     }): Promise<Ending[]>;
     list(options?: OfGroup & {
         status?: Status; function?: string; limit?: number;
@@ -339,6 +387,16 @@ export class StintError extends Error {
     constructor(code: string, text: string, options?: {cause?: unknown});
     /** INVALID, EXISTS, NOTFOUND, STATE, UNREACHABLE, UNKNOWN, TIMEOUT… */
     readonly code: string;
+}
+
+/** A job's task ended without completing. The code is FAILED. */
+export class TaskFailed extends StintError {
+    constructor(task: TaskStatus);
+    readonly id: string;
+    readonly status: Status;
+    readonly error: string;
+    /** The output of its last run, which ends with the stack. */
+    readonly traceback: string;
 }
 
 /** Tasks that were not queued because of what they say. */

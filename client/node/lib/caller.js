@@ -88,6 +88,7 @@ export class Caller {
     // Sends a command. Throws StintError.
     async command(key, argv) {
         const connection = this.#connection;
+        connection.hold();
         let timer;
         const late = new Promise((resolve, reject) => {
             timer = setTimeout(() => reject(connection.isReady
@@ -106,6 +107,7 @@ export class Caller {
             throw err;
         } finally {
             clearTimeout(timer);
+            connection.release();
         }
     }
 

@@ -2,6 +2,7 @@
 // The client: queues tasks, looks at them and changes them through Redis.
 import {randomBytes} from 'node:crypto';
 
+import {abortable} from './abort.js';
 import {Batch} from './batches.js';
 import {breakersRead} from './breaker.js';
 import {Caller, replyMs} from './caller.js';
@@ -14,14 +15,16 @@ import {fleetPages, Groups} from './groups.js';
 import {jsonRead} from './json.js';
 import {limitsList, limitWords} from './limits.js';
 import {BATCH_TASKS_MAX} from './generated.js';
+import {groupOf} from './names.cjs';
 import {deliver, parentsAreFar, parentsOrder} from './parents.js';
 import {partName} from './parts.js';
 import {keysLoad, sealReady} from './seal.js';
 import {hasEnded, isThere, partIds, partRun, stateRead, statusFull,
         statusMake} from './status.js';
 import {signalEncode} from './step_value.js';
-import {cronStart, taskMake, taskSeal} from './task.js';
+import {cronStart, taskMake, taskSeal, taskTrace} from './task.js';
 import {timeWrite} from './time.js';
+import {traceQueue} from './trace.js';
 import {Watches} from './watch.js';
 
 const LIST_STEP = 200; // tasks a call
@@ -41,7 +44,7 @@ function notFound(id) {
 // Ids are unique in a group only.
 function several(one, other, id) {
     return new StintError('INVALID', `groups ${one} and ${other} have a task ${
-        id}: say which one is meant (group_name)`);
+        id}: say which one is meant (group)`);
 }
 
 // Makes a worker's row of its record. end: of its lease.
@@ -75,7 +78,8 @@ function nowhere() {
             `"may_queue": true for ${process.env.STINT_FUNCTION ??
             'its function'} in the worker's configuration gives it`);
     return new StintError('INVALID', 'Client: a connected client of redis or ' +
-        'ioredis is wanted, or a URL, or STINT_URL');
+        'ioredis is wanted, or a URL, or STINT_URL (`stint embedded url` prints ' +
+        'that of the embedded Redis)');
 }
 
 export class Client {
@@ -87,7 +91,7 @@ export class Client {
     // given: a connected client of redis or ioredis, or a URL; by default
     // $STINT_URL, which a worker sets for its runs. namespace: the start of all
     // keys; by default that of the URL, or "stint". timeout: seconds for a call
-    // with its repetitions.
+    // with its repetitions. unref: the program may end without close().
     constructor(given = process.env.STINT_URL || undefined,
                 options = {}) {
         const {namespace: asked, timeout = 10} = options;
@@ -96,7 +100,7 @@ export class Client {
         if (asked !== undefined)
             namespaceCheck(asked);
         keysLoad(); // a wrong file is told now, not at the first task
-        this.#connection = new Connection(given);
+        this.#connection = new Connection(given, options.unref);
         const namespace = asked ?? this.#connection.namespace ?? 'stint';
         namespaceCheck(namespace);
         this.#caller = new Caller(this.#connection, namespace, timeout * 1000);
@@ -137,7 +141,15 @@ export class Client {
         return this.#send(given, keys, hooks);
     }
 
-    async #send(given, keys, hooks) {
+    #send(given, keys, hooks) {
+        return traceQueue(given, (traceparent) => {
+            if (traceparent !== undefined)
+                given.forEach((task) => taskTrace(task, traceparent));
+            return this.#store(given, keys, hooks);
+        });
+    }
+
+    async #store(given, keys, hooks) {
         if (keys !== null) {
             await sealReady();
             given.forEach((task) => taskSeal(task, keys));
@@ -240,7 +252,7 @@ export class Client {
 
     async #look(id, options) {
         await sealReady();
-        const part = await this.#locate(options.group_name, id);
+        const part = await this.#locate(groupOf(options), id);
         const reply = await this.#caller.call('task_status', part,
                                               ['runs 0', id]);
         if (!isThere(reply[2]))
@@ -265,16 +277,22 @@ export class Client {
     // Returns what `stint task-status ID --json` prints. options.output adds
     // result, output and error, options.runs all runs that are kept, newest
     // first. Throws NOTFOUND.
-    taskStatus(id, options = {}) {
-        return this.#groups.lookTwice(options.group_name,
+    async taskStatus(id, options = {}) {
+        return this.#groups.lookTwice(groupOf(options),
                                       () => this.#look(id, options));
     }
 
     // Waits until all tasks have ended and returns their statuses in the order
     // of the ids; GONE: it was deleted meanwhile. After `timeout` seconds it
-    // throws TIMEOUT.
-    async wait(ids, options = {}) {
-        const {timeout = Infinity, group_name: group} = options;
+    // throws TIMEOUT. An aborted `signal` throws its reason.
+    wait(ids, options = {}) {
+        return abortable(options.signal, () => this.#wait(ids, options));
+    }
+
+    async #wait(ids, options) {
+        const {timeout = Infinity, signal} = options, group = groupOf(options);
+        if (Number.isNaN(Number(timeout)))
+            throw new StintError('INVALID', 'timeout: must be a number of seconds');
         const all = typeof ids === 'string' ? [ids] : [...ids];
         const until = performance.now() + timeout * 1000;
         const where = new Map(); // id -> group
@@ -306,9 +324,11 @@ export class Client {
                 return all.map((id) => ended.get(id));
             if (performance.now() >= until)
                 throw new StintError('TIMEOUT', `${open.length} of ${
-                    all.length} have not ended`);
+                    all.length} have not ended; see \`stint why ${open[0]}\``);
+            signal?.throwIfAborted();
             pauseMs = await this.#watches.sleep(
-                open, (id) => this.#groups.route(where.get(id), id), until, pauseMs);
+                open, (id) => this.#groups.route(where.get(id), id), until, pauseMs,
+                signal);
             for (const name of new Set(open.map((id) => where.get(id)))) {
                 const some = open.filter((id) => where.get(id) === name);
                 const found = await look(name, some);
@@ -369,7 +389,7 @@ export class Client {
 
     // Returns tasks, as taskStatus has them without options. limit 0: all.
     async list(options = {}) {
-        const {status, group_name: group, function: fn, limit = 100} = options;
+        const {status, function: fn, limit = 100} = options, group = groupOf(options);
         if (status !== undefined && !STATUSES.includes(status))
             throw new StintError('INVALID', `no such status: ${status}`);
         await sealReady();
@@ -400,7 +420,7 @@ export class Client {
     // Returns the counts of each group, or of one, as `stint stats --json`.
     async stats(options = {}) {
         const rows = [];
-        for (const name of await this.#groups.wanted(options.group_name)) {
+        for (const name of await this.#groups.wanted(groupOf(options))) {
             const row = {
                 group: name, ...Object.fromEntries(COUNTS.map((key) => [key, 0])),
                 workers: 0, waiting: 0, broadcasts: 0, oldest_due_ms: 0,
@@ -452,24 +472,24 @@ export class Client {
 
     // Sets values of the limit NAME or NAME/KEY, as `stint limit` does.
     async setLimit(limit, options = {}) {
-        const {group_name: group, ...values} = options;
-        await this.#limitSet(limit, limitWords(values), group);
+        const {group: _group, group_name: _other, ...values} = options;
+        await this.#limitSet(limit, limitWords(values), groupOf(options));
     }
 
     async deleteLimit(limit, options = {}) {
-        await this.#limitSet(limit, [], options.group_name);
+        await this.#limitSet(limit, [], groupOf(options));
     }
 
     // Returns all limits that are set, or options.limit, as `stint limits --json`.
     async limits(options = {}) {
-        const [group] = await this.#groups.wanted(options.group_name ?? 'main');
+        const [group] = await this.#groups.wanted(groupOf(options) ?? 'main');
         return limitsList(this.#caller, group, options.limit);
     }
 
     // ---- Circuit breakers ---------------------------------------------------
 
     async #callParts(verb, options, args) {
-        const [group] = await this.#groups.wanted(options.group_name ?? 'main');
+        const [group] = await this.#groups.wanted(groupOf(options) ?? 'main');
         const replies = [];
         for (const part of this.#groups.partsNamed(group))
             replies.push(await this.#caller.call(verb, part, args));
@@ -479,7 +499,7 @@ export class Client {
     async setBreaker(failures, window = 60, options = {}) {
         await this.#callParts('set_breaker', options,
                               [String(failures), String(Math.round(window * 1000))]);
-        await this.#groups.register(options.group_name ?? 'main');
+        await this.#groups.register(groupOf(options) ?? 'main');
     }
 
     async closeBreaker(name, options = {}) {
@@ -542,8 +562,8 @@ export class Client {
     }
 
     #change(verb, id, options, args, done) {
-        return this.#groups.lookTwice(options.group_name, () =>
-            this.#changeOnce(verb, id, options.group_name, args, done));
+        return this.#groups.lookTwice(groupOf(options), () =>
+            this.#changeOnce(verb, id, groupOf(options), args, done));
     }
 
     // Returns false while the task's worker kills it.

@@ -17,6 +17,7 @@ export function isReplyError(err) {
 }
 
 const LATE_MS = 1000;   // an answer that may come from a primary that hung
+const IDLE_MS = 100;    // `unref` keeps a program alive so long
 const TRUST_MS = 30000; // that the library looks for the primary after one
 
 // How often each connection was lost.
@@ -61,28 +62,64 @@ export class Connection {
     #node; // that may be in protected mode; null: has been asked
     #lateMs = -Infinity; // when an answer came late
     #url;
+    #calls = 0; // that are on their way
+    #idle; // the timer of `unref`
+    #isDropped = false; // until the next call
     onLoss; // called if a connection of our own is lost
     namespace; // that the URL says; undefined: none
     shown = 'Redis'; // where it is, for messages
 
-    // given: a connected client of redis or ioredis, or a URL.
-    constructor(given) {
+    // given: a connected client of redis or ioredis, or a URL. unref: an idle
+    // connection to a URL lets the program end.
+    constructor(given, unref = false) {
         if (typeof given === 'string') {
-            const {conn, connect, leave, primary, node, namespace, shown} =
-                open(given);
             this.#url = given;
-            this.#leave = leave;
-            this.#node = node;
             this.#isOwn = true;
-            this.#connect = connect;
-            this.#primary = primary;
-            this.namespace = namespace;
-            this.shown = `Redis at ${shown}`;
-            if (conn !== undefined)
-                this.#take(conn);
+            this.#open();
+            if (unref)
+                this.#idle = setTimeout(() => this.#rest(), IDLE_MS).unref();
         } else {
             this.#take(given);
         }
+    }
+
+    #open() {
+        const {conn, connect, leave, primary, node, namespace, shown} =
+            open(this.#url);
+        this.#leave = leave;
+        this.#node = node;
+        this.#connect = connect;
+        this.#connected = null;
+        this.#primary = primary;
+        this.namespace = namespace;
+        this.shown = `Redis at ${shown}`;
+        if (conn !== undefined)
+            this.#take(conn);
+        this.#isDropped = false;
+    }
+
+    // A call begins. Its own timer keeps the program alive until release().
+    hold() {
+        if (this.#isDropped && !this.#hasEnded)
+            this.#open();
+        this.#calls++;
+    }
+
+    release() {
+        this.#calls--;
+        this.#idle?.refresh();
+    }
+
+    // Lets the program end. Only a working connection to one server can stay
+    // open for that: the others have timers and sockets that we cannot reach.
+    #rest() {
+        if (this.#calls > 0 || this.#isDropped)
+            return;
+        const socket = this.#primary !== undefined || this.isCluster ? undefined
+            : this.#conn.stream ?? this.#conn;
+        socket?.unref?.();
+        if (socket?.unref === undefined || !this.isReady)
+            this.#drop();
     }
 
     // Returns a new connection to the same Redis, or null if there is no way.
@@ -108,16 +145,21 @@ export class Connection {
         const before = this.losses;
         this.#conn = conn;
         lossesCount(conn);
-        if (this.#primary !== undefined)
+        if (this.#primary !== undefined || this.#isDropped)
             losses.set(conn, before + 1);
         if (this.#isOwn) {
             conn.on('error', (err) => { this.#lost(reasonOf(err)); });
             conn.on('close', () => { this.#lost(this.#why); });
-            conn.on('ready', () => { this.#why = ''; });
+            conn.on('ready', () => {
+                this.#why = '';
+                this.#idle?.refresh();
+            });
         }
     }
 
     #lost(why) {
+        if (this.#idle !== undefined)
+            setImmediate(() => this.#rest());
         if (this.onLoss !== undefined) {
             setImmediate(this.onLoss);
             return;
@@ -224,6 +266,11 @@ export class Connection {
     // Closes the connection, unless it was passed in.
     async close() {
         this.#hasEnded = true;
+        await this.#drop();
+    }
+
+    async #drop() {
+        this.#isDropped = true;
         this.#leave?.();
         if (this.#primary !== undefined)
             this.#primary.close();

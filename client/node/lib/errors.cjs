@@ -66,4 +66,19 @@ class Refused extends StintError {
     }
 }
 
-module.exports = {Cancelled, NoRetry, Refused, Retry, StintError};
+// A task ended without completing. A run's output ends with its stack.
+class TaskFailed extends StintError {
+    name = 'TaskFailed';
+
+    constructor(task) {
+        const error = task.error || task.reason;
+        super('FAILED', `task ${task.id} (${task.function}) is ${task.status}${
+            error ? `: ${error}` : ''}`);
+        this.id = task.id;
+        this.status = task.status;
+        this.error = error;
+        this.traceback = task.output ?? '';
+    }
+}
+
+module.exports = {Cancelled, NoRetry, Refused, Retry, StintError, TaskFailed};

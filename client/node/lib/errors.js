@@ -1,2 +1,2 @@
 // SPDX-License-Identifier: MIT
-export {Cancelled, NoRetry, Refused, Retry, StintError} from './errors.cjs';
+export {Cancelled, NoRetry, Refused, Retry, StintError, TaskFailed} from './errors.cjs';

@@ -161,12 +161,19 @@ function compare(f, given, errors) {
 // Returns {f, errors}: the options in use, and a text for each that is wrong.
 // An option that is undefined is not given.
 export function optionsRead(given) {
-    const f = {}, errors = {};
     if (!isObject(given))
-        return {f, errors: {task: 'must be a JSON object'}};
-    if (given.function === undefined)
-        errors.function = 'is required';
-    for (const [name, value] of Object.entries(given)) {
+        return {f: {}, errors: {task: 'must be a JSON object'}};
+    const {f, errors} = valuesRead(
+        given, given.function === undefined ? {function: 'is required'} : {});
+    compare(f, given, errors);
+    return {f, errors};
+}
+
+// The same for some of a task's options: it checks each by itself.
+export function valuesRead(given, errors = {}) {
+    const f = {};
+    for (const [key, value] of Object.entries(given)) {
+        const name = key === 'group' ? 'group_name' : key;
         if (value === undefined)
             continue;
         if (!Object.hasOwn(FIELDS, name)) {
@@ -177,7 +184,7 @@ export function optionsRead(given) {
         try {
             f[name] = READERS[kind](value, least, most);
             if (f[name] === undefined)
-                errors[name] = text;
+                errors[key] = text;
         } catch (err) {
             if (!(err instanceof Wrong || err instanceof CronError ||
                   err instanceof JsonError))
@@ -186,6 +193,7 @@ export function optionsRead(given) {
                                                'must not be nested');
         }
     }
-    compare(f, given, errors);
+    if (given.group !== undefined && (given.group_name ?? given.group) !== given.group)
+        errors.group_name = 'differs from group: pass only group';
     return {f, errors};
 }

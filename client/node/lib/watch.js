@@ -7,6 +7,7 @@
 import {randomBytes} from 'node:crypto';
 import {setTimeout as sleep} from 'node:timers/promises';
 
+import {abortable} from './abort.js';
 import {StintError} from './errors.js';
 import {CALL_DEADLINE_MS} from './generated.js';
 
@@ -50,7 +51,7 @@ class Listener {
 
     // Listens, then calls begin(). If that returns true, returns the wake-up;
     // {} after ms. null: it has not slept, or the connection failed.
-    async sleep(ids, ms, begin) {
+    async sleep(ids, ms, begin, signal) {
         let wake, timer;
         const woken = new Promise((resolve) => {
             wake = resolve;
@@ -59,7 +60,7 @@ class Listener {
         clearTimeout(this.#idle);
         this.#sleepers.set(wake, ids);
         try {
-            return await begin() ? await woken : null;
+            return await begin() ? await abortable(signal, () => woken) : null;
         } finally {
             clearTimeout(timer);
             this.#sleepers.delete(wake);
@@ -119,7 +120,7 @@ export class Watches {
 
     // Watches the last of the open tasks, which mostly end last. Many tasks
     // share a look, as it costs more. Returns the next pauseMs.
-    async sleep(open, partOf, until, pauseMs) {
+    async sleep(open, partOf, until, pauseMs, signal) {
         const pause = (ms) => ms >= 1 && sleep(
             Math.max(0, Math.min(ms, PAUSE_MS, until - performance.now())));
         await pause(open.length / 8);
@@ -127,7 +128,8 @@ export class Watches {
         const ids = open.slice(-IDS_MAX).filter((id) => partOf(id) === part);
         const listener = this.listener(part);
         const call = () => this.call(listener, part, ids);
-        const woken = await listener?.sleep(ids, until - performance.now(), call);
+        const woken = await listener?.sleep(ids, until - performance.now(), call,
+                                            signal);
         if (woken?.wakesOthers)
             await call();
         if (woken)

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: MIT
+// The client that delay() uses. It is CommonJS, so that import and require
+// share it.
+'use strict';
+const {existsSync} = require('node:fs');
+const path = require('node:path');
+
+let current = null;
+
+// Returns the URL of the user's embedded Redis (core/redis/embedded.c), or
+// undefined. A run gets only the Redis that its worker names.
+function embeddedUrl() {
+    const {STINT_HOME, STINT_WORKER, XDG_STATE_HOME = '', HOME = '.'} = process.env;
+    const state = path.isAbsolute(XDG_STATE_HOME) ? XDG_STATE_HOME
+                                                  : path.join(HOME, '.local/state');
+    const socket = path.join(STINT_HOME || path.join(state, 'stint'),
+                             'redis/redis.sock');
+    return !STINT_WORKER && path.isAbsolute(socket) && existsSync(socket)
+        ? `unix://${socket.replace(/[%?#]/g, encodeURIComponent)}` : undefined;
+}
+
+/** Returns the default client, and makes one if there is none.
+ * @param {new (url?: string, options?: object) => any} Client */
+function defaultClientOf(Client) {
+    if (current !== null)
+        return current;
+    const url = process.env.STINT_URL || embeddedUrl();
+    if (url === undefined)
+        return new Client(); // it says what is missing
+    current = new Client(url, {unref: true});
+    return current;
+}
+
+/** Returns the client before, or null. It closes neither.
+ * @param {{queueTask: Function} | null} client */
+function setDefaultClient(client) {
+    if (client != null && typeof client.queueTask !== 'function')
+        throw new TypeError('setDefaultClient: a Client or null is wanted');
+    const before = current;
+    current = client ?? null;
+    return before;
+}
+
+module.exports = {defaultClientOf, setDefaultClient};

@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: MIT
+// The names of options. `group_name` is another name of `group`.
+'use strict';
+const {StintError} = require('./errors.cjs');
+
+/** @param {{group?: string, group_name?: string}} options */
+function groupOf({group, group_name: other}) {
+    if (group !== undefined && other !== undefined && group !== other)
+        throw new StintError('INVALID', 'group and group_name differ: pass only group');
+    return group === undefined ? other : group;
+}
+
+/** Refuses other options: a misspelt filter would match everything.
+ * @param {object} options
+ * @param {string[]} known */
+function namesCheck(options, known) {
+    if (options === null || typeof options !== 'object')
+        throw new TypeError('an object of options is wanted');
+    for (const name of Object.keys(options))
+        if (!known.includes(name === 'group_name' ? 'group' : name))
+            throw new StintError('INVALID', `${name}: unknown option`);
+}
+
+module.exports = {groupOf, namesCheck};
