@@ -1,6 +1,5 @@
 -- Behind prelude_fsck_steps.lua: keys by their names: whose are they?
 
-local keys_step
 do -- Lua has room for 200 names: others end with this file
 
 local function fleet_key(f, name, key)

@@ -1,7 +1,6 @@
 -- Behind prelude_fsck_limits.lua: a task, a member of a set; and the steps in which
 -- fsck and repair walk through all of them.
 
-local fsck_step
 do -- Lua has room for 200 names: others end with this file
 
 -- Where the task's record says it is, it has to be, with its score.
