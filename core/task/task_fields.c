@@ -413,7 +413,7 @@ static void fields_compare(const struct task_fields *f, const json_t *object,
         json_object_get(object, "after_batch") == NULL &&
         json_object_get(object, "depends_on") == NULL)
         errors_add(errors, "on_dependency",
-                   "has no meaning without depends_on");
+                   "has no meaning without depends_on or after_batch");
     if (f->on_failure != NULL && strcmp(f->on_failure, "next") == 0 &&
         json_object_get(object, "cronline") == NULL &&
         (f->repeats == -1 || f->repeats == 1))

@@ -143,7 +143,8 @@ function compare(f, given, errors) {
         errors.after_batch = 'must not be the batch of the task';
     if (f.on_dependency !== undefined && given.depends_on === undefined &&
         given.after_batch === undefined)
-        errors.on_dependency = 'has no meaning without depends_on';
+        errors.on_dependency =
+            'has no meaning without depends_on or after_batch';
     if (f.on_failure === 'next' && given.cronline === undefined &&
         (f.repeats ?? 1) === 1)
         errors.on_failure = 'next has no meaning for a task that does not ' +

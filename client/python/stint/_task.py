@@ -206,7 +206,8 @@ def _compare(f: Options, given: Mapping[str, Any],
     if "batch" in f and f["batch"] == f.get("after_batch"):
         errors["after_batch"] = "must not be the batch of the task"
     if "on_dependency" in f and not {"depends_on", "after_batch"} & set(given):
-        errors["on_dependency"] = "has no meaning without depends_on"
+        errors["on_dependency"] = ("has no meaning without depends_on or "
+                                   "after_batch")
     if f.get("on_failure") == "next" and "cronline" not in given and \
             f.get("repeats", 1) == 1:
         errors["on_failure"] = ("next has no meaning for a task that does not "
