@@ -425,6 +425,7 @@ set(system_tests
   test_http_doc
   test_idle
   test_woken
+  test_hand_over
   test_kills
   test_keys_doc
   test_languages
