@@ -101,6 +101,9 @@
                                              task: Redis takes 7 ms a MiB */
 #define BATCH_PARENTS_MAX   500           /* parents of the tasks of a script
                                              call, or one task: 4 us each */
+#define BATCH_NAMES_MAX     40            /* limits and batches that the tasks
+                                             of a script call name: each counts
+                                             as that share of its bytes */
 #define PROGRESS_MS         1000          /* progress is published so often,
                                              where sync_output says nothing */
 #define CALL_DEADLINE_MS    5000          /* a reply later than that is unknown */

@@ -190,6 +190,9 @@ local function hand_out(id, score, text, task)
     if not text and task and byte(task, -2) == 34 and batch_of(task) then -- 34 is "
         r = fresh(score, task)
     end
+    if r and r.limits then
+        limits.charge(w, r)
+    end
     if not task or task == LOST or r and r.status == 'BROKEN' then
         if not r or not ENDED[r.status] then -- be loud
             lose(w, id, r or fresh(score), now, now_us, task,
@@ -258,10 +261,10 @@ local function take_alike(due, from, t, record, event)
     return last
 end
 
--- due: the lists ids, scores, states and tasks.
+-- due: the lists ids, scores, states and tasks. Returns how many it has dealt with.
 local function hand_out_all(due)
     local ids, scores, states, i = due.ids, due.scores, due.states, 1
-    while ids[i] do
+    while ids[i] and not w.is_spent do
         if not gone[ids[i]] then
             local t, record, event = hand_out(ids[i], scores[i], states[i], due.tasks[i])
             if t and states[i + 1] == states[i]
@@ -271,6 +274,7 @@ local function hand_out_all(due)
         end
         i = i + 1
     end
+    return i - 1
 end
 
 -- Where there are large tasks: only those whose bytes fit, and always one.
@@ -301,6 +305,7 @@ if only ~= '' then
     local past = breakers and breakers[ARGV[7]] and 100 or PICK_PAST -- parking costs more
     local function may_go_on(key)
         return room_in(key) > 0 and n_read - taken < past and bytes <= BYTES_MAX
+            and not w.is_spent
     end
     for _, key in ipairs(sources) do
         local at = 0
@@ -325,10 +330,11 @@ if only ~= '' then
             local due = {ids = own, scores = {}, tasks = {},
                          states = fetch(base .. ':state', own)}
             for k, i in ipairs(places) do
-                put(w, 'ZREM', key, ids[i])
                 due.scores[k], due.tasks[k] = found[2 * i], tasks[i]
             end
-            hand_out_all(due)
+            for k = 1, hand_out_all(due) do
+                put(w, 'ZREM', key, own[k])
+            end
             at, n_read = at + #ids, n_read + #ids
             if #ids < 100 then
                 break
@@ -339,7 +345,7 @@ end
 
 for _, key in ipairs(sources) do
     local limit = want - taken
-    if only ~= '' or limit <= 0 or bytes > BYTES_MAX then
+    if only ~= '' or limit <= 0 or bytes > BYTES_MAX or w.is_spent then
         break
     end
     if key == suspects then
@@ -349,17 +355,17 @@ for _, key in ipairs(sources) do
     end
     local ids, scores = first_of(key, later, limit)
     fit(ids)
-    if n_gone > 0 then
-        for _, id in ipairs(ids) do
-            put(w, 'ZREM', key, id)
-        end
-    elseif ids[1] then
-        w.heads[#w.heads + 1] = {key, #ids}
-    end
     if ids[1] then
-        hand_out_all({ids = ids, scores = scores, states = fetch(state.key, ids),
-                      tasks = fetch(base .. ':task', ids)})
+        local n = hand_out_all({ids = ids, scores = scores, states = fetch(state.key, ids),
+                                tasks = fetch(base .. ':task', ids)})
         state.is_ours = true -- it was read as a hash
+        if n_gone > 0 then
+            for i = 1, n do
+                put(w, 'ZREM', key, ids[i])
+            end
+        else
+            w.heads[#w.heads + 1] = {key, n}
+        end
     end
 end
 if breakers then

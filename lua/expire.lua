@@ -7,4 +7,4 @@ local limit = tonumber(ARGV[3])
 local w = writer(KEYS[1], 'expire')
 local _, n = expire_due(w, now, limit)
 flush(w, now)
-return {num(now_us), num(n), n == limit and '1' or '0'}
+return {num(now_us), num(n), (n == limit or w.is_spent) and '1' or '0'}

@@ -842,9 +842,15 @@ local function expire_due(w, now, limit)
     end
     local verb = tell_as(w, 'expire')
     local states = fetch(w.base .. ':state', ids)
-    local tasks, bytes = fetch_heads(w.base, ids), 0
+    local tasks, bytes, n = fetch_heads(w.base, ids), 0, #ids
     for i, id in ipairs(ids) do
         local r = states[i] and decode(states[i])
+        if w.is_spent then
+            n = i - 1
+            break
+        elseif r and r.limits then
+            limits.charge(w, r)
+        end
         if r and r.parked and tasks[i] == HEAD then -- its set is the function's
             tasks[i] = redis.call('HGET', w.base .. ':task', id)
             bytes = bytes + #tasks[i]
@@ -863,7 +869,7 @@ local function expire_due(w, now, limit)
         end
     end
     tell_as(w, verb)
-    return gone, #ids
+    return gone, n
 end
 
 -- When the first in a set is due, as text, or nil.

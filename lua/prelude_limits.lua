@@ -20,6 +20,7 @@ do -- Lua has room for 200 names: others end with this file
 
 local GATES_STEP = 20  -- looks at lines in a call: each takes about 20 us
 local LINES_STEP = 50  -- lines that one look at a changed limit puts into :gates
+local NAMES_STEP = 40  -- limits that the tasks of a call name: each takes up to 80 us
 local STARTS_STEP = 1000 -- that are forgotten at once
 
 -- The names in 'api/acme+gpu'; a line of retries has an ! behind them.
@@ -29,6 +30,12 @@ function limits.names(line)
         names[#names + 1] = name
     end
     return names
+end
+
+-- For verbs that choose their tasks: sets w.is_spent when the call has had enough.
+function limits.charge(w, r)
+    w.n_limits = (w.n_limits or 0) + #limits.names(r.limits)
+    w.is_spent = w.n_limits >= NAMES_STEP
 end
 
 -- NAME or NAME/KEY
@@ -428,7 +435,8 @@ local function look_at_lines(w, after, now)
     end
 end
 
--- Looks at what is due in :gates; a worker is woken for the rest.
+-- Looks at what is due in :gates; a worker is woken for the rest. If very much is due,
+-- half of the looks go to the latest entries: a million new keys hold up no other limit.
 function limits.open_gates(w, now)
     local gates, room = w.base .. ':gates', GATES_STEP
     if w.touched then
@@ -440,6 +448,9 @@ function limits.open_gates(w, now)
             return
         elseif tonumber(entry[2]) > now then
             break
+        elseif room <= GATES_STEP / 2 and redis.call('ZCOUNT', gates, '-inf', num(now)) > STEP then
+            entry = redis.call('ZRANGE', gates, num(now), '-inf', 'BYSCORE', 'REV',
+                               'LIMIT', '0', '1')
         end
         local kind, name = sub(entry[1], 1, 1), sub(entry[1], 2)
         redis.call('ZREM', gates, entry[1])

@@ -81,6 +81,12 @@ for k = 1, #lapsed, 2 do
                               fetch_heads(base, ids)
         for i, id in ipairs(ids) do
             local r = states[i] and decode(states[i])
+            if w.is_spent then
+                left, limit = true, 0
+                break
+            elseif r and r.limits then
+                limits.charge(w, r)
+            end
             if r and tasks[i] and place(base, r, tasks[i]) == key then
                 leave(w, id, r, tasks[i])
                 if r.token == unread then -- handed over, and never received: no run began

@@ -79,6 +79,31 @@ static size_t task_parents(const struct stint_task *t)
     return n;
 }
 
+static int has_other_rule(const char *rules, const char *before,
+                          const char *key)
+{
+    const char *own = batch_rule(rules, key), *other = batch_rule(before, key);
+    size_t len = own != NULL ? strcspn(own, " ") : 0;
+    return own != NULL && (other == NULL || strcspn(other, " ") != len ||
+                           memcmp(own, other, len) != 0);
+}
+
+/* How many of a call's bytes the task takes: also a share for each limit, and
+ * for each batch that the task before it does not name. */
+static size_t task_weight(const struct window *w, const struct batch *b,
+                          const struct stint_task *t)
+{
+    if (*t->rules == '\0')
+        return task_bytes(t);
+    const char *before = b->n > 0 ? window_task(w, b->last)->rules : "";
+    size_t n = has_other_rule(t->rules, before, "batch=") +
+               has_other_rule(t->rules, before, "behind=");
+    for (const char *p = batch_rule(t->rules, "limit="); p != NULL;
+         p = batch_rule(p + 1, "limit="))
+        n++;
+    return task_bytes(t) + n * (BATCH_BYTES_MAX / BATCH_NAMES_MAX);
+}
+
 /* ---- Batches ------------------------------------------------------------ */
 
 /* "rules after=PART/ID after=…", owned by the caller. NULL: out of memory. */
@@ -328,7 +353,8 @@ static int window_batch(struct window *w, size_t i, struct batch **found)
     struct batch *b = batch_open(w, t->group, part);
     int again = w->state[i] == TASK_UNKNOWN;
     if (b != NULL && b->parts == parts && b->again == again &&
-        b->n < BATCH_TASKS_MAX && b->bytes + task_bytes(t) <= BATCH_BYTES_MAX &&
+        b->n < BATCH_TASKS_MAX &&
+        b->bytes + task_weight(w, b, t) <= BATCH_BYTES_MAX &&
         b->parents + task_parents(t) <= BATCH_PARENTS_MAX) {
         *found = b;
         return 0;
@@ -360,12 +386,12 @@ static int window_deal(struct window *w, struct stint_err *err)
             return err_set(err, STINT_NOMEM, "out of memory");
         if (b == NULL)
             continue;
+        b->bytes += task_weight(w, b, window_task(w, i));
         if (b->n++ == 0)
             b->first = i;
         else
             w->next[b->last] = i;
         b->last = i;
-        b->bytes += task_bytes(window_task(w, i));
         b->parents += task_parents(window_task(w, i));
     }
     return 0;

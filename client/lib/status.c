@@ -367,7 +367,7 @@ static const char *queued_reason(struct status_box *b,
         return box_printf(b, "due in %" PRId64 ".%" PRId64 " s", tenths / 10,
                           tenths % 10);
     }
-    if (st->is_limited && st->slot_ms == 0)
+    if (st->n_limits > 0 && st->slot_ms == 0)
         return "waiting for its limits";
     return "waiting for a worker";
 }

@@ -82,6 +82,9 @@ static void state_rule(struct task_state *st, const char *key, size_t len,
 {
     if (len == 5 && memcmp(key, "level", len) == 0)
         level_read(st, value);
+    if (len == 6 && memcmp(key, "limits", len) == 0)
+        for (const char *p = value; *p != '\0'; p++)
+            st->n_limits += p == value || *p == '+';
     const struct {
         const char *key;
         int64_t *n;
@@ -97,7 +100,7 @@ static void state_rule(struct task_state *st, const char *key, size_t len,
         {"parked", &st->parked, NULL},
         {"missed", &st->missed, NULL},
         {"planned", &st->planned_ms, NULL},
-        {"limits", NULL, &st->is_limited},
+        {"batch", NULL, &st->is_member},
         {"slot", &st->slot_ms, NULL},
         {"run", &st->times_run, NULL},
         {"failed", &st->times_failed, NULL},

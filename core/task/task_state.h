@@ -49,7 +49,8 @@ struct task_state {
     int64_t awaits;         /* AWAITS_TIME, AWAITS_SIGNAL or 0 */
     int anyway;             /* it runs however its parents ended */
     int onward;             /* a run that failed does not end the series */
-    int is_limited;         /* it names limits */
+    int n_limits;           /* how many limits it names */
+    int is_member;          /* of a batch */
     int64_t slot_ms;        /* since when it has their slots; 0: it waits */
     int late;               /* queued again behind its stop_time */
     int64_t parents, waits; /* depends_on: named, open */

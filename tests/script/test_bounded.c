@@ -4,6 +4,7 @@
  * this table, or in that of test_bounded_steps.c. */
 #include "bounded.h"
 
+#include "bounds.h"
 #include "redis/lua_scripts.h"
 
 enum { ARGS_MAX = 2100, KNOWN = 1 /* it takes too long, and that is known */ };
@@ -225,6 +226,57 @@ static void lines(void)
          NULL, NULL);
 }
 
+/* Tasks k1 to k250 have the slots of a key each, for which another task waits. */
+static void keyed(const char *record, const char *set)
+{
+    eval("local g = '" G "' "
+         "redis.call('HSET', g .. ':limits', 'api', 'running=1 rate=9 per=999')"
+         "for i = 1, 250 do local id, name = 'k' .. i, 'api/' .. i "
+         "    redis.call('HSET', g .. ':task', id, 'f {}', 'l' .. i, 'f {}')"
+         "    redis.call('HSET', g .. ':state',"
+         "        id, ARGV[1] .. ' retry=1 slot=5 limits=' .. name,"
+         "        'l' .. i, 'QUEUED 0 - - 5 0 0 limits=' .. name)"
+         "    redis.call('ZADD', g .. ':slots:' .. name, 0, id)"
+         "    redis.call('ZADD', g .. ':line:' .. name, 5, 'l' .. i)"
+         "    redis.call('ZADD', g .. ':turns:' .. name, 5, name)"
+         "    if ARGV[2] then redis.call('SADD', g .. ARGV[2], id)"
+         "    else redis.call('ZADD', g .. ':queued', 5, id) end "
+         "end",
+         record, set);
+}
+
+static void keyed_queued(void)
+{
+    keyed("QUEUED 0 - - 5 0 0", NULL);
+}
+
+static void keyed_late(void)
+{
+    keyed("QUEUED 0 - - 5 0 0 expire=5", NULL);
+    eval("for i = 1, 250 do redis.call('ZADD', '" G
+         ":expiry', 5, 'k' .. i) end",
+         NULL, NULL);
+}
+
+static void keyed_assigned(void)
+{
+    keyed("ASSIGNED 5 t w1 5 0 0", ":assigned:w1");
+}
+
+static void keyed_running(void)
+{
+    keyed("RUNNING 5 t w1 5 5 0", ":running:w1");
+}
+
+static char tickets[16 * BATCH_NAMES_MAX];
+
+static void joined(void)
+{
+    int n = snprintf(tickets, sizeof(tickets), "0|");
+    for (int i = 1; i <= BATCH_NAMES_MAX; i++)
+        n += snprintf(tickets + n, sizeof(tickets) - n, " b%d=open,7", i);
+}
+
 /* Closed batches b1 to b250 with one running member each; b0 has 512 parts. */
 static void batches(void)
 {
@@ -243,7 +295,7 @@ static void batches(void)
 }
 
 /* One call, on what was made before. Behind its arguments may come ids ID1, ID2…,
- * each followed by others. */
+ * each followed by others. A $ in these is the number of the id. */
 struct one {
     const char *verb, *what;
     int is_known;
@@ -265,6 +317,35 @@ static const struct one ones[] = {
      .each = {"f", "+0", "", "", "{\"args\":[1,2,3]}"}},
     {"queue_task", "250 of a limit", .args = {"0"}, .id = "a", .n = 250,
      .each = {"f", "+0", "", "limit=api", "{\"args\":[1,2,3]}"}},
+    {"queue_task", "keys of a limit", .prepare = keyed_queued, .args = {"0"},
+     .id = "a", .n = BATCH_NAMES_MAX,
+     .each = {"f", "+0", "", "limit=api/a$", "{}"}},
+    {"queue_task", "keys of three limits", .prepare = keyed_queued,
+     .args = {"0"}, .id = "a", .n = BATCH_NAMES_MAX / 3,
+     .each = {"f", "+0", "", "limit=api/a$ limit=api/b$ limit=api/c$", "{}"}},
+    {"queue_task", "a batch each", .prepare = joined, .args = {tickets},
+     .id = "a", .n = BATCH_NAMES_MAX,
+     .each = {"f", "+0", "", "batch=b$", "{}"}},
+    {"queue_task", "behind a batch each", .prepare = joined, .args = {tickets},
+     .id = "a", .n = BATCH_NAMES_MAX,
+     .each = {"f", "+0", "", "behind=b$", "{}"}},
+    {"assign", "250 keys of a limit", .prepare = keyed_queued,
+     .args = {"w1", "token", "250", "0", "f"}},
+    {"start", "keys of a limit", .prepare = keyed_assigned, .args = {"w1"},
+     .id = "k", .n = BATCH_NAMES_MAX, .each = {"5 t @f"}},
+    {"report", "keys of a limit", .prepare = keyed_running, .args = {"w1"},
+     .id = "k", .n = BATCH_NAMES_MAX, .each = {"5 t", "COMPLETED @f", ""}},
+    {"report", "tries with keys of a limit", .prepare = keyed_running,
+     .args = {"w1"}, .id = "k", .n = BATCH_NAMES_MAX,
+     .each = {"5 t", "FAILED @f", ""}},
+    {"release", "keys of a limit", .prepare = keyed_running, .args = {"w1"},
+     .id = "k", .n = BATCH_NAMES_MAX, .each = {"5 t"}},
+    {"expire", "keys of a limit", .prepare = keyed_late, .args = {"150"}},
+    {"recover", "keys of a limit", .prepare = keyed_running,
+     .args = {"150", "0", "w1", ""}},
+    {"report", "250 that clients wait for",
+     .has = {"r", 250, RUNNING "_watch=77", ":running:w1", 10, 0},
+     .args = {"w1"}, .id = "r", .n = 250, .each = {"5 t", "COMPLETED @f", ""}},
     {"assign", "while 1,000 keys of a limit could go on", .prepare = lines,
      .args = {"w1", "token", "250", "0", "f"}},
     {"join_batch", "250 new ones", .args = {"main", "0"}, .id = "batch=b",
@@ -273,9 +354,8 @@ static const struct one ones[] = {
      .args = {"b0", "close"}},
     {"batches", "a list", .prepare = batches},
     {"prune", "250 batches", .prepare = batches, .args = {"250", "9"}},
-    {"report", "the last members of 250 batches", .is_known = 1,
-     .prepare = batches, .args = {"w1"}, .id = "m", .n = 250,
-     .each = {"5 t", "COMPLETED", ""}},
+    {"report", "the last members of 150 batches", .prepare = batches,
+     .args = {"w1"}, .id = "m", .n = 150, .each = {"5 t", "COMPLETED", ""}},
     {"fsck_batches", "250 members", .prepare = batches,
      .args = {"members", "0"}},
     {"repair_batch", "that ends", .prepare = batches, .args = {"b1", "0", "1"}},
@@ -440,9 +520,19 @@ static const struct one ones[] = {
     {"keep_events", "250,000 tasks", .prepare = events, .args = {"0"}},
 };
 
+static const char *numbered(char to[static 64], const char *text, int number)
+{
+    if (strchr(text, '$') == NULL)
+        return text;
+    for (int n = 0; *text != '\0'; text++)
+        n += *text == '$' ? snprintf(to + n, 64 - n, "%d", number)
+                          : snprintf(to + n, 64 - n, "%c", *text);
+    return to;
+}
+
 static double one_call(const struct one *o)
 {
-    static char ids[1000][16];
+    static char ids[1000][16], texts[1000][64];
     const char *args[ARGS_MAX];
     int n = 0;
     if (o->has.n > 0)
@@ -457,7 +547,7 @@ static double one_call(const struct one *o)
         snprintf(ids[i], sizeof(ids[i]), "%s%d", o->id, i + 1);
         args[n++] = ids[i];
         for (int k = 0; k < 5 && o->each[k] != NULL; k++)
-            args[n++] = o->each[k];
+            args[n++] = numbered(texts[i], o->each[k], i + 1);
     }
     return call(o->verb, n, args);
 }

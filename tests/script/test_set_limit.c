@@ -491,4 +491,31 @@ TEST(test_a_million_keys)
     nothing_is_left();
 }
 
+static void queue_keys(int n, const char *start)
+{
+    rules_is_quick = 1;
+    for (int i = 0; i < n; i++)
+        rules_queue_at(rules_text("t%03d", i), "f", start, "",
+                       rules_text("limit=api/%d", i));
+}
+
+TEST(test_many_keys_hold_up_no_other_limit)
+{
+    queue_keys(400, "+1");
+    advance(2);
+    rules_queue("urgent", "limit=db level=1");
+    assert_string_equal(rules_assign("w1", 1, 0, "f"), "urgent");
+    REDIS("1", "EXISTS {stint:main}:slots:api/0"); /* the oldest go on, too */
+}
+
+TEST(test_many_keys_are_assigned_and_recovered_in_steps)
+{
+    queue_keys(42, "+0");
+    rules_is_quick = 0;
+    rules_assign("w1", 250, 0, "f");
+    assert_string_equal(rules_assign("w1", 250, 0, "f"), "t040 t041");
+    EXPECT("40 1", "recover", "150", "0", "w1", "");
+    EXPECT("2 0", "recover", "150", "0", "w1", "");
+}
+
 RULES_MAIN()

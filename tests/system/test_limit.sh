@@ -3,6 +3,7 @@
 # Limits by key, with workers: never more at once than a limit says, also when a
 # worker is killed; strictly in order with --running 1.
 . "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/calls.sh"
 
 cat >"$tmp/worker.json" <<END
 {"concurrency": 8,
@@ -54,5 +55,17 @@ equal "a blank before the key" keyed "$("$STINT" queue-task none --unique k)"
 equal "before the function" keyed "$("$STINT" queue-task --unique k none)"
 equal "a lone word is the function" bare "$("$STINT" queue-task --unique none)"
 exits "a word too many" 2 "$STINT" queue-task none --unique=k more
+
+# takes_calls N OPTION: of 100 tasks; & is the number of each
+takes_calls() {
+    seq 100 | sed "s|.*|{\"function\":\"none\",$2}|" >"$tmp/tasks"
+    calls_begin
+    exits "queue" 0 "$STINT" queue-task --file "$tmp/tasks"
+    calls_end
+    equal "calls for $2" "$1" "$(calls queue_task)"
+}
+takes_calls 3 '"limits":["many/&"]'
+takes_calls 3 '"batch":"b&"'
+takes_calls 1 '"batch":"same"'
 fsck_clean
 passed

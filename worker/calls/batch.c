@@ -12,6 +12,7 @@
 #include "err.h"
 
 #define CONTINUED_MAX 100 /* runs in a report: each takes Redis 22 us */
+#define MEMBERS_MAX   150 /* of batches in a report: each may end its own */
 
 struct batch {
     struct worker *worker;
@@ -151,15 +152,25 @@ static void batch_send(struct batch *b)
         free(b);
 }
 
+/* What the task's limits cost Redis, as a share of a call's bytes. */
+static size_t limits_bytes(const struct held *h)
+{
+    return (size_t)h->record.n_limits * (BATCH_BYTES_MAX / BATCH_NAMES_MAX);
+}
+
 void call_start(struct worker *w, struct worker_group *g, int n)
 {
     struct batch *b = batch_new(w, g, SCRIPT_START);
     struct held *next;
+    size_t bytes = 0;
     for (struct held *h = w->held.in[HELD_ASSIGNED].first;
-         h != NULL && b->n < n && b->n < BATCH_TASKS_MAX; h = next) {
+         h != NULL && b->n < n && b->n < BATCH_TASKS_MAX &&
+         bytes < BATCH_BYTES_MAX;
+         h = next) {
         next = h->next;
         if (h->group != g)
             continue;
+        bytes += limits_bytes(h);
         held_move(&w->held, h, HELD_STARTING);
         b->held[b->n++] = h;
     }
@@ -183,7 +194,9 @@ static void done_send(struct worker *w, struct worker_group *g,
         if (h->group != g || (h->status[0] != '\0') != has_status ||
             h->is_undated || h->doubt != NULL || h->step.unsaved != NULL)
             continue;
-        bytes += h->payload_len + 256;
+        bytes += h->payload_len + 256 + limits_bytes(h);
+        if (h->record.is_member)
+            bytes += BATCH_BYTES_MAX / MEMBERS_MAX;
         if (h->step.continues)
             bytes += BATCH_BYTES_MAX / CONTINUED_MAX;
         held_move(&w->held, h, HELD_SENT);

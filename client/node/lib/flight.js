@@ -6,7 +6,7 @@
 import {batchesJoin} from './batches.js';
 import {mayRetry} from './caller.js';
 import {Refused, StintError} from './errors.js';
-import {BATCH_BYTES_MAX, BATCH_PARENTS_MAX,
+import {BATCH_BYTES_MAX, BATCH_NAMES_MAX, BATCH_PARENTS_MAX,
         BATCH_TASKS_MAX} from './generated.js';
 import {parentPlace, parentsAreFar} from './parents.js';
 
@@ -18,6 +18,17 @@ const NEWS_MAX = 8; // changes of a group's parts before the client pauses
 function bytesOf(task) {
     return task.bytes + TASK_BYTES +
         task.depends.reduce((sum, ref) => sum + ref.length + 12, 0);
+}
+
+// How many of a call's bytes the task takes: also a share for each limit, and
+// for each batch that the task before it does not name.
+function weightOf(task, batch) {
+    const named = task.rules.match(/\b(?:limit|batch|behind)=\S+/g);
+    if (named === null)
+        return bytesOf(task);
+    const before = batch.tasks.at(-1)?.rules.split(' ') ?? [];
+    return bytesOf(task) + BATCH_BYTES_MAX / BATCH_NAMES_MAX * named.filter(
+        (rule) => rule.startsWith('limit=') || !before.includes(rule)).length;
 }
 
 // How many tasks from `from` on make a window. A task with parents in another
@@ -44,20 +55,20 @@ function deal(groups, tasks, unknown) {
     const batches = [], open = new Map();
     for (const task of tasks) {
         const base = groups.route(task.group, task.id);
-        const bytes = bytesOf(task), isAgain = unknown.has(task);
+        const isAgain = unknown.has(task);
         let batch = open.get(base);
         if (batch === undefined || batch.isAgain !== isAgain ||
             batch.tasks.length === BATCH_TASKS_MAX ||
             batch.parents + task.depends.length > BATCH_PARENTS_MAX ||
-            batch.bytes + bytes > BATCH_BYTES_MAX) {
+            batch.bytes + weightOf(task, batch) > BATCH_BYTES_MAX) {
             batch = {group: task.group, base, isAgain,
                      parts: groups.partsOf(task.group), tasks: [], bytes: 0,
                      parents: 0, tickets: ''};
             open.set(base, batch);
             batches.push(batch);
         }
+        batch.bytes += weightOf(task, batch);
         batch.tasks.push(task);
-        batch.bytes += bytes;
         batch.parents += task.depends.length;
     }
     return batches;

@@ -22,6 +22,7 @@ export const PARTS_MAX = 256;
 export const BATCH_TASKS_MAX = 250;
 export const BATCH_BYTES_MAX = 524288;
 export const BATCH_PARENTS_MAX = 500;
+export const BATCH_NAMES_MAX = 40;
 export const CALL_DEADLINE_MS = 5000;
 export const SCRIPT_LIBRARY = 2;
 

@@ -168,6 +168,15 @@ test(`with ${name}`, async (t) => {
             await client.deleteTask(id);
     });
 
+    await t.test('many limits take several calls', async () => {
+        const tasks = Array.from({length: 41}, (_, i) =>
+            ({function: 'f', id: `key${i}`, limits: [`api/${i}`]}));
+        await client.queueTask('g', [], {id: 'key40'});
+        await assert.rejects(client.queueTasks(tasks), Refused);
+        assert.equal((await client.taskStatus('key0')).status, 'QUEUED');
+        await Promise.allSettled(tasks.map(({id}) => client.deleteTask(id)));
+    });
+
     await t.test('batches', async () => {
         const queue = (options) => client.queueTask('member', ['B'], options);
         const first = await queue({batch: 'other'});

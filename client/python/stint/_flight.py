@@ -10,7 +10,8 @@ from typing import Any
 
 from ._batches import batches_join
 from ._errors import Refused
-from ._generated import BATCH_BYTES_MAX, BATCH_PARENTS_MAX, BATCH_TASKS_MAX
+from ._generated import (BATCH_BYTES_MAX, BATCH_NAMES_MAX, BATCH_PARENTS_MAX,
+                         BATCH_TASKS_MAX)
 from ._link import Link
 from ._script import Failed
 from ._task import Task
@@ -18,6 +19,16 @@ from ._task import Task
 NEWS_MAX = 8  # changes of a group's parts before the client pauses
 
 Progress = Callable[[int, int], None]
+
+
+def _names_size(rules: str, before: str) -> int:
+    """A share of a call's bytes for each limit, and for each batch that the
+    task before does not name."""
+    n = rules.count("limit=")
+    if rules != before:
+        n += sum(rule.startswith(("batch=", "behind="))
+                 for rule in set(rules.split()).difference(before.split()))
+    return n * (BATCH_BYTES_MAX // BATCH_NAMES_MAX)
 
 
 class _Batch:
@@ -33,6 +44,9 @@ class _Batch:
     def take(self, t: Task, again: bool) -> bool:
         """Returns False if the task does not fit."""
         size, parents = self.size + t.size(), self.parents + len(t.depends)
+        if t.rules:
+            size += _names_size(t.rules,
+                                self.tasks[-1].rules if self.tasks else "")
         if self.tasks and (again != self.again or size > BATCH_BYTES_MAX
                            or len(self.tasks) == BATCH_TASKS_MAX
                            or parents > BATCH_PARENTS_MAX):

@@ -285,6 +285,17 @@ class Queueing(WithServer):
             self.client.set_limit("api/%d" % i, running=2, group="other")
         self.assertEqual(len(self.client.limits(group="other")), 600)
 
+    def test_many_limits_or_batches_take_several_calls(self):
+        self.client.queue_task("f", id="last")
+        for options, done in ((lambda i: {"limits": ["api/%d" % i]}, True),
+                              (lambda i: {"batch": "b%d" % i}, True),
+                              (lambda i: {"batch": "same"}, False)):
+            tasks = [{"function": "f", **options(i)} for i in range(41)]
+            with self.assertRaises(stint.Refused) as caught:
+                self.client.queue_tasks(
+                    [*tasks, {"function": "g", "id": "last"}])
+            self.assertEqual(caught.exception.done > 0, done)
+
     def test_batches(self):
         c = self.client
         first = c.queue_task("f", batch="other")
