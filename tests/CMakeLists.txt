@@ -590,9 +590,11 @@ endif()
 # The system's Python, for which there is a package of redis-py.
 find_program(PYTHON_PROGRAM python3 PATHS /usr/bin NO_DEFAULT_PATH)
 set(python_tests
+  test_aio
   test_calling
   test_child
   test_client
+  test_control
   test_package
   test_readme
   test_seal
@@ -607,6 +609,14 @@ foreach(name IN LISTS python_tests)
       ENVIRONMENT "PYTHONPATH=${PROJECT_SOURCE_DIR}/client/python;PYTHONDONTWRITEBYTECODE=1;STINT=$<TARGET_FILE:stint-cli>;STINT_LIBRARY=${PROJECT_BINARY_DIR}/lua/library.lua")
   endif()
 endforeach()
+if(PYTHON_PROGRAM)
+  add_test(NAME python/with_extras COMMAND ${guard} sh with_extras
+           ${PYTHON_PROGRAM} ${PROJECT_BINARY_DIR}/python-extras
+           WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}/client/python/tests)
+  get_property(python_env TEST python/test_aio PROPERTY ENVIRONMENT)
+  set_tests_properties(python/with_extras PROPERTIES
+    LABELS "python;plain;long" SKIP_RETURN_CODE 77 ENVIRONMENT "${python_env}")
+endif()
 
 # ---- lint: habits of the sources ----------------------------------------------
 

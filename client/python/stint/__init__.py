@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 """Stint, a distributed task queue on Redis: tasks in Python, and a client."""
+from . import aio as aio
 from ._calling import TaskFunction, task
 from ._child import run
 from ._client import Client

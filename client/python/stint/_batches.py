@@ -141,7 +141,7 @@ class Batch:
             if time.monotonic() > until:
                 raise StateError("tasks of batch %s are still being stopped: "
                                  "try again" % self.name)
-            time.sleep(0.1)
+            self.link.deadline.sleep(0.1)
         self._each("", "delete_task")
         with contextlib.suppress(NotFound):  # a repeated call
             self.change("delete")

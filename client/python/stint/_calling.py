@@ -3,7 +3,6 @@
 that pickle, inspect and other decorators treat it like the original."""
 from __future__ import annotations
 
-import asyncio
 import contextlib
 import functools
 import inspect
@@ -11,7 +10,7 @@ import typing
 from collections.abc import Callable, Coroutine, Iterator, Mapping
 from typing import TYPE_CHECKING, Any, Generic, Protocol, TypeVar, overload
 
-from . import _run
+from . import _run, _trace, aio
 from ._client import Client
 from ._default import default_client
 from ._job import Job
@@ -56,7 +55,7 @@ class Call(Generic[P, R]):
     async def adelay(self, /, *args: P.args, **vars: P.kwargs) -> Job[R]:
         """The same as `delay`, for asyncio."""
         client = default_client()
-        id = await asyncio.to_thread(self._queue, client, args, vars)
+        id = await aio.call(client, lambda c: self._queue(c, args, vars))
         return self._job(client, id)
 
 
@@ -153,7 +152,7 @@ def task(fn: Any = None, *, name: str | None = None, cancel: str = "raise",
         if not callable(fn):
             raise TypeError("@task takes a function; pass a name as name=")
         call: Call[..., Any] = Call(name or fn.__name__, defaults)
-        register(fn)
+        register(_within(_trace.running, fn))
         made = _within(functools.partial(_plain, call), fn)
         made.name, made.options = call.name, call.options
         made.delay, made.adelay = call.delay, call.adelay

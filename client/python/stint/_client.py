@@ -5,12 +5,15 @@ from __future__ import annotations
 import secrets
 import time
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from typing import Any
+from functools import partial
+from itertools import islice
+from typing import TYPE_CHECKING, Any
 
-from . import _batches, _status
+from . import _batches, _fleet, _matching, _search, _status, _trace
 from ._breaker import breakers_read, call_parts
 from ._durability import durability_check, durability_wait
 from ._errors import Error, NotFound, Refused, WaitTimeout
+from ._events import Events
 from ._flight import Flight, Progress
 from ._generated import BATCH_TASKS_MAX
 from ._limits import Limits, limit_set, limit_words, limits_list
@@ -19,9 +22,13 @@ from ._parents import deliver, parents_order
 from ._script import Failed, text_of
 from ._seal import keys_load
 from ._step_value import signal_encode
-from ._task import GROUP, Task
+from ._task import GROUP, Task, options_read
 from ._text import part_name
 from ._watch import Watch
+from ._why import Why
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
 
 Reply = list[Any]  # Client has a `list` of its own
 Tasks = list[Task]
@@ -82,7 +89,7 @@ class Client:
 
     # ---- Queueing -----------------------------------------------------------
 
-    def queue_task(self, function: str, args: Sequence[Any] = (),
+    def queue_task(self, /, function: str, args: Sequence[Any] = (),
                    vars: Mapping[str, Any] | None = None, *,
                    duplicate: Duplicate | None = None, **options: Any) -> str:
         """Queues one task and returns its id. The options are those of `stint
@@ -102,10 +109,11 @@ class Client:
         task has the unique key of one, calls duplicate("kept" or "replaced",
         id, index) and returns that id."""
         keys = keys_load()
-        given = [Task(options, i, keys) for i, options in enumerate(tasks)]
-        if given:
-            with self._link.deadline.call():
-                self._queue(given, progress)
+        with _trace.sending(tasks) as traced:
+            given = [Task(options, i, keys) for i, options in enumerate(traced)]
+            if given:
+                with self._link.deadline.call():
+                    self._queue(given, progress)
         for t in given:
             if t.duplicate and duplicate is not None:
                 duplicate(t.duplicate[0].lower(), t.duplicate[1], t.index)
@@ -249,6 +257,73 @@ class Client:
                     yield _status.status_dict(
                         id, part, _status.State(state, due), task, now_ms)
 
+    def search(self, *, limit: int | None = 100,
+               **filter: Unpack[_search.Filter]) -> Iterator[dict[str, Any]]:
+        """Yields the tasks that fit, as `stint list --json`. limit None: all.
+        A task that changes meanwhile may be missed, or come twice."""
+        return islice((t for t, _ in _search.search(self._link, filter)), limit)
+
+    def why(self, id: str, *, group: str | None = None) -> dict[str, Any]:
+        """Returns what `stint why --json` prints. Raises NotFound."""
+
+        def look() -> dict[str, Any]:
+            part = self._locate(group, id)
+            reply = self._link.call("why", part, id)
+            if reply[2] in ("", "-"):
+                raise _not_found(id)
+            why = Why(self._link, part, reply)
+            return why.tell(id, self.task_status(id, group=why.group)["reason"]
+                            if why.st.has_ended() else "")
+
+        got: dict[str, Any] = self._looking(group, look)
+        return got
+
+    def events(self, *, group: str | None = None, id: str | None = None,
+               ended: bool = False, after: str | None = None,
+               follow: bool = False, limit: int | None = None
+               ) -> Iterator[dict[str, Any]]:
+        """Yields events, as `stint events --json`: all that are kept, or those
+        `after` an event's cursor. With `follow` it begins now by default, and
+        waits for more, also while Redis is away. See keep_events."""
+        events = Events(self._link, group, id, ended,
+                        after or ("$" if follow else "0"))
+        return islice(events.read(follow), limit)
+
+    # ---- Workers and groups -------------------------------------------------
+
+    def workers(self) -> _fleet.Rows:
+        """Returns what `stint workers --json` prints."""
+        return _fleet.workers(self._link)
+
+    def command(self, verb: str, *, worker: str | None = None,
+                group: str | None = None, limit: int | None = None,
+                all: bool = False) -> _fleet.Rows:
+        """Tells workers to "disable", "resume", "terminate" or "kill", and
+        returns them. Raises NotFound if no live worker fits."""
+        if not (worker or group or limit or all):
+            raise Error("which workers? Pass worker, group, limit or all=True",
+                        "INVALID")
+        return _fleet.command(self._link, verb, worker, group, limit)
+
+    def stats(self, *, group: str | None = None) -> _fleet.Rows:
+        """Returns the counts of each group, as `stint stats --json`."""
+        return [_fleet.stats(self._link, name)
+                for name in sorted(self._link.groups_wanted(group))]
+
+    def pause_group(self, group: str) -> None:
+        """Hands out no more of its tasks. Those that workers hold go on."""
+        _fleet.setting_change(self._link, "pause_group", group)
+
+    def resume_group(self, group: str) -> None:
+        """Hands out its tasks again."""
+        _fleet.setting_change(self._link, "resume_group", group)
+
+    def keep_events(self, keep: int, *, group: str = "main") -> None:
+        """Keeps about so many entries of events. 0, the default: none."""
+        _fleet.setting_change(self._link, "keep_events", group, str(keep))
+        for part in self._link.parts([group])[1:]:  # trims their streams
+            self._link.call("keep_events", part, str(keep))
+
     # ---- Limits -------------------------------------------------------------
 
     def set_limit(self, limit: str, *, running: int | None = None,
@@ -327,7 +402,7 @@ class Client:
             self._queue([t], None)
             return False
 
-    def queue_and_wait(self, function: str, args: Sequence[Any] = (),
+    def queue_and_wait(self, /, function: str, args: Sequence[Any] = (),
                        vars: Mapping[str, Any] | None = None, *,
                        wait: float | None = None,
                        **options: Any) -> dict[str, Any]:
@@ -335,9 +410,12 @@ class Client:
         ended in any way. After `wait` seconds it raises WaitTimeout with the
         id, and the task goes on."""
         until = time.monotonic() + (float("inf") if wait is None else wait)
-        t = Task(_task_options(function, args, vars, options), 0, keys_load())
         watch = Watch(self._link)
-        if self._queue_watched(t, watch):
+        wanted = _task_options(function, args, vars, options)
+        with _trace.sending([wanted]) as (traced,):
+            t = Task(traced, 0, keys_load())
+            is_watched = self._queue_watched(t, watch)
+        if is_watched:
             part = self._link.route(t.group, t.id)
             told = watch.sleep(part, [t.id], until, is_known=True)
             if told:
@@ -437,6 +515,33 @@ class Client:
         return self._change("signal_task", group, id, (),
                             secrets.token_hex(8) if key is None else key,
                             signal_encode(id, data))
+
+    def act(self, action: str, *, priority: int | None = None,
+            reset: bool = False, dry_run: bool = False,
+            **filter: Unpack[_search.Filter]) -> dict[str, int]:
+        """Changes all tasks that `search` finds, as --matching does. Returns
+        the counts matched, done and failed. `action`: stop, requeue, delete,
+        enable, disable, priority or run-now."""
+        if action not in _matching.ACTIONS:
+            raise Refused({"action": "must be " + ", ".join(_matching.ACTIONS)})
+        change = getattr(self, _matching.ACTIONS[action][0])
+        if action == "requeue":
+            change = partial(change, reset=reset)
+        elif action == "priority":
+            change = partial(change, priority=priority)
+        return _matching.act(self._link, action, filter,
+                             None if dry_run else change)
+
+    def run_now(self, id: str, *, group: str | None = None) -> None:
+        """Makes a QUEUED task due now. A schedule keeps its times."""
+        self._change("run_now", group, id,
+                     ("ASSIGNED", "RUNNING", "COMPLETED", "FAILED", "TIMEOUT"))
+
+    def set_priority(self, id: str, priority: int, *,
+                     group: str | None = None) -> None:
+        """Sets the priority, -100 to 100, of a task that has not ended."""
+        options_read({"function": "f", "priority": priority}, 0)
+        self._change("set_priority", group, id, (), "%d" % priority)
 
     def disable_task(self, id: str, *, group: str | None = None) -> None:
         """Holds a task back until it is enabled."""

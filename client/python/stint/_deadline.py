@@ -44,13 +44,17 @@ class Deadline(threading.local):
         return (self.timeout_s if self._until is None
                 else self._until - time.monotonic())
 
+    def sleep(self, seconds: float) -> None:
+        """All sleeps of the client go through here, for stint.aio."""
+        time.sleep(seconds)
+
     def pause(self, tries: int) -> bool:
         """Sleeps after so many tries. Returns False if the time is up."""
         left = self.left()
         # A last try that nobody has time to answer would only hide the reason.
         if left <= 0.1:
             return False
-        time.sleep(min(0.05 * 2 ** (tries - 1) if tries < 6 else 1.0,
+        self.sleep(min(0.05 * 2 ** (tries - 1) if tries < 6 else 1.0,
                        left - 0.1))
         return True
 

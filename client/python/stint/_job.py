@@ -2,9 +2,9 @@
 """What `delay` returns."""
 from __future__ import annotations
 
-import asyncio
 from typing import Any, Generic, TypeVar, cast
 
+from . import aio
 from ._client import Client
 from ._default import default_client
 from ._errors import Error, TaskFailed
@@ -50,8 +50,8 @@ class Job(Generic[R]):
 
     async def astatus(self) -> dict[str, Any]:
         """The same as `status`, for asyncio."""
-        return await asyncio.to_thread(self._status, self._client)
+        return await aio.call(self._client, self._status)
 
     async def aget(self, timeout: float | None = None) -> R:
         """The same as `get`, for asyncio."""
-        return await asyncio.to_thread(self._get, self._client, timeout)
+        return await aio.call(self._client, lambda c: self._get(c, timeout))

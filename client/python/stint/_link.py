@@ -10,7 +10,7 @@ from typing import Any
 from ._deadline import Deadline
 from ._errors import Error
 from ._generated import BATCH_TASKS_MAX, PARTS_MAX
-from ._open import Cluster, connect
+from ._open import Cluster, Opened, connect
 from ._script import Caller, Failed, Library
 from ._task import GROUP, Task
 from ._text import part_name, part_of_id
@@ -26,7 +26,9 @@ class Link:
     def __init__(self, redis: Any, namespace: str | None, timeout_s: float,
                  library: str | None) -> None:
         self.deadline = Deadline(timeout_s)
-        opened = connect(redis, self.deadline)
+        opened = (redis if isinstance(redis, Opened)
+                  else connect(redis, self.deadline))
+        self.deadline, self.url = opened.deadline or self.deadline, opened.url
         if namespace is None:
             namespace = opened.namespace or "stint"
         if not GROUP.fullmatch(namespace):
@@ -65,6 +67,10 @@ class Link:
 
     def parts_of(self, group: str) -> int:
         return self._groups.get(group, _Group).parts
+
+    def parts(self, groups: Iterable[str]) -> list[str]:
+        return [part_name(group, k) for group in groups
+                for k in range(self.parts_of(group))]
 
     def learn(self, group: str, n: int, sure: bool) -> bool:
         """Notes the parts of a group. Returns True if that is news."""

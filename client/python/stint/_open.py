@@ -19,6 +19,8 @@ class Opened(NamedTuple):
     repeats: bool  # it may repeat calls by itself
     namespace: str | None
     shown: str     # the URL for messages; "" if the client was passed in
+    url: Url | None = None
+    deadline: Deadline | None = None  # its own, which the client has to use
 
 
 def _credentials(user: str, password: str, path: str) -> dict[str, Any]:
@@ -219,4 +221,4 @@ def connect(target: Any, deadline: Deadline) -> Opened:
         raise Error("queueing needs redis-py: install python3-redis, or `pip "
                     "install redis`", "SYSTEM") from None
     return Opened(getattr(opener, url.kind)(), True, url.kind == "cluster",
-                  url.own.get("namespace"), url.shown)
+                  url.own.get("namespace"), url.shown, url)

@@ -30,6 +30,7 @@ class Watch:
     def __init__(self, link: Link) -> None:
         self.name = "%020d" % secrets.randbits(64)
         self._link = link
+        self._nap = link.deadline.sleep
         self._block_s = _block_s(link)
         self._pause_s = 0.005
         self._n_ended = 0  # times in a row that it came too late to sleep
@@ -76,7 +77,7 @@ class Watch:
         except Failed as why:
             if why.code == "NOAUTH":
                 self._link.may_watch = False
-        time.sleep(max(0, min(self._pause_s, until - time.monotonic())))
+        self._nap(max(0, min(self._pause_s, until - time.monotonic())))
         self._pause_s = min(self._pause_s * 1.5, PAUSE_S)
         return []
 
@@ -84,8 +85,8 @@ class Watch:
         """groups: of each open task. Watches the last ones, which mostly end
         last. Many tasks share a look, as it costs more."""
         if len(groups) >= 8:
-            time.sleep(max(0, min(len(groups) / 8000, PAUSE_S,
-                                  until - time.monotonic())))
+            self._nap(max(0, min(len(groups) / 8000, PAUSE_S,
+                                 until - time.monotonic())))
         ids = list(groups)[-IDS_MAX:]
         parts = {id: self._link.route(groups[id], id) for id in ids}
         part = parts[ids[-1]]

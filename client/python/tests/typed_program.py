@@ -27,6 +27,7 @@ async def right() -> None:
     assert_type(add.options(priority=5, group="g").delay(1, b=2).get(5), int)
     assert_type(await fetch("x"), str)
     assert_type(await (await fetch.adelay("x")).aget(), str)
+    assert_type(await stint.aio.Client().queue_task("f"), str)
     store.delay("a row")
 
 
@@ -37,3 +38,4 @@ async def wrong() -> None:
     task(retry_faild=3)  # type: ignore[call-overload]
     add.options(retry_faild=3)  # type: ignore[call-arg]
     add.options(priority="high")  # type: ignore[arg-type]
+    stint.aio.Client().search(tga="t")  # type: ignore[call-arg]

@@ -1,0 +1,81 @@
+# SPDX-License-Identifier: MIT
+"""Runs the blocking client under asyncio, so that its logic exists once. A call
+gets a stack of its own, a fiber. Where it would block, it hands a coroutine to
+the caller's task and stands still. Fiber and loop never run at the same time.
+A fiber is a greenlet if that package is installed, otherwise a thread."""
+from __future__ import annotations
+
+import contextvars
+import functools
+import importlib
+import queue
+import sys
+import threading
+from collections.abc import Awaitable, Callable
+from typing import Any, TypeVar, cast
+
+T = TypeVar("T")
+
+_fiber: contextvars.ContextVar[Any] = contextvars.ContextVar("stint.fiber")
+
+
+class _Thread:
+    """As much of a greenlet as `run` needs."""
+
+    def __init__(self, main: Callable[[Any], Any]) -> None:
+        self._in: queue.SimpleQueue[Any] = queue.SimpleQueue()
+        self._out: queue.SimpleQueue[Any] = queue.SimpleQueue()
+        threading.Thread(target=lambda: self._out.put(main(self._in.get())),
+                         name="stint.aio", daemon=True).start()
+
+    def switch(self, value: Any) -> Any:
+        self._in.put(value)
+        return self._out.get()
+
+    def leave(self, value: Any) -> Any:
+        self._out.put(value)
+        return self._in.get()
+
+
+@functools.cache
+def _kind() -> Any:
+    try:
+        return importlib.import_module("greenlet").greenlet
+    except ImportError:
+        return _Thread
+
+
+def wait(what: Awaitable[T]) -> T:
+    """Awaits, within a function that `run` runs."""
+    fiber = _fiber.get()
+    leave = fiber.leave if isinstance(fiber, _Thread) else fiber.parent.switch
+    value, why = leave((what, None, None))
+    if why is not None:
+        raise why
+    return cast(T, value)
+
+
+async def run(fn: Callable[[], T]) -> T:
+    """Returns fn(). A cancellation is raised in fn, where it waits."""
+    context = contextvars.copy_context()
+
+    def main(fiber: Any) -> Any:
+        context.run(_fiber.set, fiber)
+        try:
+            return None, context.run(fn), None
+        except BaseException as why:
+            return None, None, why
+
+    fiber = _kind()(main)
+    what, value, why = fiber.switch(fiber)
+    while what is not None:
+        try:
+            value, why = await what, None
+        except BaseException as e:
+            if sys.is_finalizing():  # a thread would never answer
+                raise
+            value, why = None, e
+        what, value, why = fiber.switch((value, why))
+    if why is not None:
+        raise why
+    return cast(T, value)

@@ -1,0 +1,96 @@
+# SPDX-License-Identifier: MIT
+"""Workers and groups, as client/lib/fleet.c and settings.c have them."""
+from __future__ import annotations
+
+import json
+from typing import Any
+
+from ._errors import Error, NotFound
+from ._link import Link
+from ._text import part_name, time_write
+
+Rows = list[dict[str, Any]]
+
+SPREAD_TRIES = 20  # of others' changes in a row
+_NUMBERS = ("pid", "concurrency", "running", "skew_ms", "reconnects",
+            "leases_lost", "outbox", "calls", "calls_us", "reaped",
+            "reaper_calls", "rss_kb")
+# Their places in the reply of stats.lua.
+_COUNTS = {"queued": 1, "due": 6, "unknown": 2, "disabled": 3, "waiting": 16,
+           "broadcasts": 17, "assigned": 4, "running": 5, "completed": 7,
+           "failed": 8, "timeout": 9, "stopped": 10, "expired": 11,
+           "retained": 12}
+
+
+def _worker(name: str, left_ms: int, record: str) -> dict[str, Any]:
+    try:
+        o = dict(json.loads(record))
+    except (TypeError, ValueError):
+        o = {}
+    return {
+        "name": name, "shown": o.get("name", ""),
+        "status": "DEAD" if left_ms < 0 else o.get("status", ""),
+        **{key: o.get(key, "") for key in ("host", "version")},
+        **{key: ",".join(o.get(key, ())) for key in ("groups", "functions")},
+        **{key: o.get(key, 0) for key in _NUMBERS},
+        "started": time_write(o["started_ms"]) if o.get("started_ms") else None,
+        "heartbeat_age_ms": max(0, o.get("lease_ms", 0) - left_ms),
+        "load": o.get("load"), "runs": o.get("runs", [])}
+
+
+def workers(link: Link) -> Rows:
+    rows, cursor = {}, ""  # pages may overlap
+    while True:
+        now, _, _, _, *page, cursor = link.call("fleet_list", None, "workers",
+                                                cursor)
+        for name, lease, record in zip(page[::3], page[1::3], page[2::3]):
+            rows[name] = _worker(name, int(lease) - int(now) // 1000, record)
+        if not cursor:
+            return list(rows.values())
+
+
+def command(link: Link, verb: str, worker: str | None, group: str | None,
+            limit: int | None) -> Rows:
+    if verb not in ("disable", "resume", "terminate", "kill"):
+        raise Error("no such command: %.60s" % verb, "INVALID")
+    told: Rows = []
+    for w in workers(link):
+        if limit and len(told) >= limit:
+            break
+        if worker in (None, w["name"], w["shown"] or None) and \
+                group in (None, *w["groups"].split(",")) and \
+                link.call("fleet_command", None, verb, w["name"])[1] == "OK":
+            told.append({k: w[k] for k in ("name", "host", "pid", "groups")})
+    if not told:
+        raise NotFound("there is no such live worker")
+    return told
+
+
+def stats(link: Link, group: str) -> dict[str, Any]:
+    rows = [link.call("stats", group)]
+    # Parts that the group had before keep their counts.
+    parts = max([link.parts_of(group), *map(int, rows[0][20:21])])
+    rows += [link.call("stats", part_name(group, k)) for k in range(1, parts)]
+    ages = [int(r[0]) // 1000 - int(r[13]) for r in rows if int(r[13])]
+    return {"group": group,
+            **{key: sum(int(r[i]) for r in rows) for key, i in _COUNTS.items()},
+            "workers": max(int(r[14]) for r in rows),
+            "oldest_due_ms": max([0, *ages]),
+            "paused": any(int(r[18]) for r in rows)}
+
+
+def setting_change(link: Link, verb: str, group: str, *args: str) -> None:
+    """Changes part 0, and copies its settings until they stay the same. So the
+    last change wins in all parts."""
+    link.groups_wanted(str(group))
+    link.call(verb, group, *args)
+    link.register(group)
+    copied = None
+    for _ in range(SPREAD_TRIES):
+        reply = link.call("set_parts", group, "settings", "-")
+        parts, text = int(reply[2]), reply[8]
+        if parts == 1 or copied == (parts, text):
+            return
+        for k in range(1, parts):
+            link.call("set_parts", part_name(group, k), "take", "-", 1, 1, text)
+        copied = parts, text

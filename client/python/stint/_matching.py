@@ -1,0 +1,53 @@
+# SPDX-License-Identifier: MIT
+"""Changes all tasks that a search finds. Stopping or deleting a task releases
+those that wait for it, so these are postponed and changed first."""
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Callable, Mapping
+from typing import Any
+
+from ._batches import POSTPONE_MS
+from ._errors import Error, NotFound, Refused, StateError
+from ._link import Link
+from ._search import search
+from ._status import ENDED
+
+_OPEN = ("QUEUED", "ASSIGNED", "RUNNING")
+# The client's method for each action, and the states that it is for.
+ACTIONS = {"stop": ("stop_task", _OPEN), "requeue": ("requeue_task", ENDED),
+           "delete": ("delete_task", ("QUEUED", *ENDED)),
+           "enable": ("enable_task", _OPEN), "disable": ("disable_task", _OPEN),
+           "priority": ("set_priority", _OPEN),
+           "run-now": ("run_now", ("QUEUED",))}
+_DISABLED = {"enable": True, "disable": False, "run-now": False}
+
+
+def act(link: Link, action: str, filter: Mapping[str, Any],
+        change: Callable[..., Any] | None) -> dict[str, int]:
+    """change None: only counts."""
+    states = ACTIONS[action][1]
+    if not any(filter.values()):
+        raise Refused({"filter": "is required"})
+    filter = {**filter, "status": filter.get("status") or ",".join(states)}
+    born = {(t["group_name"], t["id"]): st.rule("wait") and 1 + st.rule("born")
+            for t, st in search(link, filter)
+            if st.status in states and "@" not in t["id"]
+            and _DISABLED.get(action) in (None, t["disabled"])}
+    counts = {"matched": len(born), "done": 0, "failed": 0}
+    if change is None:
+        return counts
+    if action in ("stop", "delete"):
+        until = link.now_ms() + POSTPONE_MS
+        for group, id in (key for key in born if born[key]):
+            with contextlib.suppress(NotFound, StateError):
+                link.call("postpone_task", link.route(group, id), id, until)
+    for group, id in sorted(born, key=lambda key: -born[key]):
+        try:
+            change(id, group=group)
+            counts["done"] += 1
+        except Error as why:
+            if why.code not in ("NOTFOUND", "STATE", "EXISTS"):
+                raise
+            counts["failed"] += 1
+    return counts

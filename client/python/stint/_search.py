@@ -1,0 +1,116 @@
+# SPDX-License-Identifier: MIT
+"""Finds tasks, as client/lib/search.c does. Redis leaves out those that cannot
+fit; the client decides about the rest."""
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from datetime import datetime
+from typing import Any, TypedDict
+
+from . import _json
+from ._errors import Refused
+from ._link import Link
+from ._status import ENDED, State, _outcome, status_dict
+from ._task import options_read
+
+STEP = 150  # tasks that Redis looks at in a call
+STATES = {"QUEUED", "ASSIGNED", "RUNNING", *ENDED}
+
+
+class Filter(TypedDict, total=False):
+    """The options of `stint list`; `since` is its --from."""
+
+    status: str | None
+    group: str | None
+    function: str | None
+    id: str | None
+    task_name: str | None
+    tag: str | None
+    batch: str | None
+    error: str | None
+    text: str | None
+    since: datetime | float | str | None
+    until: datetime | float | str | None
+    scheduled: bool | None
+
+
+def _lower(text: str) -> bytes:
+    return text.encode("utf-8", "replace").lower()  # ASCII only, as in Lua
+
+
+def _has(v: Any, text: bytes) -> bool:
+    if isinstance(v, dict):
+        v = [*v, *v.values()]
+    if isinstance(v, list):
+        return any(_has(one, text) for one in v)
+    return text in _lower(v if isinstance(v, str) else _json.dumps(v))
+
+
+def _read(link: Link, name: str, value: Any) -> Any:
+    if name not in Filter.__annotations__:
+        raise Refused({name: "unknown filter"})
+    if name in ("since", "until"):
+        try:
+            ms = options_read({"function": "f", "stop_time": value},
+                              0)["stop_time"]
+        except Refused as why:
+            raise Refused({name: why.errors["stop_time"]}) from None
+        return max(0, int(ms) + (link.now_ms() if ms[0] in "+-" else 0))
+    if name != "scheduled" and not isinstance(value, str):
+        raise Refused({name: "must be text"})
+    if name == "status":
+        value = value.upper().split(",")
+        if not STATES.issuperset(value):
+            raise Refused({name: "must be of " + ",".join(sorted(STATES))})
+    return _lower(value) if name in ("task_name", "error", "text") else value
+
+
+def _fits(f: dict[str, Any], t: dict[str, Any], st: State) -> bool:
+    ms = (st.stop_ms if st.has_ended() else
+          st.start_ms if st.status == "RUNNING" else st.next_ms)
+    places = ("id", "function", "task_name", "error", "args", "vars", "unique")
+    return bool(
+        st.status in f.get("status", [st.status])
+        and all(t[k] == f[k] for k in ("function", "batch") if k in f)
+        and t["id"].startswith(f.get("id", ""))
+        and f.get("since", ms) <= ms <= f.get("until", ms)
+        and (not f.get("scheduled") or t["repeats"] != 1 or t["cronline"])
+        and ("tag" not in f or f["tag"] in t["tags"])
+        and all(_has(t[k] or "", f[k])
+                for k in f.keys() & {"task_name", "error"})
+        and ("text" not in f
+             or _has([t[k] for k in places if t[k]], f["text"])))
+
+
+def _candidates(link: Link, f: dict[str, Any]) -> Iterator[tuple[str, ...]]:
+    """Yields part, now, id, record, task, due and outcome."""
+    groups, is_exact = sorted(link.groups_wanted(f.get("group"))), False
+    for group in groups if "id" in f else ():
+        part = link.route(group, f["id"])
+        now, *row = link.call("task_status", part, "2", f["id"])
+        if len(row[1]) > 1:
+            is_exact = True
+            yield part, now, f["id"], *row[:4]
+    args = [" ".join(f.get("status", ())),
+            *(f.get(k, "") for k in ("function", "id", "since", "until")),
+            "1" if f.get("scheduled") else "",
+            *(f.get(k, "") for k in ("error", "text")),
+            *(_lower('"%s"' % f[k]) for k in ("tag", "batch") if k in f),
+            *([f["task_name"]] if "task_name" in f else [])]
+    for part in () if is_exact else link.parts(groups):
+        cursor = None
+        while cursor != "":
+            now, cursor, _, *rows = link.call("search", part, STEP,
+                                              cursor or "", *args)
+            for i in range(0, len(rows), 6):
+                yield part, now, *rows[i:i + 5]
+
+
+def search(link: Link, given: Mapping[str, Any]
+           ) -> Iterator[tuple[dict[str, Any], State]]:
+    f = {k: _read(link, k, v) for k, v in given.items() if v not in (None, "")}
+    for part, now, id, record, text, due, outcome in _candidates(link, f):
+        st, error = State(record, due), _outcome(outcome)["error"]
+        t = dict(status_dict(id, part, st, text, int(now) // 1000), error=error)
+        if _fits(f, t, st):
+            yield t, st

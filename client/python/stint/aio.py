@@ -1,0 +1,136 @@
+# SPDX-License-Identifier: MIT
+"""The client for asyncio: the calls of stint.Client, on redis.asyncio."""
+from __future__ import annotations
+
+import asyncio
+import functools
+import importlib
+import weakref
+from collections.abc import AsyncIterator, Callable, Coroutine, Iterator
+from typing import TYPE_CHECKING, Any, TypeVar
+
+from . import _fiber, _open
+from ._aio_wire import ClusterWire, FiberDeadline, SentinelWire, Wire
+from ._client import Client as _Sync
+from ._errors import Error
+
+if TYPE_CHECKING:
+    from typing_extensions import Concatenate, ParamSpec
+    P = ParamSpec("P")
+T = TypeVar("T")
+
+__all__ = ["Client"]
+_WIRES = {"sentinel": SentinelWire, "cluster": ClusterWire}
+_twins: weakref.WeakKeyDictionary[_Sync, _Sync] = weakref.WeakKeyDictionary()
+
+
+def _twin(client: _Sync) -> _Sync | None:
+    """Returns a client for fibers with the same URL; None if it has no URL."""
+    link = client._link
+    if link.url is not None and client not in _twins:
+        try:
+            importlib.import_module("redis.asyncio")
+        except ImportError:
+            raise Error("asyncio needs redis-py 4.2", "SYSTEM") from None
+        deadline = FiberDeadline(link.deadline.timeout_s)
+        wire = _WIRES.get(link.url.kind, Wire)(link.url, deadline)
+        twin = _twins[client] = _Sync(_open.Opened(
+            wire, True, False, link.caller.namespace, link.url.shown, link.url,
+            deadline))
+        twin._link.caller.library = link.caller.library
+        twin._link.is_cluster = link.is_cluster
+    return _twins.get(client)
+
+
+async def call(client: _Sync, fn: Callable[[_Sync], T]) -> T:
+    """Calls fn with a client like this one, while the loop goes on. A blocking
+    connection that a user passed in needs a thread."""
+    twin = client if isinstance(client._link.redis, Wire) else _twin(client)
+    if twin is None:
+        return await asyncio.to_thread(fn, client)
+    return await _fiber.run(lambda: fn(twin))
+
+
+def _awaited(method: Callable[Concatenate[_Sync, P], T]
+             ) -> Callable[Concatenate[Client, P], Coroutine[Any, Any, T]]:
+    @functools.wraps(method)
+    async def made(self: Client, /, *args: P.args, **named: P.kwargs) -> T:
+        return await call(self._sync, lambda c: method(c, *args, **named))
+
+    return made
+
+
+def _iterated(method: Callable[Concatenate[_Sync, P], Iterator[T]]
+              ) -> Callable[Concatenate[Client, P], AsyncIterator[T]]:
+    @functools.wraps(method)
+    async def made(self: Client, /, *args: P.args,
+                   **named: P.kwargs) -> AsyncIterator[T]:
+        rows = await call(self._sync, lambda c: method(c, *args, **named))
+        while row := await call(self._sync, lambda _: next(rows, None)):
+            yield row
+
+    return made
+
+
+class Client:
+    """Takes the arguments of stint.Client, or a redis.asyncio.Redis. A call
+    that is cancelled may have succeeded."""
+
+    def __init__(self, redis: Any = None, *, namespace: str | None = None,
+                 timeout: float = 10, library: str | None = None) -> None:
+        if hasattr(redis, "__aenter__"):
+            pool = getattr(redis, "connection_pool", None)
+            if pool is None or hasattr(pool, "get_master_address"):
+                raise TypeError("pass the URL of a cluster or of sentinels")
+            deadline = FiberDeadline(timeout)
+            redis = _open.Opened(Wire(pool, deadline), False, False, None, "",
+                                 None, deadline)
+        self._sync = _Sync(redis, namespace=namespace, timeout=timeout,
+                           library=library)
+
+    async def close(self) -> None:
+        """Closes this loop's connections, unless they were passed in."""
+        if self._sync in _twins:
+            await _twins[self._sync]._link.redis.aclose()
+
+    async def __aenter__(self) -> Client:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.close()
+
+    queue_task = _awaited(_Sync.queue_task)
+    queue_tasks = _awaited(_Sync.queue_tasks)
+    task_status = _awaited(_Sync.task_status)
+    list = _iterated(_Sync.list)
+    search = _iterated(_Sync.search)
+    why = _awaited(_Sync.why)
+    events = _iterated(_Sync.events)
+    workers = _awaited(_Sync.workers)
+    command = _awaited(_Sync.command)
+    stats = _awaited(_Sync.stats)
+    pause_group = _awaited(_Sync.pause_group)
+    resume_group = _awaited(_Sync.resume_group)
+    keep_events = _awaited(_Sync.keep_events)
+    set_limit = _awaited(_Sync.set_limit)
+    delete_limit = _awaited(_Sync.delete_limit)
+    limits = _awaited(_Sync.limits)
+    wait = _awaited(_Sync.wait)
+    queue_and_wait = _awaited(_Sync.queue_and_wait)
+    set_breaker = _awaited(_Sync.set_breaker)
+    close_breaker = _awaited(_Sync.close_breaker)
+    breakers = _awaited(_Sync.breakers)
+    batch = _awaited(_Sync.batch)
+    close_batch = _awaited(_Sync.close_batch)
+    stop_batch = _awaited(_Sync.stop_batch)
+    requeue_batch = _awaited(_Sync.requeue_batch)
+    delete_batch = _awaited(_Sync.delete_batch)
+    stop_task = _awaited(_Sync.stop_task)
+    requeue_task = _awaited(_Sync.requeue_task)
+    signal_task = _awaited(_Sync.signal_task)
+    act = _awaited(_Sync.act)
+    run_now = _awaited(_Sync.run_now)
+    set_priority = _awaited(_Sync.set_priority)
+    disable_task = _awaited(_Sync.disable_task)
+    enable_task = _awaited(_Sync.enable_task)
+    delete_task = _awaited(_Sync.delete_task)

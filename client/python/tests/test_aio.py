@@ -1,0 +1,97 @@
+# SPDX-License-Identifier: MIT
+"""stint.aio against real servers."""
+import asyncio
+import os
+import socket
+import subprocess
+import time
+from unittest import mock
+
+import redis.asyncio
+import stint
+from stint import _aio_pools
+from test_client import Server, WithServer
+
+
+def port_free():
+    with socket.socket() as s:
+        s.bind(("127.0.0.1", 0))
+        return str(s.getsockname()[1])
+
+
+class Aio(WithServer):
+    async def use(self, target):
+        async with stint.aio.Client(target, timeout=30) as c:
+            ids = await asyncio.gather(*(c.queue_task("f", [n])
+                                         for n in range(40)))
+            left, waiter = (asyncio.ensure_future(c.wait(id)) for id in ids[:2])
+            self.assertEqual({t["id"] async for t in c.search()}, set(ids))
+            left.cancel()
+            await c.stop_task(ids[1])
+            self.assertEqual(await waiter, {ids[1]: "STOPPED"})
+            self.assertTrue(left.cancelled())
+            with self.assertRaises(stint.Refused):
+                await c.queue_task("g", id=ids[0])
+
+    def test_it_has_every_call(self):
+        self.assertEqual(*({name for name in dir(kind) if name[0] != "_"}
+                           for kind in (stint.Client, stint.aio.Client)))
+
+    def test_url(self):
+        with mock.patch("redis.Redis.execute_command", None):
+            asyncio.run(self.use(self.server.url))
+
+    def test_a_client_of_the_user(self):
+        async def main():
+            own = redis.asyncio.Redis(unix_socket_path=self.server.socket)
+            await self.use(own)
+            await own.connection_pool.disconnect()
+
+        asyncio.run(main())
+
+    def test_a_lost_reply(self):
+        real, lost = _aio_pools._exchange, []
+
+        async def lossy(pool, commands):
+            reply, verb = await real(pool, commands), commands[0][1]
+            if verb.endswith("_task") and verb not in lost:
+                lost.append(verb)
+                raise ConnectionResetError
+            return reply
+
+        c = stint.aio.Client(self.server.url)
+        with mock.patch.object(_aio_pools, "_exchange", lossy):
+            self.assertEqual(asyncio.run(c.queue_task("f", id="a")), "a")
+            self.assertEqual(asyncio.run(c.stop_task("a")), "STOPPED")
+        self.assertEqual((len(lost), len(list(self.client.list()))), (2, 1))
+
+    def test_a_silent_server(self):
+        with socket.create_server(("127.0.0.1", 0)) as s:
+            c = stint.aio.Client("redis://%s:%d" % s.getsockname(), timeout=0.2)
+            self.assertRaises(stint.Unreachable, asyncio.run, c.stats())
+
+    def tcp(self, *options):
+        port = port_free()
+        server = Server("--bind", "127.0.0.1", "--port", port, *options)
+        self.addCleanup(server.close)
+        return server, port
+
+    def test_cluster(self):
+        server, port = self.tcp("--cluster-enabled", "yes",
+                                "--cluster-port", port_free())
+        server.redis.execute_command("CLUSTER", "ADDSLOTSRANGE", 0, 16383)
+        while b":ok" not in server.redis.execute_command("CLUSTER", "INFO"):
+            time.sleep(0.1)
+        asyncio.run(self.use("redis+cluster://127.0.0.1:" + port))
+
+    def test_sentinel(self):
+        (server, port), own = self.tcp(), port_free()
+        path = os.path.join(server.dir.name, "sentinel.conf")
+        with open(path, "w") as f:
+            f.write("bind 127.0.0.1\nport %s\nsentinel monitor m 127.0.0.1 %s 1"
+                    % (own, port))
+        sentinel = subprocess.Popen(["redis-server", path, "--sentinel"],
+                                    stdout=subprocess.DEVNULL)
+        self.addCleanup(sentinel.wait)
+        self.addCleanup(sentinel.kill)
+        asyncio.run(self.use("redis+sentinel://127.0.0.1:%s/m" % own))

@@ -1,0 +1,84 @@
+# SPDX-License-Identifier: MIT
+"""Search, why, events, groups and workers give what the program prints."""
+import json
+import re
+
+import stint
+from test_calling import worker_start
+from test_client import WithServer
+
+
+class Control(WithServer):
+    maxDiff = None
+
+    def alike(self, mine, *args):
+        def timeless(row):
+            return {**row, "oldest_due_ms": 0, "reason": re.sub(
+                r"\d+(\.\d s|m \d\ds)", "T", row.get("reason", ""))}
+
+        lines = self.server.stint(*args, "--json").splitlines()
+        theirs = [timeless(o) for o in map(json.loads, lines) if len(o) > 1]
+        self.assertTrue(theirs, args)
+        self.assertEqual(list(map(timeless, mine)), theirs)
+
+    def test_looks(self):
+        c = self.client
+        self.server.stint("group", "g", "--parts", "3")
+        c.keep_events(100)
+        c.keep_events(100, group="g")
+        c.queue_task("f", [{"K": "Ü\n"}], id="a", tags=["t"], start_time="+1h")
+        c.queue_task("f", id="ab", depends_on=["a"], disabled=True, repeats=2)
+        c.queue_tasks({"function": "h", "id": "g%d" % n, "group": "g",
+                       "batch": "B"} for n in range(9))
+        c.queue_task("f", id="z", after_batch="B")
+        c.stop_task("g0")
+        c.pause_group("g")
+        for id in "a", "ab", "g0", "g1", "g2", "z":
+            self.alike([c.why(id)], "why", id)
+        for key, value in (("text", "k"), ("tag", "t"), ("id", "a"),
+                           ("status", "stopped"), ("batch", "B"),
+                           ("id", "g"), ("until", "+5m")):
+            self.alike(c.search(**{key: value}), "list", "--" + key, value)
+        self.alike(c.search(scheduled=True), "list", "--scheduled")
+        self.assertRaises(stint.Refused, list, c.search(tga="t"))
+        self.alike(c.stats(group="g"), "stats", "--group", "g")
+        self.alike(c.events(ended=True), "events", "--ended")
+        self.alike(c.events(group="main"), "events", "--group", "main")
+        at = list(c.events())[4]["cursor"]
+        self.alike(c.events(after=at), "events", "--after", at)
+
+    def test_act(self):
+        c = self.client
+        c.queue_task("other", id="o")
+        c.queue_task("f", id="a")
+        c.queue_task("f", id="b", depends_on=["a"])
+        c.queue_task("f", id="c", depends_on=["b"])
+        self.assertRaises(stint.Refused, c.act, "stop", tag=None)
+        self.assertRaises(stint.Refused, c.act, "priority", function="f")
+        self.assertEqual(c.act("delete", function="f", dry_run=True),
+                         {"matched": 3, "done": 0, "failed": 0})
+        for action in "priority", "disable", "enable", "stop", "delete":
+            self.assertEqual(c.act(action, function="f", priority=2),
+                             {"matched": 3, "done": 3, "failed": 0})
+        self.assertEqual([t["id"] for t in c.search()], ["o"])
+
+    def test_changes(self):
+        c = self.client
+        worker = worker_start(self.addCleanup, self.server)
+        c.keep_events(100)
+        ends = c.events(follow=True, ended=True)
+        c.pause_group("main")
+        id = c.queue_task("div", [1, 0], start_time="+1h")
+        c.set_priority(id, 7)
+        c.run_now(id)
+        c.resume_group("main")
+        self.assertEqual(next(ends)["id"], id)
+        self.assertEqual(c.task_status(id)["priority"], 7)
+        self.alike([c.why(id)], "why", id)
+        self.alike(c.search(error="ZERO"), "list", "--error", "ZERO")
+        self.assertEqual(set(c.workers()[0]), set(json.loads(
+            self.server.stint("workers", "--json"))))
+        self.assertRaisesRegex(stint.Error, "which", c.command, "kill")
+        self.assertRaises(stint.NotFound, c.command, "kill", group="g")
+        self.assertEqual(len(c.command("terminate", all=True)), 1)
+        self.assertEqual(worker.wait(30), 0)

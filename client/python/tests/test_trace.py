@@ -1,0 +1,39 @@
+# SPDX-License-Identifier: MIT
+"""Spans, with OpenTelemetry's SDK in this process and in a worker's child."""
+import asyncio
+
+import stint
+from opentelemetry import trace
+from opentelemetry.sdk.trace import TracerProvider, export
+from opentelemetry.sdk.trace.export import in_memory_span_exporter
+from test_calling import worker_start
+from test_client import WithServer
+
+spans = in_memory_span_exporter.InMemorySpanExporter()
+provider = TracerProvider()
+provider.add_span_processor(export.SimpleSpanProcessor(spans))
+trace.set_tracer_provider(provider)
+
+
+@stint.task
+async def seen():
+    span = trace.get_current_span()
+    return [span.name, "%x" % span.context.trace_id, "%x" % span.parent.span_id,
+            "%x" % span.links[0].context.span_id]
+
+
+class Trace(WithServer):
+    def test_a_run_is_linked_to_its_queueing(self):
+        worker_start(self.addCleanup, self.server, "test_trace", ["seen"])
+        self.addCleanup(stint.set_default_client,
+                        stint.set_default_client(self.client))
+        for call in (lambda: seen.delay().get(30),
+                     lambda: asyncio.run(seen.adelay()).get(30),
+                     lambda: self.client.queue_and_wait("seen")["result"]):
+            with trace.get_tracer("app").start_as_current_span("request"):
+                got = call()
+            sent, request = spans.get_finished_spans()[-2:]
+            self.assertEqual((sent.name, sent.parent),
+                             ("queue seen", request.context))
+            self.assertEqual(got, ["run seen", "%x" % request.context.trace_id,
+                                   *["%x" % sent.context.span_id] * 2])
