@@ -36,7 +36,8 @@ class Readme(unittest.TestCase):
         server = Server()
         self.addCleanup(server.close)
         at = server.dir.name
-        self.assertEqual(set(blocks()), {"tasks.py", "worker.json", "app.py"})
+        self.assertEqual(set(blocks()), {"tasks.py", "worker.json", "app.py",
+                                         "shop.py", "first.py", "many.py"})
         for name, text in blocks().items():
             with open(os.path.join(at, name), "w") as f:
                 f.write(text)
@@ -54,8 +55,9 @@ class Readme(unittest.TestCase):
             self.fail(log.read())
         except subprocess.TimeoutExpired:
             pass  # it is at work
-        got = subprocess.run([sys.executable, "app.py"], cwd=at, env=env,
-                             capture_output=True, text=True, timeout=55)
+        got = subprocess.run([sys.executable, "-c", "import app, first, many"],
+                             cwd=at, env=env, capture_output=True, text=True,
+                             timeout=55)
         if got.returncode:
             log.seek(0)
             self.fail(got.stderr + log.read()[-2000:])
