@@ -535,10 +535,12 @@ set(node_tests
   child
   client
   cluster
+  control
   job
   json
   readme
   seal
+  trace
   vectors
   worker)
 if(NODE_PROGRAM)
@@ -549,6 +551,7 @@ if(NODE_PROGRAM)
       LABELS node
       ENVIRONMENT "NODE_PATH=/usr/share/nodejs;STINT=$<TARGET_FILE:stint-cli>;STINT_LIBRARY=${PROJECT_BINARY_DIR}/lua/library.lua")
   endforeach()
+  set_property(TEST node/trace APPEND PROPERTY LABELS long)
 else()
   message(STATUS "node is not there: tests of client/node skipped")
 endif()

@@ -20,13 +20,19 @@ class Client {
         for (const name of ['queueTask', 'queueTasks', 'taskStatus', 'wait',
                             'queueAndWait', 'batch', 'closeBatch', 'stopBatch',
                             'requeueBatch', 'deleteBatch',
-                            'setBreaker', 'closeBreaker', 'breakers',
+                            'why', 'runNow', 'setPriority', 'act', 'command',
+                            'pauseGroup', 'resumeGroup', 'keepEvents', 'parts', 'graph',
+                            'setParts', 'setBreaker', 'closeBreaker', 'breakers',
                             'list', 'stats', 'workers', 'stopTask',
                             'setLimit', 'deleteLimit', 'limits',
                             'requeueTask', 'enableTask', 'disableTask',
                             'deleteTask', 'signalTask', 'close'])
             this.prototype[name] = async function (...args) {
                 return (await this.#client)[name](...args);
+            };
+        for (const name of ['search', 'events'])
+            this.prototype[name] = async function* (...args) {
+                yield* (await this.#client)[name](...args);
             };
     }
 }

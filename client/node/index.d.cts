@@ -322,6 +322,37 @@ export interface Limit extends LimitValues {
 export type OnDuplicate =
     (what: 'kept' | 'replaced', id: string, index: number) => void;
 
+/** The filters of `stint list`. A task must fit all. */
+export interface Filter extends OfGroup {
+    status?: Status | Status[];
+    function?: string;
+    /** The id, or how it begins. */
+    id?: string;
+    task_name?: string;
+    tag?: string;
+    batch?: string;
+    error?: string;
+    /** In the id, function, name, error, arguments or unique key. */
+    text?: string;
+    from?: Time;
+    until?: Time;
+    /** Only tasks with a cronline or repeats. */
+    scheduled?: boolean;
+}
+
+export interface TaskEvent {
+    /** As `after`, it continues behind this event. */
+    cursor: string;
+    group_name: string;
+    at: string;
+    verb: string;
+    id: string;
+    function: string;
+    status: string;
+    worker: string;
+    fence: number;
+}
+
 export class Client {
     constructor(connection?: RedisConnection | string,
                 options?: {namespace?: string; timeout?: number; unref?: boolean});
@@ -346,6 +377,40 @@ export class Client {
     }): Promise<TaskStatus[]>;
     stats(options?: OfGroup): Promise<GroupStats[]>;
     workers(): Promise<WorkerStatus[]>;
+    /** A task that moves meanwhile may come twice, or not at all. */
+    search(filter?: Filter): AsyncGenerator<TaskStatus, void>;
+    /** All that are kept; with `follow`, those from the start of the loop on.
+     * `after`: a cursor, or ms since the epoch. */
+    events(options?: OfGroup & {
+        id?: string; ended?: boolean; after?: string | number; follow?: boolean;
+        signal?: AbortSignal;
+    }): AsyncGenerator<TaskEvent, void>;
+    why(id: string, options?: OfGroup): Promise<{id: string; status: Status;
+        reason: string; ahead: number | null; about_s: number | null}>;
+    /** The tasks that it is connected with, parents first. A parent is GROUP/ID. */
+    graph(id: string, options?: OfGroup & {limit?: number}): Promise<{tasks: {
+        id: string; group_name: string; function: string; task_name: string;
+        status: Ending; parents: string[]}[]}>;
+    runNow(id: string, options?: OfGroup): Promise<void>;
+    setPriority(id: string, priority: number, options?: OfGroup): Promise<void>;
+    /** Changes all tasks that fit; the filter {} means all. */
+    act(action: 'stop' | 'requeue' | 'delete' | 'enable' | 'disable' | 'priority' |
+        'run-now', filter: Filter,
+        options?: {priority?: number; reset?: boolean; dry_run?: boolean}):
+        Promise<Record<'matched' | 'done' | 'failed' | 'scanned', number>>;
+    /** Returns the workers that got it. Throws NOTFOUND if there is none. */
+    command(verb: 'disable' | 'resume' | 'terminate' | 'kill',
+            which: OfGroup & {worker?: string; limit?: number; all?: boolean}):
+        Promise<Pick<WorkerStatus, 'name' | 'host' | 'pid' | 'groups'>[]>;
+    pauseGroup(group: string): Promise<void>;
+    resumeGroup(group: string): Promise<void>;
+    /** Keeps about so many entries of events; 0: writes none. */
+    keepEvents(keep: number, options?: OfGroup): Promise<void>;
+    /** Spreads an empty group over so many parts. */
+    setParts(parts: number, options?: OfGroup): Promise<void>;
+    parts(group?: string): Promise<{group: string; parts: number; paused: boolean;
+        each: Record<'part' | 'queued' | 'assigned' | 'running' | 'retained', number>[];
+        breaker?: Awaited<ReturnType<Client['breakers']>>}>;
     /** Returns what `stint batch NAME --json` prints. Throws NOTFOUND. */
     batch(name: string): Promise<BatchStatus>;
     /** Lets only running tasks add more. It ends with its last task. */

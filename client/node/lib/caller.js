@@ -158,6 +158,11 @@ export class Caller {
         }
     }
 
+    // Redis's clock.
+    async nowMs() {
+        return replyMs(await this.call('fleet_list', null, ['none']));
+    }
+
     async #fcall(verb, group, args) {
         const key = this.base(group);
         const reply = await this.command(key, [

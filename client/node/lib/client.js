@@ -3,14 +3,18 @@
 import {randomBytes} from 'node:crypto';
 
 import {abortable} from './abort.js';
+import {act, changeIsDone, CHANGES, priorityWord} from './act.js';
 import {Batch} from './batches.js';
 import {breakersRead} from './breaker.js';
 import {Caller, replyMs} from './caller.js';
+import {commandSend} from './command.js';
 import {Connection} from './connection.js';
 import {durabilityCheck, durabilityMost, durabilityWait} from './durability.js';
 import {StintError} from './errors.js';
+import {eventsRead} from './events.js';
 import {isGroup} from './options.js';
 import {flightQueue} from './flight.js';
+import {graphRead} from './graph.js';
 import {fleetPages, Groups} from './groups.js';
 import {jsonRead} from './json.js';
 import {limitsList, limitWords} from './limits.js';
@@ -18,18 +22,20 @@ import {BATCH_TASKS_MAX} from './generated.js';
 import {groupOf} from './names.cjs';
 import {deliver, parentsAreFar, parentsOrder} from './parents.js';
 import {partName} from './parts.js';
+import {regroup} from './regroup.js';
 import {keysLoad, sealReady} from './seal.js';
+import {filterRead, searchPages} from './search.js';
+import {settingsChange} from './settings.js';
 import {hasEnded, isThere, partIds, partRun, stateRead, statusFull,
-        statusMake} from './status.js';
+        STATUSES, statusMake} from './status.js';
 import {signalEncode} from './step_value.js';
 import {cronStart, taskMake, taskSeal, taskTrace} from './task.js';
 import {timeWrite} from './time.js';
 import {traceQueue} from './trace.js';
 import {Watches} from './watch.js';
+import {whyRead} from './why.js';
 
 const LIST_STEP = 200; // tasks a call
-const STATUSES = ['QUEUED', 'ASSIGNED', 'RUNNING', 'COMPLETED', 'FAILED',
-                  'TIMEOUT', 'STOPPED', 'EXPIRED'];
 // The counts of a group, in the order of the reply of stats.lua.
 const WORKER_COUNTS = ['reconnects', 'leases_lost', 'outbox', 'calls',
     'calls_us', 'reaped', 'reaper_calls', 'rss_kb'];
@@ -138,18 +144,18 @@ export class Client {
         const keys = keysLoad();
         // Read at once: the caller may change its objects while this waits.
         const given = Array.from(list, (options, i) => taskMake(options, i, keys));
-        return this.#send(given, keys, hooks);
+        return this.#sendTraced(given, keys, hooks);
     }
 
-    #send(given, keys, hooks) {
+    #sendTraced(given, keys, hooks) {
         return traceQueue(given, (traceparent) => {
             if (traceparent !== undefined)
                 given.forEach((task) => taskTrace(task, traceparent));
-            return this.#store(given, keys, hooks);
+            return this.#send(given, keys, hooks);
         });
     }
 
-    async #store(given, keys, hooks) {
+    async #send(given, keys, hooks) {
         if (keys !== null) {
             await sealReady();
             given.forEach((task) => taskSeal(task, keys));
@@ -373,7 +379,7 @@ export class Client {
         const task = taskMake(
             {...options, function: fn, ...args !== undefined && {args}}, 0, keys);
         const send = () => this.#caller.deadline.call(async () => {
-            await this.#send([task], keys, {});
+            await this.#sendTraced([task], keys, {});
         });
         // The inbox may have the result of an earlier task with a given id.
         const isPlain = !options.id && keys === null && task.rules === '' &&
@@ -456,6 +462,68 @@ export class Client {
                                                  jsonRead(reply[i + 2]),
                                                  replyMs(reply)));
         return [...rows.values()];
+    }
+
+    // Yields all tasks that fit, as `stint list --json`.
+    async *search(filter = {}) {
+        const f = await filterRead(this.#caller, filter);
+        for await (const {rows} of searchPages(this.#caller, this.#groups, f))
+            yield* rows.map((row) => row.task);
+    }
+
+    // Yields what `stint events --json` prints.
+    events(options = {}) {
+        return eventsRead(this.#caller, this.#groups, options);
+    }
+
+    // Returns what `stint why ID --json` prints.
+    async why(id, options = {}) {
+        const group = groupOf(options);
+        return this.#groups.lookTwice(group, async () =>
+            whyRead(this, this.#caller, await this.#locate(group, id), id));
+    }
+
+    // Returns what `stint graph ID --json` prints.
+    async graph(id, options = {}) {
+        const group = groupOf(options);
+        return this.#groups.lookTwice(group, async () => graphRead(this.#caller,
+            this.#groups, `${await this.#locate(group, id)}/${id}`, options.limit || 10000));
+    }
+
+    // ---- Workers and groups -------------------------------------------------
+
+    async command(verb, options = {}) {
+        return commandSend(this.#caller, await this.workers(), verb, options);
+    }
+
+    pauseGroup(group) {
+        return settingsChange(this.#caller, this.#groups, group, 'pause_group');
+    }
+
+    resumeGroup(group) {
+        return settingsChange(this.#caller, this.#groups, group, 'resume_group');
+    }
+
+    async keepEvents(keep, options = {}) {
+        const group = groupOf(options) ?? 'main', args = [String(keep)];
+        await settingsChange(this.#caller, this.#groups, group, 'keep_events', args);
+        for (const part of this.#groups.partsNamed(group).slice(1))
+            await this.#caller.call('keep_events', part, args); // trims at once
+    }
+
+    setParts(parts, options = {}) {
+        return regroup(this.#caller, this.#groups, groupOf(options) ?? 'main', parts);
+    }
+
+    // Returns what `stint group GROUP --json` prints.
+    async parts(group = 'main') {
+        const rows = (await this.#callParts('stats', {group}, []))
+            .map((reply) => reply.map(Number));
+        const breaker = await this.breakers({group});
+        return {group, parts: rows.length, paused: rows[0][18] > 0,
+                each: rows.map((n, part) => ({part, queued: n[1], assigned: n[4],
+                                              running: n[5], retained: n[12]})),
+                ...breaker.failures > 0 && {breaker}};
     }
 
     // ---- Limits -------------------------------------------------------------
@@ -549,11 +617,7 @@ export class Client {
                                                   seen);
             return reply[1];
         } catch (err) {
-            const isOwn = seen.isRepeated && err instanceof StintError &&
-                (err.code === 'NOTFOUND' ? done.includes('GONE')
-                    : err.code === 'STATE' &&
-                      done.includes(err.message.split(' ').at(-1)));
-            if (isOwn)
+            if (seen.isRepeated && changeIsDone(err, done))
                 return 'AGAIN';
             if (err instanceof StintError && err.code === 'NOTFOUND')
                 throw notFound(id);
@@ -587,6 +651,19 @@ export class Client {
         const key = String(options.key ?? randomBytes(8).toString('hex'));
         return this.#change('signal_task', id, options,
                             [key, await signalEncode(id, data)], []);
+    }
+
+    async runNow(id, options = {}) {
+        await this.#change('run_now', id, options, [], CHANGES['run-now'].done);
+    }
+
+    async setPriority(id, priority, options = {}) {
+        await this.#change('set_priority', id, options, [priorityWord(priority)], []);
+    }
+
+    // Changes all tasks that fit the filter, and counts them.
+    act(action, filter, options = {}) {
+        return act(this.#caller, this.#groups, action, filter, options);
     }
 
     async disableTask(id, options = {}) {

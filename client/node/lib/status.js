@@ -8,11 +8,12 @@ import {groupOfPart} from './parts.js';
 import {unseal} from './seal.js';
 import {timeWrite} from './time.js';
 
-const ENDED = ['COMPLETED', 'FAILED', 'TIMEOUT', 'STOPPED', 'EXPIRED'];
+export const ENDED = ['COMPLETED', 'FAILED', 'TIMEOUT', 'STOPPED', 'EXPIRED'];
+export const STATUSES = ['QUEUED', 'ASSIGNED', 'RUNNING', ...ENDED];
 const EVIDENCE = ['exit_status', 'signal', 'max_rss_kb', 'stderr',
                   'worker_end'];
 const WORDS = {DEPENDENCY: ['fail', 'run'], FAILURE: ['end', 'next']};
-const AWAITS_SIGNAL = 2; // as in lua/prelude_steps.lua
+export const AWAITS_SIGNAL = 2; // as in lua/prelude_steps.lua
 const CAST_MAX = 1000; // parts of a broadcast, as in lua/prelude.lua
 
 export function hasEnded(status) {
@@ -58,7 +59,7 @@ function stringOr(v, other) {
 
 // ---- Runs -------------------------------------------------------------------
 
-function outcomeRead(text) {
+export function outcomeRead(text) {
     const o = objectRead(text);
     const evidence = EVIDENCE.filter((key) => o[key] !== undefined);
     return {result: o.result ?? null, output: stringOr(o.output, null),

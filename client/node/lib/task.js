@@ -126,11 +126,10 @@ export function taskMake(options, index = 0, keys = null) {
     };
 }
 
-// Gives the task a traceparent, unless it has one or no room. A task with a given
-// id gets none: Redis accepts it again only with the same text.
+// Gives the task a traceparent, unless it has one or no room.
 export function taskTrace(task, traceparent) {
     const f = task.options;
-    if (f.id || f.traceparent || task.bytes + 2 * traceparent.length > ARGS_BYTES_MAX)
+    if (f.traceparent || task.bytes + 2 * traceparent.length > ARGS_BYTES_MAX)
         return;
     f.traceparent = traceparent;
     task.text = textWrite(f);

@@ -22,8 +22,8 @@ function within(api, operation, tasks, {parent, ...options}, body) {
         'messaging.destination.name': shared('group'),
         'messaging.batch.message_count': tasks.length > 1 ? tasks.length : undefined};
     return api.trace.getTracer('stint').startActiveSpan(
-        `${operation} ${shared('function') ?? 'tasks'}`, {...options, attributes},
-        parent, async (span) => {
+        `${operation === 'send' ? 'queue' : 'run'} ${shared('function') ?? 'tasks'}`,
+        {...options, attributes}, parent, async (span) => {
             try {
                 return await body(span);
             } catch (err) {

@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: MIT
+// Finds tasks by a filter, as client/lib/search.c does. Redis leaves out what
+// certainly does not fit; this file decides about the rest.
+import {StintError} from './errors.js';
+import {groupOf, namesCheck} from './names.cjs';
+import {valuesRead} from './options.js';
+import {sealReady} from './seal.js';
+import {replyMs} from './caller.js';
+import {isThere, outcomeRead, stateRead, STATUSES, statusMake} from './status.js';
+
+const STEP = 150; // tasks that Redis looks at in a call: about 1 ms
+const TEXT_BYTES_MAX = 200;
+const TEXTS = ['task_name', 'error', 'text'];
+// Filters that have the form of a task's option.
+const LIKE = {function: 'function', id: 'id', batch: 'batch', tag: 'function',
+              from: 'start_time', until: 'start_time'};
+
+// Only ASCII, as in Lua.
+const lower = (text = '') => text.replace(/[A-Z]+/g, (s) => s.toLowerCase());
+
+/** Checks a filter, and returns it with its times in ms.
+ * @param {import('./caller.js').Caller} caller
+ * @param {Record<string, any>} given */
+export async function filterRead(caller, given) {
+    namesCheck(given, ['status', 'group', 'scheduled', ...TEXTS, ...Object.keys(LIKE)]);
+    const states = String(given.status ?? STATUSES).toUpperCase().split(',');
+    if (!states.every((state) => STATUSES.includes(state)))
+        throw new StintError('INVALID', `status: no such status: ${given.status}`);
+    const filter = {states, group: groupOf(given), scheduled: given.scheduled};
+    for (const name of TEXTS) {
+        const text = given[name] ?? '';
+        if (typeof text !== 'string' || Buffer.byteLength(text) > TEXT_BYTES_MAX)
+            throw new StintError('INVALID',
+                                 `${name}: must be up to ${TEXT_BYTES_MAX} bytes of text`);
+        filter[name] = lower(text);
+    }
+    for (const [name, option] of Object.entries(LIKE)) {
+        const {f, errors} = valuesRead({[option]: given[name]});
+        if (errors[option])
+            throw new StintError('INVALID', `${name}: ${errors[option]}`);
+        filter[name] = f[option];
+    }
+    for (const name of ['from', 'until'].filter((one) => filter[one]))
+        filter[name] = Math.max(0, Number(filter[name]) +
+                                (/^[+-]/.test(filter[name]) ? await caller.nowMs() : 0));
+    return filter;
+}
+
+// Is the text in a string, a name or a number of the value?
+function has(value, text) {
+    if (value === null || typeof value !== 'object')
+        return lower(String(value)).includes(text);
+    return (Array.isArray(value) ? value : Object.entries(value).flat())
+        .some((one) => has(one, text));
+}
+
+function timeFits({from = 0, until = Infinity, postponed}, st) {
+    const waits = ['QUEUED', 'ASSIGNED'].includes(st.status);
+    const ms = waits ? st.next : st.status === 'RUNNING' ? st.start : st.stop;
+    return (ms >= from && ms <= until) ||
+        (waits && ms === postponed && (st.rules.begin ?? 0) < ms);
+}
+
+function fits(f, {task: t, st}) {
+    const places = [t.id, t.function, t.task_name, t.error, t.args, t.vars, t.unique];
+    return f.states.includes(t.status) && timeFits(f, st) &&
+        (!f.function || t.function === f.function) &&
+        (!f.batch || t.batch === f.batch) && (!f.tag || t.tags.includes(f.tag)) &&
+        (!f.scheduled || t.repeats !== 1 || t.cronline !== null) &&
+        has(t.task_name, f.task_name) && has(t.error ?? '', f.error) &&
+        (!f.text || has(places.filter(Boolean), f.text));
+}
+
+function rowRead(part, [id, record, text, due, outcome], nowMs) {
+    const st = stateRead(record, due), task = statusMake(id, part, st, text, null, nowMs);
+    return {part, st, task: {...task, error: outcomeRead(outcome || '{}').error}};
+}
+
+/** Returns the rows of the tasks that have exactly the filter's id. */
+async function exactRows(caller, groups, names, id) {
+    const rows = [];
+    for (const part of names.map((name) => groups.route(name, id))) {
+        const reply = await caller.call('task_status', part, ['2', id]);
+        if (isThere(reply[2]))
+            rows.push(rowRead(part, [id, reply[1], reply[2], reply[3], reply[4]],
+                              replyMs(reply)));
+    }
+    return rows;
+}
+
+/** Yields {rows: [{task, st, part}, …], scanned}. An id that a task has means only
+ * that task, also in later searches with this filter; another is a prefix.
+ * @param {import('./caller.js').Caller} caller
+ * @param {import('./groups.js').Groups} groups
+ * @param {Record<string, any>} f */
+export async function* searchPages(caller, groups, f) {
+    await sealReady();
+    const names = (await groups.wanted(f.group)).sort();
+    const exact = f.id ? await exactRows(caller, groups, names, f.id) : [];
+    f.isExact ||= exact.length > 0;
+    if (f.isExact) {
+        yield {rows: exact.filter((row) => fits(f, row)), scanned: names.length};
+        return;
+    }
+    const times = f.postponed ? ['', ''] : [f.from, f.until];
+    const words = [f.tag, f.batch].map((word) => word && `"${lower(word)}"`);
+    const args = [f.states.join(' '), f.function, f.id, ...times, f.scheduled ? 1 : '',
+                  f.error, f.text, ...[f.task_name, ...words].filter(Boolean)]
+        .map((arg) => String(arg ?? ''));
+    for (const part of names.flatMap((name) => groups.partsNamed(name))) {
+        let cursor = '';
+        do {
+            const reply = await caller.call('search', part, [`${STEP}`, cursor, ...args]);
+            const rows = [];
+            for (let i = 3; i + 5 < reply.length; i += 6)
+                rows.push(rowRead(part, reply.slice(i, i + 5), replyMs(reply)));
+            yield {rows: rows.filter((row) => fits(f, row)), scanned: Number(reply[2])};
+            cursor = reply[1];
+        } while (cursor !== '');
+    }
+}

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: MIT
+// Changes the settings of a group, as client/lib/settings.c does: in part 0 first.
+// Who copies them looks at part 0 again afterwards, so the last change wins in all.
+
+const SPREAD_TRIES = 20; // of others' changes in a row
+
+/** @param {import('./caller.js').Caller} caller
+ * @param {import('./groups.js').Groups} groups
+ * @param {string} group
+ * @param {string} verb
+ * @param {string[]} args */
+export async function settingsChange(caller, groups, group, verb, args = []) {
+    if (typeof group !== 'string')
+        throw new TypeError('the name of a group is wanted');
+    await groups.wanted(group);
+    await caller.call(verb, group, args);
+    await groups.register(group);
+    await settingsSpread(caller, groups, group);
+}
+
+/** Copies those of part 0 to the others.
+ * @param {string} group */
+export async function settingsSpread(caller, groups, group) {
+    for (let i = 0, given; i < SPREAD_TRIES; i++) {
+        const reply = await caller.call('set_parts', group, ['settings', '-', '1', '1', '']);
+        if (!groups.learn(group, Number(reply[2]), true) && reply[8] === given)
+            return;
+        given = reply[8];
+        await Promise.all(groups.partsNamed(group).slice(1).map((part) =>
+            caller.call('set_parts', part, ['take', '-', '1', '1', given])));
+    }
+}

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: MIT
+// The client searches, explains and controls as the command line does.
+import assert from 'node:assert/strict';
+import {once} from 'node:events';
+import {writeFileSync} from 'node:fs';
+import test from 'node:test';
+
+import required from '../index.cjs';
+import {Client} from '../index.js';
+import {Server, libraries} from './server.mjs';
+
+const server = await new Server().start();
+test.after(() => server.stop());
+const skip = Object.keys((await libraries(server)).found).length === 0;
+const client = skip || new required.Client(server.url, {unref: true});
+
+async function all(iterator) {
+    const rows = [];
+    for await (const row of iterator)
+        rows.push(row);
+    return rows;
+}
+const timeless = (rows) => rows.map((row) =>
+    ({...row, reason: row.reason?.replace(/\d+\.\d s|\d+[mhd] \d\d[smh]/g, 'T')}));
+async function same(rows, words, options = {}) {
+    const text = await server.stint(...words, '--json', ...Object.entries(options)
+        .flatMap(([key, value]) => value === true ? `--${key}` : [`--${key}`, value]));
+    assert.notEqual(text, '', JSON.stringify(options));
+    assert.deepEqual(timeless(rows),
+                     timeless(text.trim().split('\n').map((line) => JSON.parse(line))));
+}
+const sameWhy = async (id) => same([await client.why(id)], ['why', id]);
+const reached = async (id, status) => {
+    for await (const event of client.events({id, after: 0, follow: true}))
+        if (event.status === status)
+            return;
+};
+
+test('require has all methods', () => {
+    const names = (c) => Object.getOwnPropertyNames(c.prototype).sort();
+    assert.deepEqual(names(required.Client), names(Client));
+});
+
+test('groups, workers and why', {skip}, async () => {
+    await server.stint('group', 'wide', '--parts', '2');
+    await client.keepEvents(5000);
+    await client.keepEvents(5000, {group: 'wide'});
+    await client.pauseGroup('wide');
+    for (const parts of [5, 3])
+        await client.setParts(parts, {group: 'wide'});
+    const ids = await client.queueTasks([
+        {id: 'a', function: 'fail', start_time: '+1h', tags: ['Red']},
+        {id: 'ab', cronline: '0 3 1 1 *', args: [{Deep: 'Needle'}]},
+        {id: 'b', function: 'sleep'}, {id: 'c', depends_on: ['ab'], disabled: true},
+        ...['w1', 'w2', 'w3'].map((id) => ({id, group: 'wide'})),
+    ].map((one) => ({function: 'f', ...one})));
+    await Promise.all(ids.map(sameWhy));
+    for (const id of ids.slice(4))
+        assert.match((await client.why(id)).reason, /paused/);
+    await assert.rejects(client.setParts(4, {group: 'wide'}), {code: 'STATE'});
+    assert.equal((await client.parts('wide')).parts, 3);
+    await same([await client.parts('wide')], ['group', 'wide']);
+    for (const id of ['ab', 'c', 'w1'])
+        await same([await client.graph(id)], ['graph', id]);
+    await client.resumeGroup('wide');
+    assert.equal((await client.stats({group: 'wide'}))[0].paused, false);
+    await client.setPriority('w1', 7);
+    assert.equal((await client.taskStatus('w1')).priority, 7);
+
+    const config = `${server.folder}/worker.json`;
+    writeFileSync(config, JSON.stringify({concurrency: 2, tasks: {
+        fail: {exec: ['false']}, sleep: {exec: ['sleep', '600']}}}));
+    const gone = once(server.worker('--config', config, '--name', 'w'), 'exit');
+    await Promise.all([reached('a', 'FAILED'), reached('b', 'RUNNING'), client.runNow('a')]);
+    await Promise.all(['a', 'b', 'c'].map(sameWhy));
+    await assert.rejects(client.command('kill', {}), /which workers/);
+    await assert.rejects(client.command('kill', {group: 'wide'}), {code: 'NOTFOUND'});
+    await same(await client.command('disable', {all: true}), ['disable', '--all']);
+    await client.command('kill', {worker: 'w'});
+    await gone;
+});
+
+test('search', {skip}, async () => {
+    for (const filter of [{}, {id: 'a'}, {id: 'w'}, {tag: 'Red'}, {text: 'NEEDLE'},
+        {scheduled: true}, {status: 'FAILED'}, {error: '1'}, {from: '-1h', until: 'now'}])
+        await same(await all(client.search(filter)), ['list'], filter);
+});
+
+test('events', {skip}, async () => {
+    await client.queueTasks(Array(1100).fill({function: 'f', group: 'wide'}));
+    const events = await all(client.events());
+    await same(events, ['events']);
+    for (const options of [{group: 'main'}, {ended: true}, {id: 'w2', group: 'wide'},
+                           {after: events.at(-9).cursor}])
+        await same(await all(client.events(options)), ['events'], options);
+    await assert.rejects(all(client.events({after: 'x'})), {code: 'INVALID'});
+    await assert.rejects(all(client.events({follow: true, signal: AbortSignal.timeout(20)})),
+                         {name: 'TimeoutError'});
+});
+
+test('act', {skip}, async () => {
+    for (const filter of [{gruop: 'wide'}, {tag: undefined}, {status: 'RUNNING'}])
+        await assert.rejects(client.act('delete', filter), {code: 'INVALID'});
+    assert.equal((await client.act('delete', {group: 'wide'}, {dry_run: true})).matched, 1103);
+    assert.equal((await client.act('priority', {id: 'w'}, {priority: 7})).done, 2);
+    assert.equal((await client.act('enable', {group: 'main'})).done, 1);
+    assert.equal((await client.act('stop', {group: 'main'})).done, 3);
+    assert.equal((await client.taskStatus('c')).status, 'STOPPED');
+    assert.equal((await client.act('requeue', {status: 'FAILED'})).done, 1);
+    assert.equal((await client.act('delete', {id: 'a'})).done, 1);
+    await server.stint('fsck');
+});

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: MIT
+// Spans through a worker, with the SDK of OpenTelemetry, which npm installs.
+import assert from 'node:assert/strict';
+import {execFileSync, spawnSync} from 'node:child_process';
+import {readFileSync, writeFileSync} from 'node:fs';
+import test from 'node:test';
+
+import {Server} from './server.mjs';
+
+const server = await new Server().start();
+test.after(() => server.stop());
+const at = (name) => `${server.folder}/${name}`;
+const {status} = spawnSync('npm', ['install', '--no-audit', '--no-fund', '--prefer-offline',
+    '--prefix', server.folder, '@opentelemetry/api@1', '@opentelemetry/sdk-trace-node@2']);
+
+const PROGRAM = `
+import {appendFileSync} from 'node:fs';
+import {trace} from '@opentelemetry/api';
+import {NodeTracerProvider} from '@opentelemetry/sdk-trace-node';
+import {serve, task} from '${new URL('../index.js', import.meta.url)}';
+
+const add = task('add', () => trace.getTracer('app').startSpan('inner').end());
+const bug = task('bug', () => null.x);
+new NodeTracerProvider({spanProcessors: [{onStart() {}, onEnd: (s) =>
+    appendFileSync('${at('spans')}', JSON.stringify([s.name, {
+        id: s.spanContext().spanId, parent: s.parentSpanContext?.spanId, ...s.status,
+        links: s.links.map((link) => link.context.spanId), ...s.attributes}]) + ',')
+}]}).register();
+if (process.env.STINT_WORKER) {
+    serve();
+} else {
+    await (await add.options({id: 'own'}).delay()).result({timeout: 60});
+    await (await bug.delay()).result({timeout: 60}).catch(() => {});
+}`;
+
+test('a run is linked to its queueing', {skip: status !== 0 && 'npm failed'}, () => {
+    const entry = {child: [process.execPath, at('app.mjs')]};
+    writeFileSync(at('app.mjs'), PROGRAM);
+    writeFileSync(at('worker.json'), JSON.stringify({tasks: {add: entry, bug: entry}}));
+    server.worker('--config', at('worker.json'));
+    execFileSync(process.execPath, [at('app.mjs')],
+                 {env: {...process.env, STINT_URL: server.url}});
+    const spans = Object.fromEntries(
+        JSON.parse(`[${readFileSync(at('spans'), 'utf8').slice(0, -1)}]`));
+    const queue = spans['queue add'], run = spans['run add'];
+    assert.deepEqual([run.parent, run.links], [queue.id, [queue.id]]);
+    assert.equal(run['messaging.message.id'], queue['messaging.message.id']);
+    assert.equal(run['stint.attempt'], 1);
+    assert.equal(spans.inner.parent, run.id);
+    assert.match(spans['run bug'].message, /properties of null/);
+});
