@@ -279,10 +279,12 @@ add_library(stintworker OBJECT
   worker/config_task.c
   worker/connections.c
   worker/cores.c
+  worker/discover.c
   worker/executors.c
   worker/files.c
   worker/loop.c
   worker/reload.c
+  worker/sources.c
   worker/stint_worker.c
   worker/supervisor.c
   worker/testing.c
@@ -334,6 +336,7 @@ add_library(stintworker OBJECT
   worker/run/placeholder.c
   worker/run/pool_place.c
   worker/run/pool_run.c
+  worker/run/pool_sharing.c
   worker/run/pools.c
   worker/run/process.c
   worker/run/program.c

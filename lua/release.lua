@@ -22,7 +22,8 @@ for i, id in ipairs(ids) do
         if r.status == 'RUNNING' then
             if not r.of then
                 history(w, id, r, 'STOPPED', now,
-                        '{"error":"released: its worker was shut down or reloaded"}')
+                        '{"error":"released: its worker was shut down or '
+                        .. 'reloaded, or its shared process ended"}')
             end
             r.stop = now
         end

@@ -601,6 +601,7 @@ set(python_tests
   test_package
   test_readme
   test_seal
+  test_serve
   test_vectors)
 foreach(name IN LISTS python_tests)
   if(PYTHON_PROGRAM)

@@ -32,7 +32,7 @@ void announce_begin(stint_worker *sw)
 
 void announce_ready(stint_worker *sw)
 {
-    if (!sw->announces || sw->is_ready)
+    if (!sw->announces || sw->is_ready || sw->config->awaits_functions)
         return;
     sw->is_ready = 1;
     sw->status_mono_ms = 0;

@@ -154,10 +154,37 @@ const void *config_how(const struct task_type *t)
 
 int config_count(const struct config *c, enum executor_kind kind)
 {
-    int n = 0;
+    int n = c->any.pool != NULL && kind == EXECUTOR_CHILDREN;
     for (int i = 0; i < c->n_types; i++)
         n += c->types[i].runs_on == kind;
     return n;
+}
+
+int config_add_reported(struct config *c, const char *name,
+                        struct stint_err *err)
+{
+    if (config_find(c, name, strlen(name)) != NULL)
+        return 0;
+    struct task_type *t = config_add_type(c, name, err);
+    if (t == NULL)
+        return -1;
+    *t = c->any;
+    memcpy(t->name, name, strlen(name) + 1);
+    return 0;
+}
+
+static int config_read_any(struct config *c, const json_t *spec,
+                           struct stint_err *err)
+{
+    if (c->any.pool != NULL)
+        return err_set(err, STINT_INVALID, "tasks: * is there twice");
+    if (json_object_get(spec, "child") == NULL ||
+        json_object_get(spec, "module") != NULL)
+        return err_set(err, STINT_INVALID, "tasks: * must be a child");
+    if (config_read_task(c, &c->any, spec, err) < 0)
+        return err_wrap(err, "tasks: *");
+    c->any.pool->reports = c->awaits_functions = 1;
+    return 0;
 }
 
 static int config_read_types(struct config *c, const json_t *tasks,
@@ -168,6 +195,11 @@ static int config_read_types(struct config *c, const json_t *tasks,
     if (!json_is_object(tasks))
         return err_set(err, STINT_INVALID, "tasks must be an object");
     json_object_foreach ((json_t *)(uintptr_t)tasks, name, spec) {
+        if (strcmp(name, "*") == 0) {
+            if (config_read_any(c, spec, err) < 0)
+                return -1;
+            continue;
+        }
         struct task_type *t = config_add_type(c, name, err);
         if (t == NULL)
             return -1;
@@ -175,6 +207,19 @@ static int config_read_types(struct config *c, const json_t *tasks,
             return err_wrap(err, "tasks: %s", t->name);
     }
     return 0;
+}
+
+int config_add_tasks(struct config *c, const char *json, struct stint_err *err)
+{
+    json_error_t e;
+    json_t *tasks = json_read(json, strlen(json), JSON_REJECT_DUPLICATES, &e);
+    if (tasks == NULL)
+        return errno == ENOMEM
+                   ? err_set(err, STINT_NOMEM, "out of memory")
+                   : err_set(err, STINT_INVALID, "tasks: %.100s", e.text);
+    int rc = config_read_types(c, tasks, err);
+    json_decref(tasks);
+    return rc;
 }
 
 static int config_read_groups(struct config *c, const json_t *groups,

@@ -34,7 +34,9 @@ struct config {
     int casts;               /* runs of broadcasts beside those */
     struct task_type *types; /* owned */
     int n_types;
-    struct child_pool *pools[FUNCTIONS_MAX]; /* owned; types share them */
+    struct task_type any; /* the entry "*"; without one its pool is NULL */
+    int awaits_functions; /* its child has not named them yet */
+    struct child_pool *pools[FUNCTIONS_MAX + 1]; /* owned; types share them */
     int n_pools;
     void *modules[FUNCTIONS_MAX]; /* dlopen handles, closed with the config */
     int n_modules;
@@ -49,6 +51,12 @@ void config_init(struct config *c);
 /* Reads the file into c. Errors: INVALID (the text names the file and the
  * fault). */
 int config_load(struct config *c, const char *path, struct stint_err *err);
+/* Adds entries of "tasks" from JSON text. Errors: INVALID, EXISTS, NOMEM. */
+int config_add_tasks(struct config *c, const char *json, struct stint_err *err);
+/* Adds a function that the child of "*" has, unless an entry names it. Errors:
+ * INVALID, NOMEM. */
+int config_add_reported(struct config *c, const char *name,
+                        struct stint_err *err);
 int config_add_group(struct config *c, const char *name, struct stint_err *err);
 /* Adds a C function. `o` NULL: all defaults. Errors: INVALID, EXISTS, NOMEM. */
 int config_add_function(struct config *c, const char *name, stint_handler_fn fn,
@@ -61,7 +69,7 @@ const struct task_type *config_find(const struct config *c, const char *name,
 const struct function *config_find_function(const char *name, void *config);
 /* How the executor runs it: `how` of struct run. */
 const void *config_how(const struct task_type *t);
-/* How many functions run there. */
+/* How many functions run there; "*" counts as one more. */
 int config_count(const struct config *c, enum executor_kind kind);
 void config_close(struct config *c);
 /* Of one that was allocated; NULL: does nothing. */

@@ -9,9 +9,37 @@
 
 #define DEFAULT_SLOTS_MAX 64 /* one a core, up to this */
 
+/* A run for each core, or as many as a pool asks for. */
+static int concurrency_default(const struct config *c)
+{
+    int cores = cores_count();
+    int most = cores > DEFAULT_SLOTS_MAX ? DEFAULT_SLOTS_MAX : cores;
+    for (int i = 0; i < c->n_pools; i++) {
+        const struct child_pool *p = c->pools[i];
+        int each = p->concurrency > 0 ? p->concurrency : p->reports;
+        int n = each * (p->processes > 0 ? p->processes : 1);
+        if (n > most)
+            most = n;
+    }
+    return most > CONCURRENCY_MAX ? CONCURRENCY_MAX : most;
+}
+
+/* Spreads the worker's concurrency over the processes of a pool. */
+static void pool_spread(struct child_pool *p, int concurrency)
+{
+    if (p->reports && p->concurrency == 0) {
+        int n = p->processes > 0 ? p->processes : cores_count();
+        p->concurrency = (concurrency + n - 1) / n;
+    }
+    if (p->concurrency > 1 && p->processes == 0)
+        p->at_first = (concurrency + p->concurrency - 1) / p->concurrency;
+}
+
 static int options_add(const stint_worker *sw, struct config *c,
                        struct stint_err *err)
 {
+    if (sw->tasks != NULL && config_add_tasks(c, sw->tasks, err) < 0)
+        return -1;
     if (sw->groups != NULL) {
         c->n_groups = 0;
         for (char *const *g = sw->groups; *g != NULL; g++)
@@ -22,10 +50,10 @@ static int options_add(const stint_worker *sw, struct config *c,
         return -1;
     if (sw->concurrency > 0)
         c->concurrency = sw->concurrency;
-    if (c->concurrency == 0) {
-        int cores = cores_count();
-        c->concurrency = cores > DEFAULT_SLOTS_MAX ? DEFAULT_SLOTS_MAX : cores;
-    }
+    if (c->concurrency == 0)
+        c->concurrency = concurrency_default(c);
+    for (int i = 0; i < c->n_pools; i++)
+        pool_spread(c->pools[i], c->concurrency);
     return 0;
 }
 

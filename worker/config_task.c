@@ -134,6 +134,17 @@ static int read_processes(struct entry *e, const json_t *v,
     return 0;
 }
 
+static int read_concurrency(struct entry *e, const json_t *v,
+                            struct stint_err *err)
+{
+    json_int_t n = json_integer_value(v);
+    if (n < 1 || n > CONCURRENCY_MAX)
+        return err_set(err, STINT_INVALID, "must be an integer from 1 to %d",
+                       CONCURRENCY_MAX);
+    e->pool.concurrency = (int)n;
+    return 0;
+}
+
 static int read_max_tasks(struct entry *e, const json_t *v,
                           struct stint_err *err)
 {
@@ -202,6 +213,7 @@ static const struct entry_key keys[] = {
     {"keep_background", KIND_EXEC, 0, read_background},
     {"steps", KIND_EXEC, 0, read_steps},
     {"processes", KIND_POOL, 0, read_processes},
+    {"concurrency", KIND_CHILD, 0, read_concurrency},
     {"max_tasks", KIND_POOL, 0, read_max_tasks},
     {"max_rss", KIND_POOL, 0, read_max_rss},
 };

@@ -36,6 +36,11 @@ int executors_grant(stint_worker *sw, struct config *c, struct stint_err *err)
 
 /* ---- Making them --------------------------------------------------------- */
 
+static void on_child(void *arg)
+{
+    worker_wake(arg);
+}
+
 struct executor *executor_make(stint_worker *sw, struct config *c,
                                enum executor_kind kind, struct stint_err *err)
 {
@@ -45,7 +50,7 @@ struct executor *executor_make(stint_worker *sw, struct config *c,
                                   [EXECUTOR_CHILDREN] = children_executor_new,
                                   [EXECUTOR_FORKS] = children_executor_new,
                                   [EXECUTOR_THREAD] = thread_executor_new};
-    struct child_pool *pools[FUNCTIONS_MAX];
+    struct child_pool *pools[FUNCTIONS_MAX + 1];
     struct executor_options o = {.base = sw->base,
                                  .grace_ms = sw->grace_ms,
                                  .worker = sw->w.name,
@@ -54,6 +59,7 @@ struct executor *executor_make(stint_worker *sw, struct config *c,
                                  .on_save = held_on_save,
                                  .on_progress = held_on_progress,
                                  .on_return = held_on_return,
+                                 .on_child = on_child,
                                  .arg = &sw->w,
                                  .n_threads = c->concurrency,
                                  .conf = &sw->conf,

@@ -66,7 +66,8 @@ static void loop_tick(stint_worker *sw)
 {
     int64_t now_ms = clock_mono_ms();
     keys_tick(sw, now_ms);
-    int64_t next = worker_tick(&sw->w, now_ms);
+    int64_t next = reload_tick(sw, now_ms);
+    next = sooner(next, worker_tick(&sw->w, now_ms));
     next = sooner(next, announce_tick(sw, clock_mono_ms()));
     if (sw->w.stop.phase == WORKER_GONE) {
         event_active(sw->end, EV_TIMEOUT, 0);
@@ -149,8 +150,8 @@ static void event_end(struct event **e)
 static void loop_close(stint_worker *sw)
 {
     connections_close(sw);
-    executors_close(sw);
     reload_close(sw);
+    executors_close(sw);
     watchers_close(sw);
     if (sw->is_stuck) /* its function may still read its task */
         held_close_spare(&sw->w.held);
@@ -165,6 +166,8 @@ static void loop_close(stint_worker *sw)
 
 static int loop_verdict(const stint_worker *sw, struct stint_err *err)
 {
+    if (sw->unloaded.code != STINT_OK)
+        return err_set(err, sw->unloaded.code, "%s", sw->unloaded.text);
     if (sw->w.stop.is_overloaded)
         return err_set(err, STINT_TOO_BIG,
                        "its groups have over %d parts, too "
@@ -236,7 +239,7 @@ static void reaper_fill(stint_worker *sw)
 
 static int loop_set_up(stint_worker *sw, struct stint_err *err)
 {
-    if (sw->config->n_types == 0)
+    if (sw->config->n_types == 0 && !sw->config->awaits_functions)
         return err_set(err, STINT_INVALID,
                        "the worker knows no function: "
                        "give it a configuration with \"tasks\"");
@@ -252,7 +255,8 @@ static int loop_set_up(stint_worker *sw, struct stint_err *err)
     log_info(&sw->log, log_event("worker"), log_text("status", "ACTIVE"),
              log_text("worker", sw->w.name),
              log_n("concurrency", sw->config->concurrency),
-             log_n("functions", sw->config->n_types),
+             log_n_if(!sw->config->awaits_functions, "functions",
+                      sw->config->n_types),
              log_text("redis", sw->conf.shown),
              log_text("version", stint_version()));
     return 0;

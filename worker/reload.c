@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Another configuration for a running worker. All that can fail is done first,
  * on the new configuration alone; then it replaces the old one in one step.
+ * With an entry "*", that step waits until a child has named its functions.
  *
  * The old one stays while tasks in hand and assigns under way use it
  * (config.n_uses). All configurations share the executors of programs and
@@ -81,14 +82,14 @@ static void executors_undo(stint_worker *sw, struct config *c)
 
 static struct config *config_make(stint_worker *sw, struct stint_err *err)
 {
-    if (sw->config_path == NULL) {
+    if (sw->config_path == NULL && sw->tasks == NULL) {
         err_set(err, STINT_INVALID, "there is no configuration file");
         return NULL;
     }
     struct config *c = config_build(sw, err);
     if (c == NULL)
         return NULL;
-    int rc = c->n_types > 0
+    int rc = c->n_types > 0 || c->awaits_functions
                  ? 0
                  : err_set(err, STINT_INVALID, "there are no functions in it");
     if (rc == 0)
@@ -128,18 +129,12 @@ static void prefetched_release(struct worker *w)
     }
 }
 
-static void config_replace(stint_worker *sw, struct config *c)
+/* Has offers, waits and the fleet name the present groups and functions. */
+static void config_follow(stint_worker *sw)
 {
     struct worker *w = &sw->w;
-    struct config *old = sw->config;
     struct stint_err err = {0};
     int n_groups = w->groups.n;
-    old->older = sw->older;
-    sw->older = old;
-    w->config = sw->config = c;
-    if (old->executors[EXECUTOR_CHILDREN] != NULL)
-        children_executor_retire(old->executors[EXECUTOR_CHILDREN]);
-    prefetched_release(w);
     if (groups_follow(w, &err) < 0) {
         log_error(&sw->log, log_event("wait"), log_text("error", err.text),
                   log_text("text", "the worker ends"));
@@ -147,33 +142,108 @@ static void config_replace(stint_worker *sw, struct config *c)
     }
     hello_groups(sw, n_groups);
     w->fleet.due_mono_ms = 0; /* let people see it */
+    if (w->redis.is_connected)
+        announce_ready(sw);
 }
 
-static void reload_try(stint_worker *sw)
+static void config_replace(stint_worker *sw, struct config *c)
 {
-    struct stint_err err = {0};
-    struct config *c = config_make(sw, &err);
-    if (c == NULL) {
-        log_error(&sw->log, log_event("reload"),
-                  log_text("config", sw->config_path),
-                  log_text("error", err.text),
-                  log_text("text", "refused: the old configuration goes on"));
-        return;
-    }
-    config_replace(sw, c);
+    struct worker *w = &sw->w;
+    struct config *old = sw->config;
+    old->older = sw->older;
+    sw->older = old;
+    w->config = sw->config = c;
+    if (old->executors[EXECUTOR_CHILDREN] != NULL)
+        children_executor_retire(old->executors[EXECUTOR_CHILDREN]);
+    prefetched_release(w);
+    config_follow(sw);
     log_info(&sw->log, log_event("reload"), log_text("config", sw->config_path),
              log_n("groups", c->n_groups), log_n("concurrency", c->concurrency),
              log_n("functions", c->n_types));
 }
 
+static void next_drop(stint_worker *sw)
+{
+    if (sw->next != NULL)
+        executors_undo(sw, sw->next);
+    config_free(sw->next);
+    sw->next = NULL;
+}
+
+/* Takes the next configuration, or refuses it with an error. */
+static void reload_end(stint_worker *sw, const struct stint_err *err)
+{
+    if (err == NULL) {
+        config_replace(sw, sw->next);
+        sw->next = NULL;
+    } else {
+        log_error(&sw->log, log_event("reload"),
+                  log_text("config", sw->config_path),
+                  log_text("error", err->text),
+                  log_text("text", "refused: the old configuration goes on"));
+        next_drop(sw);
+    }
+    announce_reload(sw, 1);
+}
+
 void reload_now(stint_worker *sw)
 {
+    struct stint_err err = {0};
     if (sw->w.stop.n_asked > 0)
         return;
     announce_reload(sw, 0);
-    reload_try(sw);
+    next_drop(sw);
+    sw->next = config_make(sw, &err);
     sw->w.reload_mono_ms = clock_mono_ms();
-    announce_reload(sw, 1);
+    if (sw->next == NULL)
+        reload_end(sw, &err);
+    else if (!sw->next->awaits_functions)
+        reload_end(sw, NULL);
+}
+
+/* ---- The functions of "*" ------------------------------------------------ */
+
+/* A worker that cannot load its tasks at the start ends, unless it watches
+ * their files. */
+static void functions_tick(stint_worker *sw)
+{
+    struct config *c = sw->config;
+    struct stint_err err = {0};
+    int rc = discover_read(sw, c, &err);
+    if (rc > 0) {
+        config_follow(sw);
+        log_info(&sw->log, log_event("child"), log_n("functions", c->n_types));
+    } else if (rc < 0 && c->awaits_functions && sw->watch == NULL) {
+        sw->unloaded = err;
+        sw->w.stop.n_asked = 1;
+    } else if (rc < 0) {
+        log_error(&sw->log, log_event("child"), log_text("error", err.text));
+    }
+}
+
+static void next_tick(stint_worker *sw)
+{
+    struct stint_err err = {0};
+    int rc = discover_read(sw, sw->next, &err);
+    if (rc > 0 && groups_fit(&sw->w, sw->next, &err) < 0)
+        rc = -1; /* groups got more parts meanwhile */
+    if (rc != 0)
+        reload_end(sw, rc < 0 ? &err : NULL);
+}
+
+int64_t reload_tick(stint_worker *sw, int64_t now_ms)
+{
+    if (sw->w.stop.n_asked > 0) {
+        next_drop(sw);
+        return INT64_MAX;
+    }
+    if (sources_have_changed(sw, now_ms))
+        reload_now(sw);
+    if (sw->next != NULL)
+        next_tick(sw);
+    if (sw->config->any.pool != NULL)
+        functions_tick(sw);
+    return sw->watch != NULL ? sw->sources_mono_ms : INT64_MAX;
 }
 
 /* ---- Old configurations -------------------------------------------------- */
@@ -220,6 +290,7 @@ void reload_free(stint_worker *sw)
 
 void reload_close(stint_worker *sw)
 {
+    next_drop(sw);
     for (struct config *c = sw->older; c != NULL; c = c->older) {
         struct executor *e = c->executors[EXECUTOR_CHILDREN];
         if (e != NULL)

@@ -57,6 +57,8 @@ static int options_keep(stint_worker *sw, const struct stint_worker_options *o,
          (sw->name_space = strdup(o->name_space)) == NULL) ||
         (o->config_path != NULL &&
          (sw->config_path = strdup(o->config_path)) == NULL) ||
+        (o->tasks != NULL && (sw->tasks = strdup(o->tasks)) == NULL) ||
+        (o->watch != NULL && (sw->watch = strdup(o->watch)) == NULL) ||
         (n > 0 && (sw->groups = calloc(n + 1, sizeof(*sw->groups))) == NULL);
     for (size_t i = 0; i < n && !failed; i++)
         failed = (sw->groups[i] = strdup(o->groups[i])) == NULL;
@@ -255,6 +257,8 @@ void stint_worker_free(stint_worker *sw)
         free(*g);
     free(sw->groups);
     free(sw->config_path);
+    free(sw->tasks);
+    free(sw->watch);
     free(sw->w.groups.at);
     awaited_close(&sw->w.drain);
     keyring_close(&sw->w.keys);

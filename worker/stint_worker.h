@@ -6,7 +6,8 @@
  *     loop.c           the timer, the word to stop, the end
  *     testing.c        instead of loop.c: driven by a test
  *     reload.c         another configuration for a running worker
- *     executors.c, connections.c, config_build.c, announce.c
+ *     executors.c, connections.c, config_build.c, announce.c, discover.c,
+ *     sources.c
  *     decide/          worker_tick and the layers below, see worker.h */
 #ifndef STINT_WORKER_STINT_WORKER_H
 #define STINT_WORKER_STINT_WORKER_H
@@ -54,17 +55,25 @@ struct stint_worker {
     char *url;
     char *name_space;
     char *config_path;
+    char *tasks;
+    char *watch;
     char **groups;   /* NULL: the file's */
     int concurrency; /* 0: the file's */
     int64_t grace_ms;
     struct registered *registered; /* a list, the last first */
 
     /* Configurations: reload.c */
-    struct config *config; /* owned; new runs go by it */
-    struct config *older;  /* owned, a list: some runs still go by these */
-    struct config *first;  /* the one that C functions in processes were forked
+    struct config *config;     /* owned; new runs go by it */
+    struct config *next;       /* owned; it waits for the functions of "*" */
+    struct stint_err unloaded; /* why the first one never got them */
+    struct config *older;      /* owned, a list: some runs still go by these */
+    struct config *first; /* the one that C functions in processes were forked
                                with; it stays */
-    int64_t files_open;    /* open files at the start; 0: not counted yet */
+    int64_t files_open;   /* open files at the start; 0: not counted yet */
+
+    /* Watched files: sources.c */
+    int64_t sources_mono_ms; /* the next look; 0: there was none */
+    uint64_t sources_sum;
 
     /* What the service manager is told: announce.c */
     int announces;
@@ -137,9 +146,17 @@ int files_reserve(int64_t *n_open, struct config *c, struct stint_err *err);
  * Free it by config_free. NULL: err is set. */
 struct config *config_build(const stint_worker *sw, struct stint_err *err);
 
+/* discover.c. Adds the functions that a child of "*" has named to c. 1: there
+ * are new ones. 0: no news. -1: a child did not start, or its list is wrong. */
+int discover_read(stint_worker *sw, struct config *c, struct stint_err *err);
+/* sources.c. Looks at the watched files, if that is due. */
+int sources_have_changed(stint_worker *sw, int64_t now_ms);
+
 /* reload.c. Reads the configuration file again. If it cannot be used, the old
  * configuration stays, and the log says why. */
 void reload_now(stint_worker *sw);
+/* Follows watched files and the functions of "*". Returns the next deadline. */
+int64_t reload_tick(stint_worker *sw, int64_t now_ms);
 /* Frees configurations that nothing runs by any more. */
 void reload_settle(stint_worker *sw);
 /* At the end: closes the executors of old configurations; then frees all. */

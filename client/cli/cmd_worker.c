@@ -3,16 +3,22 @@
 #include "cli.h"
 
 #include <errno.h>
+#include <jansson.h>
 #include <limits.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "bounds.h"
 #include "log_print.h"
 
 const char cmd_worker_usage[] =
     "usage: stint worker [options]\n\n"
+    "  --python MODULE   serve the tasks of a Python module; again for more\n"
+    "  --node FILE       serve the tasks of a JavaScript module\n"
+    "  --processes N     in so many processes (as many as needed)\n"
+    "  --reload          reload when source files change; for development\n"
     "  --config FILE     the configuration, a JSON file\n"
     "  --group G         serve this group; again, or G,H, for more (main)\n"
     "  --concurrency N   run so many tasks at once (cores it may use)\n"
@@ -114,8 +120,58 @@ struct given {
     struct words groups;
     int64_t concurrency, prefetch, max_empty_runs;
     const char *level, *log;
-    int supervise;
+    int supervise, reload;
+    struct words python;
+    const char *node;
+    int64_t processes;
 };
+
+/* The Python of the active virtualenv, or of one in this directory. */
+static json_t *python_find(void)
+{
+    const char *active = getenv("VIRTUAL_ENV");
+    if (active != NULL && active[0] != '\0')
+        return json_sprintf("%s/bin/python", active);
+    if (access(".venv/bin/python", X_OK) == 0)
+        return json_string(".venv/bin/python");
+    if (access("venv/bin/python", X_OK) == 0)
+        return json_string("venv/bin/python");
+    return json_string("python3");
+}
+
+static json_t *python_child(const struct given *g)
+{
+    /* -B: cached bytecode hides a second change within the same second. */
+    json_t *argv =
+        json_pack("[o,s,s]", python_find(), g->reload ? "-Bm" : "-m", "stint");
+    for (size_t i = 0; i < (size_t)g->python.n; i++)
+        if (json_array_append_new(argv, json_string(g->python.at[i])) < 0) {
+            json_decref(argv);
+            return NULL;
+        }
+    return argv;
+}
+
+/* The entry "*" for --python or --node; free() it. NULL: a name is not UTF-8. */
+static char *tasks_write(const struct given *g)
+{
+    json_t *tasks = json_pack(
+        "{s:{s:o,s:o*}}", "*", "child",
+        g->node ? json_pack("[s,s,s]", "node", "--", g->node) : python_child(g),
+        "processes", g->processes > 0 ? json_integer(g->processes) : NULL);
+    char *text = json_dumps(tasks, JSON_COMPACT);
+    json_decref(tasks);
+    return text;
+}
+
+/* This directory, or that of a module which may be outside it. */
+static const char *watch_find(const char *node, char dir[static PATH_MAX])
+{
+    if (node == NULL || (node[0] != '/' && strncmp(node, "../", 3) != 0))
+        return ".";
+    snprintf(dir, PATH_MAX, "%.*s", (int)(strrchr(node, '/') - node + 1), node);
+    return dir;
+}
 
 static int given_check(const struct command *c, const struct common *common,
                        const struct given *g,
@@ -126,6 +182,16 @@ static int given_check(const struct command *c, const struct common *common,
     if (g->concurrency != INT64_MIN &&
         (g->concurrency < 1 || g->concurrency > CONCURRENCY_MAX))
         return usage_fail(c, "--concurrency: must be from 1 to %d",
+                          CONCURRENCY_MAX);
+    if (g->python.n && g->node)
+        return usage_fail(c, "--python, --node: start a worker for each");
+    if (g->node && access(g->node, R_OK) < 0)
+        return usage_fail(c, "--node: %s: %s", g->node, strerror(errno));
+    if (g->processes != INT64_MIN && !g->python.n && !g->node)
+        return usage_fail(c, "--processes: needs --python or --node");
+    if (g->processes != INT64_MIN &&
+        (g->processes < 1 || g->processes > CONCURRENCY_MAX))
+        return usage_fail(c, "--processes: must be from 1 to %d",
                           CONCURRENCY_MAX);
     if (g->prefetch < 0 || g->prefetch > PREFETCH_MAX)
         return usage_fail(c, "--prefetch: must be from 0 to %d", PREFETCH_MAX);
@@ -146,8 +212,15 @@ int cmd_worker_run(const struct command *c, int argc, char **argv)
 {
     struct common common = {0};
     struct stint_worker_options o = STINT_WORKER_OPTIONS_INIT;
-    struct given g = {.concurrency = INT64_MIN, .level = "info", .log = "text"};
+    struct given g = {.concurrency = INT64_MIN,
+                      .processes = INT64_MIN,
+                      .level = "info",
+                      .log = "text"};
     const struct option_row rows[] = {
+        {"python", OPTION_WORDS, &g.python},
+        {"node", OPTION_TEXT, &g.node},
+        {"processes", OPTION_COUNT, &g.processes},
+        {"reload", OPTION_FLAG, &g.reload},
         {"config", OPTION_TEXT, &o.config_path},
         {"group", OPTION_WORDS, &g.groups},
         {"concurrency", OPTION_COUNT, &g.concurrency},
@@ -163,11 +236,17 @@ int cmd_worker_run(const struct command *c, int argc, char **argv)
         {"log-level", OPTION_TEXT, &g.level},
     };
     struct words groups = {0};
+    char *tasks = NULL, dir[PATH_MAX];
     signal(SIGHUP, SIG_IGN);
     int status =
         options_parse(c, rows, sizeof rows / sizeof *rows, &common, argc, argv);
     if (status < 0)
         status = given_check(c, &common, &g, &o);
+    if (status < 0 && (g.python.n || g.node)) {
+        o.tasks = tasks = tasks_write(&g);
+        if (tasks == NULL)
+            status = usage_fail(c, "--python, --node: names must be UTF-8");
+    }
     if (status < 0) {
         struct log_print how = {.most = log_level_find(g.level)};
         log_form_find(g.log, &how.is_json);
@@ -179,6 +258,7 @@ int cmd_worker_run(const struct command *c, int argc, char **argv)
         o.concurrency = g.concurrency > 0 ? (int)g.concurrency : 0;
         o.prefetch = (int)g.prefetch;
         o.max_empty_runs = (int)g.max_empty_runs;
+        o.watch = g.reload ? watch_find(g.node, dir) : NULL;
         o.announce = 1;
         o.log = log_print;
         o.log_arg = &how;
@@ -187,6 +267,8 @@ int cmd_worker_run(const struct command *c, int argc, char **argv)
     }
     words_free_copies(&groups);
     words_free(&g.groups);
+    words_free(&g.python);
+    free(tasks);
     words_free(&common.words);
     return status;
 }

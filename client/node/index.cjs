@@ -3,6 +3,7 @@
 // so this file imports it, and calls wait for that.
 'use strict';
 const {defaultClientOf, setDefaultClient} = require('./lib/default_client.cjs');
+const {logFields} = require('./lib/current.cjs');
 const errors = require('./lib/errors.cjs');
 const {callableMake, definitionRead} = require('./lib/job.cjs');
 
@@ -52,4 +53,5 @@ function serve() {
     imported.then((stint) => stint.serve());
 }
 
-module.exports = {...errors, Client, defaultClient, serve, setDefaultClient, task};
+module.exports = {...errors, Client, defaultClient, logFields, serve,
+                  setDefaultClient, task};

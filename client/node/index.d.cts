@@ -104,6 +104,9 @@ export function setDefaultClient(client: Client | null): Client | null;
 /** Takes runs from the worker that started this program, until it has none. */
 export function serve(): void;
 
+/** Fields for a log record, such as pino's `mixin`; none outside a run. */
+export function logFields(): {stint_task_id?: string, stint_attempt?: number};
+
 /** Thrown by a handler: failed, to be tried again after so many seconds. */
 export class Retry extends Error {
     constructor(options?: {after?: number; reason?: string; cause?: unknown});

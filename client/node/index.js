@@ -3,6 +3,7 @@
 // them.
 export {serve} from './lib/child.js';
 export {Client} from './lib/client.js';
+export {logFields} from './lib/current.cjs';
 export {setDefaultClient} from './lib/default_client.cjs';
 export {defaultClient, task} from './lib/define.js';
 export {Cancelled, NoRetry, Refused, Retry, StintError,

@@ -260,7 +260,8 @@ static int64_t tick_connected(struct worker *w, int64_t now_ms)
     next = sooner(next, tick_saves(w, now_ms));
     next = sooner(next, tick_parents(w, now_ms));
     next = sooner(next, tick_live_output(w, now_ms));
-    if (w->stop.phase == WORKER_ACTIVE && w->stop.n_asked == 0) {
+    if (w->stop.phase == WORKER_ACTIVE && w->stop.n_asked == 0 &&
+        !w->config->awaits_functions) {
         next = sooner(next, leave_tick(w, now_ms));
         if (!w->is_disabled)
             tick_starts(w);

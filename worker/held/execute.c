@@ -178,6 +178,11 @@ void held_on_done(struct run *run, const struct run_result *result, void *arg)
     if (h->is_lost) {
         held_free(w, h);
     } else {
+        if (result->is_displaced && !h->is_released)
+            log_warn(w->log, log_event("release"), log_text("id", h->run.id),
+                     log_text("function", h->run.function),
+                     log_text("text", "the process that it shared has ended"));
+        h->is_released |= result->is_displaced;
         if (!h->is_released)
             h->is_released = common_signal_judge(w, h, result);
         if (!h->is_released)

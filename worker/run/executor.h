@@ -62,6 +62,7 @@ struct run_result {
     int64_t retry_ms;        /* RETRY_AFTER: >= 0, from its end */
     int overstays;           /* 1: its function goes on, and uses the run until
                            on_return */
+    int is_displaced; /* it ended with a process that it shared: release it */
     struct run_again again;
     /* Of processes that failed: */
     int has_exit; /* 1: exit_status, 2: signal */
@@ -147,6 +148,7 @@ struct executor_options {
     executor_run_fn on_progress; /* the run has progress; may come often */
     executor_run_fn on_return;   /* a function that overstayed has returned: the
                                     run is the worker's again */
+    void (*on_child)(void *arg); /* children_executor_news has news */
     void *arg;
     const struct conf *conf; /* thread.c: the worker's Redis, for clients in C
                                  functions; NULL: none */
@@ -188,8 +190,11 @@ void thread_executor_abandon(struct executor *e);
 
 /* The settings of a pool of processes that stay. */
 struct child_pool {
-    char **argv;            /* NULL-terminated, owned; NULL: C functions */
-    int processes;          /* 0: as many as the worker's concurrency */
+    char **argv;     /* NULL-terminated, owned; NULL: C functions */
+    int processes;   /* 0: as many as the worker's concurrency */
+    int at_first;    /* start so many, and the rest when runs wait; 0: all */
+    int concurrency; /* runs at once in a process that can; 0: one */
+    int reports; /* the worker serves the functions that its children name */
     int64_t max_tasks;      /* runs of a child, then a new one; 0: any */
     int64_t max_rss_bytes;  /* memory after a run, then a new one; 0: any */
     struct confine confine; /* of each process; owned */
@@ -203,6 +208,16 @@ struct executor *children_executor_new(const struct executor_options *o,
 /* Its configuration was replaced: its processes exit as soon as they have no
  * run. */
 void children_executor_retire(struct executor *e);
+/* How a child of the pool that reports has started. Borrowed until the event
+ * loop goes on. */
+struct child_news {
+    struct json_t *functions; /* their names are its keys */
+    const char *error;        /* NULL: it has said hello */
+    const char *stderr_tail;  /* with an error */
+};
+/* Returns 1 and fills news if there is any since the last call. Of failures in
+ * a row only the first is news. */
+int children_executor_news(struct executor *e, struct child_news *news);
 /* Are all its processes gone? Then close does not wait. */
 int children_executor_is_gone(const struct executor *e);
 

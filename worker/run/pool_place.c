@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Keeps a process at each place of a pool: it is started, says hello, is idle
- * or has a run, ends, and the next one follows. A process that dies costs one
+ * or has runs, ends, and the next one follows. A process that dies fails one
  * run at most. What is due depends on the state of the place, see pools.h. */
 #include <event2/event.h>
 #include <jansson.h>
@@ -76,28 +76,72 @@ static void idle_add(struct place *p)
     place_set_due(p, clock_mono_ms() + PING_MS);
 }
 
+static void place_hold(struct place *p, struct pool_run *e)
+{
+    e->next = p->run;
+    p->run = e;
+    p->n_held++;
+    p->pool->n_held++;
+    if (e->next != NULL)
+        e->had_company = e->next->had_company = 1;
+}
+
+static void place_let_go(struct place *p, struct pool_run *e)
+{
+    struct pool_run **at = &p->run;
+    while (*at != e)
+        at = &(*at)->next;
+    *at = e->next;
+    p->n_held--;
+    p->pool->n_held--;
+}
+
+static void run_set_due(struct place *p, struct pool_run *e, int64_t due_ms)
+{
+    e->due_ms = due_ms;
+    if (p->state == PLACE_BUSY && (p->n_held == 1 || due_ms < p->due_ms))
+        place_set_due(p, due_ms);
+}
+
 /* The place is BUSY before the run is sent, as sending may break the
  * process. */
 static void place_take(struct place *p, struct pool_run *e)
 {
     int64_t now_ms = clock_mono_ms();
-    idle_remove(p);
+    if (p->state == PLACE_IDLE)
+        idle_remove(p);
     p->state = PLACE_BUSY;
-    p->run = e;
-    place_set_due(p, now_ms + e->run->timeout_ms);
+    e->is_concurrent = sharing_is_concurrent(p, e);
+    p->takes_more = e->is_concurrent && !sharing_is_alone(e);
+    place_hold(p, e);
+    run_set_due(p, e, now_ms + e->run->timeout_ms);
     if (pool_run_begin(e, p, now_ms) == 0)
         return;
-    p->run = NULL;
+    place_let_go(p, e);
     pool_run_is_over(e, RUN_FAILED);
-    idle_add(p);
+    if (p->run == NULL)
+        idle_add(p);
+}
+
+/* The timer starts them: a start that fails calls on_done. */
+static void pool_grow(struct pool *pool)
+{
+    for (struct place *p = sharing_find_unused(pool); p != NULL;
+         p = sharing_find_unused(pool))
+        place_set_due(p, clock_mono_ms());
 }
 
 void pool_feed(struct pool *pool)
 {
-    while (pool->first != NULL && pool->idle != NULL) {
+    while (pool->first != NULL) {
         struct pool_run *e = pool->first;
+        struct place *p = sharing_find_place(pool, e);
+        if (p == NULL) {
+            pool_grow(pool);
+            return;
+        }
         queue_remove(pool, e);
-        place_take(pool->idle, e);
+        place_take(p, e);
     }
 }
 
@@ -151,14 +195,19 @@ static int place_is_spent(const struct place *p)
            resident_rss(&p->resident) > how->max_rss_bytes;
 }
 
-/* Its run was answered. */
+/* One of its runs was answered. */
 static void place_take_back(struct place *p)
 {
-    p->run = NULL;
     p->n_runs++;
     p->n_failures = 0;
     if (p->state != PLACE_BUSY)
         return;
+    if (p->run != NULL) {
+        p->takes_more &= !place_is_spent(p);
+        pool_feed(p->pool);
+        return;
+    }
+    resident_ignore(&p->resident);
     if (p->resident.kid.pid == 0) /* the answer was read after its end */
         p->state = PLACE_LEAVING;
     else if (place_is_spent(p))
@@ -212,6 +261,24 @@ static void end_describe(const struct resident *r, char *text, size_t cap)
                  WTERMSIG(r->status));
 }
 
+/* Keeps how its process started for children_executor_news. error NULL: it has
+ * said hello. */
+static void place_report(struct place *p, const char *error)
+{
+    struct pools *ps = p->pool->pools;
+    if (!p->pool->how->reports || (error != NULL && ps->news.error[0] != '\0'))
+        return;
+    snprintf(ps->news.error, sizeof(ps->news.error), "%.299s",
+             error != NULL ? error : "");
+    buf_clear(&ps->news.stderr_tail);
+    if (error != NULL && p->resident.has_capture)
+        capture_stderr(&p->resident.capture, NEWS_BYTES, &ps->news.stderr_tail);
+    json_decref(ps->news.functions);
+    ps->news.functions = json_incref(p->functions);
+    ps->news.is_new = 1;
+    ps->o.on_child(ps->o.arg);
+}
+
 /* Its process ended before hello. That fails one waiting run, so that people
  * see why; or all of them, if no process can be started any more. */
 static void place_fail_start(struct place *p)
@@ -222,7 +289,11 @@ static void place_fail_start(struct place *p)
     end_describe(&p->resident, text, sizeof(text));
     if (p->resident.fault[0] != '\0')
         snprintf(text, sizeof(text), "%s", p->resident.fault);
-    tail_add(&p->resident, text, sizeof(text));
+    place_report(p, p->resident.status == 0
+                        ? "the child ended without naming a task"
+                        : text);
+    if (!pool->how->reports) /* else the log gets all of it */
+        tail_add(&p->resident, text, sizeof(text));
     place_wait(p, text);
     do {
         struct pool_run *e = pool->first;
@@ -259,25 +330,28 @@ void place_start(struct place *p)
 static int run_is_untouched(const struct place *p)
 {
     const struct pool_run *e = p->run;
-    return p->resident.unread && p->n_runs > 0 && !e->is_heard &&
-           e->ending == RUN_COMPLETED && p->resident.fault[0] == '\0';
+    return !e->had_company && p->resident.unread && p->n_runs > 0 &&
+           !e->is_heard && e->ending == RUN_COMPLETED &&
+           p->resident.fault[0] == '\0';
 }
 
-void place_lose_run(struct place *p)
+void place_lose_runs(struct place *p)
 {
     struct pool_run *e = p->run;
-    if (e == NULL)
-        return;
-    if (run_is_untouched(p)) {
+    if (e != NULL && run_is_untouched(p)) {
+        place_let_go(p, e);
         e->place = NULL;
+        e->is_concurrent = 0;
         queue_put_back(p->pool, e);
-    } else {
+    }
+    sharing_judge(p);
+    for (e = p->run; e != NULL; e = p->run) {
+        place_let_go(p, e);
         pool_run_lose(e, &p->resident,
                       p->resident.fault[0] != '\0'
                           ? "the child broke the protocol: "
                           : "");
     }
-    p->run = NULL;
 }
 
 /* A process that had a run is replaced at once; one that failed idle, after a
@@ -289,7 +363,8 @@ void place_on_gone(struct resident *r)
     int had_run = p->run != NULL || p->n_runs > 0;
     char text[300];
     json_decref(p->functions);
-    p->functions = NULL;
+    json_decref(p->concurrent);
+    p->functions = p->concurrent = NULL;
     if (state == PLACE_STARTING) {
         place_fail_start(p);
         resident_ignore(r);
@@ -298,7 +373,7 @@ void place_on_gone(struct resident *r)
     if (state == PLACE_IDLE)
         idle_remove(p);
     p->state = PLACE_EMPTY;
-    place_lose_run(p);
+    place_lose_runs(p);
     resident_ignore(r);
     end_describe(r, text, sizeof(text));
     if (had_run || p->was_told) {
@@ -323,21 +398,34 @@ static void place_ping(struct place *p, int64_t now_ms)
     place_tell(p, "ping", ++p->n_pings);
 }
 
-void place_cancel(struct place *p, enum run_outcome why, int64_t now_ms)
+void place_cancel(struct pool_run *e, enum run_outcome why, int64_t now_ms)
 {
-    if (p->state == PLACE_BUSY)
-        place_set_due(p, now_ms + p->pool->pools->o.grace_ms);
-    pool_run_cancel(p->run, why);
+    struct place *p = e->place;
+    run_set_due(p, e, now_ms + p->pool->pools->o.grace_ms);
+    if (e->is_concurrent) { /* to learn whether another run blocks it */
+        e->cancel_ping = ++p->n_pings;
+        place_tell(p, "ping", e->cancel_ping);
+    }
+    pool_run_cancel(e, why);
 }
 
-/* A timeout, or the end of the grace period. */
-static void place_end_run(struct place *p, int64_t now_ms)
+void place_kill(struct place *p)
 {
-    if (p->run->ending == RUN_COMPLETED) {
-        place_cancel(p, RUN_TIMEOUT, now_ms);
-    } else {
-        resident_kill(&p->resident);
-    }
+    p->state = PLACE_LEAVING;
+    p->due_ms = INT64_MAX;
+    resident_kill(&p->resident);
+}
+
+/* Timeouts, and ends of grace periods. */
+static void place_end_runs(struct place *p, int64_t now_ms)
+{
+    for (struct pool_run *e = p->run; e && p->state == PLACE_BUSY; e = e->next)
+        if (e->due_ms > now_ms)
+            run_set_due(p, e, e->due_ms);
+        else if (e->ending == RUN_COMPLETED)
+            place_cancel(e, RUN_TIMEOUT, now_ms);
+        else
+            place_kill(p);
 }
 
 void place_due(struct place *p, int64_t now_ms)
@@ -356,7 +444,7 @@ void place_due(struct place *p, int64_t now_ms)
         else
             place_ping(p, now_ms);
         break;
-    case PLACE_BUSY: place_end_run(p, now_ms); break;
+    case PLACE_BUSY: place_end_runs(p, now_ms); break;
     case PLACE_LEAVING:
         if (r->at_eof && !p->was_told)
             resident_break(r, "it closed its socket");
@@ -378,12 +466,36 @@ void place_on_silent(struct resident *r)
     place_set_due(p, clock_mono_ms() + EXIT_MS);
 }
 
-static void place_on_hello(struct place *p, const json_t *frame,
-                           const char *json)
+void place_on_caught_up(struct resident *r)
 {
-    const json_t *functions = json_object_get(frame, "functions");
+    pool_feed(((struct place *)r)->pool);
+}
+
+/* A frame from a process. */
+struct said {
+    struct place *place;
+    struct pool_run *run; /* that it names, or NULL */
+    const json_t *frame;
+    const char *json;
+};
+
+/* An object with the strings of a list as its keys; NULL: it is no list. */
+static json_t *names_read(const json_t *list)
+{
+    json_t *names = json_is_array(list) ? json_object() : NULL, *v;
+    size_t i;
+    json_array_foreach (list, i, v)
+        if (json_is_string(v))
+            json_object_set_new(names, json_string_value(v), json_true());
+    return names;
+}
+
+static void place_on_hello(const struct said *s)
+{
+    struct place *p = s->place;
+    const json_t *frame = s->frame;
+    const json_t *concurrent = json_object_get(frame, "concurrent");
     const char *name = json_string_value(json_object_get(frame, "name"));
-    (void)json;
     if (p->state != PLACE_STARTING)
         return;
     if (json_number_value(json_object_get(frame, "protocol")) != 1) {
@@ -392,15 +504,11 @@ static void place_on_hello(struct place *p, const json_t *frame,
         return;
     }
     p->collects = json_is_true(json_object_get(frame, "collect"));
-    if (json_is_array(functions)) {
-        size_t i;
-        json_t *v;
-        p->functions = json_object();
-        json_array_foreach (functions, i, v)
-            if (json_is_string(v))
-                json_object_set_new(p->functions, json_string_value(v),
-                                    json_true());
-    }
+    p->functions = names_read(json_object_get(frame, "functions"));
+    p->concurrent =
+        json_is_true(concurrent) ? json_true() : names_read(concurrent);
+    p->n_pings = p->n_pongs = 0;
+    place_report(p, NULL);
     if (name != NULL)
         log_debug(p->pool->pools->o.log, log_event("child"),
                   log_n("pid", p->resident.kid.pid), log_text("hello", name));
@@ -409,71 +517,66 @@ static void place_on_hello(struct place *p, const json_t *frame,
     place_rest(p);
 }
 
-static void place_on_pong(struct place *p, const json_t *frame,
-                          const char *json)
+static void place_on_pong(const struct said *s)
 {
-    (void)frame, (void)json;
+    struct place *p = s->place;
+    p->n_pongs++;
     if (p->state != PLACE_IDLE || !p->is_pinged)
         return;
     p->is_pinged = 0;
     place_set_due(p, clock_mono_ms() + PING_MS);
 }
 
-static void place_on_progress(struct place *p, const json_t *frame,
-                              const char *json)
+static void place_on_progress(const struct said *s)
 {
-    (void)json;
-    pool_run_on_progress(p->run, frame);
+    pool_run_on_progress(s->run, s->frame);
 }
 
-static void place_on_output(struct place *p, const json_t *frame,
-                            const char *json)
+static void place_on_output(const struct said *s)
 {
-    (void)json;
-    pool_run_on_output(p->run, frame);
+    pool_run_on_output(s->run, s->frame);
 }
 
-static void place_on_done(struct place *p, const json_t *frame,
-                          const char *json)
+static void place_on_done(const struct said *s)
 {
-    (void)frame;
-    pool_run_on_done(p->run, json);
-    place_take_back(p);
+    pool_run_on_done(s->run, s->json);
 }
 
-static void place_on_failed(struct place *p, const json_t *frame,
-                            const char *json)
+static void place_on_failed(const struct said *s)
 {
-    (void)json;
-    pool_run_on_failed(p->run, frame);
-    place_take_back(p);
+    pool_run_on_failed(s->run, s->frame);
 }
 
-static void place_on_save(struct place *p, const json_t *frame,
-                          const char *json)
+static void place_on_save(const struct said *s)
 {
-    (void)frame;
-    pool_run_on_save(p->run, json);
+    pool_run_on_save(s->run, s->json);
 }
 
-static void place_on_again(struct place *p, const json_t *frame,
-                           const char *json)
+static void place_on_again(const struct said *s)
 {
-    pool_run_on_again(p->run, frame, json);
-    place_take_back(p);
+    pool_run_on_again(s->run, s->frame, s->json);
 }
 
 static const struct heard {
     const char *type;
-    int of_run; /* it must name the run that the process has */
-    void (*hear)(struct place *p, const json_t *frame, const char *json);
+    int of_run;    /* it must name a run that the process has */
+    int is_answer; /* it ends that run */
+    void (*hear)(const struct said *s);
 } heards[] = {
-    {"done", 1, place_on_done},         {"again", 1, place_on_again},
-    {"save", 1, place_on_save},         {"failed", 1, place_on_failed},
-    {"progress", 1, place_on_progress}, {"output", 1, place_on_output},
-    {"hello", 0, place_on_hello},       {"pong", 0, place_on_pong},
+    {"done", 1, 1, place_on_done},         {"again", 1, 1, place_on_again},
+    {"save", 1, 0, place_on_save},         {"failed", 1, 1, place_on_failed},
+    {"progress", 1, 0, place_on_progress}, {"output", 1, 0, place_on_output},
+    {"hello", 0, 0, place_on_hello},       {"pong", 0, 0, place_on_pong},
 };
 enum { HEARDS = sizeof(heards) / sizeof(heards[0]) };
+
+static void place_hear_answer(const struct heard *h, const struct said *s)
+{
+    json_object_del(s->place->pool->displaced, s->run->run->id);
+    place_let_go(s->place, s->run);
+    h->hear(s);
+    place_take_back(s->place);
+}
 
 void place_on_frame(struct resident *r, const char *type, struct json_t *frame,
                     const char *json)
@@ -485,8 +588,10 @@ void place_on_frame(struct resident *r, const char *type, struct json_t *frame,
     if (h == heards + HEARDS)
         return;
     const char *run = json_string_value(json_object_get(frame, "run"));
-    int is_its =
-        p->run != NULL && run != NULL && strcmp(run, p->run->name) == 0;
+    struct said s = {p, run != NULL ? p->run : NULL, frame, json};
+    while (s.run != NULL && strcmp(run, s.run->name) != 0)
+        s.run = s.run->next;
+    int is_its = s.run != NULL;
     struct member *m = NULL;
     if (h->of_run && !is_its && p->run != NULL &&
         p->run->run->collection != NULL)
@@ -496,12 +601,14 @@ void place_on_frame(struct resident *r, const char *type, struct json_t *frame,
         return;
     }
     if (h->of_run)
-        p->run->is_heard = 1;
+        (is_its ? s.run : p->run)->is_heard = 1;
     if ((h->hear == place_on_again || h->hear == place_on_save) &&
         p->run->run->collection != NULL)
         resident_break(r, AGAIN_COLLECTS);
     else if (m != NULL)
         pool_run_on_member(p->run, m, type, frame, json);
+    else if (h->is_answer)
+        place_hear_answer(h, &s);
     else
-        h->hear(p, frame, json);
+        h->hear(&s);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* One run in a process that stays: writes the frames about it, reads those that
- * answer, and makes its result. Its output is in the capture of its process. */
+ * answer, and makes its result. Its output is in the capture of its process,
+ * unless it is concurrent. */
 #include <event2/event.h>
 #include <inttypes.h>
 #include <jansson.h>
@@ -38,6 +39,9 @@ struct pool_run *pool_run_new(struct pool *pool, struct run *run,
     e->came_ms = now_ms;
     e->ending = RUN_COMPLETED;
     e->is_heard = e->has_progress = e->is_new = 0;
+    e->is_concurrent = e->had_company = e->is_displaced = 0;
+    e->cancel_ping = 0;
+    capture_init(&e->output);
     e->percent = -1;
     e->text[0] = e->error[0] = '\0';
     snprintf(e->name, sizeof(e->name), "%s@%" PRIu64 "%s", run->id, run->fence,
@@ -146,7 +150,10 @@ static int run_write(const struct pool_run *e, struct buf *frame)
         return -1;
     int rc = run->collection != NULL ? members_write(frame, run->collection)
                                      : buf_add(frame, run->json, run->json_len);
-    const char *end = run->collection != NULL ? "}" : ",\"steps\":true}";
+    const char *end = run->collection != NULL ? "}"
+                      : e->is_concurrent
+                          ? ",\"steps\":true,\"concurrent\":true}"
+                          : ",\"steps\":true}";
     return rc < 0 || buf_add_str(frame, end) < 0 ? -1 : frame_end(frame);
 }
 
@@ -203,7 +210,8 @@ int pool_run_begin(struct pool_run *e, struct place *place, int64_t now_ms)
         return -1;
     }
     e->place = place;
-    resident_listen(&place->resident);
+    if (!e->had_company)
+        resident_listen(&place->resident);
     resident_send(&place->resident, frame);
     return 0;
 }
@@ -234,8 +242,10 @@ void pool_run_on_progress(struct pool_run *e, const struct json_t *frame)
 static void output_add(struct pool_run *e, const json_t *text)
 {
     if (json_is_string(text))
-        capture_add(resident_capture(&e->place->resident), PIPE_OUT,
-                    json_string_value(text), json_string_length(text));
+        capture_add(e->is_concurrent ? &e->output
+                                     : resident_capture(&e->place->resident),
+                    PIPE_OUT, json_string_value(text),
+                    json_string_length(text));
 }
 
 void pool_run_on_output(struct pool_run *e, const struct json_t *frame)
@@ -286,13 +296,21 @@ void pool_run_saved(struct pool_run *e, int64_t n)
     resident_send(&e->place->resident, frame);
 }
 
+/* NULL: it has no output. */
+static struct capture *output_get(struct pool_run *e, struct resident *r)
+{
+    if (e->is_concurrent)
+        return &e->output;
+    return r != NULL && r->has_capture ? &r->capture : NULL;
+}
+
 int pool_run_news(struct pool_run *e, struct run_news *news)
 {
     struct resident *r = e->place != NULL ? &e->place->resident : NULL;
-    int has = r != NULL && r->has_capture;
-    int is_new = has && capture_news(&r->capture, news->output);
-    if (has && e->is_new && !is_new)
-        capture_output(&r->capture, news->output);
+    struct capture *output = output_get(e, r);
+    int is_new = output != NULL && capture_news(output, news->output);
+    if (output != NULL && e->is_new && !is_new)
+        capture_output(output, news->output);
     is_new |= e->is_new;
     e->is_new = 0;
     news->has_progress = e->has_progress;
@@ -315,17 +333,26 @@ static void pool_run_deliver(struct pool_run *e, struct resident *r,
         ending_describe(run, e->ending, e->error);
     }
     buf_init(&output, OUTPUT_BYTES_MAX);
-    if (r != NULL && r->has_capture) {
-        capture_end(&r->capture);
-        capture_output(&r->capture, &output);
+    if (e->is_concurrent && !e->had_company && r != NULL && r->has_capture) {
+        capture_output(&r->capture, &output); /* nobody else wrote this */
+        if (output.len > 0)
+            capture_add(&e->output, PIPE_OUT, output.data, output.len);
+        buf_clear(&output);
     }
+    struct capture *capture = output_get(e, r);
+    if (capture != NULL) {
+        capture_end(capture);
+        capture_output(capture, &output);
+    }
+    capture_close(&e->output);
+    result->is_displaced = e->is_displaced;
     result->output = output.len > 0 ? output.data : NULL;
     result->output_len = output.len;
     result->error = e->error[0] != '\0' ? e->error : NULL;
     run->slot = NULL;
     ps->o.on_done(run, result, ps->o.arg);
     buf_close(&output);
-    if (r != NULL)
+    if (r != NULL && !e->is_concurrent)
         resident_ignore(r);
     e->next = ps->spare;
     ps->spare = e;
@@ -334,7 +361,8 @@ static void pool_run_deliver(struct pool_run *e, struct resident *r,
 void pool_run_on_done(struct pool_run *e, const char *json)
 {
     struct run_result result = result_of_done(json, e->error);
-    resident_drain(&e->place->resident);
+    if (!e->had_company)
+        resident_drain(&e->place->resident);
     pool_run_deliver(e, &e->place->resident, &result);
 }
 

@@ -2,8 +2,8 @@
 /* Runs tasks in processes that stay (PROTOCOL.md). Functions with the same
  * settings share a pool. A pool has a fixed number of places, and each place
  * has one process after another, started before there is work. A run goes to an
- * idle process, or waits in the queue of its pool; its timeout counts from the
- * moment the process gets it.
+ * idle process, joins other runs, or waits in the queue of its pool; its
+ * timeout counts from the moment the process gets it.
  *
  * Each place has one deadline (due_ms), and one timer serves all. */
 #include "pools.h"
@@ -104,11 +104,11 @@ static void pools_stop(struct executor *e, struct run *run, int at_once)
         return;
     }
     if (r->ending == RUN_COMPLETED && !at_once)
-        place_cancel(p, RUN_STOPPED, clock_mono_ms());
+        place_cancel(r, RUN_STOPPED, clock_mono_ms());
     if (r->ending == RUN_COMPLETED)
         r->ending = RUN_STOPPED;
     if (at_once)
-        resident_kill(&p->resident);
+        place_kill(p);
 }
 
 static int pools_news(struct executor *e, struct run *run,
@@ -131,8 +131,10 @@ static void pools_free(struct pools *ps)
         for (int k = 0; k < pool->n_places; k++) {
             resident_ignore(&pool->places[k].resident);
             json_decref(pool->places[k].functions);
+            json_decref(pool->places[k].concurrent);
         }
         free(pool->places);
+        json_decref(pool->displaced);
     }
     while (ps->spare != NULL) {
         struct pool_run *e = ps->spare;
@@ -144,6 +146,8 @@ static void pools_free(struct pools *ps)
         event_free(ps->timer);
     string_list_free(ps->home.env);
     buf_close(&ps->frame);
+    buf_close(&ps->news.stderr_tail);
+    json_decref(ps->news.functions);
     free(ps->pools);
     free(ps);
 }
@@ -176,11 +180,11 @@ static void runs_end(struct pools *ps)
     over_deliver(ps);
     for (int i = 0; i < ps->n_pools; i++) {
         struct pool *pool = &ps->pools[i];
-        for (int k = 0; k < pool->n_places; k++)
-            if (pool->places[k].run != NULL) {
-                pool->places[k].run->ending = RUN_STOPPED;
-                place_lose_run(&pool->places[k]);
-            }
+        for (int k = 0; k < pool->n_places; k++) {
+            for (struct pool_run *e = pool->places[k].run; e; e = e->next)
+                e->ending = RUN_STOPPED;
+            place_lose_runs(&pool->places[k]);
+        }
         while (pool->first != NULL) {
             struct pool_run *e = pool->first;
             queue_remove(pool, e);
@@ -211,6 +215,19 @@ void children_executor_retire(struct executor *e)
             place_retire(&ps->pools[i].places[k]);
 }
 
+int children_executor_news(struct executor *e, struct child_news *news)
+{
+    struct pools *ps = (struct pools *)e;
+    const struct buf *tail = &ps->news.stderr_tail;
+    if (!ps->news.is_new)
+        return 0;
+    ps->news.is_new = 0;
+    news->functions = ps->news.functions;
+    news->error = ps->news.error[0] != '\0' ? ps->news.error : NULL;
+    news->stderr_tail = tail->len > 0 ? tail->data : "";
+    return 1;
+}
+
 int children_executor_is_gone(const struct executor *e)
 {
     const struct pools *ps = (const struct pools *)e;
@@ -233,8 +250,11 @@ static int pool_init(struct pools *ps, struct pool *pool,
     pool->pools = ps;
     pool->how = how;
     pool->places = calloc((size_t)n, sizeof(*pool->places));
-    if (pool->places == NULL)
+    pool->displaced = pool->places != NULL ? json_object() : NULL;
+    if (pool->displaced == NULL) {
+        free(pool->places);
         return err_set(err, STINT_NOMEM, "out of memory");
+    }
     pool->n_places = n;
     for (int i = 0; i < n; i++) {
         struct place *p = &pool->places[i];
@@ -258,6 +278,7 @@ static int pools_init(struct pools *ps, struct stint_err *err)
                                    .env = env_child(o->worker),
                                    .on_frame = place_on_frame,
                                    .on_silent = place_on_silent,
+                                   .on_caught_up = place_on_caught_up,
                                    .on_gone = place_on_gone};
     snprintf(home->worker, sizeof(home->worker), "%s", o->worker);
     ps->timer = evtimer_new(o->base, pools_on_timer, ps);
@@ -289,12 +310,14 @@ struct executor *children_executor_new(const struct executor_options *o,
     ps->o = *o;
     ps->next_ms = INT64_MAX;
     buf_init(&ps->frame, FRAME_HEAD + FRAME_BYTES_MAX);
+    buf_init(&ps->news.stderr_tail, NEWS_BYTES);
     if (pools_init(ps, err) < 0) {
         pools_free(ps);
         return NULL;
     }
     for (int i = 0; i < ps->n_pools; i++)
         for (int k = 0; k < ps->pools[i].n_places; k++)
-            place_start(&ps->pools[i].places[k]);
+            if (o->pools[i]->at_first == 0 || k < o->pools[i]->at_first)
+                place_start(&ps->pools[i].places[k]);
     return &ps->executor;
 }

@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: MIT */
 /* Pools of processes that stay: pools.c is the executor, pool_place.c keeps a
- * process at each place, pool_run.c has one run. Each calls only the next. */
+ * process at each place, pool_run.c has one run. Each calls only the next.
+ * pool_sharing.c decides for pool_place.c which runs share a process. */
 #ifndef STINT_WORKER_POOLS_H
 #define STINT_WORKER_POOLS_H
 
 #include "executor.h"
 #include "nursery.h"
 #include "resident.h"
+
+#define NEWS_BYTES 4000 /* of the stderr of a child that did not start */
 
 struct member;
 struct place;
@@ -22,6 +25,12 @@ struct pool_run {
     int64_t came_ms;         /* since when it waits, or has its process */
     enum run_outcome ending; /* RUN_COMPLETED: nobody ended it */
     int is_heard;            /* its process has sent a frame about it */
+    int64_t due_ms;          /* its timeout, then the end of its grace period */
+    int is_concurrent;   /* it may share its process, and has its own output */
+    int had_company;     /* it has shared its process */
+    int is_displaced;    /* see run_result */
+    int64_t cancel_ping; /* the ping that went with its cancel */
+    struct capture output; /* if it is concurrent */
     int has_progress, is_new;
     double percent;
     char text[PROGRESS_BYTES_MAX + 1];
@@ -33,7 +42,7 @@ enum place_state {
     PLACE_EMPTY,    /* no process. Due: start one */
     PLACE_STARTING, /* no hello yet. Due: kill it */
     PLACE_IDLE,     /* Due: ping it, or kill it without a pong */
-    PLACE_BUSY,     /* it has a run. Due: the timeout, then the grace period */
+    PLACE_BUSY,     /* it has runs. Due: the first of them */
     PLACE_LEAVING   /* it ends. Due: kill it */
 };
 
@@ -44,11 +53,15 @@ struct place {
     struct place *next_idle;
     enum place_state state;
     int64_t due_ms;
-    struct pool_run *run;     /* that it has, or had when it began to end */
-    struct json_t *functions; /* an object with those it knows; NULL: any */
-    int collects;             /* it takes many tasks in one call */
-    int64_t n_runs;           /* that it has answered */
-    int64_t n_pings;
+    struct pool_run *run;      /* a list: those it has, or had at its end */
+    int n_held;                /* how many these are */
+    int takes_more;            /* another run may join them */
+    struct json_t *concurrent; /* functions that can share it: an object, true
+                                  for all, or NULL */
+    struct json_t *functions;  /* an object with those it knows; NULL: any */
+    int collects;              /* it takes many tasks in one call */
+    int64_t n_runs;            /* that it has answered */
+    int64_t n_pings, n_pongs;
     int is_pinged;
     int was_told;   /* "exit" was sent */
     int n_failures; /* processes in a row that failed here */
@@ -63,6 +76,8 @@ struct pool {
     int n_warned;                  /* warned of so many failures in a row, once
                                      for all places */
     struct pool_run *first, *last; /* the queue */
+    int n_held;                    /* runs in its processes */
+    struct json_t *displaced;      /* points by task id, see pool_sharing.c */
 };
 
 struct pools {
@@ -78,6 +93,12 @@ struct pools {
     struct pool_run *over;  /* on_done comes from the timer */
     struct pool_run *spare; /* for the next runs */
     struct buf frame;       /* to write one in */
+    struct {                /* see child_news */
+        int is_new;
+        struct json_t *functions;
+        char error[300]; /* "": none */
+        struct buf stderr_tail;
+    } news;
 };
 
 /* ---- pool_place.c -------------------------------------------------------- */
@@ -93,17 +114,33 @@ void place_start(struct place *p);
 void place_due(struct place *p, int64_t now_ms);
 /* Ends an idle process. */
 void place_retire(struct place *p);
-/* Asks its run to end, and kills it after the grace period. */
-void place_cancel(struct place *p, enum run_outcome why, int64_t now_ms);
+/* Asks a run to end, and kills its process after the grace period. */
+void place_cancel(struct pool_run *e, enum run_outcome why, int64_t now_ms);
+/* Kills a process that has runs. */
+void place_kill(struct place *p);
 /* "exit", or "ping" with a number. */
 void place_tell(struct place *p, const char *type, int64_t n);
-/* Its process is gone: ends its run, if it had one, or queues it again. */
-void place_lose_run(struct place *p);
+/* Its process is gone: ends its runs, or queues one again. */
+void place_lose_runs(struct place *p);
 /* For resident_home. */
 void place_on_frame(struct resident *r, const char *type, struct json_t *frame,
                     const char *json);
 void place_on_silent(struct resident *r);
+void place_on_caught_up(struct resident *r);
 void place_on_gone(struct resident *r);
+
+/* ---- pool_sharing.c ------------------------------------------------------ */
+
+/* Can the process do that run beside others? */
+int sharing_is_concurrent(const struct place *p, const struct pool_run *e);
+/* Must the run have a process to itself all the same? */
+int sharing_is_alone(const struct pool_run *e);
+/* The process for a run; NULL: it has to wait. */
+struct place *sharing_find_place(struct pool *pool, const struct pool_run *e);
+/* A place to start a process at for runs that wait; NULL: none. */
+struct place *sharing_find_unused(struct pool *pool);
+/* The process is gone: sets is_displaced of its runs. */
+void sharing_judge(struct place *p);
 
 /* ---- pool_run.c ---------------------------------------------------------- */
 

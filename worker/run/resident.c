@@ -190,6 +190,12 @@ static void resident_on_room(evutil_socket_t fd, short what, void *arg)
         return;
     buf_close(&r->unsent);
     event_del(&r->on_room);
+    r->home->on_caught_up(r);
+}
+
+int resident_is_behind(const struct resident *r)
+{
+    return r->unsent.len > 0;
 }
 
 void resident_send(struct resident *r, const struct buf *frame)
@@ -341,7 +347,8 @@ static pid_t program_start(struct resident *r, const int theirs[N_PIPES],
 {
     const struct confine *confine = &r->how->confine;
     char *const *home = r->home->env;
-    char **env = calloc(confine_env_max(confine, home) + ENV_CHILD_OWN + 1,
+    char serve[] = "STINT_CHILD_SERVE=1";
+    char **env = calloc(confine_env_max(confine, home) + ENV_CHILD_OWN + 2,
                         sizeof(*env));
     char *path = child_path_find(r->how->argv[0], confine_path(confine));
     struct child c = {.argv = r->how->argv,
@@ -356,7 +363,10 @@ static pid_t program_start(struct resident *r, const int theirs[N_PIPES],
     if (env != NULL) { /* its own variables, and those it may inherit */
         env[0] = r->entry;
         memcpy(env + 1, home + 1, (ENV_CHILD_OWN - 1) * sizeof(*env));
-        confine_env(confine, home + ENV_CHILD_OWN, env + ENV_CHILD_OWN);
+        char **rest = env + ENV_CHILD_OWN;
+        if (r->how->reports)
+            *rest++ = serve;
+        confine_env(confine, home + ENV_CHILD_OWN, rest);
     }
     if (env != NULL && path != NULL)
         pid = child_start(&c, step);

@@ -36,6 +36,8 @@ struct resident_home {
     /* No frame will come, and none should be sent: it has closed its socket, or
      * broke the protocol. May come twice. */
     void (*on_silent)(struct resident *r);
+    /* It has caught up with the frames that it was sent. */
+    void (*on_caught_up)(struct resident *r);
     /* Nothing is left of it, or of what it started. status, usage, capture and
      * fault say how it ended. May start the next one. */
     void (*on_gone)(struct resident *r);
@@ -83,6 +85,8 @@ int64_t resident_rss(const struct resident *r);
 /* Sends a frame, copied. Keeps what the process does not read at once; if that
  * gets too much, breaks it. */
 void resident_send(struct resident *r, const struct buf *frame);
+/* Do frames wait until it has read earlier ones? */
+int resident_is_behind(const struct resident *r);
 /* Kills it and its process group; on_gone follows. */
 void resident_kill(struct resident *r);
 /* The same, because it broke the protocol: keeps the first fault. */

@@ -177,6 +177,9 @@ struct stint_worker_options {
                                 <stint/notify.h>: READY, STATUS, RELOADING,
                                 STOPPING, WATCHDOG; for programs that are
                                 nothing but this worker */
+    const char *tasks;  /* JSON: more entries of "tasks"; NULL: none */
+    const char *watch;  /* reload when Python or JavaScript files in this
+                          directory change; NULL: never */
 };
 #define STINT_WORKER_OPTIONS_INIT                                              \
     {sizeof(struct stint_worker_options),                                      \
@@ -195,7 +198,9 @@ struct stint_worker_options {
      0,                                                                        \
      0,                                                                        \
      0,                                                                        \
-     0}
+     0,                                                                        \
+     NULL,                                                                     \
+     NULL}
 
 typedef struct stint_worker stint_worker;
 /* Reads the configuration; does not connect. Errors: INVALID. */

@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Runs tasks as a child process of a worker (worker/PROTOCOL.md).
+import {createRequire} from 'node:module';
 import net from 'node:net';
+import {StringDecoder} from 'node:string_decoder';
+import {pathToFileURL} from 'node:url';
 
+import {current} from './current.cjs';
 import {failureFrame, isError, traceback} from './failure.js';
 import {FrameReader, frameBytes} from './frames.js';
 import {jsonWrite} from './json.js';
@@ -12,6 +16,7 @@ const PROTOCOL = 1;
 
 const handlers = new Map(); // function -> {handler, collect}
 let isServing = false;
+let servesUnasked = false;
 
 // Lets workers run `handler(run, ...args)` for tasks of that function. The
 // result is what it returns, or what its promise brings. With `collect` it is
@@ -27,7 +32,43 @@ export function task(name, handler, {collect = false} = {}) {
     if (isServing)
         throw new Error(`task ${name}: comes after serve()`);
     handlers.set(name, {handler, collect});
+    if (process.env.STINT_CHILD_SERVE === '1')
+        serveWhenLoaded();
     return handler;
+}
+
+// Serves once the main module has run to its end, awaits included. Importing it
+// again only waits for that.
+function serveWhenLoaded() {
+    delete process.env.STINT_CHILD_SERVE;
+    setImmediate(async () => {
+        if (!isServing && process.argv[1] !== undefined) {
+            const main = createRequire(import.meta.url).resolve(process.argv[1]);
+            await import(pathToFileURL(main).href);
+            await new Promise(setImmediate); // index.cjs registers a turn later
+        }
+        if (!isServing) {
+            serve();
+            servesUnasked = true;
+        }
+    });
+}
+
+// Sends what a concurrent run writes to its own output. isOpen(run): it goes on.
+function outputDivert(stream, isOpen) {
+    const plain = stream.write.bind(stream);
+    const decoders = new WeakMap(); // a character may come in two writes
+    stream.write = (chunk, ...rest) => {
+        const run = current.storage.getStore();
+        if (run === undefined || !isOpen(run) || chunk === '')
+            return plain(chunk, ...rest);
+        if (!decoders.has(run))
+            decoders.set(run, new StringDecoder());
+        run.log(decoders.get(run).write(chunk));
+        if (typeof rest.at(-1) === 'function')
+            process.nextTick(rest.at(-1), null);
+        return true;
+    };
 }
 
 // Waits until all output is in the pipe. What comes after the frame "done"
@@ -58,8 +99,9 @@ async function leave(status) {
 class Child {
     #socket;
     #reader = new FrameReader();
-    #run = null; // the one going on
-    #early = null; // its last frame, by its own answer()
+    #runs = new Map(); // those going on, by runId
+    #early = new WeakMap(); // a run's last frame, by its own answer()
+    #isDiverting = false;
     #isLeaving = false;
 
     constructor(fd) {
@@ -69,6 +111,7 @@ class Child {
         this.#socket.on('error', (err) => this.#fault(err.message));
         process.on('uncaughtException', (err) => this.#uncaught(err));
         this.#send({type: 'hello', protocol: PROTOCOL, collect: true,
+                    concurrent: true,
                     functions: [...handlers.keys()],
                     name: `node ${process.versions.node}`});
     }
@@ -115,18 +158,19 @@ class Child {
     #take(frame) {
         if (this.#isLeaving)
             return;
+        const named = this.#runs.get(frame.run);
         switch (frame.type) {
         case 'run':
             this.#begin(frame);
             break;
         case 'cancel': // may have crossed with the end of its run
-            for (const run of this.#run ? [this.#run, ...this.#run.runs] : [])
+            for (const run of named ? [named] : current.sole?.runs ?? [])
                 if (run.runId === frame.run)
                     Run.cancel(run, String(frame.reason));
             break;
         case 'saved':
-            if (this.#run?.runId === frame.run)
-                Run.saved(this.#run, frame.n, true);
+            if (named !== undefined)
+                Run.saved(named, frame.n, true);
             break;
         case 'ping':
             this.#send({type: 'pong', n: frame.n});
@@ -138,8 +182,13 @@ class Child {
 
     // ---- Runs ---------------------------------------------------------------
 
+    #has(run) {
+        return this.#runs.get(run.runId) === run;
+    }
+
     #begin(frame) {
-        if (this.#run !== null)
+        const isConcurrent = frame.concurrent === true;
+        if (isConcurrent ? current.sole !== null : this.#runs.size > 0)
             throw new Error('a second run at once');
         if (typeof frame.run !== 'string' || frame.task === null ||
             typeof frame.task !== 'object' ||
@@ -149,10 +198,17 @@ class Child {
             frame, (one, more) => this.#send(
                 typeof more === 'string' ? more : {...more, run: one.runId}),
             (one, value) => this.#answer(one, value));
-        this.#early = null;
-        this.#run = run;
+        this.#runs.set(run.runId, run);
+        current.sole = isConcurrent ? null : run;
+        if (isConcurrent && !this.#isDiverting) {
+            this.#isDiverting = true;
+            for (const stream of [process.stdout, process.stderr])
+                outputDivert(stream, (one) => this.#has(one) && !this.#isLeaving);
+        }
         // Frames that came with this one are read first.
-        setImmediate(() => this.#perform(run));
+        setImmediate(() => isConcurrent
+            ? current.storage.run(run, () => this.#perform(run))
+            : this.#perform(run));
     }
 
     async #perform(run) {
@@ -163,12 +219,12 @@ class Child {
         } catch (err) {
             frame = JSON.stringify(failureFrame(err));
         }
-        await this.#finish(run, this.#early ?? frame);
+        await this.#finish(run, this.#early.get(run) ?? frame);
     }
 
     #answer(run, value) {
-        if (run === this.#run) // that frame frees the process: it must wait
-            this.#early ??= answerFrame(value);
+        if (this.#has(run)) // that frame frees the process: it must wait
+            this.#early.set(run, this.#early.get(run) ?? answerFrame(value));
         else if (!this.#isLeaving)
             this.#sendLast(run, answerFrame(value));
     }
@@ -180,22 +236,24 @@ class Child {
 
     // Sends the last frame of a run, once.
     async #finish(run, frame) {
-        await outputFlushed();
-        if (this.#run !== run || this.#isLeaving)
+        if (run === current.sole)
+            await outputFlushed();
+        if (!this.#has(run) || this.#isLeaving)
             return;
         Run.close(run);
-        this.#run = null;
+        this.#runs.delete(run.runId);
+        current.sole = null;
         this.#sendLast(run, frame);
     }
 
     // Ends the process: after an error that nobody caught its state is unknown.
     async #uncaught(err) {
-        const run = this.#run;
+        const run = current.sole ?? current.storage.getStore();
         if (this.#isLeaving)
             return;
         this.#isLeaving = true;
         process.stderr.write(`stint: uncaught: ${traceback(err)}\n`);
-        if (run !== null) {
+        if (run !== undefined && this.#has(run)) {
             const frame = {...failureFrame(err), run: run.runId};
             await outputFlushed();
             this.#socket.end(frameBytes(JSON.stringify(frame)));
@@ -264,6 +322,8 @@ function doneFrame(value) {
 // Runs tasks until the worker has no more, then ends the process. It does not
 // return.
 export function serve() {
+    if (servesUnasked)
+        return;
     const fd = process.env.STINT_CHILD_FD;
     if (fd === undefined || !/^\d+$/.test(fd))
         throw new Error('serve: there is no worker. It starts this program: ' +

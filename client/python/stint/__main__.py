@@ -5,6 +5,7 @@ import sys
 import traceback
 
 from ._child import run
+from ._run import tag_log_records
 
 
 def _tell(e: BaseException) -> None:
@@ -23,9 +24,10 @@ def main() -> None:
     if not modules or any(m.startswith("-") for m in modules):
         print("usage: python3 -m stint MODULE...\n\n"
               "Runs the modules' @task functions for the worker that starts it:"
-              '\n    "resize": {"child": ["python3", "-m", "stint", "tasks"]}',
+              "\n    stint worker --python MODULE",
               file=sys.stderr)
         sys.exit(2)
+    tag_log_records()
     for name in modules:
         if name.endswith(".py") or "/" in name:
             print("stint: %s: the name of a module is wanted, as for import"

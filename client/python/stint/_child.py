@@ -6,7 +6,10 @@ reader, reads the socket: it answers pings, and passes runs and cancellations
 on. To cancel a run it sends SIGURG to the main thread. The signal's handler
 raises Cancelled, which ends time.sleep and the like, but only while the task's
 own code runs: never while a frame is sent, nor after the run. Processes without
-a handler ignore SIGURG."""
+a handler ignore SIGURG.
+
+From a concurrent run until the next other one, the main thread turns the event
+loop of _concurrent.py instead."""
 from __future__ import annotations
 
 import asyncio
@@ -24,6 +27,7 @@ from types import TracebackType
 from typing import Any, NoReturn
 
 from . import _json, _run
+from ._concurrent import Concurrent
 from ._frames import BrokenFrame, Frames, frame
 from ._generated import ERROR_BYTES_MAX, JSON_DEPTH_MAX, RESULT_BYTES_MAX
 from ._run import Cancelled, Handler, NoRetry, Retry, Run
@@ -167,11 +171,17 @@ class Child:
         self._sock.setblocking(True)
         self._pid = os.getpid()
         self._id = self._identity()
-        self._lock = threading.Lock()  # for self._run, and to send a frame
-        self._runs: queue.SimpleQueue[Run | None] = queue.SimpleQueue()
+        # For self._run, and to send a frame. A finalizer may print meanwhile.
+        self._lock = threading.RLock()
+        self._runs: queue.SimpleQueue[Run | Concurrent | None] = (
+            queue.SimpleQueue())
+        self._concurrent: Concurrent | None = None
+        self._turning: Concurrent | None = None  # the same, while it turns
+        self._many: dict[str, Run] = {}  # concurrent runs, by run_id
         self._run: Run | None = None  # not answered yet
         self._members: dict[str, Run] = {}  # its runs, by run_id
         self._early: dict[str, Any] | None = None  # by its own `answer`
+        self._early_many: dict[Run, dict[str, Any]] = {}  # of concurrent runs
         self._frames = Frames()
         self._quits = False  # Ctrl-C was pressed
         # The main thread and its signal handler use these:
@@ -205,6 +215,7 @@ class Child:
         try:
             with self._lock:
                 if (run is None or self._run is run
+                        or self._many.get(run.run_id) is run
                         or self._members.get(run.run_id) is run):
                     self._send(data)
         finally:
@@ -220,6 +231,9 @@ class Child:
             o = (_failed if isinstance(value, BaseException) else _done)(value)
             if run is self._run:  # that frame frees the process: it must wait
                 self._early = self._early or o
+                return
+            if self._many.get(run.run_id) is run:
+                self._early_many.setdefault(run, o)
                 return
         if "text" in o:
             o["text"] = _clean(o["text"], TEXT_BYTES_MAX)
@@ -287,16 +301,41 @@ class Child:
             self._on_frame(one)
         return True
 
+    def _loop_turn(self) -> Concurrent:
+        """Has the main thread turn the loop of concurrent runs."""
+        if self._turning is None:
+            if self._concurrent is None:
+                self._concurrent = Concurrent(self._do_concurrent)
+            self._turning = self._concurrent
+            self._runs.put(self._turning)
+        return self._turning
+
+    def _hand_over(self, run: Run | None) -> None:
+        """Has the main thread do a run by itself, or end."""
+        if self._turning is not None:
+            self._turning.loop.call_soon_threadsafe(self._turning.loop.stop)
+            self._turning = None
+        self._runs.put(run)
+
     def _on_frame(self, o: dict[str, Any]) -> None:
         kind = o["type"]
-        if kind == "ping":
+        of_many = self._many.get(o.get("run", ""))
+        if kind == "ping" and self._turning is not None:
+            self._turning.loop.call_soon_threadsafe(  # not if it is blocked
+                self._send_frame, {"type": "pong", "n": o["n"]})
+        elif kind == "ping":
             self._send_frame({"type": "pong", "n": o["n"]})
+        elif kind == "run" and o.get("concurrent") is True:
+            new = self._many[o["run"]] = Run(o, self._send_of_run)
+            self._loop_turn().start(new)
+        elif kind == "cancel" and of_many is not None:
+            self._loop_turn().cancel(of_many, str(o.get("reason", "stopped")))
         elif kind == "run":
             if self._run is not None:
                 _die("the worker sent a run while there was one")
             self._run = Run(o, self._send_of_run)
             self._members = {one.run_id: one for one in self._run.runs}
-            self._runs.put(self._run)
+            self._hand_over(self._run)
         elif kind == "cancel":
             run = self._run
             if run is not None and run.run_id == o["run"]:
@@ -305,22 +344,28 @@ class Child:
             if member is not None:
                 member.cancel_reason = str(o.get("reason", "stopped"))
         elif kind == "saved":
-            run = self._run
+            run = of_many or self._run
             if run is not None and run.run_id == o["run"]:
                 run._saved.put(True)
         elif kind == "exit":
-            self._runs.put(None)
+            self._hand_over(None)
 
     def _on_end(self) -> None:
         """Ends the run, since the worker is gone."""
         if self._frames.rest:
             _die("the worker is gone in the middle of a frame")
+        for one in list(self._many.values()):
+            self._loop_turn().cancel(one, "shutdown")
+        until = time.monotonic() + GRACE_S
+        while self._many:
+            if time.monotonic() >= until:
+                os._exit(0)
+            time.sleep(NAG_S)
         run = self._run
-        self._runs.put(None)
+        self._hand_over(None)
         if run is None:
             return
         self._cancel(run, "shutdown")
-        until = time.monotonic() + GRACE_S
         while time.monotonic() < until and self._run is run:
             self._is_nagging()
             time.sleep(NAG_S)
@@ -376,19 +421,22 @@ class Child:
                 return _done(value)
             _answer_each(run.runs or [run], value)
             return _done(None)
-        except _run.Again as e:
+        except BaseException as e:
+            return self._raised(run, e)
+
+    def _raised(self, run: Run, e: BaseException) -> dict[str, Any]:
+        if isinstance(e, _run.Again):
             return e.frame if run._has_steps else {"type": "failed",
                                                    "error": _run.NO_STEPS}
-        except SystemExit as e:
+        if isinstance(e, SystemExit):
             if os.getpid() != self._pid:
                 _flush()
                 os._exit(e.code if isinstance(e.code, int) else bool(e.code))
             return _exited(e)
-        except KeyboardInterrupt as e:
+        if isinstance(e, KeyboardInterrupt):
             self._quits = True
             return dict(_failed(e), signal=int(signal.SIGINT))
-        except BaseException as e:
-            return _failed(e)
+        return _failed(e)
 
     def _answer(self, run: Run, o: dict[str, Any]) -> None:
         _flush()
@@ -410,6 +458,26 @@ class Child:
         if self._quits:
             raise KeyboardInterrupt
 
+    async def _do_concurrent(self, run: Run) -> None:
+        try:
+            out = _done(await _invoke(run, _run.handlers[run.function]))
+        except (KeyboardInterrupt, GeneratorExit):
+            raise  # the process ends
+        except asyncio.CancelledError as e:
+            out = _failed(e if run.cancel_reason is None else Cancelled(
+                run.cancel_reason).with_traceback(e.__traceback__))
+        except BaseException as e:
+            out = self._raised(run, e)
+        if os.getpid() != self._pid:  # a fork that came back from the task
+            os._exit(0 if out["type"] == "done" else 1)
+        self._end_concurrent(run, out)
+
+    def _end_concurrent(self, run: Run, o: dict[str, Any]) -> None:
+        with self._lock:
+            self._send_frame(self._early_many.pop(run, o), run)
+            del self._many[run.run_id]
+        run._saved.put(False)
+
     def serve(self) -> None:
         """Runs tasks until the worker says exit or is gone."""
         if not self._in_main():
@@ -417,13 +485,18 @@ class Child:
         signal.signal(signal.SIGURG, lambda *_: self._raise_if_due())
         version = "python %d.%d.%d" % sys.version_info[:3]
         self._send_frame({"type": "hello", "protocol": 1, "name": version,
-                          "functions": list(_run.handlers), "collect": True})
+                          "functions": list(_run.handlers), "collect": True,
+                          "concurrent": [n for n, h in _run.handlers.items()
+                                         if h.is_async and not h.collects]})
         threading.Thread(target=self._read, name="stint", daemon=True).start()
         while True:
             run = self._runs.get()
             if run is None:
                 break
-            self._do(run)
+            if isinstance(run, Concurrent):
+                run.loop.run_forever()
+            else:
+                self._do(run)
         # Threads that tasks left behind must not keep the process.
         threading.Thread(target=_end_late, daemon=True).start()
 
@@ -441,6 +514,7 @@ def run() -> None:
     """Runs @task functions for the worker that started this process, until it
     says exit."""
     fd = os.environ.pop("STINT_CHILD_FD", None)
+    os.environ.pop("STINT_CHILD_SERVE", None)
     if fd is None:
         print("stint: this is started by a Stint worker. It has: %s"
               % (", ".join(_run.handlers) or "no tasks"), file=sys.stderr)

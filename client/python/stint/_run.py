@@ -2,7 +2,10 @@
 """What a task's code uses: the decorator, its run, and exceptions to raise."""
 from __future__ import annotations
 
+import asyncio
+import functools
 import inspect
+import logging
 import math
 import queue
 import threading
@@ -102,6 +105,7 @@ def task(fn: F | None = None, *, name: str | None = None, cancel: str = "raise",
         if known_as in handlers:
             raise ValueError("there are two tasks named %s" % known_as)
         handlers[known_as] = Handler(fn, cancel, collect)
+        tag_log_records()
         return fn
 
     return keep if fn is None else keep(fn)
@@ -187,6 +191,10 @@ class Run:
             self._saved.put(False)  # for the next call
             return False
 
+    async def asave(self, state: Any) -> bool:
+        """As `save`, but other runs go on meanwhile."""
+        return await asyncio.to_thread(self.save, state)
+
     def log(self, text: str) -> None:
         """Adds a line to the run's output. A text with `!clear!` drops all
         before it."""
@@ -196,15 +204,32 @@ class Run:
 _current: Run | None = None
 # The run of a plain call. A worker's run comes first.
 plain: ContextVar[Run | None] = ContextVar("stint.plain", default=None)
+# A run that shares its process.
+concurrent: ContextVar[Run | None] = ContextVar("stint.run", default=None)
 
 
 def current_run() -> Run:
-    """Returns the run of this process, in any thread. Raises RuntimeError if no
-    task is running."""
-    run = _current or plain.get()
+    """Returns the run of this process, in any thread. Of concurrent runs it
+    returns that of the asyncio task. Raises RuntimeError if there is none."""
+    run = concurrent.get() or _current or plain.get()
     if run is None:
         raise RuntimeError("no task is running here")
     return run
+
+
+@functools.cache  # once
+def tag_log_records() -> None:
+    """Gives all log records `stint_task_id` and `stint_attempt`, None outside a
+    run. Without the prefix, logging would refuse extra={"task_id": ...}."""
+    make = logging.getLogRecordFactory()
+
+    def tagged(*args: Any, **kwargs: Any) -> logging.LogRecord:
+        record, run = make(*args, **kwargs), concurrent.get() or _current
+        record.stint_task_id = run and run.id
+        record.stint_attempt = run and run.attempt
+        return record
+
+    logging.setLogRecordFactory(tagged)
 
 
 def set_current(run: Run | None) -> None:

@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: MIT */
+/* The entry "*": adds the functions that its children name to a configuration,
+ * or shows why they do not start. */
+#include <jansson.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "err.h"
+#include "stint_worker.h"
+
+/* A log line for each line: a traceback in one value cannot be read. */
+static void stderr_log(const stint_worker *sw, const char *text)
+{
+    const struct log unlimited = {sw->log.fn, sw->log.arg, NULL};
+    while (*text != '\0') {
+        char line[LOG_VALUE_MAX + 1];
+        size_t len = strcspn(text, "\n");
+        snprintf(line, sizeof(line), "%.*s", (int)len, text);
+        if (len > 0)
+            log_error(&unlimited, log_event("child"), log_text("stderr", line));
+        text += len + (text[len] == '\n');
+    }
+}
+
+static int functions_add(struct config *c, json_t *functions,
+                         struct stint_err *err)
+{
+    const char *name;
+    json_t *v;
+    if (json_object_size(functions) == 0)
+        return err_set(err, STINT_INVALID, "the child has no tasks");
+    json_object_foreach (functions, name, v)
+        if (config_add_reported(c, name, err) < 0)
+            return -1;
+    return 0;
+}
+
+int discover_read(stint_worker *sw, struct config *c, struct stint_err *err)
+{
+    struct child_news news;
+    int before = c->n_types;
+    if (c->any.pool == NULL ||
+        !children_executor_news(c->executors[EXECUTOR_CHILDREN], &news))
+        return 0;
+    if (news.error != NULL) {
+        stderr_log(sw, news.stderr_tail);
+        return err_set(err, STINT_INVALID, "cannot load the tasks: %s",
+                       news.error);
+    }
+    if (functions_add(c, news.functions, err) < 0) {
+        c->n_types = before;
+        return -1;
+    }
+    int is_new = c->awaits_functions || c->n_types > before;
+    c->awaits_functions = 0;
+    return is_new;
+}
