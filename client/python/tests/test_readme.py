@@ -32,7 +32,13 @@ class Readme(unittest.TestCase):
         self.assertEqual(d.ask("fetch.page", "http://x")["retry"], "never")
         self.assertEqual(d.ask("fetch.page", "https://x")["retry"], 0.1)
 
+    def test_its_first_task(self):
+        self.examples_run("import first, many", "--python", "shop")
+
     def test_its_examples_run(self):
+        self.examples_run("import app", "--config", "worker.json")
+
+    def examples_run(self, program, *options):
         server = Server()
         self.addCleanup(server.close)
         at = server.dir.name
@@ -45,8 +51,7 @@ class Readme(unittest.TestCase):
         log = open(os.path.join(at, "log"), "w+")
         self.addCleanup(log.close)
         worker = subprocess.Popen(
-            [PROGRAM, "worker", "--config", "worker.json"], cwd=at, env=env,
-            stderr=log)
+            [PROGRAM, "worker", *options], cwd=at, env=env, stderr=log)
         self.addCleanup(worker.wait)
         self.addCleanup(worker.kill)
         try:
@@ -55,7 +60,7 @@ class Readme(unittest.TestCase):
             self.fail(log.read())
         except subprocess.TimeoutExpired:
             pass  # it is at work
-        got = subprocess.run([sys.executable, "-c", "import app, first, many"],
+        got = subprocess.run([sys.executable, "-c", program],
                              cwd=at, env=env, capture_output=True, text=True,
                              timeout=55)
         if got.returncode:
