@@ -160,6 +160,7 @@ add_library(stintcore OBJECT
   core/task/seal.c
   core/task/step_value.c
   core/task/task.c
+  core/task/task_edit.c
   core/task/task_fields.c
   core/task/task_name.c
   core/task/task_shown.c
@@ -226,6 +227,7 @@ add_library(stintcore OBJECT
   client/lib/limits.c
   client/lib/settings.c
   client/lib/signal_task.c
+  client/lib/edit_task.c
   client/lib/spool.c
   client/lib/spool_dir.c
   client/lib/spool_format.c

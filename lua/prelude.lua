@@ -34,6 +34,7 @@
 -- for others, when it was queued (us); unique, hold, since, dup, renew: of unique
 -- tasks, see prelude_unique.lua.
 -- saved, sent, heard, woken, awaits: see prelude_steps.lua.
+-- from, till, off, moved, edited: see prelude_declared.lua.
 -- watch: who waits for it, see prelude_watch.lua.
 -- batch, counted: of members of batches, see prelude_batches.lua.
 -- A task without a record is QUEUED as it was queued, all rules default, and
@@ -54,8 +55,6 @@ local RUNS_KEPT = 20        -- earlier runs kept per task
 local LOST_MAX = 3          -- runs lost with their worker, then FAILED: where
                             -- nobody set crashes, see lose_run
 local CAST_MAX = 1000       -- workers a broadcast reaches
-local CAST_PARTS = 150      -- parts that are made at once
-local CAST_BYTES = 524288   -- of these, for what was queued
 local CAST_STEP = 50        -- parts that a worker takes at once
 local STEP = 250            -- side work a script does in passing
 local PAYLOAD_MAX = 1048576 -- bytes of a task
@@ -63,7 +62,7 @@ local LARGE = 2048          -- bytes: a batch of smaller ones is never too much
 
 local FIELDS = {'begin', 'expire', 'repeats', 'period', 'drift', 'retry',
                 'delay', 'backoff', 'cap', 'level', 'disabled', 'ttl',
-                'missed', 'planned', 'trial',
+                'missed', 'planned', 'trial', 'from', 'till', 'off', 'moved', 'edited',
                 'discard', 'crashes', 'cron', 'anyway', 'cast', 'seal', 'run',
                 'failed', 'lost', 'away', 'calm', 'parked', 'parents', 'wait',
                 'kids', 'stopping', 'live', 'parts', 'open', 'ran', 'bad',
@@ -556,6 +555,9 @@ local function requeue(w, id, r, due, task, turn)
     if r.missed and r.status == 'RUNNING' and r.planned == nil then -- false: a next run
         r.planned = not r.renew and num(r.next)
     end
+    if r.moved then -- not even a retry comes before a new start_time
+        due, r.moved = due < tonumber(r.begin) and tonumber(r.moved) or due, nil
+    end
     if r.renew then -- what a worker had was replaced
         due, r.renew, r.start, r.stop = tonumber(r.renew), nil, 0, 0
         steps.restart(w, id, r)
@@ -656,7 +658,7 @@ local function finish(w, id, r, status, now, payload, cron)
     if r.renew then -- the state is of what was replaced
         steps.restart(w, id, r)
     end
-    r.born, r.renew, r.awaits = nil, nil, nil
+    r.born, r.renew, r.awaits, r.moved = nil, nil, nil, nil
     if r.unique and not r.hold then
         unique.drop_key(w, id, r)
     end

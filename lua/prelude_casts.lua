@@ -4,6 +4,9 @@
 local parts_ended, fire_due, due_parts
 do -- Lua has room for 200 names: others end with this file
 
+local CAST_PARTS = 150      -- parts that are made at once
+local CAST_BYTES = 524288   -- of these, for what was queued
+
 -- What came of all parts of a broadcast: status, payload. LOST: whoever ran it was
 -- lost, and it has not been run. A part that was lost is no failure: its worker
 -- is none of those that the broadcast was for any more.

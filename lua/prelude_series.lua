@@ -5,7 +5,9 @@
 -- the start_time. A retry has none.
 local function next_run(r, now, cron)
     local period = tonumber(r.period or 60000)
-    if r.cron and cron then
+    if r.moved then
+        return tonumber(r.moved)
+    elseif r.cron and cron then
         return cron
     elseif r.drift then
         local begin = tonumber(r.begin)
@@ -36,6 +38,22 @@ end
 local function forgive(r)
     r.failed, r.past, r.lost, r.away, r.calm = nil, nil, nil, nil, nil
     r.planned = false
+end
+
+-- An ended task begins a new life: its last run goes to the history.
+local function reopen(w, id, r)
+    local last = redis.call('HGET', w.base .. ':run', id)
+    local line = redis.call('LINDEX', w.base .. ':run:' .. id, 0)
+    if r.start > 0 and r.token ~= '-' and r.status ~= 'EXPIRED' and not r.cast
+        and (not line or string.match(line, '^%u+ (%d+)') ~= r.fence) then
+        history(w, id, r, r.status, r.stop, last)
+    end
+    if last then
+        put(w, 'HDEL', w.base .. ':run', id)
+    end
+    put(w, 'ZREM', w.base .. ':finished', id)
+    forgive(r)
+    r.token = '-'
 end
 
 -- The end state, or nil and when to run again. cron: the next match. advice:
@@ -74,7 +92,7 @@ local function judge(r, status, now, cron, advice)
         return nil, wait and now + wait or next_try(r, now, tries)
     end
     -- Of a broadcast that nobody ran, nobody tells the next match.
-    local due = r.onward and (cron or not r.cron) and next_run(r, now, cron)
+    local due = r.onward and (cron or r.moved or not r.cron) and next_run(r, now, cron)
     if due and due <= tonumber(r.expire or due) then
         r.past, r.planned = r.failed, false
         return nil, due

@@ -12,6 +12,8 @@
 -- object, alone or as it is kept: behind the function and a blank
 -- watch=NAME, the only rule of the only task: as the verb watch; or else NAME is woken
 -- at once, and calls that
+-- declare=START_TIME, a rule of the only task: a task of that id is KEPT if it is the same,
+-- else REPLACED (prelude_declared.lua). With a cronline, match= is its first from now on
 -- Returns now_us, then for each refused task: index (from 0), code, field, text.
 -- If none is refused: index, KEPT or REPLACED, 'id' and the id of the task that has
 -- the key, for each one that was not queued for its unique key
@@ -41,6 +43,7 @@ local own = own_group(base)
 -- a parent of a later one.
 local parents, plain, kids = {}, {}, {}
 local keys -- of unique ones
+local wanted -- the record that a declaration asks for
 local members -- the batch of each task that has one
 -- A task may have a thousand parents, and many tasks the same ones. So what is
 -- known of a parent is kept once, by its name: ref, GROUP/ID; id, if it is of our
@@ -288,6 +291,12 @@ while n_checked + 1 <= n do
             end
             plain[i], lines[i] = last_plain, last_line
         end
+        if n == 1 and find(plain[1], 'declare=', 1, true) then
+            plain[1], wanted = declared.read_rules(plain[1], ARGV[7])
+            if keys or members or parents[1] then
+                refuse(1, 'INVALID', 'id', 'is declared: no parents, batch or unique key')
+            end
+        end
         for rule in string.gmatch(plain[i], '%S+') do
             local key, value = string.match(rule, '^(%l+)=(-?%d[%d.]*)$')
             if not RULES_ASKED[key or ''] or not tonumber(value) then
@@ -332,6 +341,14 @@ if n == 1 and #bad == 1 and not (again or waiter) and ARGV[7] == '' and ARGV[8] 
 end
 
 local old = fetch(base .. ':task', ids)
+if wanted and old[1] and old[1] ~= '-' then
+    if #bad > 1 then
+        return bad
+    end
+    wanted.task, wanted.limits, wanted.expire = tasks[1], lines[1], when(ARGV[7]) or nil
+    wanted.next, wanted.begin = tonumber(when(ARGV[6])), wanted.begin or when(ARGV[6])
+    return declared.replace(base, ids[1], old[1], wanted, now, now_us)
+end
 for i = 1, #hours > 0 and n or 0 do
     local ending, digest = nil, nil
     if not old[i] then
@@ -577,6 +594,9 @@ while n_queued < n do
             r.begin = r.begin or when(ARGV[at + 2])
             r.kids, r.limits = kids[i], lines[i]
             r.batch = name
+            if wanted then
+                declared.note(r, wanted)
+            end
             if keys and keys[i] then
                 unique.take_key(w, ids[i], r, keys[i], asked.was[i], now)
             end

@@ -28,21 +28,11 @@ local taken = r.unique and unique.take_again(w, id, r, now)
 if taken then
     return taken
 end
-local last = redis.call('HGET', base .. ':run', id)
-local line = redis.call('LINDEX', base .. ':run:' .. id, 0)
-if r.start > 0 and r.token ~= '-' and r.status ~= 'EXPIRED' and not r.cast
-    and (not line or string.match(line, '^%u+ (%d+)') ~= r.fence) then
-    history(w, id, r, r.status, r.stop, last)
-end
-if last then
-    put(w, 'HDEL', base .. ':run', id)
-end
-put(w, 'ZREM', base .. ':finished', id)
+reopen(w, id, r)
 if r.batch then
     batches.requeue_member(w, r)
 end
-forgive(r)
-r.token, r.again = '-', mark
+r.again = mark
 if ARGV[4] == '1' then
     r.run = nil
 end

@@ -143,12 +143,14 @@ set(script_tests
   test_close_breaker
   test_cluster
   test_close_offer
+  test_declared
   test_delete_task
   test_depends
   test_dependents
   test_disable_task
   test_duties
   test_embed
+  test_edit_task
   test_enable_task
   test_event_pages
   test_events
@@ -252,9 +254,11 @@ set(both_tests
   test_broadcast
   test_close_breaker
   test_close_offer
+  test_declared
   test_delete_task
   test_depends
   test_disable_task
+  test_edit_task
   test_enable_task
   test_events
   test_expire
@@ -388,6 +392,7 @@ set(system_tests
   test_broadcast
   test_broker_acl
   test_breaker
+  test_declare
   test_broker_auth
   test_broker_limits
   test_broker_life

@@ -104,6 +104,8 @@ API_HANDLER(task_signal);
 API_HANDLER(task_timeline);
 /* api_queue.c */
 API_HANDLER(queue);
+API_HANDLER(declare);
+API_HANDLER(edit);
 API_HANDLER(queue_lines);
 /* api_workers.c */
 API_HANDLER(workers);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Queues one task, or many, one a line.
+/* Queues, declares or edits one task; or queues many, one a line.
  *
  * Requests can be repeated with the same ids: a task that is there already with
  * the same content counts as queued. Lines are queued in batches, which bounds
@@ -36,7 +36,7 @@ static json_t *refusal_errors(const struct stint_err *err, const char *id)
     static const char *const fields[] = {
         "id",     "function",   "args",     "start_time", "stop_time",
         "tags",   "depends_on", "cronline", "timezone",   "durability",
-        "limits", "unique",     "batch"};
+        "limits", "unique",     "batch",    "broadcast"};
     const char *text = err->text[0] ? err->text : stint_code_text(err->code);
     size_t len = strlen(id);
     len = len > 90 ? 90 : len; /* the library cuts it there */
@@ -71,6 +71,11 @@ static void queued_answer(struct http_call *c, int status,
     json_put(o, "errors", json_new_object());
     if (duplicate)
         json_put(o, "duplicate", json_of_text(duplicate));
+    const char *declared = stint_task_declared(task);
+    if (declared) {
+        json_put(o, "declared", json_of_text(declared));
+        status = strcmp(declared, "created") ? 200 : 201;
+    }
     call_json(c, duplicate ? 200 : status, o);
 }
 
@@ -81,7 +86,8 @@ static int task_queue(stint *s, struct http_call *c, const stint_task *task,
         queued_answer(c, 201, task);
         return 0;
     }
-    if (err->code == STINT_EXISTS) { /* perhaps by the same request before */
+    /* Perhaps by the same request before. */
+    if (err->code == STINT_EXISTS && !stint_task_declared(task)) {
         *err = (struct stint_err){0};
         if (!stint_queue_tasks_again(s, tasks, 1, NULL, NULL, NULL, NULL,
                                      err)) {
@@ -89,7 +95,8 @@ static int task_queue(stint *s, struct http_call *c, const stint_task *task,
             return 0;
         }
     }
-    if (!is_refusal(err->code))
+    if (!is_refusal(err->code) ||
+        (err->code == STINT_STATE && stint_task_declared(task)))
         return -1;
     bool exists = err->code == STINT_EXISTS;
     call_problem(c, exists ? 409 : 400, exists ? "exists" : "invalid",
@@ -97,14 +104,19 @@ static int task_queue(stint *s, struct http_call *c, const stint_task *task,
     return 0;
 }
 
-int api_queue(stint *s, struct http_call *c, struct stint_err *err)
+/* The texts may come from a form. */
+static bool times_check(struct http_call *c, const json_t *o)
 {
-    const json_t *o = call_body(c); /* its texts may come from a form */
-    if (!query_allows(c, "") ||
-        !input_time(c, "start_time",
-                    json_string_value(json_object_get(o, "start_time"))) ||
-        !input_time(c, "stop_time",
-                    json_string_value(json_object_get(o, "stop_time"))))
+    return input_time(c, "start_time",
+                      json_string_value(json_object_get(o, "start_time"))) &&
+           input_time(c, "stop_time",
+                      json_string_value(json_object_get(o, "stop_time")));
+}
+
+static int object_queue(stint *s, struct http_call *c, const json_t *o,
+                        bool declares, struct stint_err *err)
+{
+    if (!times_check(c, o))
         return 0;
     char *json = json_dumps(o, JSON_COMPACT);
     if (!json) {
@@ -120,9 +132,74 @@ int api_queue(stint *s, struct http_call *c, struct stint_err *err)
         call_problem(c, 400, "invalid", err->text, errors_json(&errors));
         return 0;
     }
-    int rc = task_queue(s, c, task, &task, err);
+    int rc = declares && stint_task_declare(task, err)
+                 ? -1
+                 : task_queue(s, c, task, &task, err);
     stint_task_free(task);
     return rc;
+}
+
+int api_queue(stint *s, struct http_call *c, struct stint_err *err)
+{
+    return query_allows(c, "") ? object_queue(s, c, call_body(c), false, err)
+                               : 0;
+}
+
+/* Adds what the URL names, if anything. The body may repeat it. */
+static bool name_add(struct http_call *c, json_t *o, const char *name,
+                     const char *value)
+{
+    const char *given;
+    if (!member_text(c, o, name, &given))
+        return false;
+    if (given && value && strcmp(given, value))
+        return input_refuse(c, name, "is another one in the URL");
+    if (value)
+        json_put(o, name, json_of_text(value));
+    return true;
+}
+
+int api_declare(stint *s, struct http_call *c, struct stint_err *err)
+{
+    int rc = 0;
+    json_t *o = json_deep_copy(call_body(c));
+    if (!o) {
+        err->code = STINT_NOMEM;
+        return -1;
+    }
+    if (query_allows(c, "group_name") &&
+        name_add(c, o, "id", call_segment(c, "id")) &&
+        name_add(c, o, "group_name", call_query(c, "group_name")))
+        rc = object_queue(s, c, o, true, err);
+    json_decref(o);
+    return rc;
+}
+
+int api_edit(stint *s, struct http_call *c, struct stint_err *err)
+{
+    const char *id = call_segment(c, "id");
+    struct stint_errors errors = {0};
+    if (!query_allows(c, "group_name") || !times_check(c, call_body(c)))
+        return 0;
+    char *json = json_dumps(call_body(c), JSON_COMPACT);
+    if (!json) {
+        err->code = STINT_NOMEM;
+        return -1;
+    }
+    int rc =
+        stint_edit_task(s, call_query(c, "group_name"), id, json, &errors, err);
+    free(json);
+    if (rc < 0 && !errors.n)
+        return -1;
+    if (rc < 0) {
+        call_problem(c, 400, "invalid", err->text, errors_json(&errors));
+        return 0;
+    }
+    json_t *o = json_new_object();
+    json_put(o, "id", json_of_text(id));
+    json_put(o, "changed", json_boolean(rc));
+    call_json(c, 200, o);
+    return 0;
 }
 
 /* ---- Lines ----------------------------------------------------------------- */

@@ -266,7 +266,8 @@ static int server_http(struct server *s, struct stint_err *err)
     s->conns.arg = s;
     evhttp_set_allowed_methods(
         s->http, EVHTTP_REQ_GET | EVHTTP_REQ_HEAD | EVHTTP_REQ_POST |
-                     EVHTTP_REQ_PUT | EVHTTP_REQ_DELETE | EVHTTP_REQ_OPTIONS);
+                     EVHTTP_REQ_PUT | EVHTTP_REQ_PATCH | EVHTTP_REQ_DELETE |
+                     EVHTTP_REQ_OPTIONS);
     evhttp_set_max_headers_size(s->http, HTTP_HEAD_MAX);
     evhttp_set_max_body_size(s->http, HTTP_LINES_MAX);
     evhttp_set_default_content_type(s->http, NULL);

@@ -37,7 +37,7 @@ enum route_flags {
 /* One row for each method and path. {name} in a path is one segment,
  * decoded. */
 struct route {
-    const char *method; /* GET POST PUT DELETE */
+    const char *method; /* GET POST PUT PATCH DELETE */
     const char *path;   /* "/api/v1/tasks/{id}/stop" */
     enum role role;
     unsigned flags;

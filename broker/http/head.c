@@ -28,8 +28,8 @@ static int byte_is_token(unsigned char c)
 
 static int method_is_known(const char *m)
 {
-    static const char *const known[] = {"GET", "HEAD",   "POST",
-                                        "PUT", "DELETE", "OPTIONS"};
+    static const char *const known[] = {"GET",   "HEAD",   "POST",   "PUT",
+                                        "PATCH", "DELETE", "OPTIONS"};
     for (size_t i = 0; i < sizeof(known) / sizeof(*known); i++)
         if (strcmp(m, known[i]) == 0)
             return 1;
@@ -146,8 +146,9 @@ static int head_header(struct head *h, struct head_seen *seen, const char *line,
 static int head_end(const struct head *h, const struct head_seen *seen,
                     const char **detail)
 {
-    int has_body =
-        strcmp(h->method, "POST") == 0 || strcmp(h->method, "PUT") == 0;
+    int has_body = strcmp(h->method, "POST") == 0 ||
+                   strcmp(h->method, "PUT") == 0 ||
+                   strcmp(h->method, "PATCH") == 0;
     if (seen->is_1_1 && seen->n[HEAD_HOST] == 0)
         return head_refuse(detail, 400, "there is no Host");
     if (h->body_len > 0 && !has_body)

@@ -179,7 +179,8 @@ static void request_body(struct http_call *c)
     int lines = c->route->flags & ROUTE_LINES;
     const char *type = lines ? "application/x-ndjson" : "application/json";
     if (strcmp(c->route->method, "POST") != 0 &&
-        strcmp(c->route->method, "PUT") != 0)
+        strcmp(c->route->method, "PUT") != 0 &&
+        strcmp(c->route->method, "PATCH") != 0)
         return;
     if (!type_is(call_input(c, "Content-Type"), type)) {
         char text[80];

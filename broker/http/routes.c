@@ -57,6 +57,8 @@ static const struct route routes[] = {
     {"POST", "/api/v1/tasks/bulk", ROLE_QUEUE, ROUTE_LINES, api_queue_lines},
     {"POST", "/api/v1/tasks/actions", ROLE_ADMIN, ROUTE_BODY, api_actions},
     {"GET", "/api/v1/tasks/{id}", ROLE_READ, 0, api_task},
+    {"PUT", "/api/v1/tasks/{id}", ROLE_ADMIN, ROUTE_BODY, api_declare},
+    {"PATCH", "/api/v1/tasks/{id}", ROLE_ADMIN, ROUTE_BODY, api_edit},
     {"DELETE", "/api/v1/tasks/{id}", ROLE_ADMIN, 0, api_task_delete},
     {"GET", "/api/v1/tasks/{id}/wait", ROLE_READ, ROUTE_LONG, api_task_wait},
     {"GET", "/api/v1/tasks/{id}/why", ROLE_READ, 0, api_task_why},

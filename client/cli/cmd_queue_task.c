@@ -15,6 +15,8 @@ const char cmd_queue_task_usage[] =
     "  --args JSON           array of positional arguments ([])\n"
     "  --vars JSON           object of named arguments ({})\n"
     "  --id ID               the task's id (made)\n"
+    "  --replace             create the task of that id, or change it if it\n"
+    "                        differs, and say which; also with --file\n"
     "  --task-name NAME      a label (the function)\n"
     "  --group-name G        the group (main)\n"
     "  --start-time T        not before: now, +45s, -60s, +2h, RFC 3339 or\n"
@@ -94,7 +96,7 @@ struct queue_options {
     const char *max_crashes, *sync_output, *unique_for;
     struct words depends_on, tags, limits;
     const char *file;
-    int waits;
+    int waits, replaces;
 };
 
 static const struct queue_options no_options = {.task =
@@ -259,6 +261,8 @@ static void answer_json(const stint_task *task, const char *durability,
     json_put(o, "errors", errors_json(errors));
     if (stint_task_duplicate(task))
         json_put(o, "duplicate", json_of_text(stint_task_duplicate(task)));
+    if (stint_task_declared(task))
+        json_put(o, "declared", json_of_text(stint_task_declared(task)));
     if (spooled)
         json_put(o, "spooled", json_boolean(true));
     else if (durability) /* that was asked for, and is reached */
@@ -317,7 +321,7 @@ static int task_queue(const struct common *common, const stint_task *task,
         else if (common->json)
             answer_json(task, durability, rc, &errors);
         else
-            puts(stint_task_id(task));
+            queued_print(task);
         if (rc)
             message("Redis is away: the task waits in %s", common->spool);
     } else {
@@ -347,18 +351,31 @@ static const char *trace_default(void)
                : NULL;
 }
 
+/* "FIELD: why it cannot be declared". */
+static void obstacle_field(struct stint_errors *errors,
+                           const struct stint_err *err)
+{
+    char field[16], text[100];
+    if (sscanf(err->text, "%15[a-z_]: %99[^\n]", field, text) == 2)
+        field_fail(errors, field, text);
+}
+
 static int task_run(const struct common *common, struct queue_options *q)
 {
     struct stint_err err = {0};
     struct stint_errors errors = {0};
     if (common->words.n)
         q->task.function = common->words.at[0];
-    if (!q->task.traceparent)
+    if (!q->task.traceparent && !q->replaces) /* it would differ each time */
         q->task.traceparent = trace_default();
     const char *durability = q->task.durability;
     stint_task *task = options_task(q, &errors, &err);
-    if (!task)
+    if (!task || (q->replaces && stint_task_declare(task, &err))) {
+        if (task)
+            obstacle_field(&errors, &err);
+        stint_task_free(task);
         return task_refused(common, &errors, &err);
+    }
     const char *group = q->task.group_name ? q->task.group_name : "main";
     int status = task_queue(common, task, durability, q->waits ? group : NULL);
     stint_task_free(task);
@@ -373,6 +390,7 @@ static bool has_task_option(const struct queue_options *q)
     struct queue_options none;
     memcpy(&none, &no_options, sizeof none);
     none.file = q->file;
+    none.replaces = q->replaces;
     none.task.batch = q->task.batch;
     return memcmp(&none, q, sizeof none) != 0;
 }
@@ -432,6 +450,7 @@ int cmd_queue_task_run(const struct command *c, int argc, char **argv)
         {"unique", OPTION_MAYBE, &q.task.unique},
         {"unique-for", OPTION_TEXT, &q.unique_for},
         {"on-duplicate", OPTION_TEXT, &q.task.on_duplicate},
+        {"replace", OPTION_FLAG, &q.replaces},
         {"wait", OPTION_FLAG, &q.waits},
         {"spool", OPTION_TEXT, &common.spool},
         {"spool-max", OPTION_COUNT, &common.spool_max},
@@ -451,11 +470,14 @@ int cmd_queue_task_run(const struct command *c, int argc, char **argv)
         status = usage_fail(c, "--batch: must be 1 to 64 of A-Za-z0-9_.:-");
     if (status < 0 && common.spool_max < 0)
         status = usage_fail(c, "--spool-max must not be negative");
-    if (!q.waits)
+    if (status < 0 && q.replaces && common.spool)
+        status = usage_fail(c, "--replace does not go with --spool");
+    if (!q.waits && !q.replaces)
         common_spool(&common);
     if (status < 0)
-        status = q.file ? queue_file_run(&common, q.file, q.task.batch)
-                        : task_run(&common, &q);
+        status = q.file
+                     ? queue_file_run(&common, q.file, q.task.batch, q.replaces)
+                     : task_run(&common, &q);
     words_free(&q.depends_on);
     words_free(&q.tags);
     words_free(&q.limits);

@@ -40,6 +40,7 @@ struct bulk {
     const struct common *common;
     const char *name;  /* of the file, for messages */
     const char *batch; /* of --batch, or NULL */
+    bool replaces;     /* --replace */
     struct entries in;
     stint *s;     /* opened when first needed */
     size_t lines; /* that hold a task */
@@ -206,6 +207,8 @@ static int id_check(struct bulk *b, const stint_task *task)
         line_bad(b, b->in.number, "id", text);
         return EXIT_DONE;
     }
+    if (b->replaces)
+        return EXIT_DONE;
     struct asked *a = &b->asked[b->n_asked++];
     a->line = b->in.number;
     snprintf(a->id, sizeof a->id, "%s", id);
@@ -262,6 +265,10 @@ static stint_task *line_task(struct bulk *b, size_t len)
     struct stint_errors errors = b->in.errors; /* of a row of CSV */
     struct stint_err err = {0};
     stint_task *task = errors.n ? NULL : entry_task(b, len, &errors, &err);
+    if (task && b->replaces && stint_task_declare(task, &err)) {
+        stint_task_free(task);
+        task = NULL;
+    }
     if (task || (errors.n == 1 && !strcmp(errors.at[0].field, "task") &&
                  syntax_bad(b, len, errors.at[0].text)))
         return task;
@@ -323,6 +330,14 @@ static int file_check(struct bulk *b)
     return status;
 }
 
+void queued_print(const stint_task *task)
+{
+    if (stint_task_declared(task))
+        printf("%s %s\n", stint_task_id(task), stint_task_declared(task));
+    else
+        puts(stint_task_id(task));
+}
+
 static void id_print(const struct bulk *b, const stint_task *task, int spooled)
 {
     if (b->common->json) {
@@ -330,11 +345,13 @@ static void id_print(const struct bulk *b, const stint_task *task, int spooled)
         json_put(o, "id", json_of_text(stint_task_id(task)));
         if (stint_task_duplicate(task))
             json_put(o, "duplicate", json_of_text(stint_task_duplicate(task)));
+        if (stint_task_declared(task))
+            json_put(o, "declared", json_of_text(stint_task_declared(task)));
         if (spooled)
             json_put(o, "spooled", json_boolean(true));
         json_print(o);
     } else
-        puts(stint_task_id(task));
+        queued_print(task);
 }
 
 const char *depends_on_find(const struct stint_err *err)
@@ -370,7 +387,7 @@ static int chunk_failed(struct bulk *b, const struct stint_err *err,
         message("%s: these need not be the first ones: parents go before "
                 "their children",
                 b->name);
-    if (err->code == STINT_UNKNOWN)
+    if (err->code == STINT_UNKNOWN || b->replaces)
         message("%s: tasks after these may have been queued too", b->name);
     return status ? status : EXIT_FAILED;
 }
@@ -462,10 +479,11 @@ static int file_queue(struct bulk *b)
 }
 
 int queue_file_run(const struct common *common, const char *path,
-                   const char *batch)
+                   const char *batch, bool replaces)
 {
     struct bulk b = {.common = common,
                      .batch = batch,
+                     .replaces = replaces,
                      .name = strcmp(path, "-") ? path : "stdin"};
     if (entries_open(&b.in, path)) {
         message("%s: %s", b.name, strerror(errno));

@@ -6,9 +6,13 @@
 #include "cli.h"
 
 /* Queues the tasks of a file ("-": stdin); returns the exit status. batch: a
- * valid name, for tasks that name no batch; or NULL. */
+ * valid name, for tasks that name no batch; or NULL. replaces: all are
+ * declarations. */
 int queue_file_run(const struct common *common, const char *path,
-                   const char *batch);
+                   const char *batch, bool replaces);
+
+/* Prints the id, and what became of a declaration. */
+void queued_print(const stint_task *task);
 
 /* What err says of depends_on, without the name; NULL: it is of something
  * else. */

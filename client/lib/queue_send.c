@@ -352,8 +352,8 @@ static int window_batch(struct window *w, size_t i, struct batch **found)
     int part = part_of_id(t->id, parts);
     struct batch *b = batch_open(w, t->group, part);
     int again = w->state[i] == TASK_UNKNOWN;
-    if (b != NULL && b->parts == parts && b->again == again &&
-        b->n < BATCH_TASKS_MAX &&
+    if (b != NULL && !t->is_declared && b->parts == parts &&
+        b->again == again && b->n < BATCH_TASKS_MAX &&
         b->bytes + task_weight(w, b, t) <= BATCH_BYTES_MAX &&
         b->parents + task_parents(t) <= BATCH_PARENTS_MAX) {
         *found = b;
@@ -368,6 +368,7 @@ static int window_batch(struct window *w, size_t i, struct batch **found)
     if (b == NULL)
         return -1;
     b->again = again;
+    b->is_open = !t->is_declared; /* that is alone in its call */
     *found = b;
     return 0;
 }

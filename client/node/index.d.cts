@@ -434,6 +434,9 @@ export class Client {
     /** True: its stop_time has passed, so it runs once. */
     requeueTask(id: string,
                 options?: OfGroup & {reset?: boolean}): Promise<boolean>;
+    /** Creates the task of that id, or changes it if it differs. */
+    schedule(id: string, fn: string, options?: TaskOptions & {args?: unknown[]}):
+        Promise<'created' | 'changed' | 'unchanged'>;
     /** Holds a function after so many equal failures in `window` seconds; 0: never. */
     setBreaker(failures: number, window?: number, options?: OfGroup): Promise<void>;
     closeBreaker(name: string, options?: OfGroup): Promise<void>;

@@ -125,6 +125,21 @@ static int task_write_rules(struct stint_task *t, const struct task_fields *f,
     return t->rules != NULL ? 0 : -1;
 }
 
+/* Makes room for two more times in the rules of a task. */
+static int rules_extend(struct rules *r, struct stint_task *t,
+                        struct stint_err *err)
+{
+    r->len = strlen(t->rules);
+    r->cap = r->len + 2 * (sizeof(" declare=") + sizeof(t->start));
+    r->text = realloc(t->rules, r->cap);
+    if (r->text == NULL) {
+        err_set(err, STINT_NOMEM, "out of memory");
+        return -1;
+    }
+    t->rules = r->text;
+    return 0;
+}
+
 /* ---- Making ------------------------------------------------------------- */
 
 static void time_write(char text[static 24], const struct task_time *t)
@@ -270,6 +285,18 @@ static int task_find_key(char key[static STINT_ID_LEN + 1],
     return 0;
 }
 
+/* A declaration replaces a task by itself: nothing may tie it to others. */
+static const char *task_obstacle(const struct task_fields *f, const char *key)
+{
+    if (f->id == NULL)
+        return "id: is required to declare a task";
+    if (json_array_size(f->depends_on) > 0)
+        return "depends_on: a declared task has no parents";
+    if (f->batch != NULL || f->after_batch != NULL)
+        return "batch: a declared task has none, and waits for none";
+    return *key != '\0' ? "unique: a declared task is unique by its id" : NULL;
+}
+
 static int task_fill(struct stint_task *t, const struct task_fields *f,
                      const struct keyring *keys, struct stint_err *err)
 {
@@ -277,6 +304,7 @@ static int task_fill(struct stint_task *t, const struct task_fields *f,
     if (task_copy_texts(t, f) || task_find_key(key, f, keys))
         return err_set(err, STINT_NOMEM, "out of memory");
     t->durability = f->durability;
+    t->obstacle = task_obstacle(f, key);
     if (f->id != NULL)
         snprintf(t->id, sizeof(t->id), "%s", f->id);
     else
@@ -318,10 +346,9 @@ static void errors_sum_up(const struct stint_errors *errors,
                 errors->at[0].field, errors->at[0].text);
 }
 
-static struct stint_task *task_from_object(json_t *object,
-                                           const char *flat_args,
-                                           struct stint_errors *errors,
-                                           struct stint_err *err)
+struct stint_task *task_from_object(json_t *object, const char *flat_args,
+                                    struct stint_errors *errors,
+                                    struct stint_err *err)
 {
     struct task_fields f;
     int rc = task_fields_read(&f, object, errors);
@@ -442,12 +469,40 @@ const char *stint_task_id(const stint_task *t)
 
 const char *stint_task_duplicate(const stint_task *t)
 {
-    return t != NULL ? t->duplicate : NULL;
+    return t != NULL && !t->is_declared ? t->duplicate : NULL;
 }
 
 const char *stint_task_group(const stint_task *t)
 {
     return t != NULL ? t->group : NULL;
+}
+
+/* ---- Declarations ------------------------------------------------------- */
+
+int stint_task_declare(stint_task *t, struct stint_err *err)
+{
+    ERR_OWN(err);
+    if (t == NULL)
+        return err_null(err, "t");
+    if (t->obstacle != NULL)
+        return err_set(err, STINT_INVALID, "%s", t->obstacle);
+    if (t->is_declared)
+        return 0;
+    struct rules r;
+    if (rules_extend(&r, t, err))
+        return -1;
+    rule_add(&r, "declare", t->start);
+    t->is_declared = 1;
+    return 0;
+}
+
+const char *stint_task_declared(const stint_task *t)
+{
+    if (t == NULL || !t->is_declared)
+        return NULL;
+    if (t->duplicate == NULL)
+        return "created";
+    return strcmp(t->duplicate, "kept") == 0 ? "unchanged" : "changed";
 }
 
 /* ---- Cronlines ---------------------------------------------------------- */
@@ -485,12 +540,13 @@ int task_cron_start(struct stint_task *t, int64_t now_ms, struct stint_err *err)
         return -1;
     if (first < 0)
         return err_set(err, STINT_INVALID, "cronline: it never matches");
-    size_t len = strlen(t->rules), cap = len + sizeof(" begin=") + 20;
-    char *more = realloc(t->rules, cap);
-    if (more == NULL)
-        return err_set(err, STINT_NOMEM, "out of memory");
-    t->rules = more;
-    struct rules r = {more, len, cap};
+    int64_t next = -1;
+    struct rules r;
+    if ((t->is_declared &&
+         cron_after(t->cronline, t->timezone, now_ms - 1, &next, err)) ||
+        rules_extend(&r, t, err))
+        return -1;
+    rule_i64(&r, "match", next, -1);
     rule_i64(&r, "begin", start, -1);
     snprintf(t->start, sizeof(t->start), "%" PRId64, first);
     return 0;

@@ -34,6 +34,8 @@ struct stint_task {
     char holder[STINT_ID_LEN + 1]; /* who has its unique key, if that is another
                        task, */
     const char *duplicate; /* and that was "kept" or "replaced"; or NULL */
+    int is_declared;       /* by stint_task_declare */
+    const char *obstacle;  /* why it cannot be declared; a constant, or NULL */
     struct durability durability;
     char *cronline, *timezone; /* owned, or NULL; start is then the first
                        match once task_cron_start was called */
@@ -41,6 +43,12 @@ struct stint_task {
                        of args, vars, task_name, timeout… or "{}"; owned */
     size_t text_len;
 };
+
+/* stint_task_from_json for a parsed object; errors must not be NULL. flat_args:
+ * instead of its args, see text/json_flat.h; or NULL. */
+struct stint_task *task_from_object(json_t *object, const char *flat_args,
+                                    struct stint_errors *errors,
+                                    struct stint_err *err);
 
 /* Reads the keys of STINT_KEY_FILE, if that is set. Errors: SYSTEM, NOMEM. */
 int task_keys_load(struct keyring *keys, struct stint_err *err);

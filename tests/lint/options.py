@@ -93,7 +93,7 @@ def program_options(text):
     """The function is a word; --tag and --limit are given for each one."""
     names = re.findall(r'\{"([\w-]+)", OPTION_\w+, &q\.', text)
     found = {name.replace('-', '_') for name in names}
-    found -= {'file', 'wait', 'tag', 'limit'}
+    found -= {'file', 'wait', 'replace', 'tag', 'limit'}
     return found | {'function', 'tags', 'limits'}
 
 

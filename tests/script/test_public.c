@@ -29,6 +29,7 @@ static struct stint_err err;
 
 static struct stint_options opened = STINT_OPTIONS_INIT;
 static struct stint_task_options queued = STINT_TASK_OPTIONS_INIT;
+static stint_task *named; /* with an id of its own */
 static struct stint_list_options listed = STINT_LIST_OPTIONS_INIT;
 static struct stint_search_options searched = STINT_SEARCH_OPTIONS_INIT;
 static struct stint_act_options changed = STINT_ACT_OPTIONS_INIT;
@@ -255,6 +256,8 @@ static int is_missing(int kind)
     X(stint_duties_stop, (stint_duties_stop(O(NULL)), 0))                      \
     X(stint_embedded_status, stint_embedded_status(N(&embedded), E))           \
     X(stint_embedded_stop, stint_embedded_stop(E))                             \
+    X(stint_edit_task,                                                         \
+      stint_edit_task(N(s), O("g"), N("there"), N("{}"), O(&errors), E))       \
     X(stint_enable_task, stint_enable_task(N(s), O("g"), N("there"), E))       \
     X(stint_event_reader,                                                      \
       stint_event_reader(N(s), N("r"), N("me"), 1, O("1"), N(cursor), E))      \
@@ -354,6 +357,8 @@ static int is_missing(int kind)
     X(stint_supervisor_reload, (stint_supervisor_reload(O(NULL)), 0))          \
     X(stint_supervisor_run, stint_supervisor_run(N(supervisor), E))            \
     X(stint_supervisor_stop, (stint_supervisor_stop(O(NULL)), 0))              \
+    X(stint_task_declare, stint_task_declare(N(named), E))                     \
+    X(stint_task_declared, (stint_task_declared(O(task)), 0))                  \
     X(stint_task_duplicate, (stint_task_duplicate(O(task)), 0))                \
     X(stint_task_free, (stint_task_free(O(NULL)), 0))                          \
     X(stint_task_from_json,                                                    \
@@ -714,6 +719,7 @@ static int setup(void **state)
     supervisor = stint_supervisor_new(&works, &err);
     queued.id = "there";
     int rc = stint_queue_task(s, &queued, id, NULL, &err);
+    named = stint_task_new(&queued, NULL, &err);
     queued.id = NULL;
     one[0] = task = stint_task_new(&queued, NULL, &err);
     if (rc || !base || !async || !spooled || !worker || !idle || !supervisor)
@@ -726,6 +732,7 @@ static int teardown(void **state)
     (void)state;
     stint_async_close(async);
     stint_task_free(task);
+    stint_task_free(named);
     stint_supervisor_free(supervisor);
     stint_worker_free(worker);
     stint_worker_free(idle);

@@ -31,6 +31,7 @@
  *   sim_starve.c    what is due starts
  *   sim_group.c     groups, their parts and pauses
  *   sim_removed.c   what was removed does not run
+ *   sim_declare.c   tasks get other options
  *   sim_unique.c    of unique tasks there is one at a time
  *   sim_steps.c     runs get the last state, and each signal once
  *   sim_refuse.c    a Redis that refuses
@@ -130,7 +131,8 @@ enum sim_fault {
     X(FEATURE_STEPS, "steps", "runs save, continue later, wait for signals")   \
     X(FEATURE_BATCH, "batch", "tasks are members of a batch, or wait for it")  \
     X(FEATURE_SEAL, "seal",                                                    \
-      "most tasks are encrypted; a worker may lack the key")
+      "most tasks are encrypted; a worker may lack the key")                   \
+    X(FEATURE_DECLARE, "declare", "tasks are declared anew, and edited")
 
 enum sim_feature_at {
 #define SIM_FEATURE_AT(name, word, text) name##_AT,
@@ -266,6 +268,7 @@ struct sim_task {
     uint64_t fence;          /* the highest ever seen */
     struct sim_run *last;    /* what that was */
     const struct sim_run *reported; /* the last run that was accepted */
+    int64_t moved_ms;   /* declared during this run: the next; 0: as usual */
     int is_renewed;     /* replaced while a worker has it: it runs once more */
     int is_missed;      /* that is what its last report said */
     const char *judged; /* status of the report accepted in this call,
@@ -321,6 +324,8 @@ struct sim_run {
     struct run *run;       /* while it runs: the worker's */
     struct sim_executor *executor;
     int64_t start_ms, end_ms; /* mono; 0: not yet */
+    int has_cronline;         /* when the worker got the task; */
+    int64_t missed;           /* and its rule then */
     int is_thread;
     enum run_outcome outcome;
     int signal; /* that it died by; 0: by none */
@@ -718,6 +723,11 @@ struct sim_removal *sim_removal_begin(struct sim *s, int named,
                                       const char *function);
 void sim_removal_end(struct sim *s, struct sim_removal *r, int is_done);
 void sim_removal_taken(struct sim *s, const struct sim_task *t);
+
+/* sim_declare.c. Follows edits and declarations; 1: it was a declaration. */
+int sim_declare_call(struct sim *s, const struct sim_call_view *c);
+/* sim_check.c. A time as queue_task takes it, by Redis's clock. */
+int64_t sim_check_time(const struct sim *s, const char *text);
 
 /* sim_unique.c. Does the answer of queue_task say that tasks were not queued? */
 int sim_unique_is_answer(const struct sim_call_view *c);

@@ -31,6 +31,8 @@ static const struct action {
     {FEATURE_BREAKER_AT, 0, 0, 1500, WHOLE, act_close_breaker},
     {FEATURE_STEPS_AT, 600, 0, 0, 4000, act_signal},
     {FEATURE_BATCH_AT, 0, 0, 2500, WHOLE, act_close_batch},
+    {FEATURE_DECLARE_AT, 500, 0, 0, 4000, act_declare},
+    {FEATURE_DECLARE_AT, 500, 0, 0, 4000, act_edit},
 };
 #define ACTIONS (sizeof(actions) / sizeof(*actions))
 

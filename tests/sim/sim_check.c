@@ -35,7 +35,7 @@ struct sim_task *sim_task_find(struct sim *s, const char *id)
 
 /* ---- Verbs with consequences for the model ------------------------------ */
 
-static int64_t check_time(const struct sim *s, const char *text)
+int64_t sim_check_time(const struct sim *s, const char *text)
 {
     int64_t ms = strtoll(text, NULL, 10);
     return *text == '+' || *text == '-' ? sim_redis_ms(s) + ms : ms;
@@ -94,8 +94,9 @@ static void check_queued(struct sim *s, const struct sim_call_view *c)
     for (int i = 1; i + 5 < c->argc; i += 6) {
         struct sim_task *t = sim_task_find(s, c->argv[i]);
         check(t != NULL);
-        int64_t begin_ms = check_time(s, c->argv[i + 2]);
-        int64_t expire_ms = *c->argv[i + 3] ? check_time(s, c->argv[i + 3]) : 0;
+        int64_t begin_ms = sim_check_time(s, c->argv[i + 2]);
+        int64_t expire_ms =
+            *c->argv[i + 3] ? sim_check_time(s, c->argv[i + 3]) : 0;
         if (t->exists || sim_unique_is_duplicate(s, c, i / 6, t,
                                                  kind_of(s, t, c->argv[i + 5]),
                                                  begin_ms, expire_ms))
@@ -166,7 +167,7 @@ static void check_rewind(struct sim *s, const struct sim_call_view *c)
 
 static void check_before(struct sim *s, const struct sim_call_view *c)
 {
-    if (strcmp(c->verb, "queue_task") == 0)
+    if (!sim_declare_call(s, c) && strcmp(c->verb, "queue_task") == 0)
         check_queued(s, c);
     if (strcmp(c->verb, "report") == 0 || strcmp(c->verb, "start") == 0 ||
         strcmp(c->verb, "release") == 0 || strcmp(c->verb, "progress") == 0)

@@ -46,6 +46,8 @@ void sim_actions_course(struct sim *s);
 
 /* act_*.c: each is a row there, or what another leads to. */
 void act_queue(struct sim_client *c);
+void act_declare(struct sim_client *c);
+void act_edit(struct sim_client *c);
 void act_stop(struct sim_client *c);
 void act_requeue(struct sim_client *c);
 void act_disable(struct sim_client *c);

@@ -30,6 +30,8 @@ struct sim_run *sim_run_note(struct sim *s, struct sim_task *t,
     check(r != NULL);
     r->task = t;
     r->fence = t->rec.fence;
+    r->has_cronline = t->cronline != NULL;
+    r->missed = t->rec.missed;
     memcpy(r->ticket, t->rec.ticket, sizeof(r->ticket));
     r->life = life;
     const struct task_type *type =

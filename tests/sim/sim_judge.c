@@ -108,7 +108,9 @@ static void judge_series(const struct sim *s, const struct sim_task *t,
 {
     v->status = "QUEUED";
     v->next_least_ms = v->next_most_ms = judge_next_run(s, t, before);
-    if (t->cronline != NULL)
+    if (t->moved_ms != 0)
+        v->next_least_ms = v->next_most_ms = t->moved_ms;
+    else if (t->cronline != NULL)
         judge_cron(s, t, before, v);
     if (t->expire_ms != 0 && v->next_most_ms > t->expire_ms &&
         (v->next_least_ms > t->expire_ms || strcmp(t->rec.status, last) == 0))
@@ -176,6 +178,8 @@ void sim_judge_report(struct sim *s, struct sim_task *t,
                  status, v.status);
     if (is_gone)
         return;
+    if (t->moved_ms == t->rec.next_ms && v.next_least_ms < t->begin_ms)
+        v.next_least_ms = v.next_most_ms = t->moved_ms; /* a new start_time */
     if (strcmp(v.status, t->rec.status) != 0)
         sim_fail(s, "%s was reported %s and is %s; it should be %s", t->id,
                  status, t->rec.status, v.status);

@@ -34,8 +34,10 @@ static const struct {
     const char *verb;
     int from, to; /* sets */
 } moves[] = {
-    {"queue_task", S_QUEUED, S_QUEUED | S_FAILED}, /* by its parents */
-    {"queue_task", S_QUEUED, S_RUNNING},           /* handed over */
+    {"queue_task", S_QUEUED, S_QUEUED | S_FAILED},  /* by its parents */
+    {"queue_task", S_QUEUED, S_RUNNING},            /* handed over */
+    {"queue_task", S_ASSIGNED | S_ENDED, S_QUEUED}, /* declared */
+    {"edit_task", S_QUEUED | S_ASSIGNED, S_QUEUED},
     {"offer", 0, 0},
     {"close_offer", 0, 0},
     {"assign", S_QUEUED, S_QUEUED | S_HELD | S_EXPIRED},
@@ -456,6 +458,7 @@ void sim_record_check(struct sim *s, const struct sim_call_view *c,
     check_judged(s, c, t);
     sim_steps_changed(s, t);
     t->is_renewed = t->is_renewed && sim_is_held(&t->rec);
+    t->moved_ms = sim_is_held(&t->rec) ? t->moved_ms : 0;
     t->changed_ms = sim_redis_ms(s);
     if (!is_cast(t))
         sim_check_counters(s, c, t);

@@ -30,15 +30,16 @@ static void report_note(struct sim *s, struct sim_task *t,
     const char *fn = strstr(status, " @");
     int has_match =
         status[len] == ' ' && strchr("!~#@", status[len + 1]) == NULL;
-    if (t->judged == NULL || has_match != (t->cronline != NULL) || fn == NULL ||
+    if (r == NULL)
+        sim_fail(s, "%s reports %s, which nobody gave it", worker, t->id);
+    if (t->judged == NULL || has_match != r->has_cronline || fn == NULL ||
         strcmp(fn + 2, t->function) != 0)
         sim_fail(s, "%s reports %s \"%s\"", worker, t->id, status);
     int is_stopped = t->judged == outcomes[RUN_STOPPED];
     t->is_missed = strstr(status, " !missed") != NULL;
-    if (t->is_missed &&
-        (t->rec.missed != MISSED_NONE || t->n_failed > t->n_past ||
-         (r != NULL && r->start_ms != 0) ||
-         sim_redis_ms(s) + s->back_ms - t->rec.next_ms < 59000))
+    if (t->is_missed && (r->missed != MISSED_NONE || t->n_failed > t->n_past ||
+                         r->start_ms != 0 ||
+                         sim_redis_ms(s) + s->back_ms - t->rec.next_ms < 59000))
         sim_fail(s, "%s leaves out a run of %s: %s", worker, t->id, t->text);
     /* Redis may have forgotten who wanted it. */
     if (is_stopped && !t->is_missed && strstr(t->text, " stopping=") == NULL &&
@@ -46,13 +47,13 @@ static void report_note(struct sim *s, struct sim_task *t,
         sim_fail(s, "%s reports that %s is STOPPED, which nobody wanted",
                  worker, t->id);
     /* What is to be stopped before it has begun does not begin. */
-    if (is_stopped && r != NULL && r->start_ms == 0)
+    if (is_stopped && r->start_ms == 0)
         return;
     /* Nor does a program that collects get a task without its inputs. */
-    if (t->judged == outcomes[RUN_FAILED] && r != NULL && r->start_ms == 0 &&
+    if (t->judged == outcomes[RUN_FAILED] && r->start_ms == 0 &&
         r->needs_inputs)
         return;
-    if (r == NULL || r->start_ms == 0 || r->end_ms == 0)
+    if (r->start_ms == 0 || r->end_ms == 0)
         sim_fail(s, "%s reports a run of %s that was not", worker, t->id);
     t->reported = r;
     const struct worker *w = &r->life->worker;

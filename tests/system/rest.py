@@ -141,6 +141,33 @@ def unique_tasks():
     c.call("DELETE", f"{API}/tasks/{first}", wanted=200)
 
 
+def declared_and_edited():
+    path = f"{API}/tasks/yearly"
+    task = {"function": "nap", "cronline": "@yearly", "vars": {"x": EVIL},
+            "start_time": "2100-01-02T00:00:00Z", "tags": ["a"]}
+    same("new", "created", c.call("PUT", path, task, 201)["declared"])
+    same("again", "unchanged", c.call("PUT", path, task, 200)["declared"])
+    before = c.get(path).json
+    for changed in (True, False):
+        same("an edit", changed, c.call(
+            "PATCH", path, {"args": [1], "priority": 3}, 200)["changed"])
+    same("all else stays", dict(before, args=[1], priority=3, reason=""),
+         dict(c.get(path).json, reason=""))
+    c.call("PATCH", path, {"cronline": "0 3 * * *"}, 200)
+    same("the next run", "2100-01-02T03", c.get(path)["next_run_time"][:13])
+    same("back", "changed", c.call("PUT", path, task, 200)["declared"])
+    c.refused("PUT", path, dict(task, id="other"), "id")
+    c.call("PUT", path, dict(task, unique=True), 400)
+    c.call("PUT", path, dict(task, broadcast=True), 409)
+    for name, value in (("function", "f"), ("priority", 101), ("args", 1),
+                        ("start_time", "20261225"), ("cronline", "0 0 31 2 *")):
+        c.refused("PATCH", path, {name: value}, name)
+    c.post(f"{path}/stop")
+    c.call("PATCH", path, {"priority": 1}, 409)
+    c.call("DELETE", path, wanted=200)
+    c.call("PATCH", path, {"priority": 1}, 404)
+
+
 def the_same_again():
     task = {"function": "nap", "id": "again", "args": [{"a": 1}], "vars":
             {"x": EVIL}, "timeout": 7, "start_time": "+1h"}
@@ -776,6 +803,7 @@ def main():
     begin = time.monotonic()
     for test in (about, one_task, files_as_people_save_them,
                  deleted_while_somebody_waits, every_option, unique_tasks,
+                 declared_and_edited,
                  the_same_again, bad_tasks, sizes_and_types, wrong_methods,
                  names_not_known,
                  numbers_out_of_bounds, no_such_task, waiting,

@@ -130,7 +130,7 @@ class Client:
     def call(self, method, target, body=None, wanted=None, type=None):
         """The answer, which is as documented and of the wanted status."""
         headers = {}
-        if method in ("POST", "PUT"):
+        if method in ("POST", "PUT", "PATCH"):
             headers["Content-Type"] = type or JSON
             if body is None:
                 body = ""

@@ -174,10 +174,10 @@ stint-client breakers
 stint-worker breakers
 stint-broker breakers set_breaker close_breaker
 stint-admin breakers set_breaker close_breaker
-stint-worker save_state load_state signal_task watch
-stint-client signal_task watch
-stint-broker signal_task watch
-stint-admin signal_task watch
+stint-worker save_state load_state signal_task watch edit_task
+stint-client signal_task watch edit_task
+stint-broker signal_task watch edit_task
+stint-admin signal_task watch edit_task
 stint-client join_batch change_batch batches
 stint-worker join_batch change_batch batches
 stint-broker join_batch change_batch batches

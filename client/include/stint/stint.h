@@ -33,6 +33,7 @@
 #include <stint/batches.h>  /* tasks that are counted together */
 #include <stint/breaker.h>  /* hold the tasks of a function that fails */
 #include <stint/client.h>   /* queue tasks, look at them */
+#include <stint/declare.h>  /* declare schedules, edit tasks */
 #include <stint/duties.h>   /* keep the fleet's time without running tasks */
 #include <stint/events.h>   /* what happened to them */
 #include <stint/measures.h> /* how long they wait and run */

@@ -9,6 +9,7 @@ import {breakersRead} from './breaker.js';
 import {Caller, replyMs} from './caller.js';
 import {commandSend} from './command.js';
 import {Connection} from './connection.js';
+import {declaration, declared} from './declare.js';
 import {durabilityCheck, durabilityMost, durabilityWait} from './durability.js';
 import {StintError} from './errors.js';
 import {eventsRead} from './events.js';
@@ -180,6 +181,15 @@ export class Client {
         for (const {duplicate, index} of given.filter((task) => task.duplicate))
             hooks.onDuplicate?.(duplicate.word.toLowerCase(), duplicate.id, index);
         return given.map((task) => task.duplicate?.id ?? task.id);
+    }
+
+    // Creates the task of that id, or changes it if it differs, and says which.
+    // It keeps its history. options: those of a task, with args.
+    async schedule(id, fn, options = {}) {
+        const keys = keysLoad(), task = declaration(id, fn, options, keys);
+        // Without the caller's trace: it would differ at each deployment.
+        await this.#caller.deadline.call(() => this.#store([task], keys, {}));
+        return declared(task);
     }
 
     async #cronStart(tasks) {

@@ -169,5 +169,8 @@ export function cronStart(task, nowMs) {
         throw new Refused('INVALID', {cronline: 'it never matches'},
                           task.index, task.id);
     task.rules += ` begin=${start}`;
+    if (task.rules.startsWith('declare='))
+        task.rules += ` match=${cronNextMs(cronParse(task.cronline), task.timezone,
+                                           nowMs - 1) ?? first}`;
     task.start = String(first);
 }

@@ -198,6 +198,17 @@ test(`with ${name}`, async (t) => {
         await client.deleteTask(then);
     });
 
+    await t.test('declared schedules', async () => {
+        const declare = (cronline, more) =>
+            client.schedule('leap', 'f', {args: [1], cronline, ...more});
+        assert.equal(await declare('0 3 29 2 *'), 'created');
+        assert.equal(await declare('0 3 29 2 *'), 'unchanged');
+        assert.equal(await declare('0 4 29 2 *'), 'changed');
+        assert.match((await client.taskStatus('leap')).next_run_time, /02-29T04:00/);
+        await assert.rejects(declare('@daily', {unique: true}), {code: 'INVALID'});
+        await client.deleteTask('leap');
+    });
+
     await t.test('unique tasks', async () => {
         const told = [];
         const queue = (n, on_duplicate) => client.queueTask('f', [n],

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any
 
 from . import _batches, _fleet, _matching, _search, _status, _trace
 from ._breaker import breakers_read, call_parts
+from ._declare import Declared, declaration, declared
 from ._durability import durability_check, durability_wait
 from ._errors import Error, NotFound, Refused, WaitTimeout
 from ._events import Events
@@ -136,6 +137,16 @@ class Client:
         finally:
             self._nudge(flight.queued)
         durability_wait(self._link, replicas, ordered[0].group)
+
+    def schedule(self, /, id: str, function: str, args: Sequence[Any] = (),
+                 vars: Mapping[str, Any] | None = None,
+                 **options: Any) -> Declared:
+        """Creates the task of that id, or changes it if it differs, and says
+        which. It keeps its history. Options are as for queue_task."""
+        task = declaration(id, _task_options(function, args, vars, options))
+        with self._link.deadline.call():
+            self._queue([task], None)
+        return declared(task)
 
     def _nudge(self, queued: Tasks) -> None:
         """Starts broadcasts and tells other groups of children at once. If that

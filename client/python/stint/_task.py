@@ -397,4 +397,7 @@ class Task:
             raise Refused({"cronline": "it never matches"},
                           index=self.index)
         self.rules += " begin=%d" % start
+        if self.rules.startswith("declare="):
+            match = _cron.Cron(self.cronline).next_ms(zone, now_ms - 1)
+            self.rules += " match=%d" % (match or first)
         self.start = str(first)

@@ -101,6 +101,7 @@ class Client:
 
     queue_task = _awaited(_Sync.queue_task)
     queue_tasks = _awaited(_Sync.queue_tasks)
+    schedule = _awaited(_Sync.schedule)
     task_status = _awaited(_Sync.task_status)
     list = _iterated(_Sync.list)
     search = _iterated(_Sync.search)

@@ -319,6 +319,15 @@ class Queueing(WithServer):
         self.assertRaises(stint.NotFound, c.batch, "B")
         self.assertRaises(stint.NotFound, c.task_status, first)
 
+    def test_declared_schedules(self):
+        self.assertEqual(
+            [self.client.schedule("leap", "f", cronline="0 %d 29 2 *" % hour)
+             for hour in (3, 3, 4)], ["created", "unchanged", "changed"])
+        self.assertIn("02-29T04:00",
+                      self.client.task_status("leap")["next_run_time"])
+        with self.assertRaises(stint.Refused):
+            self.client.schedule("leap", "f", unique=True)
+
     def test_unique_tasks(self):
         told = []
 

@@ -1,0 +1,193 @@
+-- Behind prelude_families.lua: a task gets another definition, from queue_task with the
+-- rule declare=START or from edit_task. It keeps its id, runs, counts, state and children.
+--
+-- Fields of the record: from, till, off: start_time, stop_time and disabled as they were
+-- last declared. Only a change of these applies them again: "+1h" means another time at
+-- each deployment, and an operator may have disabled the task. moved: when the run behind
+-- the current one is due, as the worker knows only the old cronline. edited: a mark of
+-- the last change.
+
+local declared = {
+    EDITABLE = {'repeats', 'period', 'drift', 'retry', 'delay', 'backoff', 'cap', 'level',
+                'cron', 'missed', 'onward', 'expire'},
+    OTHERS = {'ttl', 'discard', 'crashes'}}
+
+-- Cronline and time zone as they stand in the JSON. Only short members follow them.
+function declared.cronline(r, task)
+    local line, rest = match(r.cron and sub(task, -4096) or '', '^.*"cronline":(%b"")(.*)')
+    return line and line .. (match(rest, '^,"timezone":(%b"")') or '"UTC"')
+end
+
+function declared.differs(r, new, names)
+    for _, name in ipairs(names) do
+        if r[name] ~= new[name] then
+            return true
+        end
+    end
+    return false
+end
+
+function declared.copy(r, new, names)
+    for _, name in ipairs(names) do
+        r[name] = new[name]
+    end
+end
+
+-- When the next run is due by the new times; nil: as it would be. A retry or a step
+-- that waits keeps its time.
+function declared.next_due(r, task, new, now)
+    if new.is_restarted then
+        return new.next
+    elseif r.status ~= 'RUNNING' and (r.awaits or r.failed ~= r.past or r.lost or r.away) then
+        return nil
+    elseif declared.cronline(r, task) ~= declared.cronline(new, new.task) then
+        return tonumber(r.begin) > now and new.next or tonumber(new.match or now)
+    elseif r.status == 'QUEUED' and r.start > 0 and not r.cron
+        and declared.differs(r, new, {'period', 'drift'}) then
+        return next_run({start = r.start, begin = r.begin, period = new.period,
+                         drift = new.drift}, now)
+    end
+end
+
+function declared.take_over(w, id, r, new)
+    if new.expire ~= r.expire then
+        r.late = nil
+    end
+    declared.copy(r, new, declared.EDITABLE)
+    r.begin = new.is_restarted and new.begin or r.begin
+    r.limits, r.disabled = new.limits, new.disabled
+    r.seal = steps.seal_of(new.task, #function_of(new.task) + 2)
+        or (r.saved or r.sent) and r.seal or nil
+    put(w, 'HSET', w.base .. ':task', id, new.task)
+    if #new.task > LARGE then
+        put(w, 'SET', w.base .. ':large', '1')
+    end
+    if r.expire then
+        wake(w, tonumber(r.expire) + 1)
+    end
+end
+
+-- QUEUED, ASSIGNED -> QUEUED. new: a record with the new rules, and also: task; next, its
+-- first run; match, the first of its cronline from now on; is_restarted, by a start_time.
+function declared.change_waiting(w, id, r, task, new, now)
+    local due, name = declared.next_due(r, task, new, now) or r.next, asked_as(r, task)
+    local turn = r.status == 'QUEUED' and turn_in(place(w.base, r, task), id)
+    leave(w, id, r, task)
+    if r.limits and (r.limits ~= new.limits or r.slot and due ~= r.next) then
+        limits.free_slots(w, id, r)
+    end
+    declared.take_over(w, id, r, new)
+    if r.status == 'ASSIGNED' then -- its worker finds out when it starts it
+        r.token = '-'
+    end
+    if due ~= r.next then
+        r.parked, r.planned, r.renew = nil, nil, r.renew and num(due)
+    elseif name ~= asked_as(r, new.task) then
+        r.parked = nil
+    end
+    requeue(w, id, r, due, new.task, turn)
+end
+
+-- If the run is the last one, the task begins anew behind it: no change is lost.
+function declared.change_running(w, id, r, task, new, now)
+    local due = declared.next_due(r, task, new, now)
+    declared.take_over(w, id, r, new)
+    local is_last = r.repeats ~= '0' and (r.run or 0) + 1 >= tonumber(r.repeats or 1)
+    r.renew = is_last and num(declared.first_due(new)) or nil
+    r.moved = due and num(due) or r.moved
+    save(w, id, r)
+    tell(w, id, r, function_of(new.task))
+end
+
+-- A new life makes up for no match since an old start_time.
+function declared.first_due(new)
+    return math.max(new.next, not new.is_restarted and new.match or 0)
+end
+
+-- Returns a refusal, or nil.
+function declared.change_ended(w, id, r, new, now, now_us)
+    local ended = r.status
+    reopen(w, id, r)
+    steps.drop(w, id, r)
+    declared.take_over(w, id, r, new)
+    r.run, r.late = r.repeats == '0' and r.run or nil, nil
+    requeue(w, id, r, declared.first_due(new), new.task)
+    return r.kids and end_life(w, id, ended, now, now_us)
+end
+
+-- ---- For queue_task -----------------------------------------------------------
+
+-- The rules without declare= and match=, and the record that they ask for; or as they are.
+function declared.read_rules(text, stop)
+    local from = match(' ' .. text, ' declare=([-+]?%d+)')
+    if not from or #from > 17 or #stop > 17 then
+        return text
+    end
+    local new = decode('QUEUED 0 - - 0 0 0 ' .. text)
+    new.from, new.till, new.off = from, find(stop, '^[-+]') and stop, new.disabled
+    return string.gsub(string.gsub(text, 'declare=[-+]?%d+ ?', ''), 'match=%d+ ?', ''), new
+end
+
+function declared.note(r, new)
+    r.from, r.till, r.off = new.from, new.till, new.off
+end
+
+function declared.has_start(r, new, now)
+    if r.from then
+        return r.from == new.from
+    end
+    return new.from == r.begin or new.from == '+0' and tonumber(r.begin) <= now
+end
+
+-- The option that keeps the task from being changed, and why; or nil.
+function declared.obstacle(r, new)
+    if r.status == 'BROKEN' then
+        return 'id', 'has a broken record: run stint fsck --repair'
+    elseif r.parents or r.wait or r.unique or r.batch then
+        return 'id', 'is of a task with parents, a batch or a unique key'
+    elseif r.cast ~= new.cast then
+        return 'broadcast', 'cannot change: delete the task first'
+    elseif r.status == 'RUNNING' and r.limits ~= new.limits then
+        return 'limits', 'cannot change while the task runs'
+    end
+end
+
+-- The id is there, with `task`. Returns the reply of queue_task.
+function declared.replace(base, id, task, new, now, now_us)
+    local text = redis.call('HGET', base .. ':state', id)
+    local r = text and decode(text)
+        or fresh(redis.call('ZSCORE', base .. ':queued', id) or 0, task)
+    local field, why = declared.obstacle(r, new)
+    if field then
+        return {num(now_us), '0', 'STATE', field, why}
+    end
+    r.begin = r.begin or num(r.next)
+    new.is_restarted = not declared.has_start(r, new, now)
+    if new.till and new.till == r.till then
+        new.expire = r.expire
+    end
+    if new.off == r.off then
+        new.disabled = r.disabled
+    end
+    if task == new.task and not new.is_restarted and r.limits == new.limits
+        and r.off == new.off and not declared.differs(r, new, declared.EDITABLE)
+        and not declared.differs(r, new, declared.OTHERS) then
+        return {num(now_us), '0', 'KEPT', 'id', id}
+    end
+    local w = writer(base, 'queue_task')
+    declared.note(r, new)
+    declared.copy(r, new, declared.OTHERS)
+    r.edited = num(now_us)
+    if ENDED[r.status] then
+        local refusal = declared.change_ended(w, id, r, new, now, now_us)
+        if refusal then
+            return refusal
+        end
+    elseif r.status == 'RUNNING' then
+        declared.change_running(w, id, r, task, new, now)
+    else
+        declared.change_waiting(w, id, r, task, new, now)
+    end
+    flush(w, now)
+    return {num(now_us), '0', 'REPLACED', 'id', id}
+end

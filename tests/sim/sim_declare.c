@@ -1,0 +1,144 @@
+/* SPDX-License-Identifier: MIT */
+/* Tasks are declared as series, or edited, in any state. The model takes the new
+ * options from the call; the other checks then hold the task to them, and to the
+ * counts that it had. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "err.h"
+#include "sim_client.h"
+
+static const char *const lines[] = {"*/1 * * * *", "1-59/2 * * * *", NULL};
+
+/* The model cannot go back to earlier options. */
+static int declare_may(const struct sim_client *c)
+{
+    const struct sim_task *t = c->tasks[0];
+    const struct sim_kind *k = c->sim->kinds[t - c->sim->tasks];
+    return t->acked && !c->sim->ends_quietly &&
+           !(c->sim->faults & (FAULT_ROLLBACK | FAULT_FAILOVER)) &&
+           !k[0].options.broadcast && !k[1].options.broadcast;
+}
+
+static void declare_once(struct sim_client *c, struct stint_task_options *o)
+{
+    struct stint_err err = {0};
+    o->args = sim_seal_client(c->sim, c->tasks[0]);
+    stint_task *task = stint_task_new(o, NULL, &err);
+    sim_seal_client(c->sim, NULL);
+    check(stint_task_declare(task, &err) == 0);
+    while (stint_queue_tasks(&c->s, &task, 1, NULL, NULL, NULL, NULL, &err) &&
+           sim_client_again(c, &err))
+        continue;
+    stint_task_free(task);
+}
+
+/* Only of tasks that stay: the model knows no life that begins here. */
+void act_declare(struct sim_client *c)
+{
+    const struct sim_task *t = c->tasks[0];
+    struct stint_task_options o = t->options;
+    if (c->sim->features & (FEATURE_DELETE | FEATURE_BULK) ||
+        o.result_ttl_s < 86400 || o.unique || o.batch || o.after_batch)
+        return;
+    o.id = t->id;
+    o.function = t->function;
+    o.group_name = sim_groups[t->named];
+    o.repeats = o.disabled = 0;
+    o.missed = NULL;
+    for (int i = 0; i < 4 && declare_may(c); i++) {
+        if (i == 0 || dice_chance(&c->dice, 700)) {
+            o.start_time = dice_chance(&c->dice, 700) ? "-70s" : "+1s";
+            o.cronline = lines[dice_random(&c->dice, 3)];
+            o.period_s = (double)dice_between(&c->dice, 2, 4);
+        }
+        declare_once(c, &o);
+        sim_client_sleep(c, 0, dice_chance(&c->dice, 500) ? 50 : 2000);
+    }
+}
+
+void act_edit(struct sim_client *c)
+{
+    static const char *const edits[] = {
+        "{\"priority\":1}", "{\"start_time\":\"+1s\"}", "{\"period\":2}",
+        "{\"retry_failed\":2}", "{\"stop_time\":\"+5s\"}"};
+    const struct sim_task *t = c->tasks[0];
+    const char *json = edits[dice_random(&c->dice, 5)];
+    struct stint_err err = {0};
+    while (declare_may(c) &&
+           stint_edit_task(&c->s, sim_groups[t->named], t->id, json, NULL,
+                           &err) < 0 &&
+           sim_client_again(c, &err))
+        continue;
+    if (err.code == STINT_INVALID)
+        sim_fail(c->sim, "%s cannot be edited: %s", t->id, err.text);
+}
+
+/* ---- The model ---------------------------------------------------------- */
+
+static int64_t rule_get(const char *rules, const char *key, int64_t usual)
+{
+    const char *at = strstr(rules, key);
+    return at != NULL ? strtoll(at + strlen(key), NULL, 10) : usual;
+}
+
+/* a: start, stop, rules and task. */
+static void model_change(struct sim *s, struct sim_task *t,
+                         const char *const *a, int is_restarted)
+{
+    t->options.period_s = (double)rule_get(a[2], "period=", 60000) / 1000;
+    t->options.retry_failed = rule_get(a[2], "retry=", 0);
+    int64_t expire_ms = *a[1] ? sim_check_time(s, a[1]) : 0;
+    t->is_late = t->is_late && t->expire_ms == expire_ms;
+    t->expire_ms = expire_ms;
+    t->turn = 0;
+    if (is_restarted)
+        t->begin_ms = rule_get(a[2], "begin=", sim_check_time(s, a[0]));
+}
+
+static void model_revive(struct sim *s, struct sim_task *t)
+{
+    t->steps = (struct sim_steps){0};
+    t->ended = NULL;
+    t->is_to_stop = 0;
+    t->n_failed = t->n_past = t->n_lost = t->n_calm = 0;
+    sim_family_again(s, t);
+}
+
+static void model_declare(struct sim *s, const char *id, const char *const *a)
+{
+    struct sim_task *t = sim_task_find(s, id);
+    int64_t from = rule_get(a[2], "declare=", 0);
+    int is_restarted = from != rule_get(t->text, " from=", 0);
+    const char *const *line = lines;
+    while (*line != NULL && strstr(a[3], *line) == NULL)
+        line++;
+    if (t->rec.status[0] == 'R' && (is_restarted || *line != t->cronline))
+        t->moved_ms = is_restarted || t->begin_ms > sim_redis_ms(s)
+                          ? sim_check_time(s, a[0])
+                          : rule_get(a[2], "match=", sim_redis_ms(s));
+    model_change(s, t, a, is_restarted);
+    t->is_early |= s->back_ms > 0; /* "+1s" may be before its old start now */
+    t->repeats = 0;
+    t->cronline = *line;
+    t->timezone = t->options.missed = NULL;
+    if (t->ended != NULL)
+        model_revive(s, t);
+}
+
+int sim_declare_call(struct sim *s, const struct sim_call_view *c)
+{
+    size_t len, n = reply_n(c->reply);
+    if (strcmp(c->verb, "edit_task") == 0 && n == 2 &&
+        strcmp(reply_str(c->reply, 1, &len), "CHANGED") == 0) {
+        struct sim_task *t = sim_task_find(s, c->argv[0]);
+        if (rule_get(t->text, " edited=", -1) != strtoll(c->argv[2], NULL, 10))
+            model_change(s, t, c->argv + 4, *c->argv[3] == '1');
+    }
+    if (strcmp(c->verb, "queue_task") != 0 || !strstr(c->argv[5], "declare="))
+        return 0;
+    if (n == 5 && strcmp(reply_str(c->reply, 2, &len), "REPLACED") == 0)
+        model_declare(s, c->argv[1], c->argv + 3);
+    return 1;
+}
