@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: MIT
 // The page's examples do what it says, and the declarations name what there is.
 import assert from 'node:assert/strict';
-import {readFileSync} from 'node:fs';
+import {execFileSync} from 'node:child_process';
+import {readFileSync, writeFileSync} from 'node:fs';
 import http from 'node:http';
 import test from 'node:test';
 
@@ -12,7 +13,7 @@ import {Server, libraries} from './server.mjs';
 
 const page = readFileSync(new URL('../README.md', import.meta.url), 'utf8');
 const types = readFileSync(new URL('../index.d.cts', import.meta.url), 'utf8');
-const [tasks, fetching, queueing, refusing] =
+const [first, app, tasks, fetching, queueing, refusing] =
     [...page.matchAll(/```js\n(.*?)```/gs)].map((m) => m[1]);
 
 test('the tasks', async (t) => {
@@ -51,6 +52,16 @@ test('the configuration', () => {
 const server = await new Server().start();
 const {found} = await libraries(server);
 test.after(() => server.stop());
+
+test('the first task', {skip: found.redis ? false : 'redis is not here'}, () => {
+    writeFileSync(`${server.folder}/tasks.mjs`,
+                  first.replace('stint', new URL('../index.js', import.meta.url).href));
+    writeFileSync(`${server.folder}/app.mjs`, app);
+    server.worker('--node', `${server.folder}/tasks.mjs`);
+    assert.equal(execFileSync(process.execPath, [`${server.folder}/app.mjs`], {
+        env: {...process.env, STINT_URL: server.url}, encoding: 'utf8',
+        timeout: 60000}), '3\n');
+});
 
 test('queueing', {skip: found.redis ? false : 'redis is not here'},
      async () => {
