@@ -128,6 +128,14 @@ if(TARGET stintmemory)
     stint stint_build PkgConfig::cmocka)
   add_test(NAME unit/test_testing COMMAND ${guard} $<TARGET_FILE:test_testing>)
   set_tests_properties(unit/test_testing PROPERTIES LABELS unit)
+  add_executable(test_scenarios unit/test_scenarios.c)
+  add_dependencies(test_scenarios stint-memory)
+  target_link_libraries(test_scenarios PRIVATE
+    stint stint_build PkgConfig::cmocka PkgConfig::jansson)
+  target_compile_definitions(test_scenarios PRIVATE
+    VECTORS_DIR="${CMAKE_CURRENT_SOURCE_DIR}/vectors")
+  add_test(NAME unit/test_scenarios COMMAND ${guard} $<TARGET_FILE:test_scenarios>)
+  set_tests_properties(unit/test_scenarios PROPERTIES LABELS unit)
 endif()
 
 # ---- script ------------------------------------------------------------------
