@@ -9,6 +9,7 @@ function(stint_python folder)
           FILES_MATCHING PATTERN "*.py" PATTERN "py.typed"
           PATTERN __pycache__ EXCLUDE)
   install(FILES ${PROJECT_BINARY_DIR}/lua/library.lua
+                ${PROJECT_BINARY_DIR}/lua/testing.lua
           DESTINATION ${folder}/stint ${ARGN})
 endfunction()
 set(stint_python_dir ${CMAKE_INSTALL_DATADIR}/stint/python)
@@ -36,6 +37,7 @@ function(stint_node folder)
                 client/node/index.cjs client/node/index.d.cts
                 client/node/index.d.mts client/node/README.md
                 ${PROJECT_BINARY_DIR}/lua/library.lua
+                ${PROJECT_BINARY_DIR}/lua/testing.lua
           DESTINATION ${folder} ${ARGN})
   install(DIRECTORY client/node/lib DESTINATION ${folder} ${ARGN})
 endfunction()

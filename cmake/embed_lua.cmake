@@ -25,6 +25,7 @@ endfunction()
 join(prelude prelude)
 join(prelude_fsck prelude_fsck) # of fsck and repair only
 join(library library)
+join(testing testing)
 
 # The library's name for itself, which lua/join has put into it.
 string(REGEX MATCH "\nlocal LIBRARY = '[0-9]+ ([0-9a-f]+)'" _ "${library}")
@@ -55,6 +56,7 @@ string(CONCAT c
   "/* Made by cmake/embed_lua.cmake. */\n"
   "#include \"redis/lua_scripts.h\"\n\n"
   "#pragma GCC diagnostic ignored \"-Woverlength-strings\"\n\n")
+write_if_changed("${OUT}/testing.lua" "${testing}")
 write_if_changed("${OUT}/library.lua" "${library}")
 c_string(string "${library}")
 string(APPEND c

@@ -635,6 +635,20 @@ if(PYTHON_PROGRAM)
     LABELS "python;plain;long" SKIP_RETURN_CODE 77 ENVIRONMENT "${python_env}")
 endif()
 
+# ---- testing() of both packages -----------------------------------------------
+
+if(PYTHON_PROGRAM AND NODE_PROGRAM)
+  set(with_lua ${guard} ${CMAKE_CURRENT_SOURCE_DIR}/with_lua)
+  add_test(NAME python/test_testing COMMAND ${with_lua} python
+           ${PYTHON_PROGRAM} -B -W error -m unittest test_testing
+           WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}/client/python/tests)
+  add_test(NAME node/testing COMMAND ${with_lua} node ${NODE_PROGRAM} --test
+           ${PROJECT_SOURCE_DIR}/client/node/test/testing.test.mjs)
+  set_tests_properties(python/test_testing node/testing PROPERTIES
+    LABELS plain SKIP_RETURN_CODE 77
+    ENVIRONMENT "PYTHONPATH=${PROJECT_SOURCE_DIR}/client/python;NODE_PATH=/usr/share/nodejs;STINT_LIBRARY=${PROJECT_BINARY_DIR}/lua/library.lua")
+endif()
+
 # ---- lint: habits of the sources ----------------------------------------------
 
 foreach(name format tidy shell)

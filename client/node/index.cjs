@@ -53,5 +53,9 @@ function serve() {
     imported.then((stint) => stint.serve());
 }
 
+async function testing(options) {
+    return (await imported).testing(options);
+}
+
 module.exports = {...errors, Client, defaultClient, logFields, serve,
-                  setDefaultClient, task};
+                  setDefaultClient, task, testing};

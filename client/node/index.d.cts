@@ -480,3 +480,20 @@ export class Refused extends StintError {
     readonly index: number;
     readonly id: string | null;
 }
+
+/** An empty queue in memory, with a worker and a clock. */
+export interface Testing {
+    readonly client: Client;
+    readonly now: Date;
+    /** Runs what is due, and what that queues. Returns how many runs. */
+    run(): Promise<number>;
+    /** Moves the clock by seconds or to a time, and runs each task when it is due. */
+    advance(to: number | Date | string): Promise<number>;
+    /** Moves the clock and runs nothing. A task may call it to time out. */
+    skip(to: number | Date | string): void;
+    close(): void;
+}
+
+/** Gives all clients a queue in memory instead of Redis, until close() or the
+ * next testing(). `now` sets its clock. With `eager`, queueing runs what is due. */
+export function testing(options?: {now?: Date | string, eager?: boolean}): Promise<Testing>;

@@ -8,3 +8,4 @@ export {setDefaultClient} from './lib/default_client.cjs';
 export {defaultClient, task} from './lib/define.js';
 export {Cancelled, NoRetry, Refused, Retry, StintError,
         TaskFailed} from './lib/errors.js';
+export {testing} from './lib/testing.js';

@@ -15,11 +15,12 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 
 
 def library_make(package):
-    """Writes library.lua into PACKAGE, if this is a checkout."""
+    """Writes the Lua files into PACKAGE, if this is a checkout."""
     join = os.path.join(HERE, "..", "..", "lua", "join")
     if os.path.isdir(os.path.join(HERE, "tests")) and os.path.exists(join):
-        with open(os.path.join(package, "library.lua"), "wb") as f:
-            subprocess.run(["sh", join], stdout=f, check=True)
+        for name in "library", "testing":
+            with open(os.path.join(package, name + ".lua"), "wb") as f:
+                subprocess.run(["sh", join, name], stdout=f, check=True)
 
 
 @contextlib.contextmanager

@@ -9,6 +9,7 @@ import {isReplyError} from './connection.js';
 import {Deadline} from './deadline.js';
 import {StintError} from './errors.js';
 import {CALL_DEADLINE_MS, SCRIPT_LIBRARY} from './generated.js';
+import {memory} from './memory.js';
 import {reasonOf} from './reason.js';
 
 const PROTOCOL = '1';
@@ -87,6 +88,13 @@ export class Caller {
 
     // Sends a command. Throws StintError.
     async command(key, argv) {
+        if (memory.active) {
+            try {
+                return memory.active.command(argv);
+            } catch (err) {
+                throw isReplyError(err) ? errorFromReply(err.message, err, false) : err;
+            }
+        }
         const connection = this.#connection;
         connection.hold();
         let timer;
@@ -123,6 +131,8 @@ export class Caller {
 
     // Tries a call once. The reply is an array that begins with Redis's time.
     async once(verb, group, args) {
+        if (memory.active)
+            return this.#fcall(verb, group, args);
         this.#loaded ??= this.#load(null).catch((err) => {
             this.#loaded = null;
             throw err;

@@ -14,7 +14,7 @@ import {Run} from './run.js';
 
 const PROTOCOL = 1;
 
-const handlers = new Map(); // function -> {handler, collect}
+export const handlers = new Map(); // function -> {handler, collect}
 let isServing = false;
 let servesUnasked = false;
 
@@ -264,7 +264,7 @@ class Child {
 }
 
 // Calls the handler of a run, and returns the run's result.
-function invoke(run) {
+export function invoke(run) {
     const {handler, collect} = handlers.get(run.function) ?? {};
     if (handler === undefined)
         throw new Error(`there is no task ${run.function} here`);
@@ -276,7 +276,7 @@ function invoke(run) {
     return handler(run, ...run.task.args ?? []);
 }
 
-async function answerEach(handler, runs) {
+export async function answerEach(handler, runs) {
     const answers = await handler([...runs]);
     if (answers === undefined)
         return;
@@ -289,7 +289,7 @@ async function answerEach(handler, runs) {
 }
 
 // Returns the text of the frame for a result or an Error, without its run.
-function answerFrame(value) {
+export function answerFrame(value) {
     try {
         if (typeof value?.then === 'function')
             throw new TypeError('the answer is a promise: await it');
@@ -301,7 +301,7 @@ function answerFrame(value) {
 }
 
 // Returns the text of the frame "done", without its run.
-function doneFrame(value) {
+export function doneFrame(value) {
     let text;
     try {
         text = jsonWrite(value);

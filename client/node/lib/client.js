@@ -20,6 +20,7 @@ import {fleetPages, Groups} from './groups.js';
 import {jsonRead} from './json.js';
 import {limitsList, limitWords} from './limits.js';
 import {BATCH_TASKS_MAX} from './generated.js';
+import {memory} from './memory.js';
 import {groupOf} from './names.cjs';
 import {deliver, parentsAreFar, parentsOrder} from './parents.js';
 import {partName} from './parts.js';
@@ -102,7 +103,7 @@ export class Client {
     constructor(given = process.env.STINT_URL || undefined,
                 options = {}) {
         const {namespace: asked, timeout = 10} = options;
-        if (given === undefined)
+        if (given === undefined && !memory.active)
             throw nowhere();
         if (asked !== undefined)
             namespaceCheck(asked);
@@ -178,6 +179,7 @@ export class Client {
                 await this.#nudge(tasks);
         }
         await durabilityWait(this.#caller, durability, given[0].group);
+        await memory.active?.queued();
         for (const {duplicate, index} of given.filter((task) => task.duplicate))
             hooks.onDuplicate?.(duplicate.word.toLowerCase(), duplicate.id, index);
         return given.map((task) => task.duplicate?.id ?? task.id);
@@ -188,7 +190,7 @@ export class Client {
     async schedule(id, fn, options = {}) {
         const keys = keysLoad(), task = declaration(id, fn, options, keys);
         // Without the caller's trace: it would differ at each deployment.
-        await this.#caller.deadline.call(() => this.#store([task], keys, {}));
+        await this.#caller.deadline.call(() => this.#send([task], keys, {}));
         return declared(task);
     }
 
@@ -310,6 +312,7 @@ export class Client {
         if (Number.isNaN(Number(timeout)))
             throw new StintError('INVALID', 'timeout: must be a number of seconds');
         const all = typeof ids === 'string' ? [ids] : [...ids];
+        await memory.active?.wait(this, all, {group, timeout, signal});
         const until = performance.now() + timeout * 1000;
         const where = new Map(); // id -> group
         const ended = new Map(); // id -> status
@@ -398,7 +401,8 @@ export class Client {
         if (status)
             return status;
         const id = task.duplicate?.id ?? task.id, where = {group_name: task.group};
-        await this.wait(id, {...where, timeout: (until - performance.now()) / 1000})
+        const leftMs = memory.active ? ms : until - performance.now();
+        await this.wait(id, {...where, timeout: leftMs / 1000})
             .catch((err) => { throw Object.assign(err, {id}); });
         return this.taskStatus(id, {...where, output: true});
     }

@@ -5,8 +5,10 @@
 import net from 'node:net';
 
 import {StintError} from './errors.js';
+import {memory, NOWHERE} from './memory.js';
 import {end, open} from './open.js';
 import {reasonOf} from './reason.js';
+import {urlRead} from './url.js';
 
 const REPLY_ERRORS = ['ErrorReply', 'SimpleError', 'BlobError', 'ReplyError'];
 
@@ -72,7 +74,11 @@ export class Connection {
     // given: a connected client of redis or ioredis, or a URL. unref: an idle
     // connection to a URL lets the program end.
     constructor(given, unref = false) {
-        if (typeof given === 'string') {
+        if (memory.active || given === 'memory:') {
+            this.#take(NOWHERE);
+            if (typeof given === 'string' && given !== 'memory:')
+                this.namespace = urlRead(given).own.namespace;
+        } else if (typeof given === 'string') {
             this.#url = given;
             this.#isOwn = true;
             this.#open();

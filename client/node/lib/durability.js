@@ -4,6 +4,7 @@
 import {mayRetry} from './caller.js';
 import {Refused, StintError} from './errors.js';
 import {CALL_DEADLINE_MS} from './generated.js';
+import {memory} from './memory.js';
 
 export function durabilityMost(tasks) {
     return {level: Math.max(1, ...tasks.map((t) => t.durability.level)),
@@ -34,7 +35,7 @@ async function settingGet(caller, name) {
 }
 
 export async function durabilityCheck(caller, {level, replicas}) {
-    if (level === 1 && replicas === 0)
+    if ((level === 1 && replicas === 0) || memory.active)
         return;
     if (caller.connection.isCluster)
         throw refuse('of a cluster it is not known here; the command line ' +
@@ -59,7 +60,7 @@ export async function durabilityCheck(caller, {level, replicas}) {
 // connection only, so a write goes before it: replicas that have it have all
 // earlier ones.
 export async function durabilityWait(caller, {replicas}, group) {
-    if (replicas === 0)
+    if (replicas === 0 || memory.active)
         return;
     const key = `${caller.base(group)}:written`;
     const ms = Math.floor(Math.max(100, Math.min(

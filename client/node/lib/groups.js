@@ -5,6 +5,7 @@
 import {StintError} from './errors.js';
 import {isGroup} from './options.js';
 import {BATCH_TASKS_MAX, PARTS_MAX} from './generated.js';
+import {memory} from './memory.js';
 import {partName, partOfId} from './parts.js';
 
 // Yields pages of all 'groups' or 'workers'; what changes meanwhile may come
@@ -23,10 +24,18 @@ export async function* fleetPages(caller, what) {
 
 export class Groups {
     #caller;
-    #known = new Map(); // name -> {parts, isSure, isRegistered}
+    #servers = new WeakMap(); // each test has other groups than Redis
 
     constructor(caller) {
         this.#caller = caller;
+    }
+
+    // name -> {parts, isSure, isRegistered}
+    get #known() {
+        const server = memory.active ?? this;
+        if (!this.#servers.has(server))
+            this.#servers.set(server, new Map());
+        return this.#servers.get(server);
     }
 
     #row(group) {

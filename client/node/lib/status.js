@@ -39,7 +39,7 @@ export function stateRead(text, due = '') {
 }
 
 // Reads and decrypts JSON. The member `locked` says why it could not.
-function objectRead(text, context = '') {
+export function objectRead(text, context = '') {
     let o;
     try {
         o = Object(jsonRead(text));

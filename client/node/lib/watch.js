@@ -10,6 +10,7 @@ import {setTimeout as sleep} from 'node:timers/promises';
 import {abortable} from './abort.js';
 import {StintError} from './errors.js';
 import {CALL_DEADLINE_MS} from './generated.js';
+import {memory} from './memory.js';
 
 const IDS_MAX = 100; // as in lua/watch.lua
 const RENEW_MS = 20000; // the longest sleep
@@ -91,7 +92,7 @@ export class Watches {
 
     // Returns undefined if there can be none.
     listener(part) {
-        if (this.#isOff)
+        if (this.#isOff || memory.active)
             return undefined;
         const all = this.#listeners;
         const connection = !all.has(part) && all.size < LISTENERS_MAX &&

@@ -10,9 +10,11 @@ from ._errors import (Error, NotFound, Refused, StateError, TaskFailed,
 from ._job import Job
 from ._options import Options
 from ._run import Again, Cancelled, NoRetry, Retry, Run, current_run
+from ._testing import Testing, testing
 
 __version__ = "0.1.0"
 __all__ = ["Again", "Cancelled", "Client", "Error", "Job", "NoRetry",
            "NotFound", "Options", "Refused", "Retry", "Run", "StateError",
            "TaskFailed", "TaskFunction", "Unreachable", "WaitTimeout",
-           "current_run", "default_client", "run", "set_default_client", "task"]
+           "current_run", "default_client", "run", "set_default_client", "task",
+           "Testing", "testing"]

@@ -9,7 +9,7 @@ from functools import partial
 from itertools import islice
 from typing import TYPE_CHECKING, Any
 
-from . import _batches, _fleet, _matching, _search, _status, _trace
+from . import _batches, _fleet, _matching, _memory, _search, _status, _trace
 from ._breaker import breakers_read, call_parts
 from ._declare import Declared, declaration, declared
 from ._durability import durability_check, durability_wait
@@ -137,6 +137,8 @@ class Client:
         finally:
             self._nudge(flight.queued)
         durability_wait(self._link, replicas, ordered[0].group)
+        if _memory.active:
+            _memory.active._queued()
 
     def schedule(self, /, id: str, function: str, args: Sequence[Any] = (),
                  vars: Mapping[str, Any] | None = None,
@@ -365,6 +367,8 @@ class Client:
         """Waits until all tasks have ended and returns their end states.
         Raises NotFound, and WaitTimeout with the ids that are left."""
         wanted = [ids] if isinstance(ids, str) else list(ids)
+        if _memory.active:
+            _memory.active._wait(self, wanted, group, timeout)
         until = time.monotonic() + (float("inf") if timeout is None
                                     else timeout)
         where: dict[str, str] = {}  # the group of each
@@ -434,6 +438,8 @@ class Client:
                                 told[1], []]
                 return _status.status_full(t.id, part, reply, [], True, False)
         id = t.duplicate[1] if t.duplicate else t.id
+        if _memory.active:
+            _memory.active._wait(self, [id], t.group, wait)
         ended = _ended(self._link.look(t.group, [id]))
         self._wait(watch, [id], {id: t.group}, ended, until)
         return self.task_status(id, group=t.group, output=True)

@@ -3,6 +3,7 @@
 queue_confirm.c do. Refuses those that Redis's settings cannot keep."""
 from __future__ import annotations
 
+from . import _memory
 from ._deadline import REPLY_S
 from ._errors import Refused, error
 from ._link import Link
@@ -26,6 +27,8 @@ def _setting(link: Link, name: str) -> str:
 
 
 def durability_check(link: Link, level: int, replicas: int) -> None:
+    if _memory.active:
+        return
     if (replicas or level > 1) and link.is_cluster:
         raise Refused({"durability": "of a cluster it is not known here; the "
                                      "command line can do it"})
@@ -51,7 +54,7 @@ def durability_wait(link: Link, replicas: int, group: str) -> None:
     """Waits until the replicas have the tasks. WAIT counts writes of its own
     connection only, so a write goes before it: replicas that have it have all
     earlier ones."""
-    if not replicas:
+    if not replicas or _memory.active:
         return
     ms = int(max(0.1, min(link.deadline.left(), REPLY_S)) * 700)
     try:

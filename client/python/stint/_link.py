@@ -7,6 +7,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Any
 
+from . import _memory
 from ._deadline import Deadline
 from ._errors import Error
 from ._generated import BATCH_TASKS_MAX, PARTS_MAX
@@ -41,7 +42,13 @@ class Link:
         self.repeats = opened.repeats
         self.caller = Caller(self.redis, opened.shown, namespace,
                              self.deadline, Library(library))
-        self._groups: dict[str, _Group] = {}
+        self._known: dict[str, _Group] = {}
+
+    @property
+    def _groups(self) -> dict[str, _Group]:
+        """Each test has other groups than Redis."""
+        test = _memory.active
+        return test._groups.setdefault(self, {}) if test else self._known
 
     def close(self) -> None:
         """Closes all pools: redis-py leaves open those that it is given."""

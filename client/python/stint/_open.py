@@ -6,6 +6,7 @@ import os
 import threading
 from typing import Any, Callable, NamedTuple
 
+from . import _memory
 from ._deadline import REPLY_S, Deadline, timely
 from ._errors import Error
 from ._url import Url, password_read
@@ -203,10 +204,18 @@ def _target() -> str:
                 "INVALID")
 
 
+def _for_tests(target: Any) -> Opened:
+    is_url = isinstance(target, str) and target not in ("", "memory:")
+    return Opened(_memory.Nowhere(), False, False,
+                  Url(target).own.get("namespace") if is_url else None, "")
+
+
 def connect(target: Any, deadline: Deadline) -> Opened:
     """target: a URL, a client, or None for $STINT_URL."""
-    if target is None:
+    if target is None and not _memory.active:
         target = _target()
+    if _memory.active or target == "memory:":
+        return _for_tests(target or os.environ.get("STINT_URL"))
     if not isinstance(target, str):
         if not hasattr(target, "execute_command"):
             raise TypeError("a URL or a client of redis-py is wanted, not %r"

@@ -11,6 +11,7 @@ import re
 import time
 from typing import Any
 
+from . import _memory
 from ._deadline import Deadline
 from ._errors import Error, error
 from ._generated import SCRIPT_LIBRARY
@@ -146,6 +147,8 @@ class Caller:
         """Sends a command. Raises Failed."""
         losses = self.deadline.losses
         try:
+            if _memory.active:
+                return _memory.active._command(*args)
             address, sent = self.primary.address(), time.monotonic()
             reply = self.redis.execute_command(*args)
         except Exception as e:
@@ -189,7 +192,7 @@ class Caller:
 
     def once(self, verb: str, group: str | None, *args: Any) -> list[Any]:
         """Tries a call once. Raises Failed; after NOSCRIPT try again."""
-        if not self._is_loaded:
+        if not self._is_loaded and not _memory.active:
             self.load(None)
             self._is_loaded = True
         try:

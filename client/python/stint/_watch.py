@@ -7,6 +7,7 @@ from __future__ import annotations
 import secrets
 import time
 
+from . import _memory
 from ._link import Link
 from ._script import Failed, text_of
 
@@ -36,7 +37,7 @@ class Watch:
         self._n_ended = 0  # times in a row that it came too late to sleep
 
     def may_block(self) -> bool:
-        return self._link.may_watch and self._block_s > 0
+        return self._link.may_watch and self._block_s > 0 and not _memory.active
 
     def _call(self, part: str, ids: list[str]) -> bool:
         """Returns False if one has ended."""

@@ -9,7 +9,7 @@ import weakref
 from collections.abc import AsyncIterator, Callable, Coroutine, Iterator
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from . import _fiber, _open
+from . import _fiber, _memory, _open
 from ._aio_wire import ClusterWire, FiberDeadline, SentinelWire, Wire
 from ._client import Client as _Sync
 from ._errors import Error
@@ -46,7 +46,7 @@ async def call(client: _Sync, fn: Callable[[_Sync], T]) -> T:
     """Calls fn with a client like this one, while the loop goes on. A blocking
     connection that a user passed in needs a thread."""
     twin = client if isinstance(client._link.redis, Wire) else _twin(client)
-    if twin is None:
+    if twin is None or _memory.active:  # a test runs tasks within the call
         return await asyncio.to_thread(fn, client)
     return await _fiber.run(lambda: fn(twin))
 

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: MIT
+// A run in the hands of testing(). It gets the frame that a worker would send,
+// and its frames become commands of lua/testing/worker.lua.
+import {answerFrame} from './child.js';
+import {OUTPUT_BYTES_MAX} from './generated.js';
+import {jsonRead, jsonWrite} from './json.js';
+import {Run} from './run.js';
+import {keysLoad, seal} from './seal.js';
+import {objectRead, stateRead} from './status.js';
+import {timeWrite} from './time.js';
+
+const STATUSES = {done: 'COMPLETED', failed: 'FAILED', again: 'CONTINUED',
+                  timeout: 'TIMEOUT', stopped: 'STOPPED'};
+
+export class Held {
+    #call;
+    #name;
+    #output = '';
+    #isOver = false;
+
+    /** @param {import('./memory.js').Call} call @param {string[]} taken
+     * @param {boolean} steps */
+    constructor(call, taken, steps) {
+        const [name, group, id, record, fn, text, state, signal] = taken;
+        this.#call = call;
+        this.#name = name;
+        const {fence, next, start, rules} = stateRead(record);
+        const {failed = 0, past = 0, run = 0, begin = next} = rules;
+        const task = {
+            args: [], vars: {}, task_name: fn, timeout: 60, ...objectRead(text, fn),
+            function: fn, id, group_name: group, fence: Number(fence),
+            attempt: failed - past + 1, run_id: `${id}@${fence}`, times_run: run,
+            times_failed: failed, start_time: timeWrite(begin)};
+        if (task.depends_on)
+            task.parents = this.#parents(task.depends_on);
+        if (state || signal)
+            task.step = {...objectRead(state), ...objectRead(signal)};
+        this.run = new Run(
+            {run: task.run_id, task, steps, timeout: task.timeout,
+             deadline: start + task.timeout * 1000},
+            (_, frame) => this.#hear(typeof frame === 'string' ? jsonRead(frame) : frame),
+            (_, value) => this.end(jsonRead(answerFrame(value))));
+    }
+
+    /** @param {string[]} names */
+    #parents(names) {
+        const parents = [];
+        for (const name of names) {
+            const [status, payload] = this.#call('PARENT', this.#name, name);
+            if (payload === null)
+                return `there is no result of ${name}: it is ${status}`;
+            parents.push([name, {status, result: objectRead(payload).result ?? null}]);
+        }
+        return Object.fromEntries(parents);
+    }
+
+    /** Writes each member by itself, since it may have the greatest depth.
+     * @param {object} members */
+    #encode(members) {
+        const text = `{${Object.entries(members).map(([name, value]) =>
+            `"${name}":${jsonWrite(value ?? null)}`).join(',')}}`;
+        const keys = keysLoad();
+        return keys ? `{"sealed":"${seal(keys, '', this.run.id, text)}"}` : text;
+    }
+
+    /** @param {string} text */
+    #log(text) {
+        this.#output = Buffer.from((this.#output + text).split('!clear!').at(-1))
+            .subarray(-OUTPUT_BYTES_MAX).toString();
+    }
+
+    #hear({type, text = '', percent = null, state}) {
+        if (type === 'output') {
+            this.#log(text);
+        } else if (type === 'progress') {
+            this.#call('PROGRESS', this.#name, this.#encode({progress: {percent, text}}));
+        } else {
+            this.#call('SAVE', this.#name, this.#encode({state}));
+            Promise.resolve().then(() => Run.saved(this.run, Infinity, true));
+        }
+    }
+
+    // Cancels the run if its time is up, or somebody has stopped it.
+    check() {
+        if (this.#isOver || this.run.isCancelled)
+            return;
+        if (this.#call('STOPPING', this.#name))
+            Run.cancel(this.run, 'stopped');
+        else if (this.#call('CLOCK') >= this.run.deadline)
+            Run.cancel(this.run, 'timeout');
+    }
+
+    /** Reports the last frame of the run, once.
+     * @param {Record<string, any>} frame */
+    end(frame) {
+        if (this.#isOver)
+            return;
+        this.#isOver = true;
+        Run.close(this.run);
+        this.#log(frame.traceback ?? '');
+        const reason = this.run.signal.reason?.reason;
+        if (reason !== undefined)
+            frame = {type: reason, error: reason === 'stopped' ? reason
+                : `timeout after ${this.run.timeout} s`};
+        else if ('after' in frame && !(typeof frame.after === 'number' && frame.after >= 0))
+            frame = {type: 'failed', error: 'again: after must be a number of seconds'};
+        const {type, result, error, retry, after, signal, state} = frame;
+        this.#call('END', this.#name, STATUSES[type],
+                   this.#encode({result, error, output: this.#output || null}),
+                   error ?? '', retry ?? after ?? '', signal ? 'signal' : '',
+                   state === undefined ? '' : this.#encode({state}));
+    }
+}

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: MIT
+// The server of testing(): the rules and lua/testing/, run by Lua 5.1 in
+// WebAssembly. While a test is active, all clients call it instead of Redis.
+import {createHash} from 'node:crypto';
+import {readFileSync} from 'node:fs';
+import {pathToFileURL} from 'node:url';
+
+import {cronNextMs, cronParse} from './cron.js';
+import {StintError} from './errors.js';
+import {moduleOf} from './open.js';
+
+/** @type {{active: import('./testing.js').Worker | null}} */
+export const memory = {active: null};
+
+// The connection of a client that is for tests only.
+export const NOWHERE = {
+    sendCommand() {
+        throw new StintError('STATE', 'this client works only within ' +
+            'testing(): it was made there, or for the URL memory:');
+    }};
+
+class ReplyError extends Error {}
+
+/** @param {string} text */
+function sha1hex(text) {
+    return createHash('sha1').update(text).digest('hex');
+}
+
+/** @param {string} json @param {string} afterMs */
+function cronNext(json, afterMs) {
+    const {cronline, timezone = 'UTC'} = JSON.parse(json);
+    return String(cronNextMs(cronParse(cronline), timezone, Number(afterMs)) ?? '');
+}
+
+/** @typedef {(...words: (string | number)[]) => any} Call */
+
+/** @returns {Promise<{call: Call, close: () => void}>} */
+export async function serverMake() {
+    const wasmoon = moduleOf('wasmoon-lua5.1');
+    if (wasmoon === null)
+        throw new StintError('INVALID', 'testing() needs a package: ' +
+                             'npm install --save-dev wasmoon-lua5.1');
+    const library = process.env.STINT_LIBRARY
+        ? pathToFileURL(process.env.STINT_LIBRARY)
+        : new URL('../library.lua', import.meta.url);
+    const lua = await wasmoon.Lua.create();
+    for (const [name, value] of Object.entries({
+        text: readFileSync(new URL('testing.lua', library), 'utf8'),
+        rules: readFileSync(library, 'utf8'), sha1hex, cronNext}))
+        lua.global.set(name, value);
+    lua.doStringSync('serve = assert(loadstring(text))(rules, sha1hex, cronNext)');
+    const serve = lua.global.get('serve');
+    let isClosed = false;
+    return {
+        call(...words) {
+            if (isClosed)
+                throw new StintError('STATE', 'this test has ended');
+            const [why, reply] = JSON.parse(serve(words.map((word) =>
+                `${String(word).replace(/[%\0\n]/g, encodeURIComponent)}\n`).join('')));
+            if (why !== null)
+                throw new ReplyError(why);
+            return reply;
+        },
+        close() {
+            isClosed = true;
+            lua.global.close();
+        }};
+}

@@ -1,0 +1,185 @@
+// SPDX-License-Identifier: MIT
+// Runs tasks inside an application's test (docs/testing.md). It uses no timers,
+// so the test may fake them.
+import {AsyncLocalStorage} from 'node:async_hooks';
+
+import {answerEach, doneFrame, handlers, invoke} from './child.js';
+import {Client} from './client.js';
+import {current} from './current.cjs';
+import {setDefaultClient} from './default_client.cjs';
+import {StintError} from './errors.js';
+import {failureFrame} from './failure.js';
+import {Held} from './held.js';
+import {jsonRead} from './json.js';
+import {memory, serverMake} from './memory.js';
+import {namesCheck} from './names.cjs';
+import {Run} from './run.js';
+import {keysLoad, sealReady} from './seal.js';
+import {timeRead} from './time.js';
+
+const RUNS_MAX = 20000; // at one instant, as in <stint/testing.h>
+// A wait without a timeout gives up after so many moves of the clock, and before
+// a move of this length: tasks that wait for a signal are due in ten years.
+const JUMPS_MAX = 1000;
+const DORMANT_MS = 5 * 365 * 86400000;
+
+const within = new AsyncLocalStorage(); // the Held whose handler runs
+
+/** Calls a handler as a child does, and returns the last frame.
+ * @param {Run[]} runs */
+async function outcome(runs) {
+    const {handler, collect} = handlers.get(runs[0].function);
+    try {
+        const done = doneFrame(await (collect ? answerEach(handler, runs)
+                                              : invoke(runs[0])));
+        return jsonRead(Run.againFrame(runs[0]) ?? done);
+    } catch (err) {
+        return failureFrame(err);
+    }
+}
+
+export class Worker {
+    #call;
+    #isEager;
+    #held = new Set();
+    /** @type {Promise<unknown>} */
+    #turn = Promise.resolve();
+
+    /** @param {import('./memory.js').Call} call @param {boolean} isEager
+     * @param {() => void} close */
+    constructor(call, isEager, close) {
+        this.#call = call;
+        this.#isEager = isEager;
+        this.close = close;
+    }
+
+    /** @param {string[][]} taken */
+    async #perform(taken) {
+        const {collect} = handlers.get(taken[0][4]);
+        const held = taken.map((one) => new Held(this.#call, one, !collect));
+        held.forEach((one) => this.#held.add(one));
+        const frame = await within.run(held[0], () =>
+            current.storage.run(held[0].run, outcome, held.map(({run}) => run)));
+        for (const one of held) {
+            this.#held.delete(one);
+            one.end(frame);
+        }
+    }
+
+    #take() {
+        const names = [...handlers.keys()];
+        return this.#call('TAKE', names.join(' '),
+                          names.filter((name) => handlers.get(name).collect).join(' '),
+                          [...keysLoad()?.secrets.keys() ?? []].join(' '));
+    }
+
+    /** @param {number} untilMs @param {() => boolean} goesOn */
+    async #work(untilMs, goesOn) {
+        await sealReady();
+        let n = 0;
+        for (let nBefore = 0, nJumps = 0; goesOn();) {
+            if (n - nBefore > RUNS_MAX)
+                throw new StintError('TOOBIG', `over ${RUNS_MAX} runs at one ` +
+                                     'instant: does a task repeat without a pause?');
+            const [taken, dueMs] = this.#take();
+            if (taken.length > 0) {
+                await this.#perform(taken);
+                n += taken.length;
+                continue;
+            }
+            const toMs = Math.min(dueMs ?? Infinity, untilMs);
+            const byMs = toMs - this.#call('CLOCK');
+            if (byMs <= 0 || !goesOn() ||
+                (untilMs === Infinity && (nJumps++ === JUMPS_MAX || byMs > DORMANT_MS)))
+                break;
+            this.command(['CLOCK', Math.ceil(toMs)]);
+            nBefore = n;
+        }
+        return n;
+    }
+
+    /** Callers take turns, but a task may wait for others.
+     * @param {number} untilMs */
+    work(untilMs, goesOn = () => true) {
+        if (this.#held.has(within.getStore()))
+            return this.#work(untilMs, goesOn);
+        const done = this.#turn.then(() => this.#work(untilMs, goesOn));
+        this.#turn = done.catch(() => {}); // the caller hears of it
+        return done;
+    }
+
+    // ---- What clients call --------------------------------------------------
+
+    /** @param {(string | number)[]} words */
+    command(words) {
+        const reply = this.#call(...words);
+        this.#held.forEach((one) => one.check());
+        return reply;
+    }
+
+    async queued() {
+        if (this.#isEager && !this.#held.has(within.getStore()))
+            await this.work(0);
+    }
+
+    /** Works until the tasks have ended. Throws TIMEOUT.
+     * @param {Client} client @param {string[]} ids
+     * @param {{group?: string, timeout: number, signal?: AbortSignal}} options */
+    async wait(client, ids, {group, timeout, signal}) {
+        const left = [...ids];
+        const goesOn = () => {
+            signal?.throwIfAborted();
+            while (left.length > 0 && !this.#call('OPEN', group ?? '', left.at(-1)))
+                left.pop();
+            return left.length > 0;
+        };
+        await this.work(this.#call('CLOCK') + timeout * 1000, goesOn);
+        if (!goesOn())
+            return;
+        const {id, reason, status} = await client.taskStatus(left.at(-1), {group});
+        throw new StintError('TIMEOUT', `task ${id} has not ended on the test's clock: ${
+            reason || status}`);
+    }
+}
+
+/** @param {number | Date | string} to @param {number} nowMs */
+function msOf(to, nowMs) {
+    const time = typeof to === 'number' ? {ms: to * 1000, relative: true}
+        : timeRead(typeof to === 'string' ? to : String(to?.toJSON?.()));
+    const ms = Math.round(time?.ms + (time?.relative ? nowMs : 0));
+    if (!(ms >= nowMs && Number.isSafeInteger(ms)))
+        throw new RangeError(
+            `the clock takes seconds, or a time with a zone, and cannot go back: ${to}`);
+    return ms;
+}
+
+/** See index.d.cts.
+ * @param {{now?: Date | string, eager?: boolean}} options */
+export async function testing(options = {}) {
+    namesCheck(options, ['now', 'eager']);
+    const startMs = msOf(options.now ?? '2000-01-01T00:00:00Z', 0);
+    const server = await serverMake();
+    const clock = () => server.call('CLOCK');
+    server.call('CLOCK', startMs);
+    memory.active?.close();
+    const chosen = setDefaultClient(null);
+    const worker = new Worker(server.call, Boolean(options.eager), close);
+    memory.active = worker;
+    const client = new Client();
+    setDefaultClient(chosen ?? client);
+
+    function close() {
+        if (memory.active !== worker)
+            return;
+        memory.active = null;
+        setDefaultClient(chosen);
+        server.close();
+    }
+
+    return {
+        client, close,
+        get now() { return new Date(clock()); },
+        run: () => worker.work(0),
+        advance: async (to) => worker.work(msOf(to, clock())),
+        skip(to) { worker.command(['CLOCK', msOf(to, clock())]); }};
+}

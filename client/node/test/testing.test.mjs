@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: MIT
+// testing(). tests/unit/test_scenarios.c explains the function act.
+import assert from 'node:assert/strict';
+import {once} from 'node:events';
+import {readFileSync} from 'node:fs';
+import net from 'node:net';
+import test from 'node:test';
+
+import required from '../index.cjs';
+import {Client, NoRetry, Retry, task, testing} from '../index.js';
+
+const read = (path) => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
+let body;
+const act = task('act', (...args) => body(...args));
+const echo = task('echo', async (run, value) => value);
+const gather = task('gather', {collect: true}, (runs) =>
+    runs.map((run) => run.task.args[0] ? runs.length : new Error('no')));
+
+async function play(steps) {
+    const t = await testing(), {client, now: start} = t, ran = [], counts = {};
+    body = async (run, ...args) => {
+        ran.push(`${run.id}@${Math.floor((t.now - start) / 1000)}${
+            run.state ? `:${run.state}` : ''}${run.signalData ? '!' : ''}`);
+        counts[run.id] ??= 0;
+        const got = await {
+            again: () => run.again({after: 10, state: 1}),
+            await: () => run.again({after: 100, signal: true}),
+            slow: () => t.skip(30), stop: () => client.stopTask(run.id),
+            save: async () => await run.save(2) && new Error(),
+            fail: () => new Error(), never: () => new NoRetry(),
+            retry: () => new Retry({after: 7}),
+        }[args[counts[run.id]++]]?.();
+        if (got instanceof Error)
+            throw got;
+    };
+    const verbs = {
+        skip: t.skip, stop: client.stopTask, signal: client.signalTask,
+        close_batch: client.closeBatch, breaker: client.setBreaker,
+        queue: (o) => client.queueTasks([o]),
+        rate: (name, rate, per) => client.setLimit(name, {rate, per}),
+        status: async (id, wanted) => assert.equal(
+            (await client.list()).find((o) => o.id === id)?.status ?? 'GONE', wanted),
+        async run(seconds, wanted) {
+            assert.equal(await t.advance(seconds), ran.length);
+            assert.equal(ran.splice(0).join(' '), wanted);
+        }};
+    for (const [verb, ...args] of steps)
+        await verbs[verb].apply(client, args);
+    t.close();
+}
+
+for (const {name, steps} of JSON.parse(read('tests/vectors/scenarios.json')))
+    test(name, () => play(steps));
+
+test('no client reaches Redis', async () => {
+    let n = 0, late;
+    const server = net.createServer((socket) => { n++; socket.destroy(); }).unref();
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    const {port} = server.address(), url = `redis://127.0.0.1:${port}`;
+    const early = new Client({sendCommand: () => n++}, {namespace: 'shop'});
+    for (const begin of [testing, required.testing]) {
+        const t = await begin();
+        await early.queueTask('echo', [1], {id: 'a', durability: 3});
+        assert.deepEqual(await early.wait('a'), ['COMPLETED']);
+        late = new required.Client(url);
+        for (const client of [early, late, new Client()])
+            assert.equal((await client.queueAndWait('echo', [2])).result, 2);
+        t.close();
+    }
+    await assert.rejects(late.queueTask('echo'), /only within/);
+    await once(net.connect(port, '127.0.0.1'), 'close');
+    assert.equal(n, 1);
+});
+
+test('a wait moves the clock, and does not hang', async () => {
+    const t = await testing({now: new Date('2030-01-01')});
+    body = () => { throw new Error('away'); };
+    const job = await act.options({retry_failed: 1}).delay();
+    await assert.rejects(job.result({timeout: 5}), /due in 55/);
+    await assert.rejects(job.result(), /Error: away/);
+    body = (run) => run.again({signal: true});
+    await assert.rejects((await act.delay()).result(), /for a signal/);
+    await assert.rejects(t.client.queueAndWait('nobody'), /knows nobody/);
+    assert.equal(t.now.toJSON(), '2030-01-01T00:01:00.000Z');
+    for (const wrong of [-1, 'soon', NaN, undefined])
+        await assert.rejects(t.advance(wrong), RangeError);
+    await testing();
+    await assert.rejects(t.run(), /has ended/);
+});
+
+test('eager, with parents and a wait within', async () => {
+    const value = ['%0a\né"\\'.repeat(20000), 2n ** 62n];
+    await testing({eager: true});
+    body = async (run) => (await echo.delay(run.parents.a.result)).result();
+    await echo.options({id: 'a'}).delay(value);
+    const job = await act.options({depends_on: ['a']}).delay('x'.repeat(1000000));
+    assert.deepEqual((await job.status({output: true})).result, value);
+});
+
+test('collect', async () => {
+    await testing();
+    const jobs = [await gather.delay(true), await gather.delay(false)];
+    assert.deepEqual(await Promise.all(jobs.map((job) =>
+        job.result().catch((err) => err.name))), [2, 'TaskFailed']);
+});
+
+test('the manual', async () => {
+    const [, code] = /```js\n(.*?)```/s.exec(read('docs/testing.md'));
+    await new play.constructor('assert', 'task', 'testing', code)(assert, task, testing);
+});

@@ -1,0 +1,114 @@
+# SPDX-License-Identifier: MIT
+"""A run in the hands of testing(). It gets the frame that a worker would send,
+and its frames become commands of lua/testing/worker.lua."""
+from __future__ import annotations
+
+import json
+from typing import Any
+
+from ._child import _clean, _done, _failed
+from ._generated import OUTPUT_BYTES_MAX
+from ._memory import Server
+from ._run import Run
+from ._seal import keys_load
+from ._status import State, _object
+from ._text import time_write
+
+_STATUSES = {"done": "COMPLETED", "failed": "FAILED", "again": "CONTINUED",
+             "timeout": "TIMEOUT", "stopped": "STOPPED"}
+
+
+class Held:
+    def __init__(self, server: Server, taken: list[str], steps: bool) -> None:
+        self._server = server
+        self._name, group, id, record, function, text, state, signal = taken
+        self._output = ""
+        self._is_over = False
+        st = State(record)
+        task = {
+            "args": [], "vars": {}, "task_name": function, "timeout": 60,
+            **_object(text, function), "function": function, "id": id,
+            "group_name": group, "fence": int(st.fence),
+            "attempt": st.rule("failed") - st.rule("past") + 1,
+            "run_id": "%s@%s" % (id, st.fence), "times_run": st.rule("run"),
+            "times_failed": st.rule("failed"),
+            "start_time": time_write(st.rule("begin") or st.next_ms)}
+        if "depends_on" in task:
+            task["parents"] = self._parents(task["depends_on"])
+        if state or signal:
+            task["step"] = {**_object(state), **_object(signal)}
+        self._deadline_ms: float = st.start_ms + task["timeout"] * 1000
+        self.run = Run({"run": task["run_id"], "task": task, "steps": steps,
+                        "timeout": task["timeout"],
+                        "deadline": self._deadline_ms}, self._hear)
+        self.run.time_left = self._time_left  # type: ignore[method-assign]
+
+    def _parents(self, names: list[str]) -> dict[str, Any] | str:
+        parents = {}
+        for name in names:
+            status, payload = self._server.call("PARENT", self._name, name)
+            if payload is None:
+                return "there is no result of %s: it is %s" % (name, status)
+            parents[name] = {"status": status,
+                             "result": _object(payload).get("result")}
+        return parents
+
+    def _time_left(self) -> float:
+        now_ms: int = self._server.call("CLOCK")
+        return max(0, self._deadline_ms - now_ms) / 1000
+
+    def _encode(self, **members: Any) -> str:
+        text = json.dumps(members, ensure_ascii=False, separators=(",", ":"))
+        keys = keys_load()
+        return text if keys is None else (
+            '{"sealed":"%s"}' % keys.seal("", self.run.id, text))
+
+    def _log(self, text: str) -> None:
+        self._output = _clean((self._output + text).rpartition("!clear!")[2],
+                              OUTPUT_BYTES_MAX, end=True)
+
+    def _hear(self, run: Run, frame: dict[str, Any]) -> None:
+        if self._is_over:
+            return
+        if frame["type"] == "output":
+            self._log(frame["text"])
+        elif frame["type"] == "progress":
+            self._server.call("PROGRESS", self._name, self._encode(progress={
+                "percent": frame.get("percent"),
+                "text": frame.get("text", "")}))
+        elif frame["type"] == "save":
+            self._server.call("SAVE", self._name,
+                              self._encode(state=frame["state"]))
+            run._saved.put(True)
+        elif isinstance(frame["value"], BaseException):
+            self.end(_failed(frame["value"]))
+        else:
+            self.end(_done(frame["value"]))
+
+    def check(self) -> None:
+        """Cancels the run if its time is up, or somebody has stopped it."""
+        if self._is_over or self.run.is_cancelled():
+            return
+        if self._server.call("STOPPING", self._name):
+            self.run.cancel_reason = "stopped"
+        elif self._time_left() == 0:
+            self.run.cancel_reason = "timeout"
+
+    def end(self, frame: dict[str, Any]) -> None:
+        """Reports the last frame of the run, once."""
+        if self._is_over:
+            return
+        self._is_over = True
+        self.run._saved.put(False)
+        self._log(frame.get("traceback", ""))
+        reason = self.run.cancel_reason
+        if reason is not None:
+            frame = {"type": reason, "error": reason if reason == "stopped"
+                     else "timeout after %.12g s" % self.run.task["timeout"]}
+        self._server.call(
+            "END", self._name, _STATUSES[frame["type"]],
+            self._encode(result=frame.get("result"), error=frame.get("error"),
+                         output=self._output or None),
+            frame.get("error", ""), frame.get("retry", frame.get("after", "")),
+            "signal" if frame.get("signal") else "",
+            self._encode(state=frame["state"]) if "state" in frame else "")

@@ -1,0 +1,229 @@
+# SPDX-License-Identifier: MIT
+"""Runs tasks inside an application's test (docs/testing.md)."""
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import contextvars
+import math
+import threading
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from datetime import datetime, timedelta
+from functools import cached_property
+from typing import Any
+
+from . import _child, _default, _memory, _run, _task
+from ._client import Client
+from ._errors import Error, WaitTimeout
+from ._held import Held
+from ._script import Library
+from ._seal import keys_load
+from ._text import EPOCH, TIME_MS_MAX
+
+RUNS_MAX = 20000  # at one instant, as in <stint/testing.h>
+# A wait without a timeout gives up after so many moves of the clock, and before
+# a move of this length: tasks that wait for a signal are due in ten years.
+JUMPS_MAX = 1000
+DORMANT_MS = 5 * 365 * 86400000
+TURN_S = 60  # for which a thread waits while another runs tasks
+
+_within: contextvars.ContextVar[Held | None] = contextvars.ContextVar(
+    "stint.testing", default=None)
+
+
+def _outcome(handler: _run.Handler, held: list[Held]) -> dict[str, Any]:
+    """Calls a function as a child does, and returns the last frame."""
+    runs = [one.run for one in held]
+    before = _run._current
+    _within.set(held[0])
+    _run.set_current(runs[0])
+    try:
+        value = (handler.fn(list(runs)) if handler.collects
+                 else _child._invoke(runs[0], handler))
+        if handler.is_async:
+            value = asyncio.run(value)
+        if handler.collects:
+            _child._answer_each(runs, value)
+        return _child._done(None if handler.collects else value)
+    except _run.Again as e:
+        return e.frame if not handler.collects else {"type": "failed",
+                                                     "error": _run.NO_STEPS}
+    except SystemExit as e:
+        return _child._exited(e)
+    except (Exception, _run.Cancelled, asyncio.CancelledError) as e:
+        return _child._failed(e)  # but Ctrl-C and pytest.fail end the test
+    finally:
+        _run.set_current(before)
+
+
+class Testing:
+    """An empty queue in memory, with a worker and a clock."""
+
+    __test__ = False  # pytest collects by name
+
+    def __init__(self, now: datetime | str, eager: bool) -> None:
+        self._server = _memory.Server(Library(None))
+        self._is_eager = eager
+        self._held: list[Held] = []
+        self._turn = threading.Lock()
+        self._groups: dict[object, Any] = {}  # what each Link knows here
+        self.skip(now)
+
+    @cached_property
+    def client(self) -> Client:
+        """A client in the namespace of $STINT_URL."""
+        return Client()
+
+    @property
+    def now(self) -> datetime:
+        """The test's clock, in UTC."""
+        return EPOCH + timedelta(milliseconds=self._now_ms())
+
+    def run(self) -> int:
+        """Runs what is due, and what that queues. Returns how many runs."""
+        return self.advance(0)
+
+    def advance(self, to: float | timedelta | datetime | str) -> int:
+        """Moves the clock by seconds or to a time, and runs each task when it
+        is due. Returns how many runs."""
+        return self._work(self._ms(to))
+
+    def skip(self, to: float | timedelta | datetime | str) -> None:
+        """Moves the clock and runs nothing. A task may call it to time out."""
+        self._command("CLOCK", self._ms(to))
+        own = _within.get()
+        if own and own.run.cancel_reason and \
+                not _run.handlers[own.run.function].polls:
+            raise _run.Cancelled(own.run.cancel_reason)
+
+    def _now_ms(self) -> int:
+        return int(self._server.call("CLOCK"))
+
+    def _ms(self, to: float | timedelta | datetime | str) -> int:
+        now_ms, ms = self._now_ms(), math.nan
+        if isinstance(to, timedelta):
+            to = to.total_seconds()
+        if isinstance(to, (int, float)):
+            ms = now_ms + to * 1000
+        else:
+            with contextlib.suppress(_task.Wrong):
+                text = _task._time(to)
+                ms = int(text) + (now_ms if text[0] in "+-" else 0)
+        if not now_ms <= ms <= TIME_MS_MAX:
+            raise ValueError("the clock takes seconds, or a time with a zone, "
+                             "and cannot go back: %r" % (to,))
+        return round(ms)
+
+    # ---- The worker ---------------------------------------------------------
+
+    def _perform(self, taken: list[list[str]]) -> None:
+        handler = _run.handlers[taken[0][4]]
+        held = [Held(self._server, one, not handler.collects) for one in taken]
+        context, before = contextvars.copy_context(), self._held
+        self._held = before + held
+        try:
+            if asyncio._get_running_loop() is None:
+                frame = context.run(_outcome, handler, held)
+            else:  # the task may want a loop of its own
+                with ThreadPoolExecutor(1) as thread:
+                    frame = thread.submit(context.run, _outcome, handler,
+                                          held).result()
+        finally:
+            self._held = before
+        for one in held:
+            one.end(frame)
+
+    def _take(self) -> Any:
+        keys = keys_load()
+        return self._server.call(
+            "TAKE", " ".join(_run.handlers),
+            " ".join(name for name, h in _run.handlers.items() if h.collects),
+            " ".join(keys.secrets if keys else ()))
+
+    @contextlib.contextmanager
+    def _alone(self) -> Iterator[None]:
+        """One thread runs tasks at a time. A task may wait for others."""
+        if _memory.active is not self:
+            raise Error("this test has ended", "STATE")
+        with contextlib.ExitStack() as stack:
+            if _within.get() not in self._held:
+                if not self._turn.acquire(timeout=TURN_S):
+                    raise Error("another thread still runs a task", "STATE")
+                stack.callback(self._turn.release)
+            yield
+
+    def _work(self, until_ms: float,
+              goes_on: Callable[[], bool] = lambda: True) -> int:
+        n = n_before = n_jumps = 0
+        with self._alone():
+            while goes_on():
+                if n - n_before > RUNS_MAX:
+                    raise Error("over %d runs at one instant: does a task "
+                                "repeat without a pause?" % RUNS_MAX, "TOOBIG")
+                taken, due_ms = self._take()
+                if taken:
+                    self._perform(taken)
+                    n += len(taken)
+                    continue
+                to_ms = min(due_ms or math.inf, until_ms)
+                by_ms = to_ms - self._now_ms()
+                if by_ms <= 0 or not goes_on() or (until_ms == math.inf and (
+                        n_jumps == JUMPS_MAX or by_ms > DORMANT_MS)):
+                    break
+                self._command("CLOCK", math.ceil(to_ms))
+                n_before, n_jumps = n, n_jumps + 1
+        return n
+
+    # ---- What clients call --------------------------------------------------
+
+    def _command(self, *words: object) -> Any:
+        reply = self._server.call(*words)
+        for one in self._held:
+            one.check()
+        return reply
+
+    def _queued(self) -> None:
+        if self._is_eager and not self._held:
+            self.run()
+
+    def _wait(self, client: Client, ids: list[str], group: str | None,
+              timeout: float | None) -> None:
+        """Works until the tasks have ended. Raises WaitTimeout."""
+        left = list(ids)
+
+        def is_open(id: str) -> bool:
+            return bool(self._server.call("OPEN", group or "", id))
+
+        def goes_on() -> bool:
+            while left and not is_open(left[-1]):
+                left.pop()
+            return bool(left)
+
+        self._work(math.inf if timeout is None
+                   else self._now_ms() + timeout * 1000, goes_on)
+        if goes_on():
+            task = client.task_status(left[-1], group=group)
+            raise WaitTimeout("task %s has not ended on the test's clock: %s"
+                              % (left[-1], task["reason"] or task["status"]),
+                              list(filter(is_open, left)))
+
+
+@contextlib.contextmanager
+def testing(*, now: datetime | str = "2000-01-01T00:00:00Z",
+            eager: bool = False) -> Iterator[Testing]:
+    """Gives all clients of the process an empty queue in memory instead of
+    Redis. `now` sets its clock. With `eager`, queueing runs what is due."""
+    t = Testing(now, eager)
+    before, _memory.active = _memory.active, t
+    chosen = _default._chosen
+    try:
+        own = t.client  # made now, it never reaches Redis
+        _default.set_default_client(chosen or own)
+        yield t
+    finally:
+        _memory.active = before
+        _default.set_default_client(chosen)
+
+
+testing.__test__ = False  # type: ignore[attr-defined]

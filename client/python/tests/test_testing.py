@@ -1,0 +1,170 @@
+# SPDX-License-Identifier: MIT
+"""stint.testing(). tests/unit/test_scenarios.c explains the function act."""
+import asyncio
+import collections
+import json
+import os
+import re
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+from unittest import mock
+
+import stint
+import stint.aio
+from stint import current_run, task
+
+ROOT = Path(__file__).parents[3]
+body = mock.Mock()
+
+
+@task
+def act(*args):
+    return body(*args)
+
+
+@task
+async def echo(value):
+    await asyncio.sleep(0)
+    return value
+
+
+@task(collect=True)
+def gather(runs):
+    return [len(runs) if run.args[0] else ValueError("no") for run in runs]
+
+
+class Scenarios(unittest.TestCase):
+    def play(self, t, steps):
+        ran, counts, start, client = [], collections.Counter(), t.now, t.client
+
+        def perform(*args):
+            run = current_run()
+            ran.append("%s@%d%s%s" % (
+                run.id, (t.now - start).total_seconds(),
+                ":%d" % run.state if run.state else "",
+                "!" if run.signal_data else ""))
+            what = dict(enumerate(args)).get(counts[run.id])
+            counts[run.id] += 1
+            if what == "slow":
+                t.skip(30)
+            if what == "stop":
+                client.stop_task(run.id)
+            elif what and (what != "save" or run.save(2)):
+                raise {"again": stint.Again(after=10, state=1),
+                       "await": stint.Again(after=100, signal=True),
+                       "retry": stint.Retry(after=7),
+                       "never": stint.NoRetry()}.get(what, OSError())
+
+        def run(seconds, wanted):
+            ran.clear()
+            self.assertEqual(t.advance(seconds), len(ran))
+            self.assertEqual(" ".join(ran), wanted)
+
+        body.side_effect = perform
+        verbs = {
+            "run": run, "skip": t.skip, "stop": client.stop_task,
+            "signal": client.signal_task, "close_batch": client.close_batch,
+            "breaker": client.set_breaker,
+            "queue": lambda o: client.queue_tasks([o]),
+            "rate": lambda name, n, s: client.set_limit(name, rate=n, per=s),
+            "status": lambda id, wanted: self.assertEqual(wanted, {
+                o["id"]: o["status"] for o in client.list()}.get(id, "GONE"))}
+        for verb, *args in steps:
+            verbs[verb](*args)
+
+    def test_vectors(self):
+        text = (ROOT / "tests/vectors/scenarios.json").read_text()
+        for one in json.loads(text):
+            with self.subTest(one["name"]), stint.testing() as t:
+                self.play(t, one["steps"])
+
+    def test_the_store_has_all_commands(self):
+        store = (ROOT / "lua/testing/store.lua").read_text()
+        rules = Path(os.environ["STINT_LIBRARY"]).read_text()
+        for name in set(re.findall(
+                r"(?:call\(|(?:put|list)\([\w.]+, )'([A-Z]+)'", rules)):
+            self.assertTrue(re.search(r"\b%s( =|\()" % name, store), name)
+
+
+class Applications(unittest.TestCase):
+    def test_no_client_reaches_redis(self):
+        redis = mock.Mock(spec=["execute_command", "pipeline"])
+        early = stint.Client(redis, namespace="shop")
+        for _ in range(2):
+            with stint.testing():
+                early.queue_task("echo", [1], id="a", durability=3)
+                self.assertEqual(early.wait("a"), {"a": "COMPLETED"})
+                late = stint.Client(redis)
+                self.assertEqual(late.queue_and_wait("echo", [2])["result"], 2)
+                self.assertEqual(len(list(stint.Client().list())), 1)
+        with self.assertRaisesRegex(stint.Error, "only within"):
+            late.queue_task("echo")
+        self.assertEqual(redis.mock_calls, [])
+
+    def test_a_wait_moves_the_clock(self):
+        body.side_effect = OSError("away")
+        with stint.testing(now="2030-01-01T00:00:00Z") as t:
+            job = act.options(retry_failed=1).delay()
+            with self.assertRaisesRegex(stint.WaitTimeout, "due in 55"):
+                job.get(timeout=5)
+            with self.assertRaisesRegex(stint.TaskFailed, "OSError: away"):
+                job.get()
+            self.assertEqual(t.now.isoformat(), "2030-01-01T00:01:00+00:00")
+            for wrong in -1, "soon", float("nan"), None:
+                self.assertRaises(ValueError, t.advance, wrong)
+
+    def test_no_wait_hangs(self):
+        body.side_effect = stint.Again(signal=True)
+        with stint.testing() as t:
+            with self.assertRaisesRegex(stint.WaitTimeout, "for a signal"):
+                act.delay().get()
+            with self.assertRaisesRegex(stint.WaitTimeout, "knows nobody"):
+                t.client.queue_and_wait("nobody")
+            with mock.patch.multiple("stint._testing", JUMPS_MAX=9, RUNS_MAX=9):
+                self.assertRaises(stint.WaitTimeout,
+                                  echo.options(repeats=0).delay(1).get)
+                with self.assertRaisesRegex(stint.Error, "at one instant"):
+                    echo.options(repeats=0, period=0).delay(1).get()
+
+    def test_eager_and_encrypted_with_parents_and_a_wait_within(self):
+        value = ["%0a\né\"\\" * 20000, 2 ** 62]
+        body.side_effect = lambda: echo.delay(
+            current_run().parents["a"]["result"]).get()
+        for keys in "", (ROOT / "tests/vectors/seal.keys").read_text():
+            with tempfile.NamedTemporaryFile("w") as f, mock.patch.dict(
+                    os.environ, STINT_KEY_FILE=keys and f.name):
+                Path(f.name).write_text(keys)
+                with stint.testing(eager=True):
+                    echo.options(id="a").delay(value)
+                    job = act.options(depends_on=["a"]).delay()
+                    self.assertEqual(job.status()["result"], value)
+
+    def test_collect(self):
+        with stint.testing():
+            good, bad = gather.delay(True), gather.delay(False)
+            self.assertEqual(good.get(), 2)
+            self.assertEqual(bad.status()["error"], "ValueError: no")
+
+    def test_asyncio(self):
+        async def main():
+            client = stint.aio.Client("unix:///nowhere")
+            self.assertEqual(
+                (await client.queue_and_wait("echo", [5]))["result"], 5)
+            await echo.adelay(0)
+            self.assertEqual(t.run(), 1)
+            jobs = [await echo.adelay(i) for i in range(3)]
+            return await asyncio.gather(*(job.aget() for job in jobs))
+
+        with stint.testing() as t:
+            self.assertEqual(asyncio.run(main()), [0, 1, 2])
+
+    def test_the_manual_with_pytest(self):
+        code = re.search("```python\n(.*?)```",
+                         (ROOT / "docs/testing.md").read_text(), re.S)[1]
+        with tempfile.TemporaryDirectory() as folder:
+            Path(folder, "test_add.py").write_text(code)
+            subprocess.run([sys.executable, "-m", "pytest", "-q", "-p",
+                            "stint.pytest_plugin"], cwd=folder, check=True)

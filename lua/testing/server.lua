@@ -1,0 +1,100 @@
+-- Behind store.lua: loads the rules, gives them what Redis does, and answers the host.
+local functions = {}
+local bases = {} -- of all groups that were called, as a list and as a set
+
+local function try(name, ...)
+    local args = {...}
+    for i, arg in ipairs(args) do
+        args[i] = type(arg) == 'number' and digits(arg) or arg
+    end
+    return (commands[name] or error('testing() lacks the command ' .. name, 0))(unpack(args))
+end
+
+local function must(reply)
+    if type(reply) == 'table' and reply.err then
+        error(reply)
+    end
+    return reply
+end
+
+local function bxor(a, b)
+    return a + b == 0 and 0 or (a + b) % 2 + 2 * bxor(math.floor(a / 2), math.floor(b / 2))
+end
+
+local globals = setmetatable({bit = {bxor = bxor}, redis = {
+    pcall = try,
+    call = function(...) return must(try(...)) end,
+    error_reply = function(text) return {err = text} end,
+    sha1hex = function(text) return sha1hex(text) end,
+    register_function = function(f) functions[f.function_name] = f.callback end,
+}}, {__index = _G})
+
+-- %d and other bases than 10 go through C's long, which has 32 bits in WebAssembly and on
+-- Windows. The rules need 53.
+globals.string = setmetatable({format = function(pattern, ...)
+    local args, i = {...}, 0
+    pattern = string.gsub(pattern, '%%([%d.]*)(%a)', function(width, kind)
+        i = i + 1
+        if kind == 'd' then
+            local whole = math.modf(args[i])
+            args[i] = whole == 0 and 0 or whole -- never -0
+            return '%' .. width .. '.0f'
+        end
+    end)
+    return string.format(pattern, unpack(args))
+end}, {__index = string})
+
+function globals.tonumber(text, base)
+    if base ~= 16 then
+        return tonumber(text, base)
+    end
+    local n = 0
+    for digit in string.gmatch(text, '.') do
+        n = 16 * n + tonumber(digit, 16)
+    end
+    return n
+end
+
+setfenv(assert(loadstring('--' .. library_text, '=library.lua')), globals)()
+
+function commands.FCALL(name, _, base, ...)
+    if not bases[base] and string.find(base, ':') then
+        bases[base], bases[#bases + 1] = true, base
+    end
+    return must(functions[name]({base}, {...}))
+end
+
+-- Returns the time, after it has set it to `ms` if that is later.
+function commands.CLOCK(ms)
+    clock = math.max(clock, tonumber(ms or 0))
+    return clock
+end
+
+local function json(value)
+    if type(value) == 'string' then
+        return '"' .. string.gsub(value, '[%z\1-\31"\\]', function(c)
+            return string.format('\\u%04x', string.byte(c))
+        end) .. '"'
+    elseif type(value) ~= 'table' then
+        return value and digits(value) or 'null'
+    end
+    local items = {}
+    for i, item in ipairs(value) do
+        items[i] = json(item)
+    end
+    return '[' .. table.concat(items, ',') .. ']'
+end
+
+-- request: the words of a command, each ended by a line feed. In them %XX stands for %, NUL
+-- and line feed. Returns JSON: [error or null, reply].
+local function serve(request)
+    local words = {}
+    for word in string.gmatch(request, '([^\n]*)\n') do
+        words[#words + 1] = string.gsub(word, '%%(%x%x)', function(hex)
+            return string.char(tonumber(hex, 16))
+        end)
+    end
+    local is_done, reply = pcall(try, unpack(words))
+    return json(is_done and {false, reply or false}
+        or {type(reply) == 'table' and reply.err or 'ERR ' .. tostring(reply), false})
+end
