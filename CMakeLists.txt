@@ -443,6 +443,7 @@ set(web_files
   format.js graph.js group.js groups.js history.js icon.svg index.html
   breaker.js limits.js live.js
   login.js overview.js parts.css parts.js queue.js schedules.js signal.js style.css
+  edit.js place.js stale.js traceback.js zone.js
   table.js task.js tasks.js theme.js workers.js)
 list(TRANSFORM web_files PREPEND ${PROJECT_SOURCE_DIR}/broker/web/
      OUTPUT_VARIABLE web_paths)

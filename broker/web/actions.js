@@ -5,8 +5,11 @@ import {h, say, toast} from './dom.js';
 import {post, remove, seg} from './api.js';
 import {confirm, number, progress} from './dialog.js';
 import {count, tasks} from './format.js';
+import {ENDED} from './parts.js';
 
-/* word → how it is called; `from`: the states it makes sense in */
+const TYPED_FROM = 100; /* to delete or stop so many, the reader types their number */
+
+/* word → how it is called, and which tasks it fits */
 export const ACTIONS = {
     requeue: {label: 'Requeue', past: 'requeued', ended: true},
     'run-now': {label: 'Run now', past: 'made due now', waiting: true},
@@ -17,6 +20,13 @@ export const ACTIONS = {
     delete: {label: 'Delete', past: 'deleted', danger: true},
 };
 
+/* Can the action be done with a task in this state? */
+export function fits(action, status) {
+    if (action === 'delete') return status !== 'RUNNING' && status !== 'ASSIGNED';
+    if (ACTIONS[action].waiting) return status === 'QUEUED';
+    return ENDED.includes(status) === Boolean(ACTIONS[action].ended);
+}
+
 /* One task, without a question. */
 export function act(action, task, extra = {}) {
     const fields = {group_name: task.group_name};
@@ -26,7 +36,7 @@ export function act(action, task, extra = {}) {
 }
 
 /* What the action needs to know: null if the reader left. */
-async function ask(action, what, sure) {
+async function ask(action, what, sure, many = 1) {
     const {label, danger} = ACTIONS[action];
     if (action === 'priority') {
         const n = await number(`Priority of ${what}`,
@@ -47,7 +57,8 @@ async function ask(action, what, sure) {
         delete: 'Runs, output and results go with it.',
         stop: 'What is running gets SIGTERM, then SIGKILL, and is not tried again.',
     }[action] ?? '';
-    const yes = await confirm(`${verb} ${what}?`, told, verb, {danger});
+    const yes = await confirm(`${verb} ${what}?`, told, verb,
+        {danger, typed: danger && many >= TYPED_FROM ? String(many) : null});
     return yes ? {} : null;
 }
 
@@ -66,7 +77,7 @@ export async function actOnOne(action, task) {
 
 /* Those that were chosen in a list, one by one. */
 export async function actOnSome(action, chosen) {
-    const extra = await ask(action, tasks(chosen.length), true);
+    const extra = await ask(action, tasks(chosen.length), true, chosen.length);
     if (!extra) return false;
     let at = 0;
     const wrong = [];
@@ -142,7 +153,7 @@ export async function actOnAll(action, filter) {
         return false;
     }
     const what = `all ${tasks(counted)} that match`;
-    if (!extra) extra = await ask(action, what, true);
+    if (!extra) extra = await ask(action, what, true, counted);
     else if (!await confirm(`Change ${what}?`, `Their priority becomes ${
         extra.priority}.`, 'Change')) return false;
     if (!extra) return false;

@@ -78,7 +78,6 @@ async function send(method, path, body, signal) {
             signal: signal ? AbortSignal.any([signal, limit]) : limit});
     } catch (e) {
         if (signal?.aborted) throw e;
-        announce('stint:lost');
         throw new Problem(0, 'unreachable', 'The broker cannot be reached.');
     }
 }
@@ -94,7 +93,6 @@ export async function call(method, path, options = {}) {
         if (session.csrf !== before)
             answer = await send(method, full, options.body, options.signal);
     }
-    announce('stint:reached');
     if (!answer.ok) {
         const problem = await problemOf(answer);
         if (answer.status === 401 && path.startsWith('/api/'))
@@ -115,6 +113,8 @@ export const get = (path, fields, signal) =>
     call('GET', `/api/v1${path}`, {query: fields, signal});
 export const post = (path, body, fields, signal) =>
     call('POST', `/api/v1${path}`, {body: body ?? {}, query: fields, signal});
+export const patch = (path, body, fields) =>
+    call('PATCH', `/api/v1${path}`, {body, query: fields});
 export const remove = (path, fields, signal) =>
     call('DELETE', `/api/v1${path}`, {query: fields, signal});
 

@@ -4,7 +4,9 @@
 import {fill, h, icon, say, toast} from './dom.js';
 import {call, forget, get, session, whoAmI} from './api.js';
 import {brief} from './format.js';
-import {every} from './live.js';
+import {arrive, scrollBack} from './place.js';
+import {refresh} from './stale.js';
+import {BROWSER_ZONE, switchZone, zone} from './zone.js';
 import {open} from './dialog.js';
 import {page as overview} from './overview.js';
 import {page as groups} from './groups.js';
@@ -72,7 +74,6 @@ function markCurrent(name) {
             continue;
         }
         a.setAttribute('aria-current', 'page');
-        document.getElementById('nav').scrollLeft = a.offsetLeft - 60;
     }
 }
 
@@ -100,7 +101,7 @@ function context(route, leave, first) {
         },
         /* Does it now and every ms. */
         every(ms, fn) {
-            return every(ms, leave.signal, async () => {
+            return refresh(ms, leave.signal, async () => {
                 const told = await fn();
                 notice.hidden = true;
                 return told;
@@ -113,8 +114,10 @@ function show(first = false) {
     if (!session && !location.hash.startsWith('#/login')) return;
     const route = parse(location.hash);
     const key = [route.name, ...route.params].join('/');
+    arrive();
     if (shown?.key === key && shown.update) {
         shown.update(route.query);
+        scrollBack();
         return;
     }
     shown?.leave.abort();
@@ -123,9 +126,9 @@ function show(first = false) {
     const ctx = context(route, leave, first);
     fill(main, ctx.root);
     markCurrent(route.name);
-    window.scrollTo(0, 0);
     const page = ROUTES[`${route.name}/${route.params.length}`] ?? missing;
     shown.update = page(ctx) ?? null;
+    scrollBack();
 }
 
 /* ---- Frame ------------------------------------------------------------------ */
@@ -197,6 +200,25 @@ function drawTheme() {
     label();
 }
 
+function drawZone() {
+    const button = document.getElementById('zone');
+    const label = () => {
+        button.textContent = zone().split('/').at(-1).replaceAll('_', ' ');
+        button.setAttribute('aria-label', `Times are in ${zone()}`);
+        button.title = `Times are in ${zone()}. Press for ${
+            zone() === 'UTC' ? `the browser’s zone, ${BROWSER_ZONE}` : 'UTC'}.`;
+    };
+    button.addEventListener('click', () => {
+        keep('stint.zone', switchZone());
+        label();
+        /* These forms show no time, and would lose what was typed. */
+        if (!shown || ['queue', 'login'].includes(shown.key)) return;
+        shown.update = null;
+        show(true);
+    });
+    label();
+}
+
 /* Storage may be forbidden; then a choice lasts as long as the page. */
 function keep(name, value) {
     try {
@@ -252,7 +274,7 @@ function search() {
 function key(e) {
     if (!keysOn || e.ctrlKey || e.metaKey || e.altKey || e.defaultPrevented
         || document.querySelector('dialog[open]')
-        || e.target.closest('input,textarea,select,[contenteditable]')) return;
+        || e.target.closest('input:not([type="checkbox"]),textarea,select')) return;
     const page = shift === 'g' && PAGES.find((p) => p.key === e.key);
     shift = shift === '' && e.key === 'g' ? 'g' : '';
     if (shift) {
@@ -273,7 +295,6 @@ function key(e) {
 /* ---- Start ------------------------------------------------------------------ */
 
 function listen() {
-    const lost = document.getElementById('lost');
     window.addEventListener('hashchange', () => show());
     document.addEventListener('keydown', key);
     document.getElementById('help').addEventListener('click', help);
@@ -293,21 +314,15 @@ function listen() {
         drawWho();
         location.hash = wanted;
     });
-    document.addEventListener('stint:lost', () => {
-        lost.textContent = 'The broker cannot be reached. Trying again…';
-        lost.hidden = false;
-    });
-    document.addEventListener('stint:reached', () => {
-        lost.hidden = true;
-    });
 }
 
 async function start() {
     drawNav();
     drawTheme();
+    drawZone();
     listen();
     const forever = new AbortController().signal;
-    await every(2000, forever, async () => {
+    await refresh(2000, forever, async () => {
         await whoAmI();
         return false;
     }, (e) => {
@@ -315,7 +330,7 @@ async function start() {
     });
     drawWho();
     show(true);
-    every(5000, forever, numbers, () => {});
+    refresh(5000, forever, numbers, () => {});
 }
 
 start();

@@ -57,7 +57,7 @@ export function page(ctx) {
             (b.remaining_s ? duration(b.remaining_s) : '–')},
         {say: 'What can be done', class: 'right', cell: (b) => CHANGES
             .filter((c) => c.fits(b)).flatMap((c) => [changeButton(b.batch, c, look), ' '])},
-    ], {key: (b) => b.batch});
+    ], {key: (b) => b.batch, steady: true});
     ctx.root.append(h('div', {class: 'card flush'}, table.node, empty));
     ctx.every(2000, look);
 }

@@ -4,7 +4,8 @@
 import {h, s, fill, fresh} from './dom.js';
 import {brief, tick, time} from './format.js';
 
-const PAD = {left: 46, right: 10, top: 8, bottom: 20};
+const PAD = {right: 10, top: 8, bottom: 20};
+const LETTER = 7.5; /* px: no label is wider for each of its characters */
 const HEIGHT = 168;
 const TABLE_ROWS = 60;
 
@@ -45,6 +46,7 @@ export class Chart {
     constructor(title, series, {format = brief, log = false, level = 'h2'} = {}) {
         Object.assign(this, {title, series, format, log, points: [], at: -1});
         this.width = 480;
+        this.left = 0; /* room for the labels of the values */
         this.readout = h('span', {class: 'readout'});
         this.plot = s('svg', {class: 'plot', tabindex: 0, role: 'slider',
             'aria-label': `${title}: a moment`, 'aria-valuemin': 0,
@@ -77,8 +79,8 @@ export class Chart {
         }).observe(this.plot);
         this.plot.addEventListener('pointermove', (e) => {
             const box = this.plot.getBoundingClientRect();
-            const share = (e.clientX - box.left - PAD.left)
-                / (this.width - PAD.left - PAD.right);
+            const share = (e.clientX - box.left - this.left)
+                / (this.width - this.left - PAD.right);
             this.read(Math.round(share * (this.points.length - 1)));
         });
         this.plot.addEventListener('pointerleave', () => this.read(-1));
@@ -104,8 +106,8 @@ export class Chart {
     }
 
     x(i) {
-        const room = this.width - PAD.left - PAD.right;
-        return PAD.left + (this.points.length > 1
+        const room = this.width - this.left - PAD.right;
+        return this.left + (this.points.length > 1
             ? (i / (this.points.length - 1)) * room : room);
     }
 
@@ -134,6 +136,8 @@ export class Chart {
         const values = this.series.flatMap((one) => this.points.map(one.get))
             .filter((v) => v !== null && v !== undefined && Number.isFinite(v));
         this.scale = (this.log ? logarithmic : linear)(values);
+        this.left = 10 + LETTER * Math.max(4,
+            ...this.scale.ticks.map((v) => this.format(v).length));
         this.plot.setAttribute('viewBox', `0 0 ${this.width} ${HEIGHT}`);
         fill(this.plot, this.axis(values.length > 0), this.series.map((one) =>
             this.pieces(one).map((piece) => this.stroke(one, piece))));
@@ -156,20 +160,21 @@ export class Chart {
     axis(some) {
         const right = this.width - PAD.right;
         const marks = this.scale.ticks.map((v) => [
-            s('path', {class: 'rule', d: `M${PAD.left} ${this.y(v).toFixed(1)}H${right}`}),
-            s('text', {x: PAD.left - 6, y: this.y(v) + 4, 'text-anchor': 'end'},
+            s('path', {class: 'rule', d: `M${this.left} ${this.y(v).toFixed(1)}H${right}`}),
+            s('text', {x: this.left - 6, y: this.y(v) + 4, 'text-anchor': 'end'},
                 this.format(v))]);
         if (!some)
-            return [marks, s('text', {x: (PAD.left + right) / 2, y: HEIGHT / 2,
+            return [marks, s('text', {x: (this.left + right) / 2, y: HEIGHT / 2,
                 'text-anchor': 'middle'}, 'no data yet')];
-        const n = Math.max(2, Math.min(6, Math.floor(this.width / 90)));
         const last = this.points.length - 1;
+        const n = Math.max(2, Math.min(6, Math.floor((right - this.left) / 80)));
         const span = this.points[last].at - this.points[0].at;
-        for (let k = 0; k < n; k++) {
-            const i = Math.round((k / (n - 1)) * last);
+        for (let k = last > 0 ? 0 : n - 1; k < n; k++) {
+            const i = (k / (n - 1)) * last;
+            const [a, b] = [this.points[Math.floor(i)].at, this.points[Math.ceil(i)].at];
             marks.push(s('text', {x: this.x(i), y: HEIGHT - 5,
                 'text-anchor': k === 0 ? 'start' : k === n - 1 ? 'end' : 'middle'},
-            tick(this.points[i].at, span)));
+            tick(a + (b - a) * (i % 1), span)));
         }
         return marks;
     }
@@ -186,7 +191,7 @@ export class Chart {
         this.at = i >= 0 && i < this.points.length ? i : -1;
         const point = this.points[this.at < 0 ? this.points.length - 1 : this.at];
         this.readout.textContent = point
-            ? `${this.at < 0 ? 'now' : time(point.at).slice(5)} · ${this.words(point)}`
+            ? `${this.at < 0 ? 'latest' : time(point.at).slice(5)} · ${this.words(point)}`
             : '';
         if (point) {
             this.plot.setAttribute('aria-valuenow',

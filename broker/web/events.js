@@ -27,7 +27,7 @@ function table() {
         {label: 'Worker', class: 'opt', cell: (e) => text(e.worker, 60)},
         {label: 'Fence', class: 'opt mono', cell: (e) => (Number(e.fence) > 0
             ? e.fence : '')},
-    ], {key: keyOf});
+    ], {key: keyOf, most: ROWS_MAX});
 }
 
 /* Those of the last few minutes, so that a quiet fleet has something to show.
@@ -61,7 +61,7 @@ export function page(ctx) {
     const groupInput = h('input', {name: 'group_name', value: group,
         autocomplete: 'off', spellcheck: 'false'});
     const wanted = h('input', {name: 'text', type: 'search', autocomplete: 'off',
-        placeholder: 'verb, state, id, function, worker', on: {input: () => draw()}});
+        placeholder: 'verb, state, id, function, worker', on: {input: () => draw(true)}});
     const stop = h('button', {type: 'button', 'aria-pressed': 'false', on: {click: () => {
         const on = stop.getAttribute('aria-pressed') !== 'true';
         stop.setAttribute('aria-pressed', String(on));
@@ -72,13 +72,13 @@ export function page(ctx) {
     let came = 0;
     let timer = null;
 
-    const draw = () => {
+    const draw = (anew = false) => {
         timer = null;
         total.textContent = `${count(came)} came`;
         if (stop.getAttribute('aria-pressed') === 'true') return;
         const list = [...seen.values()].reverse().filter((e) => fits(e, wanted.value))
             .sort((a, b) => (a.at < b.at ? 1 : a.at > b.at ? -1 : 0));
-        rows.show(list);
+        rows.show(list, {anew});
         note.hidden = list.length > 0;
     };
     const take = (event) => {

@@ -2,8 +2,9 @@
 /* The filter of a list of tasks: as fields of a form, as an address, and as the
  * server takes it. The names are the server's. */
 import {h} from './dom.js';
-import {seg} from './api.js';
+import {now, seg} from './api.js';
 import {STATES, field, select} from './parts.js';
+import {day, fromWall, toWall, zone} from './zone.js';
 
 const WORDS = ['status', 'text', 'group_name', 'function', 'id', 'task_name', 'tag',
     'batch', 'error', 'from', 'until', 'scheduled'];
@@ -26,15 +27,6 @@ export function address(filter, cursor, page = 'tasks') {
     return `#/${page}${all.length ? `?${all.join('&')}` : ''}`;
 }
 
-/* datetime-local has the reader's zone and no mark of it. */
-const toLocal = (text) => {
-    const at = new Date(text ?? NaN);
-    if (Number.isNaN(at.getTime())) return '';
-    return new Date(at.getTime() - at.getTimezoneOffset() * 60000)
-        .toISOString().slice(0, 19);
-};
-const fromLocal = (text) => (text ? new Date(text).toISOString() : '');
-
 const input = (name, props) => h('input', {name, autocomplete: 'off',
     spellcheck: 'false', ...props});
 
@@ -52,29 +44,41 @@ export function filterForm(change) {
             field('Tag', input('tag')),
             field('Batch', input('batch')),
             field('Error contains', input('error')),
-            field('From', input('from', {type: 'datetime-local', step: 1})),
-            field('Until', input('until', {type: 'datetime-local', step: 1}))));
+            field(`From, ${zone()}`, input('from', {type: 'datetime-local', step: 1})),
+            field(`Until, ${zone()}`, input('until', {type: 'datetime-local', step: 1}))));
     const text = input('text', {type: 'search', 'aria-label': 'Search for tasks',
         placeholder: 'Search id, function, label, args, error…  ( / )'});
+    const days = ['Today', 'Yesterday'].map((label, back) => h('button', {type: 'button',
+        on: {click: () => {
+            told = '';
+            change({...entered(), ...day(now(), back)});
+        }}}, label));
     const form = h('form', {role: 'search', class: 'card', on: {submit: (e) => {
         e.preventDefault();
         take();
     }, change: (e) => {
         if (e.target !== text) take();
     }}}, h('div', {class: 'row'}, h('div', {class: 'searchbar'}, text,
-        h('button', {type: 'submit', class: 'main'}, 'Search')),
+        h('button', {type: 'submit', class: 'main'}, 'Search')), days,
     h('button', {type: 'button', class: 'quiet', on: {click: () => change({})}},
         'Clear')), more);
     let kept = {};  /* what the form has no field for */
     let told = '';  /* the filter the form itself told of */
 
-    function take() {
+    function entered() {
         const filter = {...kept};
         for (const control of form.querySelectorAll('[name]')) {
-            const value = control.type === 'datetime-local'
-                ? fromLocal(control.value) : control.value.trim();
-            if (value) filter[control.name] = value;
+            const {name, type} = control;
+            const value = control.value.trim();
+            if (value) filter[name] = type === 'datetime-local' ? fromWall(value) : value;
         }
+        /* The field shows seconds, and its last second counts whole. */
+        filter.until &&= filter.until.replace('.000Z', '.999Z');
+        return filter;
+    }
+
+    function take() {
+        const filter = entered();
         told = JSON.stringify(read(new URLSearchParams(filter)));
         change(filter);
     }
@@ -92,7 +96,7 @@ export function filterForm(change) {
                     && ![...control.options].some((o) => o.value === value))
                     control.append(h('option', {value}, value));
                 control.value = control.type === 'datetime-local'
-                    ? toLocal(value) : value;
+                    ? toWall(value).slice(0, 19) : value;
             }
             if (WORDS.some((w) => w !== 'text' && w !== 'status' && filter[w]))
                 more.open = true;

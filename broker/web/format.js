@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* How numbers, times and texts are shown: the same in every locale, so that
  * what two people read to each other is the same. */
+import {toWall} from './zone.js';
 
 const NONE = '–';
 
@@ -36,7 +37,7 @@ export function rate(perSecond) {
     return `${trim(perSecond * 3600)}/h`;
 }
 
-/* 850 µs, 12.3 ms, 4.21 s, 3m 05s, 2h 10m, 4d 3h */
+/* 850 µs, 12.3 ms, 4.21 s, 3 min 5 s, 2 h 10 min, 13 d 4 h */
 export function duration(s) {
     if (s === null || s === undefined || !Number.isFinite(Number(s))) return NONE;
     const n = Math.max(0, Number(s));
@@ -44,34 +45,26 @@ export function duration(s) {
     if (n < 0.001) return `${trim(n * 1e6)} µs`;
     if (n < 1) return `${trim(n * 1e3)} ms`;
     if (n < 60) return `${trim(n)} s`;
-    const two = (a, x, b, y) => `${a}${x} ${String(b).padStart(2, '0')}${y}`;
+    const two = (a, x, b, y) => (b ? `${a} ${x} ${b} ${y}` : `${a} ${x}`);
     const whole = Math.floor(n);
-    if (n < 3600) return two(Math.floor(whole / 60), 'm', whole % 60, 's');
+    if (n < 3600) return two(Math.floor(whole / 60), 'min', whole % 60, 's');
     if (n < 86400)
-        return two(Math.floor(whole / 3600), 'h', Math.floor(whole / 60) % 60, 'm');
+        return two(Math.floor(whole / 3600), 'h', Math.floor(whole / 60) % 60, 'min');
     return two(Math.floor(whole / 86400), 'd', Math.floor(whole / 3600) % 24, 'h');
 }
 
-const pad = (n, width = 2) => String(n).padStart(width, '0');
-
-/* 2026-11-28 05:40:34, in the reader's zone */
+/* 2026-11-28 05:40:34, in the chosen zone */
 export function time(text, withMs = false) {
-    const at = new Date(text ?? NaN);
-    if (Number.isNaN(at.getTime())) return NONE;
-    return `${at.getFullYear()}-${pad(at.getMonth() + 1)}-${pad(at.getDate())} `
-        + `${pad(at.getHours())}:${pad(at.getMinutes())}:${pad(at.getSeconds())}`
-        + (withMs ? `.${pad(at.getMilliseconds(), 3)}` : '');
+    return toWall(text).replace('T', ' ').slice(0, withMs ? undefined : -4) || NONE;
 }
 
 /* 05:40, with seconds or as a day where that fits: for an axis over `span` ms */
 export function tick(ms, span) {
-    const at = new Date(ms);
-    if (span > 3 * 86400e3) return `${pad(at.getMonth() + 1)}-${pad(at.getDate())}`;
-    const minutes = `${pad(at.getHours())}:${pad(at.getMinutes())}`;
-    return span < 600e3 ? `${minutes}:${pad(at.getSeconds())}` : minutes;
+    if (span > 3 * 86400e3) return time(ms).slice(5, 10);
+    return time(ms).slice(11, span < 600e3 ? 19 : 16);
 }
 
-/* "12 s ago", "in 3m 05s", against `now` (ms) */
+/* "12 s ago", "in 3 min 5 s", against `now` (ms) */
 export function ago(text, now = Date.now()) {
     const at = new Date(text ?? NaN).getTime();
     if (Number.isNaN(at)) return NONE;

@@ -49,7 +49,7 @@ export function groupsTable(caption, brief, done) {
             pauseButton(g, done, {class: 'small'})});
     }
     return new Table(caption, columns, {key: (g) => g.group_name,
-        shownCaption: brief});
+        shownCaption: brief, steady: true, sorted: true});
 }
 
 export function page(ctx) {

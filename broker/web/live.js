@@ -6,6 +6,10 @@ import {get} from './api.js';
 
 const seen = () => document.visibilityState === 'visible';
 
+const OUTAGE_MS = 3000; /* between tries while the broker or Redis is away */
+
+export const isOutage = (e) => e.status === 0 || e.status >= 500;
+
 /* Resolves after ms, when the page is shown again, or when signal aborts. */
 function pause(ms, signal) {
     return new Promise((done) => {
@@ -34,7 +38,7 @@ export async function every(ms, signal, fn, failed) {
             wait = ms;
         } catch (e) {
             if (signal.aborted) return;
-            wait = Math.min(wait * 2, ms * 8);
+            wait = isOutage(e) ? OUTAGE_MS : Math.min(wait * 2, ms * 8);
             failed(e);
         }
         await pause(wait, signal);

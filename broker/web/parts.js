@@ -3,6 +3,7 @@
 import {h, s, fresh, say, toast} from './dom.js';
 import {may, now, seg, session} from './api.js';
 import {ago, duration, short, shortId, time, visible} from './format.js';
+import {zone} from './zone.js';
 
 export const STATES = ['QUEUED', 'ASSIGNED', 'RUNNING', 'COMPLETED', 'FAILED',
     'TIMEOUT', 'STOPPED', 'EXPIRED'];
@@ -38,13 +39,13 @@ export function taskLink(task) {
 /* A moment, and how far away it is; the whole in the title. */
 export function when(at, empty = '–') {
     if (!at) return h('span', {class: 'muted'}, empty);
-    return h('time', {datetime: at, title: `${time(at, true)} (${at})`,
+    return h('time', {datetime: at, title: `${time(at, true)} ${zone()}`,
         class: 'nowrap'}, ago(at, now()));
 }
 
 export function moment(at) {
     if (!at) return '–';
-    return h('time', {datetime: at, title: at}, `${time(at, true)}`,
+    return h('time', {datetime: at, title: at}, `${time(at)} ${zone()}`,
         h('span', {class: 'muted'}, ` · ${ago(at, now())}`));
 }
 

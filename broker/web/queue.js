@@ -19,7 +19,7 @@ const KINDS = {
     depends_on: 'words', limits: 'words', unique_for: 'number',
 };
 
-function valueOf(control, errors) {
+export function valueOf(control, errors) {
     if (control.type === 'checkbox') return control.checked || undefined;
     const text = control.value.trim();
     if (text === '') return undefined;

@@ -3,13 +3,16 @@
  * done about it. Its output follows while it runs. */
 import {h, isMarked, redraw, toast} from './dom.js';
 import {get, seg} from './api.js';
-import {ACTIONS, actOnOne} from './actions.js';
+import {ACTIONS, actOnOne, fits} from './actions.js';
+import {edit} from './edit.js';
 import {count, duration, pretty, short, tasks as some, time, visible} from './format.js';
 import {graph} from './graph.js';
 import {ENDED, badge, button, facts, groupLink, moment, text, waits, when}
     from './parts.js';
 import {signalOne} from './signal.js';
 import {Table} from './table.js';
+import {lastList} from './tasks.js';
+import {lastLine, outputBeside, traceback} from './traceback.js';
 
 const TEXT_MAX = 400000; /* characters of output that are shown */
 
@@ -21,10 +24,10 @@ function shownText(value) {
             all.slice(-TEXT_MAX)}`;
 }
 
-function block(title, value, cls) {
+function block(title, value) {
     if (value === undefined || value === null || value === '') return null;
     return h('section', {class: 'card'}, h('h2', null, title),
-        h('pre', {tabindex: 0, class: cls ?? '', 'aria-label': title}, value));
+        h('pre', {tabindex: 0, 'aria-label': title}, value));
 }
 
 function copyButton(id) {
@@ -43,13 +46,9 @@ function copyButton(id) {
 function fitting(task) {
     const ended = ENDED.includes(task.status);
     return Object.keys(ACTIONS).filter((name) => {
-        const a = ACTIONS[name];
-        if (name === 'delete') return task.status !== 'RUNNING' && task.status !== 'ASSIGNED';
         if (name === 'enable') return task.disabled === true;
         if (name === 'disable') return !ended && task.disabled !== true;
-        if (a.ended) return ended;
-        if (a.waiting) return task.status === 'QUEUED';
-        return !ended;
+        return fits(name, task.status);
     });
 }
 
@@ -66,13 +65,24 @@ function progressOf(task) {
 const APART = new Set(['id', 'function', 'status', 'args', 'vars', 'result', 'output',
     'state', 'error', 'runs', 'progress', 'group_name', 'task_name', 'start_time', 'stop_time',
     'next_run_time', 'last_run_time', 'times_run', 'times_failed', 'worker', 'reason',
-    'tags', 'cut']);
+    'tags', 'cut', 'locked']);
 
-function allFacts(task) {
-    const value = (v) => (typeof v === 'string' ? text(v, 300)
-        : h('code', null, short(JSON.stringify(v), 300)));
+const SECONDS = new Set(['timeout', 'period', 'retry_delay', 'retry_max_delay',
+    'result_ttl', 'sync_output', 'unique_for']);
+
+function options(task) {
+    const value = (name, v) => {
+        if (SECONDS.has(name)) return duration(v);
+        return typeof v === 'string' ? text(v, 300)
+            : h('code', null, short(JSON.stringify(v), 300));
+    };
     const rest = Object.entries(task).filter(([name, v]) => !APART.has(name)
         && v !== null && v !== '' && v !== false && !(Array.isArray(v) && !v.length));
+    return facts(rest.map(([name, v]) => [name.replaceAll('_', ' ')
+        .replace(/^./, (c) => c.toUpperCase()), value(name, v)]));
+}
+
+function allFacts(task) {
     return facts([
         ['Id', [h('span', {class: 'mono'}, task.id), ' ', copyButton(task.id)]],
         ['Group', groupLink(task.group_name)],
@@ -86,9 +96,20 @@ function allFacts(task) {
         ['Runs', `${count(task.times_run)} successful, ${count(task.times_failed)} `
             + 'failed since'],
         ['Worker', task.worker && text(task.worker)],
-        ['Reason', task.reason && text(task.reason, 600)],
-        ...rest.map(([name, v]) => [name.replaceAll('_', ' ').replace(/^./,
-            (c) => c.toUpperCase()), value(v)])].filter(([, v]) => v !== false));
+        ['Encrypted', task.locked && text(task.locked, 300)],
+        ['Reason', task.reason && !task.error?.includes(task.reason)
+            && text(task.reason, 600)],
+    ].filter(([, v]) => v !== false));
+}
+
+/* Marks the runs whose error stands further up on the page. */
+function markRepeats(task) {
+    const seen = new Set([task.error]);
+    return (task.runs ?? []).map((run) => {
+        const repeated = seen.has(run.error);
+        seen.add(run.error);
+        return {...run, repeated};
+    });
 }
 
 function runsTable() {
@@ -100,13 +121,14 @@ function runsTable() {
         {label: 'Worker', class: 'opt', cell: (r) => text(r.worker, 60)},
         {label: 'Fence', class: 'opt mono', cell: (r) => r.run_id.split('@')[1] ?? ''},
         {label: 'What it left', class: 'wordy', cell: (r) => [r.error
-            && h('span', {class: 'bad-text'}, text(r.error, 200)),
+            && (r.repeated ? h('span', {class: 'muted'}, 'The error shown above')
+                : traceback(r.error)),
         runDetails(r)]},
     ], {key: (r) => r.run_id});
 }
 
 function runDetails(r) {
-    const parts = [['Output', r.output && shownText(r.output)],
+    const parts = [['Output', r.output && shownText(outputBeside(r))],
         ['Result', r.result !== null && r.result !== undefined && pretty(r.result)],
         ['Evidence', r.evidence && pretty(r.evidence)]].filter(([, v]) => v);
     if (!parts.length) return r.error ? null : '–';
@@ -123,11 +145,11 @@ function clockTime(at) {
         all.startsWith(today) ? all.slice(11) : all);
 }
 
-function timeline(told) {
+function timeline(told, error) {
     return [h('ol', {class: 'timeline'}, told.events.map((e) => h('li', {
         class: /^[A-Z]+$/.test(e.status ?? '') ? e.status : ''},
     badge(e.status), ' ', h('b', null, text(e.verb, 60)), ' ',
-    e.text && text(e.text, 300),
+    e.text && e.text !== error && text(lastLine(e.text), 300),
     h('div', {class: 'when'}, clockTime(e.at), e.worker && [' · ', text(e.worker, 60)],
         Number(e.fence) > 0 && [' · ', h('span', {class: 'nowrap'}, 'fence ',
             h('span', {class: 'mono'}, e.fence))])))),
@@ -158,7 +180,7 @@ class View {
         this.fields = {group_name: this.group};
         this.texts = {}; /* what stands where, so that it is drawn only when it changed */
         for (const name of ['state', 'tools', 'progress', 'why', 'facts', 'args', 'vars',
-            'result', 'saved', 'error', 'time', 'graph'])
+            'result', 'saved', 'error', 'time', 'graph', 'options'])
             this[name] = h(name === 'state' || name === 'tools' ? 'span' : 'div');
         this.tools.className = 'row';
         this.pre = h('pre', {tabindex: 0, 'aria-label': 'Output'});
@@ -177,7 +199,8 @@ class View {
         this.lineage = card('Dependencies', this.graph);
         this.lineage.hidden = true;
         this.ctx.root.append(this.progress, this.why, this.error,
-            h('div', {class: 'grid two gap'}, card('Task', this.facts),
+            h('div', {class: 'grid two gap'}, card('Task', [this.facts,
+                h('details', null, h('summary', null, 'Options'), this.options)]),
                 card('Timeline', this.time)),
             this.output, this.result, this.saved,
             h('div', {class: 'grid two'}, this.args, this.vars), this.lineage,
@@ -203,10 +226,11 @@ class View {
         this.put('state', task.status, () => badge(task.status));
         this.put('tools', [task.status, task.disabled], () => this.buttons(task));
         this.put('progress', task.progress, () => progressOf(task));
-        this.put('error', task.error, () => block('Error',
-            task.error && shownText(task.error), 'error'));
+        this.put('error', task.error, () => task.error && h('section', {class: 'card'},
+            h('h2', null, 'Error'), traceback(task.error)));
         this.put('facts', {...task, output: '', runs: '', at: Math.floor(Date.now() / 5000)},
             () => allFacts(task));
+        this.put('options', {...task, output: '', runs: ''}, () => options(task));
         this.put('args', task.args, () => task.args?.length > 0
             && block('Arguments', pretty(task.args)));
         this.put('vars', task.vars, () => Object.keys(task.vars ?? {}).length > 0
@@ -215,9 +239,9 @@ class View {
             && task.result !== undefined && block('Result', pretty(task.result)));
         this.put('saved', task.state, () => task.state !== undefined
             && block('Saved state', pretty(task.state)));
-        this.runs.show(task.runs ?? []);
+        this.runs.show(markRepeats(task));
         this.runsCard.hidden = !task.runs?.length;
-        this.follow(task.output);
+        this.follow(outputBeside(task));
     }
 
     /* Keeps to the end of the output as long as the reader is there. */
@@ -235,9 +259,12 @@ class View {
         return [...fitting(task).map((name) => button(ACTIONS[name].label, 'admin',
             async () => {
                 if (!await actOnOne(name, task)) return;
-                if (name === 'delete') location.hash = '#/tasks';
+                if (name === 'delete') location.hash = lastList;
                 else await this.look();
             }, {class: ACTIONS[name].danger ? 'danger' : ''})),
+        waits(task) && button('Edit…', 'admin', async () => {
+            if (await edit(this.task)) await this.look();
+        }),
         !ENDED.includes(task.status) && !task.broadcast && button('Signal…', 'queue',
             async () => {
                 if (await signalOne(task)) await this.look();
@@ -260,7 +287,7 @@ class View {
         const state = JSON.stringify([task.status, task.next_run_time, runs]);
         if (state === this.state_told) return;
         const past = await get(`${this.path}/timeline`, this.fields, signal);
-        this.put('time', past, () => timeline(past));
+        this.put('time', past, () => timeline(past, task.error));
         this.state_told = state;
     }
 

@@ -1,17 +1,22 @@
 /* SPDX-License-Identifier: MIT */
 /* Tasks: searched, a page at a time, and acted on. A page is 100 tasks however
- * many there are; what the server looks at for it is bounded, and told. */
+ * many there are; a search goes on until the page is full or the reader stops it. */
 import {fill, h, say, toast} from './dom.js';
 import {get} from './api.js';
-import {ACTIONS, actOnAll, actOnSome} from './actions.js';
+import {ACTIONS, actOnAll, actOnSome, fits} from './actions.js';
 import {count, short, tasks as some} from './format.js';
 import {address, filterForm, read} from './filter.js';
 import {STATES, badge, button, groupLink, select, taskLink, text, waits, when}
     from './parts.js';
+import {place} from './place.js';
 import {Table} from './table.js';
+import {lastLine} from './traceback.js';
 
 const PAGE = 100;
-const CALLS_MAX = 8; /* for one page of a filter that matches little */
+const CALLS_MAX = 8; /* a search that takes more calls is not repeated by itself */
+
+/* The address of the list that was shown last. */
+export let lastList = '#/tasks';
 
 const keyOf = (task) => `${task.group_name}/${task.id}`;
 
@@ -51,7 +56,8 @@ class List {
         this.loading = null;
         this.head = h('input', {type: 'checkbox',
             on: {change: () => this.chooseAll(this.head.checked)}});
-        this.table = new Table('Tasks', this.columns(), {key: keyOf,
+        this.table = new Table('Tasks', this.columns(), {key: keyOf, steady: true,
+            most: PAGE, drawn: () => this.drawn(),
             row: (task) => (this.chosen.has(keyOf(task)) ? 'chosen' : '')});
         fill(this.table.node.querySelector('thead th'), h('label', {class: 'check'},
             this.head, h('span', null, 'Choose this page')));
@@ -75,9 +81,9 @@ class List {
             {label: 'Runs', class: 'num opt', cell: (task) => [count(task.times_run),
                 task.times_failed > 0 && h('span', {class: 'sub bad-text'},
                     `${count(task.times_failed)} failed`)]},
-            {label: 'Why, by whom', class: 'opt wordy', cell: (task) => [
-                text(task.error || task.reason || '', 120),
-                task.worker && h('span', {class: 'sub'}, text(task.worker, 50))]},
+            {label: 'Why, by whom', class: 'wordy', cell: (task) => [
+                text(lastLine(task.error) || task.reason || '', 120),
+                task.worker && h('span', {class: 'sub opt'}, text(task.worker, 50))]},
         ];
     }
 
@@ -90,16 +96,20 @@ class List {
             on: {click: () => this.forth()}}, 'Next ›');
         this.live = h('input', {type: 'checkbox', checked: true});
         this.where = h('span', {class: 'muted'});
+        this.actions = h('span', {class: 'row'});
+        this.progress = h('span', {role: 'status'});
+        this.searching = h('div', {class: 'pager', hidden: true},
+            h('button', {type: 'button', class: 'small', on: {click: () => this.stop()}},
+                'Stop searching'), this.progress);
         const bulk = h('div', {class: 'row', role: 'group',
             'aria-label': 'Act on several tasks'},
-        h('label', {class: 'inline'}, 'With', this.scope),
-        Object.entries(ACTIONS).map(([action, a]) => button(a.label, 'admin',
-            () => this.act(action), {class: a.danger ? 'small danger' : 'small'})));
+        h('label', {class: 'inline'}, 'With', this.scope), this.actions);
         this.ctx.head('Tasks', h('label', {class: 'check'}, this.live, 'Live'),
             h('a', {class: 'button', href: '#/queue'}, 'Queue a task'));
         this.ctx.root.append(this.form.node, this.tabs,
             h('div', {class: 'card flush'},
-                h('div', {class: 'pager top-bar'}, bulk), this.table.node, this.told,
+                h('div', {class: 'pager top-bar'}, bulk), this.searching,
+                this.table.node, this.told,
                 h('div', {class: 'pager'}, this.prev, this.more, this.where)));
     }
 
@@ -114,13 +124,20 @@ class List {
             this.scope.value = 'some';
         }
         const at = this.stack.indexOf(cursor);
-        if (at >= 0) this.stack.length = at;
+        if (place.list) this.stack = [...place.list.stack];
+        else if (at >= 0) this.stack.length = at;
         else if (same && cursor && cursor !== this.cursor) this.stack.push(this.cursor);
         this.filter = filter;
         this.cursor = cursor;
+        lastList = address(filter, cursor);
         this.form.set(filter);
         this.drawTabs();
-        this.look(true).catch((e) => this.fail(e));
+        this.drawActions();
+        /* After Back the same rows are there at once, and are then brought up to date. */
+        const before = place.list?.result;
+        if (before) this.show(before, true);
+        this.look(!before, before?.stopped ? before.calls : Infinity)
+            .catch((e) => this.fail(e));
         if (query.get('find')) this.form.search.focus();
     }
 
@@ -155,41 +172,75 @@ class List {
             tab(w[0] + w.slice(1).toLowerCase(), w)));
     }
 
-    /* One page: more calls while they bring little, and not for ever. */
-    async fetch(signal) {
-        const found = [];
-        let cursor = this.cursor;
-        let scanned = 0;
-        for (let i = 0; i < CALLS_MAX; i++) {
-            const got = await get('/tasks', {...this.filter,
-                limit: PAGE - found.length, cursor}, signal);
-            found.push(...got.tasks);
-            scanned += got.scanned ?? 0;
-            cursor = got.cursor ?? null;
-            if (!cursor || found.length >= PAGE) break;
-        }
-        return {found, scanned, next: cursor};
+    drawActions() {
+        const states = this.filter.status?.toUpperCase().split(',') ?? STATES;
+        fill(this.actions, Object.entries(ACTIONS)
+            .filter(([action]) => states.some((status) => fits(action, status)))
+            .map(([action, a]) => button(a.label, 'admin', () => this.act(action),
+                {class: a.danger ? 'small danger' : 'small'})));
     }
 
-    async look(anew) {
+    /* Fills one page in at most `most` calls. `anew`: the reader asked for it, and
+     * sees it grow. */
+    async look(anew, most = Infinity) {
         this.loading?.abort();
         const mine = new AbortController();
+        const signal = AbortSignal.any([mine.signal, this.ctx.signal]);
         this.loading = mine;
         this.table.node.setAttribute('aria-busy', 'true');
+        let sum = {found: [], scanned: 0, calls: 0, next: this.cursor};
         try {
-            const {found, scanned, next} = await this.fetch(
-                AbortSignal.any([mine.signal, this.ctx.signal]));
-            this.next = next;
-            this.items = found;
-            this.table.show(found);
-            this.drawEnds(found, scanned);
-            if (anew) say(`${some(found.length)} on this page`);
+            do {
+                const got = await get('/tasks', {...this.filter,
+                    limit: PAGE - sum.found.length, cursor: sum.next}, signal);
+                const found = [...sum.found, ...got.tasks];
+                sum = {found, scanned: sum.scanned + (got.scanned ?? 0),
+                    calls: sum.calls + 1, next: got.cursor ?? null,
+                    stopped: Boolean(got.cursor) && found.length < PAGE};
+                if (anew) this.showProgress(sum);
+            } while (sum.stopped && sum.calls < most);
+            if (anew) say(`${some(sum.found.length)} on this page`);
+            else this.show(sum, false);
+        } catch (e) {
+            if (signal.aborted) return;
+            /* The rows of another filter must not pass for the answer. */
+            if (anew && !sum.calls) this.show({...sum, next: null}, true);
+            throw e;
         } finally {
-            if (this.loading === mine) this.table.node.removeAttribute('aria-busy');
+            if (this.loading === mine) {
+                this.loading = null;
+                this.searching.hidden = true;
+                this.table.node.removeAttribute('aria-busy');
+            }
         }
     }
 
-    drawEnds(found, scanned) {
+    showProgress(sum) {
+        this.show(sum, true);
+        this.searching.hidden = !sum.stopped;
+        this.progress.textContent = `Searching: ${count(sum.found.length)} found among ${
+            count(sum.scanned)}…`;
+    }
+
+    stop() {
+        this.loading?.abort();
+        this.more.focus({preventScroll: true});
+    }
+
+    show(result, anew) {
+        this.result = result;
+        this.table.show(result.found, {anew});
+    }
+
+    drawn() {
+        const {scanned, next, stopped, calls} = this.result;
+        const found = this.table.items;
+        /* The next page begins behind the rows that the reader sees. */
+        if (this.table.news.hidden) this.next = next;
+        this.items = found;
+        place.list = {stack: [...this.stack], result: {...this.result, found, next: this.next}};
+        this.live.disabled = Boolean(this.cursor) || stopped || calls > CALLS_MAX;
+        this.live.indeterminate = this.live.disabled;
         this.prev.disabled = !this.cursor;
         this.prev.textContent = this.stack.length ? '‹ Previous' : '‹ To the first';
         this.more.disabled = !this.next;
@@ -207,7 +258,7 @@ class List {
     choose(task, box) {
         if (box.checked) this.chosen.set(keyOf(task), task);
         else this.chosen.delete(keyOf(task));
-        box.closest('tr').className = box.checked ? 'chosen' : '';
+        box.closest('tr').classList.toggle('chosen', box.checked);
         this.drawChosen();
     }
 
@@ -241,8 +292,8 @@ class List {
 
     /* Again by itself, but not under a reader's hands. */
     again() {
-        if (!this.live.checked || this.chosen.size || document.querySelector('dialog[open]')
-            || this.cursor) return null;
+        if (!this.live.checked || this.live.disabled || this.loading || this.chosen.size
+            || document.querySelector('dialog[open]')) return null;
         return this.look(false);
     }
 }

@@ -87,7 +87,7 @@ function table(state) {
         duration(worker.heartbeat_age_ms / 1000))},
         {label: 'Holds', cell: details},
         {say: 'What can be done', cell: (worker) => commands(worker, state.look)},
-    ], {key: (worker) => worker.name});
+    ], {key: (worker) => worker.name, steady: true, sorted: true});
 }
 
 export function page(ctx) {

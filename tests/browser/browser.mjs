@@ -12,7 +12,8 @@ export const base = process.env.BROKER_URL;
 const shots = process.env.SCREENSHOTS;
 mkdirSync(shots, {recursive: true});
 
-const PATIENCE_MS = 90000; // a busy machine may take so long for anything
+// A busy machine may take so long for anything.
+const PATIENCE_MS = Number(process.env.PATIENCE_MS ?? 90000);
 let checks = 0;
 const wrong = []; // console errors, exceptions, violations, of all pages
 const expected = []; // patterns of console errors that a test brings about
@@ -105,7 +106,27 @@ export async function clean(page, what) {
     ok(`${what}: nothing is wrong in the console, no violation`);
 }
 
+// Calls fn(words) wide and narrow, in light and dark.
+export async function inEveryLook(page, name, fn) {
+    for (const [width, height, colorScheme] of [[390, 740, 'light'], [390, 740, 'dark'],
+        [1280, 800, 'dark'], [1280, 800, 'light']]) {
+        await page.setViewportSize({width, height});
+        await page.emulateMedia({colorScheme});
+        // The charts follow the width within a frame.
+        await page.evaluate(() => new Promise((done) => {
+            requestAnimationFrame(() => requestAnimationFrame(done));
+        }));
+        await fn(`${name}, ${width} ${colorScheme}`);
+        await shot(page, `${name}-${width}-${colorScheme}`);
+    }
+}
+
+// A picture, if SHOTS asks for it.
 export async function shot(page, name) {
+    if (process.env.SHOTS && new RegExp(process.env.SHOTS).test(name)) await picture(page, name);
+}
+
+export async function picture(page, name) {
     await page.screenshot({path: join(shots, `${name}.png`), animations: 'disabled'});
 }
 

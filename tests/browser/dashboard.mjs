@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: MIT
 // The dashboard in a real browser against a real fleet: test_dashboard.sh has
 // started both.
-import {launch, shot, summary} from './browser.mjs';
+import {launch, picture, summary} from './browser.mjs';
 import {literally, pages} from './pages.mjs';
 import {filtered, oneTask, queueing, searching, thousands, waiting} from './tasks.mjs';
 import {batches, breaker, charts, events, groups, limits, schedules, workers} from './fleet.mjs';
 import {keys, lost, roles, theme} from './frame.mjs';
+import {editing, labels, longSearch, redisAway, steady, tracebacks} from './operator.mjs';
 
 const ids = JSON.parse(process.env.IDS);
 const many = Number(process.env.MANY);
@@ -20,6 +21,8 @@ const all = {
     roles: (b) => roles(b, process.env.SAFE_URL),
     pages: (b) => pages(b, ids),
     charts,
+    steady, tracebacks, labels, longSearch, editing,
+    redisAway: (b) => redisAway(b, process.env.LONE_URL, Number(process.env.LONE_REDIS)),
     waiting: (b) => waiting(b, ids),
     filtered, breaker, groups, limits, workers,
 };
@@ -37,7 +40,7 @@ for (const [name, test] of Object.entries(all)) {
         console.error(`FAILED: ${name}: ${e.stack}`);
         for (const context of browser.contexts()) {
             for (const page of context.pages())
-                await shot(page, `wrong-${name}`).catch(() => {});
+                await picture(page, `wrong-${name}`).catch(() => {});
             await context.close();
         }
     }

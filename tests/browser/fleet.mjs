@@ -160,6 +160,7 @@ export async function workers(browser) {
 
 export async function schedules(browser, ids) {
     const page = await open(browser, '#/schedules');
+    await page.getByRole('button', {name: 'Times are in UTC'}).click();
     const row = page.getByRole('row').filter({hasText: ids.cron});
     await row.getByText('Europe/Berlin').waitFor();
     await row.locator('summary').click();

@@ -1,11 +1,8 @@
 // SPDX-License-Identifier: MIT
-// Every page, in light and dark, wide and narrow: pictures, and whether it can be
+// Every page, in light and dark, wide and narrow: whether it can be
 // used. What the pages show is full of what would run if it were not text.
 import {check, checkTab} from './a11y.mjs';
-import {api, clean, contains, go, ok, open, shot, fail} from './browser.mjs';
-
-const LOOKS = [[1280, 800, 'light'], [1280, 800, 'dark'], [360, 740, 'light'],
-    [360, 740, 'dark']];
+import {api, clean, contains, go, inEveryLook, ok, open, fail} from './browser.mjs';
 
 export async function pages(browser, ids) {
     const list = [
@@ -27,15 +24,7 @@ export async function pages(browser, ids) {
     for (const [name, hash, heading, there] of list) {
         await go(page, hash, heading);
         await page.locator(`main ${there}`).first().waitFor({state: 'attached'});
-        for (const [width, height, scheme] of LOOKS) {
-            await page.setViewportSize({width, height});
-            await page.emulateMedia({colorScheme: scheme});
-            await page.waitForTimeout(60); /* the charts follow the width */
-            await check(page, `${name}, ${width} ${scheme}`);
-            await shot(page, `${name}-${width}-${scheme}`);
-        }
-        await page.setViewportSize({width: 1280, height: 800});
-        await page.emulateMedia({colorScheme: 'light'});
+        await inEveryLook(page, name, (look) => check(page, look));
         if (name !== 'tasks' && name !== 'events') await checkTab(page, name);
         await clean(page, name);
     }

@@ -221,6 +221,9 @@ export async function thousands(browser, many) {
     await page.getByText('Delete all 3,000 tasks that match?').waitFor();
     equal('they were counted, and nothing was done', 3000,
         (await api('GET', '/groups/bulk')).queued);
+    equal('a click does not delete so many', true,
+        await page.locator('dialog [type="submit"]').isDisabled());
+    await page.getByLabel('To confirm').fill('3000');
     await shot(page, 'dialog-all');
     await answer(page, 'Delete');
     await page.locator('progress[value]').waitFor();

@@ -5,6 +5,8 @@
 # version and with the sum of package-lock.json; where there is no network,
 # STINT_TESTS_OFFLINE=1 leaves this test out.
 #   test_dashboard.sh [TEST…]   those of dashboard.mjs; none: all
+# A failure leaves pictures in screenshots/ beside the program. SHOTS=REGEX asks for
+# those whose names match; SHOTS=. for all.
 here_browser=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 build=$(cd "$(dirname "${STINT:?}")" && pwd)
 . "$here_browser/../system/lib.sh"
@@ -41,6 +43,13 @@ echo 'before <script>window.pwned=1</script>'
 printf '"><img src=x onerror=window.pwned=1> \342\200\256evil \007\n' >&2
 exit 3
 END
+cat >"$tmp/raises.sh" <<'END'
+exec >&2
+echo 'Traceback (most recent call last):'
+seq -f '  File "shop.py", in step_%g' 20
+echo 'KeyError: 4711'
+exit 1
+END
 cat >"$tmp/slow.sh" <<'END'
 i=0
 while [ $i -lt 300 ]; do
@@ -54,6 +63,7 @@ cat >"$tmp/worker.json" <<END
   "echo": {"exec": ["echo", "{args}"]},
   "hostile": {"exec": ["bash", "$tmp/hostile.sh"]},
   "wrong": {"exec": ["sh", "$tmp/wrong.sh"]},
+  "raises": {"exec": ["sh", "$tmp/raises.sh"]},
   "slow": {"exec": ["sh", "$tmp/slow.sh"]}}}
 END
 "$STINT" stats >/dev/null 2>"$tmp/stats.log" </dev/null || fail "no Redis"
@@ -70,7 +80,14 @@ broker() {
     until_true 10 "the broker $name listens" test -s "$tmp/$name.url"
     url=$(head -n 1 "$tmp/$name.url")
 }
-broker open
+redis-server --port 0 --unixsocket "$tmp/lone" --dir "$tmp" --save '' \
+    >"$tmp/lone-redis.log" 2>&1 &
+pids+=($!)
+export LONE_REDIS=$!
+until_true 20 "a second Redis listens" test -S "$tmp/lone"
+STINT_URL=unix://$tmp/lone broker lone
+export LONE_URL=$url
+broker open --hide password
 BROKER_URL=$url
 cat >"$tmp/users" <<'END'
 reader:READER_HASH:read

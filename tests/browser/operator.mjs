@@ -1,0 +1,191 @@
+// SPDX-License-Identifier: MIT
+// An operator's day: lists that hold still, tracebacks, long searches, time zones,
+// edits, and a Redis that goes away. Buttons are pressed by keyboard.
+import {check} from './a11y.mjs';
+import {api, clean, contains, equal, expect, go, inEveryLook, ok, open, toast, until}
+    from './browser.mjs';
+
+const rows = (page) => page.locator('main tbody tr');
+const press = (within, name) => within.getByRole('button', {name, exact: true}).press('Enter');
+const later = (more) => api('POST', '/tasks', {function: 'echo', start_time: '+9h', ...more});
+const checkAll = (page, what) => inEveryLook(page, what, (look) => check(page, look));
+const places = (page) => rows(page).evaluateAll((all) => all.map((tr) =>
+    [tr.querySelector('a').textContent, tr.getBoundingClientRect().top]));
+
+async function end(page, what) {
+    await clean(page, what);
+    await page.context().close();
+}
+
+export async function steady(browser) {
+    const page = await open(browser, '#/groups');
+    await rows(page).first().waitFor();
+    let before = await places(page);
+    const {id} = await later({group_name: 'audio'});
+    await page.getByRole('button', {name: '1 new'}).waitFor();
+    equal('a new group moves no row', before, await places(page));
+    await press(page, '1 new');
+    equal('it comes when asked for', 'audio', (await places(page))[0][0]);
+
+    await go(page, '#/tasks?group_name=audio', 'Tasks');
+    await rows(page).first().waitFor();
+    before = await places(page);
+    await api('DELETE', `/tasks/${id}`);
+    await later({group_name: 'audio'});
+    await later({group_name: 'audio'});
+    await page.getByRole('button', {name: '2 new'}).waitFor();
+    equal('tasks that come and go move no row', before, await places(page));
+    equal('the one that left is grey', 1, await page.locator('tr.outdated').count());
+    await checkAll(page, 'news');
+    await press(page, '2 new');
+    equal('the list is brought up to date', 2, await rows(page).count());
+    await end(page, 'steady');
+}
+
+export async function tracebacks(browser) {
+    const {id} = await api('POST', '/tasks', {function: 'raises', retry_failed: 1,
+        retry_delay: 0.01});
+    const page = await open(browser, `#/tasks/main/${id}`);
+    await page.locator('.head .FAILED').waitFor();
+    await page.locator('.timeline .FAILED').first().waitFor();
+    const times = async (part) => (await page.locator('main').innerText()).split(part).length - 1;
+    equal('the exception is there once, without frames', [1, 0],
+        [await times('KeyError: 4711'), await times('in step_20')]);
+    await page.getByText('The whole error').press('Enter');
+    equal('the frames come on demand, once', 1, await times('in step_20'));
+    await checkAll(page, 'traceback');
+    equal('of JavaScript it is the line above the frames', 'TypeError: x', await page.evaluate(
+        async () => (await import('./traceback.js')).lastLine('TypeError: x\n    at f (a.js:1)\n')));
+    await page.setViewportSize({width: 390, height: 740});
+    await go(page, `#/tasks?group_name=main&id=${id}`, 'Tasks');
+    await rows(page).getByText('KeyError: 4711').waitFor();
+    ok('a narrow list shows the exception');
+    await end(page, 'tracebacks');
+}
+
+export async function labels(browser) {
+    const page = await open(browser, '#/nowhere');
+    await page.evaluate(async () => {
+        const [{Chart}, {duration}] = await Promise.all([import('./chart.js'),
+            import('./format.js')]);
+        const chart = new Chart(duration(1141412.4), [{class: 's1', get: (p) => p.age}],
+            {format: duration});
+        document.querySelector('main').append(chart.node);
+        chart.show([{at: 0, age: 0}, {at: 10000, age: 79000}]);
+        const nav = document.querySelector('#nav ul');
+        for (let i = 0; i < 3; i++) nav.append(nav.lastChild.cloneNode(true));
+    });
+    equal('a duration has two units', '13 d 5 h', await page.locator('figure h2').innerText());
+    await page.locator('.plot').getByText('22 h 13 min').waitFor();
+    const outside = (parts, whole) => page.locator(parts).evaluateAll((all, selector) => {
+        const box = document.querySelector(selector).getBoundingClientRect();
+        return all.filter((n) => n.getBoundingClientRect().left < box.left
+            || n.getBoundingClientRect().right > box.right).map((n) => n.textContent);
+    }, whole);
+    await inEveryLook(page, 'labels', async (look) => {
+        equal(`${look}: of a chart`, [], await outside('.plot text', '.plot'));
+        equal(`${look}: of three more pages`, [], await outside('#nav a', 'html'));
+    });
+    await end(page, 'labels');
+}
+
+export async function longSearch(browser) {
+    const page = await open(browser, '#/groups');
+    /* The broker returns one task a call. The twelfth call hangs. */
+    let calls = 0;
+    await page.route('**/api/v1/tasks?*', (r) => ++calls === 12
+        || r.continue({url: r.request().url().replace(/limit=\d+/, 'limit=1')}));
+    await go(page, '#/tasks?group_name=many&status=QUEUED', 'Tasks');
+    await until('a search goes on by itself', () => calls === 12);
+    await page.getByText(/Searching: \d+ found/).waitFor();
+    await checkAll(page, 'searching');
+    await press(page, 'Stop searching');
+    await page.getByText('Searching:').waitFor({state: 'hidden'});
+    equal('until it is stopped', 12, calls);
+    await page.unroute('**/api/v1/tasks?*');
+    await press(page, 'Search on ›');
+    await page.getByText('Page 2: 100 tasks').waitFor();
+
+    const link = rows(page).nth(60).locator('a').first();
+    await link.focus();
+    const [address, before] = [page.url(), await places(page)];
+    await page.keyboard.press('Enter');
+    await page.locator('h1', {hasText: 'nightly'}).waitFor();
+    await page.goBack();
+    await page.getByText('Page 2: 100 tasks').waitFor();
+    equal('Back keeps filter and position', [address, before[60]],
+        [page.url(), (await places(page))[60]]);
+
+    const offered = () => page.locator('.top-bar button').allInnerTexts();
+    equal('waiting tasks cannot be requeued', false, (await offered()).includes('Requeue'));
+    await page.getByRole('link', {name: 'Failed', exact: true}).press('Enter');
+    await page.getByText('No task matches').waitFor();
+    equal('actions fit the tab', ['Requeue', 'Delete'], await offered());
+    await page.locator('thead input').press('?');
+    await page.locator('dialog').waitFor();
+    ok('keys work on a checkbox');
+    await end(page, 'a long search');
+}
+
+export async function editing(browser) {
+    const {id} = await later({start_time: '2090-01-05T10:00:00Z', args: [1],
+        vars: {password: 'sesame'}, function: 'hostile'});
+    const page = await open(browser, `#/tasks/main/${id}`);
+    await page.getByText('2090-01-05 10:00:00 UTC').first().waitFor();
+    await press(page, 'Times are in UTC');
+    await page.reload();
+    await page.getByText('2090-01-05 11:00:00 Europe/Berlin').first().waitFor();
+    ok('times are in UTC until the reader chooses the browser\'s zone');
+    const field = (name) => page.locator(`dialog [name="${name}"]`);
+    const refused = async (name, value) => {
+        const was = await field(name).inputValue();
+        await field(name).fill(value);
+        await press(page, 'Save');
+        await page.locator(`[name="${name}"][aria-invalid="true"]`).waitFor();
+        await field(name).fill(was);
+        ok(`${value} is refused at its field`);
+    };
+    await press(page, 'Edit…');
+    expect(/status of 400.*\/api\/v1\/tasks/);
+    await refused('vars', '{"password": "(hidden)", "more": 1}');
+    await refused('cronline', '99 * * * *');
+    await checkAll(page, 'edit');
+    for (const [name, value] of Object.entries({start_time: '2090-01-06T08:30', priority: '7',
+        args: '[2]', repeats: '0', period: '90'})) await field(name).fill(value);
+    const sent = page.waitForRequest((r) => r.method() === 'PATCH');
+    await press(page, 'Save');
+    equal('what is hidden is not sent', false, 'vars' in (await sent).postDataJSON());
+    await toast(page, 'The task was changed.');
+    const task = await api('GET', `/tasks/${id}`);
+    equal('time, priority, arguments and schedule', ['2090-01-06T07:30', 7, [2], 0, 90],
+        [task.next_run_time.slice(0, 16), task.priority, task.args, task.repeats, task.period]);
+    await api('DELETE', `/tasks/${id}`);
+    expect(new RegExp(`status of 404.*${id}`));
+
+    await go(page, '#/tasks?group_name=nothing', 'Tasks');
+    await page.clock.setFixedTime('2027-03-29T10:00:00Z');
+    await press(page, 'Yesterday');
+    contains('yesterday, when summer time began',
+        'group_name=nothing&from=2027-03-27T23:00:00.000Z&until=2027-03-28T21:59:59.999Z',
+        await page.evaluate(() => location.hash));
+    await press(page, 'Today');
+    await until('today', async () =>
+        await page.locator('[name="from"]').inputValue() === '2027-03-29T00:00');
+    await end(page, 'editing');
+}
+
+/* `home`: a broker with a Redis of its own, which is killed here. */
+export async function redisAway(browser, home, redisPid) {
+    const page = await open(browser, '#/', {home});
+    const colour = (part) => page.locator(part).first().evaluate((n) => getComputedStyle(n).color);
+    const isGrey = async () => await colour('.tile .big') === await colour('.tile dt');
+    equal('current numbers are not grey', false, await isGrey());
+    expect(/status of 503/);
+    process.kill(redisPid, 'SIGKILL');
+    await page.getByText(/Redis cannot be reached.*as of .*\d\d:\d\d:\d\d UTC/).waitFor();
+    await inEveryLook(page, 'stale', async (look) => {
+        equal(`${look}: old numbers are grey`, true, await isGrey());
+        await check(page, look);
+    });
+    await end(page, 'without Redis');
+}
