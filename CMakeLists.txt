@@ -197,6 +197,7 @@ add_library(stintcore OBJECT
   client/lib/event_page.c
   client/lib/event_reader.c
   client/lib/events.c
+  client/lib/failures.c
   client/lib/fsck.c
   client/lib/fsck_batches.c
   client/lib/fsck_keys.c
@@ -439,7 +440,7 @@ pkg_check_modules(libevent_openssl IMPORTED_TARGET libevent_openssl)
 find_library(crypt_LIBRARY crypt REQUIRED)
 set(web_files
   actions.js api.js app.js batches.js
-  chart.js dialog.js dom.js events.js filter.js
+  chart.js dialog.js dom.js errors.js events.js filter.js
   format.js graph.js group.js groups.js history.js icon.svg index.html
   breaker.js limits.js live.js
   login.js overview.js parts.css parts.js queue.js schedules.js signal.js style.css
@@ -477,6 +478,7 @@ add_library(stinthttp OBJECT
   broker/api/api_actions.c
   broker/api/api_batches.c
   broker/api/api_cron.c
+  broker/api/api_errors.c
   broker/api/api_events.c
   broker/api/api_filter.c
   broker/api/api_breaker.c
@@ -519,6 +521,7 @@ add_library(stinthttp OBJECT
   broker/metrics/health.c
   broker/metrics/metrics.c
   broker/metrics/snapshot.c
+  broker/webhook/alerts.c
   broker/webhook/webhook.c
   broker/webhook/webhook_config.c
   broker/webhook/webhook_page.c
@@ -548,6 +551,7 @@ add_executable(stint-cli
   core/task/seal.c
   core/text/json_text.c
   core/text/log.c
+  core/text/sha1.c
   core/text/text_file.c
   core/text/time_text.c
   core/text/utf8.c
@@ -570,6 +574,7 @@ add_executable(stint-cli
   client/cli/cmd_completion.c
   client/cli/cmd_cron.c
   client/cli/cmd_embedded.c
+  client/cli/cmd_errors.c
   client/cli/cmd_events.c
   client/cli/cmd_fleet.c
   client/cli/cmd_doctor.c

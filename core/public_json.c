@@ -224,6 +224,31 @@ json_t *worker_json(const struct stint_worker_status *w)
     return o;
 }
 
+static json_t *series_json(const int64_t *counts, size_t n)
+{
+    json_t *a = json_new_array();
+    for (size_t i = 0; i < n; i++)
+        json_add(a, json_of_number(counts[i]));
+    return a;
+}
+
+json_t *failure_json(const struct stint_failure *f, bool hides_error)
+{
+    json_t *o = json_new_object();
+    json_put(o, "function", json_of_text(f->function));
+    json_put(o, "error_digest", json_of_text(f->error_digest));
+    json_put(o, "error", json_of_text(hides_error ? JSON_HIDDEN : f->error));
+    json_put(o, "locked", json_boolean(f->locked));
+    json_put(o, "count", json_of_number(f->count));
+    json_put(o, "first_time", json_of_time(f->first_ms));
+    json_put(o, "last_time", json_of_time(f->last_ms));
+    json_put(o, "group_name", json_of_text(f->group_name));
+    json_put(o, "id", json_of_text(f->id));
+    json_put(o, "hours", series_json(f->hours, STINT_FAILURE_HOURS));
+    json_put(o, "days", series_json(f->days, STINT_FAILURE_DAYS));
+    return o;
+}
+
 json_t *event_json(const struct stint_event *e)
 {
     json_t *o = json_new_object();

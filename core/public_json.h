@@ -38,6 +38,7 @@ json_t *breakers_json(int64_t failures, double window_s, json_t *functions);
 json_t *event_json(const struct stint_event *e);
 json_t *batch_json(const struct stint_batch *b);
 json_t *batch_deleted_json(const char *name);
+json_t *failure_json(const struct stint_failure *f, bool hides_error);
 json_t *limit_json(const struct stint_limit *t);
 /* A finding of stint_doctor, and the word for its state. */
 json_t *finding_json(const struct stint_finding *f);

@@ -14,7 +14,7 @@ local now, now_us = enter(ARGV, KEYS[1])
 local key = KEYS[1] .. ':readers'
 if not match(name, '^[%w_.:-]+$') or #name > 128
     or not match(who, '^[%w_.:-]+$') or #who > 128 or not lease
-    or #cursor > 256 or find(cursor, ' ', 1, true) then
+    or #cursor > 32768 or find(cursor, ' ', 1, true) then
     return redis.error_reply('INVALID a reader has a name, a word and a lease')
 end
 local entry = redis.call('HGET', key, name)

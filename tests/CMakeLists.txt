@@ -489,6 +489,7 @@ set(system_tests
   test_trace
   test_units
   test_versions
+  test_errors
   test_webhooks
   test_why)
 foreach(name IN LISTS system_tests)

@@ -84,6 +84,8 @@ API_HANDLER(group_history);
 API_HANDLER(group_functions);
 /* api_list.c */
 API_HANDLER(list);
+/* api_errors.c */
+API_HANDLER(errors);
 /* api_actions.c */
 API_HANDLER(actions);
 API_HANDLER(group_purge);

@@ -17,7 +17,7 @@ static const struct {
     TEXT("task_name", task_name), TEXT("tag", tag),
     TEXT("error", error),         TEXT("text", text),
     TEXT("from", from),           TEXT("until", until),
-    TEXT("batch", batch),
+    TEXT("batch", batch),         TEXT("error_digest", error_digest),
 #undef TEXT
 };
 #define TEXTS (sizeof texts / sizeof *texts)

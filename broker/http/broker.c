@@ -14,6 +14,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "http_server.h"
 #include "time/clock.h"
@@ -281,7 +282,11 @@ static int server_hooks(struct server *s, struct stint_err *err)
 {
     if (s->config.webhooks == NULL)
         return 0;
-    s->hooks = webhooks_new(s->config.webhooks, s->o->log, s->o->log_arg, err);
+    int hides_error = 0;
+    for (size_t i = 0; i < s->config.hide.n; i++)
+        hides_error |= strcasecmp(s->config.hide.at[i], "error") == 0;
+    s->hooks = webhooks_new(s->config.webhooks, hides_error, s->o->log,
+                            s->o->log_arg, err);
     return s->hooks != NULL ? 0 : -1;
 }
 

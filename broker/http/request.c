@@ -64,7 +64,7 @@ static void request_done(int rc, const struct stint_err *err, void *arg)
     }
     if (c->route->role == ROLE_ADMIN && strcmp(c->route->method, "GET") != 0)
         shared_change(&c->server->shared);
-    shared_done(&c->server->shared, c, request_finish);
+    shared_done(&c->server->shared, c, clock_mono_ms(), request_finish);
     request_finish(c);
 }
 

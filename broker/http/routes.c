@@ -78,6 +78,9 @@ static const struct route routes[] = {
     {"POST", "/api/v1/tasks/{id}/signal", ROLE_QUEUE, ROUTE_BODY,
      api_task_signal},
 
+    {"GET", "/api/v1/errors", ROLE_READ, ROUTE_SHARED | ROUTE_COSTLY,
+     api_errors},
+
     {"GET", "/api/v1/batches", ROLE_READ, ROUTE_SHARED, api_batches},
     {"GET", "/api/v1/batches/{batch}", ROLE_READ, 0, api_batch},
     {"DELETE", "/api/v1/batches/{batch}", ROLE_ADMIN, ROUTE_LONG,

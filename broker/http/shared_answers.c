@@ -97,7 +97,7 @@ static int slot_is_fresh(const struct shared *s, const struct shared_slot *slot,
                          int64_t now_ms)
 {
     return slot->answer != NULL && slot->answer_changes == s->changes &&
-           now_ms - slot->answer_ms < SHARED_AGE_MS;
+           (now_ms - slot->answer_ms < SHARED_AGE_MS || now_ms < slot->kept_ms);
 }
 
 /* ---- Asking ---------------------------------------------------------------- */
@@ -114,15 +114,18 @@ enum shared_way shared_ask(struct shared *s, struct http_call *c,
         return SHARED_RUN;
     slot->used_ms = now_ms;
     if (slot->looking != NULL) {
-        if (slot->changes != s->changes)
+        if (slot->changes != s->changes && !(c->route->flags & ROUTE_COSTLY))
             return SHARED_RUN; /* what is coming may be of before the change */
         c->waits_next = slot->waiting;
         slot->waiting = c;
         return SHARED_WAIT;
     }
-    const int may_look = slot_may_look(slot, now_ms);
+    const int may_look = now_ms >= slot->kept_ms && slot_may_look(slot, now_ms);
     if (!may_look && slot_is_fresh(s, slot, now_ms)) {
-        call_header(c, "Age", "1");
+        char age[24];
+        snprintf(age, sizeof(age), "%d",
+                 1 + (int)((now_ms - slot->answer_ms) / 1000));
+        call_header(c, "Age", age);
         answer_with(c, 200, slot->type, slot->answer);
         return SHARED_ANSWER;
     }
@@ -148,7 +151,7 @@ static void slot_keep(struct shared_slot *slot, const struct http_call *c,
     snprintf(slot->type, sizeof(slot->type), "%s", c->type);
 }
 
-void shared_done(struct shared *s, struct http_call *c,
+void shared_done(struct shared *s, struct http_call *c, int64_t now_ms,
                  void (*finish)(struct http_call *c))
 {
     struct shared_slot *slot = NULL;
@@ -160,6 +163,8 @@ void shared_done(struct shared *s, struct http_call *c,
     struct http_call *next = slot->waiting;
     struct shared_bytes *b = bytes_of(c->answer);
     slot->looking = slot->waiting = NULL;
+    if (c->route->flags & ROUTE_COSTLY)
+        slot->kept_ms = now_ms + SHARED_COST * (now_ms - slot->began_ms);
     if (b != NULL)
         slot_keep(slot, c, b);
     while (next != NULL) {
@@ -183,6 +188,7 @@ void shared_tick(struct shared *s, int64_t now_ms)
 {
     for (size_t i = 0; i < SHARED_SLOTS; i++)
         if (s->slots[i].looking == NULL && s->slots[i].path[0] != '\0' &&
+            now_ms >= s->slots[i].kept_ms &&
             now_ms - s->slots[i].used_ms > SHARED_FORGET_MS) {
             bytes_free(s->slots[i].answer);
             s->slots[i].answer = NULL;

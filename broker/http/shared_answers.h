@@ -5,7 +5,11 @@
  * before. An answer from an earlier lookup has the header Age.
  *
  * A change through this broker is visible at once: answers from before it are
- * not used after it. */
+ * not used after it.
+ *
+ * An answer of ROUTE_COSTLY serves SHARED_COST times as long as its lookup took,
+ * which bounds its share of Redis's time. Such lookups never run side by side,
+ * so a request may miss a change that came during the lookup it waits for. */
 #ifndef STINT_BROKER_SHARED_H
 #define STINT_BROKER_SHARED_H
 
@@ -20,6 +24,7 @@ enum {
     SHARED_BYTES_MAX = 1048576, /* of an answer that is given out again */
     SHARED_BURST = 10,    /* looks of a path in a row, and then one a second */
     SHARED_AGE_MS = 1000, /* what is given out again is not older */
+    SHARED_COST = 30,
     SHARED_FORGET_MS = 5000 /* an answer unused for so long is freed */
 };
 
@@ -42,6 +47,7 @@ struct shared_slot {
     struct shared_bytes *answer; /* NULL: none; owned, as the next is: */
     uint64_t answer_changes;
     int64_t answer_ms; /* since when it may have been out of date */
+    int64_t kept_ms;   /* until when a costly answer serves */
     char type[80];
 };
 
@@ -61,7 +67,7 @@ enum shared_way shared_ask(struct shared *s, struct http_call *c,
                            int64_t now_ms);
 /* Gives the answer of c to all who wait for the same, and calls `finish` for
  * each. Does nothing if nobody waits or the route is not shared. */
-void shared_done(struct shared *s, struct http_call *c,
+void shared_done(struct shared *s, struct http_call *c, int64_t now_ms,
                  void (*finish)(struct http_call *c));
 /* Something was changed. */
 void shared_change(struct shared *s);

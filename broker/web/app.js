@@ -13,6 +13,7 @@ import {page as groups} from './groups.js';
 import {page as group} from './group.js';
 import {page as tasks} from './tasks.js';
 import {page as task} from './task.js';
+import {page as errors} from './errors.js';
 import {page as workers} from './workers.js';
 import {page as batches} from './batches.js';
 import {page as schedules} from './schedules.js';
@@ -26,6 +27,7 @@ const PAGES = [
     {path: 'groups', label: 'Groups', key: 'g', icon: 'M4 7h16M4 12h16M4 17h16'},
     {path: 'tasks', label: 'Tasks', key: 't',
         icon: 'M4 6h2M4 12h2M4 18h2M10 6h10M10 12h10M10 18h10'},
+    {path: 'errors', label: 'Errors', key: 'f', icon: 'M12 4l9 16H3zM12 10v4M12 17h.01'},
     {path: 'batches', label: 'Batches', key: 'b',
         icon: 'M12 4l8 4-8 4-8-4zM4 12l8 4 8-4M4 16l8 4 8-4'},
     {path: 'workers', label: 'Workers', key: 'w',
@@ -40,7 +42,7 @@ const PAGES = [
 const ROUTES = {
     '/0': overview, 'groups/0': groups, 'groups/1': group, 'tasks/0': tasks,
     'tasks/1': task, 'tasks/2': task, 'workers/0': workers, 'schedules/0': schedules,
-    'batches/0': batches,
+    'batches/0': batches, 'errors/0': errors,
     'events/0': events, 'queue/0': queue, 'login/0': login,
 };
 

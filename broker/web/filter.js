@@ -7,7 +7,7 @@ import {STATES, field, select} from './parts.js';
 import {day, fromWall, toWall, zone} from './zone.js';
 
 const WORDS = ['status', 'text', 'group_name', 'function', 'id', 'task_name', 'tag',
-    'batch', 'error', 'from', 'until', 'scheduled'];
+    'batch', 'error', 'error_digest', 'from', 'until', 'scheduled'];
 
 /* {status: 'FAILED', …} of an address, without what is empty. */
 export function read(query) {
@@ -44,6 +44,7 @@ export function filterForm(change) {
             field('Tag', input('tag')),
             field('Batch', input('batch')),
             field('Error contains', input('error')),
+            field('Error digest', input('error_digest')),
             field(`From, ${zone()}`, input('from', {type: 'datetime-local', step: 1})),
             field(`Until, ${zone()}`, input('until', {type: 'datetime-local', step: 1}))));
     const text = input('text', {type: 'search', 'aria-label': 'Search for tasks',

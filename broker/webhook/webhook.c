@@ -11,6 +11,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "alerts.h"
+#include "text/json_build.h"
 #include "text/log.h"
 #include "time/clock.h"
 #include "webhook_page.h"
@@ -28,10 +30,11 @@ struct hook {
     struct event *timer; /* looks, or renews */
     stint_call *call;    /* NULL: none is under way */
     int is_reading;      /* the call is to bring a page */
+    json_t *counts;      /* see alerts_read */
     int has_page;
-    struct webhook_page page;      /* being read, or sent */
-    struct webhook_page renewed;   /* of a call that only renews: no items */
-    char at[STINT_CURSOR_LEN + 1]; /* behind what is done; "": not known */
+    struct webhook_page page;     /* being read, or sent */
+    struct webhook_page renewed;  /* of a call that only renews: no items */
+    char at[STINT_NOTES_LEN + 1]; /* behind what is done; "": not known */
     struct delivery *sending[SENDING_MAX];
     size_t next; /* of the page, to be sent */
     int is_down; /* trouble was logged */
@@ -57,6 +60,7 @@ static void webhooks_free(struct webhooks *w)
 {
     for (size_t i = 0; i < w->n; i++) {
         webhook_page_close(&w->hooks[i].page);
+        json_decref(w->hooks[i].counts);
         webhook_config_close(&w->hooks[i].c);
     }
     if (w->net.dns != NULL)
@@ -75,6 +79,7 @@ static void hook_later(struct hook *h, int ms)
 /* Drops the page: the broker that has the lease sends it. */
 static void hook_drop(struct hook *h)
 {
+    json_object_clear(h->counts);
     for (size_t i = 0; i < SENDING_MAX; i++) {
         if (h->sending[i] != NULL)
             delivery_cancel(h->sending[i]);
@@ -130,6 +135,9 @@ static void hook_send(struct hook *h)
 static int hook_work(stint *s, void *arg, struct stint_err *err)
 {
     struct hook *h = arg;
+    if (h->is_reading && h->c.has_alerts)
+        return alerts_read(&h->page, s, &h->c, h->w->who, *h->at ? h->at : NULL,
+                           h->counts, err);
     return h->is_reading ? webhook_page_read(&h->page, s, &h->c, h->w->who,
                                              *h->at ? h->at : NULL, 1, err)
                          : webhook_page_read(&h->renewed, s, &h->c, h->w->who,
@@ -200,8 +208,9 @@ static void hook_on_timer(evutil_socket_t fd, short what, void *arg)
     h->w->n_calls++;
 }
 
-struct webhooks *webhooks_new(const json_t *array, stint_log_fn log,
-                              void *log_arg, struct stint_err *err)
+struct webhooks *webhooks_new(const json_t *array, int hides_error,
+                              stint_log_fn log, void *log_arg,
+                              struct stint_err *err)
 {
     size_t n = json_array_size(array);
     struct webhooks *w = calloc(1, sizeof(*w));
@@ -227,6 +236,8 @@ struct webhooks *webhooks_new(const json_t *array, stint_log_fn log,
         h->w = w;
         if (webhook_config_read(&h->c, json_array_get(array, w->n), w->n, err))
             continue; /* it is closed with the others */
+        h->c.hides_error = hides_error;
+        h->counts = json_new_object();
         for (size_t k = 0; k < w->n; k++)
             if (strcmp(hooks[k].c.name, h->c.name) == 0) {
                 err->code = STINT_INVALID;

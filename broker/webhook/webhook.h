@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Webhooks post the ends of tasks to URLs of the configuration. They read the
- * ends from the event streams.
+ * ends from the event streams. Other hooks post alerts: see alerts.h.
  *
  * Each hook is a reader of events in Redis ("webhook:NAME"). Among all brokers
  * with this hook, the one that has its lease sends. If it dies, another one
@@ -21,9 +21,11 @@ struct event_base;
 struct webhooks;
 
 /* `array`: of the configuration, see webhook_config.h; read, not kept. NULL:
- * err, INVALID says which hook and what. log may be NULL. */
-struct webhooks *webhooks_new(const json_t *array, stint_log_fn log,
-                              void *log_arg, struct stint_err *err);
+ * err, INVALID says which hook and what. hides_error: alerts leave out the
+ * text of errors. log may be NULL. */
+struct webhooks *webhooks_new(const json_t *array, int hides_error,
+                              stint_log_fn log, void *log_arg,
+                              struct stint_err *err);
 /* Borrows both until webhooks_stop, which must be called before
  * stint_async_close. -1: err, NOMEM. */
 int webhooks_start(struct webhooks *w, struct event_base *base,

@@ -170,6 +170,56 @@ static int statuses_check(const struct webhook_config *c, struct stint_err *err)
     return 0;
 }
 
+static int alert_key_read(struct webhook_config *c, const char *key,
+                          const json_t *v, struct stint_err *err)
+{
+    const struct {
+        const char *key;
+        double *to, least, most;
+    } numbers[] = {
+        {"failure_rate", &c->alerts.failure_rate, 0.0001, 1},
+        {"window_s", &c->alerts.window_s, 30, 3600},
+        {"min_failures", &c->alerts.min_failures, 1, 100000},
+        {"wait_s", &c->alerts.wait_s, 1, 604800},
+        {"every_s", &c->alerts.every_s, 1, 3600},
+    };
+    for (size_t i = 0; i < sizeof(numbers) / sizeof(*numbers); i++) {
+        if (strcmp(key, numbers[i].key) != 0)
+            continue;
+        double n = json_number_value(v);
+        if (n < numbers[i].least || n > numbers[i].most)
+            return fail(err, c->name, "alerts: %s must be from %g to %g", key,
+                        numbers[i].least, numbers[i].most);
+        *numbers[i].to = n;
+        return 0;
+    }
+    if (strcmp(key, "new_error") != 0)
+        return fail(err, c->name, "alerts: there is no such key: %.40s", key);
+    if (!json_is_boolean(v))
+        return fail(err, c->name, "alerts: new_error must be true or false");
+    c->alerts.new_error = json_is_true(v);
+    return 0;
+}
+
+static int alert_config_read(struct webhook_config *c, const json_t *object,
+                             struct stint_err *err)
+{
+    const char *key;
+    json_t *v;
+    c->has_alerts = 1;
+    c->alerts = (struct alert_config){
+        .window_s = 300, .min_failures = 5, .every_s = 10};
+    json_object_foreach ((json_t *)object, key, v)
+        if (alert_key_read(c, key, v, err))
+            return -1;
+    if (c->alerts.new_error || c->alerts.failure_rate > 0 ||
+        c->alerts.wait_s > 0)
+        return 0;
+    return fail(
+        err, c->name,
+        "alerts must be an object with new_error, failure_rate or wait_s");
+}
+
 static int key_read(struct webhook_config *c, const char *key, const json_t *v,
                     struct stint_err *err)
 {
@@ -183,6 +233,8 @@ static int key_read(struct webhook_config *c, const char *key, const json_t *v,
         return url_read(c, v, err);
     if (strcmp(key, "secret_file") == 0)
         return secret_read(c, v, err);
+    if (strcmp(key, "alerts") == 0)
+        return alert_config_read(c, v, err);
     if (to != NULL)
         return list_read(to, v) ? fail(err, c->name,
                                        "%s must be an array of 1 "
@@ -214,10 +266,12 @@ int webhook_config_read(struct webhook_config *c, const json_t *object,
             return -1;
     if (c->host == NULL)
         return fail(err, c->name, "url is missing");
+    if (c->has_alerts && c->statuses != NULL)
+        return fail(err, c->name, "alerts and statuses need a hook each");
     return statuses_check(c, err);
 }
 
-static int list_has(const json_t *list, const char *word)
+int webhook_list_has(const json_t *list, const char *word)
 {
     size_t i;
     const json_t *v;
@@ -230,7 +284,7 @@ static int list_has(const json_t *list, const char *word)
 int webhook_config_fits(const struct webhook_config *c,
                         const struct stint_event *e)
 {
-    return list_has(c->groups, e->group_name) &&
-           list_has(c->functions, e->function) &&
-           list_has(c->statuses, e->status);
+    return webhook_list_has(c->groups, e->group_name) &&
+           webhook_list_has(c->functions, e->function) &&
+           webhook_list_has(c->statuses, e->status);
 }

@@ -22,6 +22,14 @@
 #define WEBHOOK_URL_MAX    2000
 #define WEBHOOK_NAME_MAX   64
 
+/* The object "alerts" of a hook: docs/http.md. */
+struct alert_config {
+    int new_error;
+    double failure_rate, wait_s;   /* thresholds; 0: no such alert */
+    double window_s, min_failures; /* of the failure rate */
+    double every_s;                /* between two looks */
+};
+
 struct webhook_config {
     char name[WEBHOOK_NAME_MAX + 1];
     int is_https;
@@ -33,6 +41,9 @@ struct webhook_config {
     size_t secret_len;                     /* 0: what is sent is not signed */
     json_t *groups, *functions, *statuses; /* arrays of strings, or NULL */
     double timeout_s;                      /* of one try */
+    int has_alerts;                        /* it posts alerts, and no ends */
+    struct alert_config alerts;
+    int hides_error; /* --hide names "error" */
 };
 
 /* Fills a row of the array; webhook_config_close it in any case. -1: err,
@@ -40,6 +51,8 @@ struct webhook_config {
 int webhook_config_read(struct webhook_config *c, const json_t *object,
                         size_t number, struct stint_err *err);
 void webhook_config_close(struct webhook_config *c);
+/* 1: the list has the word, or is NULL. */
+int webhook_list_has(const json_t *list, const char *word);
 /* 1: it is to be told of. */
 int webhook_config_fits(const struct webhook_config *c,
                         const struct stint_event *e);

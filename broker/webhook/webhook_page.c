@@ -87,6 +87,7 @@ static int page_fill(struct webhook_page *p, stint *s,
     struct stint_events_options o = STINT_EVENTS_OPTIONS_INIT;
     char after[STINT_CURSOR_LEN + 1];
     memcpy(after, p->cursor, sizeof(after));
+    after[STINT_CURSOR_LEN] = '\0';
     o.after = *after ? after : "$";
     o.limit = 10 * WEBHOOK_PAGE;
     o.ended = 2; /* and breakers */
@@ -110,10 +111,11 @@ int webhook_page_read(struct webhook_page *p, stint *s,
                       const char *at, int more, struct stint_err *err)
 {
     char name[WEBHOOK_NAME_MAX + 16];
-    snprintf(name, sizeof(name), "webhook:%s", c->name);
+    snprintf(name, sizeof(name), "%s:%s", c->has_alerts ? "alerts" : "webhook",
+             c->name);
     p->n = 0;
-    int held =
-        stint_event_reader(s, name, who, WEBHOOK_LEASE_MS, at, p->cursor, err);
+    int held = stint_reader_notes(s, name, who, WEBHOOK_LEASE_MS, at, p->cursor,
+                                  &p->now_ms, err);
     if (held < 0)
         return -1;
     p->is_held = held;

@@ -15,8 +15,9 @@ struct webhook_item {
 };
 
 struct webhook_page {
-    int is_held;                       /* the lease is ours */
-    char cursor[STINT_CURSOR_LEN + 1]; /* behind the page */
+    int is_held;                      /* the lease is ours */
+    int64_t now_ms;                   /* Redis's time */
+    char cursor[STINT_NOTES_LEN + 1]; /* behind the page */
     struct webhook_item items[WEBHOOK_PAGE];
     size_t n;
 };

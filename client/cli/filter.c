@@ -14,6 +14,7 @@ size_t filter_rows(struct option_row *rows, struct stint_search_options *o)
         {"tag", OPTION_TEXT, &o->tag},
         {"batch", OPTION_TEXT, &o->batch},
         {"error", OPTION_TEXT, &o->error},
+        {"error-digest", OPTION_TEXT, &o->error_digest},
         {"text", OPTION_TEXT, &o->text},
         {"from", OPTION_TIME, &o->from},
         {"until", OPTION_TIME, &o->until},
@@ -27,5 +28,5 @@ bool filter_is_given(const struct stint_search_options *o)
 {
     return o->status || o->group || o->function || o->id || o->task_name ||
            o->tag || o->batch || o->error || o->text || o->from || o->until ||
-           o->scheduled;
+           o->scheduled || o->error_digest;
 }

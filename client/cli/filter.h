@@ -5,7 +5,7 @@
 
 #include "cli.h"
 
-enum { FILTER_ROWS = 12 };
+enum { FILTER_ROWS = 13 };
 
 /* Fills FILTER_ROWS rows, which store into *o (STINT_SEARCH_OPTIONS_INIT
  * before), and returns that number. */
@@ -26,6 +26,7 @@ bool filter_is_given(const struct stint_search_options *o);
     "  --tag T           has this tag\n"                                       \
     "  --batch B         of this batch\n"                                      \
     "  --error TEXT      has it in the error of its last run\n"                \
+    "  --error-digest D  failed with this error of stint errors\n"             \
     "  --text TEXT       has it in function, id, label, args, vars or error\n" \
     "  --from T          due (what waits), begun (what runs) or ended then "   \
     "or\n"                                                                     \

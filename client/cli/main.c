@@ -16,6 +16,7 @@ static const struct command commands[] = {
     COMMAND("queue-task", queue_task, "queue a task, or a file of tasks"),
     COMMAND("task-status", task_status, "show one task"),
     COMMAND("list", list, "list tasks"),
+    COMMAND("errors", errors, "count failed tasks by error"),
     COMMAND("wait", wait, "wait until tasks have ended"),
     COMMAND("why", why, "why a task does not run"),
     COMMAND("graph", graph, "the tasks one depends on, and the others"),

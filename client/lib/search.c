@@ -138,7 +138,8 @@ static struct redisReply *search_call(struct search *q, const char *part,
     time_add(&a, f->postponed_ms == 0 ? f->until_ms : -1);
     args_add_str(&a, f->scheduled ? "1" : "");
     args_add_str(&a, f->error);
-    args_add_str(&a, f->text);
+    /* A search for a text gets whole outcomes, and every task has a quote. */
+    args_add_str(&a, f->whole_errors && !*f->text ? "\"" : f->text);
     if (f->name[0])
         args_add_str(&a, f->name);
     word_add(&a, tag, f->tag);

@@ -14,6 +14,7 @@
 
 #include "bounds.h"
 #include "err.h"
+#include "text/error_digest.h"
 #include "text/json_text.h"
 #include "text/time_text.h"
 
@@ -136,12 +137,35 @@ static int names_read(struct search_filter *f,
     return 0;
 }
 
+int search_filter_failures(struct search_filter *f, struct stint_err *err)
+{
+    f->whole_errors = 1;
+    if (!search_filter_narrow(f, "FAILED TIMEOUT"))
+        return err_set(err, STINT_INVALID,
+                       "status: must be FAILED or TIMEOUT to look for errors");
+    return 0;
+}
+
+static int digest_read(struct search_filter *f, const char *text,
+                       struct stint_err *err)
+{
+    f->digest = text != NULL ? text : "";
+    if (*f->digest == '\0')
+        return 0;
+    if (strlen(f->digest) != ERROR_DIGEST_LEN ||
+        strspn(f->digest, "0123456789abcdef") != ERROR_DIGEST_LEN)
+        return err_set(err, STINT_INVALID,
+                       "error_digest: must be 12 of 0-9a-f");
+    return search_filter_failures(f, err);
+}
+
 int search_filter_read(struct search_filter *f,
                        const struct stint_search_options *o,
                        struct stint_err *err)
 {
     *f = (struct search_filter){.scheduled = o->scheduled != 0};
     if (states_read(f, o->status, err) || names_read(f, o, err) ||
+        digest_read(f, o->error_digest, err) ||
         text_read(f->name, "task_name", o->task_name, err) ||
         text_read(f->error, "error", o->error, err) ||
         text_read(f->text, "text", o->text, err) ||
@@ -300,6 +324,13 @@ static int batch_fits(const char *batch, const struct stint_status *t)
     return strstr(t->options, member) != NULL;
 }
 
+static int digest_fits(const char *wanted, const struct stint_status *t)
+{
+    char digest[ERROR_DIGEST_LEN + 1];
+    error_digest(t->error, digest);
+    return strcmp(digest, wanted) == 0;
+}
+
 static int time_fits(const struct search_filter *f, const struct task_state *st)
 {
     int waits = strcmp(st->status, "QUEUED") == 0 ||
@@ -321,6 +352,7 @@ int search_fits(const struct search_filter *f, const struct stint_status *t,
     if ((f->states[0] && !word_is_in(f->states, t->status)) ||
         (*f->function && strcmp(f->function, t->function) != 0) ||
         strncmp(f->id, t->id, strlen(f->id)) != 0 || !time_fits(f, st) ||
+        (*f->digest && !digest_fits(f->digest, t)) ||
         (*f->batch && !batch_fits(f->batch, t)) ||
         (f->scheduled && t->repeats == 1 && !st->cron))
         return 0;

@@ -15,6 +15,8 @@ struct search_filter {
     const char *function; /* borrowed from the options, as is id; "": any */
     const char *id;       /* how it begins */
     const char *tag, *batch;
+    const char *digest; /* of the error; "": any */
+    int whole_errors;   /* Redis is to send errors of any size */
     /* Lower case; "": any. */
     char name[SEARCH_TEXT_MAX + 1], error[SEARCH_TEXT_MAX + 1];
     char text[SEARCH_TEXT_MAX + 1];
@@ -44,5 +46,9 @@ int search_fits(const struct search_filter *f, const struct stint_status *t,
 /* Keeps the states that are among `words` (blanks between them), too; all of
  * them if all are wanted. 0: none is left. */
 int search_filter_narrow(struct search_filter *f, const char *words);
+
+/* Keeps FAILED and TIMEOUT, and asks for whole errors. INVALID: neither state
+ * is wanted. */
+int search_filter_failures(struct search_filter *f, struct stint_err *err);
 
 #endif

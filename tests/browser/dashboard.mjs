@@ -2,6 +2,7 @@
 // The dashboard in a real browser against a real fleet: test_dashboard.sh has
 // started both.
 import {launch, picture, summary} from './browser.mjs';
+import {errors} from './errors.mjs';
 import {literally, pages} from './pages.mjs';
 import {filtered, oneTask, queueing, searching, thousands, waiting} from './tasks.mjs';
 import {batches, breaker, charts, events, groups, limits, schedules, workers} from './fleet.mjs';
@@ -21,6 +22,7 @@ const all = {
     roles: (b) => roles(b, process.env.SAFE_URL),
     pages: (b) => pages(b, ids),
     charts,
+    errors,
     steady, tracebacks, labels, longSearch, editing,
     redisAway: (b) => redisAway(b, process.env.LONE_URL, Number(process.env.LONE_REDIS)),
     waiting: (b) => waiting(b, ids),

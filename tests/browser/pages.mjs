@@ -11,6 +11,7 @@ export async function pages(browser, ids) {
         ['group', '#/groups/main', 'main', '.plot .line'],
         ['tasks', '#/tasks?group_name=main', 'Tasks', 'tbody tr'],
         ['failed', '#/tasks?status=FAILED&text=script', 'Tasks', 'tbody tr'],
+        ['errors', '#/errors', 'Errors', 'tbody tr'],
         ['task', `#/tasks/main/${ids.hostile}`, 'hostile', '.timeline li'],
         ['task-failed', `#/tasks/main/${ids.wrong}`, 'wrong', '.timeline li'],
         ['task-graph', `#/tasks/main/${ids.child}`, 'echo', '.graph .box'],

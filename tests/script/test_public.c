@@ -51,6 +51,7 @@ static struct stint_cron_time times[1];
 static struct stint_embedded_status embedded;
 static const char *ids[1] = {"there"};
 static char spool_dir[100], id[STINT_ID_LEN + 1], cursor[STINT_CURSOR_LEN + 1];
+static char notes[STINT_NOTES_LEN + 1];
 static char *page; /* a cursor that a call made */
 static size_t n;
 static uint64_t many, more;
@@ -97,6 +98,7 @@ SHOWS(on_breaker, stint_breaker)
 SHOWS(on_rate, stint_rate)
 SHOWS(on_batch, stint_batch)
 SHOWS(on_limit, stint_limit)
+SHOWS(on_failures, stint_failure)
 
 static int on_first(const struct stint_status *t, void *arg)
 {
@@ -263,6 +265,10 @@ static int is_missing(int kind)
       stint_event_reader(N(s), N("r"), N("me"), 1, O("1"), N(cursor), E))      \
     X(stint_events,                                                            \
       stint_events(N(s), O(&events), O(on_event), O(NULL), N(cursor), E))      \
+    X(stint_failures,                                                          \
+      stint_failures(N(s), O(&searched), N(on_failures), O(NULL), O(NULL), E)) \
+    X(stint_reader_notes, stint_reader_notes(N(s), N("n"), N("me"), 1, O("1"), \
+                                             N(notes), O(NULL), E))            \
     X(stint_follow_task,                                                       \
       stint_follow_task(N(s), O("g"), N("there"), 0, N(on_first), O(NULL), E)) \
     X(stint_forget_group, stint_forget_group(N(s), N("old"), O(&many), E))     \

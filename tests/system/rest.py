@@ -601,6 +601,16 @@ def breaker():
     same("off", 0, c.post(path, {"failures": 0}, 200)["failures"])
 
 
+def errors():
+    for name in ("e1", "e2"):
+        queue(function="nap", id=name, args=["no number"], tags=["grouped"])
+        ended(name)
+    a = c.get(f"{API}/errors?tag=grouped")
+    row, = a["errors"]
+    same("one row", [True, "nap", "e2", 2, [0] * 23 + [2]],
+         [a["complete"], *(row[k] for k in ("function", "id", "count", "hours"))])
+
+
 def batches():
     path = f"{API}/batches/b"
     queue(function="nap", id="b1", args=["no number"], batch="b")
@@ -809,6 +819,7 @@ def main():
                  numbers_out_of_bounds, no_such_task, waiting,
                  errors_and_results, changes, graphs):
         timed(test)
+    timed(errors)
     good = bulk()
     for test in (pages, actions):
         timed(test, good)

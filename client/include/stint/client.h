@@ -360,6 +360,7 @@ struct stint_search_options {
     size_t scan;              /* looks at about so many at most; 0: 2,000 */
     const char *cursor;       /* where to go on; NULL: at the beginning */
     const char *batch;        /* of which it is a member */
+    const char *error_digest; /* FAILED or TIMEOUT with it: see failures.h */
 };
 #define STINT_SEARCH_OPTIONS_INIT                                              \
     {sizeof(struct stint_search_options),                                      \
@@ -375,6 +376,7 @@ struct stint_search_options {
      0,                                                                        \
      0,                                                                        \
      100,                                                                      \
+     0,                                                                        \
      0,                                                                        \
      0,                                                                        \
      0}

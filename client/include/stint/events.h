@@ -84,6 +84,16 @@ stint_event_reader(stint *s, const char *name, const char *who,
                    int64_t lease_ms, const char *at,
                    char cursor[STINT_CURSOR_LEN + 1], struct stint_err *err);
 
+#define STINT_NOTES_LEN 32768
+/* The same for a reader whose position is a longer text of its own, without
+ * blanks. *now_ms: Redis's time. */
+STINT_API STINT_CHECKED int stint_reader_notes(stint *s, const char *name,
+                                               const char *who,
+                                               int64_t lease_ms, const char *at,
+                                               char notes[STINT_NOTES_LEN + 1],
+                                               int64_t *now_ms,
+                                               struct stint_err *err);
+
 #ifdef __cplusplus
 }
 #endif

@@ -36,6 +36,7 @@
 #include <stint/declare.h>  /* declare schedules, edit tasks */
 #include <stint/duties.h>   /* keep the fleet's time without running tasks */
 #include <stint/events.h>   /* what happened to them */
+#include <stint/failures.h> /* failed tasks, grouped by error */
 #include <stint/measures.h> /* how long they wait and run */
 #include <stint/notify.h>   /* tell the service manager */
 #include <stint/worker.h>   /* run tasks */

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: MIT */
+/* Failed tasks, grouped by function and error. */
+#include "api.h"
+#include "api_filter.h"
+#include "api_json.h"
+#include "public_json.h"
+
+struct rows {
+    json_t *array;
+    bool hides_error;
+};
+
+static int row_add(const struct stint_failure *f, void *arg)
+{
+    struct rows *r = arg;
+    json_add(r->array, failure_json(f, r->hides_error));
+    return 0;
+}
+
+int api_errors(stint *s, struct http_call *c, struct stint_err *err)
+{
+    struct stint_search_options o = STINT_SEARCH_OPTIONS_INIT;
+    if (!query_allows(c, "group_name function tag batch error from until") ||
+        !api_filter_query(c, &o))
+        return 0;
+    struct rows r = {json_new_array(), call_hides(c, "error")};
+    json_t *missing = NULL;
+    int complete = 0;
+    if (stint_failures(s, &o, row_add, &r, &complete, err) &&
+        api_spare(&missing, !o.group && json_array_size(r.array) > 0, err)) {
+        json_decref(r.array);
+        return -1;
+    }
+    json_t *answer = json_new_object();
+    json_put(answer, "errors", r.array);
+    json_put(answer, "complete", json_boolean(complete));
+    if (missing)
+        json_put(answer, "missing", missing);
+    call_json(c, 200, answer);
+    return 0;
+}

@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: MIT */
+/* Failed tasks, a row for each function and error. */
+import {h} from './dom.js';
+import {get} from './api.js';
+import {ACTIONS, actOnAll} from './actions.js';
+import {address} from './filter.js';
+import {count} from './format.js';
+import {Table} from './table.js';
+import {button, field, select, spark, taskPath, text, when} from './parts.js';
+
+const SPANS = {hours: '24 hours', days: '14 days'};
+
+const keyOf = (e) => `${e.function} ${e.error_digest}`;
+const filterOf = (e) =>
+    ({status: 'FAILED,TIMEOUT', function: e.function, error_digest: e.error_digest});
+
+function actionButton(action, e, done) {
+    return button([ACTIONS[action].label, h('span', {class: 'unseen'}, ` ${keyOf(e)}`)],
+        'admin', async () => {
+            if (await actOnAll(action, filterOf(e))) await done();
+        }, {class: 'small'});
+}
+
+export function page(ctx) {
+    ctx.head('Errors');
+    let rows = [];
+    const show = () => table.show(rows, {fresh: true});
+    const span = select('span', Object.entries(SPANS), 'hours', {on: {change: show}});
+    const note = h('p', {class: 'empty'}, 'Counting…');
+    const look = async () => {
+        const {errors, complete, missing} = await get('/errors', null, ctx.signal);
+        rows = errors;
+        show();
+        note.hidden = complete && errors.length > 0;
+        note.textContent = complete ? 'No task has failed.' : missing
+            ?? 'Only the latest tasks are counted. Links and buttons reach all of them.';
+    };
+    const table = new Table('Errors', [
+        {label: 'Error', head: true, class: 'error-line', cell: (e) =>
+            h('a', {href: taskPath(e), title: 'The latest task'},
+                text(e.locked ? '(encrypted)' : e.error || '(no message)', 300))},
+        {label: 'Function', cell: (e) => text(e.function)},
+        {label: 'Tasks', class: 'num', cell: (e) =>
+            h('a', {href: address(filterOf(e)), class: 'bad-text'}, count(e.count))},
+        {label: 'First', class: 'num', cell: (e) => when(e.first_time)},
+        {label: 'Last', class: 'num', cell: (e) => when(e.last_time)},
+        {label: 'Chart', class: 'error-chart', cell: (e) => [spark(e[span.value]),
+            `${count(e[span.value].reduce((a, b) => a + b))} in ${SPANS[span.value]}`]},
+        {say: 'What can be done', class: 'right error-actions', cell: (e) =>
+            [actionButton('requeue', e, look), ' ', actionButton('delete', e, look)]},
+    ], {key: keyOf, steady: true});
+    ctx.root.append(h('div', {class: 'card'},
+        h('div', {class: 'fields'}, field('Charts show', span))),
+    h('div', {class: 'card flush'}, table.node, note));
+    ctx.every(5000, look);
+}

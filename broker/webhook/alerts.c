@@ -1,0 +1,396 @@
+/* SPDX-License-Identifier: MIT */
+#include "alerts.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "public_json.h"
+#include "task/seal.h"
+#include "text/json_build.h"
+#include "text/json_text.h"
+#include "text/sha1.h"
+#include "time/clock.h"
+
+enum {
+    KNOWN_MAX = 500,         /* errors in the notes */
+    FIRING_MAX = 100,        /* alerts in the notes; others wait for room */
+    NEW_ERRORS_MAX = 20,     /* of a look; the next look sends more */
+    QUIET_MS = 7 * 86400000, /* an error is new again after so long */
+    SCAN_MORE = 1000,        /* tasks, beyond those that have ended lately */
+    SAMPLE_LATE_MS = 70000,  /* until the history has a failure */
+    HASH_LEN = 12,
+    KEY_CAP = STINT_NAME_LEN + 32
+};
+_Static_assert(KNOWN_MAX *(HASH_LEN + 17) + FIRING_MAX * KEY_CAP + 100 <
+                   STINT_NOTES_LEN,
+               "the notes must fit");
+
+struct look {
+    struct webhook_page *page;
+    stint *s;
+    const struct webhook_config *c;
+    const char *who;
+    struct keyring keys;
+    json_t *notes, *known, *firing; /* the last two are members of the first */
+    json_t *groups;                 /* name -> its counts now */
+    int64_t now_ms;
+    int64_t newest_ms; /* the latest failure that was found in a group */
+    size_t n_new;      /* errors in the page */
+    bool is_behind;    /* a new error had no room in the page */
+    bool lacks_memory;
+};
+
+static int look_fail(struct stint_err *err, enum stint_code code,
+                     const char *text)
+{
+    err->code = code;
+    snprintf(err->text, sizeof(err->text), "%s", text);
+    return -1;
+}
+
+static int64_t number_of(const json_t *o, const char *name)
+{
+    return json_integer_value(json_object_get(o, name));
+}
+
+/* Takes the body. The page must have room. */
+static void alert_add(struct look *l, const char *alert, const char *subject,
+                      bool fires, json_t *body)
+{
+    char id[KEY_CAP + 40];
+    const char *state = fires ? "firing" : "resolved";
+    snprintf(id, sizeof(id), "%s/%s/%s/%" PRId64, alert, subject, state,
+             number_of(l->notes, "at"));
+    json_put(body, "alert", json_of_text(alert));
+    json_put(body, "state", json_of_text(state));
+    json_put(body, "at", json_of_time(l->now_ms));
+    struct webhook_item item = {strdup(id), json_write(body, JSON_COMPACT)};
+    l->lacks_memory |= item.id == NULL || item.body == NULL;
+    l->page->items[l->page->n++] = item;
+    json_decref(body);
+}
+
+/* ---- New errors ------------------------------------------------------------ */
+
+/* Forgets the error that has been quiet longest. Raising the floor keeps its
+ * old failures from looking new. */
+static void known_shrink(struct look *l)
+{
+    const char *hash, *oldest = NULL;
+    json_t *ms;
+    json_object_foreach (l->known, hash, ms)
+        if (!oldest || json_integer_value(ms) < number_of(l->known, oldest))
+            oldest = hash;
+    if (number_of(l->known, oldest) > number_of(l->notes, "floor"))
+        json_put(l->notes, "floor",
+                 json_of_number(number_of(l->known, oldest)));
+    json_object_del(l->known, oldest);
+}
+
+/* With keys the hash is keyed: else readers of Redis could guess the error. */
+static void error_hash(struct look *l, const struct stint_failure *f,
+                       char hash[static 41])
+{
+    char key[KEY_CAP];
+    snprintf(key, sizeof(key), "%s %s", f->error_digest, f->function);
+    sha1_hex(key, strlen(key), hash);
+    l->lacks_memory |= l->keys.n > 0 && seal_digest(&l->keys, hash) != 0;
+    hash[HASH_LEN] = '\0';
+}
+
+static void error_send(struct look *l, const struct stint_failure *f,
+                       const char *hash)
+{
+    json_t *body = failure_json(f, l->c->hides_error);
+    json_object_del(body, "hours");
+    json_object_del(body, "days");
+    const char *line = json_string_value(json_object_get(body, "error"));
+    char text[512];
+    snprintf(text, sizeof(text), "New error in %s: %s", f->function,
+             f->locked ? "(encrypted)" : line);
+    json_put(body, "text", json_of_text(text));
+    alert_add(l, "new_error", hash, true, body);
+    l->n_new++;
+}
+
+static int error_meet(const struct stint_failure *f, void *arg)
+{
+    struct look *l = arg;
+    char hash[41];
+    if (f->last_ms > l->newest_ms)
+        l->newest_ms = f->last_ms;
+    if (!webhook_list_has(l->c->functions, f->function))
+        return 0;
+    error_hash(l, f, hash);
+    int64_t known_ms = number_of(l->known, hash);
+    if (f->last_ms > number_of(l->notes, "floor") &&
+        f->last_ms > known_ms + QUIET_MS) {
+        if (l->n_new == NEW_ERRORS_MAX || l->page->n == WEBHOOK_PAGE) {
+            l->is_behind = true;
+            return 0;
+        }
+        error_send(l, f, hash);
+    }
+    if (f->last_ms > known_ms)
+        json_put(l->known, hash, json_of_number(f->last_ms));
+    if (json_object_size(l->known) > KNOWN_MAX)
+        known_shrink(l);
+    return 0;
+}
+
+/* Looks at the tasks that have ended since `before`. Those with a long ttl may
+ * stand in front of them; then it looks further. */
+static int errors_check(struct look *l, const char *group, const json_t *before,
+                        const json_t *now, struct stint_err *err)
+{
+    struct stint_search_options o = STINT_SEARCH_OPTIONS_INIT;
+    int64_t ended = number_of(now, "ended") - number_of(before, "ended");
+    o.group = group;
+    if (before != NULL && ended > 0) {
+        o.scan = (size_t)ended + SCAN_MORE;
+        l->newest_ms = 0;
+        if (stint_failures(l->s, &o, error_meet, l, NULL, err))
+            return -1;
+        if (l->newest_ms >= number_of(before, "at"))
+            return 0;
+    }
+    o.scan = 0;
+    return stint_failures(l->s, &o, error_meet, l, NULL, err);
+}
+
+/* ---- Rates and waits -------------------------------------------------------- */
+
+struct level {
+    const char *alert;
+    double value, threshold;
+    bool may_fire;
+    char words[100]; /* the value, for people */
+};
+
+static bool level_fires(const struct look *l, const char *alert,
+                        const char *group, char key[static KEY_CAP])
+{
+    snprintf(key, KEY_CAP, "%s/%s", alert, group);
+    return json_object_get(l->firing, key) != NULL;
+}
+
+/* An alert is resolved only below half its threshold, so that a value near the
+ * threshold does not send it again and again. */
+static void level_judge(struct look *l, const char *group,
+                        const struct level *v)
+{
+    char key[KEY_CAP], text[KEY_CAP + sizeof(v->words)];
+    bool fired = level_fires(l, v->alert, group, key);
+    bool fires = fired ? v->value >= v->threshold / 2
+                       : v->may_fire && v->value >= v->threshold &&
+                             json_object_size(l->firing) < FIRING_MAX;
+    if (fires == fired || l->page->n == WEBHOOK_PAGE)
+        return;
+    snprintf(text, sizeof(text), "%sGroup %s: %s", fires ? "" : "Resolved. ",
+             group, v->words);
+    json_t *body = json_new_object();
+    json_put(body, "group_name", json_of_text(group));
+    json_put(body, "value", json_of_real(v->value));
+    json_put(body, "threshold", json_of_real(v->threshold));
+    json_put(body, "text", json_of_text(text));
+    alert_add(l, v->alert, group, fires, body);
+    if (fires)
+        json_put(l->firing, key, json_of_number(l->now_ms));
+    else
+        json_object_del(l->firing, key);
+}
+
+static void wait_check(struct look *l, const char *group, const json_t *now)
+{
+    struct level v = {.alert = "long_wait",
+                      .value = (double)number_of(now, "wait_ms") / 1000,
+                      .threshold = l->c->alerts.wait_s,
+                      .may_fire = number_of(now, "paused") == 0};
+    snprintf(v.words, sizeof(v.words), "due tasks wait up to %" PRId64 " s",
+             number_of(now, "wait_ms") / 1000);
+    level_judge(l, group, &v);
+}
+
+struct window {
+    int64_t from_ms, failed, ended;
+};
+
+static int window_add(const struct stint_point *p, void *arg)
+{
+    struct window *w = arg;
+    if (p->at_ms > w->from_ms) {
+        w->failed += p->failed + p->timeout;
+        w->ended += p->failed + p->timeout + p->completed;
+    }
+    return 0;
+}
+
+static int rate_check(struct look *l, const char *group, const json_t *now,
+                      struct stint_err *err)
+{
+    const struct alert_config *a = &l->c->alerts;
+    struct window w = {.from_ms = l->now_ms - (int64_t)(a->window_s * 1000)};
+    struct level v = {.alert = "failure_rate", .threshold = a->failure_rate};
+    char key[KEY_CAP];
+    if (number_of(now, "failed_at") < w.from_ms - SAMPLE_LATE_MS &&
+        !level_fires(l, v.alert, group, key))
+        return 0;
+    if (stint_history(l->s, group, STINT_HOUR, NULL, window_add, &w, err))
+        return -1;
+    if (w.ended == 0)
+        return 0; /* silence does not show that the cause is gone */
+    v.value = (double)w.failed / (double)w.ended;
+    v.may_fire = (double)w.failed >= a->min_failures;
+    snprintf(v.words, sizeof(v.words),
+             "%" PRId64 " of %" PRId64 " tasks failed in %d s", w.failed,
+             w.ended, (int)a->window_s);
+    level_judge(l, group, &v);
+    return 0;
+}
+
+/* ---- A look at all groups ---------------------------------------------------- */
+
+static int group_add(const struct stint_stats *t, void *arg)
+{
+    struct look *l = arg;
+    if (!webhook_list_has(l->c->groups, t->group))
+        return 0;
+    json_t *o = json_new_object();
+    int64_t failed = t->failed + t->timeout;
+    json_put(o, "at", json_of_number(l->now_ms));
+    json_put(o, "failed", json_of_number(failed));
+    json_put(o, "ended",
+             json_of_number(failed + t->completed + t->stopped + t->expired));
+    json_put(o, "wait_ms", json_of_number(t->oldest_due_ms));
+    json_put(o, "paused", json_of_number(t->paused));
+    json_put(l->groups, t->group, o);
+    return 0;
+}
+
+static int group_check(struct look *l, const char *group, json_t *counts,
+                       struct stint_err *err)
+{
+    const struct alert_config *a = &l->c->alerts;
+    const json_t *before = json_object_get(counts, group);
+    json_t *now = json_object_get(l->groups, group);
+    bool has_failed = number_of(now, "failed") != number_of(before, "failed");
+    json_put(now, "failed_at",
+             json_of_number(has_failed ? l->now_ms
+                                       : number_of(before, "failed_at")));
+    l->is_behind = false;
+    if (a->wait_s > 0)
+        wait_check(l, group, now);
+    if (a->failure_rate > 0 && rate_check(l, group, now, err))
+        return -1;
+    if (a->new_error && has_failed && errors_check(l, group, before, now, err))
+        return -1;
+    if (!l->is_behind)
+        json_put(counts, group, json_incref(now));
+    return 0;
+}
+
+/* Removes the members, GROUP or ALERT/GROUP, whose group is gone. */
+static void groups_forget(const struct look *l, json_t *o)
+{
+    const char *key;
+    json_t *v;
+    void *next;
+    json_object_foreach_safe (o, next, key, v) {
+        const char *slash = strchr(key, '/');
+        if (json_object_get(l->groups, slash ? slash + 1 : key) == NULL)
+            json_object_del(o, key);
+    }
+}
+
+/* A look may take longer than a lease lasts. */
+static int lease_renew(struct look *l, struct stint_err *err)
+{
+    size_t n = l->page->n;
+    int rc = webhook_page_read(l->page, l->s, l->c, l->who, NULL, 0, err);
+    l->page->n = n;
+    return rc;
+}
+
+static int groups_check(struct look *l, json_t *counts, struct stint_err *err)
+{
+    const char *group;
+    json_t *now;
+    struct stint_err why = {0};
+    int64_t renewed_ms = clock_mono_ms();
+    /* While a shard of a cluster is away, the other groups are watched. */
+    if (stint_stats(l->s, NULL, group_add, l, &why) == 0) {
+        groups_forget(l, counts);
+        groups_forget(l, l->firing);
+    } else if (json_object_size(l->groups) == 0)
+        return look_fail(err, why.code, why.text);
+    json_object_foreach (l->groups, group, now) {
+        if (clock_mono_ms() - renewed_ms > WEBHOOK_LEASE_MS / 6) {
+            renewed_ms = clock_mono_ms();
+            if (lease_renew(l, err))
+                return -1;
+        }
+        if (!l->page->is_held)
+            return 0;
+        if (group_check(l, group, counts, err))
+            return -1;
+    }
+    return lease_renew(l, err);
+}
+
+/* Without notes that can be read, the hook begins now. */
+static void notes_read(struct look *l, const char *text)
+{
+    l->notes = json_read(text, strlen(text), 0, NULL);
+    l->known = json_object_get(l->notes, "errors");
+    l->firing = json_object_get(l->notes, "firing");
+    if (json_is_object(l->known) && json_is_object(l->firing))
+        return;
+    json_decref(l->notes);
+    l->notes = json_new_object();
+    l->known = json_new_object();
+    l->firing = json_new_object();
+    json_put(l->notes, "floor", json_of_number(l->now_ms));
+    json_put(l->notes, "errors", l->known);
+    json_put(l->notes, "firing", l->firing);
+}
+
+static int look_run(struct look *l, json_t *counts, struct stint_err *err)
+{
+    char why[KEYRING_WHY];
+    if (keyring_load(&l->keys, keyring_path(), why))
+        return look_fail(err, STINT_INVALID, why);
+    l->groups = json_new_object();
+    int rc = groups_check(l, counts, err);
+    json_decref(l->groups);
+    keyring_close(&l->keys);
+    if (rc)
+        return -1;
+    json_put(l->notes, "at", json_of_number(l->now_ms));
+    size_t len =
+        json_dumpb(l->notes, l->page->cursor, STINT_NOTES_LEN, JSON_COMPACT);
+    if (l->lacks_memory || len == 0 || len > STINT_NOTES_LEN)
+        return look_fail(err, STINT_NOMEM, "out of memory");
+    l->page->cursor[len] = '\0';
+    return 0;
+}
+
+int alerts_read(struct webhook_page *p, stint *s,
+                const struct webhook_config *c, const char *who, const char *at,
+                json_t *counts, struct stint_err *err)
+{
+    struct look l = {.page = p, .s = s, .c = c, .who = who};
+    int rc = webhook_page_read(p, s, c, who, at, 0, err);
+    if (rc == 0 && p->is_held) {
+        l.now_ms = p->now_ms;
+        notes_read(&l, p->cursor);
+        int64_t age_ms = l.now_ms - number_of(l.notes, "at");
+        if (age_ms < 0 || (double)age_ms >= c->alerts.every_s * 1000)
+            rc = look_run(&l, counts, err);
+        json_decref(l.notes);
+    }
+    if (rc != 0 || !p->is_held)
+        json_object_clear(counts);
+    return rc;
+}

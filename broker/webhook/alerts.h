@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: MIT */
+/* Alerts: a new error, a high failure rate, a long wait. A hook with alerts
+ * reads no events. Its position is a JSON object of notes on what it has sent:
+ *
+ *   {"at": MS of the last look, "floor": MS up to which failures are not new,
+ *    "errors": {HASH: MS of its last failure}, "firing": {"ALERT/GROUP": MS}}
+ *
+ * As any position it is stored after the page was delivered. So the broker that
+ * takes the lease over repeats at most one page, with the same ids. */
+#ifndef STINT_BROKER_ALERTS_H
+#define STINT_BROKER_ALERTS_H
+
+#include "webhook_page.h"
+
+/* As webhook_page_read. `counts` is an object that the caller keeps from call to
+ * call, and empties when it drops a page. It saves looking for failures in
+ * groups that have had none since. */
+int alerts_read(struct webhook_page *p, stint *s,
+                const struct webhook_config *c, const char *who, const char *at,
+                json_t *counts, struct stint_err *err);
+
+#endif

@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: MIT */
+/* stint errors: failed tasks, a line for each function and error. */
+#include "cli.h"
+
+const char cmd_errors_usage[] =
+    "usage: stint errors [options]\n\n"
+    "  --group G         of this group (all)\n"
+    "  --function F      of this function\n"
+    "  --tag T           with this tag\n"
+    "  --batch B         of this batch\n"
+    "  --error TEXT      with this in their error\n"
+    "  --from T          that ended then or later: a time as for queue-task\n"
+    "  --until T         or earlier\n\n"
+    "Counts FAILED and TIMEOUT tasks by function and error, most frequent\n"
+    "first. To list, requeue or delete the tasks of a line, pass its function\n"
+    "and digest as filters to list, requeue-task or delete-task.\n";
+
+/* A character an hour; the busiest hour is #. */
+static const char *chart_write(const int64_t *hours,
+                               char text[static STINT_FAILURE_HOURS + 1])
+{
+    int64_t most = 1;
+    for (int i = 0; i < STINT_FAILURE_HOURS; i++)
+        most = hours[i] > most ? hours[i] : most;
+    for (int i = 0; i < STINT_FAILURE_HOURS; i++)
+        text[i] = "_.:|#"[(4 * hours[i] + most - 1) / most];
+    text[STINT_FAILURE_HOURS] = '\0';
+    return text;
+}
+
+static int row_add(const struct stint_failure *f, void *arg)
+{
+    static const char *const heads[] = {"TASKS", "FUNCTION", "DIGEST", "FIRST",
+                                        "LAST",  "24 HOURS", "ERROR"};
+    struct table *t = arg;
+    char time[TIME_TEXT_LEN], chart[STINT_FAILURE_HOURS + 1];
+    if (t->columns == 0)
+        table_heads(t, heads, sizeof heads / sizeof *heads);
+    table_add_count(t, f->count, PAINT_BAD);
+    table_add(t, f->function);
+    table_add(t, f->error_digest);
+    table_add(t, time_text_write(f->first_ms, time));
+    table_add(t, time_text_write(f->last_ms, time));
+    table_add(t, chart_write(f->hours, chart));
+    table_add(t, f->locked ? "(encrypted)" : f->error);
+    return 0;
+}
+
+static int row_print(const struct stint_failure *f, void *arg)
+{
+    (void)arg;
+    json_print(failure_json(f, false));
+    return ferror(stdout);
+}
+
+static int errors_show(const struct common *common,
+                       const struct stint_search_options *o)
+{
+    int status = EXIT_DONE, complete = 0;
+    stint *s = common_open(common, &status);
+    if (!s)
+        return status;
+    struct stint_err err = {0};
+    struct table t = {.colour = colour_on(common)};
+    int failed = stint_failures(s, o, common->json ? row_print : row_add, &t,
+                                &complete, &err);
+    if (t.columns > 0)
+        table_print(&t);
+    table_free(&t);
+    if (failed)
+        status = error_print(&err);
+    else if (!complete)
+        message("there are more errors: choose a --function or a --group");
+    stint_close(s);
+    return status;
+}
+
+int cmd_errors_run(const struct command *c, int argc, char **argv)
+{
+    struct common common = {0};
+    struct stint_search_options o = STINT_SEARCH_OPTIONS_INIT;
+    const struct option_row rows[] = {
+        {"group", OPTION_TEXT, &o.group},
+        {"function", OPTION_TEXT, &o.function},
+        {"tag", OPTION_TEXT, &o.tag},
+        {"batch", OPTION_TEXT, &o.batch},
+        {"error", OPTION_TEXT, &o.error},
+        {"from", OPTION_TIME, &o.from},
+        {"until", OPTION_TIME, &o.until},
+    };
+    o.scan = SIZE_MAX;
+    int status =
+        options_parse(c, rows, sizeof rows / sizeof *rows, &common, argc, argv);
+    if (status < 0 && common.words.n)
+        status = usage_fail(c, "unexpected word %s", common.words.at[0]);
+    if (status < 0)
+        status = errors_show(&common, &o);
+    words_free(&common.words);
+    return status;
+}

@@ -1,0 +1,177 @@
+/* SPDX-License-Identifier: MIT */
+/* Groups what a search for failed tasks finds. Redis keeps no index of errors:
+ * so reports pay nothing, and counts agree with lists after every requeue,
+ * delete and pruning. */
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "err.h"
+#include "search.h"
+#include "sized.h"
+#include "text/error_digest.h"
+#include "text/name_map.h"
+#include "text/utf8.h"
+#include "time/clock.h"
+
+enum {
+    ROWS_MAX = 500,
+    LINE_BYTES_MAX = 300,
+    SCAN_USUAL = 100000,
+    SCAN_PAGE = 5000, /* the time is checked after each page */
+    PAGE_FAILURES = 1000,
+    LOOK_MS_MAX = 3000,
+    HOUR_MS = 3600000,
+    KEY_CAP = ERROR_DIGEST_LEN + STINT_NAME_LEN + 1
+};
+
+/* A row and the memory of its strings. */
+struct row {
+    struct stint_failure pub;
+    char key[KEY_CAP]; /* the digest, then the function */
+    char digest[ERROR_DIGEST_LEN + 1];
+    group_name group;
+    char id[STINT_ID_LEN + STINT_NAME_LEN + 2]; /* ID@WORKER of a broadcast */
+    char line[LINE_BYTES_MAX + 1];
+};
+
+struct tally {
+    struct search q;
+    struct row *rows; /* room for ROWS_MAX */
+    size_t n;
+    struct name_map by_key;
+    int64_t now_ms;
+    bool is_cut, lacks_memory;
+};
+
+static void row_set_latest(struct row *r, const struct stint_status *t)
+{
+    const char *error = t->error != NULL ? t->error : "";
+    size_t end = strlen(error);
+    while (end > 0 && strchr(" \t\r\n", error[end - 1]) != NULL)
+        end--;
+    size_t at = end;
+    while (at > 0 && error[at - 1] != '\n')
+        at--;
+    size_t len = utf8_cut(error + at, end - at, LINE_BYTES_MAX);
+    memcpy(r->line, error + at, len);
+    r->line[len] = '\0';
+    snprintf(r->group, sizeof(r->group), "%s", t->group_name);
+    snprintf(r->id, sizeof(r->id), "%s", t->id);
+    r->pub.locked = t->error == NULL && t->locked != NULL;
+}
+
+/* Finds or adds the row of a task. NULL: there is no room. */
+static struct row *tally_row(struct tally *y, const struct stint_status *t)
+{
+    char key[KEY_CAP] = "";
+    error_digest(t->error, key);
+    snprintf(key + ERROR_DIGEST_LEN, STINT_NAME_LEN + 1, "%s", t->function);
+    struct row *r = name_map_get(&y->by_key, key);
+    if (r != NULL || y->n == ROWS_MAX)
+        return r;
+    r = &y->rows[y->n++];
+    *r = (struct row){.pub = {.size = sizeof(r->pub), .first_ms = INT64_MAX}};
+    memcpy(r->key, key, sizeof(key));
+    memcpy(r->digest, key, ERROR_DIGEST_LEN);
+    y->lacks_memory |= name_map_put(&y->by_key, r->key, r) != 0;
+    return r;
+}
+
+static int tally_add(const struct stint_status *t, void *arg)
+{
+    struct tally *y = arg;
+    struct row *r = tally_row(y, t);
+    if (r == NULL) {
+        y->is_cut = true;
+        return 0;
+    }
+    int64_t ms = y->q.st->stop_ms;
+    if (r->pub.count++ == 0 || ms > r->pub.last_ms) {
+        r->pub.last_ms = ms;
+        row_set_latest(r, t);
+    }
+    if (ms < r->pub.first_ms)
+        r->pub.first_ms = ms;
+    int64_t hours = ms < y->now_ms ? (y->now_ms - ms) / HOUR_MS : 0;
+    if (hours < STINT_FAILURE_HOURS)
+        r->pub.hours[STINT_FAILURE_HOURS - 1 - hours]++;
+    if (hours / 24 < STINT_FAILURE_DAYS)
+        r->pub.days[STINT_FAILURE_DAYS - 1 - hours / 24]++;
+    return y->lacks_memory;
+}
+
+static int tally_search(struct tally *y, stint *s,
+                        struct stint_search_options o, struct stint_err *err)
+{
+    char cursor[sizeof(y->q.cursor)] = "";
+    size_t left = o.scan != 0 ? o.scan : SCAN_USUAL;
+    int64_t end_ms =
+        o.scan == SIZE_MAX ? INT64_MAX : clock_mono_ms() + LOOK_MS_MAX;
+    int rc = 0;
+    o.limit = PAGE_FAILURES;
+    o.cursor = cursor;
+    do {
+        struct stint_err why = {0};
+        o.scan = left < SCAN_PAGE ? left : SCAN_PAGE;
+        if (search_open(&y->q, s, &o, tally_add, y, err) ||
+            search_filter_failures(&y->q.f, err))
+            return -1;
+        if (search_page(&y->q, &why) && rc == 0)
+            rc = err_set(err, why.code, "%s", why.text);
+        if (y->lacks_memory)
+            return err_set(err, STINT_NOMEM, "out of memory");
+        left -= y->q.scanned < left ? (size_t)y->q.scanned : left;
+        memcpy(cursor, y->q.cursor, sizeof(cursor));
+    } while (*cursor && left > 0 && clock_mono_ms() < end_ms);
+    y->is_cut |= *cursor != '\0';
+    return rc;
+}
+
+static int row_compare(const void *a, const void *b)
+{
+    const struct row *x = a, *y = b;
+    if (x->pub.count != y->pub.count)
+        return x->pub.count > y->pub.count ? -1 : 1;
+    return strcmp(x->key, y->key);
+}
+
+static void tally_tell(struct tally *y, stint_failure_fn fn, void *arg)
+{
+    qsort(y->rows, y->n, sizeof(*y->rows), row_compare);
+    for (struct row *r = y->rows; r < y->rows + y->n; r++) {
+        r->pub.function = r->key + ERROR_DIGEST_LEN;
+        r->pub.error_digest = r->digest;
+        r->pub.group_name = r->group;
+        r->pub.id = r->id;
+        r->pub.error = r->line;
+        if (fn(&r->pub, arg) != 0)
+            return;
+    }
+}
+
+int stint_failures(stint *s, const struct stint_search_options *o,
+                   stint_failure_fn fn, void *arg, int *complete,
+                   struct stint_err *err)
+{
+    ERR_OWN(err);
+    if (s == NULL || fn == NULL)
+        return err_null(err, "s, fn");
+    struct stint_search_options full = STINT_SEARCH_OPTIONS_INIT;
+    if (sized_read(&full, o, "stint_search_options", err))
+        return -1;
+    struct tally y = {.now_ms = client_redis_now_ms(s, err)};
+    if (y.now_ms < 0)
+        return -1;
+    y.rows = malloc(ROWS_MAX * sizeof(*y.rows));
+    if (y.rows == NULL)
+        return err_set(err, STINT_NOMEM, "out of memory");
+    int rc = tally_search(&y, s, full, err);
+    name_map_close(&y.by_key);
+    tally_tell(&y, fn, arg);
+    if (complete != NULL)
+        *complete = rc == 0 && !y.is_cut;
+    free(y.rows);
+    return rc;
+}
