@@ -174,6 +174,7 @@ add_library(stintcore OBJECT
   core/text/utf8_clean.c
   core/time/zone.c
   core/time/zone_rule.c
+  client/lib/access.c
   client/lib/async.c
   client/lib/async_calls.c
   client/lib/async_listen.c
@@ -437,9 +438,10 @@ endif()
 # ---- The HTTP face: of public headers, for the program ------------------------
 
 pkg_check_modules(libevent_openssl IMPORTED_TARGET libevent_openssl)
+pkg_check_modules(zlib REQUIRED IMPORTED_TARGET zlib)
 find_library(crypt_LIBRARY crypt REQUIRED)
 set(web_files
-  actions.js api.js app.js batches.js
+  actions.js api.js app.js audit.js batches.js
   chart.js dialog.js dom.js errors.js events.js filter.js
   format.js graph.js group.js groups.js history.js icon.svg index.html
   breaker.js limits.js live.js
@@ -496,7 +498,11 @@ add_library(stinthttp OBJECT
   broker/http/access.c
   broker/http/admit.c
   broker/http/answer.c
+  broker/http/audit.c
   broker/http/auth.c
+  broker/http/cors.c
+  broker/http/gzip.c
+  broker/http/proxy.c
   broker/http/conn.c
   broker/http/gate.c
   broker/http/handle_login.c
@@ -534,6 +540,7 @@ target_include_directories(stinthttp PUBLIC
   core) # public_json.h, bounds.h, task/changes.h, text/, time/clock.h
 target_link_libraries(stinthttp
   PUBLIC m PkgConfig::libevent PkgConfig::jansson ${crypt_LIBRARY}
+         PkgConfig::seal PkgConfig::zlib
   PRIVATE stint_build)
 if(libevent_openssl_FOUND AND openssl_FOUND)
   target_compile_definitions(stinthttp PRIVATE STINT_HAVE_HTTPS)

@@ -35,6 +35,7 @@ local KEYS_NAMED = {
     signal = {type = 'zset'}, wake = {type = 'zset'},
     history = {type = 'list'}, kept = {type = 'zset'}}
 local KEYS_FLEET = {
+    {':sessions', 'zset'}, {':audit', 'zset'},
     {':workers', 'hash'}, {':leases', 'zset'}, {':groups', 'zset'},
     {':parts', 'hash'}, {':command', 'string'}, {':leader', 'string'},
     {':format', 'string'}, {':readers', 'hash'},

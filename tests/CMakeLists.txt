@@ -404,7 +404,9 @@ set(system_tests
   test_broker_auth
   test_broker_limits
   test_broker_life
+  test_broker_proxy
   test_broker_shared
+  test_generated_client
   test_children
   test_cli
   test_clock
@@ -729,7 +731,7 @@ add_subdirectory(torture)
 # long       repeats the work of another test, or of the build: tests/run --long
 # sanitized  runs in one process, so tests/run leaves it to the address sanitizer
 set_property(TEST system/test_reproducible system/test_subproject
-             APPEND PROPERTY LABELS long)
+             system/test_generated_client APPEND PROPERTY LABELS long)
 add_custom_target(sanitized-tests DEPENDS child_helper noop)
 get_property(tests DIRECTORY PROPERTY TESTS)
 foreach(test IN LISTS tests)

@@ -62,9 +62,9 @@ static void queued_answer(struct http_call *c, int status,
                           const stint_task *task)
 {
     const char *duplicate = stint_task_duplicate(task);
-    char at[2 * STINT_NAME_LEN + STINT_ID_LEN + 64];
-    snprintf(at, sizeof at, "/api/v1/tasks/%s?group_name=%s",
-             stint_task_id(task), stint_task_group(task));
+    char at[2 * STINT_NAME_LEN + STINT_ID_LEN + 200];
+    snprintf(at, sizeof at, "%s/api/v1/tasks/%s?group_name=%s",
+             call_base_path(c), stint_task_id(task), stint_task_group(task));
     call_header(c, "Location", at);
     json_t *o = json_new_object();
     json_put(o, "id", json_of_text(stint_task_id(task)));

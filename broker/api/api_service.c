@@ -18,8 +18,16 @@ int api_openapi(stint *s, struct http_call *c, struct stint_err *err)
 {
     (void)s, (void)err;
     const struct asset *a = &openapi[0];
-    if (query_allows(c, ""))
+    if (!query_allows(c, ""))
+        return 0;
+    if (*call_base_path(c) == '\0') {
         call_bytes(c, 200, a->type, (const char *)a->bytes, a->len);
+        return 0;
+    }
+    json_t *doc = json_loadb((const char *)a->bytes, a->len, 0, NULL);
+    json_object_set_new(doc, "servers",
+                        json_pack("[{s:s}]", "url", call_base_path(c)));
+    call_json(c, 200, doc);
     return 0;
 }
 

@@ -7,11 +7,12 @@
 #include <string.h>
 #include <sys/random.h>
 
-/* Logins: of an address, and of all together. */
-#define LOGINS_PER_S     0.2
-#define LOGINS_BURST     10
-#define LOGINS_ALL_PER_S 2
-#define LOGINS_ALL_BURST 60
+/* Wrong passwords. A pair of user and address runs out first, so that it locks
+ * out neither others at that address, nor that user elsewhere. */
+#define PAIR_PER_S 0.05
+#define PAIR_BURST 5
+#define EACH_PER_S 0.2
+#define EACH_BURST 30
 
 static int access_fail(struct stint_err *err, enum stint_code code,
                        const char *format, const char *what)
@@ -31,9 +32,9 @@ static int access_rates(struct access *a, struct stint_err *err)
         return access_fail(err, STINT_SYSTEM, "no randomness%s", "");
     rate_init(&a->rates[RATE_REQUESTS], a->config->requests_per_s,
               a->config->burst, seed);
-    rate_init(&a->rates[RATE_LOGINS], LOGINS_PER_S, LOGINS_BURST, seed);
-    rate_init(&a->rates[RATE_LOGINS_ALL], LOGINS_ALL_PER_S, LOGINS_ALL_BURST,
-              seed);
+    rate_init(&a->rates[RATE_PAIR], PAIR_PER_S, PAIR_BURST, seed);
+    rate_init(&a->rates[RATE_ADDRESS], EACH_PER_S, EACH_BURST, seed);
+    rate_init(&a->rates[RATE_USER], EACH_PER_S, EACH_BURST, seed);
     return 0;
 }
 
@@ -42,9 +43,11 @@ static int access_gate(struct access *a, struct stint_err *err)
     static const char *const always[] = {"localhost", "127.0.0.1", "[::1]"};
     struct gate *g = &a->gate;
     g->auth = &a->auth;
-    g->sessions = &a->sessions;
-    /* A browser takes the first name over TLS only, and from us alone. */
-    g->cookie = a->tls != NULL ? "__Host-stint_session" : "stint_session";
+    g->has_proxy_users = a->config->user_header != NULL;
+    /* Browsers take these prefixes over TLS only, and __Host- for "/" only. */
+    g->cookie = a->tls == NULL          ? "stint_session"
+                : *a->config->base_path ? "__Secure-stint_session"
+                                        : "__Host-stint_session";
     for (size_t i = 0; i < sizeof(always) / sizeof(*always); i++)
         (void)gate_add_host(g, always[i]); /* the first ones fit */
     for (size_t i = 0; i < a->config->hosts.n; i++)
@@ -76,7 +79,7 @@ int access_open(struct access *a, const struct broker_config *s,
 int access_listens(struct access *a, const char *host, int is_loopback,
                    int is_any, struct stint_err *err)
 {
-    if (!is_loopback && auth_is_open(&a->auth))
+    if (!is_loopback && gate_is_open(&a->gate))
         return access_fail(err, STINT_INVALID,
                            "listen: %.60s is not loopback: "
                            "everybody who reaches it could do everything. Give "
@@ -103,7 +106,6 @@ int access_reload(struct access *a, struct stint_err *err)
     }
     https_free(a->tls);
     a->tls = tls;
-    sessions_follow(&a->sessions, &a->auth);
     return 0;
 }
 
@@ -111,7 +113,6 @@ void access_close(struct access *a)
 {
     verify_stop(a->verify);
     auth_close(&a->auth);
-    sessions_close(&a->sessions);
     https_free(a->tls);
     free(a->rates);
 }

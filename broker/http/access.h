@@ -15,14 +15,14 @@ struct event_base;
 struct access {
     const struct broker_config *config; /* borrowed */
     struct auth auth;
-    struct sessions sessions;
     struct gate gate;
     struct rate *rates;    /* owned, ACCESS_RATES of them */
     struct verify *verify; /* NULL: there are no users */
     struct https *tls;     /* NULL: none is spoken */
 };
 
-enum { RATE_REQUESTS, RATE_LOGINS, RATE_LOGINS_ALL, ACCESS_RATES };
+/* Requests; wrong passwords for a user from an address, and of each alone. */
+enum { RATE_REQUESTS, RATE_PAIR, RATE_ADDRESS, RATE_USER, ACCESS_RATES };
 
 /* Addresses to listen on must be added by access_listens before. Errors:
  * INVALID, NOMEM, SYSTEM. access_close in any case. */

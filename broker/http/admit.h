@@ -6,12 +6,12 @@
 
 struct http_call;
 
+/* Sets the address of c, and what else a trusted proxy says about it. */
+void admit_client(struct http_call *c);
 /* Limits the requests of one address. */
 void admit_rate(struct http_call *c);
 /* Sets the role and user of c, or answers. `is_open`: the route is for
  * everybody. */
 void admit_gate(struct http_call *c, int is_open);
-/* Returns the client's address as text; borrowed. */
-const char *admit_address(const struct http_call *c);
 
 #endif

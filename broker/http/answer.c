@@ -17,6 +17,7 @@ static const struct {
     {201, "Created", ""},
     {204, "No Content", ""},
     {304, "Not Modified", ""},
+    {308, "Permanent Redirect", ""},
     {400, "Bad Request", "invalid"},
     {401, "Unauthorized", "unauthorized"},
     {403, "Forbidden", "forbidden"},

@@ -18,7 +18,7 @@
 
 /* ---- A line -------------------------------------------------------------- */
 
-static enum role role_find(const char *word)
+enum role role_find(const char *word)
 {
     return strcmp(word, "read") == 0    ? ROLE_READ
            : strcmp(word, "queue") == 0 ? ROLE_QUEUE

@@ -36,6 +36,8 @@ struct auth {
 int auth_load(struct auth *a, const char *users_path, const char *tokens_path,
               struct stint_err *err);
 void auth_close(struct auth *a);
+/* ROLE_NONE: the word is no role. */
+enum role role_find(const char *word);
 /* There are no users and no tokens, so everybody may do everything. */
 int auth_is_open(const struct auth *a);
 /* NULL: no such token. Takes the same time whatever the tokens are. */

@@ -15,12 +15,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/resource.h>
 
 #include "http_server.h"
 #include "time/clock.h"
 
 #define LISTEN_DEFAULT "127.0.0.1:7420"
-#define BACKLOG        128
+#define BACKLOG        1024
 
 static int fail(struct stint_err *err, enum stint_code code, const char *format,
                 ...) __attribute__((format(printf, 3, 4)));
@@ -112,7 +113,7 @@ static void listen_tell(struct server *s, struct evconnlistener *l)
 {
     struct sockaddr_storage at;
     socklen_t len = sizeof(at);
-    char host[64] = "", url[100];
+    char host[64] = "", url[100 + CONFIG_BASE_LEN];
     if (getsockname(evconnlistener_get_fd(l), (struct sockaddr *)&at, &len))
         return;
     int is_6 = at.ss_family == AF_INET6;
@@ -121,9 +122,10 @@ static void listen_tell(struct server *s, struct evconnlistener *l)
     inet_ntop(at.ss_family,
               is_6 ? (const void *)&v6->sin6_addr : (const void *)&v4->sin_addr,
               host, sizeof(host));
-    snprintf(url, sizeof(url), "%s://%s%s%s:%d",
+    snprintf(url, sizeof(url), "%s://%s%s%s:%d%s",
              s->access.tls != NULL ? "https" : "http", is_6 ? "[" : "", host,
-             is_6 ? "]" : "", ntohs(is_6 ? v6->sin6_port : v4->sin_port));
+             is_6 ? "]" : "", ntohs(is_6 ? v6->sin6_port : v4->sin_port),
+             s->config.base_path);
     server_say(s, STINT_LOG_INFO, "listen", log_text("url", url));
     if (s->o->listening != NULL)
         s->o->listening(url, s->o->listening_arg);
@@ -290,6 +292,20 @@ static int server_hooks(struct server *s, struct stint_err *err)
     return s->hooks != NULL ? 0 : -1;
 }
 
+/* The usual 1,024 open files are fewer than the connections. */
+static void server_files(struct server *s)
+{
+    const rlim_t wanted = (rlim_t)2 * HTTP_CONNS_MAX;
+    struct rlimit files;
+    if (getrlimit(RLIMIT_NOFILE, &files) < 0 || files.rlim_cur >= wanted)
+        return;
+    files.rlim_cur = files.rlim_max < wanted ? files.rlim_max : wanted;
+    if (setrlimit(RLIMIT_NOFILE, &files) < 0 || files.rlim_cur < wanted)
+        server_say(s, STINT_LOG_WARN, "open_files",
+                   log_n("limit", (int64_t)files.rlim_max),
+                   log_n("wanted", (int64_t)wanted));
+}
+
 static int server_open(struct server *s, struct stint_err *err)
 {
     struct stint_options to = STINT_OPTIONS_INIT;
@@ -304,6 +320,7 @@ static int server_open(struct server *s, struct stint_err *err)
         access_open(&s->access, &s->config, s->base, err) < 0 ||
         server_signals(s, err) < 0 || server_http(s, err) < 0)
         return -1;
+    server_files(s);
     s->async = stint_async_open(&to, s->base, err);
     struct stint_duties_options duties = STINT_DUTIES_OPTIONS_INIT;
     duties.url = s->o->url;
@@ -326,6 +343,7 @@ static int server_open(struct server *s, struct stint_err *err)
 /* Calls end first, while their connections still exist. */
 static void server_close(struct server *s)
 {
+    s->is_stopping = 1;
     manager_close(&s->manager);
     streams_end(&s->streams);
     webhooks_stop(s->hooks);

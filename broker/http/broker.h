@@ -6,21 +6,23 @@
 #include <stddef.h>
 #include <stint/stint.h>
 
+struct broker_list {
+    const char *const *at;
+    size_t n;
+};
+
 struct broker_options {
     const char *url; /* as in stint_options */
     const char *name_space;
     const char *config_path;   /* JSON; NULL: none. Options below override it */
-    const char *const *listen; /* "127.0.0.1:7420", "[::1]:0"; none: the
-                                  file's, else the first of these */
-    size_t n_listen;
+    struct broker_list listen; /* "[::1]:0"; none: the file's, or the default */
     const char *users_path;
     const char *tokens_path;
     const char *certificate_path;
     const char *key_path;
-    const char *const *allow_hosts; /* besides those of listen */
-    size_t n_allow_hosts;
-    const char *const *hide; /* names of fields; besides the file's */
-    size_t n_hide;
+    const char *base_path, *user_header, *groups_header;
+    /* These add to the file's. */
+    struct broker_list hosts, hide, origins, proxies, proxy_roles;
     stint_log_fn log; /* NULL: no log */
     void *log_arg;
     /* Called with each URL it listens on, "http://127.0.0.1:7420". */

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "http_limits.h"
+#include "proxy.h"
 #include "text/text_file.h"
 
 #define REQUESTS_PER_S 200
@@ -114,6 +115,12 @@ static const struct setting rows[] = {
     {"allowed_hosts", take_words, AT(hosts)},
     {"users_file", take_text, AT(users_path)},
     {"token_file", take_text, AT(tokens_path)},
+    {"base_path", take_text, AT(base_given)},
+    {"allowed_origins", take_words, AT(origins)},
+    {"trusted_proxies", take_words, AT(proxies)},
+    {"proxy_user_header", take_text, AT(user_header)},
+    {"proxy_groups_header", take_text, AT(groups_header)},
+    {"proxy_roles", take_words, AT(proxy_roles)},
     {"tls", take_tls, 0},
     {"hide", take_words, AT(hide)},
     {"limits", take_limits, 0},
@@ -141,11 +148,12 @@ static const char *take_all(struct broker_config *s, const json_t *o,
     return NULL;
 }
 
-static void words_copy(struct config_words *to, const char *const *from,
-                       size_t n)
+/* 0: they are too many. */
+static int words_copy(struct config_words *to, struct broker_list from)
 {
-    for (size_t i = 0; i < n && to->n < CONFIG_WORDS_MAX; i++)
-        to->at[to->n++] = from[i];
+    for (size_t i = 0; i < from.n && to->n < CONFIG_WORDS_MAX; i++)
+        to->at[to->n++] = from.at[i];
+    return to->n == from.n;
 }
 
 static int config_fail(struct stint_err *err, const char *format, const char *a,
@@ -186,6 +194,72 @@ static int config_file(struct broker_config *s, const char *path,
     return 0;
 }
 
+#define PLAIN                                                                  \
+    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."
+
+static int is_made_of(const char *text, const char *bytes)
+{
+    return *text != '\0' && text[strspn(text, bytes)] == '\0';
+}
+
+static int is_origin(const char *text)
+{
+    return (strncmp(text, "http://", 7) == 0 ||
+            strncmp(text, "https://", 8) == 0) &&
+           is_made_of(strchr(text, '/') + 2, PLAIN ":[]");
+}
+
+static int config_lists(const struct broker_config *s, struct stint_err *err)
+{
+    const struct {
+        const char *option;
+        const struct config_words *words;
+        int (*is_valid)(const char *text);
+        const char *form;
+    } lists[] = {
+        {"allow-origin", &s->origins, is_origin, "like https://HOST[:PORT]"},
+        {"trusted-proxy", &s->proxies, proxy_is_network, "ADDRESS[/BITS]"},
+        {"proxy-role", &s->proxy_roles, proxy_is_rule,
+         "USER, @GROUP or *, then =read, =queue or =admin"},
+    };
+    for (size_t i = 0; i < N(lists); i++)
+        for (size_t k = 0; k < lists[i].words->n; k++)
+            if (!lists[i].is_valid(lists[i].words->at[k]))
+                return config_fail(err, "--%s: %.80s: must be %s",
+                                   lists[i].option, lists[i].words->at[k],
+                                   lists[i].form);
+    return 0;
+}
+
+static int config_proxy(const struct broker_config *s, struct stint_err *err)
+{
+    const char *headers[] = {s->user_header, s->groups_header};
+    for (size_t i = 0; i < N(headers); i++)
+        if (headers[i] != NULL && !is_made_of(headers[i], PLAIN))
+            return config_fail(err, "no name of a header: %.80s%s%s",
+                               headers[i], "", "");
+    if ((s->user_header || s->groups_header || s->proxy_roles.n) &&
+        !(s->user_header && s->proxies.n && s->proxy_roles.n))
+        return config_fail(err, "users of a proxy need %s, %s and %s",
+                           "--trusted-proxy", "--proxy-user-header",
+                           "--proxy-role");
+    return 0;
+}
+
+static int config_base(struct broker_config *s, struct stint_err *err)
+{
+    const char *path = s->base_given != NULL ? s->base_given : "/";
+    size_t len = strlen(path);
+    if (*path != '/' || len > CONFIG_BASE_LEN ||
+        !is_made_of(path, PLAIN "/~") || strstr(path, "//") ||
+        strstr(path, "/."))
+        return config_fail(
+            err, "--base-path: %.80s: must be like %s, in at most %s bytes",
+            path, "/stint", HTTP_TEXT(CONFIG_BASE_LEN));
+    memcpy(s->base_path, path, len - (path[len - 1] == '/'));
+    return 0;
+}
+
 int broker_config_read(struct broker_config *s, const struct broker_options *o,
                        struct stint_err *err)
 {
@@ -193,17 +267,20 @@ int broker_config_read(struct broker_config *s, const struct broker_options *o,
                                 .tokens_path = o->tokens_path,
                                 .certificate_path = o->certificate_path,
                                 .key_path = o->key_path,
+                                .base_given = o->base_path,
+                                .user_header = o->user_header,
+                                .groups_header = o->groups_header,
                                 .requests_per_s = REQUESTS_PER_S,
                                 .burst = REQUESTS_BURST};
-    if (o->n_listen > CONFIG_WORDS_MAX || o->n_allow_hosts > CONFIG_WORDS_MAX ||
-        o->n_hide > CONFIG_WORDS_MAX)
+    if (!words_copy(&s->listen, o->listen) ||
+        !words_copy(&s->hosts, o->hosts) || !words_copy(&s->hide, o->hide) ||
+        !words_copy(&s->origins, o->origins) ||
+        !words_copy(&s->proxies, o->proxies) ||
+        !words_copy(&s->proxy_roles, o->proxy_roles))
         return config_fail(err, "%s%s%s",
                            "an option stands there more than " HTTP_TEXT(
                                CONFIG_WORDS_MAX) " times",
                            "", "");
-    words_copy(&s->listen, o->listen, o->n_listen);
-    words_copy(&s->hosts, o->allow_hosts, o->n_allow_hosts);
-    words_copy(&s->hide, o->hide, o->n_hide);
     if (o->config_path != NULL && config_file(s, o->config_path, err) < 0)
         return -1;
     if ((s->certificate_path == NULL) != (s->key_path == NULL))
@@ -211,7 +288,9 @@ int broker_config_read(struct broker_config *s, const struct broker_options *o,
                            "TLS takes a certificate and a "
                            "key",
                            "", "");
-    return 0;
+    return config_lists(s, err) < 0 || config_proxy(s, err) < 0
+               ? -1
+               : config_base(s, err);
 }
 
 void broker_config_close(struct broker_config *s)

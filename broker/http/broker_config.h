@@ -14,6 +14,7 @@
 #include "broker.h" /* struct broker_options, and no function */
 
 #define CONFIG_WORDS_MAX 64
+#define CONFIG_BASE_LEN  100
 
 struct config_words {
     const char *at[CONFIG_WORDS_MAX];
@@ -23,7 +24,10 @@ struct config_words {
 /* Strings are borrowed from the options and from `root`. */
 struct broker_config {
     json_t *root; /* the file; owned, NULL: none */
-    struct config_words listen, hosts, hide;
+    struct config_words listen, hosts, hide, origins, proxies, proxy_roles;
+    const char *user_header, *groups_header; /* of a proxy; NULL: none */
+    const char *base_given;
+    char base_path[CONFIG_BASE_LEN + 1]; /* "/stint", or "" */
     const char *users_path, *tokens_path, *certificate_path, *key_path;
     double requests_per_s, burst; /* of an address that is not loopback; burst
                                      0: no limit */

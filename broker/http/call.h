@@ -71,6 +71,7 @@ const char *role_name(enum role role);            /* "read"; "" for none */
 const char *call_user(const struct http_call *c); /* "" : nobody */
 const char *call_csrf(const struct http_call *c); /* of the session; "": none */
 const char *call_namespace(const struct http_call *c);
+const char *call_base_path(const struct http_call *c); /* "/stint", or "" */
 /* Returns whether --hide names this field. */
 bool call_hides(const struct http_call *c, const char *field);
 

@@ -113,20 +113,50 @@ static void gate_by_token(const struct gate *g, const struct gate_request *r,
 static void gate_by_session(const struct gate *g, const struct gate_request *r,
                             struct gate_answer *a)
 {
-    char id[SECRET_TEXT + 2];
-    if (auth_cookie(r->cookie, g->cookie, id, sizeof(id)))
-        a->session = session_find(g->sessions, id, r->now_mono_ms);
-    if (a->session == NULL)
+    char cookie[SESSION_COOKIE_LEN + 1];
+    const struct auth_row *user = NULL;
+    if (auth_cookie(r->cookie, g->cookie, cookie, sizeof(cookie)))
+        user = session_read(&a->session, g->auth, cookie, r->now_ms);
+    if (user == NULL)
         return;
     if (gate_is_change(r->method) && !r->is_open &&
-        !secret_is(r->csrf, a->session->csrf)) {
+        !secret_is(r->csrf, a->session.csrf)) {
         gate_refuse(a, 403,
                     "the header Stint-CSRF must hold what GET /api/v1 "
                     "says");
         return;
     }
-    a->role = a->session->role;
-    a->user = a->session->user;
+    a->role = user->role;
+    a->user = user->name;
+}
+
+static void gate_by_proxy(const struct gate_request *r, struct gate_answer *a)
+{
+    size_t len = 0;
+    while (r->proxy_user[len] >= ' ' && r->proxy_user[len] <= '~' &&
+           r->proxy_user[len] != ',')
+        len++;
+    if (r->proxy_user[len] != '\0' || len > AUTH_NAME_LEN) {
+        gate_refuse(a, 403,
+                    "the proxy must name one user, in 1 to 63 bytes of ASCII");
+        return;
+    }
+    a->user = r->proxy_user;
+    a->role = r->proxy_role;
+    if (a->role == ROLE_NONE && !r->is_open)
+        gate_refuse(a, 403, "you have no role here: see --proxy-role");
+}
+
+int gate_is_open(const struct gate *g)
+{
+    return auth_is_open(g->auth) && !g->has_proxy_users;
+}
+
+/* A named origin may not act for whoever is logged in: it needs a token. */
+static int page_is_invited(const struct gate *g, const struct gate_request *r)
+{
+    return r->is_named_origin && r->proxy_user == NULL &&
+           (r->authorization[0] != '\0' || gate_is_open(g));
 }
 
 void gate_check(const struct gate *g, const struct gate_request *r,
@@ -138,15 +168,18 @@ void gate_check(const struct gate *g, const struct gate_request *r,
         gate_refuse(a, 403, "this Host is not served: see --allow-host");
         return;
     }
-    if (gate_is_change(r->method) && !page_is_ours(r)) {
+    if (gate_is_change(r->method) && !page_is_ours(r) &&
+        !page_is_invited(g, r)) {
         gate_refuse(a, 403, "no changes from pages of others");
         return;
     }
-    if (auth_is_open(g->auth)) {
+    if (gate_is_open(g)) {
         a->role = ROLE_ADMIN;
         return;
     }
-    if (r->authorization[0] != '\0')
+    if (r->proxy_user != NULL)
+        gate_by_proxy(r, a);
+    else if (r->authorization[0] != '\0')
         gate_by_token(g, r, a);
     else
         gate_by_session(g, r, a);

@@ -12,8 +12,8 @@
 
 /* What is fixed while the broker runs. */
 struct gate {
-    const struct auth *auth;         /* borrowed */
-    struct sessions *sessions;       /* borrowed */
+    const struct auth *auth; /* borrowed */
+    int has_proxy_users;
     const char *cookie;              /* its name, constant */
     char hosts[GATE_HOSTS_MAX][256]; /* names without ports, lower case */
     size_t n_hosts;
@@ -29,17 +29,22 @@ struct gate_request {
     const char *authorization, *cookie, *csrf; /* csrf: Stint-CSRF */
     int is_open;                               /* the route is for everybody */
     enum role role;                            /* that the route asks for */
-    int64_t now_mono_ms;
+    int is_named_origin;                       /* by --allow-origin */
+    const char *proxy_user; /* whom a trusted proxy names; or NULL */
+    enum role proxy_role;
+    int64_t now_ms; /* since the epoch */
 };
 
 struct gate_answer {
     int status;         /* 0: come in */
     const char *detail; /* constant */
     enum role role;
-    const char *user;        /* borrowed from auth or sessions; "" */
-    struct session *session; /* NULL: there is none */
+    const char *user;       /* borrowed from auth or the request; "" */
+    struct session session; /* Redis has yet to confirm it */
 };
 
+/* May everybody do everything? */
+int gate_is_open(const struct gate *g);
 void gate_check(const struct gate *g, const struct gate_request *r,
                 struct gate_answer *a);
 /* Adds a name, with or without a port. -1: too many, or too long. */

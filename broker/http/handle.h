@@ -8,6 +8,8 @@
 #define HANDLER(name)                                                          \
     int handle_##name(stint *s, struct http_call *c, struct stint_err *err)
 
+/* audit.c */
+HANDLER(audit);
 /* handle_root.c */
 HANDLER(healthz);
 HANDLER(root);

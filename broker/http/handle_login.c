@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "admit.h"
+#include "answer.h"
 #include "handle.h"
 #include "http_call.h"
 #include "time/clock.h"
@@ -16,11 +16,11 @@
 static void login_cookie(struct http_call *c, const char *id, int64_t age_s)
 {
     const struct access *a = &c->server->access;
-    char text[300];
+    char text[600];
     snprintf(text, sizeof(text),
-             "%s=%s; HttpOnly; SameSite=Strict; Path=/; Max-Age=%lld%s",
-             a->gate.cookie, id, (long long)age_s,
-             a->tls != NULL ? "; Secure" : "");
+             "%s=%s; HttpOnly; SameSite=Strict; Path=%s/; Max-Age=%lld%s",
+             a->gate.cookie, id, call_base_path(c), (long long)age_s,
+             c->is_https ? "; Secure" : "");
     call_header(c, "Set-Cookie", text);
 }
 
@@ -28,9 +28,54 @@ static void login_refuse(struct http_call *c, const char *name)
 {
     if (c->req != NULL)
         server_say(c->server, STINT_LOG_WARN, "login_refused",
-                   log_text("user", name),
-                   log_text("address", admit_address(c)));
+                   log_text("user", name), log_text("address", c->address));
     call_problem(c, 401, "unauthorized", "name or password is wrong", NULL);
+}
+
+/* Counts a try by user and address. Returns 0 if it is one too many. A password
+ * that was not wrong is taken back with `undo`. */
+static int login_count(struct http_call *c, const char *name, int undo)
+{
+    struct rate *rates = c->server->access.rates;
+    int64_t now_ms = clock_mono_ms();
+    char pair[200];
+    snprintf(pair, sizeof(pair), "%s %.100s", c->address, name);
+    const char *keys[] = {
+        [RATE_PAIR] = pair, [RATE_ADDRESS] = c->address, [RATE_USER] = name};
+    int i = undo ? ACCESS_RATES : RATE_PAIR;
+    while (i < ACCESS_RATES && rate_take(&rates[i], keys[i], now_ms))
+        i++;
+    if (i == ACCESS_RATES && !undo)
+        return 1;
+    while (--i >= RATE_PAIR)
+        rate_return(&rates[i], keys[i], now_ms);
+    return 0;
+}
+
+static int login_store(stint *s, void *arg, struct stint_err *err)
+{
+    const struct http_call *c = arg;
+    return stint_set_session(s, c->session.name, SESSION_IDLE_MS, 1, err);
+}
+
+static void login_on_stored(int rc, const struct stint_err *err, void *arg)
+{
+    struct http_call *c = arg;
+    if (rc < 0) {
+        const char *word;
+        int status = answer_status(err->code, &word);
+        call_problem(c, status, word, err->text, NULL);
+    } else {
+        login_cookie(c, c->session.cookie, SESSION_TOTAL_MS / 1000);
+        server_say(c->server, STINT_LOG_INFO, "login",
+                   log_text("user", c->user),
+                   log_text("role", role_name(c->role)),
+                   log_text("address", c->address));
+        call_json(c, 200,
+                  json_pack("{s:s, s:s, s:s}", "user", c->user, "role",
+                            role_name(c->role), "csrf", c->session.csrf));
+    }
+    call_resume(c);
 }
 
 /* Users may have been read again meanwhile. The hash that was checked must
@@ -38,37 +83,23 @@ static void login_refuse(struct http_call *c, const char *name)
 static void login_on_verified(int fits, void *arg)
 {
     struct http_call *c = arg;
-    struct access *a = &c->server->access;
+    struct stint_err err = {.code = STINT_BUSY,
+                            .text = "no session could be made"};
     const char *name = json_string_value(json_object_get(c->body, "user"));
-    const struct auth_row *user = auth_user(&a->auth, name);
-    struct session *s = NULL;
+    const struct auth_row *user = auth_user(&c->server->access.auth, name);
     if (!fits || user == NULL || strcmp(user->secret, c->checked) != 0) {
         login_refuse(c, name);
-    } else {
-        s = c->req != NULL ? session_make(&a->sessions, user, clock_mono_ms())
-                           : NULL;
-        if (s == NULL)
-            call_problem(c, 503, "busy", "no session could be made", NULL);
+        call_resume(c);
+        return;
     }
-    if (s != NULL) {
-        login_cookie(c, s->id, SESSION_TOTAL_MS / 1000);
-        server_say(c->server, STINT_LOG_INFO, "login",
-                   log_text("user", s->user),
-                   log_text("role", role_name(s->role)),
-                   log_text("address", admit_address(c)));
-        call_json(c, 200,
-                  json_pack("{s:s, s:s, s:s}", "user", s->user, "role",
-                            role_name(s->role), "csrf", s->csrf));
-    }
-    call_resume(c);
-}
-
-static int login_may_try(struct http_call *c)
-{
-    struct access *a = &c->server->access;
-    int64_t now_ms = clock_mono_ms();
-    return rate_take(&a->rates[RATE_LOGINS], admit_address(c), now_ms) &&
-           rate_take(&a->rates[RATE_LOGINS_ALL], "", now_ms);
+    login_count(c, name, 1);
+    c->role = user->role;
+    snprintf(c->user, sizeof(c->user), "%s", user->name);
+    if (c->server->is_stopping ||
+        session_make(&c->session, user, clock_wall_ms()) < 0 ||
+        stint_async_call(c->server->async, login_store, login_on_stored, c,
+                         NULL, &err) < 0)
+        login_on_stored(-1, &err, c);
 }
 
 int handle_login(stint *s, struct http_call *c, struct stint_err *err)
@@ -84,13 +115,13 @@ int handle_login(stint *s, struct http_call *c, struct stint_err *err)
                strlen(password) > VERIFY_PASSWORD_LEN) {
         call_problem(c, 400, "invalid", "user and password must be texts",
                      NULL);
-    } else if (!login_may_try(c)) {
+    } else if (!login_count(c, name, 0)) {
         server_say(c->server, STINT_LOG_WARN, "login_refused",
-                   log_text("user", name),
-                   log_text("address", admit_address(c)),
+                   log_text("user", name), log_text("address", c->address),
                    log_text("text", "too many logins"));
-        call_header(c, "Retry-After", "5");
-        call_problem(c, 429, "too-many-requests", "too many logins", NULL);
+        call_header(c, "Retry-After", "20");
+        call_problem(c, 429, "too-many-requests",
+                     "too many wrong passwords: wait 20 seconds", NULL);
     } else {
         const struct auth_row *user = auth_user(&a->auth, name);
         if (user == NULL && a->auth.n_users > 0)
@@ -98,25 +129,21 @@ int handle_login(stint *s, struct http_call *c, struct stint_err *err)
         snprintf(c->checked, sizeof(c->checked), "%s",
                  user != NULL ? user->secret : NOBODY);
         if (verify_ask(a->verify, password, c->checked, login_on_verified, c) ==
-            0)
+            0) {
             call_wait(c);
-        else
+        } else {
+            login_count(c, name, 1);
             call_problem(c, 503, "busy", "too many log in at once", NULL);
+        }
     }
     return 0;
 }
 
 int handle_logout(stint *s, struct http_call *c, struct stint_err *err)
 {
-    struct access *a = &c->server->access;
-    char id[SECRET_TEXT + 2];
-    (void)s, (void)err;
-    if (auth_cookie(call_input(c, "Cookie"), a->gate.cookie, id, sizeof(id))) {
-        struct session *session =
-            session_find(&a->sessions, id, clock_mono_ms());
-        if (session != NULL)
-            session_end(session);
-    }
+    if (c->session.name[0] != '\0' &&
+        stint_set_session(s, c->session.name, 0, 0, err) < 0)
+        return -1;
     login_cookie(c, "", 0);
     call_bytes(c, 204, "", "", 0);
     return 0;

@@ -8,6 +8,7 @@
 #include <strings.h>
 
 #include "answer.h"
+#include "gzip.h"
 #include "text/json_text.h"
 #include "time/clock.h"
 
@@ -78,6 +79,8 @@ static struct evkeyvalq *call_headers(struct http_call *c)
 {
     struct evkeyvalq *to = evhttp_request_get_output_headers(c->req);
     answer_headers(to);
+    if (c->server->access.tls != NULL)
+        evhttp_add_header(to, "Strict-Transport-Security", "max-age=31536000");
     if (evhttp_find_header(to, "Cache-Control") == NULL)
         evhttp_add_header(to, "Cache-Control", "no-store");
     if (c->type[0] != '\0')
@@ -102,6 +105,19 @@ void call_stream(struct http_call *c, const char *type)
     evhttp_send_reply_start(c->req, 200, answer_phrase(200));
 }
 
+static void call_compress(struct http_call *c)
+{
+    call_header(c, "Vary", "Accept-Encoding");
+    struct evbuffer *packed = gzip_is_accepted(call_input(c, "Accept-Encoding"))
+                                  ? gzip_pack(c->answer)
+                                  : NULL;
+    if (packed == NULL)
+        return;
+    evbuffer_free(c->answer);
+    c->answer = packed;
+    call_header(c, "Content-Encoding", "gzip");
+}
+
 /* evhttp frees the request once it is written. */
 void call_send(struct http_call *c)
 {
@@ -110,6 +126,7 @@ void call_send(struct http_call *c)
     if (req == NULL)
         return; /* nobody is there to read it */
     struct evkeyvalq *to = call_headers(c);
+    call_compress(c);
     snprintf(text, sizeof(text), "%zu", evbuffer_get_length(c->answer));
     if (c->status != 304)
         evhttp_add_header(to, "Content-Length", text);
@@ -233,12 +250,17 @@ const char *call_user(const struct http_call *c)
 
 const char *call_csrf(const struct http_call *c)
 {
-    return c->csrf;
+    return c->session.csrf;
 }
 
 const char *call_namespace(const struct http_call *c)
 {
     return c->server->name_space;
+}
+
+const char *call_base_path(const struct http_call *c)
+{
+    return c->server->config.base_path;
 }
 
 bool call_hides(const struct http_call *c, const char *field)

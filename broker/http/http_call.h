@@ -8,6 +8,7 @@
 #include <event2/http.h>
 
 #include "http_server.h"
+#include "proxy.h"
 #include "target.h"
 
 #define CALL_PATH_LEN 200
@@ -24,7 +25,11 @@ struct http_call {
     int64_t began_mono_ms;
     enum role role;
     char user[AUTH_NAME_LEN + 1];
-    char csrf[SECRET_TEXT + 1];      /* of its session; "" */
+    char address[PROXY_ADDRESS_LEN + 1]; /* of the client */
+    int is_proxied;                      /* it came through a trusted proxy */
+    int is_https; /* the client speaks TLS, to us or that proxy */
+    int is_named_origin;
+    struct session session;
     char checked[AUTH_HASH_LEN + 1]; /* what a password is held against */
     json_t *body;                    /* ROUTE_BODY */
     struct evbuffer *lines;          /* ROUTE_LINES */

@@ -19,11 +19,11 @@
 #define SETTINGS_BYTES_MAX 1048576 /* configuration */
 #define AUTH_FILE_MAX     1048576  /* bytes of a file of users or tokens */
 #define AUTH_ROWS_MAX     1000     /* users; tokens */
-#define HTTP_CONNS_MAX    512      /* connections: else 503 */
+#define HTTP_CONNS_MAX    2048     /* connections: else 503 */
 #define HTTP_CALLS_MAX    500      /* requests at once: else 503; a fiber
                                       each */
 #define HTTP_LONG_MAX     200      /* requests that wait for a task */
-#define HTTP_STREAMS_MAX  100      /* requests that follow events */
+#define HTTP_STREAMS_MAX  1000     /* requests that follow events */
 
 /* ---- Within --------------------------------------------------------------- */
 

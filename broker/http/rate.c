@@ -52,6 +52,11 @@ static struct rate_bucket *rate_find(struct rate *r, uint64_t key,
     return oldest;
 }
 
+void rate_return(struct rate *r, const char *address, int64_t now_ms)
+{
+    rate_find(r, address_key(r, address), now_ms)->left += 1;
+}
+
 int rate_take(struct rate *r, const char *address, int64_t now_ms)
 {
     if (r->burst < 1)

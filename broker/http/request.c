@@ -12,6 +12,9 @@
 #include "admit.h"
 #include "answer.h"
 #include "assets.h"
+#include "audit.h"
+#include "cors.h"
+#include "handle.h"
 #include "http_call.h"
 #include "routes.h"
 #include "text/json_text.h"
@@ -23,7 +26,7 @@
 static int request_work(stint *s, void *arg, struct stint_err *err)
 {
     struct http_call *c = arg;
-    return c->route->run(s, c, err);
+    return audit_wants(c) ? audit_run(s, c, err) : c->route->run(s, c, err);
 }
 
 /* No log line if the client has left. */
@@ -103,6 +106,42 @@ static void request_run(struct http_call *c)
         conn_watch(c->conn);
 }
 
+static int request_confirm(stint *s, void *arg, struct stint_err *err)
+{
+    struct http_call *c = arg;
+    int is_live = session_use(s, &c->session, err);
+    if (is_live == 0) {
+        call_header(c, "WWW-Authenticate", "Bearer realm=\"stint\"");
+        call_problem(c, 401, "unauthorized", "the session has ended", NULL);
+    }
+    /* The dashboard needs its frame to say that Redis is away. */
+    return is_live < 0 && c->route->run != handle_root ? -1 : 0;
+}
+
+static void request_on_confirmed(int rc, const struct stint_err *err, void *arg)
+{
+    struct http_call *c = arg;
+    if (c->server->is_stopping)
+        call_problem(c, 503, "busy", "the broker stops", NULL);
+    if (c->status != 0 || c->req == NULL)
+        request_finish(c);
+    else if (rc < 0)
+        request_done(rc, err, c);
+    else
+        request_run(c);
+}
+
+/* Runs the request, after Redis has confirmed its session if it has one. */
+static void request_start(struct http_call *c)
+{
+    struct stint_err err = {0};
+    if (c->session.name[0] == '\0' || c->route->flags & ROUTE_OPEN)
+        request_run(c);
+    else if (stint_async_call(c->server->async, request_confirm,
+                              request_on_confirmed, c, NULL, &err) < 0)
+        request_done(-1, &err, c);
+}
+
 /* evhttp frees the request, unless it has let go of it. */
 void server_on_gone(struct http_call *c, void *arg)
 {
@@ -114,7 +153,8 @@ void server_on_gone(struct http_call *c, void *arg)
         evhttp_request_free(req);
     if (c->stream != NULL)
         stream_gone(&c->server->streams, c);
-    else if (c->running != NULL && c->route->flags & ROUTE_LONG)
+    else if (c->running != NULL && c->route->flags & ROUTE_LONG &&
+             !audit_wants(c))
         stint_async_cancel(c->running);
 }
 
@@ -212,15 +252,28 @@ static void request_body(struct http_call *c)
         call_problem(c, 503, "busy", "out of memory", NULL);
 }
 
+/* Returns what follows the base path; NULL: the target lies outside. Probes
+ * need not know the base path. */
+static const char *below_base(const struct server *s, const char *uri)
+{
+    size_t len = strlen(s->config.base_path);
+    if (len == 0 || strcmp(uri, "/healthz") == 0 || strcmp(uri, "/readyz") == 0)
+        return uri;
+    return strncmp(uri, s->config.base_path, len) == 0 && uri[len] == '/'
+               ? uri + len
+               : NULL;
+}
+
 size_t server_body_max(const struct head *h, void *arg)
 {
     struct target t;
     char text[HTTP_TARGET_MAX + 1], allow[64];
-    (void)arg;
     memcpy(text, h->target, h->target_len);
     text[h->target_len] = '\0';
-    const struct route *r =
-        target_parse(&t, text) == 0 ? route_find(h->method, &t, allow) : NULL;
+    const char *rest = below_base(arg, text);
+    const struct route *r = rest != NULL && target_parse(&t, rest) == 0
+                                ? route_find(h->method, &t, allow)
+                                : NULL;
     return r != NULL && r->flags & ROUTE_LINES ? HTTP_LINES_MAX : HTTP_BODY_MAX;
 }
 
@@ -237,9 +290,11 @@ static const struct asset *asset_find(const struct target *t)
 
 static void request_asset(struct http_call *c, const struct asset *a)
 {
-    call_header(c, "ETag", a->etag);
+    char weak[100]; /* the same with gzip and without */
+    snprintf(weak, sizeof(weak), "W/%s", a->etag);
+    call_header(c, "ETag", weak);
     call_header(c, "Cache-Control", "no-cache");
-    if (strcmp(call_input(c, "If-None-Match"), a->etag) == 0)
+    if (strstr(call_input(c, "If-None-Match"), a->etag) != NULL)
         call_bytes(c, 304, "", "", 0);
     else
         call_bytes(c, 200, a->type, (const char *)a->bytes, a->len);
@@ -247,9 +302,29 @@ static void request_asset(struct http_call *c, const struct asset *a)
 
 /* ---- Checks in their order: each returns, or has answered ---------------- */
 
+/* The dashboard's relative addresses need the slash behind the base path. */
+static void request_outside(struct http_call *c)
+{
+    char path[CALL_PATH_LEN + 1], home[CONFIG_BASE_LEN + 2];
+    call_path(c, path);
+    if (strcmp(path, call_base_path(c)) != 0) {
+        call_problem(c, 404, "not-found", "this path is not below --base-path",
+                     NULL);
+        return;
+    }
+    snprintf(home, sizeof(home), "%s/", c->server->config.base_path);
+    call_header(c, "Location", home);
+    call_bytes(c, 308, "", "", 0);
+}
+
 static void request_target(struct http_call *c)
 {
-    int status = target_parse(&c->target, evhttp_request_get_uri(c->req));
+    const char *rest = below_base(c->server, evhttp_request_get_uri(c->req));
+    if (rest == NULL) {
+        request_outside(c);
+        return;
+    }
+    int status = target_parse(&c->target, rest);
     if (status != 0)
         call_problem(
             c, status, answer_word(status),
@@ -304,7 +379,8 @@ static void request_limits(struct http_call *c)
     const struct server *s = c->server;
     if (s->is_stopping)
         call_problem(c, 503, "busy", "the broker stops", NULL);
-    else if (s->n_calls > HTTP_CALLS_MAX && !(c->route->flags & ROUTE_INLINE))
+    else if (s->n_calls - (size_t)s->streams.n > HTTP_CALLS_MAX &&
+             !(c->route->flags & ROUTE_INLINE))
         call_problem(
             c, 503, "busy",
             "over " HTTP_TEXT(HTTP_CALLS_MAX) " requests are under way", NULL);
@@ -316,8 +392,8 @@ static void request_limits(struct http_call *c)
 void server_on_request(struct evhttp_request *req, void *arg)
 {
     static void (*const checks[])(struct http_call *c) = {
-        admit_rate,     request_target, request_route,
-        request_limits, request_body,   request_run};
+        admit_client,  cors_check,     admit_rate,   request_target,
+        request_route, request_limits, request_body, request_start};
     struct server *s = arg;
     struct conn *conn = conn_of(&s->conns, req);
     const char *detail = "";
@@ -336,7 +412,7 @@ void server_on_request(struct evhttp_request *req, void *arg)
     }
     for (size_t i = 0; i < sizeof(checks) / sizeof(*checks); i++) {
         checks[i](c);
-        if (checks[i] == request_run)
+        if (checks[i] == request_start)
             return; /* it may be gone */
         if (c->status != 0)
             break;

@@ -15,13 +15,14 @@ static const struct route routes[] = {
     {"GET", "/metrics", ROLE_READ, ROUTE_SHARED, metrics_get},
     {"POST", "/login", ROLE_NONE, ROUTE_OPEN | ROUTE_BODY | ROUTE_INLINE,
      handle_login},
-    {"POST", "/logout", ROLE_READ, ROUTE_BODY | ROUTE_INLINE, handle_logout},
+    {"POST", "/logout", ROLE_READ, ROUTE_BODY, handle_logout},
 
     {"GET", "/api/v1", ROLE_READ, 0, handle_root},
     {"GET", "/api/v1/autoscale", ROLE_READ, ROUTE_SHARED, autoscale_get},
     {"GET", "/api/v1/openapi.json", ROLE_READ, 0, api_openapi},
     {"GET", "/api/v1/overview", ROLE_READ, ROUTE_SHARED, api_overview},
     {"GET", "/api/v1/doctor", ROLE_ADMIN, 0, api_doctor},
+    {"GET", "/api/v1/audit", ROLE_ADMIN, 0, handle_audit},
     {"GET", "/api/v1/fsck", ROLE_ADMIN, ROUTE_LONG, api_fsck},
     {"GET", "/api/v1/quarantine", ROLE_ADMIN, 0, api_quarantine},
 

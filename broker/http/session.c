@@ -1,84 +1,80 @@
 /* SPDX-License-Identifier: MIT */
 #include "session.h"
 
+#include <openssl/evp.h>
+#include <openssl/hmac.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-static int session_is_live(const struct session *s, int64_t now_ms)
+#define RENEW_MS  60000 /* between two writes to Redis for a session */
+#define CLAIM_LEN (SESSION_COOKIE_LEN - SECRET_TEXT - 1)
+
+static int sign(char hex[static SECRET_TEXT + 1], const struct auth_row *user,
+                const char *purpose, const char *claim)
 {
-    return s->id[0] != '\0' && now_ms - s->used_mono_ms < SESSION_IDLE_MS &&
-           now_ms - s->made_mono_ms < SESSION_TOTAL_MS;
+    unsigned char mac[SECRET_BYTES];
+    char text[SESSION_COOKIE_LEN];
+    snprintf(text, sizeof(text), "%.10s %.*s", purpose, CLAIM_LEN, claim);
+    if (HMAC(EVP_sha256(), user->secret, (int)strlen(user->secret),
+             (const unsigned char *)text, strlen(text), mac, NULL) == NULL)
+        return -1;
+    for (size_t i = 0; i < sizeof(mac); i++)
+        snprintf(hex + 2 * i, 3, "%02x", mac[i]);
+    return 0;
 }
 
-void session_end(struct session *s)
+/* A claim is RANDOM.END.USER. */
+static int session_sign(struct session *s, const struct auth_row *user,
+                        const char *claim)
 {
-    secret_forget(s, sizeof(*s));
+    char signature[SECRET_TEXT + 1];
+    if (sign(signature, user, "cookie", claim) < 0 ||
+        sign(s->csrf, user, "csrf", claim) < 0 ||
+        sign(s->name, user, "name", claim) < 0)
+        return -1;
+    snprintf(s->cookie, sizeof(s->cookie), "%s.%.*s", signature, CLAIM_LEN,
+             claim);
+    return 0;
 }
 
-struct session *session_make(struct sessions *all, const struct auth_row *user,
-                             int64_t now_ms)
+int session_make(struct session *s, const struct auth_row *user, int64_t now_ms)
 {
-    if (all->at == NULL)
-        all->at = calloc(SESSIONS_MAX, sizeof(*all->at));
-    if (all->at == NULL)
+    char id[SECRET_TEXT + 1], claim[CLAIM_LEN + 1];
+    if (secret_make(id) < 0)
+        return -1;
+    snprintf(claim, sizeof(claim), "%s.%lld.%s", id,
+             (long long)now_ms + SESSION_TOTAL_MS, user->name);
+    return session_sign(s, user, claim);
+}
+
+const struct auth_row *session_read(struct session *s, const struct auth *a,
+                                    const char *cookie, int64_t now_ms)
+{
+    const size_t field = SECRET_TEXT + 1;
+    struct session wanted;
+    char *rest;
+    if (strlen(cookie) < 2 * field ||
+        strtoll(cookie + 2 * field, &rest, 10) <= now_ms || *rest != '.')
         return NULL;
-    struct session *s = &all->at[0];
-    for (size_t i = 0; i < SESSIONS_MAX; i++) {
-        struct session *other = &all->at[i];
-        if (!session_is_live(other, now_ms)) {
-            s = other;
-            break;
-        }
-        if (other->used_mono_ms < s->used_mono_ms)
-            s = other;
-    }
-    session_end(s);
-    if (secret_make(s->csrf) < 0 || secret_make(s->id) < 0) {
-        session_end(s);
+    const struct auth_row *user = auth_user(a, rest + 1);
+    if (user == NULL || session_sign(&wanted, user, cookie + field) < 0 ||
+        !secret_is(cookie, wanted.cookie))
         return NULL;
-    }
-    snprintf(s->user, sizeof(s->user), "%s", user->name);
-    snprintf(s->hash, sizeof(s->hash), "%s", user->secret);
-    s->role = user->role;
-    s->made_mono_ms = s->used_mono_ms = now_ms;
-    return s;
+    *s = wanted;
+    return user;
 }
 
-struct session *session_find(struct sessions *all, const char *id,
-                             int64_t now_ms)
+int session_use(stint *redis, const struct session *s, struct stint_err *err)
 {
-    struct session *found = NULL;
-    for (size_t i = 0; all->at != NULL && i < SESSIONS_MAX; i++)
-        if (all->at[i].id[0] != '\0' && secret_is(id, all->at[i].id))
-            found = &all->at[i];
-    if (found == NULL)
-        return NULL;
-    if (!session_is_live(found, now_ms)) {
-        session_end(found);
-        return NULL;
+    int64_t left_ms;
+    if (stint_session(redis, s->name, &left_ms, err) < 0)
+        return -1;
+    if (left_ms > 0 && left_ms < SESSION_IDLE_MS - RENEW_MS) {
+        /* People may still look at a Redis that takes no writes. */
+        int ignored =
+            stint_set_session(redis, s->name, SESSION_IDLE_MS, 0, NULL);
+        (void)ignored;
     }
-    found->used_mono_ms = now_ms;
-    return found;
-}
-
-void sessions_follow(struct sessions *all, const struct auth *a)
-{
-    for (size_t i = 0; all->at != NULL && i < SESSIONS_MAX; i++) {
-        struct session *s = &all->at[i];
-        const struct auth_row *user =
-            s->id[0] != '\0' ? auth_user(a, s->user) : NULL;
-        if (user != NULL && strcmp(user->secret, s->hash) == 0)
-            s->role = user->role;
-        else
-            session_end(s);
-    }
-}
-
-void sessions_close(struct sessions *all)
-{
-    if (all->at != NULL)
-        secret_forget(all->at, SESSIONS_MAX * sizeof(*all->at));
-    free(all->at);
-    all->at = NULL;
+    return left_ms > 0;
 }

@@ -273,8 +273,11 @@ static void streams_ask(struct streams *all)
             has_more |= t->n_new >= STREAM_BATCH;
             t->asked = 0;
         }
+        /* Rest a millisecond a client, or many clients would take a core. */
         if (all->topics != NULL)
-            streams_later(all, has_more ? 1 : STREAM_POLL_MS);
+            streams_later(all, has_more && all->n < STREAM_POLL_MS
+                                   ? all->n
+                                   : STREAM_POLL_MS);
         return;
     }
     t->asked = 1;

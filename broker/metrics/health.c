@@ -27,11 +27,11 @@ static int can_be_done(const struct snapshot *s, const char *group)
 
 /* Scripts count tasks of unknown functions apart once a worker has met them. So
  * live workers can run all that is due here. */
-static int is_stuck(const struct snapshot *s, const struct snapshot_group *g)
+int health_is_stuck(const struct snapshot *s, const struct snapshot_group *g)
 {
-    return g->stats.due > 0 && g->stats.oldest_due_ms >= STUCK_MS &&
-           g->rate.window_s > 0 && g->rate.queue_time.count == 0 &&
-           can_be_done(s, g->name);
+    return !g->stats.paused && g->stats.due > 0 &&
+           g->stats.oldest_due_ms >= STUCK_MS && g->rate.window_s > 0 &&
+           g->rate.queue_time.count == 0 && can_be_done(s, g->name);
 }
 
 static void reason_add(json_t *reasons, const char *format, const char *what,
@@ -66,7 +66,7 @@ int health_ready(stint *s, struct http_call *c, struct stint_err *err)
     if (rc)
         reason_add(reasons, "Redis: %s", why.text, 0);
     for (size_t i = 0; i < snap.n_groups && rc == 0; i++)
-        if (is_stuck(&snap, &snap.groups[i]))
+        if (health_is_stuck(&snap, &snap.groups[i]))
             reason_add(reasons,
                        "group %s: due tasks and free workers, but none has "
                        "been assigned for %.0f s",

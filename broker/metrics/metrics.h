@@ -25,4 +25,9 @@ struct scale_input {
 /* Returns how many workers the group should have; *reason is a constant. */
 int64_t scale_recommend(const struct scale_input *in, const char **reason);
 
+struct snapshot;
+struct snapshot_group;
+/* Do due tasks wait although workers are free, and nobody paused the group? */
+int health_is_stuck(const struct snapshot *s, const struct snapshot_group *g);
+
 #endif

@@ -62,6 +62,9 @@ async function problemOf(answer) {
         told.errors && typeof told.errors === 'object' ? told.errors : {});
 }
 
+/* The address of a route: the broker may have a base path. */
+export const below = (path) => `.${path}`;
+
 function announce(name) {
     document.dispatchEvent(new CustomEvent(name));
 }
@@ -72,7 +75,7 @@ async function send(method, path, body, signal) {
     if (body !== undefined) headers['Content-Type'] = 'application/json';
     const limit = AbortSignal.timeout(60000);
     try {
-        return await fetch(path, {method, headers, cache: 'no-store',
+        return await fetch(below(path), {method, headers, cache: 'no-store',
             credentials: 'same-origin', redirect: 'error',
             body: body === undefined ? undefined : JSON.stringify(body),
             signal: signal ? AbortSignal.any([signal, limit]) : limit});
@@ -87,7 +90,7 @@ export async function call(method, path, options = {}) {
     const full = path + query(options.query);
     let answer = await send(method, full, options.body, options.signal);
     if (answer.status === 403 && method !== 'GET') {
-        /* A broker that was started anew has another token. */
+        /* A login in another tab has made another token. */
         const before = session?.csrf;
         await whoAmI(options.signal);
         if (session.csrf !== before)

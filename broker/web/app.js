@@ -19,6 +19,7 @@ import {page as batches} from './batches.js';
 import {page as schedules} from './schedules.js';
 import {page as events} from './events.js';
 import {page as queue} from './queue.js';
+import {page as audit} from './audit.js';
 import {page as login} from './login.js';
 
 /* One row for each page in the navigation: the key comes after g. */
@@ -35,6 +36,7 @@ const PAGES = [
     {path: 'schedules', label: 'Schedules', key: 's',
         icon: 'M12 4a8 8 0 1 0 0 16 8 8 0 0 0 0-16zM12 8v4l3 2'},
     {path: 'events', label: 'Events', key: 'e', icon: 'M3 12h4l3-7 4 14 3-7h4'},
+    {path: 'audit', label: 'Audit log', key: 'a', icon: 'M6 3h12v18H6zM9 8h6M9 12h6M9 16h3'},
     {path: 'queue', label: 'Queue a task', key: 'q', icon: 'M12 5v14M5 12h14'},
 ];
 
@@ -43,7 +45,7 @@ const ROUTES = {
     '/0': overview, 'groups/0': groups, 'groups/1': group, 'tasks/0': tasks,
     'tasks/1': task, 'tasks/2': task, 'workers/0': workers, 'schedules/0': schedules,
     'batches/0': batches, 'errors/0': errors,
-    'events/0': events, 'queue/0': queue, 'login/0': login,
+    'events/0': events, 'queue/0': queue, 'login/0': login, 'audit/0': audit,
 };
 
 const main = document.getElementById('main');
@@ -168,7 +170,7 @@ function drawWho() {
     who.append(h('span', {class: 'name'}, session.user || 'this host'),
         h('span', {class: 'chip', title: `What you may do here: ${session.role}`},
             h('span', {class: 'unseen'}, 'role '), session.role));
-    if (session.user) {
+    if (session.csrf) { /* users of a proxy log out there */
         who.append(h('button', {type: 'button', class: 'quiet', on: {click: async () => {
             try {
                 await call('POST', '/logout', {body: {}});

@@ -2,7 +2,7 @@
 /* What goes on while a page is open: looking again and again, and the stream of
  * events. Both rest while nobody sees the page: a browser has six connections
  * to a host, and hidden tabs must not hold them. */
-import {get} from './api.js';
+import {below, get} from './api.js';
 
 const seen = () => document.visibilityState === 'visible';
 
@@ -62,7 +62,7 @@ function parse(block) {
 async function read(path, last, signal, each) {
     const headers = {Accept: 'text/event-stream'};
     if (last) headers['Last-Event-ID'] = last;
-    const answer = await fetch(path, {headers, signal, cache: 'no-store'});
+    const answer = await fetch(below(path), {headers, signal, cache: 'no-store'});
     if (!answer.ok || !answer.body) throw new Error(`stream: ${answer.status}`);
     const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader();
     let rest = '';

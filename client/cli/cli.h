@@ -112,6 +112,7 @@ enum option_kind {
     OPTION_COUNT,  /* int64_t */
     OPTION_TIME,   /* const char *, checked by stint_time_check */
     OPTION_WORDS,  /* struct words: may be given again */
+    OPTION_LIST,   /* const char *: all values, with commas; one a command */
     OPTION_MAYBE   /* const char *: the value, or "" without one */
 };
 
@@ -130,6 +131,7 @@ struct common {
     const char *color; /* NULL, auto, always, never */
     const char *spool; /* of the commands that have one; NULL: none */
     int64_t spool_max;
+    char list[256];     /* of an OPTION_LIST */
     struct words words; /* what is no option */
 };
 

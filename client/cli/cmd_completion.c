@@ -113,7 +113,7 @@ static void option_offer(const struct option_row *row, void *arg)
     bool takes_value = row->kind != OPTION_FLAG && row->kind != OPTION_MAYBE;
     struct offer *o =
         offer_add(&to->options, "--", row->name, strlen(row->name));
-    o->again = row->kind == OPTION_WORDS;
+    o->again = row->kind == OPTION_WORDS || row->kind == OPTION_LIST;
     if (!offer_look_up(o, takes_value, to->command->usage))
         offer_look_up(o, takes_value, common_usage);
     if (takes_value && !o->value[0])

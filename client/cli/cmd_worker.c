@@ -144,11 +144,15 @@ static json_t *python_child(const struct given *g)
     /* -B: cached bytecode hides a second change within the same second. */
     json_t *argv =
         json_pack("[o,s,s]", python_find(), g->reload ? "-Bm" : "-m", "stint");
-    for (size_t i = 0; i < (size_t)g->python.n; i++)
-        if (json_array_append_new(argv, json_string(g->python.at[i])) < 0) {
+    struct words modules = {0};
+    words_split(&g->python, &modules);
+    for (size_t i = 0; i < modules.n; i++)
+        if (json_array_append_new(argv, json_string(modules.at[i])) < 0) {
             json_decref(argv);
-            return NULL;
+            argv = NULL;
+            break;
         }
+    words_free_copies(&modules);
     return argv;
 }
 

@@ -6,7 +6,7 @@
 size_t filter_rows(struct option_row *rows, struct stint_search_options *o)
 {
     const struct option_row all[FILTER_ROWS] = {
-        {"status", OPTION_TEXT, &o->status},
+        {"status", OPTION_LIST, &o->status},
         {"group", OPTION_TEXT, &o->group},
         {"function", OPTION_TEXT, &o->function},
         {"id", OPTION_TEXT, &o->id},

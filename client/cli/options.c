@@ -28,6 +28,7 @@ void words_split(const struct words *given, struct words *copies)
     for (size_t i = 0; i < given->n; i++) {
         const char *p = given->at[i];
         for (;;) {
+            p += strspn(p, " ");
             size_t len = strcspn(p, ",");
             words_add(copies, text_copy(p, len));
             if (!p[len])
@@ -87,6 +88,7 @@ static bool option_store(const struct option_row *row, const char *value)
     switch (row->kind) {
     case OPTION_FLAG: *(int *)row->to = 1; return true;
     case OPTION_MAYBE:
+    case OPTION_LIST:
     case OPTION_TEXT:
     case OPTION_TIME: *(const char **)row->to = value; return true;
     case OPTION_NUMBER: return number_parse(value, row->to);
@@ -186,6 +188,15 @@ static void url_hide(struct common *common, char *url)
         }
 }
 
+/* Adds *value to the earlier ones, and points it to all. false: too long. */
+static bool list_join(struct common *common, const char **value)
+{
+    size_t len = strlen(common->list), room = sizeof common->list - len;
+    int n = snprintf(common->list + len, room, "%s%s", len ? "," : "", *value);
+    *value = common->list;
+    return (size_t)n < room;
+}
+
 int options_parse(const struct command *c, const struct option_row *rows,
                   size_t n_rows, struct common *common, int argc, char **argv)
 {
@@ -235,6 +246,8 @@ int options_parse(const struct command *c, const struct option_row *rows,
         int status = option_take(c, row, word, next, &used_next);
         if (status >= 0)
             return status;
+        if (row->kind == OPTION_LIST && !list_join(common, row->to))
+            return usage_fail(c, "--%s: too many values", row->name);
         if (row->to == &common->url)
             url_hide(common,
                      argv[used_next ? i + 1 : i] + (used_next ? 0 : len + 3));

@@ -6,6 +6,7 @@ import {errors} from './errors.mjs';
 import {literally, pages} from './pages.mjs';
 import {filtered, oneTask, queueing, searching, thousands, waiting} from './tasks.mjs';
 import {batches, breaker, charts, events, groups, limits, schedules, workers} from './fleet.mjs';
+import {audit} from './audit.mjs';
 import {keys, lost, roles, theme} from './frame.mjs';
 import {editing, labels, longSearch, redisAway, steady, tracebacks} from './operator.mjs';
 
@@ -21,6 +22,7 @@ const all = {
     batches, events, keys, theme, lost,
     roles: (b) => roles(b, process.env.SAFE_URL),
     pages: (b) => pages(b, ids),
+    audit,
     charts,
     errors,
     steady, tracebacks, labels, longSearch, editing,

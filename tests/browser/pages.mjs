@@ -19,6 +19,7 @@ export async function pages(browser, ids) {
         ['schedules', '#/schedules', 'Schedules', 'tbody tr'],
         ['events', '#/events', 'Events', 'tbody tr'],
         ['queue', '#/queue', 'Queue a task', 'form'],
+        ['audit', '#/audit', 'Audit log', 'table'],
         ['missing', '#/nowhere/at/all', 'There is no such page', 'p a'],
     ];
     const page = await open(browser, '#/');

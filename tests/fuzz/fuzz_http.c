@@ -4,7 +4,9 @@
 #include "fuzz.h"
 
 #include "gate.h"
+#include "gzip.h"
 #include "head.h"
+#include "proxy.h"
 #include "target.h"
 
 static void fuzz_target(const char *text)
@@ -62,9 +64,7 @@ static void fuzz_gate(const char *text)
 {
     static struct auth_row token = {"t", "0123456789abcdefghij", ROLE_READ};
     const struct auth auth = {NULL, &token, 0, 1};
-    struct sessions none = {0};
-    struct gate g = {
-        .auth = &auth, .sessions = &none, .cookie = "s", .any_address = 1};
+    struct gate g = {.auth = &auth, .cookie = "s", .any_address = 1};
     struct gate_answer a;
     char value[16];
     const struct gate_request r = {.method = "POST",
@@ -84,12 +84,29 @@ static void fuzz_gate(const char *text)
     must(bearer == NULL || *bearer != '\0');
 }
 
+static void fuzz_headers(const char *text)
+{
+    static struct auth_row ann = {"ann", "$6$h", ROLE_ADMIN};
+    const struct auth auth = {&ann, NULL, 1, 0};
+    const struct config_words networks = {{"10.0.0.0/8"}, 1},
+                              rules = {{"@ops=admin"}, 1};
+    char address[PROXY_ADDRESS_LEN + 1] = "10.0.0.1";
+    struct session s;
+    must(session_read(&s, &auth, text, 0) == NULL);
+    proxy_client(&networks, text, address);
+    must(proxy_is_network(address));
+    must(proxy_role(&rules, text, text) == ROLE_NONE ||
+         strstr(text, "ops") != NULL);
+    must(!gzip_is_accepted(text) || strlen(text) >= 4);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     char *text = text_of(data, size);
     fuzz_head(text, size);
     fuzz_target(text);
     fuzz_gate(text);
+    fuzz_headers(text);
     free(text);
     return 0;
 }

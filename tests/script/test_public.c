@@ -80,6 +80,12 @@ static int look(void)
     return 0;
 }
 
+static int on_audit(const char *entry, int64_t at_us, void *arg)
+{
+    (void)entry, (void)at_us, (void)arg;
+    return look();
+}
+
 #define SHOWS(name, type)                                                      \
     static int name(const struct type *t, void *arg)                           \
     {                                                                          \
@@ -261,6 +267,10 @@ static int is_missing(int kind)
     X(stint_edit_task,                                                         \
       stint_edit_task(N(s), O("g"), N("there"), N("{}"), O(&errors), E))       \
     X(stint_enable_task, stint_enable_task(N(s), O("g"), N("there"), E))       \
+    X(stint_set_session, stint_set_session(N(s), N("s"), 1, 1, E))             \
+    X(stint_session, stint_session(N(s), N("s"), O(&step_ms), E))              \
+    X(stint_add_audit, stint_add_audit(N(s), N("entry"), E))                   \
+    X(stint_audit, stint_audit(N(s), 0, N(on_audit), O(NULL), E))              \
     X(stint_event_reader,                                                      \
       stint_event_reader(N(s), N("r"), N("me"), 1, O("1"), N(cursor), E))      \
     X(stint_events,                                                            \

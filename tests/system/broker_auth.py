@@ -177,6 +177,8 @@ def tls(url, authority):
     made = login(url, "ann", "correct horse", context=trust)
     equal("login", 200, made.status)
     words = made.headers["Set-Cookie"]
+    equal("HSTS", "max-age=31536000",
+          made.headers["Strict-Transport-Security"])
     check("the cookie is of this host, by TLS alone",
           words.startswith("__Host-stint_session=") and "Secure" in words,
           words)

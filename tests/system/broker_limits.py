@@ -166,12 +166,12 @@ def count_refused(links, least):
 
 
 def crowd(url, pid):
-    """Six hundred connections."""
+    """88 connections too many."""
     links = []
-    for _ in range(600):
+    for _ in range(2048 + 88):
         links.append(connect(url))
     told = count_refused(links, 80)
-    check("those beyond 512 are told so", 80 <= told <= 100, told)
+    check("those beyond 2048 are told so", 80 <= told <= 100, told)
     check("they take little", rss_mib(pid) < 150, rss_mib(pid))
     for link in links:
         link.close()

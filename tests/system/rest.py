@@ -757,6 +757,7 @@ def service():
     c.get(f"{API}/autoscale")
     c.get(f"{API}/autoscale?target_s=0", 400)
     c.post("/login", {"user": "x", "password": "y"}, 409)
+    check(c.get(f"{API}/audit")["entries"], "changes are recorded")
     d = c.get(f"{API}/doctor")
     check(len(d["findings"]) > 5, d.body)
     f = c.get(f"{API}/fsck")

@@ -170,6 +170,8 @@ stint-broker enable_task disable_task delete_task list stats why family
 stint-broker set_priority run_now search measures history fleet_command
 stint-broker pause_group resume_group keep_events postpone_task
 stint-monitor stats fleet_list measures history breakers
+stint-broker fleet_session fleet_set_session fleet_audit fleet_add_audit
+stint-admin fleet_session fleet_set_session fleet_audit fleet_add_audit
 stint-client breakers
 stint-worker breakers
 stint-broker breakers set_breaker close_breaker

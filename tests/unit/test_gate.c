@@ -9,8 +9,7 @@ static struct auth_row tokens[] = {{"r", "token-that-may-read--", ROLE_READ},
                                    {"a", "token-that-may-all---", ROLE_ADMIN}};
 static const struct auth nobody;
 static struct auth somebody = {users, tokens, 1, 3};
-static struct sessions sessions;
-static char cookie[200], csrf[SECRET_TEXT + 1];
+static char cookie[300], csrf[SECRET_TEXT + 1];
 
 #define SELF  "http://localhost:7420"
 #define READ  "Bearer token-that-may-read--"
@@ -118,7 +117,7 @@ static int ask(const struct gate *g, const struct row *row)
         .csrf = by_csrf ? csrf : text(row->csrf, ""),
         .is_open = row->is_open,
         .role = row->role,
-        .now_mono_ms = 2000};
+        .now_ms = 2000};
     struct gate_answer a;
     gate_check(g, &r, &a);
     if (a.status == 0 && !row->is_open)
@@ -128,11 +127,11 @@ static int ask(const struct gate *g, const struct row *row)
 
 TEST(the_table_holds)
 {
-    struct gate g = {.sessions = &sessions, .cookie = "stint_session"};
-    struct session *s = session_make(&sessions, &users[0], 1000);
-    assert_non_null(s);
-    snprintf(cookie, sizeof(cookie), "a=1; stint_session=%s; b=2", s->id);
-    snprintf(csrf, sizeof(csrf), "%s", s->csrf);
+    struct gate g = {.cookie = "stint_session"};
+    struct session s;
+    assert_int_equal(session_make(&s, &users[0], 1000), 0);
+    snprintf(cookie, sizeof(cookie), "a=1; stint_session=%s; b=2", s.cookie);
+    snprintf(csrf, sizeof(csrf), "%s", s.csrf);
     assert_int_equal(gate_add_host(&g, "localhost"), 0);
     assert_int_equal(gate_add_host(&g, "127.0.0.1"), 0);
     assert_int_equal(gate_add_host(&g, "[::1]:80"), 0);
@@ -146,7 +145,6 @@ TEST(the_table_holds)
         if (ask(&g, &rows[i]) != rows[i].status)
             fail_msg("row %zu: %d", i, ask(&g, &rows[i]));
     }
-    sessions_close(&sessions);
 }
 
 TEST(all_addresses_take_any_number_but_no_name)
@@ -157,10 +155,8 @@ TEST(all_addresses_take_any_number_but_no_name)
                                    0,     ROLE_READ,       0, 0, 0};
     static const struct row name = {"GET", "evil.example", 0, 0, READ, 0,
                                     0,     ROLE_READ,      0, 0, 0};
-    struct gate g = {.sessions = &sessions,
-                     .auth = &somebody,
-                     .cookie = "stint_session",
-                     .any_address = 1};
+    struct gate g = {
+        .auth = &somebody, .cookie = "stint_session", .any_address = 1};
     assert_int_equal(ask(&g, &number), 0);
     assert_int_equal(ask(&g, &six), 0);
     assert_int_equal(ask(&g, &name), 403);

@@ -9,6 +9,7 @@
 
 #include "../test.h"
 #include "auth.h"
+#include "proxy.h"
 #include "rate.h"
 #include "secret.h"
 #include "session.h"
@@ -196,62 +197,44 @@ TEST(secrets_are_compared)
 
 /* ---- Sessions ------------------------------------------------------------ */
 
-TEST(sessions_end_by_themselves)
+TEST(cookies_are_signed_and_follow_their_users)
 {
-    const struct auth_row ann = {"ann", "$6$h", ROLE_ADMIN};
-    struct sessions all = {0};
-    char id[SECRET_TEXT + 1];
-    int64_t now = 1000;
-    assert_null(session_find(&all, "", now));
-    struct session *s = session_make(&all, &ann, now);
-    snprintf(id, sizeof(id), "%s", s->id);
-    assert_int_equal(strlen(id), SECRET_TEXT);
-    assert_string_not_equal(s->id, s->csrf);
-    /* Used every hour it lives for a day; then it ends. */
-    for (int h = 1; h < 24; h++)
-        assert_ptr_equal(session_find(&all, id, now + h * 3600000), s);
-    assert_null(session_find(&all, id, now + SESSION_TOTAL_MS));
-    s = session_make(&all, &ann, now);
-    snprintf(id, sizeof(id), "%s", s->id);
-    assert_null(session_find(&all, id, now + SESSION_IDLE_MS));
-    assert_null(session_find(&all, id, now)); /* gone for good */
-    sessions_close(&all);
+    struct auth_row ann = {"ann.b", "$6$a", ROLE_ADMIN};
+    struct auth a = {&ann, NULL, 1, 0};
+    struct session made, s;
+    assert_int_equal(session_make(&made, &ann, 0), 0);
+    assert_ptr_equal(session_read(&s, &a, made.cookie, SESSION_TOTAL_MS - 1),
+                     &ann);
+    assert_null(strstr(made.cookie, made.name));
+    assert_null(session_read(&s, &a, made.cookie, SESSION_TOTAL_MS));
+    for (char *p = made.cookie; *p; p++) {
+        *p ^= 1;
+        assert_null(session_read(&s, &a, made.cookie, 1));
+        *p ^= 1;
+    }
+    assert_null(session_read(&s, &(struct auth){0}, made.cookie, 1));
+    ann.secret[3] = 'b';
+    assert_null(session_read(&s, &a, made.cookie, 1));
 }
 
-TEST(sessions_are_bounded)
+TEST(the_client_is_the_last_hop_that_is_not_trusted)
 {
-    const struct auth_row ann = {"ann", "$6$h", ROLE_ADMIN};
-    struct sessions all = {0};
-    char first[SECRET_TEXT + 1], second[SECRET_TEXT + 1];
-    snprintf(first, sizeof(first), "%s", session_make(&all, &ann, 1)->id);
-    snprintf(second, sizeof(second), "%s", session_make(&all, &ann, 2)->id);
-    for (int i = 2; i < SESSIONS_MAX; i++)
-        assert_non_null(session_make(&all, &ann, 3));
-    assert_non_null(session_find(&all, first, 4)); /* used: the other goes */
-    assert_non_null(session_make(&all, &ann, 5));
-    assert_non_null(session_find(&all, first, 6));
-    assert_null(session_find(&all, second, 6));
-    sessions_close(&all);
-}
-
-TEST(sessions_follow_their_users)
-{
-    struct auth_row rows[] = {{"ann", "$6$a", ROLE_ADMIN},
-                              {"bob", "$6$b", ROLE_ADMIN},
-                              {"eve", "$6$e", ROLE_ADMIN}};
-    struct sessions all = {0};
-    char ids[3][SECRET_TEXT + 1];
-    for (int i = 0; i < 3; i++)
-        snprintf(ids[i], sizeof(ids[i]), "%s",
-                 session_make(&all, &rows[i], 1)->id);
-    rows[0].role = ROLE_READ;
-    snprintf(rows[1].secret, sizeof(rows[1].secret), "$6$new");
-    const struct auth a = {rows, NULL, 2, 0}; /* eve has gone */
-    sessions_follow(&all, &a);
-    assert_int_equal(session_find(&all, ids[0], 2)->role, ROLE_READ);
-    assert_null(session_find(&all, ids[1], 2));
-    assert_null(session_find(&all, ids[2], 2));
-    sessions_close(&all);
+    const struct config_words trusted = {{"10.0.0.0/9", "fd00::/8"}, 2};
+    static const char *const rows[][3] = {
+        {"10.128.0.1", "192.0.2.1", "10.128.0.1"},
+        {"10.127.0.1", "192.0.2.9, 192.0.2.1,fd00::1", "192.0.2.1"},
+        {"::ffff:10.0.0.1", "192.0.2.1:80", "192.0.2.1"},
+        {"fd00::1", "[2001:db8::1]:80", "2001:db8::1"},
+        {"10.0.0.1", "192.0.2.1, unknown", "10.0.0.1"},
+        {"10.0.0.1", "10.0.0.2", "10.0.0.2"},
+        {"10.0.0.1", "", "10.0.0.1"},
+    };
+    for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+        char address[PROXY_ADDRESS_LEN + 1];
+        snprintf(address, sizeof(address), "%s", rows[i][0]);
+        proxy_client(&trusted, rows[i][1], address);
+        assert_string_equal(address, rows[i][2]);
+    }
 }
 
 /* ---- Rates --------------------------------------------------------------- */

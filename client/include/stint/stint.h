@@ -28,7 +28,8 @@
 #ifndef STINT_STINT_H
 #define STINT_STINT_H
 
-#include <stint/async.h> /* the same on an event loop */
+#include <stint/access.h> /* sessions and the audit log of brokers */
+#include <stint/async.h>  /* the same on an event loop */
 #include <stint/base.h>
 #include <stint/batches.h>  /* tasks that are counted together */
 #include <stint/breaker.h>  /* hold the tasks of a function that fails */

@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: MIT */
+/* The audit log: who changed what, when, and how many tasks. */
+import {h} from './dom.js';
+import {get, may} from './api.js';
+import {count, time} from './format.js';
+import {Table} from './table.js';
+import {button, text} from './parts.js';
+
+/* "delete: tasks", "pause: groups/main" */
+function what({method, path, details}) {
+    const parts = path.split('/').slice(1);
+    const verb = method === 'POST' ? parts.pop() : method === 'DELETE' ? 'delete' : 'change';
+    return `${details.action ?? verb}: ${parts.join('/')}`;
+}
+
+function particulars({details: {action: _, filter, ...rest}}) {
+    return Object.entries({...(typeof filter === 'object' ? filter : {filter}), ...rest})
+        .filter(([, value]) => value || value === 0)
+        .map(([name, value]) => `${name}=${value}`).join(', ');
+}
+
+/* A change of many tasks takes several requests. Makes one row of them. */
+function joined(entries) {
+    const rows = [];
+    const open = new Map();
+    for (const e of entries) {
+        const key = JSON.stringify([e.user, e.path, e.details, e.status]);
+        let row = open.get(key);
+        if (row) Object.assign(row, {at: e.at, tasks: row.tasks + e.tasks});
+        else rows.push(row = {...e});
+        if (e.continues && e.tasks !== null) open.set(key, row);
+        else open.delete(key);
+    }
+    return rows;
+}
+
+export function page(ctx) {
+    ctx.head('Audit log');
+    if (!may('admin')) {
+        ctx.root.append(h('p', {class: 'empty'}, 'Only administrators may read the audit log.'));
+        return;
+    }
+    const entries = [];
+    let cursor = null;
+    const table = new Table('Changes by administrators', [
+        {label: 'When', head: true, cell: (e) => time(e.at)},
+        {label: 'Who', cell: (e) => text(e.user || 'this host')},
+        {label: 'From', class: 'opt', cell: (e) => text(e.address)},
+        {label: 'What', cell: (e) => [text(what(e)), h('div', null, text(particulars(e), 1000)),
+            e.status >= 400 ? `Failed with ${e.status}; a part may be done.` : '']},
+        {label: 'Tasks', class: 'num', cell: (e) => (e.tasks === null ? '–' : count(e.tasks))},
+    ], {key: (e) => e.id});
+    const empty = h('p', {class: 'empty', hidden: true}, 'Nobody has changed anything yet.');
+    const look = async () => {
+        do {
+            const told = await get('/audit', {cursor}, ctx.signal);
+            entries.push(...told.entries);
+            cursor = told.cursor;
+        } while (cursor && entries.at(-1)?.continues);
+        table.show(joined(entries));
+        empty.hidden = entries.length > 0;
+        older.hidden = !cursor;
+        return false;
+    };
+    const older = h('p', {hidden: true}, button('Show older changes', 'admin', look));
+    ctx.root.append(h('div', {class: 'card flush'}, table.node, empty), older);
+    ctx.every(2000, look);
+}
