@@ -216,6 +216,8 @@ add_library(stintcore OBJECT
   client/lib/parts.c
   client/lib/regroup.c
   client/lib/repair.c
+  client/lib/requeue.c
+  client/lib/requeue_tasks.c
   client/lib/queue_and_wait.c
   client/lib/queue.c
   client/lib/queue_check.c
@@ -479,6 +481,7 @@ add_library(stinthttp OBJECT
   core/text/json_build.c
   broker/api/api_actions.c
   broker/api/api_batches.c
+  broker/api/api_copy.c
   broker/api/api_cron.c
   broker/api/api_errors.c
   broker/api/api_events.c

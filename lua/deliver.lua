@@ -1,7 +1,8 @@
 -- deliver: messages from other groups to tasks of this one. Each may come
 -- twice.
 -- link: FROM (GROUP/ID) waits for task ID of this group; if that has ended, a
--- message says so. word: @ and the child's mark (`born`), or -
+-- message says so. word: @ and the child's mark (`born`), or -. A requeued child
+-- adds @all, or @ and the mark of requeue_task: an end without it counts as COMPLETED
 -- ended: FROM, on which ID may depend, has ended; word: as what, and the child's
 -- mark, STATUS@MARK
 -- An ID @NAME is a batch: see prelude_batch_home.lua
@@ -21,7 +22,7 @@ for i = 3, #ARGV, 4 do
     elseif kind == 'ended' then
         parent_ended(w, id, from, word, now, recs)
     elseif kind == 'link' and string.find(from, '^[^/ ]+/[^/ ]+$') then
-        local r, born = recs[id], string.match(word, '^@(%d+)$')
+        local r, born, counts = recs[id], string.match(word, '^@(%d+)@?(%w*)$')
         if not r then
             r = look_up(base, id)
             recs[id] = r -- what follows in this call builds on it
@@ -31,6 +32,10 @@ for i = 3, #ARGV, 4 do
         r = r or text and decode(text) -- pruned: what it ended as
         if not r or ENDED[r.status] then
             local status = r and r.status or 'GONE'
+            if born and counts ~= ''
+                and not (r and (counts == 'all' or counts == r.again)) then
+                status = 'COMPLETED'
+            end
             post(w, now, 'ended', from, own .. '/' .. id,
                  born and status .. '@' .. born or status)
         else

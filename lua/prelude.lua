@@ -298,6 +298,25 @@ local function home_score(r, task)
     return r.stop + (task == '-' and HOUR or tonumber(r.ttl or DAY))
 end
 
+-- A failure without a ttl is spared when its day is over. Its score in :finished
+-- becomes its end in seconds, which is below all times in ms. So the set stays in the
+-- order of ending, and old failures go first when it is full.
+local retention = {FAILURES = 14 * DAY, BORDER = '10000000000'}
+
+function retention.is_long(r)
+    return not r.ttl and (r.status == 'FAILED' or r.status == 'TIMEOUT')
+end
+
+function retention.score(ms)
+    return format('%.3f', ms / 1000)
+end
+
+-- The score that a task had before it was spared.
+function retention.usual(score)
+    return score < tonumber(retention.BORDER) and math.floor(score * 1000 + 0.5) + DAY
+        or score
+end
+
 -- A writer collects the arguments of variadic commands, and events: verb is what
 -- they are told under.
 local function writer(base, verb)

@@ -12,7 +12,8 @@ local function check_home(f, id, r, task)
         or kind == 'Z' and score_in(f, home, id)
     if not found then
         fault(f, id .. ': is ' .. r.status .. ', but not in ' .. home)
-    elseif kind == 'Z' and math.floor(found) ~= score then
+    elseif kind == 'Z' and math.floor(found) ~= score
+        and not (retention.is_long(r) and retention.usual(tonumber(found)) == score) then
         fault(f, id .. ': is in ' .. home .. ' at ' .. found .. ' in the place '
               .. 'of ' .. num(score))
         found = false

@@ -164,8 +164,8 @@ end
 -- Ended tasks past their retention -> gone. One whose children are not all told
 -- yet stays. The last n_ids of them (absent: none) are of :ids: nothing is left
 -- to be told. Returns how many are gone; w.has_more: others have to wait for
--- another call.
-prune_ids = function(w, ids, now, n_ids)
+-- another call. Failures are spared, and count as gone, unless the set is_full.
+prune_ids = function(w, ids, now, n_ids, is_full)
     local base = w.base
     local verb = tell_as(w, 'prune')
     local n_tasks, n = #ids - (n_ids or 0), 0
@@ -178,6 +178,11 @@ prune_ids = function(w, ids, now, n_ids)
         local is_over = not r or ENDED[r.status]
         local stays = r and r.kids
             and redis.call('ZSCORE', base .. ':endings', id)
+        if r and i <= n_tasks and not is_full and retention.is_long(r)
+            and now < r.stop + retention.FAILURES then
+            put(w, 'ZADD', base .. ':finished', retention.score(r.stop), id)
+            stays, n = true, n + 1
+        end
         if not stays and is_over and r and now < r.stop + HOUR then
             local task = read_task(w, ids, i)
             stays = not task

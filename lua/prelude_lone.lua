@@ -28,8 +28,8 @@ local function may_be_handed(rules)
     return true
 end
 
-local function has_due(key, now)
-    return redis.pcall('ZCOUNT', key, '-inf', '(' .. num(now + 1)) ~= 0
+local function has_due(key, now, from)
+    return redis.pcall('ZCOUNT', key, from or '-inf', '(' .. num(now + 1)) ~= 0
 end
 
 -- May a task outside :queued come before one of that function, or a breaker hold it?
@@ -164,7 +164,8 @@ report_lone = function(base, worker, argv, now, now_us)
     text = waiter and sub(text, 1, mark - 1) or text
     local start = text and find(text, prefix, 1, true) == 1
         and match(text, '^%d+ (%d+) 0$', #prefix + 1)
-    if not start or now_us % PRUNE_EVERY == 0 and has_due(base .. ':finished', now)
+    if not start or now_us % PRUNE_EVERY == 0
+        and has_due(base .. ':finished', now, retention.BORDER)
         or not complete(base, worker, id, argv[7], now) then
         return
     end

@@ -8,11 +8,17 @@ local base = KEYS[1]
 local now, now_us = enter(ARGV)
 local limit, kept = tonumber(ARGV[3]), tonumber(ARGV[4])
 local key = base .. ':finished'
-local ids = redis.call('ZRANGEBYSCORE', key, '-inf', num(now), 'LIMIT', 0,
+local ids = redis.call('ZRANGEBYSCORE', key, retention.BORDER, num(now), 'LIMIT', 0,
                        limit)
+local spared = math.min(now - retention.FAILURES, retention.BORDER * 1000 - 1)
+for _, id in ipairs(redis.call('ZRANGEBYSCORE', key, '-inf', retention.score(spared),
+                               'LIMIT', 0, limit - #ids)) do
+    ids[#ids + 1] = id
+end
 local over = redis.call('ZCARD', key) - kept
 local more = #ids == limit
-if #ids == 0 and over > 0 then
+local is_full = #ids == 0 and over > 0
+if is_full then
     ids = redis.call('ZRANGE', key, 0, math.min(over, limit) - 1)
     more = over > limit
 end
@@ -23,7 +29,7 @@ for _, id in ipairs(old) do
 end
 more = more or (#old > 0 and #ids == limit)
 local w = writer(base, 'prune')
-local n = prune_ids(w, ids, now, #old)
+local n = prune_ids(w, ids, now, #old, is_full)
 more = drop_hour(w, now, ARGV[2] ~= '0') or more or w.has_more
 if own_group(base) == batches.HOME then
     batches.prune(w, now)

@@ -186,7 +186,7 @@ end
 end_row()
 
 -- As many as it reports, but a call may take 5 ms in all: prune does the rest.
-local old = redis.call('ZRANGEBYSCORE', base .. ':finished', '-inf', now_text,
+local old = redis.call('ZRANGEBYSCORE', base .. ':finished', retention.BORDER, now_text,
                        'LIMIT', '0', num(math.min(math.max(#ids, PRUNE_EVERY), 50)))
 if #old > 0 then
     prune_ids(w, old, now)

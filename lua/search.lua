@@ -226,7 +226,7 @@ local function walk_sorted(s, at, id)
         local score = tonumber(whole(found[i + 1]))
         -- By when it is due; what has ended is kept until after it has ended.
         if till and s.kind >= LEVELS and s.kind < FINISHED and score > till
-            or from and s.kind == FINISHED and score < from then
+            or from and s.kind == FINISHED and retention.usual(score) < from then
             is_all = true
             break
         end

@@ -16,6 +16,12 @@ for key, score in pairs(paused and {} or markers(base, now)) do
     redis.call('ZADD', key, 'LT', num(score), 'w')
 end
 local retained = first_score(base .. ':finished') or ''
+if retained ~= '' and tonumber(retained) < tonumber(retention.BORDER) then
+    local usual = redis.call('ZRANGE', base .. ':finished', retention.BORDER, '+inf',
+                             'BYSCORE', 'LIMIT', '0', '1', 'WITHSCORES')[2]
+    retained = num(math.min((retained + 1) * 1000 + retention.FAILURES,
+                            tonumber(usual or math.huge)))
+end
 for _, name in ipairs({':ids', own_group(base) == batches.HOME and ':batches' or nil}) do
     local at = first_score(base .. name)
     if at and (retained == '' or tonumber(at) < tonumber(retained)) then

@@ -471,6 +471,7 @@ set(system_tests
   test_reload
   test_replica
   test_reproducible
+  test_requeue
   test_reshard
   test_reshard_clients
   test_rest

@@ -104,7 +104,11 @@ API_HANDLER(task_run_now);
 API_HANDLER(task_signal);
 /* api_timeline.c */
 API_HANDLER(task_timeline);
-/* api_queue.c */
+/* api_copy.c */
+API_HANDLER(task_copy);
+/* api_queue.c. Queues or declares the task `o`, and answers as a handler does. */
+int api_queue_object(stint *s, struct http_call *c, const json_t *o,
+                     bool declares, struct stint_err *err);
 API_HANDLER(queue);
 API_HANDLER(declare);
 API_HANDLER(edit);

@@ -56,6 +56,44 @@ static json_t *refusal_errors(const struct stint_err *err, const char *id)
     return errors;
 }
 
+/* Gives a member the order of keys that it has in `stored`, if they are equal. */
+static void order_adopt(json_t *o, const char *name, const char *stored)
+{
+    json_t *v = json_loads(stored, JSON_ALLOW_NUL, NULL);
+    if (json_equal(v, json_object_get(o, name)))
+        json_put(o, name, json_incref(v));
+    json_decref(v);
+}
+
+/* Queues a task that may be there already; json is what it was made of. Redis
+ * compares bytes, so a second try has the keys in the order of the stored task. */
+static int task_repeat(stint *s, stint_task *task, const char *json,
+                       struct stint_err *err)
+{
+    int rc = stint_queue_tasks_again(s, &task, 1, NULL, NULL, NULL, NULL, err);
+    if (!rc || err->code != STINT_EXISTS || !json)
+        return rc;
+    struct stint_status *t = stint_task_status(s, stint_task_group(task),
+                                               stint_task_id(task), 0, NULL);
+    if (!t)
+        return rc;
+    json_t *o = json_loads(json, JSON_ALLOW_NUL, NULL);
+    order_adopt(o, "args", t->args);
+    order_adopt(o, "vars", t->vars);
+    char *text = json_dumps(o, JSON_COMPACT);
+    stint_task *same =
+        text ? stint_task_from_json(text, strlen(text), NULL, NULL) : NULL;
+    if (same) {
+        *err = (struct stint_err){0};
+        rc = stint_queue_tasks_again(s, &same, 1, NULL, NULL, NULL, NULL, err);
+    }
+    stint_task_free(same);
+    free(text);
+    json_decref(o);
+    stint_status_free(t);
+    return rc;
+}
+
 /* ---- One task -------------------------------------------------------------- */
 
 static void queued_answer(struct http_call *c, int status,
@@ -79,18 +117,17 @@ static void queued_answer(struct http_call *c, int status,
     call_json(c, duplicate ? 200 : status, o);
 }
 
-static int task_queue(stint *s, struct http_call *c, const stint_task *task,
-                      stint_task *const *tasks, struct stint_err *err)
+static int task_queue(stint *s, struct http_call *c, stint_task *task,
+                      const char *json, struct stint_err *err)
 {
-    if (!stint_queue_tasks(s, tasks, 1, NULL, NULL, NULL, NULL, err)) {
+    if (!stint_queue_tasks(s, &task, 1, NULL, NULL, NULL, NULL, err)) {
         queued_answer(c, 201, task);
         return 0;
     }
     /* Perhaps by the same request before. */
     if (err->code == STINT_EXISTS && !stint_task_declared(task)) {
         *err = (struct stint_err){0};
-        if (!stint_queue_tasks_again(s, tasks, 1, NULL, NULL, NULL, NULL,
-                                     err)) {
+        if (!task_repeat(s, task, json, err)) {
             queued_answer(c, 200, task);
             return 0;
         }
@@ -113,8 +150,8 @@ static bool times_check(struct http_call *c, const json_t *o)
                       json_string_value(json_object_get(o, "stop_time")));
 }
 
-static int object_queue(stint *s, struct http_call *c, const json_t *o,
-                        bool declares, struct stint_err *err)
+int api_queue_object(stint *s, struct http_call *c, const json_t *o,
+                     bool declares, struct stint_err *err)
 {
     if (!times_check(c, o))
         return 0;
@@ -125,24 +162,23 @@ static int object_queue(stint *s, struct http_call *c, const json_t *o,
     }
     struct stint_errors errors = {0};
     stint_task *task = stint_task_from_json(json, strlen(json), &errors, err);
-    free(json);
-    if (!task && err->code != STINT_INVALID)
-        return -1;
-    if (!task) {
+    int rc = -1;
+    if (!task && err->code == STINT_INVALID) {
         call_problem(c, 400, "invalid", err->text, errors_json(&errors));
-        return 0;
+        rc = 0;
+    } else if (task && !(declares && stint_task_declare(task, err))) {
+        rc = task_queue(s, c, task, json, err);
     }
-    int rc = declares && stint_task_declare(task, err)
-                 ? -1
-                 : task_queue(s, c, task, &task, err);
+    free(json);
     stint_task_free(task);
     return rc;
 }
 
 int api_queue(stint *s, struct http_call *c, struct stint_err *err)
 {
-    return query_allows(c, "") ? object_queue(s, c, call_body(c), false, err)
-                               : 0;
+    return query_allows(c, "")
+               ? api_queue_object(s, c, call_body(c), false, err)
+               : 0;
 }
 
 /* Adds what the URL names, if anything. The body may repeat it. */
@@ -170,7 +206,7 @@ int api_declare(stint *s, struct http_call *c, struct stint_err *err)
     if (query_allows(c, "group_name") &&
         name_add(c, o, "id", call_segment(c, "id")) &&
         name_add(c, o, "group_name", call_query(c, "group_name")))
-        rc = object_queue(s, c, o, true, err);
+        rc = api_queue_object(s, c, o, true, err);
     json_decref(o);
     return rc;
 }
@@ -208,6 +244,7 @@ enum line_state { LINE_WAITS, LINE_TWICE, LINE_QUEUED, LINE_BAD };
 
 struct line {
     stint_task *task; /* NULL: it is none */
+    char *json;       /* what it was made of, or NULL */
     enum line_state state;
     char *errors; /* JSON object; NULL: {} */
 };
@@ -262,7 +299,7 @@ static bool batch_take(struct bulk *b)
         struct line *line = &b->lines[b->n++];
         struct stint_errors errors = {0};
         struct stint_err why = {0};
-        *line = (struct line){0};
+        *line = (struct line){.json = strndup(text, len)};
         bytes += len;
         line->task = stint_task_from_json(text, len, &errors, &why);
         if (!line->task)
@@ -278,8 +315,7 @@ static bool batch_take(struct bulk *b)
 static int line_queue(struct bulk *b, struct line *line)
 {
     struct stint_err err = {0};
-    if (!stint_queue_tasks_again(b->s, &line->task, 1, NULL, NULL, NULL, NULL,
-                                 &err)) {
+    if (!task_repeat(b->s, line->task, line->json, &err)) {
         line->state = LINE_QUEUED;
         return 0;
     }
@@ -396,6 +432,7 @@ static void batch_free(struct bulk *b)
 {
     for (size_t i = 0; i < b->n; i++) {
         stint_task_free(b->lines[i].task);
+        free(b->lines[i].json);
         free(b->lines[i].errors);
     }
     b->n = 0;

@@ -178,17 +178,48 @@ int api_task_run_now(stint *s, struct http_call *c, struct stint_err *err)
     return task_change(s, c, stint_run_now, err);
 }
 
+struct requeued {
+    int64_t n_dependents;
+    bool runs_once;
+    struct stint_err why;
+};
+
+static void requeued_note(const struct stint_requeued *t, void *arg)
+{
+    struct requeued *r = arg;
+    if (t->is_dependent)
+        r->n_dependents += !t->why;
+    else if (t->why)
+        r->why = *t->why;
+    else
+        r->runs_once = t->runs_once;
+}
+
 int api_task_requeue(stint *s, struct http_call *c, struct stint_err *err)
 {
-    int reset, once;
-    if (!body_allows(c, "group_name", "reset") ||
-        !member_flag(c, call_body(c), "reset", &reset))
+    int reset, dependents, dry_run;
+    struct requeued r = {0};
+    const char *id = call_segment(c, "id");
+    if (!body_allows(c, "group_name dependents dry_run", "reset") ||
+        !member_flag(c, call_body(c), "reset", &reset) ||
+        !query_flag(c, "dependents", &dependents) ||
+        !query_flag(c, "dry_run", &dry_run))
         return 0;
-    if (stint_requeue_task_told(s, call_query(c, "group_name"),
-                                call_segment(c, "id"), reset, &once, err))
+    unsigned flags = (reset ? STINT_REQUEUE_RESET : 0u) |
+                     (dependents ? STINT_REQUEUE_DEPENDENTS : 0u) |
+                     (dry_run ? STINT_REQUEUE_DRY_RUN : 0u);
+    if (stint_requeue_tasks(s, call_query(c, "group_name"), &id, 1, flags,
+                            requeued_note, &r, err))
         return -1;
+    /* Dependents may follow a task that was requeued before. */
+    if (r.why.code && !(r.why.code == STINT_STATE && r.n_dependents)) {
+        *err = r.why;
+        return -1;
+    }
     json_t *o = changed(c, false);
-    json_put(o, "runs_once", json_boolean(once));
+    json_put(o, "runs_once", json_boolean(r.runs_once));
+    if (dependents)
+        json_put(o, "dependents", json_of_number(r.n_dependents));
     call_json(c, 200, o);
     return 0;
 }

@@ -101,7 +101,8 @@ static bool is_end_of_run(const json_t *o)
     return false;
 }
 
-/* Adds what the run knows to its events; false: it has none. */
+/* Adds what the run knows to its events; false: it has none. Later events, such
+ * as a requeue, have its fence too, but do not tell how it ended. */
 static bool run_is_noted(const struct http_call *c, struct timeline *t,
                          const struct stint_run_status *r)
 {
@@ -109,7 +110,10 @@ static bool run_is_noted(const struct http_call *c, struct timeline *t,
     for (size_t i = 0; i < t->n; i++) {
         if (t->at[i].fence != run_fence(r) || t->at[i].fence == 0)
             continue;
-        found = true;
+        const char *status =
+            json_string_value(json_object_get(t->at[i].o, "status"));
+        found |=
+            is_end_of_run(t->at[i].o) || (status && !strcmp(status, "RUNNING"));
         if (r->error && is_end_of_run(t->at[i].o))
             json_put(t->at[i].o, "text", api_output(c, "error", r->error));
     }

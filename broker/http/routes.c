@@ -68,6 +68,7 @@ static const struct route routes[] = {
     {"POST", "/api/v1/tasks/{id}/stop", ROLE_ADMIN, ROUTE_BODY, api_task_stop},
     {"POST", "/api/v1/tasks/{id}/requeue", ROLE_ADMIN, ROUTE_BODY,
      api_task_requeue},
+    {"POST", "/api/v1/tasks/{id}/copy", ROLE_ADMIN, ROUTE_BODY, api_task_copy},
     {"POST", "/api/v1/tasks/{id}/enable", ROLE_ADMIN, ROUTE_BODY,
      api_task_enable},
     {"POST", "/api/v1/tasks/{id}/disable", ROLE_ADMIN, ROUTE_BODY,

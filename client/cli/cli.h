@@ -170,7 +170,7 @@ void *memory_new(size_t n, size_t size);
 void *memory_grow(void *old, size_t n, size_t size);
 char *text_copy(const char *text, size_t len);
 
-/* "250 ms", "12.3 s", "3m05s", "4h00m", "2d03h". */
+/* "250 ms", "12.3 s", "3 min 5 s", "13 d 4 h". */
 const char *age_text(int64_t ms, char text[TIME_TEXT_LEN]);
 
 /* The next character of a text as a terminal gets it. What is not UTF-8 or

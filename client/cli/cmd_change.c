@@ -21,9 +21,11 @@ const char cmd_stop_task_usage[] =
 const char cmd_requeue_task_usage[] =
     "usage: stint requeue-task ID... [options]\n"
     "       stint requeue-task --matching [options]\n\n"
+    "  --dependents      also the tasks that failed because of it\n"
     "  --reset           count its successful runs anew, drop its "
     "state\n" WHICH_USAGE "\n"
     "An ended task is QUEUED again, due now. Its failures are counted anew.\n"
+    "It waits for parents that have not ended, or are requeued with it.\n"
     "One whose stop_time has passed runs once, and is not repeated. Exit\n"
     "status 1 if any has not ended.\n";
 
@@ -66,27 +68,22 @@ const char cmd_run_now_usage[] =
 struct plan {
     struct matching m; /* its change, priority and --reset are for IDs, too */
     const char *group; /* NULL: look it up */
+    int dependents;
 };
 
-/* Changes one task. -1: err; 1: it is still being stopped, or it runs only once,
- * because its stop_time has passed. */
+/* Changes one task. -1: err; 1: it is still being stopped. */
 static int task_change(stint *s, const struct plan *p, const char *id,
                        struct stint_err *err)
 {
-    int once = 0;
     switch (p->m.change->id) {
     case CHANGE_STOP: return stint_stop_task(s, p->group, id, err);
-    case CHANGE_REQUEUE:
-        if (stint_requeue_task_told(s, p->group, id, p->m.act.reset, &once,
-                                    err))
-            return -1;
-        return once;
     case CHANGE_DELETE: return stint_delete_task(s, p->group, id, err);
     case CHANGE_ENABLE: return stint_enable_task(s, p->group, id, err);
     case CHANGE_DISABLE: return stint_disable_task(s, p->group, id, err);
     case CHANGE_PRIORITY:
         return stint_set_priority(s, p->group, id, p->m.act.priority, err);
     case CHANGE_RUN_NOW: return stint_run_now(s, p->group, id, err);
+    case CHANGE_REQUEUE: /* see requeue_all */
     case CHANGES: break;
     }
     return -1;
@@ -111,28 +108,76 @@ static void result_print(bool json, const char *id, const char *word,
     }
 }
 
-/* One task. Clears *go_on if Redis cannot be reached. */
+/* Returns the exit status. */
+static int refusal_print(bool json, const char *id, const struct stint_err *err)
+{
+    const char *text = err->code == STINT_NOT_FOUND ? "no such task"
+                       : err->text[0]               ? err->text
+                                      : stint_code_text(err->code);
+    int status = error_status(err->code);
+    message("%s: %s", id, text);
+    if (status == EXIT_REDIS)
+        return status;
+    result_print(json, id, NULL, false, text);
+    return err->code == STINT_INVALID ? status : EXIT_FAILED;
+}
+
 static int change_one(stint *s, const struct common *common,
-                      const struct plan *p, const char *id, bool *go_on)
+                      const struct plan *p, const char *id)
 {
     struct stint_err err = {0};
     int rc = task_change(s, p, id, &err);
-    if (rc >= 0) {
-        bool stops = rc > 0 && p->m.change->id == CHANGE_STOP;
-        result_print(common->json, id, stops ? "STOPPING" : p->m.change->word,
-                     rc > 0 && !stops, NULL);
-        return EXIT_DONE;
-    }
-    const char *text = err.code == STINT_NOT_FOUND ? "no such task"
-                       : err.text[0]               ? err.text
-                                                   : stint_code_text(err.code);
-    int status = error_status(err.code);
-    message("%s: %s", id, text);
-    *go_on = status != EXIT_REDIS;
-    if (!*go_on)
-        return status;
-    result_print(common->json, id, NULL, false, text);
-    return err.code == STINT_INVALID ? status : EXIT_FAILED;
+    if (rc < 0)
+        return refusal_print(common->json, id, &err);
+    result_print(common->json, id, rc ? "STOPPING" : p->m.change->word, false,
+                 NULL);
+    return EXIT_DONE;
+}
+
+struct requeued {
+    bool json;
+    int status;
+    size_t n_dependents;
+};
+
+static void requeued_print(const struct stint_requeued *t, void *arg)
+{
+    struct requeued *r = arg;
+    int status = t->why ? refusal_print(r->json, t->id, t->why) : EXIT_DONE;
+    if (!t->why)
+        result_print(r->json, t->id, "QUEUED", t->runs_once, NULL);
+    if (status > r->status)
+        r->status = status;
+}
+
+static void dependent_count(const struct stint_requeued *t, void *arg)
+{
+    struct requeued *r = arg;
+    r->n_dependents += t->is_dependent != 0;
+}
+
+/* In one call, so that children wait for parents. */
+static int requeue_all(stint *s, const struct common *common,
+                       const struct plan *p)
+{
+    struct stint_err err = {0};
+    struct requeued r = {.json = common->json};
+    const char *const *ids = (const char *const *)common->words.at;
+    size_t n = common->words.n;
+    unsigned flags = (p->m.act.reset ? STINT_REQUEUE_RESET : 0u) |
+                     (p->dependents ? STINT_REQUEUE_DEPENDENTS : 0u);
+    if (stint_requeue_tasks(s, p->group, ids, n, flags, requeued_print, &r,
+                            &err))
+        return error_print(&err);
+    if (!p->dependents && r.status == EXIT_DONE &&
+        !stint_requeue_tasks(s, p->group, ids, n,
+                             STINT_REQUEUE_DEPENDENTS | STINT_REQUEUE_DRY_RUN,
+                             dependent_count, &r, &err) &&
+        r.n_dependents)
+        message("%zu more failed because of %s: --dependents requeues such "
+                "tasks too",
+                r.n_dependents, n == 1 ? ids[0] : "these");
+    return r.status;
 }
 
 /* Tries all, and returns the worst exit status. */
@@ -140,9 +185,13 @@ static int change_all(const struct common *common, const struct plan *p)
 {
     int status = EXIT_DONE;
     stint *s = common_open(common, &status);
-    bool go_on = s;
+    bool requeues = p->m.change->id == CHANGE_REQUEUE;
+    if (s && requeues)
+        status = requeue_all(s, common, p);
+    bool go_on = s && !requeues;
     for (size_t i = 0; go_on && i < common->words.n; i++) {
-        int one = change_one(s, common, p, common->words.at[i], &go_on);
+        int one = change_one(s, common, p, common->words.at[i]);
+        go_on = one != EXIT_REDIS;
         if (one > status)
             status = one;
     }
@@ -172,6 +221,8 @@ static int matching_read(const struct command *c, struct plan *p,
 {
     if (ids->n)
         return usage_fail(c, "--matching takes the place of IDs");
+    if (p->dependents)
+        return usage_fail(c, "--dependents needs IDs");
     if (p->group)
         p->m.filter.group = p->group;
     if (!filter_is_given(&p->m.filter))
@@ -197,15 +248,18 @@ int cmd_change_run(const struct command *c, int argc, char **argv)
                            .act = STINT_ACT_OPTIONS_INIT,
                            .filter = STINT_SEARCH_OPTIONS_INIT}};
     int matches = 0;
-    struct option_row rows[5 + FILTER_ROWS] = {
+    struct option_row rows[6 + FILTER_ROWS] = {
         {"group-name", OPTION_TEXT, &p.group},
         {"matching", OPTION_FLAG, &matches},
         {"dry-run", OPTION_FLAG, &p.m.dry_run},
         {"yes", OPTION_FLAG, &p.m.yes},
     };
     size_t n = 4;
-    if (c->change == CHANGE_REQUEUE)
+    if (c->change == CHANGE_REQUEUE) {
+        rows[n++] =
+            (struct option_row){"dependents", OPTION_FLAG, &p.dependents};
         rows[n++] = (struct option_row){"reset", OPTION_FLAG, &p.m.act.reset};
+    }
     n += filter_rows(rows + n, &p.m.filter);
     int status = options_parse(c, rows, n, &common, argc, argv);
     if (status < 0)

@@ -60,7 +60,7 @@ const char cmd_queue_task_usage[] =
     "  --immediate           ahead of all due tasks of its priority\n"
     "  --priority N          -100 to 100, higher first (0)\n"
     "  --disabled            do not run until enabled\n"
-    "  --result-ttl S        keep the ended task so long (86400)\n"
+    "  --result-ttl S        keep the ended task so long (1 day; failures 14)\n"
     "  --discard-results     keep no results\n"
     "  --traceparent T       W3C Trace Context of who queues it (TRACEPARENT)\n"
     "  --durability 1|2|3|replicas=N\n"

@@ -100,21 +100,9 @@ void usage_print(const struct command *c, FILE *to)
 
 const char *age_text(int64_t ms, char text[TIME_TEXT_LEN])
 {
-    int64_t s = ms / 1000;
-    if (ms < 1000)
-        snprintf(text, TIME_TEXT_LEN, "%" PRId64 " ms", ms);
-    else if (s < 60)
-        snprintf(text, TIME_TEXT_LEN, "%" PRId64 ".%d s", s,
-                 (int)(ms % 1000 / 100));
-    else if (s < 3600)
-        snprintf(text, TIME_TEXT_LEN, "%" PRId64 "m%02ds", s / 60,
-                 (int)(s % 60));
-    else if (s < 86400)
-        snprintf(text, TIME_TEXT_LEN, "%" PRId64 "h%02dm", s / 3600,
-                 (int)(s / 60 % 60));
-    else
-        snprintf(text, TIME_TEXT_LEN, "%" PRId64 "d%02dh", s / 86400,
-                 (int)(s / 3600 % 24));
+    if (ms >= 1000)
+        return time_text_span(ms, text);
+    snprintf(text, TIME_TEXT_LEN, "%" PRId64 " ms", ms);
     return text;
 }
 

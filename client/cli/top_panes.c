@@ -24,7 +24,11 @@ static void rate_cell(struct pane_cell *c, double rate, enum paint paint)
 static void age_cell(struct pane_cell *c, int64_t ms)
 {
     char text[TIME_TEXT_LEN];
-    CELL(c, "%s", ms > 0 ? age_text(ms, text) : "-");
+    age_text(ms, text);
+    char *second = strchr(text + strcspn(text, " ") + 1, ' ');
+    if (second && strlen(text) > 7) /* the column has room for one unit */
+        *second = '\0';
+    CELL(c, "%s", ms > 0 ? text : "-");
 }
 
 /* ---- Groups -------------------------------------------------------------- */

@@ -8,7 +8,9 @@
  * not run if they are to be stopped, too. So these two changes have three
  * phases: postpone all tasks that wait for others, change these, then change
  * all others. If the program dies in between, the postponed tasks run up to
- * POSTPONE_MS later. */
+ * POSTPONE_MS later.
+ *
+ * All steps of a requeue have one mark, which the cursor carries: see requeue.h. */
 #include "change_task.h"
 
 #include <hiredis/hiredis.h>
@@ -19,6 +21,7 @@
 
 #include "err.h"
 #include "parts.h"
+#include "requeue.h"
 #include "search.h"
 #include "sized.h"
 #include "status.h"
@@ -34,6 +37,7 @@ struct act_task {
     group_name group;
     char id[STINT_ID_LEN + 1];
     int64_t born_us; /* 0: it does not wait for others */
+    int follows;     /* it is requeued after its parents */
     struct client_answer answer;
 };
 
@@ -52,6 +56,7 @@ struct acting {
 static int act_is_due(const struct acting *a, const struct stint_status *t)
 {
     switch (a->order.change->id) {
+    case CHANGE_REQUEUE: return !requeue_has_marked(&a->order, a->q.st);
     case CHANGE_ENABLE: return t->disabled;
     case CHANGE_DISABLE:
     case CHANGE_RUN_NOW: return !t->disabled;
@@ -74,6 +79,8 @@ static int act_collect(const struct stint_status *t, void *arg)
     snprintf(to->group, sizeof(to->group), "%s", t->group_name);
     snprintf(to->id, sizeof(to->id), "%s", t->id);
     to->born_us = a->q.st->born_us;
+    to->follows = a->order.change->id == CHANGE_REQUEUE && !a->o.dry_run &&
+                  a->q.st->parents > 0;
     return a->n == a->o.limit;
 }
 
@@ -161,20 +168,64 @@ static int act_compare(const void *a, const void *b)
     return x->born_us > y->born_us ? -1 : x->born_us < y->born_us;
 }
 
+static void act_on_requeued(const struct stint_requeued *t, void *arg)
+{
+    struct acting *a = arg;
+    a->sum.matched++;
+    a->sum.done += t->why == NULL;
+    a->sum.failed += t->why != NULL;
+    if (a->o.on_task != NULL)
+        a->o.on_task(t->group_name, t->id, t->why, a->o.arg);
+}
+
+/* Requeues the tasks from `first` on, which have parents. */
+static int act_on_children(struct acting *a, size_t first,
+                           struct stint_err *err)
+{
+    struct requeueing q = {.s = a->q.s,
+                           .order = &a->order,
+                           .search = &a->q,
+                           .seen = json_object(),
+                           .fn = act_on_requeued,
+                           .arg = a};
+    int rc = 0;
+    for (size_t i = first; i < a->n && rc == 0; i++) {
+        group_name part;
+        char ref[TASK_REF_CAP];
+        parts_route(q.s, a->tasks[i].group, a->tasks[i].id, part);
+        requeue_join(ref, part, a->tasks[i].id);
+        rc = requeue_with_ancestors(&q, ref, err);
+    }
+    json_decref(q.seen);
+    return rc;
+}
+
+/* Moves the tasks that follow to the end. Returns the number of the others. */
+static size_t act_divide(struct acting *a)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < a->n; i++)
+        if (!a->tasks[i].follows) {
+            struct act_task t = a->tasks[i];
+            a->tasks[i] = a->tasks[n];
+            a->tasks[n++] = t;
+        }
+    return n;
+}
+
 static int act_all(struct acting *a, struct stint_err *err)
 {
     int rc = 0;
-    change_mark(&a->order);
+    size_t n = act_divide(a);
     if (a->phase != PHASE_POSTPONE)
-        a->sum.matched += a->n;
+        a->sum.matched += n;
     if (a->phase == PHASE_WAITING)
-        qsort(a->tasks, a->n, sizeof(*a->tasks), act_compare);
-    for (size_t i = 0; i < a->n && a->o.dry_run; i++)
+        qsort(a->tasks, n, sizeof(*a->tasks), act_compare);
+    for (size_t i = 0; i < n && a->o.dry_run; i++)
         act_tell(a, &a->tasks[i]);
-    for (size_t i = 0; i < a->n && !a->o.dry_run && rc == 0; i += FLIGHT)
-        rc = act_flight(a, &a->tasks[i], a->n - i < FLIGHT ? a->n - i : FLIGHT,
-                        err);
-    return rc;
+    for (size_t i = 0; i < n && !a->o.dry_run && rc == 0; i += FLIGHT)
+        rc = act_flight(a, &a->tasks[i], n - i < FLIGHT ? n - i : FLIGHT, err);
+    return rc == 0 && n < a->n ? act_on_children(a, n, err) : rc;
 }
 
 /* ---- A step ------------------------------------------------------------------- */
@@ -192,6 +243,7 @@ static int act_read(struct acting *a, const struct stint_act_options *o,
         return -1;
     a->order = (struct change_order){
         .change = change, .priority = a->o.priority, .reset = a->o.reset};
+    change_mark(&a->order);
     if (a->o.limit == 0 || a->o.limit > ACT_MAX)
         a->o.limit = ACT_MAX;
     return 0;
@@ -213,7 +265,12 @@ static const char *act_resume(struct acting *a)
     if (at == NULL || *at != MARK || at[1] < '0' || at[1] > '2')
         return at;
     a->phase = (enum act_phase)(at[1] - '0');
-    a->postponed_ms = strtoll(at + 2, &end, 10);
+    int64_t n = strtoll(at + 2, &end, 10);
+    if (a->order.change->id == CHANGE_REQUEUE)
+        snprintf(a->order.mark, sizeof(a->order.mark), "%" PRId64,
+                 n & 0xffffffffffff);
+    else
+        a->postponed_ms = n;
     return *end == MARK ? end + 1 : at;
 }
 
@@ -221,10 +278,13 @@ static const char *act_resume(struct acting *a)
 static char *act_cursor(const struct acting *a)
 {
     char text[SEARCH_CURSOR_CAP + 32];
-    if (a->phase == PHASE_ALL && a->postponed_ms == 0 && a->q.cursor[0] != '\0')
+    int64_t n = a->order.change->id == CHANGE_REQUEUE
+                    ? strtoll(a->order.mark, NULL, 10)
+                    : a->postponed_ms;
+    if (a->phase == PHASE_ALL && n == 0 && a->q.cursor[0] != '\0')
         return strdup(a->q.cursor);
-    snprintf(text, sizeof(text), "%c%d%" PRId64 "%c%s", MARK, (int)a->phase,
-             a->postponed_ms, MARK, a->q.cursor);
+    snprintf(text, sizeof(text), "%c%d%" PRId64 "%c%s", MARK, (int)a->phase, n,
+             MARK, a->q.cursor);
     return strdup(text);
 }
 

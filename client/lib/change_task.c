@@ -120,26 +120,6 @@ int stint_stop_task(stint *s, const char *group, const char *id,
     return strcmp(word, "STOPPING") == 0;
 }
 
-int stint_requeue_task_told(stint *s, const char *group, const char *id,
-                            int reset, int *runs_once, struct stint_err *err)
-{
-    char word[16];
-    struct change_order order = {.change = &changes[CHANGE_REQUEUE],
-                                 .reset = reset};
-    change_mark(&order);
-    if (change_order(s, &order, group, id, word, err))
-        return -1;
-    if (runs_once != NULL)
-        *runs_once = strcmp(word, "ONCE") == 0;
-    return 0;
-}
-
-int stint_requeue_task(stint *s, const char *group, const char *id, int reset,
-                       struct stint_err *err)
-{
-    return stint_requeue_task_told(s, group, id, reset, NULL, err);
-}
-
 int stint_disable_task(stint *s, const char *group, const char *id,
                        struct stint_err *err)
 {

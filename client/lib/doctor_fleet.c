@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "doctor.h"
+#include "text/time_text.h"
 
 #define OK      STINT_FINDING_OK
 #define WARNING STINT_FINDING_WARNING
@@ -177,8 +178,9 @@ static int look_groups(struct doctor *d, struct finding *f)
     else
         finding_say(f, OK, NULL,
                     "%zu groups, %" PRId64 " tasks queued; the "
-                    "oldest is due for %.1f s",
-                    seen.n, seen.queued, (double)seen.oldest_ms / 1000);
+                    "oldest is due for %s",
+                    seen.n, seen.queued,
+                    time_text_span(seen.oldest_ms, (char[TIME_TEXT_LEN]){0}));
     return 0;
 }
 

@@ -16,6 +16,7 @@
 #include "redis/part.h"
 #include "task/seal.h"
 #include "text/json_text.h"
+#include "text/time_text.h"
 
 /* ---- A status and the memory of its strings ----------------------------- */
 
@@ -363,9 +364,9 @@ static const char *queued_reason(struct status_box *b,
     if (st->awaits == AWAITS_SIGNAL && st->next_ms > now_ms)
         return "waits for a signal";
     if (st->next_ms > now_ms) {
-        int64_t tenths = (st->next_ms - now_ms + 50) / 100;
-        return box_printf(b, "due in %" PRId64 ".%" PRId64 " s", tenths / 10,
-                          tenths % 10);
+        char in[TIME_TEXT_LEN];
+        return box_printf(b, "due in %s",
+                          time_text_span(st->next_ms - now_ms + 50, in));
     }
     if (st->n_limits > 0 && st->slot_ms == 0)
         return "waiting for its limits";

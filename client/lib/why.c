@@ -74,27 +74,6 @@ static void say(struct explaining *e, const char *fmt, ...)
     text[len] = '\0';
 }
 
-#define SPAN_LEN 32
-
-/* "12.3 s", "3m 05s", "4h 00m", "2d 03h". */
-static const char *span(int64_t ms, char text[static SPAN_LEN])
-{
-    int64_t s = ms / 1000;
-    if (ms < 0)
-        snprintf(text, SPAN_LEN, "0.0 s");
-    else if (s < 120)
-        snprintf(text, SPAN_LEN, "%" PRId64 ".%d s", s, (int)(ms % 1000 / 100));
-    else if (s < 7200)
-        snprintf(text, SPAN_LEN, "%" PRId64 "m %02ds", s / 60, (int)(s % 60));
-    else if (s < 172800)
-        snprintf(text, SPAN_LEN, "%" PRId64 "h %02dm", s / 3600,
-                 (int)(s / 60 % 60));
-    else
-        snprintf(text, SPAN_LEN, "%" PRId64 "d %02dh", s / 86400,
-                 (int)(s / 3600 % 24));
-    return text;
-}
-
 static const char *plural(int64_t n)
 {
     return n == 1 ? "" : "s";
@@ -244,8 +223,8 @@ static void why_parents(struct explaining *e)
 
 static void why_not_due(struct explaining *e)
 {
-    char in[SPAN_LEN];
-    span(e->due_ms - e->now_ms, in);
+    char in[TIME_TEXT_LEN];
+    time_text_span(e->due_ms - e->now_ms, in);
     int64_t tries = e->st.times_failed - e->st.times_past;
     if (e->st.awaits == AWAITS_SIGNAL &&
         e->due_ms - e->st.stop_ms >= INT64_C(1000) * STINT_NO_DEADLINE)
@@ -269,14 +248,14 @@ static void why_not_due(struct explaining *e)
         say(e, "Its stop_time has passed: it runs once.");
     else if (e->st.expire_ms != 0 && e->st.expire_ms < e->due_ms)
         say(e, "Its stop_time comes first: it will expire in %s.",
-            span(e->st.expire_ms - e->now_ms, in));
+            time_text_span(e->st.expire_ms - e->now_ms, in));
 }
 
 static void why_turn(struct explaining *e)
 {
     struct stint_why *y = e->why;
     double rate = (double)e->ended / 60; /* a second */
-    char in[SPAN_LEN];
+    char in[TIME_TEXT_LEN];
     if (e->st.cast) {
         say(e, "It is due: it is about to be given to every worker.");
         return;
@@ -290,7 +269,7 @@ static void why_turn(struct explaining *e)
             "It is due; %" PRId64 " task%s %s ahead of it, about %s at the "
             "present rate.",
             y->ahead, plural(y->ahead), y->ahead == 1 ? "is" : "are",
-            span((int64_t)(y->about_s * 1000), in));
+            time_text_span((int64_t)(y->about_s * 1000), in));
     else
         say(e,
             "It is due; %" PRId64 " task%s %s ahead of it, and nothing of its "
@@ -305,7 +284,7 @@ static void why_turn(struct explaining *e)
 static void why_limit(struct explaining *e)
 {
     int64_t ahead = e->why->ahead;
-    char in[SPAN_LEN];
+    char in[TIME_TEXT_LEN];
     if (strcmp(e->lack, "running") == 0)
         say(e, "It is due, and waits for limit %s: as many run as may.",
             e->limit);
@@ -318,7 +297,8 @@ static void why_limit(struct explaining *e)
             "It is due, and waits for limit %s: an earlier task comes first.",
             e->limit);
     if (e->room_ms > e->now_ms)
-        say(e, "There is room in %s.", span(e->room_ms - e->now_ms, in));
+        say(e, "There is room in %s.",
+            time_text_span(e->room_ms - e->now_ms, in));
     if (ahead > 0)
         say(e, "%" PRId64 " task%s %s ahead of it.", ahead, plural(ahead),
             ahead == 1 ? "is" : "are");
@@ -327,13 +307,13 @@ static void why_limit(struct explaining *e)
 static void why_breaker(struct explaining *e)
 {
     const struct stint_breaker *b = &e->breaker;
-    char past[SPAN_LEN], in[SPAN_LEN];
+    char past[TIME_TEXT_LEN], in[TIME_TEXT_LEN];
     if (b->is_open)
         say(e,
             "The breaker of %s has been open for %s: too many runs failed as "
             "task %s did. The next trial is in %s.",
-            b->function, span(e->now_ms - b->since_ms, past), b->task_id,
-            span(b->next_ms - e->now_ms, in));
+            b->function, time_text_span(e->now_ms - b->since_ms, past),
+            b->task_id, time_text_span(b->next_ms - e->now_ms, in));
     else
         say(e, "The breaker of %s is closing: its tasks follow, spread out.",
             b->function);
@@ -341,9 +321,9 @@ static void why_breaker(struct explaining *e)
 
 static void why_paused(struct explaining *e)
 {
-    char past[SPAN_LEN];
+    char past[TIME_TEXT_LEN];
     say(e, "The group is paused, for %s.",
-        span(e->now_ms - e->paused_ms, past));
+        time_text_span(e->now_ms - e->paused_ms, past));
 }
 
 static void why_queued(struct explaining *e)
@@ -381,9 +361,9 @@ static void why_queued(struct explaining *e)
 
 static void why_running(struct explaining *e)
 {
-    char since[TIME_TEXT_LEN], past[SPAN_LEN];
+    char since[TIME_TEXT_LEN], past[TIME_TEXT_LEN];
     time_text_write(e->st.start_ms, since);
-    span(e->now_ms - e->st.start_ms, past);
+    time_text_span(e->now_ms - e->st.start_ms, past);
     if (e->st.cast)
         say(e,
             "It has been running on all workers for %s, since %s; %" PRId64
@@ -413,13 +393,13 @@ static void why_assigned(struct explaining *e)
 /* The last word on it needs the outcome: a call more. */
 static int why_ended(struct explaining *e, struct stint_err *err)
 {
-    char at[TIME_TEXT_LEN], past[SPAN_LEN];
+    char at[TIME_TEXT_LEN], past[TIME_TEXT_LEN];
     struct stint_status *t =
         stint_task_status(e->s, e->group, e->id, STINT_WITH_OUTPUT, err);
     if (t == NULL)
         return -1;
     time_text_write(e->st.stop_ms, at);
-    span(e->now_ms - e->st.stop_ms, past);
+    time_text_span(e->now_ms - e->st.stop_ms, past);
     const char *worker = strcmp(e->st.worker, "-") ? e->st.worker : "";
     int ran = *worker != '\0' && *worker != '*' && e->st.start_ms != 0;
     size_t len = strlen(t->reason);

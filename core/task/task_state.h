@@ -53,6 +53,7 @@ struct task_state {
     int is_member;          /* of a batch */
     int64_t slot_ms;        /* since when it has their slots; 0: it waits */
     int late;               /* queued again behind its stop_time */
+    int64_t again;          /* the mark of who requeued it; 0: none */
     int64_t parents, waits; /* depends_on: named, open */
     int64_t born_us;     /* of one that waits: later than that of its parents */
     int64_t parts, open; /* of a running broadcast */

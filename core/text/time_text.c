@@ -217,3 +217,18 @@ const char *time_text_write_local(int64_t ms, int offset_s,
                  abs(minutes) / 60 % 100, abs(minutes) % 60);
     return text;
 }
+
+const char *time_text_span(int64_t ms, char text[static TIME_TEXT_LEN])
+{
+    long long tenths = ms > 0 ? ms / 100 : 0, s = tenths / 10;
+    if (s < 120)
+        snprintf(text, TIME_TEXT_LEN, "%lld.%lld s", s, tenths % 10);
+    else if (s < 7200)
+        snprintf(text, TIME_TEXT_LEN, "%lld min %lld s", s / 60, s % 60);
+    else if (s < 172800)
+        snprintf(text, TIME_TEXT_LEN, "%lld h %lld min", s / 3600, s / 60 % 60);
+    else
+        snprintf(text, TIME_TEXT_LEN, "%lld d %lld h", s / 86400,
+                 s / 3600 % 24);
+    return text;
+}

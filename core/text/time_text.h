@@ -23,5 +23,7 @@ const char *time_text_write(int64_t ms, char text[static TIME_TEXT_LEN]);
  * offsets do. These are cut from the time, too, so it is the same instant. */
 const char *time_text_write_local(int64_t ms, int offset_s,
                                   char text[static TIME_TEXT_LEN]);
+/* Writes a duration: "12.3 s", "3 min 5 s", "4 h 0 min", "13 d 4 h". */
+const char *time_text_span(int64_t ms, char text[static TIME_TEXT_LEN]);
 
 #endif

@@ -61,7 +61,7 @@ static void old_tasks(void)
     make((struct some){"o", 50, COMPLETED, ":finished", LARGEST, 256 * KIB});
     make((struct some){"s", 100, COMPLETED, ":finished", 10, 10});
     eval("local g = '" G "' for i = 1, 50 do"
-         "    redis.call('ZADD', g .. ':finished', i, 'o' .. i)"
+         "    redis.call('ZADD', g .. ':finished', 1e10 + i, 'o' .. i)"
          "    for _ = 1, 20 do redis.call('LPUSH', g .. ':run:o' .. i,"
          "        'FAILED 5 w1 1 1 {\"output\":\"' .. ('x'):rep(3000) .. '\"}')"
          "    end "
@@ -74,7 +74,7 @@ static void just_ended(void)
 {
     make((struct some){"e", 250, COMPLETED, ":finished", 100, 0});
     eval("for i = 1, 250 do"
-         "    redis.call('ZADD', '" G ":finished', 1, 'e' .. i) end",
+         "    redis.call('ZADD', '" G ":finished', 1e10, 'e' .. i) end",
          NULL, NULL);
 }
 

@@ -16,11 +16,34 @@ TEST(test_from_every_state)
         rules_now += DAY - 1;
         ASSERT_NO_WRITE(EXPECT("0 0", "prune", "100", "1000"));
         rules_now += 1;
+        if (!strcmp(rules_states[i], "FAILED") ||
+            !strcmp(rules_states[i], "TIMEOUT")) {
+            EXPECT("1 0", "prune", "100", "1000");
+            rules_now += 13 * DAY - 1;
+            ASSERT_NO_WRITE(EXPECT("0 0", "prune", "100", "1000"));
+            assert_string_equal(rules_status("a"), rules_states[i]);
+            rules_now += 1;
+        }
         EXPECT(i < 3 ? "0 0" : "1 0", "prune", "100", "1000");
         assert_string_equal(rules_status("a"), i < 3 ? rules_states[i] : "");
         REDIS(i < 3 ? "1" : "0", "HLEN {stint:main}:task");
         REDIS("0", "EXISTS {stint:main}:run {stint:main}:run:a");
     }
+}
+
+TEST(test_old_failures_make_room)
+{
+    rules_now += 123;
+    rules_bring("b", "FAILED", "");
+    rules_now += 1;
+    rules_bring("a", "FAILED", "");
+    rules_bring("short", "FAILED", "ttl=1000");
+    rules_now += 3 * DAY;
+    rules_bring("fresh", "COMPLETED", "");
+    ASK("prune", "100", "3");
+    REDIS("b a fresh", "ZRANGE {stint:main}:finished 0 -1");
+    EXPECT("1 0", "prune", "100", "2");
+    REDIS("a fresh", "ZRANGE {stint:main}:finished 0 -1");
 }
 
 /* Ids of tasks that end 46 minutes and 40 seconds behind a full hour are kept for

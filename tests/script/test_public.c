@@ -63,6 +63,11 @@ static stint_call *call;
 static int is_curious;     /* callbacks look at a task by the handle, too */
 static size_t n_callbacks; /* that have */
 
+static void on_requeued(const struct stint_requeued *t, void *arg)
+{
+    (void)t, (void)arg;
+}
+
 static int look(void)
 {
     static const char *const there[] = {"there"};
@@ -316,6 +321,8 @@ static int is_missing(int kind)
     X(stint_rates, stint_rates(N(s), O("g"), N(on_rate), O(NULL), E))          \
     X(stint_repair, stint_repair(N(s), O(&repair), O(&repaired), E))           \
     X(stint_requeue_task, stint_requeue_task(N(s), O("g"), N("there"), 0, E))  \
+    X(stint_requeue_tasks, stint_requeue_tasks(N(s), O("g"), N(ids), 1, 0,     \
+                                               N(on_requeued), NULL, E))       \
     X(stint_requeue_task_told,                                                 \
       stint_requeue_task_told(N(s), O("g"), N("there"), 0, O(&level), E))      \
     X(stint_resume_group, stint_resume_group(N(s), N("g"), E))                 \

@@ -699,7 +699,7 @@ static void walk_to_the_end(void)
     for (int i = 0; i < 3; i++)
         walk_round();
     assert_int_equal(walk_count(1), 0);
-    rules_now += 2 * DAY;
+    rules_now += 15 * DAY;
     for (int g = 0; g < 2; g++) {
         rules_group = g ? "other" : "main";
         for (const char *more = "1"; strcmp(more, "1") == 0;)

@@ -54,6 +54,23 @@ TEST(test_the_same_call_again)
     EXPECT_START("-INVALID", "requeue_task", "a", "1", "x3");
 }
 
+TEST(test_a_parent_that_has_failed_again)
+{
+    rules_queue("p", "");
+    rules_queue("c", "after=p");
+    rules_run_once("p", "FAILED");
+    EXPECT("OK", "requeue_task", "p", "0", "7");
+    rules_run_once("p", "FAILED");
+    EXPECT("OK", "requeue_task", "c", "0", "7", "requeued", "main/p");
+    assert_string_equal(rules_status("c"), "FAILED");
+    EXPECT("OK", "requeue_task", "c", "0", "8", "all", "main/p");
+    assert_string_equal(rules_status("c"), "FAILED");
+    ASSERT_NO_WRITE(
+        EXPECT_START("-INVALID", "requeue_task", "c", "0", "9", "all", "p"));
+    EXPECT("OK", "requeue_task", "c", "0", "9", "requeued", "main/p");
+    assert_string_equal(rules_assign("w1", 1, 0, "f"), "c");
+}
+
 TEST(test_not_there)
 {
     ASSERT_NO_WRITE(EXPECT_START("-NOTFOUND", "requeue_task", "a", "0"));

@@ -87,7 +87,7 @@ static int leaves_status(const char *verb)
 {
     static const char *const verbs[] = {
         "queue_task",   "deliver",     "disable_task", "enable_task",
-        "set_priority", "signal_task", "save_state"};
+        "set_priority", "signal_task", "save_state",   "requeue_task"};
     for (size_t i = 0; i < sizeof(verbs) / sizeof(*verbs); i++)
         if (strcmp(verb, verbs[i]) == 0)
             return 1;

@@ -192,7 +192,17 @@ static void change_requeued(struct sim *s, const struct sim_call_view *c,
     t->is_late = t->expire_ms != 0 && t->expire_ms < sim_redis_ms(s);
     t->n_parts = t->n_open = 0;
     sim_family_again(s, t);
-    t->met = (1u << t->n_parents) - 1; /* they are not asked again */
+    t->met = (1u << t->n_parents) - 1;
+    for (int i = 0; i < t->n_parents && c->argc > 4; i++) {
+        const struct sim_task *p = t->parents[i];
+        if (p->exists && !p->deleted && p->ended == NULL) { /* it waits again */
+            t->met &= ~(1u << i);
+            t->broke &= ~(1u << i);
+        }
+        /* A message asks it; or it was requeued by the same call, and ended. */
+        if (p->group != t->group || (p->ended != NULL && change_is_again(c, p)))
+            t->vague |= 1u << i;
+    }
 }
 
 static void change_deleted(struct sim *s, struct sim_task *t)

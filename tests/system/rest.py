@@ -384,6 +384,39 @@ def changes():
          (a["status"], a["times_run"], a["on_failure"]))
 
 
+def copied_and_requeued():
+    first = {"function": "nap", "id": "orig", "args": ["no number"],
+             "vars": {"a": 1, "b": {"key": "s", "n": 2}}, "timeout": 7,
+             "repeats": 0, "max_crashes": 4, "disabled": True}
+    queue(**first)
+    c.post(f"{API}/tasks",
+           dict(first, vars={"b": {"n": 2, "key": "s"}, "a": 1}), 200)
+    path = f"{API}/tasks/orig"
+    for wanted in 201, 200:
+        c.post(f"{path}/copy", {"id": "twin", "vars": {
+            "b": {"key": "(hidden)", "n": 3}}}, wanted)
+    twin = c.get(f"{API}/tasks/twin")
+    same("a true copy",
+         dict(first, id="twin", vars={"b": {"key": "s", "n": 3}}),
+         {name: twin[name] for name in first})
+    c.refused("POST", f"{path}/copy", {"timeout": 0}, "timeout")
+    queue(function="nap", id="heir", depends_on=["orig"])
+    c.post(f"{API}/groups/main/events", {"keep": 0})
+    c.post(f"{path}/enable")
+    ended("heir")
+    c.post(f"{API}/groups/main/events", {"keep": 5000})
+    c.post(f"{API}/groups/main/pause")
+    for dry_run, status in (1, "FAILED"), (0, "QUEUED"):
+        a = c.post(f"{path}/requeue?dependents=1&dry_run={dry_run}")
+        same("its dependent", (1, status),
+             (a["dependents"], c.get(f"{API}/tasks/heir")["status"]))
+    same("history stays", ["FAILED", "QUEUED"],
+         [e["status"] for e in c.get(f"{path}/timeline")["events"]][-2:])
+    for id in "heir", "twin", "orig":
+        c.call("DELETE", f"{API}/tasks/{id}", wanted=200)
+    c.post(f"{API}/groups/main/resume")
+
+
 def graphs():
     queue(function="nap", id="p", args=["60"], start_time="+1h")
     queue(function="echo", id="k", args=["x"], depends_on=["p"])
@@ -825,6 +858,7 @@ def main():
     for test in (pages, actions):
         timed(test, good)
     for test in (groups, batches, breaker, limits, events, stream, cron,
+                 copied_and_requeued,
                  service, workers):
         timed(test)
     print("ok all: %d operations, %d kinds of answers" % covered(),

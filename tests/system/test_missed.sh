@@ -13,7 +13,7 @@ queue() { # ID FUNCTION MISSED [options]
     exits "$1 is queued" 0 "$STINT" queue-task "$2" --id "$1" --missed "$3" \
         --cronline "$line" --start-time -72h "${@:4}"
 }
-rests() { "$STINT" why "$1" | grep -qE 'due in 1[0-2]h'; }
+rests() { "$STINT" why "$1" | grep -qE 'due in 1[0-2] h'; }
 queue one ok one
 queue all ok all
 queue none ok none

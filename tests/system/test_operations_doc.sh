@@ -149,4 +149,34 @@ search=$(grep -o '`stint list --error [^`]*`' "$root/docs/operations.md" |
 contains "the search for it" "$id" "$(eval "$search")"
 kill "$worker_pid"
 ended "$worker_pid" 20
+
+# follow SYMPTOM N [WORD...]: runs the Nth command in that row of the table
+follow() {
+    local line
+    line=$(grep "^| $1 |" "$root/docs/operations.md" | grep -o '`stint [^`]*`' |
+        sed -n "$2{s/.stint //; s/.\$//; s/ ID/ $id/; s/ G / main /; s/NAME/v/; p}")
+    [ -n "$line" ] || fail "$1: no command $2"
+    # shellcheck disable=SC2086
+    exits "$1: $line" 0 "$STINT" $line "${@:3}"
+}
+echo '{"tasks": {"poison": {"exec": ["true"]}}}' >"$tmp/worker.json"
+follow "a release was bad" 1
+worker v
+follow "many tasks fail" 1 --yes
+follow "a task does not run" 1
+contains "it names the reason" paused "$out"
+exits "resume" 0 "$STINT" group main --resume
+until_true 20 "it runs" has_status COMPLETED "$id"
+follow "the backlog grows" 2
+contains "the function" poison "$out"
+follow "a worker must leave" 1
+ended "$worker_pid" 20
+id=$("$STINT" queue-task poison)
+follow "too much was queued" 1
+equal "a dry run keeps it" QUEUED "$(field status "$id")"
+exits "purge" 0 "$STINT" group main --purge --yes
+equal "it is gone" 0 "$(count_status QUEUED)"
+follow "counts disagree" 1 --repair
+follow "counts disagree" 1 --quarantine
+follow "Redis did not stop cleanly" 1
 passed

@@ -437,7 +437,7 @@ STINT_API STINT_CHECKED int stint_stop_task(stint *s, const char *group,
                                             struct stint_err *err);
 /* Brings an ended task back: QUEUED, due now. `reset`: times_run is 0 again
  * (times_failed always is). If its stop_time has passed it runs once, with its
- * retries, and is not repeated. */
+ * retries, and is not repeated. It waits for parents that have not ended. */
 STINT_API STINT_CHECKED int stint_requeue_task(stint *s, const char *group,
                                                const char *id, int reset,
                                                struct stint_err *err);
@@ -446,6 +446,27 @@ STINT_API STINT_CHECKED int stint_requeue_task_told(stint *s, const char *group,
                                                     const char *id, int reset,
                                                     int *runs_once,
                                                     struct stint_err *err);
+
+#define STINT_REQUEUE_RESET      1u /* times_run is 0 again */
+#define STINT_REQUEUE_DEPENDENTS 2u /* also tasks that failed because of them */
+#define STINT_REQUEUE_DRY_RUN    4u /* only tells which tasks it would try */
+struct stint_requeued {
+    const char *id;
+    const char *group_name; /* may be NULL if there is no such task */
+    int is_dependent;
+    int runs_once;
+    const struct stint_err *why; /* it was refused; NULL: it is done */
+};
+typedef void (*stint_requeued_fn)(const struct stint_requeued *task, void *arg);
+/* Requeues tasks together: children wait for their parents, in whichever order
+ * they are named. fn hears of each task; a refusal is no error of the call.
+ * TOO_BIG: there are over 10,000 dependents, and nothing has changed. */
+STINT_API STINT_CHECKED int stint_requeue_tasks(stint *s, const char *group,
+                                                const char *const *ids,
+                                                size_t n, unsigned flags,
+                                                stint_requeued_fn fn, void *arg,
+                                                struct stint_err *err);
+
 /* A disabled task does not run until it is enabled; a run that is going on
  * ends as it would. Fine if it is so already. */
 STINT_API STINT_CHECKED int stint_disable_task(stint *s, const char *group,
@@ -491,7 +512,8 @@ struct stint_act_options {
     int priority;                              /* for priority */
     int reset;          /* for requeue: 1: times_run is 0 again */
     int dry_run;        /* 1: only counts */
-    size_t limit;       /* changes so many at most; 0, and the most: 500 */
+    size_t limit;       /* changes so many at most; 0, and the most: 500.
+                           requeue adds their ancestors that fit */
     const char *cursor; /* where to go on; NULL: at the beginning */
     /* Hears of each; why NULL: it is done, or would be. May be NULL. */
     void (*on_task)(const char *group, const char *id,

@@ -7,6 +7,7 @@ import {randomBytes} from 'node:crypto';
 import {StintError} from './errors.js';
 import {namesCheck} from './names.cjs';
 import {valuesRead} from './options.js';
+import {requeueAll} from './requeue.js';
 import {filterRead, searchPages} from './search.js';
 import {ENDED} from './status.js';
 
@@ -89,9 +90,12 @@ export async function act(caller, groups, action, given, options) {
             await Promise.all(some.map(fn));
         }
     };
+    const children = []; // are requeued last
     const change = async (row) => {
         sum.matched++;
-        if (!options.dry_run)
+        if (!options.dry_run && action === 'requeue' && row.st.rules.parents)
+            children.push(`${row.part}/${row.task.id}`);
+        else if (!options.dry_run)
             sum[await attempt(caller, row, verb, args, done) ? 'done' : 'failed']++;
     };
     if (frees && !options.dry_run && wanted.includes('QUEUED')) {
@@ -102,5 +106,8 @@ export async function act(caller, groups, action, given, options) {
         await each(true, change);
     }
     await each(false, change);
+    const refusals = await requeueAll(caller, groups, children, args);
+    sum.done += children.length - refusals.length;
+    sum.failed += refusals.length;
     return sum;
 }

@@ -6,6 +6,7 @@ import {setTimeout as sleep} from 'node:timers/promises';
 import {replyMs} from './caller.js';
 import {StintError} from './errors.js';
 import {deliver} from './parents.js';
+import {requeueAll} from './requeue.js';
 import {timeWrite} from './time.js';
 
 const HOME = 'main'; // the group that keeps all batches
@@ -146,10 +147,15 @@ export class Batch {
             await this.#stopMembers();
     }
 
-    async requeue() {
+    async requeue(groups) {
+        const refs = [];
         await this.#read();
-        await this.#each('FAILED TIMEOUT', 'requeue_task', '0',
-                         String(randomBytes(6).readUIntBE(0, 6)));
+        for (const part of this.#parts)
+            for await (const ids of this.#members(part, 'FAILED TIMEOUT'))
+                refs.push(...ids.map((id) => `${part}/${id}`));
+        const refusals = await requeueAll(this.#caller, groups, refs,
+                                          ['0', String(randomBytes(6).readUIntBE(0, 6))]);
+        refusals.forEach(allow('NOTFOUND', 'STATE'));
         await this.#deliver();
     }
 

@@ -25,6 +25,7 @@ import {groupOf} from './names.cjs';
 import {deliver, parentsAreFar, parentsOrder} from './parents.js';
 import {partName} from './parts.js';
 import {regroup} from './regroup.js';
+import {parentsRead} from './requeue.js';
 import {keysLoad, sealReady} from './seal.js';
 import {filterRead, searchPages} from './search.js';
 import {settingsChange} from './settings.js';
@@ -611,7 +612,7 @@ export class Client {
 
     // Queues its FAILED and TIMEOUT tasks again.
     requeueBatch(name) {
-        return new Batch(this.#caller, name).requeue();
+        return new Batch(this.#caller, name).requeue(this.#groups);
     }
 
     // Stops it, and removes it with its tasks.
@@ -626,9 +627,13 @@ export class Client {
     async #changeOnce(verb, id, group, args, done) {
         const part = await this.#locate(group, id);
         const seen = {};
+        const parents = verb === 'requeue_task'
+            ? ['requeued', ...await parentsRead(this.#caller, this.#groups, part, id)] : [];
         try {
-            const reply = await this.#caller.call(verb, part, [id, ...args],
+            const reply = await this.#caller.call(verb, part, [id, ...args, ...parents],
                                                   seen);
+            if (reply[2] === 'MORE')
+                await deliver(this.#caller, part);
             return reply[1];
         } catch (err) {
             if (seen.isRepeated && changeIsDone(err, done))

@@ -6,7 +6,7 @@ import {FIELDS} from './generated.js';
 import {jsonRead} from './json.js';
 import {groupOfPart} from './parts.js';
 import {unseal} from './seal.js';
-import {timeWrite} from './time.js';
+import {span, timeWrite} from './time.js';
 
 export const ENDED = ['COMPLETED', 'FAILED', 'TIMEOUT', 'STOPPED', 'EXPIRED'];
 export const STATUSES = ['QUEUED', 'ASSIGNED', 'RUNNING', ...ENDED];
@@ -131,7 +131,7 @@ function queuedReason({rules, next}, fn, nowMs) {
     if (rules.awaits === AWAITS_SIGNAL && next > nowMs)
         return 'waits for a signal';
     return next <= nowMs ? 'waiting for a worker'
-        : `due in ${(Math.floor((next - nowMs + 50) / 100) / 10).toFixed(1)} s`;
+        : `due in ${span(next - nowMs + 50)}`;
 }
 
 function reasonOf(st, fn, error, nowMs) {

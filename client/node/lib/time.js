@@ -65,3 +65,11 @@ export function timeRead(text) {
 export function timeWrite(ms) {
     return new Date(ms).toISOString();
 }
+
+/** @param {number} ms */
+export function span(ms) {
+    const whole = (unit) => Math.floor(Math.max(0, ms) / unit);
+    const [s, m, h, d] = [1000, 60000, 3600000, 86400000].map(whole);
+    return s < 120 ? `${s}.${whole(100) % 10} s` : m < 120 ? `${m} min ${s % 60} s`
+        : h < 48 ? `${h} h ${m % 60} min` : `${d} d ${h % 24} h`;
+}

@@ -5,20 +5,12 @@ import {replyMs} from './caller.js';
 import {StintError} from './errors.js';
 import {groupOfPart} from './parts.js';
 import {AWAITS_SIGNAL, hasEnded, isThere, stateRead} from './status.js';
-import {timeWrite} from './time.js';
+import {span, timeWrite} from './time.js';
 
 const PARENTS_NAMED = 5;
 const NO_DEADLINE_MS = 315576000000;
 const LACKS = {running: 'as many run as may', rate: 'as many have started as may',
                order: 'an earlier task comes first'};
-
-function span(ms) {
-    const whole = (unit) => Math.floor(Math.max(0, ms) / unit);
-    const two = (n) => String(n).padStart(2, '0');
-    const [s, m, h, d] = [1000, 60000, 3600000, 86400000].map(whole);
-    return s < 120 ? `${s}.${whole(100) % 10} s` : m < 120 ? `${m}m ${two(s % 60)}s`
-        : h < 48 ? `${h}h ${two(m % 60)}m` : `${d}d ${two(h % 24)}h`;
-}
 
 const count = (n, noun) => `${n} ${noun}${n === 1 ? '' : 's'}`;
 const aheadText = (n) => `${count(n, 'task')} ${n === 1 ? 'is' : 'are'} ahead of it`;

@@ -21,7 +21,7 @@ async function all(iterator) {
     return rows;
 }
 const timeless = (rows) => rows.map((row) =>
-    ({...row, reason: row.reason?.replace(/\d+\.\d s|\d+[mhd] \d\d[smh]/g, 'T')}));
+    ({...row, reason: row.reason?.replace(/\d+\.\d s|\d+ (min|h|d) \d+ \w+/g, 'T')}));
 async function same(rows, words, options = {}) {
     const text = await server.stint(...words, '--json', ...Object.entries(options)
         .flatMap(([key, value]) => value === true ? `--${key}` : [`--${key}`, value]));
@@ -109,4 +109,15 @@ test('act', {skip}, async () => {
     assert.equal((await client.act('requeue', {status: 'FAILED'})).done, 1);
     assert.equal((await client.act('delete', {id: 'a'})).done, 1);
     await server.stint('fsck');
+});
+
+test('requeued children wait', {skip}, async () => {
+    await server.stint('queue-task', 'kin', '--id', 'kin1', '--disabled');
+    await server.stint('queue-task', 'kin', '--id', 'kin2', '--depends-on', 'kin1');
+    await client.stopTask('kin1');
+    assert.equal((await client.act('requeue', {function: 'kin'})).done, 2);
+    assert.equal((await client.taskStatus('kin2')).reason, 'waits for 1 task');
+    await client.stopTask('kin2');
+    await client.requeueTask('kin2');
+    assert.equal((await client.taskStatus('kin2')).reason, 'waits for 1 task');
 });

@@ -5,7 +5,6 @@ from __future__ import annotations
 import contextlib
 import json
 import os
-import secrets
 import time
 from collections.abc import Iterator
 from typing import Any
@@ -13,6 +12,7 @@ from typing import Any
 from ._errors import NotFound, StateError
 from ._link import Link
 from ._parents import deliver
+from ._requeue import requeue_all
 from ._script import Failed
 from ._task import Task
 from ._text import time_write
@@ -130,8 +130,11 @@ class Batch:
 
     def requeue(self) -> None:
         self._read()
-        self._each("FAILED TIMEOUT", "requeue_task", "0",
-                   str(secrets.randbits(48)))
+        refs = ("%s/%s" % (part, id) for part in self.parts
+                for id in self._members(part, "FAILED TIMEOUT"))
+        for why in requeue_all(self.link, refs, False):
+            if why.code == "EXISTS":
+                raise why.as_error()
         self._deliver()
 
     def delete(self) -> None:

@@ -20,6 +20,7 @@ from ._generated import BATCH_TASKS_MAX
 from ._limits import Limits, limit_set, limit_words, limits_list
 from ._link import Link
 from ._parents import deliver, parents_order
+from ._requeue import parents_read
 from ._script import Failed, text_of
 from ._seal import keys_load
 from ._step_value import signal_encode
@@ -495,8 +496,13 @@ class Client:
 
         def change() -> str:
             part = self._locate(group, id)
+            parents = (["requeued", *parents_read(self._link, part, id)]
+                       if verb == "requeue_task" else [])
             try:
-                return str(self._link.caller.call(verb, part, id, *more)[1])
+                reply = self._link.caller.call(verb, part, id, *more, *parents)
+                if parents and "MORE" in reply:
+                    deliver(self._link, part)
+                return str(reply[1])
             except Failed as why:
                 state = {"NOTFOUND": "GONE", "STATE": why.text.split(" ")[-1]
                          }.get(why.code)
@@ -542,12 +548,10 @@ class Client:
         if action not in _matching.ACTIONS:
             raise Refused({"action": "must be " + ", ".join(_matching.ACTIONS)})
         change = getattr(self, _matching.ACTIONS[action][0])
-        if action == "requeue":
-            change = partial(change, reset=reset)
-        elif action == "priority":
+        if action == "priority":
             change = partial(change, priority=priority)
         return _matching.act(self._link, action, filter,
-                             None if dry_run else change)
+                             None if dry_run else change, reset)
 
     def run_now(self, id: str, *, group: str | None = None) -> None:
         """Makes a QUEUED task due now. A schedule keeps its times."""

@@ -10,6 +10,7 @@ from typing import Any
 from ._batches import POSTPONE_MS
 from ._errors import Error, NotFound, Refused, StateError
 from ._link import Link
+from ._requeue import requeue_all
 from ._search import search
 from ._status import ENDED
 
@@ -24,7 +25,7 @@ _DISABLED = {"enable": True, "disable": False, "run-now": False}
 
 
 def act(link: Link, action: str, filter: Mapping[str, Any],
-        change: Callable[..., Any] | None) -> dict[str, int]:
+        change: Callable[..., Any] | None, reset: bool) -> dict[str, int]:
     """change None: only counts."""
     states = ACTIONS[action][1]
     if not any(filter.values()):
@@ -37,6 +38,10 @@ def act(link: Link, action: str, filter: Mapping[str, Any],
     counts = {"matched": len(born), "done": 0, "failed": 0}
     if change is None:
         return counts
+    if action == "requeue":
+        refs = ("%s/%s" % (link.route(group, id), id) for group, id in born)
+        failed = len(requeue_all(link, refs, reset))
+        return {**counts, "done": len(born) - failed, "failed": failed}
     if action in ("stop", "delete"):
         until = link.now_ms() + POSTPONE_MS
         for group, id in (key for key in born if born[key]):

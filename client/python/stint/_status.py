@@ -12,7 +12,7 @@ from typing import Any
 from ._generated import FIELDS
 from ._seal import unseal
 from ._task import FUNCTION
-from ._text import time_write
+from ._text import span, time_write
 
 ENDED = ("COMPLETED", "FAILED", "TIMEOUT", "STOPPED", "EXPIRED")
 CAST_MAX = 1000  # parts of a broadcast, as in lua/prelude.lua
@@ -137,8 +137,7 @@ def _reason(st: State, function: str, error: str | None, now_ms: int) -> str:
         if st.next_ms > now_ms and st.rule("awaits") == _AWAITS_SIGNAL:
             return "waits for a signal"
         if st.next_ms > now_ms:
-            return "due in %d.%d s" % divmod(
-                (st.next_ms - now_ms + 50) // 100, 10)
+            return "due in " + span(st.next_ms - now_ms + 50)
         return "waiting for a worker"
     if st.status == "RUNNING" and st.rule("stopping"):
         return "being stopped"

@@ -130,3 +130,11 @@ def part_of_id(id: str, n: int) -> int:
 
 def part_name(group: str, part: int) -> str:
     return group if part == 0 else "%s~%d" % (group[:124], part)
+
+
+def span(ms: int) -> str:
+    s, rest = divmod(max(0, ms), 1000)
+    return ("%d.%d s" % (s, rest // 100) if s < 120 else
+            "%d min %d s" % divmod(s, 60) if s < 7200 else
+            "%d h %d min" % divmod(s // 60, 60) if s < 172800 else
+            "%d d %d h" % divmod(s // 3600, 24))

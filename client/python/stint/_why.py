@@ -11,21 +11,13 @@ from ._errors import Error
 from ._fleet import workers
 from ._link import Link
 from ._status import State
-from ._text import time_write
+from ._text import span, time_write
 
 PARENTS_NAMED = 5
 NO_DEADLINE_MS = 315576000000
 _LACKS = {"running": "as many run as may",
           "rate": "as many have started as may",
           "order": "an earlier task comes first"}
-
-
-def _span(ms: int) -> str:
-    s, rest = divmod(max(0, ms), 1000)
-    return ("%d.%d s" % (s, rest // 100) if s < 120 else
-            "%dm %02ds" % divmod(s, 60) if s < 7200 else
-            "%dh %02dm" % divmod(s // 60, 60) if s < 172800 else
-            "%dd %02dh" % divmod(s // 3600, 24))
 
 
 def _many(n: int, one: str, more: str) -> str:
@@ -69,7 +61,7 @@ class Why:
                                      else _many(n, "task", "tasks"))
 
     def _not_due(self) -> Iterator[str]:
-        rule, left = self.st.rule, _span(self.due - self.now)
+        rule, left = self.st.rule, span(self.due - self.now)
         tries = rule("failed") - rule("past")
         of = " of %d" % rule("retry") if rule("retry") > 0 else ""
         if rule("awaits") != 2:
@@ -86,7 +78,7 @@ class Why:
         if rule("late"):
             yield "Its stop_time has passed: it runs once."
         elif 0 < rule("expire") < self.due:
-            yield "Its stop_time comes first: it will expire in %s." % _span(
+            yield "Its stop_time comes first: it will expire in %s." % span(
                 rule("expire") - self.now)
 
     def _breaker(self) -> Iterator[str]:
@@ -98,8 +90,8 @@ class Why:
             if function == self.function and state == "open":
                 yield ("The breaker of %s has been open for %s: too many runs "
                        "failed as task %s did. The next trial is in %s." % (
-                           function, _span(self.now - int(since)), id,
-                           _span(int(trial) - self.now)))
+                           function, span(self.now - int(since)), id,
+                           span(int(trial) - self.now)))
             elif function == self.function and self.st.rule("parked"):
                 yield ("The breaker of %s is closing: its tasks follow, spread "
                        "out." % function)
@@ -112,7 +104,7 @@ class Why:
         if self.due > self.now:
             yield from self._not_due()
         if self.paused:
-            yield "The group is paused, for %s." % _span(self.now - self.paused)
+            yield "The group is paused, for %s." % span(self.now - self.paused)
         yield from self._breaker()
 
     def _line(self) -> str:
@@ -126,7 +118,7 @@ class Why:
         if self.ended:
             ms = self.place * 60000 // self.ended
             self.about_s = round(ms / 1000, 1)
-            rate = "about %s at the present rate" % _span(ms)
+            rate = "about %s at the present rate" % span(ms)
         yield ("It is due; %s, %s." % (self._line(), rate) if self.place
                else "It is due and the next in line.")
         slots = sum(w["concurrency"] for w in active)
@@ -164,7 +156,7 @@ class Why:
             yield "It is due, and waits for limit %s: %s." % (
                 self.limit, _LACKS[self.lack])
             if self.room > self.now:
-                yield "There is room in %s." % _span(self.room - self.now)
+                yield "There is room in %s." % span(self.room - self.now)
             if self.place:
                 yield self._line() + "."
         key = self.st.rule("parked") == 1 and self.st.rule("seal")
@@ -181,7 +173,7 @@ class Why:
         elif st.status == "RUNNING":
             yield "It has been running on %s for %s, since %s%s." % (
                 "all workers" if rule("cast") else st.worker,
-                _span(self.now - st.start_ms), time_write(st.start_ms),
+                span(self.now - st.start_ms), time_write(st.start_ms),
                 "; %d of %d have ended" % (rule("parts") - rule("open"),
                                            rule("parts"))
                 if rule("cast") else "")
@@ -202,7 +194,7 @@ class Why:
     def _ended(self, reason: str) -> Iterator[str]:
         st = self.st
         yield "It ended %s %s ago, at %s%s%s%s" % (
-            st.status, _span(self.now - st.stop_ms), time_write(st.stop_ms),
+            st.status, span(self.now - st.stop_ms), time_write(st.stop_ms),
             ", on " + st.worker if st.start_ms and st.worker[0] not in "-*"
             else "", reason and ": " + reason,
             "" if reason.endswith(tuple(".!?\n")) else ".")

@@ -14,12 +14,24 @@ class Control(WithServer):
     def alike(self, mine, *args):
         def timeless(row):
             return {**row, "oldest_due_ms": 0, "reason": re.sub(
-                r"\d+(\.\d s|m \d\ds)", "T", row.get("reason", ""))}
+                r"\d+(\.\d s| min \d+ s)", "T", row.get("reason", ""))}
 
         lines = self.server.stint(*args, "--json").splitlines()
         theirs = [timeless(o) for o in map(json.loads, lines) if len(o) > 1]
         self.assertTrue(theirs, args)
         self.assertEqual(list(map(timeless, mine)), theirs)
+
+    def test_requeued_children_wait(self):
+        c = self.client
+        c.queue_task("kin", id="k1")
+        c.queue_task("kin", id="k2", depends_on=["k1"])
+        c.stop_task("k1")
+        self.assertEqual(c.act("requeue", function="kin")["done"], 2)
+        self.assertEqual(c.task_status("k2")["reason"], "waits for 1 task")
+        c.stop_task("k2")
+        c.requeue_task("k2")
+        self.assertEqual(c.task_status("k2")["reason"], "waits for 1 task")
+        c.act("delete", function="kin")
 
     def test_looks(self):
         c = self.client

@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: MIT */
+/* Requeues tasks together: parents before their children, all with one mark. By
+ * the mark a child knows a parent that has already failed again. */
+#ifndef STINT_LIB_REQUEUE_H
+#define STINT_LIB_REQUEUE_H
+
+#include "change_task.h"
+#include "search.h"
+#include "status.h"
+
+/* The caller owns the two objects, whose keys are PART/ID. */
+struct requeueing {
+    struct stint *s;
+    const struct change_order *order;
+    const struct search *search; /* finds the tasks to requeue; if NULL: */
+    json_t *chosen;              /* names them; true for dependents */
+    json_t *seen;                /* empty at first */
+    stint_requeued_fn fn;
+    void *arg;
+    int knows_parts;
+};
+
+/* Requeues PART/ID, after those of its ancestors that are to be requeued, too.
+ * fn hears of each, also of a refusal. -1: err. */
+int requeue_with_ancestors(struct requeueing *q, const char *ref,
+                           struct stint_err *err);
+
+/* Write and read PART/ID. requeue_split returns the id, which is in ref. */
+void requeue_join(char ref[static TASK_REF_CAP], const char *part,
+                  const char *id);
+const char *requeue_split(const char *ref, group_name part, group_name group);
+
+/* Has this order requeued the task already? */
+int requeue_has_marked(const struct change_order *order,
+                       const struct task_state *st);
+
+#endif
