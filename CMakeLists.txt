@@ -170,6 +170,7 @@ add_library(stintcore OBJECT
   core/task/task_state.c
   core/text/text_file.c
   core/text/time_text.c
+  core/text/last_line.c
   core/text/utf8.c
   core/text/utf8_clean.c
   core/time/zone.c
@@ -226,6 +227,7 @@ add_library(stintcore OBJECT
   client/lib/queue_send.c
   client/lib/queue_task.c
   client/lib/search.c
+  client/lib/search_ended.c
   client/lib/search_filter.c
   client/lib/breakers.c
   client/lib/server.c
@@ -446,6 +448,7 @@ set(web_files
   actions.js api.js app.js audit.js batches.js
   chart.js dialog.js dom.js errors.js events.js filter.js
   format.js graph.js group.js groups.js history.js icon.svg index.html
+  agenda.js counts.js scan.js
   breaker.js limits.js live.js
   login.js overview.js parts.css parts.js queue.js schedules.js signal.js style.css
   edit.js place.js stale.js traceback.js zone.js
@@ -493,6 +496,7 @@ add_library(stinthttp OBJECT
   broker/api/api_input.c
   broker/api/api_json.c
   broker/api/api_list.c
+  broker/api/api_failed.c
   broker/api/api_queue.c
   broker/api/api_service.c
   broker/api/api_tasks.c
@@ -564,6 +568,7 @@ add_executable(stint-cli
   core/text/sha1.c
   core/text/text_file.c
   core/text/time_text.c
+  core/text/last_line.c
   core/text/utf8.c
   core/time/clock.c
   client/cli/bench_bulk.c

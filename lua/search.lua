@@ -9,7 +9,8 @@
 -- FLAGS: no-writes
 -- ARGV[3] look at so many  ARGV[4] cursor ('' at first)
 -- ARGV[5] states, with blanks ('': all); with WAITING: of those that are QUEUED
--- only what waits for others or for a limit  ARGV[6] function or ''
+-- only what waits for others or for a limit; with BRIEF: outcomes only if a text is
+-- looked for  ARGV[6] function or ''
 -- ARGV[7] how the id begins, or ''  ARGV[8] ARGV[9] from, until: ms or ''; of
 -- what waits when it is due, else when it last began or ended
 -- ARGV[10] 1: only those with a cronline or repeats other than 1
@@ -22,7 +23,6 @@ local PROBES = 100        -- sorted sets a call looks into
 local BATCH = 100         -- of a set without scores: always the same, as the
                           -- place within such a batch is part of the cursor
 local SMALL = 65536       -- bytes of a text that are looked through here
-local OUTCOME_SHOWN = 2048 -- bytes: the outcome of a failure goes along
 local ASSIGNED, LEVELS, FINISHED = 3, 4, 11 -- kinds of places
 local base = KEYS[1]
 local now, now_us = enter(ARGV, base)
@@ -113,15 +113,12 @@ end
 -- nothing.
 local function outcome(id, record, status)
     local deep = in_error ~= '' or in_any ~= ''
-    if not has_error(record, status) or not deep and status ~= 'FAILED'
-        and status ~= 'TIMEOUT' then
+    if not has_error(record, status) or not deep
+        and (states.BRIEF or status ~= 'FAILED' and status ~= 'TIMEOUT') then
         return ''
     elseif not ENDED[status] then
         local line = redis.call('LINDEX', base .. ':run:' .. id, '0')
         return line and match(line, '^%u+ %d+ %S+ %d+ %d+ (.*)$') or ''
-    elseif not deep and redis.call('HSTRLEN', base .. ':run', id)
-        > OUTCOME_SHOWN then
-        return ''
     end
     return redis.call('HGET', base .. ':run', id) or ''
 end

@@ -82,6 +82,8 @@ API_HANDLER(limit_delete);
 /* api_history.c */
 API_HANDLER(group_history);
 API_HANDLER(group_functions);
+/* api_failed.c */
+API_HANDLER(group_failed);
 /* api_list.c */
 API_HANDLER(list);
 /* api_errors.c */

@@ -336,6 +336,17 @@ static void request_target(struct http_call *c)
             NULL);
 }
 
+/* Handlers read one value of a parameter, and would ignore a second one. */
+static void request_query(struct http_call *c)
+{
+    const char *name = target_repeated(&c->target);
+    if (name != NULL)
+        call_problem(c, 400, "invalid",
+                     "a parameter is repeated; write several states as "
+                     "status=FAILED,TIMEOUT",
+                     json_pack("{ss}", name, "may be given only once"));
+}
+
 /* There is no such route, or it has other methods. */
 static void request_miss(struct http_call *c, const char *allow)
 {
@@ -392,8 +403,9 @@ static void request_limits(struct http_call *c)
 void server_on_request(struct evhttp_request *req, void *arg)
 {
     static void (*const checks[])(struct http_call *c) = {
-        admit_client,  cors_check,     admit_rate,   request_target,
-        request_route, request_limits, request_body, request_start};
+        admit_client,   cors_check,    admit_rate,
+        request_target, request_query, request_route,
+        request_limits, request_body,  request_start};
     struct server *s = arg;
     struct conn *conn = conn_of(&s->conns, req);
     const char *detail = "";

@@ -32,6 +32,8 @@ static const struct route routes[] = {
      api_group_history},
     {"GET", "/api/v1/groups/{group}/functions", ROLE_READ, ROUTE_SHARED,
      api_group_functions},
+    {"GET", "/api/v1/groups/{group}/failed", ROLE_READ, ROUTE_SHARED,
+     api_group_failed},
     {"POST", "/api/v1/groups/{group}/pause", ROLE_ADMIN, ROUTE_BODY,
      api_group_pause},
     {"POST", "/api/v1/groups/{group}/resume", ROLE_ADMIN, ROUTE_BODY,

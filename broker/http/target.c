@@ -128,6 +128,15 @@ const char *target_query(const struct target *t, const char *name)
     return NULL;
 }
 
+const char *target_repeated(const struct target *t)
+{
+    for (size_t i = 0; i < t->n_pairs; i++)
+        for (size_t k = 0; k < i; k++)
+            if (strcmp(t->pair[i].name, t->pair[k].name) == 0)
+                return t->pair[i].name;
+    return NULL;
+}
+
 /* ---- Against a route ----------------------------------------------------- */
 
 /* The next segment of a route's path; its length, 0: no more. */

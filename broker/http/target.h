@@ -25,6 +25,8 @@ struct target {
 int target_parse(struct target *t, const char *text);
 /* The first of that name; NULL: none. */
 const char *target_query(const struct target *t, const char *name);
+/* Returns a name that the query has twice; NULL: none. */
+const char *target_repeated(const struct target *t);
 /* Does a route's path ("/api/v1/tasks/{id}") fit? {name} takes any segment. */
 int target_fits(const struct target *t, const char *path);
 /* Returns the segment that {name} in the route's path stands for; NULL: the

@@ -16,6 +16,7 @@ import {page as task} from './task.js';
 import {page as errors} from './errors.js';
 import {page as workers} from './workers.js';
 import {page as batches} from './batches.js';
+import {page as agenda} from './agenda.js';
 import {page as schedules} from './schedules.js';
 import {page as events} from './events.js';
 import {page as queue} from './queue.js';
@@ -33,6 +34,7 @@ const PAGES = [
         icon: 'M12 4l8 4-8 4-8-4zM4 12l8 4 8-4M4 16l8 4 8-4'},
     {path: 'workers', label: 'Workers', key: 'w',
         icon: 'M5 5h14v6H5zM5 13h14v6H5zM8 8h.01M8 16h.01'},
+    {path: 'agenda', label: 'Now and next', key: 'n', icon: 'M5 6h14v13H5zM5 10h14M9 4v4M15 4v4'},
     {path: 'schedules', label: 'Schedules', key: 's',
         icon: 'M12 4a8 8 0 1 0 0 16 8 8 0 0 0 0-16zM12 8v4l3 2'},
     {path: 'events', label: 'Events', key: 'e', icon: 'M3 12h4l3-7 4 14 3-7h4'},
@@ -42,6 +44,7 @@ const PAGES = [
 
 /* How many parts follow the page's name, and what shows them. */
 const ROUTES = {
+    'agenda/0': agenda,
     '/0': overview, 'groups/0': groups, 'groups/1': group, 'tasks/0': tasks,
     'tasks/1': task, 'tasks/2': task, 'workers/0': workers, 'schedules/0': schedules,
     'batches/0': batches, 'errors/0': errors,

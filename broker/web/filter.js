@@ -13,7 +13,7 @@ const WORDS = ['status', 'text', 'group_name', 'function', 'id', 'task_name', 't
 export function read(query) {
     const filter = {};
     for (const name of WORDS) {
-        const value = query.get(name);
+        const value = name === 'status' ? query.getAll(name).join(',') : query.get(name);
         if (value) filter[name] = name === 'scheduled' ? 1 : value;
     }
     return filter;

@@ -10,6 +10,7 @@ import {charts, history, spanChoice} from './history.js';
 import {limits} from './limits.js';
 import {badge, button, select, text, tile} from './parts.js';
 import {pauseButton} from './groups.js';
+import {countFailed, dueTile, failedLink, failedTotal, listLink} from './counts.js';
 import {Table} from './table.js';
 
 const PURGED = ['QUEUED', 'COMPLETED', 'FAILED', 'TIMEOUT', 'STOPPED', 'EXPIRED'];
@@ -38,18 +39,15 @@ function functionsTable() {
 }
 
 function tiles(g) {
-    const at = `#/tasks?group_name=${seg(g.group_name)}&status=`;
+    const total = (status) => ['in total, ', listLink(g, status, 'latest')];
     return [
-        tile('Due', count(g.due), `${count(g.queued)} queued in all`,
-            {href: `${at}QUEUED`}),
-        tile('Running', count(g.running), `${count(g.assigned)} assigned`,
-            {href: `${at}RUNNING`}),
-        tile('Completed', brief(g.completed), `${count(g.retained)} still kept`,
-            {href: `${at}COMPLETED`}),
-        tile('Failed', brief((g.failed ?? 0) + (g.timeout ?? 0)),
-            `${count(g.timeout)} of them timed out`, {href: `${at}FAILED,TIMEOUT`}),
+        dueTile(g),
+        tile('Running', listLink(g, 'RUNNING', count(g.running)),
+            listLink(g, 'ASSIGNED', `${count(g.assigned)} assigned`)),
+        tile('Completed', brief(g.completed), total('COMPLETED')),
+        tile('Failed now', failedLink(g), `${count(failedTotal(g))} in total`),
         tile('Stopped, expired', count((g.stopped ?? 0) + (g.expired ?? 0)),
-            `${count(g.expired)} expired`, {href: `${at}STOPPED,EXPIRED`}),
+            total('STOPPED,EXPIRED')),
         tile('Oldest due', duration(g.oldest_due_s), g.due > 0
             ? `clear in ${duration(g.time_to_clear_s)}` : 'nothing is due'),
         tile('Workers', count(g.workers), g.unknown
@@ -126,6 +124,7 @@ export function page(ctx) {
     const past = async () => plots.show(await history([name], span, ctx.signal));
     const look = async () => {
         const g = await get(`/groups/${seg(name)}`, null, ctx.signal);
+        await countFailed([g], ctx.signal);
         redraw(row, tiles(g));
         fill(state, g.paused ? badge('paused') : null);
         const now = JSON.stringify([g.paused, g.events, g.parts]);

@@ -3,6 +3,7 @@
 import {h, toast} from './dom.js';
 import {get, post, seg} from './api.js';
 import {count, duration} from './format.js';
+import {countFailed, failedLink, failedTotal, listLink} from './counts.js';
 import {Table} from './table.js';
 import {badge, button, groupLink} from './parts.js';
 
@@ -30,13 +31,10 @@ export function groupsTable(caption, brief, done) {
         number('Due', 'due'),
         number('Queued', 'queued', 'num opt'),
         number('Waiting', 'waiting', 'num opt'),
-        number('Running', 'running'),
+        {label: 'Running', class: 'num', cell: (g) => listLink(g, 'RUNNING', count(g.running))},
         number('Completed', 'completed', 'num opt'),
-        {label: 'Failed', class: 'num', cell: (g) => {
-            const n = (g.failed ?? 0) + (g.timeout ?? 0);
-            return h('a', {href: `#/tasks?group_name=${seg(g.group_name)}`
-                + '&status=FAILED,TIMEOUT', class: n ? 'bad-text' : ''}, count(n));
-        }},
+        {label: 'Failed now', class: 'num', cell: (g) => [failedLink(g),
+            h('span', {class: 'sub'}, `${count(failedTotal(g))} in total`)]},
         number('Workers', 'workers', 'num opt'),
         {label: 'Oldest due', class: 'num opt', cell: (g) => duration(g.oldest_due_s)},
         {label: 'Clear in', class: 'num opt', cell: (g) => (g.due > 0
@@ -58,6 +56,7 @@ export function page(ctx) {
         + 'task that is queued into it.');
     const look = async () => {
         const {groups} = await get('/groups', null, ctx.signal);
+        await countFailed(groups, ctx.signal);
         table.show(groups);
         empty.hidden = groups.length > 0;
     };

@@ -4,6 +4,7 @@
 import {fresh, h, redraw} from './dom.js';
 import {get, seg} from './api.js';
 import {brief, count, duration, rate, tasks} from './format.js';
+import {countFailed, dueTile, failedLink, failedTotal, listLink} from './counts.js';
 import {charts, history, spanChoice} from './history.js';
 import {groupsTable} from './groups.js';
 import {select, spark, text, tile} from './parts.js';
@@ -74,14 +75,13 @@ function tiles(told) {
     const oldest = Math.max(0, ...told.groups.map((g) => g.oldest_due_s ?? 0));
     const clear = Math.max(0, ...told.groups.map((g) => g.time_to_clear_s ?? 0));
     return [
-        tile('Completed', rate(settled(recent.rates)), `${brief(t.completed ?? 0)} in all`,
-            {extra: spark(recent.rates, 's4'), href: '#/tasks?status=COMPLETED'}),
-        tile('Failed', rate(settled(recent.failures)),
-            `${brief((t.failed ?? 0) + (t.timeout ?? 0))} in all`,
-            {extra: spark(recent.failures, 's3'), href: '#/tasks?status=FAILED,TIMEOUT',
-                bad: settled(recent.failures) > 0}),
-        tile('Due', brief(t.due ?? 0), `${brief(t.queued ?? 0)} queued in all`,
-            {href: '#/tasks?status=QUEUED'}),
+        tile('Completed', rate(settled(recent.rates)),
+            [`${brief(t.completed ?? 0)} in total, `, listLink(t, 'COMPLETED', 'latest')],
+            {extra: spark(recent.rates, 's4')}),
+        tile('Failed now', failedLink(t),
+            `${count(failedTotal(t))} in total, ${rate(settled(recent.failures))}`,
+            {extra: spark(recent.failures, 's3'), bad: settled(recent.failures) > 0}),
+        dueTile(t),
         tile('Running', brief(t.running ?? 0),
             `of ${brief(w.concurrency)} places`,
             {href: '#/tasks?status=RUNNING'}),
@@ -135,6 +135,7 @@ export function page(ctx) {
 
     ctx.every(2000, async () => {
         const told = await get('/overview', null, ctx.signal);
+        await countFailed(told.groups, ctx.signal, told.totals);
         const first = !last;
         last = told;
         measure(told);

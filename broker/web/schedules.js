@@ -1,19 +1,22 @@
 /* SPDX-License-Identifier: MIT */
 /* What comes back by itself: by cron or by period, with its next times. */
 import {fill, h, toast} from './dom.js';
-import {get, now} from './api.js';
+import {get, now, seg} from './api.js';
 import {act} from './actions.js';
 import {duration, time} from './format.js';
 import {ENDED, badge, button, field, fieldErrors, groupLink, taskLink, text, waits, when}
     from './parts.js';
+import {restUntil, scan} from './scan.js';
 import {Table} from './table.js';
 
-const PAGE = 100;
+const ROWS = 2000;  /* shown before the reader asks for more */
+const RENEWED = 10; /* rows read again at a time, between two searches */
 
+const keyOf = (task) => `${task.group_name}/${task.id}`;
 const zoneOf = (task) => task.timezone || 'UTC';
 
 /* "0 6 * * 1-5, Europe/Berlin", "every 5m 00s" */
-function rhythm(task) {
+export function rhythm(task) {
     if (task.cronline)
         return [h('code', null, text(task.cronline, 80)),
             h('span', {class: 'sub'}, text(zoneOf(task), 60))];
@@ -90,40 +93,40 @@ function trial(ctx) {
 }
 
 export function page(ctx) {
-    let cursor = '';
-    let next = null;
-    const empty = h('p', {class: 'empty', hidden: true}, 'Nothing comes back by itself.');
-    const more = h('button', {type: 'button', 'data-key': 'n', on: {click: () => {
-        cursor = next;
-        look().catch((e) => ctx.fail(e));
-    }}}, 'Next ›');
-    const first = h('button', {type: 'button', 'data-key': 'p', on: {click: () => {
-        cursor = '';
-        look().catch((e) => ctx.fail(e));
-    }}}, '‹ To the first');
-    const look = async () => {
+    let most = ROWS;
+    let found = [];
+    let rest = 0;
+    const empty = h('p', {class: 'empty'}, 'Looking…');
+    const more = h('div', {class: 'pager', hidden: true}, button('Show more', 'read', () => {
+        most += ROWS;
+        return search();
+    }));
+    const show = () => {
         const opened = new Set([...rows.body.querySelectorAll('details[open]')]
             .map((d) => d.dataset.id));
-        const found = [];
-        let at = cursor;
-        let scanned = 0;
-        for (let i = 0; i < 8; i++) {
-            const told = await get('/tasks', {scheduled: 1, limit: PAGE - found.length,
-                cursor: at}, ctx.signal);
-            found.push(...told.tasks);
-            scanned += told.scanned ?? 0;
-            at = told.cursor;
-            if (!at || found.length >= PAGE) break;
-        }
-        next = at ?? null;
-        rows.show(found);
+        rows.show([...found].sort((a, b) => keyOf(a).localeCompare(keyOf(b))));
         for (const d of rows.body.querySelectorAll('details'))
             if (opened.has(d.dataset.id) && !d.open) d.open = true;
-        more.disabled = !next;
-        first.disabled = !cursor;
         empty.hidden = found.length > 0;
-        empty.textContent = next ? `Nothing among the ${scanned} looked at so far.`
-            : 'Nothing comes back by itself.';
+        empty.textContent = 'Nothing comes back by itself.';
+    };
+    const search = async () => {
+        const told = await scan({scheduled: 1}, most, ctx.signal);
+        found = told.tasks;
+        rest = restUntil(told.scanned);
+        more.hidden = !told.more;
+        show();
+    };
+    /* Reads one task again, and moves it to the end of `found`. */
+    const renew = async (task) => {
+        const told = await get(`/tasks/${seg(task.id)}`, {group_name: task.group_name},
+            ctx.signal).catch((e) => (e.status === 404 ? [] : Promise.reject(e)));
+        found = found.filter((t) => keyOf(t) !== keyOf(task)).concat(told);
+        show();
+    };
+    const look = async () => {
+        if (Date.now() >= rest) await search();
+        else for (const task of found.slice(0, RENEWED)) await renew(task);
     };
     const rows = new Table('Schedules', [
         {label: 'Task', head: true, cell: (t) => [text(t.function, 60),
@@ -136,10 +139,9 @@ export function page(ctx) {
         {label: 'Last run', class: 'opt', cell: (t) => when(t.last_run_time, 'never')},
         {label: 'Next run', cell: (t) => (ENDED.includes(t.status) ? '–'
             : [waits(t) && when(t.next_run_time), nextTen(t, ctx.signal)])},
-        {say: 'What can be done', cell: (t) => buttons(t, look)},
-    ], {key: (t) => `${t.group_name}/${t.id}`});
+        {say: 'What can be done', cell: (t) => buttons(t, () => renew(t))},
+    ], {key: keyOf});
     ctx.head('Schedules');
-    ctx.root.append(h('div', {class: 'card flush'}, rows.node, empty,
-        h('div', {class: 'pager'}, first, more)), trial(ctx));
+    ctx.root.append(h('div', {class: 'card flush'}, rows.node, empty, more), trial(ctx));
     ctx.every(5000, look);
 }

@@ -103,10 +103,12 @@ export function page(ctx) {
         rows.show(workers);
         for (const d of rows.body.querySelectorAll('details'))
             if (opened.has(d.dataset.worker)) d.open = true;
-        const places = workers.reduce((n, w) => n + w.concurrency, 0);
-        const busy = workers.reduce((n, w) => n + w.running, 0);
-        fill(sum, `${count(workers.length)} workers, ${count(busy)} of ${count(places)} `
-            + 'places taken');
+        const live = workers.filter((w) => w.status !== 'DEAD' && w.status !== 'KILLED');
+        const places = live.reduce((n, w) => n + w.concurrency, 0);
+        const busy = live.reduce((n, w) => n + w.running, 0);
+        fill(sum, `${count(live.length)} workers, ${count(busy)} of ${count(places)} `
+            + 'places taken', live.length < workers.length
+            && `; ${count(workers.length - live.length)} dead`);
         empty.hidden = workers.length > 0;
     };
     ctx.head('Workers');

@@ -6,6 +6,8 @@
 #include <string.h>
 #include <time.h>
 
+#include "text/last_line.h"
+
 const char cmd_batch_usage[] =
     "usage: stint batch [NAME] [options]\n\n"
     "  --close     only running tasks may add more; it ends with its last "
@@ -65,7 +67,7 @@ static int failure_show(const struct stint_status *t, void *arg)
 {
     char error[120];
     (void)arg;
-    snprintf(error, sizeof error, "%s", t->error ? t->error : "");
+    last_line(error, sizeof error, t->error);
     printf("%s %s: ", t->status, t->id);
     text_print(stdout, error);
     putchar('\n');

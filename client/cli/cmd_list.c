@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "text/last_line.h"
+
 const char cmd_list_usage[] =
     "usage: stint list [options]\n\n" FILTER_USAGE
     "  --limit N         so many at most (100); 0: all\n"
@@ -14,9 +16,11 @@ const char cmd_list_usage[] =
     "more\n"
     "  --cursor C        begin there\n\n"
     "Prints id, status, function, group, the time of the next or else of the\n"
-    "last run, and the task's name if it has one. Running tasks come first,\n"
-    "then assigned ones, queued ones by priority and time, and ended ones,\n"
-    "newest first.\n";
+    "last run, the task's name if it has one, and the last line of its error.\n"
+    "Group by group, running tasks come first, then assigned ones, then "
+    "queued\n"
+    "ones by priority and time. Ended tasks of all groups follow, newest "
+    "first.\n";
 
 enum { ROWS_AT_ONCE = 100 }; /* aligned together; a list may be long */
 
@@ -47,7 +51,11 @@ static int row_show(const struct stint_status *t, void *arg)
     table_add(&l->table, t->function);
     table_add(&l->table, t->group_name);
     table_add(&l->table, ms ? time_text_write(ms, text) : NULL);
-    table_add_cell(&l->table, named ? t->task_name : "", PAINT_NONE);
+    char error[300], note[STINT_NAME_LEN + sizeof error + 2];
+    last_line(error, sizeof error, t->error);
+    snprintf(note, sizeof note, "%.*s%s%s", STINT_NAME_LEN,
+             named ? t->task_name : "", named && *error ? ": " : "", error);
+    table_add_cell(&l->table, note, PAINT_NONE);
     if (++l->n % ROWS_AT_ONCE == 0)
         table_print(&l->table);
     return ferror(stdout);

@@ -14,9 +14,8 @@ enum {
     TOP_GROUPS_MAX = 200,
     TOP_WORKERS_MAX = 200,
     TOP_TASKS_MAX = 100,
-    TOP_FAILED_GROUPS_MAX = 20, /* that are asked for failed tasks */
-    TOP_FAILED_SCAN = 500,      /* ended tasks looked at in each of them */
-    TOP_SAMPLES = 120           /* of a rate, for the sparklines */
+    TOP_FAILED_SCAN = 10000, /* ended tasks looked at */
+    TOP_SAMPLES = 120        /* of a rate, for the sparklines */
 };
 
 /* ---- A look ---------------------------------------------------------------- */

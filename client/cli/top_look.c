@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 /* Asks Redis for what stint top shows: counts of groups, workers, running
- * tasks, and failed ones if their pane is open. Lists tasks only of groups that
- * have some, so that the number of calls is bounded by what is shown. */
+ * tasks, and failed ones if their pane is open. Lists running tasks only of
+ * groups that have some. */
 #include "top.h"
 
 #include <stdlib.h>
 #include <string.h>
+
+#include "text/last_line.h"
 
 #define COPY(to, from) snprintf(to, sizeof(to), "%s", (from) ? (from) : "")
 
@@ -60,7 +62,7 @@ static void task_copy(struct top_task *to, const struct stint_status *t,
     COPY(to->function, t->function);
     COPY(to->worker, t->worker);
     COPY(to->status, t->status);
-    COPY(to->text, text);
+    last_line(to->text, sizeof to->text, text);
     to->began_ms = t->last_run_time_ms;
     to->percent = t->percent;
 }
@@ -101,24 +103,14 @@ static int failed_seen(const struct stint_status *t, void *arg)
 
 static int failed_look(stint *s, struct top_look *look, struct stint_err *err)
 {
-    size_t asked = 0;
-    for (size_t i = 0; i < look->n_groups; i++) {
-        struct stint_search_options o = STINT_SEARCH_OPTIONS_INIT;
-        char *cursor = NULL;
-        if (!look->groups[i].failed || look->n_failed == TOP_TASKS_MAX ||
-            asked == TOP_FAILED_GROUPS_MAX)
-            continue;
-        asked++;
-        o.group = look->groups[i].name;
-        o.status = "FAILED,TIMEOUT";
-        o.limit = TOP_TASKS_MAX - look->n_failed;
-        o.scan = TOP_FAILED_SCAN;
-        int rc = stint_search(s, &o, failed_seen, look, &cursor, NULL, err);
-        free(cursor);
-        if (rc)
-            return -1;
-    }
-    return 0;
+    struct stint_search_options o = STINT_SEARCH_OPTIONS_INIT;
+    char *cursor = NULL;
+    o.status = "FAILED,TIMEOUT";
+    o.limit = TOP_TASKS_MAX;
+    o.scan = TOP_FAILED_SCAN;
+    int rc = stint_search(s, &o, failed_seen, look, &cursor, NULL, err);
+    free(cursor);
+    return rc;
 }
 
 int top_look_take(stint *s, struct top_look *look, struct stint_err *err)

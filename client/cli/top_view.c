@@ -10,6 +10,7 @@
 enum {
     HEAD_ROWS = 4,
     FOOT_ROWS = 1,
+    PANE_COLUMNS = 16, /* no pane has more */
     STACKED_LEAST = 15 /* rows for panes from which on all are shown */
 };
 
@@ -129,7 +130,8 @@ static void sums_draw(const struct top_model *m, struct frame *f)
         running += look->groups[i].running;
     }
     for (size_t i = 0; look && i < look->n_workers; i++)
-        if (strcmp(look->workers[i].status, "DEAD")) {
+        if (strcmp(look->workers[i].status, "DEAD") &&
+            strcmp(look->workers[i].status, "KILLED")) {
             live++;
             slots += look->workers[i].concurrency;
         }
@@ -206,10 +208,44 @@ static size_t rest_width(const struct pane_kind *kind, size_t cols)
     return cols > taken + 8 ? cols - taken : 8;
 }
 
-static void cells_draw(struct frame *f, size_t at, const struct pane_kind *kind,
-                       const struct top_look *look, long row)
+static size_t column_need(const struct pane_kind *kind,
+                          const struct top_look *look, size_t column)
 {
-    size_t rest = rest_width(kind, f->cols);
+    size_t need = strlen(kind->columns[column].head);
+    for (size_t row = 0; look && row < kind->count(look); row++) {
+        struct pane_cell c = {{0}, PAINT_NONE};
+        kind->cell(look, row, column, true, &c);
+        size_t n = text_columns(c.text);
+        need = n > need ? n : need;
+    }
+    return need;
+}
+
+/* The first column takes the rest of the screen. It passes what it does not need
+ * to the columns whose texts are cut, a character each in turn. */
+static void widths_find(const struct pane_kind *kind,
+                        const struct top_look *look, size_t cols,
+                        size_t widths[static PANE_COLUMNS])
+{
+    size_t need[PANE_COLUMNS] = {0};
+    for (size_t i = 0; i < kind->n_columns; i++) {
+        widths[i] = kind->columns[i].width;
+        if (cols >= kind->columns[i].least)
+            need[i] = column_need(kind, look, i);
+    }
+    widths[0] = rest_width(kind, cols);
+    for (size_t turn = 0; turn < cols; turn++)
+        for (size_t i = 1; i < kind->n_columns; i++)
+            if (widths[0] > need[0] && widths[i] < need[i]) {
+                widths[0]--;
+                widths[i]++;
+            }
+}
+
+static void cells_draw(struct frame *f, size_t at, const struct pane_kind *kind,
+                       const size_t *widths, const struct top_look *look,
+                       long row)
+{
     for (size_t i = 0; i < kind->n_columns; i++) {
         const struct pane_column *column = &kind->columns[i];
         struct pane_cell c = {{0}, PAINT_NONE};
@@ -222,8 +258,7 @@ static void cells_draw(struct frame *f, size_t at, const struct pane_kind *kind,
             kind->cell(look, (size_t)row, i, f->ascii, &c);
         if (i > 0)
             frame_put(f, at, " ", 1, false, PAINT_NONE);
-        frame_put(f, at, c.text, column->width ? column->width : rest,
-                  column->right, c.paint);
+        frame_put(f, at, c.text, widths[i], column->right, c.paint);
     }
 }
 
@@ -237,7 +272,9 @@ static void pane_draw(struct top_view *v, const struct top_model *m,
     if (height < 2)
         return;
     rows_find(v, m, pane, &rows);
-    cells_draw(f, at, &top_panes[pane], m->look, -1);
+    size_t widths[PANE_COLUMNS] = {0};
+    widths_find(&top_panes[pane], m->look, f->cols, widths);
+    cells_draw(f, at, &top_panes[pane], widths, m->look, -1);
     if (rows.selected >= *first + height - 1)
         *first = rows.selected + 2 - height;
     if (rows.selected < *first)
@@ -246,7 +283,7 @@ static void pane_draw(struct top_view *v, const struct top_model *m,
         *first = rows.n > height - 1 ? rows.n - (height - 1) : 0;
     for (size_t i = 0; i + 1 < height && *first + i < rows.n; i++) {
         size_t row = at + 1 + i;
-        cells_draw(f, row, &top_panes[pane], m->look,
+        cells_draw(f, row, &top_panes[pane], widths, m->look,
                    (long)rows.at[*first + i]);
         if (here && *first + i == rows.selected && row < f->rows) {
             frame_fill(f, row);

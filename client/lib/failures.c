@@ -11,8 +11,8 @@
 #include "search.h"
 #include "sized.h"
 #include "text/error_digest.h"
+#include "text/last_line.h"
 #include "text/name_map.h"
-#include "text/utf8.h"
 #include "time/clock.h"
 
 enum {
@@ -47,16 +47,7 @@ struct tally {
 
 static void row_set_latest(struct row *r, const struct stint_status *t)
 {
-    const char *error = t->error != NULL ? t->error : "";
-    size_t end = strlen(error);
-    while (end > 0 && strchr(" \t\r\n", error[end - 1]) != NULL)
-        end--;
-    size_t at = end;
-    while (at > 0 && error[at - 1] != '\n')
-        at--;
-    size_t len = utf8_cut(error + at, end - at, LINE_BYTES_MAX);
-    memcpy(r->line, error + at, len);
-    r->line[len] = '\0';
+    last_line(r->line, sizeof(r->line), t->error);
     snprintf(r->group, sizeof(r->group), "%s", t->group_name);
     snprintf(r->id, sizeof(r->id), "%s", t->id);
     r->pub.locked = t->error == NULL && t->locked != NULL;

@@ -29,6 +29,17 @@ void missing_init(struct missing *m, struct stint *s, int all)
         s->timeout_ms = MISSING_MS;
 }
 
+static int is_named(const struct missing *m, const char *group)
+{
+    for (const char *at = m->names; *at != '\0';) {
+        size_t n = strcspn(at, " ");
+        if (n == strlen(group) && memcmp(at, group, n) == 0)
+            return 1;
+        at += n + (at[n] == ' ');
+    }
+    return 0;
+}
+
 int missing_note(struct missing *m, const char *group, int rc,
                  struct stint_err *err)
 {
@@ -36,9 +47,10 @@ int missing_note(struct missing *m, const char *group, int rc,
         (err->code != STINT_UNREACHABLE && err->code != STINT_UNKNOWN))
         return rc;
     size_t len = strlen(m->names);
-    if (m->n++ == 0)
+    int is_new = !is_named(m, group);
+    if (is_new && m->n++ == 0)
         m->first = *err;
-    if (len + strlen(group) + 2 < sizeof(m->names))
+    if (is_new && len + strlen(group) + 2 < sizeof(m->names))
         snprintf(m->names + len, sizeof(m->names) - len, "%s%s",
                  len > 0 ? " " : "", group);
     m->s->timeout_ms = 0;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Looking for tasks: part by part of group by group, in the order of their
  * names, in bounded steps. Redis leaves out what certainly does not fit; what
- * fits is decided here. */
+ * fits is decided here. In a listing the ended tasks come last: search_ended.c. */
 #include "search.h"
 
 #include <hiredis/hiredis.h>
@@ -16,10 +16,11 @@
 #include "sized.h"
 #include "status.h"
 
-#define STEP        150 /* tasks that Redis looks at in a call: about 1 ms */
-#define STEP_IDS    500 /* where ids alone say most */
-#define SCAN        2000
-#define ID_MADE_LEN 26 /* by task_id_make; nobody types half of one by chance */
+#define STEP           150 /* tasks that Redis looks at in a call: about 1 ms */
+#define STEP_IDS       500 /* where ids or records alone say most */
+#define SCAN_SCHEDULED 100000 /* schedules are few, and cheap to tell */
+#define SCAN           2000
+#define ID_MADE_LEN    26 /* by task_id_make; nobody types half of one by chance */
 
 /* ---- The cursor ------------------------------------------------------------ */
 
@@ -83,18 +84,24 @@ static int search_meet(struct search *q, const char *part, const char *id,
     return fits;
 }
 
-static int search_show(struct search *q, const char *part,
-                       const struct redisReply *r, struct stint_err *err)
+int search_show(struct search *q, const char *part, const struct redisReply *r,
+                size_t i, struct stint_err *err)
 {
     size_t len;
-    for (size_t i = 3; i + 5 < reply_n(r) && !q->stopped; i += 6) {
-        const char *id = reply_str(r, i, &len);
-        if (search_meet(q, part, id, r, i + 1) < 0)
-            return err_set(err, STINT_NOMEM, "out of memory");
-        if (q->stopped)
-            cursor_set(q, part, reply_str(r, i + 5, &len));
-    }
+    if (search_meet(q, part, reply_str(r, i, &len), r, i + 1) < 0)
+        return err_set(err, STINT_NOMEM, "out of memory");
+    if (q->stopped)
+        cursor_set(q, part, reply_str(r, i + SEARCH_ROW - 1, &len));
     return 0;
+}
+
+int search_is_spent(struct search *q, const char *part, const char *rest)
+{
+    if (q->scanned < q->o.scan)
+        return 0;
+    cursor_set(q, part, rest);
+    q->stopped = 1;
+    return 1;
 }
 
 static void time_add(struct args *a, int64_t ms)
@@ -119,33 +126,39 @@ static void word_add(struct args *a, char text[static WORD_CAP],
         args_add_str(a, text);
 }
 
-static struct redisReply *search_call(struct search *q, const char *part,
-                                      const char *rest, struct stint_err *err)
+struct redisReply *search_call(struct search *q, const char *part,
+                               const char *rest, uint64_t most,
+                               struct stint_err *err)
 {
     const struct search_filter *f = &q->f;
-    char tag[WORD_CAP], batch[WORD_CAP];
+    char tag[WORD_CAP], batch[WORD_CAP], states[sizeof(f->states) + 8];
     struct args a;
-    uint64_t step = *f->id ? STEP_IDS : STEP;
-    if (step > q->o.scan - q->scanned)
+    uint64_t step = *f->id || f->scheduled ? STEP_IDS : STEP;
+    if (step > most)
+        step = most;
+    if (q->scanned < q->o.scan && step > q->o.scan - q->scanned)
         step = q->o.scan - q->scanned;
+    snprintf(states, sizeof(states), "%s%s", f->states,
+             *f->states && !q->is_listing && !f->whole_errors ? " BRIEF" : "");
     args_init(&a);
     args_add_i64(&a, (int64_t)step);
     args_add_str(&a, rest);
-    args_add_str(&a, f->states);
+    args_add_str(&a, states);
     args_add_str(&a, f->function);
     args_add_str(&a, f->id);
     time_add(&a, f->postponed_ms == 0 ? f->from_ms : -1);
     time_add(&a, f->postponed_ms == 0 ? f->until_ms : -1);
     args_add_str(&a, f->scheduled ? "1" : "");
     args_add_str(&a, f->error);
-    /* A search for a text gets whole outcomes, and every task has a quote. */
-    args_add_str(&a, f->whole_errors && !*f->text ? "\"" : f->text);
+    args_add_str(&a, f->text);
     if (f->name[0])
         args_add_str(&a, f->name);
     word_add(&a, tag, f->tag);
     word_add(&a, batch, f->batch);
     struct redisReply *r = client_call(q->s, SCRIPT_SEARCH, part, &a, err);
     args_close(&a);
+    if (r != NULL)
+        q->scanned += reply_i64(r, 2) > 0 ? (uint64_t)reply_i64(r, 2) : 1;
     return r;
 }
 
@@ -156,18 +169,17 @@ static int search_part(struct search *q, const char *part,
 {
     size_t len;
     do {
-        if (q->scanned >= q->o.scan) {
-            cursor_set(q, part, rest);
-            q->stopped = 1;
+        if (search_is_spent(q, part, rest))
             return 0;
-        }
-        struct redisReply *r = search_call(q, part, rest, err);
+        struct redisReply *r = search_call(q, part, rest, q->o.scan, err);
         if (r == NULL)
             return -1;
         snprintf(rest, SEARCH_CURSOR_CAP, "%s", reply_str(r, 1, &len));
-        int64_t looked = reply_i64(r, 2);
-        q->scanned += looked > 0 ? (uint64_t)looked : 1;
-        int rc = search_show(q, part, r, err);
+        int rc = 0;
+        for (size_t i = SEARCH_FIRST;
+             i + SEARCH_ROW <= reply_n(r) && rc == 0 && !q->stopped;
+             i += SEARCH_ROW)
+            rc = search_show(q, part, r, i, err);
         client_reply_free(r);
         if (rc)
             return -1;
@@ -229,7 +241,7 @@ int search_open(struct search *q, stint *s,
     if (sized_read(&full, o, "stint_search_options", err))
         return -1;
     if (full.scan == 0)
-        full.scan = SCAN;
+        full.scan = full.scheduled ? SCAN_SCHEDULED : SCAN;
     *q = (struct search){.s = s, .o = full, .fn = fn, .arg = arg};
     if (search_filter_read(&q->f, &full, err))
         return -1;
@@ -247,34 +259,72 @@ static int by_name(const void *a, const void *b)
     return strcmp(a, b);
 }
 
+/* Where a page begins. */
+struct start {
+    group_name group; /* "": at the beginning */
+    int part;
+    char rest[SEARCH_CURSOR_CAP];
+};
+
+static int search_each(struct search *q, group_name *groups, size_t n,
+                       struct start *at, struct missing *m,
+                       struct stint_err *err)
+{
+    int rc = 0;
+    for (size_t i = 0; i < n && rc == 0 && !q->stopped; i++) {
+        int order = strcmp(groups[i], at->group);
+        if (order < 0)
+            continue;
+        if (order > 0)
+            *at->rest = '\0';
+        rc = missing_note(m, groups[i],
+                          search_group(q, groups[i], order == 0 ? at->part : 0,
+                                       at->rest, err),
+                          err);
+    }
+    return rc;
+}
+
+/* The tasks that have not ended, group by group; then the ended ones of all. */
+static int search_listing(struct search *q, group_name *groups, size_t n,
+                          struct start *at, struct missing *m,
+                          struct stint_err *err)
+{
+    const struct search_filter all = q->f;
+    group_name part;
+    if (search_is_ended(at->rest)) {
+        part_name(part, at->group, at->part);
+        return search_ended(q, groups, n, part, at->rest, m, err);
+    }
+    if (search_filter_narrow(&q->f, "QUEUED ASSIGNED RUNNING") &&
+        search_each(q, groups, n, at, m, err))
+        return -1;
+    q->f = all;
+    if (q->stopped || n == 0 ||
+        !search_filter_narrow(&q->f,
+                              "COMPLETED FAILED TIMEOUT STOPPED EXPIRED"))
+        return 0;
+    return search_ended(q, groups, n, groups[0], SEARCH_ENDED ",", m, err);
+}
+
 static int search_groups(struct search *q, group_name *groups, size_t n,
                          struct stint_err *err)
 {
-    char rest[SEARCH_CURSOR_CAP] = "";
-    group_name first = "";
+    struct start at = {0};
     struct missing m;
-    int part = 0, rc = 0;
     if (q->o.cursor != NULL && *q->o.cursor != '\0' &&
-        cursor_read(q->o.cursor, first, &part, rest))
+        cursor_read(q->o.cursor, at.group, &at.part, at.rest))
         return err_set(err, STINT_INVALID, "cursor: it is none of ours");
-    if (q->o.group != NULL && *first && strcmp(q->o.group, first) != 0)
+    if (q->o.group != NULL && *at.group && strcmp(q->o.group, at.group) != 0)
         return err_set(err, STINT_INVALID, "cursor: it is of another group");
-    if (*q->f.id && !*first) {
+    if (*q->f.id && !*at.group) {
         int found = search_id(q, groups, n, err);
         if (found != 0 || strlen(q->f.id) == ID_MADE_LEN)
             return found < 0 ? -1 : 0;
     }
     missing_init(&m, q->s, q->o.group == NULL);
-    for (size_t i = 0; i < n && rc == 0 && !q->stopped; i++) {
-        int order = strcmp(groups[i], first);
-        if (order < 0)
-            continue;
-        if (order > 0)
-            *rest = '\0';
-        rc = missing_note(
-            &m, groups[i],
-            search_group(q, groups[i], order == 0 ? part : 0, rest, err), err);
-    }
+    int rc = q->is_listing ? search_listing(q, groups, n, &at, &m, err)
+                           : search_each(q, groups, n, &at, &m, err);
     return missing_end(&m, rc, err);
 }
 
@@ -297,10 +347,12 @@ int stint_search(stint *s, const struct stint_search_options *o,
     ERR_OWN(err);
     if (s == NULL || fn == NULL || cursor == NULL)
         return err_null(err, "s, fn, cursor");
-    struct search q;
+    struct search q = {0};
     *cursor = NULL;
-    int rc =
-        search_open(&q, s, o, fn, arg, err) || search_page(&q, err) ? -1 : 0;
+    int rc = search_open(&q, s, o, fn, arg, err);
+    q.is_listing = 1;
+    if (rc == 0)
+        rc = search_page(&q, err);
     if (scanned != NULL)
         *scanned = q.scanned;
     if (q.cursor[0] != '\0' && (*cursor = strdup(q.cursor)) == NULL)

@@ -3,6 +3,7 @@
 // started both.
 import {launch, picture, summary} from './browser.mjs';
 import {errors} from './errors.mjs';
+import {agenda} from './agenda.mjs';
 import {literally, pages} from './pages.mjs';
 import {filtered, oneTask, queueing, searching, thousands, waiting} from './tasks.mjs';
 import {batches, breaker, charts, events, groups, limits, schedules, workers} from './fleet.mjs';
@@ -27,6 +28,7 @@ const all = {
     errors,
     steady, tracebacks, labels, longSearch, editing,
     redisAway: (b) => redisAway(b, process.env.LONE_URL, Number(process.env.LONE_REDIS)),
+    agenda: (b) => agenda(b, ids),
     waiting: (b) => waiting(b, ids),
     filtered, breaker, groups, limits, workers,
 };

@@ -16,6 +16,7 @@ export async function pages(browser, ids) {
         ['task-failed', `#/tasks/main/${ids.wrong}`, 'wrong', '.timeline li'],
         ['task-graph', `#/tasks/main/${ids.child}`, 'echo', '.graph .box'],
         ['workers', '#/workers', 'Workers', 'tbody tr'],
+        ['agenda', '#/agenda', 'Now and next', 'tbody tr'],
         ['schedules', '#/schedules', 'Schedules', 'tbody tr'],
         ['events', '#/events', 'Events', 'tbody tr'],
         ['queue', '#/queue', 'Queue a task', 'form'],

@@ -244,6 +244,47 @@ TEST(test_a_call_is_bounded)
     free(cursor);
 }
 
+TEST(test_schedules_at_once)
+{
+    fill(70000);
+    queue("{\"function\":\"f\",\"id\":\"a\",\"repeats\":0}");
+    char ids[4096] = "", *cursor;
+    assert_int_equal(stint_search(s, &OPTIONS(.scheduled = 1), note, ids,
+                                  &cursor, NULL, &err),
+                     0);
+    assert_string_equal(ids, "a");
+    assert_null(cursor);
+}
+
+TEST(test_ended_newest_first)
+{
+    static const struct {
+        const char *part, *id, *score;
+    } rows[] = {{"other", "a", "9"},   {"main~1", "b", "8"},
+                {"main", "d", "7"},    {"main", "c", "7"},
+                {"main~1", "z", "7"},  {"other", "d", "7"},
+                {"other", "e", "6.5"}, {"main", "f", "6.25"}};
+    assert_int_equal(stint_set_parts(s, "main", 2, &err), 0);
+    queue("{\"function\":\"f\",\"id\":\"p\"}");
+    queue("{\"function\":\"f\",\"id\":\"q\",\"group_name\":\"other\"}");
+    for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+        const char *part = rows[i].part, *id = rows[i].id;
+        freeReplyObject(redisCommand(redis, "HSET {stint:%s}:task %s %s", part,
+                                     id, "f {}"));
+        freeReplyObject(redisCommand(
+            redis, "HSET {stint:%s}:state %s %s", part, id,
+            i % 2 ? "FAILED 1 t w1 1 1 1" : "COMPLETED 1 t w1 1 1 1"));
+        freeReplyObject(redisCommand(redis, "ZADD {stint:%s}:finished %s %s",
+                                     part, rows[i].score, id));
+    }
+    for (size_t limit = 1; limit < 12; limit += 2)
+        for (size_t scan = 0; scan < 9; scan++) {
+            FINDS("p q a b d c z d e f", .limit = limit, .scan = scan);
+            FINDS("b c d f", .status = "FAILED", .limit = limit, .scan = scan);
+            FINDS("p b d c z f", .group = "main", .limit = limit, .scan = scan);
+        }
+}
+
 /* More than Redis hands out of a set at once. */
 TEST(test_what_a_worker_holds)
 {

@@ -170,7 +170,7 @@ TEST(test_errors)
     FINDS("c b", .error = "no space");
     FINDS("c a", .error = "status 3");
     FINDS("c b", .text = "no space");
-    /* Without being asked for, small ones come along. */
+    /* Without being asked for, they come along. */
     assert_non_null(strstr(search(&(struct filter){.states = "FAILED"}, ""),
                            "{\"error\":\"exit status 3\"}"));
 }

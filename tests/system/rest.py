@@ -499,6 +499,13 @@ def pages(good):
     same("by id", ["b17"], walk("id=b17&group_name=bulk"))
     check("f" in walk("status=FAILED,TIMEOUT&error=broken"))
     same("none", [], walk("group_name=bulk&status=RUNNING"))
+    same("failed now", len(walk("group_name=main&status=FAILED,TIMEOUT")),
+         c.get(f"{API}/groups/main/failed")["count"])
+    for path, name in (("tasks", "status"), ("tasks", "tag"),
+                       ("autoscale", "group_name"),
+                       ("events/stream", "group_name")):
+        a = c.send("GET", f"{API}/{path}?{name}=TIMEOUT&{name}=FAILED")
+        same("repeated", (400, [name]), (a.status, list(a["errors"])))
     for cursor in ("x", "0", "-1", quoted(EVIL), "%F0%9F%98%80", "a" * 3000,
                    "eyJ4IjoxfQ", "1:2:3:4:5:6:7:8", "99999999999999999999"):
         a = c.get(f"{API}/tasks?cursor={cursor}", wanted=400)
@@ -641,7 +648,8 @@ def errors():
     a = c.get(f"{API}/errors?tag=grouped")
     row, = a["errors"]
     same("one row", [True, "nap", "e2", 2, [0] * 23 + [2]],
-         [a["complete"], *(row[k] for k in ("function", "id", "count", "hours"))])
+         [a["complete"],
+          *(row[k] for k in ("function", "id", "count", "hours"))])
 
 
 def batches():

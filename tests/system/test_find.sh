@@ -141,5 +141,21 @@ exits "purge" 0 "$STINT" group main --purge --status COMPLETED,FAILED --yes
 exits "what is queued" 0 "$STINT" group main --purge --yes
 finds "of this group only" "c"
 exits "not what runs" 2 "$STINT" group main --purge --status RUNNING --yes
+
+# ---- Long errors, wide terminals -----------------------------------------------
+
+long=a_function_with_a_name_of_many_words
+cat >"$tmp/worker.json" <<END
+{"groups": ["loud"], "tasks": {"$long": {"exec": ["sleep", "600"]},
+  "loud": {"exec": ["sh", "-c", "seq 20000; seq 2000 >&2; echo KeyError: 7 >&2; exit 1"]}}}
+END
+worker w1
+queue loud --id loud --group-name loud
+lists() { "$STINT" list --status "$1" | grep -q "$2"; }
+until_true 20 "the last line of a long error" lists FAILED '  KeyError: 7$'
+queue "$long" --group-name loud
+until_true 20 "it runs" lists RUNNING "$long"
+contains "top cuts nothing that has room" "$long" \
+    "$(COLUMNS=200 "$STINT" top --once --interval 0.1)"
 fsck_clean
 passed

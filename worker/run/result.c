@@ -9,6 +9,7 @@
 #include "bounds.h"
 #include "frame.h"
 #include "text/json_text.h"
+#include "text/last_line.h"
 #include "text/utf8.h"
 
 #define RETRY_S_MAX 315360000 /* ten years */
@@ -66,6 +67,7 @@ struct run_result result_of_failed(const struct json_t *frame,
     size_t len = utf8_cut(text, strlen(text), ERROR_BYTES_MAX);
     memcpy(error, text, len);
     error[len] = '\0';
+    last_line_keep(error, ERROR_BYTES_MAX, text);
     retry_read(json_object_get(frame, "retry"), &result);
     double number = json_number_value(json_object_get(frame, "signal"));
     result.signal = number > 0 && number < NSIG ? (int)number : 0;

@@ -15,6 +15,7 @@
 #include "task/task.h"
 #include "text/buf.h"
 #include "text/json_text.h"
+#include "text/last_line.h"
 #include "text/utf8.h"
 #include "time/clock.h"
 
@@ -169,6 +170,7 @@ static void text_fit(char *to, size_t max, const char *text)
         len = utf8_cut(clean.data, clean.len, max);
         memcpy(to, clean.data, len);
         to[len] = '\0';
+        last_line_keep(to, max, text);
     }
     buf_close(&clean);
 }

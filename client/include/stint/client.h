@@ -357,7 +357,8 @@ struct stint_search_options {
                              that is RUNNING, began */
     int scheduled;            /* 1: has a cronline, or repeats other than 1 */
     size_t limit;             /* tells of so many at most; 0: no limit */
-    size_t scan;              /* looks at about so many at most; 0: 2,000 */
+    size_t scan;              /* looks at about so many at most; 0: 2,000, or
+                             100,000 with `scheduled` */
     const char *cursor;       /* where to go on; NULL: at the beginning */
     const char *batch;        /* of which it is a member */
     const char *error_digest; /* FAILED or TIMEOUT with it: see failures.h */
@@ -380,10 +381,11 @@ struct stint_search_options {
      0,                                                                        \
      0,                                                                        \
      0}
-/* A page of the tasks that fit, in the order of stint_list: running, assigned,
- * queued (highest priority first, then by when they are due), ended (newest
- * first), group by group. fn hears of each: of one that FAILED or had a TIMEOUT
- * with its error, if that is not large. *cursor: where the next page begins,
+/* A page of the tasks that fit. Group by group: running, assigned, queued
+ * (highest priority first, then by when they are due). Then the ended ones of all
+ * groups, newest first among those of the same result_ttl. fn hears of each: of
+ * one that FAILED or had a TIMEOUT with its error.
+ * *cursor: where the next page begins,
  * the caller's to free(); NULL: that was the last one. A page may hold less than
  * `limit`, even nothing, while there is a cursor: a call is bounded by `scan`.
  * It costs the same for each page, and what is removed meanwhile moves nothing.

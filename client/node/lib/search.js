@@ -10,6 +10,7 @@ import {isThere, outcomeRead, stateRead, STATUSES, statusMake} from './status.js
 
 const STEP = 150; // tasks that Redis looks at in a call: about 1 ms
 const TEXT_BYTES_MAX = 200;
+const ENDED = ['COMPLETED', 'FAILED', 'TIMEOUT', 'STOPPED', 'EXPIRED'];
 const TEXTS = ['task_name', 'error', 'text'];
 // Filters that have the form of a task's option.
 const LIKE = {function: 'function', id: 'id', batch: 'batch', tag: 'function',
@@ -104,18 +105,50 @@ export async function* searchPages(caller, groups, f) {
     }
     const times = f.postponed ? ['', ''] : [f.from, f.until];
     const words = [f.tag, f.batch].map((word) => word && `"${lower(word)}"`);
-    const args = [f.states.join(' '), f.function, f.id, ...times, f.scheduled ? 1 : '',
+    const args = [f.function, f.id, ...times, f.scheduled ? 1 : '',
                   f.error, f.text, ...[f.task_name, ...words].filter(Boolean)]
         .map((arg) => String(arg ?? ''));
-    for (const part of names.flatMap((name) => groups.partsNamed(name))) {
+    const read = async (part, states, cursor) => {
+        const reply = await caller.call('search', part,
+                                        [`${STEP}`, cursor, states.join(' '), ...args]);
+        const rows = [];
+        for (let i = 3; i + 5 < reply.length; i += 6)
+            rows.push({...rowRead(part, reply.slice(i, i + 5), replyMs(reply)),
+                       cursor: reply[i + 5]});
+        return {part, rows: rows.filter((row) => fits(f, row)), scanned: Number(reply[2]),
+                cursor: reply[1]};
+    };
+    const parts = names.flatMap((name) => groups.partsNamed(name));
+    const live = f.states.filter((state) => !ENDED.includes(state));
+    const ended = f.states.filter((state) => ENDED.includes(state));
+    for (const part of live.length ? parts : []) {
         let cursor = '';
         do {
-            const reply = await caller.call('search', part, [`${STEP}`, cursor, ...args]);
-            const rows = [];
-            for (let i = 3; i + 5 < reply.length; i += 6)
-                rows.push(rowRead(part, reply.slice(i, i + 5), replyMs(reply)));
-            yield {rows: rows.filter((row) => fits(f, row)), scanned: Number(reply[2])};
-            cursor = reply[1];
+            const page = await read(part, live, cursor);
+            yield page;
+            cursor = page.cursor;
         } while (cursor !== '');
     }
+    if (ended.length)
+        yield* newestFirst(parts.sort(), (part, cursor) => read(part, ended, cursor));
+}
+
+/** Merges the parts' pages of ended tasks by the scores in their cursors. */
+async function* newestFirst(parts, read) {
+    const score = (page) => Number((page.rows[0] ?? page).cursor.split(',')[2] ?? -Infinity);
+    const pages = [];
+    for (const part of parts)
+        pages.push(await read(part, ''));
+    let out = {rows: [], scanned: pages.reduce((n, page) => n + page.scanned, 0)};
+    while (pages.some((page) => page.rows.length || page.cursor)) {
+        const page = pages.reduce((a, b) => score(b) > score(a) ? b : a);
+        if (page.rows.length) {
+            out.rows.push(page.rows.shift());
+            continue;
+        }
+        yield out;
+        Object.assign(page, await read(page.part, page.cursor));
+        out = {rows: [], scanned: page.scanned};
+    }
+    yield out;
 }

@@ -81,9 +81,15 @@ test('groups, workers and why', {skip}, async () => {
 });
 
 test('search', {skip}, async () => {
+    for (const [n, group] of ['wide', 'main', 'wide', 'wide'].entries()) {
+        await client.queueTasks([{id: `s${n}`, function: 'f', group}]);
+        await client.stopTask(`s${n}`);
+    }
     for (const filter of [{}, {id: 'a'}, {id: 'w'}, {tag: 'Red'}, {text: 'NEEDLE'},
         {scheduled: true}, {status: 'FAILED'}, {error: '1'}, {from: '-1h', until: 'now'}])
         await same(await all(client.search(filter)), ['list'], filter);
+    for (const id of ['s0', 's1', 's2', 's3'])
+        await client.deleteTask(id);
 });
 
 test('events', {skip}, async () => {

@@ -3,6 +3,7 @@
 fit; the client decides about the rest."""
 from __future__ import annotations
 
+import heapq
 from collections.abc import Iterator, Mapping
 from datetime import datetime
 from typing import Any, TypedDict
@@ -91,19 +92,28 @@ def _candidates(link: Link, f: dict[str, Any]) -> Iterator[tuple[str, ...]]:
         if len(row[1]) > 1:
             is_exact = True
             yield part, now, f["id"], *row[:4]
-    args = [" ".join(f.get("status", ())),
-            *(f.get(k, "") for k in ("function", "id", "since", "until")),
+    args = [*(f.get(k, "") for k in ("function", "id", "since", "until")),
             "1" if f.get("scheduled") else "",
             *(f.get(k, "") for k in ("error", "text")),
             *(_lower('"%s"' % f[k]) for k in ("tag", "batch") if k in f),
             *([f["task_name"]] if "task_name" in f else [])]
-    for part in () if is_exact else link.parts(groups):
+    parts = [] if is_exact else list(link.parts(groups))
+    wanted = set(f.get("status", STATES))
+
+    def walk(part: str, states: set[str]) -> Iterator[tuple[str, ...]]:
         cursor = None
-        while cursor != "":
-            now, cursor, _, *rows = link.call("search", part, STEP,
-                                              cursor or "", *args)
+        while states and cursor != "":
+            now, cursor, _, *rows = link.call(
+                "search", part, STEP, cursor or "", " ".join(states), *args)
             for i in range(0, len(rows), 6):
-                yield part, now, *rows[i:i + 5]
+                yield part, now, *rows[i:i + 6]
+
+    for part in parts:
+        yield from (one[:-1] for one in walk(part, wanted.difference(ENDED)))
+    # The newest first: a task's cursor holds its score.
+    ended = (walk(part, wanted.intersection(ENDED)) for part in sorted(parts))
+    for one in heapq.merge(*ended, key=lambda r: -float(r[-1].split(",")[2])):
+        yield one[:-1]
 
 
 def search(link: Link, given: Mapping[str, Any]

@@ -43,7 +43,8 @@ class Control(WithServer):
         c.queue_tasks({"function": "h", "id": "g%d" % n, "group": "g",
                        "batch": "B"} for n in range(9))
         c.queue_task("f", id="z", after_batch="B")
-        c.stop_task("g0")
+        for id in "g0", "g7", "g4", "g8", "g5":
+            c.stop_task(id)
         c.pause_group("g")
         for id in "a", "ab", "g0", "g1", "g2", "z":
             self.alike([c.why(id)], "why", id)

@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: MIT */
+/* The last line of an error, which usually names its cause. */
+#ifndef STINT_CORE_LAST_LINE_H
+#define STINT_CORE_LAST_LINE_H
+
+#include <stddef.h>
+
+/* Copies the last line that is not blank, as valid UTF-8 and cut to fit `cap`
+ * bytes. `text` may be NULL. Returns `to`. */
+char *last_line(char *to, size_t cap, const char *text);
+/* `cut` holds the beginning of `whole`, and has room for `max` bytes and a NUL.
+ * Makes room for the last line of `whole`, if the cut has lost it. */
+void last_line_keep(char *cut, size_t max, const char *whole);
+
+#endif

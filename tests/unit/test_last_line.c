@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: MIT */
+/* The last line of an error is found, and survives when the error is cut. */
+#include "../test.h"
+#include "text/last_line.h"
+
+TEST(test_found)
+{
+    char to[5];
+    assert_string_equal(last_line(to, sizeof to, NULL), "");
+    assert_string_equal(last_line(to, sizeof to, "a\r\nb\r\n \n"), "b");
+    assert_string_equal(last_line(to, sizeof to, "a\nxüü"), "xü");
+    assert_string_equal(last_line(to, sizeof to, "x\xff"), "x?");
+}
+
+TEST(test_kept)
+{
+    static const char *const rows[][2] = {
+        {"0123456789ab\nend", "0123456789ab\nend"},
+        {"0123456789abcdefghijkl", "0123456789abcdefghij"},
+        {"0123456789abcdefghijkl\nend\n", "0123456789...\nend"},
+        {"0123456789ab\nend of it all", "0123456789...\nend of"}};
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        char cut[21];
+        snprintf(cut, sizeof cut, "%.20s", rows[i][0]);
+        last_line_keep(cut, 20, rows[i][0]);
+        assert_string_equal(cut, rows[i][1]);
+    }
+}
+
+int main(void)
+{
+    return TESTS_RUN(NO_FIXTURES);
+}
