@@ -99,7 +99,7 @@ def origins():
 
 def compression():
     equal("gzip", call("/app.js", {"Accept-Encoding": "gzip;q=0"}).body,
-          gzip.decompress(call("/app.js", {"Accept-Encoding": "br, gzip"}).body))
+          gzip.decompress(call("/app.js", {"Accept-Encoding": "br,gzip"}).body))
 
 
 def audit():
@@ -126,8 +126,9 @@ def live_pages():
     ann, links = session(), []
     for _ in range(600):
         links.append(connect(DIRECT))
-        links[-1].sendall(b"GET /api/v1/events/stream HTTP/1.1\r\nHost: localhost"
-                          b"\r\nCookie: %s\r\n\r\n" % ann["Cookie"].encode())
+        links[-1].sendall(b"GET /api/v1/events/stream HTTP/1.1\r\n"
+                          b"Host: localhost\r\nCookie: %s\r\n\r\n"
+                          % ann["Cookie"].encode())
     equal("600 live pages", {200}, {status_of(x.recv(4096)) for x in links})
     equal("others go on", 200, call("/api/v1/groups", ann, url=DIRECT).status)
 

@@ -75,10 +75,10 @@ def main():
         if not part or got.endswith(b"0\r\n\r\n"):
             break
     check("from nowhere: it ends", got.endswith(b"0\r\n\r\n"), got[-50:])
-    many = [follow(url, path) for _ in range(110)]
+    many = [follow(url, path) for _ in range(1010)]
     told = [status_of(link.recv(4096)) for link in many]
-    check("a hundred at most", told.count(503) in (11, 12) and
-          told.count(200) in (98, 99), told)
+    check("a thousand at most", told.count(503) in (11, 12) and
+          told.count(200) in (998, 999), told)
     for link in many:
         link.close()
     time.sleep(0.5)

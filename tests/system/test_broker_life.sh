@@ -5,6 +5,7 @@
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/broker.sh"
 cd "$tmp" || exit 1
+ulimit -n 4096 2>/dev/null
 
 # ---- Redis -------------------------------------------------------------------
 

@@ -35,4 +35,15 @@ python3 "$here/broker_proxy.py" "$url" "$direct" </dev/null >proxy.out 2>&1 ||
     fail "$(tail -n 8 proxy.out)"
 ok "$(grep -c '^ok' proxy.out) checks"
 logs proxied 'event=audit user=ops' || fail "changes are not in the log"
+
+status() { curl -s -o /dev/null -w '%{http_code}' -b jar -c jar "$@"; }
+equal "login" 200 "$(status "$url/login" -H 'Content-Type: application/json' \
+    -d '{"user":"bob","password":"correct horse"}')"
+kill_hard "$broker_pid"
+broker again --users-file users --base-path /ops/stint
+equal "the session outlives its broker" 200 "$(status "$url/api/v1/groups")"
+redis-cli -s r.sock config set min-replicas-to-write 1 >/dev/null
+equal "and works while Redis takes no writes" 200 "$(status "$url/api/v1/audit")"
+redis-cli -s r.sock shutdown nosave
+equal "without Redis nobody is logged out" 503 "$(status "$url/api/v1/groups")"
 passed
