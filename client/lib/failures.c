@@ -109,6 +109,7 @@ static int tally_search(struct tally *y, stint *s,
         if (search_open(&y->q, s, &o, tally_add, y, err) ||
             search_filter_failures(&y->q.f, err))
             return -1;
+        y->q.is_listing = 1; /* so the bounds leave out the oldest tasks */
         if (search_page(&y->q, &why) && rc == 0)
             rc = err_set(err, why.code, "%s", why.text);
         if (y->lacks_memory)
