@@ -27,7 +27,9 @@ export function task(name, handler, {collect = false} = {}) {
                             'is wanted');
     if (typeof handler !== 'function')
         throw new TypeError(`task ${name}: a function is wanted`);
-    if (handlers.has(name))
+    // Outside a worker the last one counts: a bundler such as Next evaluates a
+    // module several times.
+    if (handlers.has(name) && process.env.STINT_CHILD_FD !== undefined)
         throw new Error(`task ${name}: there is one already`);
     if (isServing)
         throw new Error(`task ${name}: comes after serve()`);

@@ -343,7 +343,8 @@ test('without a worker it says so', () => {
     assert.match(r.stderr, /no task to serve/);
     r = run(`import {task} from 'stint'; task('a b', () => 1)`);
     assert.match(r.stderr, /TypeError: task: a name of/);
-    r = run(`import {task} from 'stint'; task('a', () => 1); ` +
-            `task('a', () => 2)`);
+    const twice = `import {task} from 'stint'; task('a', () => 1); task('a', () => 2)`;
+    assert.equal(run(twice).status, 0);
+    r = run(twice, {STINT_CHILD_FD: '3'});
     assert.match(r.stderr, /there is one already/);
 });
