@@ -67,6 +67,8 @@ export interface Job<Result = any> {
 export interface Queueable<Args extends unknown[], Result> {
     /** Queues a task with the default client. */
     delay(...args: Args): Promise<Job<Result>>;
+    /** Declares a schedule as Client.schedule does, with these options. */
+    schedule(id: string, cronline: string, ...args: Args): ReturnType<Client['schedule']>;
     /** Returns a copy with these options over the defaults. */
     options(options: TaskOptions): Queueable<Args, Result>;
     /** The job of a task that was queued before. */

@@ -56,6 +56,11 @@ function optionsJoin(defaults, options) {
         Object.entries(given).filter(([, value]) => value !== undefined))};
 }
 
+// As null, a last argument that is undefined would hide its parameter's default.
+function argsTrim(args) {
+    return args.slice(0, args.findLastIndex((arg) => arg !== undefined) + 1);
+}
+
 function methodsMake(definition, options, clientGet) {
     const {name, handler, collect} = definition;
     return {
@@ -64,10 +69,14 @@ function methodsMake(definition, options, clientGet) {
         job: (id) => new Job(clientGet(), id, options.group),
         async delay(...args) {
             const client = clientGet();
-            while (args.length > 0 && args.at(-1) === undefined)
-                args.pop(); // as null, it would hide the parameter's default
-            return new Job(client, await client.queueTask(name, args, options),
+            return new Job(client, await client.queueTask(name, argsTrim(args), options),
                            options.group ?? 'main');
+        },
+        async schedule(id, cronline, ...args) {
+            if (typeof cronline !== 'string')
+                throw new TypeError('schedule: an id and a cronline are wanted');
+            return clientGet().schedule(id, name,
+                                        {...options, cronline, args: argsTrim(args)});
         },
         ...!collect && {
             direct: (...args) => handler(directRun(name, args, options), ...args)}};

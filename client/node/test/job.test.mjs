@@ -50,6 +50,12 @@ test('results, by import and by require', {skip}, async () => {
         await assert.rejects((await bug.delay()).result(), {name: 'TaskFailed',
             status: 'FAILED', error: /^TypeError/, traceback: /at .*tasks.cjs/});
 
+        assert.equal(await add.schedule('${kind}', '@yearly', 1), 'created');
+        const yearly = await add.job('${kind}').status();
+        assert.deepEqual([yearly.cronline, yearly.args, yearly.retry_failed],
+                         ['@yearly', [1], 3]);
+        await assert.rejects(add.schedule('never'), TypeError);
+
         const held = await add.options({group_name: 'a', priority: 5})
             .options({group: 'b', retry_failed: undefined}).delay(1, 2);
         const {group_name, priority, retry_failed} = await held.status();

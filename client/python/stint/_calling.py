@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, Generic, Protocol, TypeVar, overload
 
 from . import _run, _trace, aio
 from ._client import Client
+from ._declare import Declared
 from ._default import default_client
 from ._job import Job
 from ._options import Options
@@ -58,6 +59,13 @@ class Call(Generic[P, R]):
         id = await aio.call(client, lambda c: self._queue(c, args, vars))
         return self._job(client, id)
 
+    def schedule(self, id: str, cronline: str, /, *args: P.args,
+                 **vars: P.kwargs) -> Declared:
+        """Declares a schedule as Client.schedule does, with these options."""
+        return default_client().schedule(
+            id, self.name, args, vars,
+            **self.options(cronline=cronline)._options)
+
 
 class TaskFunction(Protocol[P, C, R]):
     """A function under @task."""
@@ -73,6 +81,10 @@ class TaskFunction(Protocol[P, C, R]):
 
     async def adelay(self, /, *args: P.args, **vars: P.kwargs) -> Job[R]:
         """The same as `delay`, for asyncio."""
+
+    def schedule(self, id: str, cronline: str, /, *args: P.args,
+                 **vars: P.kwargs) -> Declared:
+        """Declares a schedule as Client.schedule does, with these options."""
 
     def options(self, **options: Unpack[Options]) -> Call[P, R]:
         """Adds options for a call of `delay`. None drops a default."""
@@ -140,7 +152,7 @@ def task(*, name: str | None = None, cancel: str = "raise", collect: bool,
 def task(fn: Any = None, *, name: str | None = None, cancel: str = "raise",
          collect: bool = False, **options: Any) -> Any:
     """Lets workers run the function, under its own name or `name`, and gives it
-    `delay`, `adelay` and `options`. The options are defaults for these calls.
+    `delay`, `adelay`, `schedule` and `options`. The options are their defaults.
 
     `cancel`: "raise" raises Cancelled in the function; with "poll" it asks
     `current_run().is_cancelled()`. With `collect` it gets a list of runs, and
@@ -156,6 +168,7 @@ def task(fn: Any = None, *, name: str | None = None, cancel: str = "raise",
         made = _within(functools.partial(_plain, call), fn)
         made.name, made.options = call.name, call.options
         made.delay, made.adelay = call.delay, call.adelay
+        made.schedule = call.schedule
         return made
 
     return decorate if fn is None else decorate(fn)

@@ -94,6 +94,13 @@ class Delay(unittest.TestCase):
         job = whose.delay(True, self=1)
         self.assertEqual(job.get(30), job.id)
 
+    def test_a_schedule_has_the_defaults(self):
+        self.assertEqual(add.schedule("y", "@yearly", 1, b=2), "created")
+        got = stint.Job("y").status()
+        self.assertEqual(
+            [got[key] for key in ("cronline", "args", "vars", "retry_failed")],
+            ["@yearly", [1], {"b": 2}, 3])
+
     def test_failure(self):
         with self.assertRaises(stint.TaskFailed) as got:
             divide.delay(1, 0).get(30)
