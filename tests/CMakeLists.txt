@@ -398,6 +398,7 @@ set(system_tests
   test_acl
   test_batch
   test_bench
+  test_brevity
   test_broadcast
   test_broker_acl
   test_breaker
@@ -462,6 +463,7 @@ set(system_tests
   test_pause
   test_poison
   test_queue_file
+  test_recipes
   test_recover
   test_redis_bounds
   test_signals
@@ -680,7 +682,7 @@ endforeach()
 set(plain_tests lint/layers lint/limits lint/luacheck lint/options lint/rules system/test_clock
   system/test_acl system/test_completion system/test_guard system/test_headers
   system/test_install_clients system/test_operations_doc
-  system/test_subproject
+  system/test_subproject system/test_brevity system/test_recipes
   system/test_man system/test_packages system/test_reproducible
   system/test_sbom system/test_scheduling_doc system/test_symbols
   system/test_failover system/test_golden system/test_redis_disk
@@ -733,7 +735,8 @@ add_subdirectory(torture)
 # long       repeats the work of another test, or of the build: tests/run --long
 # sanitized  runs in one process, so tests/run leaves it to the address sanitizer
 set_property(TEST system/test_reproducible system/test_subproject
-             system/test_generated_client APPEND PROPERTY LABELS long)
+             system/test_brevity system/test_recipes system/test_generated_client
+             APPEND PROPERTY LABELS long)
 add_custom_target(sanitized-tests DEPENDS child_helper noop)
 get_property(tests DIRECTORY PROPERTY TESTS)
 foreach(test IN LISTS tests)

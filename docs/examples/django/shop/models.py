@@ -1,0 +1,17 @@
+# SPDX-License-Identifier: MIT
+import uuid
+
+from django.db import models
+
+
+class Order(models.Model):
+    item = models.TextField()
+    is_confirmed = models.BooleanField(default=False)
+    is_shipped = models.BooleanField(default=False)
+
+
+class Outbox(models.Model):
+    """A task that must not be lost. Its row stays until it has completed."""
+    id = models.UUIDField(primary_key=True, default=uuid.uuid4)
+    function = models.TextField()
+    args = models.JSONField()
