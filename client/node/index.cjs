@@ -27,7 +27,7 @@ class Client {
                             'list', 'stats', 'workers', 'stopTask',
                             'setLimit', 'deleteLimit', 'limits',
                             'requeueTask', 'enableTask', 'disableTask',
-                            'deleteTask', 'signalTask', 'close'])
+                            'deleteTask', 'signalTask', 'schedule', 'close'])
             this.prototype[name] = async function (...args) {
                 return (await this.#client)[name](...args);
             };

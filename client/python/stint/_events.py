@@ -9,6 +9,7 @@ import re
 from collections.abc import Iterator
 from typing import Any
 
+from . import _memory
 from ._errors import Error, Unreachable
 from ._generated import BATCH_TASKS_MAX
 from ._link import Link
@@ -93,12 +94,14 @@ class Events:
             self._at = ms, -1 if parts[1:] else seq, parts[0], n
         link.deadline.sleep(0.001)  # the caller's last change is past then
         now = min(int(link.call("events", p, "$", 1, "")[0]) for p in parts)
-        end = now // 1000, -1, "", 0
+        past = now // 1000, -1, "", 0
+        # A test's clock stands still, so its present millisecond counts.
+        end = (past[0] + 1, -1, "", 0) if _memory.active else past
         for at, e in heapq.merge(*(self._stream(p, end) for p in parts)):
             self._at = at
             e["cursor"] += "@" + at[2] if parts[1:] else ""
             yield e
-        self._at = max(self._at, end)
+        self._at = max(self._at, past)
 
     def read(self, follow: bool) -> Iterator[Event]:
         yield from self._round()
