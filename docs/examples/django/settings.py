@@ -7,6 +7,7 @@
     python -m django shell -c 'from shop import orders; orders.place("tea")'
     python -m django relay
 """
+SECRET_KEY = "only for this example"
 INSTALLED_APPS = ["shop"]
 DATABASES = {
     "default": {"ENGINE": "django.db.backends.sqlite3", "NAME": "shop.db"}}
