@@ -11,9 +11,12 @@ class Command(BaseCommand):
     def handle(self, **options) -> None:
         client = stint.Client()
         for row in Outbox.objects.iterator():
-            # With an id, this does nothing while Redis has the task.
-            id = client.queue_task(row.function, row.args, id=str(row.id),
-                                   retry_failed=10)
+            id = str(row.id)
+            try:
+                client.queue_task(row.function, row.args, id=id, retry_failed=9)
+            except stint.Refused as why:
+                if why.code != "EXISTS":  # an earlier relay has queued it
+                    raise
             status = client.task_status(id)["status"]
             if status == "COMPLETED":
                 row.delete()
