@@ -8,6 +8,8 @@ const TIES = ['depends_on', 'batch', 'after_batch', 'unique', 'unique_for'];
 
 // Throws Refused.
 export function declaration(id, fn, options, keys) {
+    if (Array.isArray(options))
+        throw new TypeError('pass the arguments of a schedule as {args: […]}');
     const task = taskMake({...options, function: fn, id: id ?? ''}, 0, keys);
     const tie = TIES.find((name) =>
         task.options[name] && task.options[name].length !== 0);

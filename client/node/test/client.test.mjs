@@ -204,6 +204,7 @@ test(`with ${name}`, async (t) => {
         assert.equal(await declare('0 3 29 2 *'), 'created');
         assert.equal(await declare('0 3 29 2 *'), 'unchanged');
         assert.equal(await declare('0 4 29 2 *'), 'changed');
+        await assert.rejects(client.schedule('leap', 'f', [1]), TypeError);
         assert.match((await client.taskStatus('leap')).next_run_time, /02-29T04:00/);
         await assert.rejects(declare('@daily', {unique: true}), {code: 'INVALID'});
         await client.deleteTask('leap');
