@@ -54,7 +54,8 @@ static int cursor_read(const char *cursor, group_name group, int *part,
 
 static void cursor_set(struct search *q, const char *part, const char *rest)
 {
-    snprintf(q->cursor, sizeof(q->cursor), "%s,%s", part, rest);
+    snprintf(q->cursor, sizeof(q->cursor), "%.*s,%.*s", STINT_NAME_LEN, part,
+             SEARCH_CURSOR_CAP - STINT_NAME_LEN - 2, rest);
 }
 
 /* ---- Tasks ------------------------------------------------------------------ */
