@@ -10,6 +10,9 @@
 #include "parts.h"
 #include "redis/conf.h"
 #include "task/task.h"
+#include "time/clock.h"
+
+#define HOME_NAMED_MS 1000
 
 /* A unique key may look like a rule, but no blank is in front of it. */
 const char *batch_rule(const char *rules, const char *key)
@@ -20,11 +23,25 @@ const char *batch_rule(const char *rules, const char *key)
     return at;
 }
 
+/* Reapers visit the groups that the fleet knows. A Redis that lost writes may
+ * have forgotten the home of batches, and no worker need serve that group. */
+static int home_register(struct stint *s, struct stint_err *err)
+{
+    struct group_known *row = parts_row(s, BATCH_HOME);
+    if (row == NULL)
+        return err_set(err, STINT_NOMEM, "out of memory");
+    if (clock_mono_ms() >= s->learnt->home_until_ms) {
+        s->learnt->home_until_ms = clock_mono_ms() + HOME_NAMED_MS;
+        row->registered = 0;
+    }
+    return client_register(s, BATCH_HOME, err);
+}
+
 static struct redisReply *join_call(struct stint *s, const struct args *a,
                                     struct stint_err *err)
 {
     size_t len;
-    if (client_register(s, BATCH_HOME, err))
+    if (home_register(s, err))
         return NULL;
     struct redisReply *r =
         client_call(s, SCRIPT_JOIN_BATCH, BATCH_HOME, a, err);

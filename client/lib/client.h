@@ -28,6 +28,7 @@ struct learnt {
     size_t n_known, known_cap;
     struct name_map by_name;  /* of the same rows */
     int64_t missing_until_ms; /* mono: see missing.c */
+    int64_t home_until_ms;    /* mono: see batch_join.c */
     int64_t n_times;          /* TIMEs asked for by stint_server_usage */
     int64_t away_until_ms; /* mono; only with a spool. Redis was away just now:
                               until then calls are tried once */
