@@ -21,7 +21,7 @@ struct event_base;
 struct webhooks;
 
 /* `array`: of the configuration, see webhook_config.h; read, not kept. NULL:
- * err, INVALID says which hook and what. hides_error: alerts leave out the
+ * err, INVALID says which hook and what. hides_error: bodies leave out the
  * text of errors. log may be NULL. */
 struct webhooks *webhooks_new(const json_t *array, int hides_error,
                               stint_log_fn log, void *log_arg,

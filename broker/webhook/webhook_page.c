@@ -43,7 +43,8 @@ static int page_add(const struct stint_event *e, void *arg)
 
 /* Adds fields of the task, if its status is still that of the event, or it has
  * opened a breaker. */
-static int body_complete(json_t *o, stint *s, struct stint_err *err)
+static int body_complete(json_t *o, stint *s, int hides_error,
+                         struct stint_err *err)
 {
     struct stint_err why = {0};
     struct stint_status *t = stint_task_status(
@@ -63,7 +64,8 @@ static int body_complete(json_t *o, stint *s, struct stint_err *err)
         if (t->traceparent != NULL)
             json_object_set_new(o, "traceparent", json_string(t->traceparent));
         if (t->error != NULL)
-            json_object_set_new(o, "error", json_string(t->error));
+            json_object_set_new(
+                o, "error", json_string(hides_error ? JSON_HIDDEN : t->error));
     }
     stint_status_free(t);
     return 0;
@@ -72,7 +74,7 @@ static int body_complete(json_t *o, stint *s, struct stint_err *err)
 static int bodies_write(struct found *f, stint *s, struct stint_err *err)
 {
     for (size_t i = 0; i < f->page->n; i++) {
-        if (body_complete(f->bodies[i], s, err))
+        if (body_complete(f->bodies[i], s, f->c->hides_error, err))
             return -1;
         f->page->items[i].body = json_write(f->bodies[i], JSON_COMPACT);
         f->failed |= f->page->items[i].body == NULL;
