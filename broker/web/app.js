@@ -4,6 +4,7 @@
 import {fill, h, icon, say, toast} from './dom.js';
 import {call, forget, get, session, whoAmI} from './api.js';
 import {brief} from './format.js';
+import {updateAges} from './parts.js';
 import {arrive, scrollBack} from './place.js';
 import {refresh} from './stale.js';
 import {BROWSER_ZONE, switchZone, zone} from './zone.js';
@@ -337,6 +338,7 @@ async function start() {
     });
     drawWho();
     show(true);
+    setInterval(updateAges, 5000);
     refresh(5000, forever, numbers, () => {});
 }
 

@@ -40,7 +40,13 @@ export function taskLink(task) {
 export function when(at, empty = '–') {
     if (!at) return h('span', {class: 'muted'}, empty);
     return h('time', {datetime: at, title: `${time(at, true)} ${zone()}`,
-        class: 'nowrap'}, ago(at, now()));
+        class: 'nowrap ago'}, ago(at, now()));
+}
+
+/* Keeps "2 s ago" true in rows that are not drawn again. */
+export function updateAges() {
+    for (const node of document.querySelectorAll('time.ago'))
+        node.firstChild.data = ago(node.dateTime, now());
 }
 
 export function moment(at) {

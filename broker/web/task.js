@@ -12,7 +12,7 @@ import {ENDED, badge, button, facts, groupLink, moment, text, waits, when}
 import {signalOne} from './signal.js';
 import {Table} from './table.js';
 import {lastList} from './tasks.js';
-import {lastLine, outputBeside, traceback} from './traceback.js';
+import {apart, lastLine, traceback} from './traceback.js';
 
 const TEXT_MAX = 400000; /* characters of output that are shown */
 
@@ -104,10 +104,11 @@ function allFacts(task) {
 
 /* Marks the runs whose error stands further up on the page. */
 function markRepeats(task) {
-    const seen = new Set([task.error]);
+    const seen = new Set([apart(task).whole]);
     return (task.runs ?? []).map((run) => {
-        const repeated = seen.has(run.error);
-        seen.add(run.error);
+        const {whole} = apart(run);
+        const repeated = seen.has(whole);
+        seen.add(whole);
         return {...run, repeated};
     });
 }
@@ -122,13 +123,13 @@ function runsTable() {
         {label: 'Fence', class: 'opt mono', cell: (r) => r.run_id.split('@')[1] ?? ''},
         {label: 'What it left', class: 'wordy', cell: (r) => [r.error
             && (r.repeated ? h('span', {class: 'muted'}, 'The error shown above')
-                : traceback(r.error)),
+                : traceback(r)),
         runDetails(r)]},
     ], {key: (r) => r.run_id});
 }
 
 function runDetails(r) {
-    const parts = [['Output', r.output && shownText(outputBeside(r))],
+    const parts = [['Output', r.output && shownText(apart(r).output)],
         ['Result', r.result !== null && r.result !== undefined && pretty(r.result)],
         ['Evidence', r.evidence && pretty(r.evidence)]].filter(([, v]) => v);
     if (!parts.length) return r.error ? null : '–';
@@ -226,8 +227,8 @@ class View {
         this.put('state', task.status, () => badge(task.status));
         this.put('tools', [task.status, task.disabled], () => this.buttons(task));
         this.put('progress', task.progress, () => progressOf(task));
-        this.put('error', task.error, () => task.error && h('section', {class: 'card'},
-            h('h2', null, 'Error'), traceback(task.error)));
+        this.put('error', apart(task).whole, () => task.error && h('section', {class: 'card'},
+            h('h2', null, 'Error'), traceback(task)));
         this.put('facts', {...task, output: '', runs: '', at: Math.floor(Date.now() / 5000)},
             () => allFacts(task));
         this.put('options', {...task, output: '', runs: ''}, () => options(task));
@@ -241,7 +242,7 @@ class View {
             && block('Saved state', pretty(task.state)));
         this.runs.show(markRepeats(task));
         this.runsCard.hidden = !task.runs?.length;
-        this.follow(outputBeside(task));
+        this.follow(apart(task).output);
     }
 
     /* Keeps to the end of the output as long as the reader is there. */

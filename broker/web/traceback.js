@@ -14,20 +14,29 @@ export function lastLine(error) {
     return (lines[frames - 1] ?? lines.at(-1) ?? '').trim();
 }
 
-/* The output without the traceback that the error repeats. A program's error is
- * its exit status and the end of its stderr, and stderr is output too. */
-export function outputBeside({output, error}) {
-    const repeated = (error ?? '').replace(/^(exit status|killed by signal) [^:]*: /, '').trim();
-    const at = output && repeated.includes('\n') ? output.lastIndexOf(repeated) : -1;
-    return at < 0 ? output
-        : `${output.slice(0, at)}[see the error]${output.slice(at + repeated.length)}`;
+/* Moves the traceback of a task or run from its output to its error. A program's
+ * error repeats the end of its stderr. Python and Node report the exception
+ * alone, and print the frames. */
+export function apart({output, error}) {
+    const told = (error ?? '').replace(/^(exit status|killed by signal) [^:]*: /, '').trim();
+    const at = output && told ? output.lastIndexOf(told) : -1;
+    if (at < 0) return {output, whole: error};
+    const [before, after] = [output.slice(0, at), output.slice(at + told.length)];
+    const python = before.indexOf('Traceback (most recent call last):');
+    const from = python >= 0 ? python : /^\n\s+at /.test(after) ? at : -1;
+    if (from >= 0) {
+        const status = error.slice(0, error.lastIndexOf(told));
+        return {output: output.slice(0, from), whole: status + output.slice(from)};
+    }
+    return {output: told.includes('\n') ? (before + after).trimEnd() : output, whole: error};
 }
 
-export function traceback(error) {
-    const line = lastLine(error);
+export function traceback(run) {
+    const line = lastLine(run.error);
+    const {whole} = apart(run);
     return [h('p', {class: 'exception mono bad-text'}, text(line, LINE_MAX)),
-        (line !== error.trim() || visible(line).length > LINE_MAX) && h('details', null,
+        (line !== whole.trim() || visible(line).length > LINE_MAX) && h('details', null,
             h('summary', null, 'The whole error'),
             h('pre', {tabindex: 0, class: 'error', 'aria-label': 'The whole error'},
-                visible(error)))];
+                visible(whole)))];
 }

@@ -56,6 +56,12 @@ export async function tracebacks(browser) {
     await checkAll(page, 'traceback');
     equal('of JavaScript it is the line above the frames', 'TypeError: x', await page.evaluate(
         async () => (await import('./traceback.js')).lastLine('TypeError: x\n    at f (a.js:1)\n')));
+    for (const whole of ['Traceback (most recent call last):\n  File "a.py"\nError: x\n',
+        'Error: x\n    at f (a.js:1)\n']) {
+        equal('printed frames move to the error', {output: 'hello\n', whole},
+            await page.evaluate(async (run) => (await import('./traceback.js')).apart(run),
+                {error: 'Error: x', output: `hello\n${whole}`}));
+    }
     await page.setViewportSize({width: 390, height: 740});
     await go(page, `#/tasks?group_name=main&id=${id}`, 'Tasks');
     await rows(page).getByText('KeyError: 4711').waitFor();
