@@ -28,15 +28,16 @@ export function fits(action, status) {
 }
 
 /* One task, without a question. */
-export function act(action, task, extra = {}) {
-    const fields = {group_name: task.group_name};
+export function act(action, task, {dependents, dry_run, ...extra} = {}) {
+    const fields = {group_name: task.group_name, dependents, dry_run};
     const path = `/tasks/${seg(task.id)}`;
     if (action === 'delete') return remove(path, fields);
     return post(`${path}/${action}`, extra, fields);
 }
 
-/* What the action needs to know: null if the reader left. */
-async function ask(action, what, sure, many = 1) {
+/* What the action needs to know: null if the reader left. `offer`: the words for
+ * the dependents that a requeue can include. */
+async function ask(action, what, sure, many = 1, offer = null) {
     const {label, danger} = ACTIONS[action];
     if (action === 'priority') {
         const n = await number(`Priority of ${what}`,
@@ -46,11 +47,14 @@ async function ask(action, what, sure, many = 1) {
     const verb = label.replace('…', '');
     if (action === 'requeue') {
         const reset = h('input', {type: 'checkbox', name: 'reset'});
-        const more = h('label', {class: 'check'}, reset,
-            'Start counting anew: no runs, no failures, no crashes');
+        const also = h('input', {type: 'checkbox', name: 'dependents'});
+        const more = [offer && h('p', null, h('label', {class: 'check'}, also,
+            `Also requeue ${offer}`)),
+        h('label', {class: 'check'}, reset,
+            'Start counting anew: no runs, no failures, no crashes')];
         const yes = await confirm(`Requeue ${what}?`,
             'Goes back to QUEUED and runs again.', verb, {more});
-        return yes ? {reset: reset.checked} : null;
+        return yes ? {reset: reset.checked, dependents: also.checked || undefined} : null;
     }
     if (!danger && !sure) return {};
     const told = {
@@ -64,33 +68,59 @@ async function ask(action, what, sure, many = 1) {
 
 /* One task, with a question where it takes something away. True if it was done. */
 export async function actOnOne(action, task) {
-    const extra = await ask(action, 'this task', false);
+    /* With too many dependents to count, the task can still be requeued alone. */
+    const {dependents} = action === 'requeue'
+        ? await act(action, task, {dependents: true, dry_run: true}).catch((e) => {
+            toast(e.message, true);
+            return {};
+        }) : {};
+    const extra = await ask(action, 'this task', false, 1,
+        dependents > 0 && `the ${tasks(dependents)} that failed because of it`);
     if (!extra) return false;
     const told = await act(action, task, extra);
     const {past} = ACTIONS[action];
     toast(action === 'stop' && told.running
         ? 'Its worker was told to stop it.'
         : `The task was ${past}${action === 'priority' ? ` ${extra.priority}` : ''}.${
-            told?.runs_once ? ' Its stop_time has passed, so it runs once.' : ''}`);
+            told?.runs_once ? ' Its stop_time has passed, so it runs once.' : ''}${
+            told.dependents ? ` ${tasks(told.dependents)} will follow it.` : ''}`);
     return true;
 }
 
+/* A child that is requeued before its parent would not wait for it. */
+function parentsFirst(chosen) {
+    const left = new Map(chosen.map((task) => [`${task.group_name}/${task.id}`, task]));
+    const take = (key) => {
+        const task = left.get(key);
+        if (!left.delete(key)) return [];
+        return [...task.depends_on.flatMap((id) => take(id.includes('/') ? id
+            : `${task.group_name}/${id}`)), task];
+    };
+    return [...left.keys()].flatMap(take);
+}
+
 /* Those that were chosen in a list, one by one. */
-export async function actOnSome(action, chosen) {
-    const extra = await ask(action, tasks(chosen.length), true, chosen.length);
+export async function actOnSome(action, picked) {
+    const family = action === 'requeue' && picked.some((task) => task.depends_on.length);
+    const chosen = family ? parentsFirst(picked) : picked;
+    const extra = await ask(action, tasks(chosen.length), true, chosen.length,
+        !family && 'the tasks that failed because of them');
     if (!extra) return false;
     let at = 0;
+    let followers = 0;
     const wrong = [];
     await progress(`${ACTIONS[action].label.replace('…', '')}: ${tasks(chosen.length)}`,
         async () => {
-            const some = chosen.slice(at, at + 4);
+            const some = chosen.slice(at, at + (family ? 1 : 4));
             await Promise.all(some.map((task) => act(action, task, extra)
-                .catch((e) => wrong.push(e))));
+                .then((told) => {
+                    followers += told.dependents ?? 0;
+                }, (e) => wrong.push(e))));
             at += some.length;
             return {text: `${count(at)} of ${count(chosen.length)}`,
                 share: at / chosen.length, more: at < chosen.length};
         });
-    tell(action, at - wrong.length, wrong.length, wrong[0]?.message);
+    tell(action, at + followers - wrong.length, wrong.length, wrong[0]?.message);
     return true;
 }
 

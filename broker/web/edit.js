@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-/* The dialog that edits a waiting task. It sends only the fields that the reader
- * changed, so a value that the broker hides is never written back. */
+/* The dialogs that edit a waiting task and that queue a copy. Both send only the
+ * fields that the reader changed; the broker knows the rest, hidden or not. */
 import {h, toast} from './dom.js';
-import {patch, seg} from './api.js';
+import {Problem, now, patch, post, seg} from './api.js';
 import {open} from './dialog.js';
-import {field, fieldErrors} from './parts.js';
+import {field, fieldErrors, taskPath} from './parts.js';
 import {valueOf} from './queue.js';
 import {fromWall, toWall, zone} from './zone.js';
 
@@ -39,22 +39,21 @@ function changes(before, errors) {
     for (const [control, was] of before) {
         const {name, type, value} = control;
         if (value === was) continue;
-        if (was.includes(HIDDEN) && value.includes(HIDDEN))
-            errors[name] = `Type the real value in place of ${HIDDEN}, or it would be lost.`;
         body[name] = type === 'datetime-local' && value ? fromWall(value)
             : valueOf(control, errors) ?? null;
     }
     return body;
 }
 
-/* True if the task was saved. */
-export function edit(task) {
-    return open('Edit this task', (close) => {
+/* True once send(changes) has succeeded. */
+function ask(title, verb, task, send) {
+    return open(title, (close) => {
         const wrong = h('p', {class: 'notice bad', role: 'alert', hidden: true});
+        const go = h('button', {type: 'submit', class: 'main'}, verb);
         const form = h('form', {on: {submit: save}}, fields(task), wrong,
             h('div', {class: 'row end'},
                 h('button', {type: 'button', on: {click: () => close(null)}}, 'Cancel'),
-                h('button', {type: 'submit', class: 'main'}, 'Save')));
+                go));
         const before = new Map([...form.querySelectorAll('[name]')]
             .map((control) => [control, control.value]));
 
@@ -64,17 +63,43 @@ export function edit(task) {
             const body = changes(before, errors);
             fieldErrors(form, errors);
             if (Object.keys(errors).length) return;
+            go.disabled = true;
             try {
-                const told = Object.keys(body).length > 0 && await patch(
-                    `/tasks/${seg(task.id)}`, body, {group_name: task.group_name});
-                toast(told.changed ? 'The task was changed.' : 'Nothing was changed.');
+                await send(body);
                 close(true);
             } catch (problem) {
+                go.disabled = false;
+                go.focus();
                 const others = fieldErrors(form, problem.errors ?? {});
-                wrong.textContent = `Not saved: ${others.join('; ') || problem.message}`;
+                wrong.textContent = others.join('; ') || problem.message;
                 wrong.hidden = false;
             }
         }
         return [form];
+    });
+}
+
+export function edit(task) {
+    return ask('Edit this task', 'Save', task, async (body) => {
+        for (const name of ['args', 'vars']) {
+            if (JSON.stringify(body[name])?.includes(HIDDEN))
+                throw new Problem(400, 'invalid', 'A hidden value would be lost.',
+                    {[name]: `Type the real value in place of ${HIDDEN}.`});
+        }
+        const told = Object.keys(body).length > 0
+            && await patch(`/tasks/${seg(task.id)}`, body, {group_name: task.group_name});
+        toast(told.changed ? 'The task was changed.' : 'Nothing was changed.');
+    });
+}
+
+export function copy(task) {
+    const group = {group_name: task.group_name};
+    const shown = {...task, next_run_time: null,
+        stop_time: Date.parse(task.stop_time) > now() ? task.stop_time : null};
+    return ask('Queue a copy of this task', 'Queue it', shown, async (body) => {
+        const told = await post(`/tasks/${seg(task.id)}/copy`, body, group);
+        toast(told.duplicate ? `Task ${told.id} has the key, and was ${told.duplicate}.`
+            : `Queued as ${told.id}.`);
+        location.hash = taskPath({...group, id: told.id});
     });
 }

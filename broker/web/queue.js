@@ -93,16 +93,6 @@ function rest() {
             placeholder: '86400'}))));
 }
 
-/* The form filled like a task that was. */
-function fillIn(form, like) {
-    for (const [name, value] of Object.entries(like)) {
-        const control = form.elements[name];
-        if (!control) continue;
-        if (control.type === 'checkbox') control.checked = Boolean(value);
-        else control.value = Array.isArray(value) ? value.join(', ') : String(value);
-    }
-}
-
 export function page(ctx) {
     const wrong = h('p', {class: 'notice bad', role: 'alert', hidden: true});
     const send = h('button', {type: 'submit', class: 'main'}, 'Queue it');
@@ -144,13 +134,6 @@ export function page(ctx) {
     ctx.root.append(form, groups, functions);
     const group = ctx.query.get('group_name');
     if (group) form.elements.group_name.value = group;
-    if (ctx.query.get('like')) {
-        try {
-            fillIn(form, JSON.parse(sessionStorage.getItem('stint.like') ?? '{}'));
-        } catch {
-            /* Not there any more: an empty form. */
-        }
-    }
     suggest(groups, functions, ctx.signal).catch(() => {});
 }
 

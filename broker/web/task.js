@@ -4,7 +4,7 @@
 import {h, isMarked, redraw, toast} from './dom.js';
 import {get, seg} from './api.js';
 import {ACTIONS, actOnOne, fits} from './actions.js';
-import {edit} from './edit.js';
+import {copy, edit} from './edit.js';
 import {count, duration, pretty, short, tasks as some, time, visible} from './format.js';
 import {graph} from './graph.js';
 import {ENDED, badge, button, facts, groupLink, moment, text, waits, when}
@@ -158,20 +158,6 @@ function timeline(told, error) {
         + 'is what the event stream and the runs still hold.')];
 }
 
-/* A copy of it, for the form that queues tasks. */
-function again(task) {
-    const like = {function: task.function, group_name: task.group_name,
-        args: JSON.stringify(task.args, null, 1),
-        vars: JSON.stringify(task.vars, null, 1)};
-    if (task.missed !== 'one') like.missed = task.missed;
-    if (task.task_name !== task.function) like.task_name = task.task_name;
-    for (const name of ['timeout', 'repeats', 'period', 'cronline', 'timezone',
-        'priority', 'tags', 'limits', 'retry_failed'])
-        if (task[name]) like[name] = task[name];
-    sessionStorage.setItem('stint.like', JSON.stringify(like));
-    location.hash = '#/queue?like=1';
-}
-
 class View {
     constructor(ctx) {
         this.ctx = ctx;
@@ -270,7 +256,7 @@ class View {
             async () => {
                 if (await signalOne(task)) await this.look();
             }),
-        task.args !== null && button('Queue again…', 'queue', () => again(task))];
+        task.args !== null && button('Queue again…', 'admin', () => copy(this.task))];
     }
 
     async look() {

@@ -9,7 +9,8 @@ import {filtered, oneTask, queueing, searching, thousands, waiting} from './task
 import {batches, breaker, charts, events, groups, limits, schedules, workers} from './fleet.mjs';
 import {audit} from './audit.mjs';
 import {keys, lost, roles, theme} from './frame.mjs';
-import {editing, labels, longSearch, redisAway, steady, tracebacks} from './operator.mjs';
+import {again, editing, labels, longSearch, redisAway, steady, tracebacks}
+    from './operator.mjs';
 
 const ids = JSON.parse(process.env.IDS);
 const many = Number(process.env.MANY);
@@ -26,7 +27,7 @@ const all = {
     audit,
     charts,
     errors,
-    steady, tracebacks, labels, longSearch, editing,
+    steady, tracebacks, labels, longSearch, editing, again,
     redisAway: (b) => redisAway(b, process.env.LONE_URL, Number(process.env.LONE_REDIS)),
     agenda: (b) => agenda(b, ids),
     waiting: (b) => waiting(b, ids),

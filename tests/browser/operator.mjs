@@ -180,6 +180,46 @@ export async function editing(browser) {
     await end(page, 'editing');
 }
 
+export async function again(browser) {
+    const {id} = await later({function: 'hostile', vars: {password: 'sesame'}, repeats: 0,
+        period: 9000, timeout: 77, retry_failed: 4});
+    const page = await open(browser, `#/tasks/main/${id}`);
+    await press(page, 'Queue again…');
+    await page.locator('dialog [name="vars"]').fill('{"password": "(hidden)", "more": 1}');
+    await checkAll(page, 'copy');
+    await press(page, 'Queue it');
+    await page.getByLabel('Output', {exact: true}).getByText('sesame').waitFor();
+    const copy = await api('GET', `/tasks/${page.url().split('/').at(-1)}`);
+    equal('a copy runs with the real password, and the same options', [1, 0, 77, 4],
+        [copy.vars.more, copy.repeats, copy.timeout, copy.retry_failed]);
+
+    await api('POST', '/tasks', {id: 'order-charge', function: 'wrong', disabled: true});
+    await api('POST', '/tasks', {id: 'order-ship', function: 'echo',
+        depends_on: ['order-charge']});
+    await api('POST', '/tasks/order-charge/enable', {});
+    const shipFails = (what) => until(what, async () =>
+        (await api('GET', '/tasks/order-ship')).status === 'FAILED');
+    await shipFails('a child fails with its parent');
+    await go(page, '#/tasks/main/order-charge', 'wrong');
+    await press(page, 'Requeue');
+    await page.getByLabel('Also requeue the 1 task that failed').press('Space');
+    await checkAll(page, 'requeue');
+    await press(page.locator('dialog'), 'Requeue');
+    await toast(page, '1 task will follow it.');
+    await shipFails('a requeued dependent waits for its parent');
+
+    await go(page, '#/tasks?group_name=main&id=order-', 'Tasks');
+    for (const name of ['order-ship', 'order-charge'])
+        await page.getByRole('checkbox', {name}).press('Space');
+    await api('POST', '/groups/main/pause', {});
+    await press(page, 'Requeue');
+    await press(page.locator('dialog'), 'Requeue');
+    await toast(page, '2 tasks requeued.');
+    await api('POST', '/groups/main/resume', {});
+    await shipFails('so does a child that was chosen first');
+    await end(page, 'again');
+}
+
 /* `home`: a broker with a Redis of its own, which is killed here. */
 export async function redisAway(browser, home, redisPid) {
     const page = await open(browser, '#/', {home});

@@ -33,9 +33,8 @@ export async function queueing(browser) {
     contains('it ran, and its output is there', '<b>hello</b> 2',
         await page.getByLabel('Output', {exact: true}).innerText());
     await page.getByRole('button', {name: 'Queue again'}).click();
-    await page.locator('h1', {hasText: 'Queue a task'}).waitFor();
     contains('the form is filled like it', '<b>hello</b>',
-        await page.getByLabel('Arguments', {exact: true}).inputValue());
+        await page.locator('dialog [name="args"]').inputValue());
     await clean(page, 'queueing');
     await page.context().close();
 }
