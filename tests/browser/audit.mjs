@@ -3,7 +3,7 @@
 import {execFileSync, spawn} from 'node:child_process';
 import {once} from 'node:events';
 import {check} from './a11y.mjs';
-import {api, contains, open, shot} from './browser.mjs';
+import {api, clean, contains, open, shot} from './browser.mjs';
 
 export async function audit(browser) {
     execFileSync(process.env.STINT, ['queue-task', '--file', '-'],
@@ -18,7 +18,7 @@ export async function audit(browser) {
         '--base-path', '/stint'], {stdio: ['ignore', 'pipe', 'ignore']});
     try {
         const url = String(await once(broker.stdout, 'data')).trim();
-        const page = await open(browser, '#/');
+        const page = await open(browser, '#/', {home: url});
         await page.goto(`${url}#/audit`);
         const row = page.locator('tbody tr', {hasText: 'tag=audited'});
         contains('the steps of a change are one row', '2,500', await row.innerText());
@@ -30,6 +30,7 @@ export async function audit(browser) {
         }
         await Promise.all([page.goto(`${url}/#/events`),
             page.waitForResponse((r) => r.url().includes('/events/stream') && r.ok())]);
+        await clean(page, 'audit');
         await page.context().close();
     } finally {
         broker.kill();
