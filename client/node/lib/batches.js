@@ -25,7 +25,7 @@ export async function batchesJoin(caller, groups, {base, tasks}) {
     }
     if (named.size === 0)
         return '';
-    await groups.register(HOME);
+    await groups.register(HOME, 1000); // Redis may have lost writes
     const join = () => caller.call('join_batch', HOME,
         [base, process.env.STINT_WORKER ? '1' : '0', ...named]);
     const [, tickets, ...parts] = await join();

@@ -30,7 +30,7 @@ export class Groups {
         this.#caller = caller;
     }
 
-    // name -> {parts, isSure, isRegistered}
+    // name -> {parts, isSure, isRegistered, registeredAt}
     get #known() {
         const server = memory.active ?? this;
         if (!this.#servers.has(server))
@@ -109,14 +109,15 @@ export class Groups {
              (await this.look(group, [id])).size > 0);
     }
 
-    // Tells the fleet of the group, once.
-    async register(group) {
-        const row = this.#row(group);
-        if (row.isRegistered)
+    // Tells the fleet of the group, and again after so many milliseconds.
+    async register(group, againMs = Infinity) {
+        const row = this.#row(group), now = performance.now();
+        if (row.isRegistered && now - row.registeredAt < againMs)
             return;
         await this.#caller.call('fleet_heartbeat', null, ['', '{}', '0',
             row.parts > 1 ? `${group} ${row.parts}` : group]);
         row.isRegistered = true;
+        row.registeredAt = now;
     }
 
     // All groups that the fleet knows.

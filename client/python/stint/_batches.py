@@ -32,7 +32,7 @@ def batches_join(link: Link, part: str, tasks: list[Task]) -> str:
              if rule.startswith(("batch=", "behind="))}
     if not named:
         return ""
-    link.register(HOME)
+    link.register(HOME, again_s=1)  # Redis may have lost writes
     args = [part, "1" if os.environ.get("STINT_WORKER") else "0", *named]
     _, tickets, *parts = link.call("join_batch", HOME, *args)
     for other in parts:

@@ -4,6 +4,8 @@ believed to have one part until Redis says otherwise: queue_task refuses a wrong
 number, and a client that does not find a task asks."""
 from __future__ import annotations
 
+import math
+import time
 from collections.abc import Iterable
 from typing import Any
 
@@ -21,6 +23,7 @@ class _Group:
     parts = 1
     is_sure = False  # a part of the group said so, and not the fleet
     is_registered = False
+    registered_at = 0.0  # by time.monotonic()
 
 
 class Link:
@@ -107,14 +110,15 @@ class Link:
         """Returns the part in which the task lives."""
         return part_name(group, part_of_id(id, self.parts_of(group)))
 
-    def register(self, group: str) -> None:
-        """Tells the fleet of the group, once."""
+    def register(self, group: str, again_s: float = math.inf) -> None:
+        """Tells the fleet of the group, and again after so many seconds."""
         known = self._groups.setdefault(group, _Group())
-        if known.is_registered:
+        now = time.monotonic()
+        if known.is_registered and now - known.registered_at < again_s:
             return
         text = group if known.parts == 1 else "%s %d" % (group, known.parts)
         self.call("fleet_heartbeat", None, "", "{}", "0", text)
-        known.is_registered = True
+        known.is_registered, known.registered_at = True, now
 
     def group_names(self) -> list[str]:
         """Returns all groups. There may be thousands: Redis lists them in
