@@ -57,7 +57,7 @@ fi
 echo '{"webhooks": ['"$hooks"']}' >broker.json
 
 sends() { # NAME
-    broker "$1" --config broker.json --log-level debug
+    broker "$1" --config broker.json --log-level debug --hide error
 }
 export SSL_CERT_FILE=$tmp/ca.pem
 # The pid of the broker that sends.
@@ -101,6 +101,11 @@ if [ -n "$with_tls" ]; then
     received ' /wrong ' tls && fail "sent to who has not the name's certificate"
     ok "not to another name"
 fi
+
+"$STINT" queue-task g --id parent >/dev/null
+"$STINT" queue-task f --id child --depends-on parent >/dev/null
+exits "a task fails with its parent" 0 "$STINT" stop-task parent
+until_true 10 "its error is hidden" received '"id":"child".*"error":"(hidden)"'
 
 # ---- Two of them: SIGTERM in the middle, kill -9 in the middle -----------------
 
