@@ -51,6 +51,9 @@ int offer_fits_report(const struct worker_group *g)
 int64_t offers_tick_open(struct worker *w, int64_t now_ms)
 {
     int64_t next = INT64_MAX;
+    /* A busy worker offers only when it reports, so long runs spread evenly. */
+    if (worker_used_slots(w) > 0)
+        return next;
     for (int i = 0, room = offers_room(w); i < w->groups.n && room > 0; i++) {
         struct worker_group *g = &w->groups.at[i];
         if (g->offer.stage != OFFER_NONE || !group_may_offer(g))
