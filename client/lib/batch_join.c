@@ -45,6 +45,10 @@ static struct redisReply *join_call(struct stint *s, const struct args *a,
         return NULL;
     struct redisReply *r =
         client_call(s, SCRIPT_JOIN_BATCH, BATCH_HOME, a, err);
+    if (r != NULL && home_register(s, err)) { /* it may have waited for Redis */
+        client_reply_free(r);
+        return NULL;
+    }
     if (reply_n(r) <= 2)
         return r;
     for (size_t i = 2; i < reply_n(r); i++)

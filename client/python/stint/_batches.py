@@ -35,6 +35,7 @@ def batches_join(link: Link, part: str, tasks: list[Task]) -> str:
     link.register(HOME, again_s=1)  # Redis may have lost writes
     args = [part, "1" if os.environ.get("STINT_WORKER") else "0", *named]
     _, tickets, *parts = link.call("join_batch", HOME, *args)
+    link.register(HOME, again_s=1)  # the call may have waited for Redis
     for other in parts:
         deliver(link, other)
     return str(link.call("join_batch", HOME, *args)[1] if parts else tickets)
