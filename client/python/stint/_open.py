@@ -200,7 +200,7 @@ def _target() -> str:
                     % os.environ.get("STINT_FUNCTION", "its function"),
                     "NOAUTH")
     raise Error("no Redis is named: give a URL or a client, or set STINT_URL "
-                "(`stint embedded status` tells that of the embedded one)",
+                "(`stint embedded url` prints that of the embedded one)",
                 "INVALID")
 
 

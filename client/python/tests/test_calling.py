@@ -68,6 +68,15 @@ class Plain(unittest.TestCase):
         self.assertEqual(set(stint.Options.__annotations__) ^ set(FIELDS),
                          {"function", "args", "vars", "group"})
 
+    def test_the_embedded_redis_is_found_outside_of_runs(self):
+        url = stint._default._embedded_url
+        with mock.patch.dict(os.environ, STINT_HOME="/no such"):
+            self.assertIsNone(url())
+            with mock.patch("os.path.exists", return_value=True):
+                self.assertEqual(url(), "unix:///no%20such/redis/redis.sock")
+                os.environ["STINT_WORKER"] = "w"
+                self.assertIsNone(url())
+
     @mock.patch.dict(os.environ, STINT_URL="unix:///never/opened")
     def test_a_fork_has_its_own_client(self):
         mine = stint.default_client()
