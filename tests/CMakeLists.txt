@@ -732,11 +732,16 @@ add_subdirectory(torture)
 # ---- Which run where -----------------------------------------------------------
 
 # plain      shows a sanitizer nothing new
-# long       repeats the work of another test, or of the build: tests/run --long
+# long       repeats work, installs packages or tries every failure: tests/run --long
 # sanitized  runs in one process, so tests/run leaves it to the address sanitizer
 set_property(TEST system/test_reproducible system/test_subproject
              system/test_brevity system/test_recipes system/test_generated_client
              APPEND PROPERTY LABELS long)
+foreach(test script/test_calls script/test_nomem system/test_install_clients)
+  if(TEST ${test})
+    set_property(TEST ${test} APPEND PROPERTY LABELS long)
+  endif()
+endforeach()
 add_custom_target(sanitized-tests DEPENDS child_helper noop)
 get_property(tests DIRECTORY PROPERTY TESTS)
 foreach(test IN LISTS tests)

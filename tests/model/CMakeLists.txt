@@ -3,4 +3,4 @@
 
 add_test(NAME model/spin COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run)
 set_tests_properties(model/spin PROPERTIES
-  LABELS "model;plain" SKIP_RETURN_CODE 77 COST 50)
+  LABELS "model;plain;long" SKIP_RETURN_CODE 77 COST 50)

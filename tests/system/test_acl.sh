@@ -195,7 +195,7 @@ stint-admin set_priority run_now search pause_group resume_group postpone_task
 END
 sed -n 's/^stint-client/stint-durable/p' "$tmp/may" >>"$tmp/may"
 functions=$(as operator FUNCTION LIST | sed -n 's/^stint_//p' | sort)
-equal "functions" "$(find "$here/../../lua" -name '*.lua' ! -name 'prelude*' | grep -c .)" \
+equal "functions" "$(find "$here/../../lua" -maxdepth 1 -name '*.lua' ! -name 'prelude*' | grep -c .)" \
     "$(echo "$functions" | grep -c .)"
 for role in $roles; do
     for f in $functions; do
