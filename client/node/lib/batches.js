@@ -29,6 +29,7 @@ export async function batchesJoin(caller, groups, {base, tasks}) {
     const join = () => caller.call('join_batch', HOME,
         [base, process.env.STINT_WORKER ? '1' : '0', ...named]);
     const [, tickets, ...parts] = await join();
+    await groups.register(HOME, 1000); // the call may have waited for Redis
     for (const part of parts)
         await deliver(caller, part);
     return parts.length > 0 ? (await join())[1] : tickets;
