@@ -766,3 +766,5 @@ foreach(test browser/test_dashboard script/test_calls script/test_nomem
     set_property(TEST ${test} PROPERTY COST 100)
   endif()
 endforeach()
+# Chromium drops its requests when the campaign adds or removes a network link.
+set_property(TEST browser/test_dashboard PROPERTY RESOURCE_LOCK network)
