@@ -42,7 +42,8 @@ target_link_libraries(torture_proxy PRIVATE PkgConfig::libevent)
 stint_torture(torture_worker worker.c tape.c tickets.c)
 target_link_libraries(torture_worker PRIVATE
   stintcore stintworker stintbroker)
-target_link_options(torture_worker PRIVATE -Wl,--wrap=store_async_open)
+target_link_options(torture_worker PRIVATE -Wl,--wrap=store_async_open
+  -Wl,--wrap=assigned_take)
 set_target_properties(torture_worker PROPERTIES ENABLE_EXPORTS ON) # for the module
 stint_torture(torture_client client.c rounds.c spec.c)
 target_link_libraries(torture_client PRIVATE stintcore stintbroker stintworker)

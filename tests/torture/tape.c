@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "calls/calls.h"
 #include "control.h"
 #include "history_file.h"
 #include "redis/script.h"
@@ -28,7 +29,6 @@ static struct tape {
     struct history history;
     pid_t pid;             /* whose history it is */
     int64_t sequence;      /* of reports */
-    uint64_t handed;       /* token of the last task that was handed over */
     int64_t usage_mono_ms; /* when the next is due */
 } tape = {.history = {.fd = -1}};
 
@@ -39,9 +39,7 @@ struct tape_store {
 
 enum tape_kind {
     TAPE_NONE,
-    TAPE_SIGNAL, /* it may be a task that was handed over */
     TAPE_ASSIGN,
-    TAPE_CLOSE_OFFER,
     TAPE_START,
     TAPE_REPORT,
     TAPE_PROGRESS,
@@ -56,7 +54,6 @@ static const struct {
     int first;  /* of them, in argv */
 } tape_calls[TAPE_KINDS] = {
     [TAPE_ASSIGN] = {"stint_assign", 0, 0},
-    [TAPE_CLOSE_OFFER] = {"stint_close_offer", 0, 0},
     [TAPE_START] = {"stint_start", 2, 7},
     [TAPE_REPORT] = {"stint_report", 4, 7},
     [TAPE_PROGRESS] = {"stint_progress", 3, 7},
@@ -193,8 +190,6 @@ static void ticket_parse(const char *text, size_t len, uint64_t *fence,
 static enum tape_kind tape_kind(int argc, const char *const *argv,
                                 const size_t *len)
 {
-    if (len[0] == 8 && memcmp(argv[0], "BZPOPMIN", 8) == 0)
-        return TAPE_SIGNAL;
     if (argc < 7 || len[0] != 5 || memcmp(argv[0], "FCALL", 5) != 0)
         return TAPE_NONE;
     /* Rounds are judged by their events. */
@@ -255,12 +250,8 @@ static void tape_on_task(const char *id, const char *record, int64_t now_us)
         return; /* the worker will say so */
     const char *level = strstr(record, " level=");
     ticket_parse(st.ticket, strlen(st.ticket), &t.fence, &t.token);
-    if (now_us == 0 && t.token == tape.handed)
-        return; /* as a signal, and from close_offer */
-    if (now_us == 0) {
-        tape.handed = t.token;
+    if (now_us == 0)
         now_us = (int64_t)t.fence;
-    }
     tickets_put(tape.tickets, t.id, t.fence,
                 (struct ticket){t.token, tape.history.actor});
     history_add(&tape.history, HISTORY_ASSIGN, OUTCOME_OK, t.id, t.fence,
@@ -268,18 +259,28 @@ static void tape_on_task(const char *id, const char *record, int64_t now_us)
                 level != NULL ? strtoll(level + 7, NULL, 10) : 0, st.next_ms);
 }
 
-static void tape_on_assign(enum tape_kind kind, const struct redisReply *r)
+static void tape_on_assign(const struct redisReply *r)
 {
     size_t len;
-    const char *first = reply_str(r, 1, &len);
-    if (kind == TAPE_SIGNAL && strchr(first, '\n') != NULL &&
-        strncmp(reply_str(r, 0, &len), GROUP, strlen(GROUP)) == 0)
-        tape_on_task(first, strchr(first, '\n') + 1, 0);
-    if (kind == TAPE_CLOSE_OFFER)
-        tape_on_task(first, reply_str(r, 2, &len), 0);
-    for (size_t i = 3; kind == TAPE_ASSIGN && i + 2 < reply_n(r); i += 3)
+    for (size_t i = 3; i + 2 < reply_n(r); i += 3)
         tape_on_task(reply_str(r, i, &len), reply_str(r, i + 1, &len),
                      reply_i64(r, 0));
+}
+
+int __real_assigned_take(struct worker_group *g, struct config *config,
+                         struct held_given given);
+int __wrap_assigned_take(struct worker_group *g, struct config *config,
+                         struct held_given given);
+
+/* A task that was handed over: the linker sends only offer.c's calls here. */
+int __wrap_assigned_take(struct worker_group *g, struct config *config,
+                         struct held_given given)
+{
+    char base[STINT_NAME_LEN + 16];
+    snprintf(base, sizeof(base), "{stint:%s}", g->name);
+    if (strcmp(base, GROUP) == 0)
+        tape_on_task(given.id, given.record, 0);
+    return __real_assigned_take(g, config, given);
 }
 
 static int outcome_of(const char *word)
@@ -342,8 +343,8 @@ static void tape_on_reply(const struct redisReply *r,
         failed = err->code == STINT_UNKNOWN ? OUTCOME_UNKNOWN : OUTCOME_REFUSED;
     else if (r->type != REDIS_REPLY_ARRAY)
         failed = OUTCOME_REFUSED;
-    if (c->kind <= TAPE_CLOSE_OFFER)
-        tape_on_assign(c->kind, r);
+    if (c->kind == TAPE_ASSIGN)
+        tape_on_assign(r);
     else if (c->kind == TAPE_HEARTBEAT)
         tape_on_heartbeat(c, r, failed);
     else
