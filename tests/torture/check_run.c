@@ -130,8 +130,9 @@ static bool check_times(const struct task *t, const struct world *w,
 {
     int64_t start_us = t->spec != NULL ? t->spec->value[0] * 1000 : 0;
     int64_t stop_us = t->spec != NULL ? t->spec->value[1] * 1000 : 0;
+    /* A new life is due at once, and drops a stop_time that has passed. */
     if (t->n_requeues > 0)
-        stop_us = 0; /* a new life drops it once it has passed */
+        start_us = stop_us = 0;
     /* What was due once, by Redis's clock, may run again at once when it was
      * lost, though that clock was set back. */
     bool was_due = false;
