@@ -45,6 +45,25 @@ TEST(test_a_report_offers_again_and_counts_the_start)
     assert_string_equal(queued_as("c", ""), "RUNNING");
 }
 
+TEST(test_measures_add_up_both_ways_to_a_worker)
+{
+    for (int i = 0; i < 3; i++) {
+        const char *id = rules_text("t%d", i);
+        if (i > 0)
+            EXPECT("", "offer", "w1", rules_text("-%d", i), "f");
+        rules_queue(id, "");
+        rules_assign("w1", 1, 0, "f");
+        rules_now += i < 2 ? 4 : 40;
+        EXPECT("OK", "report", "w1", id, rules_ticket(id), "COMPLETED @f", "");
+    }
+    const char *all = ASK("measures", "0", "100");
+    static const char *const sums[] = {" q1 f 3", " C3 f 2", " C6 f 1", " q1 3",
+                                       " C3 2"};
+    for (int i = 0; i < 5; i++)
+        assert_non_null(strstr(all, sums[i]));
+    assert_null(strstr(all, " C3 f 1"));
+}
+
 TEST(test_idle_workers_come_first_if_they_know_the_function)
 {
     EXPECT("", "offer", "w1", "5", "f", "g");
