@@ -116,90 +116,33 @@ add_custom_command(
 # ---- Libraries ---------------------------------------------------------------
 
 add_library(stintcore OBJECT
-  core/redis/args.c
-  core/array.c
-  core/text/buf.c
-  core/time/calendar.c
-  core/time/clock.c
-  core/redis/conf.c
-  core/redis/conf_query.c
-  core/redis/conf_resolve.c
-  core/redis/conf_write.c
-  core/text/crc32c.c
-  core/text/error_digest.c
-  core/time/cron.c
-  core/redis/embedded.c
-  core/err.c
-  core/redis/info.c
-  core/text/json_flat.c
-  core/text/json_text.c
-  core/text/log.c
-  core/redis/memory_link.c
-  core/text/name_map.c
-  core/redis/net_name.c
-  core/notify.c
-  core/redis/net_tls.c
-  core/redis/part.c
-  core/redis/reply_arena.c
-  core/redis/reply_limit.c
-  core/redis/script.c
-  core/redis/sentinel.c
-  core/redis/sentinel_async.c
-  core/sized.c
-  core/redis/slots.c
-  core/redis/store_async.c
-  core/redis/store_cluster.c
-  core/redis/store_cluster_async.c
-  core/redis/store_cluster_sync.c
-  core/redis/store_net.c
-  core/redis/store_open.c
-  core/redis/store_open_async.c
-  core/redis/store_sync.c
-  core/task/changes.c
-  core/task/durability.c
-  core/task/keyring.c
-  core/task/seal.c
-  core/task/step_value.c
-  core/task/task.c
-  core/task/task_edit.c
-  core/task/task_fields.c
-  core/task/task_name.c
-  core/task/task_shown.c
-  core/task/unique_key.c
-  core/text/sha1.c
-  core/task/task_state.c
-  core/text/text_file.c
-  core/text/time_text.c
-  core/text/last_line.c
-  core/text/utf8.c
-  core/text/utf8_clean.c
-  core/time/zone.c
-  core/time/zone_rule.c
   client/lib/access.c
+  client/lib/ask.c
   client/lib/async.c
   client/lib/async_calls.c
   client/lib/async_listen.c
   client/lib/async_wait.c
-  client/lib/client.c
-  client/lib/change_task.c
-  client/lib/cron_next.c
   client/lib/batch_join.c
   client/lib/batches.c
+  client/lib/breakers.c
   client/lib/change_matching.c
-  client/lib/ask.c
+  client/lib/change_task.c
+  client/lib/client.c
+  client/lib/cron_next.c
   client/lib/doctor.c
   client/lib/doctor_fleet.c
   client/lib/doctor_server.c
   client/lib/doctor_version.c
-  client/lib/fiber.c
-  client/lib/fleet.c
-  client/lib/follow_task.c
-  client/lib/forget.c
+  client/lib/edit_task.c
   client/lib/event_cursor.c
   client/lib/event_page.c
   client/lib/event_reader.c
   client/lib/events.c
   client/lib/failures.c
+  client/lib/fiber.c
+  client/lib/fleet.c
+  client/lib/follow_task.c
+  client/lib/forget.c
   client/lib/fsck.c
   client/lib/fsck_batches.c
   client/lib/fsck_keys.c
@@ -207,6 +150,7 @@ add_library(stintcore OBJECT
   client/lib/history.c
   client/lib/ids_exist.c
   client/lib/library.c
+  client/lib/limits.c
   client/lib/listing.c
   client/lib/locate.c
   client/lib/measures.c
@@ -215,30 +159,27 @@ add_library(stintcore OBJECT
   client/lib/parents.c
   client/lib/parents_there.c
   client/lib/parts.c
-  client/lib/regroup.c
-  client/lib/repair.c
-  client/lib/requeue.c
-  client/lib/requeue_tasks.c
-  client/lib/queue_and_wait.c
   client/lib/queue.c
+  client/lib/queue_and_wait.c
   client/lib/queue_check.c
   client/lib/queue_confirm.c
   client/lib/queue_order.c
   client/lib/queue_send.c
   client/lib/queue_task.c
+  client/lib/regroup.c
+  client/lib/repair.c
+  client/lib/requeue.c
+  client/lib/requeue_tasks.c
   client/lib/search.c
   client/lib/search_ended.c
   client/lib/search_filter.c
-  client/lib/breakers.c
   client/lib/server.c
-  client/lib/limits.c
   client/lib/settings.c
   client/lib/signal_task.c
-  client/lib/edit_task.c
   client/lib/spool.c
+  client/lib/spool_aside.c
   client/lib/spool_dir.c
   client/lib/spool_format.c
-  client/lib/spool_aside.c
   client/lib/spool_refused.c
   client/lib/spool_replay.c
   client/lib/spool_send.c
@@ -250,6 +191,65 @@ add_library(stintcore OBJECT
   client/lib/wait.c
   client/lib/watch.c
   client/lib/why.c
+  core/array.c
+  core/err.c
+  core/notify.c
+  core/redis/args.c
+  core/redis/conf.c
+  core/redis/conf_query.c
+  core/redis/conf_resolve.c
+  core/redis/conf_write.c
+  core/redis/embedded.c
+  core/redis/info.c
+  core/redis/memory_link.c
+  core/redis/net_name.c
+  core/redis/net_tls.c
+  core/redis/part.c
+  core/redis/reply_arena.c
+  core/redis/reply_limit.c
+  core/redis/script.c
+  core/redis/sentinel.c
+  core/redis/sentinel_async.c
+  core/redis/slots.c
+  core/redis/store_async.c
+  core/redis/store_cluster.c
+  core/redis/store_cluster_async.c
+  core/redis/store_cluster_sync.c
+  core/redis/store_net.c
+  core/redis/store_open.c
+  core/redis/store_open_async.c
+  core/redis/store_sync.c
+  core/sized.c
+  core/task/changes.c
+  core/task/durability.c
+  core/task/keyring.c
+  core/task/seal.c
+  core/task/step_value.c
+  core/task/task.c
+  core/task/task_edit.c
+  core/task/task_fields.c
+  core/task/task_name.c
+  core/task/task_shown.c
+  core/task/task_state.c
+  core/task/unique_key.c
+  core/text/buf.c
+  core/text/crc32c.c
+  core/text/error_digest.c
+  core/text/json_flat.c
+  core/text/json_text.c
+  core/text/last_line.c
+  core/text/log.c
+  core/text/name_map.c
+  core/text/sha1.c
+  core/text/text_file.c
+  core/text/time_text.c
+  core/text/utf8.c
+  core/text/utf8_clean.c
+  core/time/calendar.c
+  core/time/clock.c
+  core/time/cron.c
+  core/time/zone.c
+  core/time/zone_rule.c
   ${PROJECT_BINARY_DIR}/lua/scripts.c)
 target_include_directories(stintcore PUBLIC
   $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/client/include>
@@ -283,22 +283,6 @@ target_link_libraries(stintbroker
 
 add_library(stintworker OBJECT
   worker/announce.c
-  worker/config.c
-  worker/config_build.c
-  worker/config_task.c
-  worker/connections.c
-  worker/cores.c
-  worker/discover.c
-  worker/executors.c
-  worker/files.c
-  worker/loop.c
-  worker/reload.c
-  worker/sources.c
-  worker/stint_worker.c
-  worker/supervisor.c
-  worker/testing.c
-  worker/trusted.c
-  worker/worker.c
   worker/calls/assign.c
   worker/calls/batch.c
   worker/calls/call.c
@@ -312,6 +296,11 @@ add_library(stintworker OBJECT
   worker/calls/record.c
   worker/calls/state.c
   worker/calls/wakeups.c
+  worker/config.c
+  worker/config_build.c
+  worker/config_task.c
+  worker/connections.c
+  worker/cores.c
   worker/decide/collect.c
   worker/decide/drain.c
   worker/decide/leave.c
@@ -319,6 +308,9 @@ add_library(stintworker OBJECT
   worker/decide/share.c
   worker/decide/stop.c
   worker/decide/tick.c
+  worker/discover.c
+  worker/executors.c
+  worker/files.c
   worker/held/common_signal.c
   worker/held/execute.c
   worker/held/gathering.c
@@ -326,7 +318,8 @@ add_library(stintworker OBJECT
   worker/held/outcome.c
   worker/held/sealed.c
   worker/held/step.c
-  worker/run/grant.c
+  worker/loop.c
+  worker/reload.c
   worker/run/account.c
   worker/run/again.c
   worker/run/capture.c
@@ -338,6 +331,7 @@ add_library(stintworker OBJECT
   worker/run/ending.c
   worker/run/environment.c
   worker/run/frame.c
+  worker/run/grant.c
   worker/run/guard.c
   worker/run/inline.c
   worker/run/nursery.c
@@ -358,7 +352,13 @@ add_library(stintworker OBJECT
   worker/run/stint_run.c
   worker/run/string_list.c
   worker/run/template.c
-  worker/run/thread.c)
+  worker/run/thread.c
+  worker/sources.c
+  worker/stint_worker.c
+  worker/supervisor.c
+  worker/testing.c
+  worker/trusted.c
+  worker/worker.c)
 target_include_directories(stintworker PUBLIC
   client/include core worker worker/run broker)
 set_source_files_properties(worker/testing.c PROPERTIES
@@ -445,14 +445,12 @@ pkg_check_modules(libevent_openssl IMPORTED_TARGET libevent_openssl)
 pkg_check_modules(zlib REQUIRED IMPORTED_TARGET zlib)
 find_library(crypt_LIBRARY crypt REQUIRED)
 set(web_files
-  actions.js api.js app.js audit.js batches.js
-  chart.js dialog.js dom.js errors.js events.js filter.js
-  format.js graph.js group.js groups.js history.js icon.svg index.html
-  agenda.js counts.js scan.js
-  breaker.js limits.js live.js
-  login.js overview.js parts.css parts.js queue.js schedules.js signal.js style.css
-  edit.js place.js stale.js traceback.js zone.js
-  table.js task.js tasks.js theme.js workers.js)
+  actions.js agenda.js api.js app.js audit.js batches.js breaker.js chart.js
+  counts.js dialog.js dom.js edit.js errors.js events.js filter.js format.js
+  graph.js group.js groups.js history.js icon.svg index.html limits.js live.js
+  login.js overview.js parts.css parts.js place.js queue.js scan.js
+  schedules.js signal.js stale.js style.css table.js task.js tasks.js theme.js
+  traceback.js workers.js zone.js)
 list(TRANSFORM web_files PREPEND ${PROJECT_SOURCE_DIR}/broker/web/
      OUTPUT_VARIABLE web_paths)
 string(REPLACE ";" "," web_files_arg "${web_files}")
@@ -479,24 +477,23 @@ add_custom_command(
   COMMENT "Embedding broker/api/openapi.json"
   VERBATIM)
 
+# libstint does not need the two files of core/ in this list.
 add_library(stinthttp OBJECT
-  core/public_json.c # these two are not for libstint
-  core/text/json_build.c
   broker/api/api_actions.c
   broker/api/api_batches.c
+  broker/api/api_breaker.c
   broker/api/api_copy.c
   broker/api/api_cron.c
   broker/api/api_errors.c
   broker/api/api_events.c
+  broker/api/api_failed.c
   broker/api/api_filter.c
-  broker/api/api_breaker.c
   broker/api/api_groups.c
-  broker/api/api_limits.c
   broker/api/api_history.c
   broker/api/api_input.c
   broker/api/api_json.c
+  broker/api/api_limits.c
   broker/api/api_list.c
-  broker/api/api_failed.c
   broker/api/api_queue.c
   broker/api/api_service.c
   broker/api/api_tasks.c
@@ -507,31 +504,31 @@ add_library(stinthttp OBJECT
   broker/http/answer.c
   broker/http/audit.c
   broker/http/auth.c
-  broker/http/cors.c
-  broker/http/gzip.c
-  broker/http/proxy.c
+  broker/http/broker.c
+  broker/http/broker_config.c
   broker/http/conn.c
+  broker/http/cors.c
   broker/http/gate.c
+  broker/http/gzip.c
   broker/http/handle_login.c
   broker/http/handle_root.c
   broker/http/head.c
-  broker/http/broker.c
   broker/http/http_call.c
   broker/http/https.c
-  broker/http/service_manager.c
+  broker/http/proxy.c
   broker/http/rate.c
   broker/http/request.c
   broker/http/routes.c
   broker/http/secret.c
+  broker/http/service_manager.c
   broker/http/session.c
-  broker/http/broker_config.c
   broker/http/shared_answers.c
   broker/http/stream.c
   broker/http/target.c
   broker/http/verify.c
   broker/metrics/autoscale.c
-  broker/metrics/metric_writer.c
   broker/metrics/health.c
+  broker/metrics/metric_writer.c
   broker/metrics/metrics.c
   broker/metrics/snapshot.c
   broker/webhook/alerts.c
@@ -540,6 +537,8 @@ add_library(stinthttp OBJECT
   broker/webhook/webhook_page.c
   broker/webhook/webhook_send.c
   broker/webhook/webhook_sign.c
+  core/public_json.c
+  core/text/json_build.c
   ${PROJECT_BINARY_DIR}/broker/assets.c
   ${PROJECT_BINARY_DIR}/broker/openapi.c)
 target_include_directories(stinthttp PUBLIC
@@ -559,18 +558,8 @@ endif()
 
 # The screen of stint top; without it there is stint top --once.
 pkg_check_modules(ncursesw IMPORTED_TARGET ncursesw)
+# It compiles some files of core/ again, because libstint hides their symbols.
 add_executable(stint-cli
-  core/task/changes.c # libstint's own are hidden
-  core/task/keyring.c
-  core/task/seal.c
-  core/text/json_text.c
-  core/text/log.c
-  core/text/sha1.c
-  core/text/text_file.c
-  core/text/time_text.c
-  core/text/last_line.c
-  core/text/utf8.c
-  core/time/clock.c
   client/cli/bench_bulk.c
   client/cli/bench_ceiling.c
   client/cli/bench_clean.c
@@ -581,27 +570,24 @@ add_executable(stint-cli
   client/cli/bench_open.c
   client/cli/bench_schedule.c
   client/cli/bench_show.c
-  client/cli/colour.c
   client/cli/cmd_batch.c
   client/cli/cmd_bench.c
   client/cli/cmd_broker.c
   client/cli/cmd_change.c
   client/cli/cmd_completion.c
   client/cli/cmd_cron.c
+  client/cli/cmd_doctor.c
   client/cli/cmd_embedded.c
   client/cli/cmd_errors.c
   client/cli/cmd_events.c
   client/cli/cmd_fleet.c
-  client/cli/cmd_doctor.c
   client/cli/cmd_fsck.c
   client/cli/cmd_graph.c
   client/cli/cmd_group.c
   client/cli/cmd_key.c
-  client/cli/cmd_limit.c
   client/cli/cmd_library.c
+  client/cli/cmd_limit.c
   client/cli/cmd_list.c
-  client/cli/filter.c
-  client/cli/matching.c
   client/cli/cmd_queue_task.c
   client/cli/cmd_signal.c
   client/cli/cmd_spool.c
@@ -612,32 +598,46 @@ add_executable(stint-cli
   client/cli/cmd_why.c
   client/cli/cmd_worker.c
   client/cli/cmd_workers.c
+  client/cli/colour.c
   client/cli/completion_bash.c
   client/cli/completion_fish.c
   client/cli/completion_zsh.c
   client/cli/csv.c
   client/cli/csv_task.c
   client/cli/entries.c
+  client/cli/filter.c
   client/cli/follow.c
   client/cli/histogram.c
   client/cli/lines.c
   client/cli/log_print.c
   client/cli/main.c
+  client/cli/matching.c
   client/cli/options.c
   client/cli/print.c
   client/cli/progress.c
   client/cli/queue_file.c
+  client/cli/safe_text.c
   client/cli/source.c
   client/cli/stats_functions.c
   client/cli/table.c
   client/cli/terminal.c
-  client/cli/safe_text.c
   client/cli/top_change.c
   client/cli/top_frame.c
   client/cli/top_look.c
   client/cli/top_model.c
   client/cli/top_panes.c
-  client/cli/top_view.c)
+  client/cli/top_view.c
+  core/task/changes.c
+  core/task/keyring.c
+  core/task/seal.c
+  core/text/json_text.c
+  core/text/last_line.c
+  core/text/log.c
+  core/text/sha1.c
+  core/text/text_file.c
+  core/text/time_text.c
+  core/text/utf8.c
+  core/time/clock.c)
 target_link_libraries(stint-cli PRIVATE
   stint stinthttp PkgConfig::jansson PkgConfig::seal stint_build m)
 if(ncursesw_FOUND)
@@ -671,113 +671,7 @@ set_target_properties(stint-cli PROPERTIES
   OUTPUT_NAME stint INSTALL_RPATH "${stint_rpath}")
 
 add_subdirectory(bench)
-
-# ---- Installing --------------------------------------------------------------
-
-include(CMakePackageConfigHelpers)
-# The components are the packages of cmake/packages.cmake.
-install(TARGETS stint-cli
-        RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT program)
-install(TARGETS stint EXPORT stint-targets
-        LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR}
-        COMPONENT library NAMELINK_COMPONENT dev)
-if(TARGET stint-memory)
-  install(TARGETS stint-memory
-          LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT dev)
-endif()
-install(DIRECTORY client/include/stint
-        DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} COMPONENT dev)
-
-set(stint_cmake_dir ${CMAKE_INSTALL_LIBDIR}/cmake/stint)
-install(EXPORT stint-targets NAMESPACE stint::
-        DESTINATION ${stint_cmake_dir} COMPONENT dev)
-configure_package_config_file(cmake/stint-config.cmake.in stint-config.cmake
-  INSTALL_DESTINATION ${stint_cmake_dir} NO_SET_AND_CHECK_MACRO)
-write_basic_package_version_file(stint-config-version.cmake
-  COMPATIBILITY SameMinorVersion)
-install(FILES ${PROJECT_BINARY_DIR}/stint-config.cmake
-              ${PROJECT_BINARY_DIR}/stint-config-version.cmake
-        DESTINATION ${stint_cmake_dir} COMPONENT dev)
-
-# Absolute install directories are taken as they are.
-foreach(dir LIBDIR INCLUDEDIR)
-  if(IS_ABSOLUTE "${CMAKE_INSTALL_${dir}}")
-    set(pc_${dir} "${CMAKE_INSTALL_${dir}}")
-  else()
-    set(pc_${dir} "\${prefix}/${CMAKE_INSTALL_${dir}}")
-  endif()
-endforeach()
-# Found from where the file lies, so that an installation can be moved.
-if(IS_ABSOLUTE "${CMAKE_INSTALL_LIBDIR}")
-  set(pc_prefix "${CMAKE_INSTALL_PREFIX}")
-else()
-  file(RELATIVE_PATH pc_up "/${CMAKE_INSTALL_LIBDIR}/pkgconfig" "/")
-  set(pc_prefix "\${pcfiledir}/${pc_up}")
-endif()
-configure_file(cmake/stint.pc.in stint.pc @ONLY)
-install(FILES ${PROJECT_BINARY_DIR}/stint.pc
-        DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT dev)
-
-install(FILES worker/PROTOCOL.md
-        DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT program)
-install(DIRECTORY docs/ DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT program
-        FILES_MATCHING PATTERN "*.md"
-        PATTERN examples EXCLUDE PATTERN screenshots EXCLUDE)
-install(FILES docs/stint.1
-        DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT program)
-install(FILES docs/libstint.3
-        DESTINATION ${CMAKE_INSTALL_MANDIR}/man3 COMPONENT dev)
-install(FILES docs/stint-worker.json.5
-        DESTINATION ${CMAKE_INSTALL_MANDIR}/man5 COMPONENT program)
-
-# For systemd. Where the program lies is known when it is installed.
-install(CODE "set(units_from [[${PROJECT_SOURCE_DIR}/deploy/systemd]])
-  set(units_made [[${PROJECT_BINARY_DIR}/systemd]])
-  foreach(unit stint-worker@.service stint-broker.service)
-    file(READ \"\${units_from}/\${unit}\" text)
-    string(REPLACE /usr/bin/stint
-           \"\${CMAKE_INSTALL_PREFIX}/${CMAKE_INSTALL_BINDIR}/stint\"
-           text \"\${text}\")
-    file(WRITE \"\${units_made}/\${unit}\" \"\${text}\")
-    file(INSTALL \"\${units_made}/\${unit}\"
-         DESTINATION \"\${CMAKE_INSTALL_PREFIX}/lib/systemd/system\")
-  endforeach()" COMPONENT program)
-install(FILES deploy/systemd/stint.sysusers
-        DESTINATION lib/sysusers.d RENAME stint.conf COMPONENT program)
-install(FILES deploy/systemd/stint.tmpfiles
-        DESTINATION lib/tmpfiles.d RENAME stint.conf COMPONENT program)
-install(FILES deploy/systemd/README.md
-        DESTINATION ${CMAKE_INSTALL_DOCDIR} RENAME systemd.md COMPONENT program)
-install(FILES deploy/systemd/stint-worker.json deploy/redis/redis.conf
-        DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples COMPONENT program)
-install(FILES deploy/logrotate/stint RENAME logrotate
-        DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples COMPONENT program)
-
-# The program prints what the shells complete. Each shell looks in a directory
-# of its own, for a file with a name of its own.
-set(completions)
-foreach(row
-    bash,stint,bash-completion/completions
-    zsh,_stint,zsh/site-functions
-    fish,stint.fish,fish/vendor_completions.d)
-  string(REPLACE "," ";" row ${row})
-  list(GET row 0 shell)
-  list(GET row 1 name)
-  list(GET row 2 dir)
-  set(made ${PROJECT_BINARY_DIR}/completions/${shell}/${name})
-  add_custom_command(OUTPUT ${made}
-    COMMAND ${CMAKE_COMMAND} -E make_directory
-            ${PROJECT_BINARY_DIR}/completions/${shell}
-    COMMAND stint-cli completion ${shell} > ${made}
-    DEPENDS stint-cli
-    COMMENT "Making the completion for ${shell}"
-    VERBATIM)
-  list(APPEND completions ${made})
-  install(FILES ${made}
-          DESTINATION ${CMAKE_INSTALL_DATADIR}/${dir} COMPONENT program)
-endforeach()
-add_custom_target(completions ALL DEPENDS ${completions})
-
+include(cmake/install.cmake)
 include(cmake/packages.cmake)
 include(cmake/clients.cmake)
 
