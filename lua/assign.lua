@@ -14,6 +14,8 @@
 -- Returns now_us, when the next is due (ms, 0: none), 1 if more is due now,
 -- then three a task: id, state record, task
 -- Refuses: LEASE
+-- A reply in one string would cost 30 % more instructions: Lua would copy and hash
+-- each payload again.
 local EXPIRE_STEP = 50 -- in passing: the tasks it hands out cost as much
 local BYTES_MAX = 524288 -- of tasks in a reply: Redis takes 5 ms a MiB
 local PICK_PAST = 500 -- tasks of other functions that one who collects looks past

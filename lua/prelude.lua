@@ -10,6 +10,12 @@
 -- flushes last: Lua has no roll-back. Payloads are opaque bytes. Numbers stay
 -- below 2^53 and leave through num().
 --
+-- Tasks share a few hashes: a hash for each would double the memory and halve the
+-- speed. Queues are sorted sets: streams are faster, but know neither start times nor
+-- states; lists save 10 %, but cannot find a task by its id. Keeping the names of keys
+-- between calls gains nothing. Naming only once what the tasks of a call share would
+-- save 11 % in bulk, but needs a second form of three calls.
+--
 -- A state record is one line:
 --   STATUS fence token worker next start stop[ key=value...]
 -- next: when this run is (or was) due; start, stop: of the last run; 0: not
@@ -35,6 +41,7 @@
 -- tasks, see prelude_unique.lua.
 -- saved, sent, heard, woken, awaits: see prelude_steps.lua.
 -- from, till, off, moved, edited: see prelude_declared.lua.
+-- away, calm, and a broadcast's blame: see lose_run in prelude_series.lua.
 -- watch: who waits for it, see prelude_watch.lua.
 -- batch, counted: of members of batches, see prelude_batches.lua.
 -- A task without a record is QUEUED as it was queued, all rules default, and
