@@ -14,6 +14,8 @@ local PAUSE_MIN, PAUSE_MAX = 1000, 60000 -- ms between trials
 -- Closing: one task each TICK at first, twice as many each DOUBLING, all after RAMP (ms).
 local TICK, DOUBLING, RAMP = 100, 2000, 20000
 
+breaker.HELD = '2' -- the field `parked` of a task that it holds
+
 -- A record is "STATE SINCE AT ROOM DIGEST ID". At AT tasks were last let go, and ROOM more
 -- may follow them. The failure of task ID opened the breaker. Returns nil for other text.
 local function decode_breaker(text, now)

@@ -14,6 +14,7 @@ do -- Lua has room for 200 names: others end with this file
 local KEPT = '60000'  -- ms
 local WAKES_MAX = 250 -- by one call; beyond that one a task
 local SEVERAL = '0'
+watch.FOLLOWED = '1'
 
 function watch.is_name(name)
     return #name > 1 and #name <= 20 and not find(name, '%D')

@@ -18,7 +18,7 @@ names=$({
     table_of prelude_fsck.lua KEYS_KNOWN "':[a-z]+'"
     table_of prelude_fsck.lua KEYS_FLEET "':[a-z]+'"
     table_of prelude_fsck.lua KEYS_NAMED '[a-z]+ = \{'
-    table_of prelude.lua FIELDS "'[a-z]+'"
+    table_of prelude_records.lua FIELDS "'[a-z]+'"
 })
 [ "$(wc -l <<<"$names")" -gt 80 ] || fail "only these names: $names"
 equal "all keys and fields are there" "" "$(missing <<<"$names")"
