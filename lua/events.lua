@@ -1,7 +1,8 @@
 -- events: what a group's event stream holds, oldest first.
 -- FLAGS: no-writes
 -- ARGV[3] from which entry on: its id, or with a ( in front the one behind it;
--- -: the oldest; $: none, only where the stream ends
+-- -: the oldest; $: none, only where the stream ends; <MS: backwards from the
+-- newest to that time
 -- ARGV[4] events of about how many tasks: at least one entry
 -- ARGV[5] only entries that may name this id, '': all
 -- Returns now_us, how many entries are kept (0: none are written), the last
@@ -20,8 +21,13 @@ if from == '$' then
 end
 local n, looked, bytes = 0, 0, 0
 local found
+local is_back, to = sub(from, 1, 1) == '<', '+'
+if is_back then
+    from, to = '+', sub(from, 2)
+end
 repeat
-    found = redis.call('XRANGE', key, from, '+', 'COUNT', num(STEP_ENTRIES))
+    found = redis.call(is_back and 'XREVRANGE' or 'XRANGE', key, from, to,
+                       'COUNT', num(STEP_ENTRIES))
     for _, entry in ipairs(found) do
         local fields = entry[2]
         local tasks = fields[1] == 'verb' and fields[3] == 'n'

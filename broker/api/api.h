@@ -125,5 +125,6 @@ API_HANDLER(workers_kill);
 API_HANDLER(cron_next);
 /* api_events.c */
 API_HANDLER(events);
+API_HANDLER(events_newest);
 
 #endif

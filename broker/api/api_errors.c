@@ -17,6 +17,22 @@ static int row_add(const struct stint_failure *f, void *arg)
     return 0;
 }
 
+enum { SCAN_MAX = 100000 };
+
+static int ended_add(const struct stint_stats *t, void *arg)
+{
+    *(int64_t *)arg += t->retained;
+    return 0;
+}
+
+/* stint_failures does not tell how many tasks it has looked at. */
+static int64_t errors_cost(stint *s, const char *group)
+{
+    int64_t n = 0;
+    return stint_stats(s, group, ended_add, &n, NULL) || n > SCAN_MAX ? SCAN_MAX
+                                                                      : n;
+}
+
 int api_errors(stint *s, struct http_call *c, struct stint_err *err)
 {
     struct stint_search_options o = STINT_SEARCH_OPTIONS_INIT;
@@ -26,6 +42,7 @@ int api_errors(stint *s, struct http_call *c, struct stint_err *err)
     struct rows r = {json_new_array(), call_hides(c, "error")};
     json_t *missing = NULL;
     int complete = 0;
+    o.scan = SCAN_MAX;
     if (stint_failures(s, &o, row_add, &r, &complete, err) &&
         api_spare(&missing, !o.group && json_array_size(r.array) > 0, err)) {
         json_decref(r.array);
@@ -36,6 +53,8 @@ int api_errors(stint *s, struct http_call *c, struct stint_err *err)
     json_put(answer, "complete", json_boolean(complete));
     if (missing)
         json_put(answer, "missing", missing);
+    else
+        call_cost(c, errors_cost(s, o.group));
     call_json(c, 200, answer);
     return 0;
 }

@@ -10,16 +10,16 @@ static int event_add(const struct stint_event *e, void *arg)
     return 0;
 }
 
-int api_events(stint *s, struct http_call *c, struct stint_err *err)
+static int events_answer(stint *s, struct http_call *c, const char *after,
+                         struct stint_err *err)
 {
     struct stint_events_options o = STINT_EVENTS_OPTIONS_INIT;
     char cursor[STINT_CURSOR_LEN + 1];
     int64_t limit;
-    if (!query_allows(c, "group_name after id limit") ||
-        !query_number(c, "limit", 1, API_LIMIT_MAX, API_LIMIT, &limit))
+    if (!query_number(c, "limit", 1, API_LIMIT_MAX, API_LIMIT, &limit))
         return 0;
     o.group = call_query(c, "group_name");
-    o.after = call_query(c, "after");
+    o.after = after;
     o.task_id = call_query(c, "id");
     o.limit = (size_t)limit;
     json_t *events = json_new_array();
@@ -32,4 +32,18 @@ int api_events(stint *s, struct http_call *c, struct stint_err *err)
     json_put(answer, "cursor", json_of_text(cursor));
     call_json(c, 200, answer);
     return 0;
+}
+
+int api_events(stint *s, struct http_call *c, struct stint_err *err)
+{
+    if (!query_allows(c, "group_name after id limit"))
+        return 0;
+    return events_answer(s, c, call_query(c, "after"), err);
+}
+
+int api_events_newest(stint *s, struct http_call *c, struct stint_err *err)
+{
+    if (!query_allows(c, "group_name limit"))
+        return 0;
+    return events_answer(s, c, "newest", err);
 }

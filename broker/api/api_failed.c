@@ -36,6 +36,7 @@ int api_group_failed(stint *s, struct http_call *c, struct stint_err *err)
         json_put(answer, "count", json_of_number(count));
         json_put(answer, "more", json_boolean(cursor != NULL));
         json_put(answer, "scanned", json_of_number(scanned));
+        call_cost(c, scanned);
         call_json(c, 200, answer);
     }
     free(cursor);

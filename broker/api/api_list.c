@@ -47,6 +47,7 @@ int api_list(stint *s, struct http_call *c, struct stint_err *err)
     if (missing)
         json_put(answer, "missing", missing);
     free(cursor);
+    call_cost(c, (int64_t)scanned);
     call_json(c, 200, answer);
     return 0;
 }

@@ -184,7 +184,7 @@ int api_task_timeline(stint *s, struct http_call *c, struct stint_err *err)
     struct timeline *t = calloc(1, sizeof *t);
     int rc = t ? events_note(s, task, t, err) : -1;
     if (!t)
-        err->code = STINT_NOMEM;
+        *err = (struct stint_err){STINT_NOMEM, "out of memory"};
     if (!rc) {
         runs_note(c, task, t);
         call_json(c, 200, timeline_json(t));

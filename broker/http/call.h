@@ -87,6 +87,8 @@ void call_bytes(struct http_call *c, int status, const char *type,
  * a sentence for each wrong field. */
 void call_problem(struct http_call *c, int status, const char *type,
                   const char *detail, json_t *errors);
+/* ROUTE_SHARED: Redis has looked at so many more tasks for this answer. */
+void call_cost(struct http_call *c, int64_t n_tasks);
 /* A header of the answer; before it. */
 void call_header(struct http_call *c, const char *name, const char *value);
 

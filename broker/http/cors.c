@@ -24,7 +24,7 @@ void cors_check(struct http_call *c)
     call_header(c, "Access-Control-Allow-Methods",
                 "GET, POST, PUT, PATCH, DELETE");
     call_header(c, "Access-Control-Allow-Headers",
-                "Authorization, Content-Type, Last-Event-ID");
+                "Authorization, Content-Type, Last-Event-ID, Cache-Control");
     call_header(c, "Access-Control-Max-Age", "600");
     call_bytes(c, 204, "", "", 0);
 }

@@ -108,6 +108,8 @@ void call_stream(struct http_call *c, const char *type)
 static void call_compress(struct http_call *c)
 {
     call_header(c, "Vary", "Accept-Encoding");
+    if (c->is_packed)
+        return;
     struct evbuffer *packed = gzip_is_accepted(call_input(c, "Accept-Encoding"))
                                   ? gzip_pack(c->answer)
                                   : NULL;
@@ -312,6 +314,11 @@ void call_problem(struct http_call *c, int status, const char *type,
 {
     call_json_as(c, status, ANSWER_PROBLEM,
                  answer_problem(status, type, detail, errors));
+}
+
+void call_cost(struct http_call *c, int64_t n_tasks)
+{
+    c->cost += n_tasks;
 }
 
 void call_header(struct http_call *c, const char *name, const char *value)

@@ -20,6 +20,7 @@ struct http_call {
     struct evhttp_request *req;   /* NULL: the same, or answered */
     const struct route *route;    /* NULL: it is refused or an asset */
     struct http_call *waits_next; /* of those whose answer another gets */
+    uint64_t changes;             /* how many there had been when it joined */
     struct stream *stream;        /* ROUTE_STREAM, from stream_open on */
     stint_call *running;          /* NULL: no function of it runs */
     int64_t began_mono_ms;
@@ -38,6 +39,8 @@ struct http_call {
     int status; /* 0: there is none yet */
     struct evbuffer *answer;
     char type[80];
+    int is_packed;  /* it has its gzip form already */
+    int64_t cost;   /* see call_cost */
     int waits;      /* the handler has returned, and somebody
                                      calls call_resume when it is answered */
     int must_close; /* the connection is not to be used again */

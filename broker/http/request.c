@@ -50,6 +50,8 @@ static void request_finish(struct http_call *c)
     call_free(c);
 }
 
+static void request_run(struct http_call *c);
+
 static void request_done(int rc, const struct stint_err *err, void *arg)
 {
     struct http_call *c = arg;
@@ -65,9 +67,8 @@ static void request_done(int rc, const struct stint_err *err, void *arg)
     } else if (c->status == 0) {
         call_problem(c, 500, "internal", "there was no answer", NULL);
     }
-    if (c->route->role == ROLE_ADMIN && strcmp(c->route->method, "GET") != 0)
-        shared_change(&c->server->shared);
-    shared_done(&c->server->shared, c, clock_mono_ms(), request_finish);
+    shared_done(&c->server->shared, c, clock_mono_ms(), request_finish,
+                request_run);
     request_finish(c);
 }
 

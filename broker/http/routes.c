@@ -44,12 +44,14 @@ static const struct route routes[] = {
      api_group_events},
     {"POST", "/api/v1/groups/{group}/parts", ROLE_ADMIN, ROUTE_BODY,
      api_group_parts},
-    {"GET", "/api/v1/groups/{group}/breaker", ROLE_READ, 0, api_breaker},
+    {"GET", "/api/v1/groups/{group}/breaker", ROLE_READ, ROUTE_SHARED,
+     api_breaker},
     {"POST", "/api/v1/groups/{group}/breaker", ROLE_ADMIN, ROUTE_BODY,
      api_breaker_set},
     {"POST", "/api/v1/groups/{group}/breaker/close", ROLE_ADMIN, ROUTE_BODY,
      api_breaker_close},
-    {"GET", "/api/v1/groups/{group}/limits", ROLE_READ, 0, api_limits},
+    {"GET", "/api/v1/groups/{group}/limits", ROLE_READ, ROUTE_SHARED,
+     api_limits},
     {"PUT", "/api/v1/groups/{group}/limits", ROLE_ADMIN, ROUTE_BODY,
      api_limit_set},
     {"DELETE", "/api/v1/groups/{group}/limits", ROLE_ADMIN, 0,
@@ -107,6 +109,8 @@ static const struct route routes[] = {
 
     {"GET", "/api/v1/cron/next", ROLE_READ, 0, api_cron_next},
     {"GET", "/api/v1/events", ROLE_READ, 0, api_events},
+    {"GET", "/api/v1/events/newest", ROLE_READ, ROUTE_SHARED,
+     api_events_newest},
     {"GET", "/api/v1/events/stream", ROLE_READ, ROUTE_STREAM, NULL},
 };
 #define ROUTES (sizeof(routes) / sizeof(*routes))

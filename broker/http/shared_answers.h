@@ -8,8 +8,13 @@
  * not used after it.
  *
  * An answer of ROUTE_COSTLY serves SHARED_COST times as long as its lookup took,
- * which bounds its share of Redis's time. Such lookups never run side by side,
- * so a request may miss a change that came during the lookup it waits for. */
+ * which bounds its share of Redis's time.
+ *
+ * With "Cache-Control: max-stale=N" a request accepts a search of the last N
+ * seconds, whatever has changed since. A page passes the time since it was opened
+ * or made a change. All such searches together are repeated at SHARED_TASKS_PER_S.
+ * Each has a part of that rate by the square root of its cost, which makes the
+ * sum of their ages smallest. */
 #ifndef STINT_BROKER_SHARED_H
 #define STINT_BROKER_SHARED_H
 
@@ -19,18 +24,22 @@
 struct http_call;
 
 enum {
-    SHARED_SLOTS = 32,     /* paths that are remembered, */
-    SHARED_PATH_MAX = 200, /* of so many bytes at most; longer are not shared */
-    SHARED_BYTES_MAX = 1048576, /* of an answer that is given out again */
+    SHARED_SLOTS = 512,    /* paths that are remembered, */
+    SHARED_PATH_MAX = 400, /* of so many bytes at most; longer are not shared */
+    SHARED_BYTES_MAX = 4194304, /* of an answer that is given out again */
+    SHARED_HELD_MAX = 33554432, /* of all, without their gzip forms */
     SHARED_BURST = 10,    /* looks of a path in a row, and then one a second */
     SHARED_AGE_MS = 1000, /* what is given out again is not older */
     SHARED_COST = 30,
-    SHARED_FORGET_MS = 5000 /* an answer unused for so long is freed */
+    SHARED_TASKS_PER_S = 4000,
+    SHARED_STALE_MS_MAX = 120000, /* goes before that rate */
+    SHARED_FORGET_MS = 5000       /* an answer unused for so long is freed */
 };
 
 /* An answer. The responses that are being sent hold references to it. */
 struct shared_bytes {
     size_t n_refs, len;
+    struct shared_bytes *packed; /* its gzip form, once that was wanted */
     char bytes[];
 };
 
@@ -48,12 +57,17 @@ struct shared_slot {
     uint64_t answer_changes;
     int64_t answer_ms; /* since when it may have been out of date */
     int64_t kept_ms;   /* until when a costly answer serves */
+    int64_t weight;    /* the square root of the answer's cost */
+    int is_watched;    /* it was asked for with max-stale */
     char type[80];
 };
 
 struct shared {
     struct shared_slot slots[SHARED_SLOTS];
-    uint64_t changes; /* by administrators, until now */
+    size_t n_slots;   /* that were ever used */
+    size_t held;      /* bytes of their answers */
+    int64_t weight;   /* of those that are watched */
+    uint64_t changes; /* by administrators and pages, until now */
 };
 
 /* All of these on the loop's thread; now_ms is monotonic. */
@@ -65,12 +79,12 @@ enum shared_way {
 };
 enum shared_way shared_ask(struct shared *s, struct http_call *c,
                            int64_t now_ms);
-/* Gives the answer of c to all who wait for the same, and calls `finish` for
- * each. Does nothing if nobody waits or the route is not shared. */
+/* Call it after every handler. Notes a change, or gives the answer of c to all
+ * who wait for the same and calls `finish` for each. Calls `again` for those who
+ * came after a change that the answer may lack. */
 void shared_done(struct shared *s, struct http_call *c, int64_t now_ms,
-                 void (*finish)(struct http_call *c));
-/* Something was changed. */
-void shared_change(struct shared *s);
+                 void (*finish)(struct http_call *c),
+                 void (*again)(struct http_call *c));
 /* Call it now and then: frees answers that nobody asks for. */
 void shared_tick(struct shared *s, int64_t now_ms);
 void shared_close(struct shared *s);

@@ -63,14 +63,24 @@ async function problemOf(answer) {
 }
 
 /* The address of a route: the broker may have a base path. */
-export const below = (path) => `.${path}`;
+const below = (path) => `.${path}`;
 
 function announce(name) {
     document.dispatchEvent(new CustomEvent(name));
 }
 
+/* The broker may answer with a search that it made for others, but not with one
+ * from before the user came to this page or changed something. */
+let acted = performance.now();
+addEventListener('hashchange', () => { acted = performance.now(); });
+
+/* An answer that the broker had kept → its age in seconds. */
+export const ages = new WeakMap();
+export const ageNote = (told) => (ages.get(told) >= 10 ? ` (${ages.get(told)} s ago)` : '');
+
 async function send(method, path, body, signal) {
-    const headers = {Accept: 'application/json'};
+    const headers = {Accept: 'application/json',
+        'Cache-Control': `max-stale=${Math.floor((performance.now() - acted) / 1000)}`};
     if (method !== 'GET' && session?.csrf) headers['Stint-CSRF'] = session.csrf;
     if (body !== undefined) headers['Content-Type'] = 'application/json';
     const limit = AbortSignal.timeout(60000);
@@ -82,6 +92,8 @@ async function send(method, path, body, signal) {
     } catch (e) {
         if (signal?.aborted) throw e;
         throw new Problem(0, 'unreachable', 'The broker cannot be reached.');
+    } finally {
+        if (method !== 'GET') acted = performance.now();
     }
 }
 
@@ -105,7 +117,9 @@ export async function call(method, path, options = {}) {
     const text = await answer.text();
     if (!text) return {};
     try {
-        return parse(text);
+        const told = parse(text);
+        if (answer.headers.has('Age')) ages.set(told, Number(answer.headers.get('Age')));
+        return told;
     } catch {
         throw new Problem(answer.status, 'invalid',
             'The broker’s answer could not be read.');

@@ -2,7 +2,7 @@
 /* Counts of tasks. A number is a link only if the list behind it holds what it
  * counts. Totals include tasks that are gone, so they are no links. */
 import {h} from './dom.js';
-import {get, seg} from './api.js';
+import {ages, get, seg} from './api.js';
 import {address} from './filter.js';
 import {count} from './format.js';
 import {tile} from './parts.js';
@@ -29,7 +29,7 @@ export async function countFailed(groups, signal, totals = {}) {
         let last = known.get(g.group_name) ?? {count: 0, more: false, rest: 0};
         if (failedTotal(g) > 0 && last.mark !== mark && Date.now() >= last.rest) {
             const told = await get(`/groups/${seg(g.group_name)}/failed`, null, signal);
-            last = {...told, mark, rest: restUntil(told.scanned)};
+            last = {...told, mark: ages.has(told) ? null : mark, rest: restUntil(told.scanned)};
             known.set(g.group_name, last);
         }
         g.failed_now = {count: last.count, more: last.more};

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Failed tasks, a row for each function and error. */
 import {h} from './dom.js';
-import {get} from './api.js';
+import {ageNote, get} from './api.js';
 import {ACTIONS, actOnAll} from './actions.js';
 import {address} from './filter.js';
 import {count} from './format.js';
@@ -22,13 +22,16 @@ function actionButton(action, e, done) {
 }
 
 export function page(ctx) {
-    ctx.head('Errors');
+    const age = h('span', {class: 'muted'});
+    ctx.head('Errors', age);
     let rows = [];
     const show = () => table.show(rows, {fresh: true});
     const span = select('span', Object.entries(SPANS), 'hours', {on: {change: show}});
     const note = h('p', {class: 'empty'}, 'Counting…');
     const look = async () => {
-        const {errors, complete, missing} = await get('/errors', null, ctx.signal);
+        const told = await get('/errors', null, ctx.signal);
+        const {errors, complete, missing} = told;
+        age.textContent = ageNote(told) && `Counted${ageNote(told)}`;
         rows = errors;
         show();
         note.hidden = complete && errors.length > 0;

@@ -1,17 +1,13 @@
 /* SPDX-License-Identifier: MIT */
-/* Events as they come. The table holds the newest; what comes faster than it can
- * be read is shown four times a second. */
-import {h, fill} from './dom.js';
-import {get, now, seg} from './api.js';
-import {follow} from './live.js';
+/* The newest events. The page asks once a second for as many as it can show, so
+ * all pages share one answer however busy the workers are. */
+import {h} from './dom.js';
+import {get, seg} from './api.js';
 import {count, time, visible} from './format.js';
 import {badge, field, groupLink, taskLink, text} from './parts.js';
 import {Table} from './table.js';
 
 const ROWS_MAX = 300;
-const DRAW_MS = 250;
-const PAST_MS = 600000; /* so far back it looks when it is opened */
-const PAGES_MAX = 5;
 
 const keyOf = (e) => `${e.group_name}/${e.cursor}`;
 
@@ -30,19 +26,6 @@ function table() {
     ], {key: keyOf, most: ROWS_MAX});
 }
 
-/* Those of the last few minutes, so that a quiet fleet has something to show.
- * The stream goes on from now; what both tell has one key. */
-async function past(group, take, signal) {
-    let after = `${now() - PAST_MS}-0.0`;
-    for (let i = 0; i < PAGES_MAX; i++) {
-        const told = await get('/events', {group_name: group, after, limit: 1000},
-            signal);
-        told.events.forEach(take);
-        if (told.events.length < 1000 || told.cursor === after) return;
-        after = told.cursor;
-    }
-}
-
 /* Has one of its words the text? */
 function fits(event, wanted) {
     if (!wanted) return true;
@@ -54,7 +37,7 @@ function fits(event, wanted) {
 export function page(ctx) {
     const group = ctx.query.get('group_name') ?? '';
     const rows = table();
-    const seen = new Map(); /* key → event as they came; at most ROWS_MAX */
+    let events = []; /* newest first */
     const state = h('span', {class: 'badge', role: 'status'}, 'waiting');
     const note = h('p', {class: 'empty'}, 'Nothing yet. Events are kept for groups '
         + 'that have them on; see the group’s page.');
@@ -69,25 +52,30 @@ export function page(ctx) {
         draw();
     }}}, 'Hold');
     const total = h('span', {class: 'muted'});
-    let came = 0;
-    let timer = null;
 
     const draw = (anew = false) => {
-        timer = null;
-        total.textContent = `${count(came)} came`;
         if (stop.getAttribute('aria-pressed') === 'true') return;
-        const list = [...seen.values()].reverse().filter((e) => fits(e, wanted.value))
-            .sort((a, b) => (a.at < b.at ? 1 : a.at > b.at ? -1 : 0));
+        const list = events.filter((e) => fits(e, wanted.value));
         rows.show(list, {anew});
         note.hidden = list.length > 0;
     };
-    const take = (event) => {
-        came += 1;
-        seen.set(keyOf(event), event);
-        if (seen.size > ROWS_MAX) seen.delete(seen.keys().next().value);
-        timer ??= setTimeout(draw, DRAW_MS);
+    const setState = (word) => {
+        state.classList.toggle('live', word === 'live');
+        if (state.textContent !== word) state.textContent = word;
     };
-    ctx.signal.addEventListener('abort', () => clearTimeout(timer));
+    const look = async () => {
+        const known = new Set(events.map(keyOf));
+        const told = await get('/events/newest', {group_name: group, limit: ROWS_MAX},
+            ctx.signal).catch((e) => {
+            setState('waiting');
+            throw e;
+        });
+        events = told.events.reverse();
+        if (events.length === ROWS_MAX && !known.has(keyOf(events.at(-1))))
+            total.textContent = `Skipped to the newest ${count(ROWS_MAX)}`;
+        setState('live');
+        draw();
+    };
 
     ctx.head('Events', state, total, stop);
     ctx.root.append(h('form', {class: 'card', on: {submit: (e) => {
@@ -99,10 +87,5 @@ export function page(ctx) {
     h('button', {type: 'submit', class: 'unseen'}, 'Change the group')),
     h('div', {class: 'card flush'}, rows.node, note));
 
-    past(group, take, ctx.signal)
-        .catch((e) => e.name === 'AbortError' || ctx.fail(e));
-    follow(group, ctx.signal, take, (word) => {
-        state.className = `badge ${word === 'live' ? 'live' : ''}`;
-        fill(state, visible(word));
-    });
+    ctx.every(1000, look);
 }

@@ -2,7 +2,7 @@
 /* Tasks: searched, a page at a time, and acted on. A page is 100 tasks however
  * many there are; a search goes on until the page is full or the reader stops it. */
 import {fill, h, say, toast} from './dom.js';
-import {get} from './api.js';
+import {ageNote, get} from './api.js';
 import {ACTIONS, actOnAll, actOnSome, fits} from './actions.js';
 import {count, short, tasks as some} from './format.js';
 import {address, filterForm, read} from './filter.js';
@@ -195,7 +195,7 @@ class List {
                     limit: PAGE - sum.found.length, cursor: sum.next}, signal);
                 const found = [...sum.found, ...got.tasks];
                 sum = {found, scanned: sum.scanned + (got.scanned ?? 0),
-                    calls: sum.calls + 1, next: got.cursor ?? null,
+                    calls: sum.calls + 1, next: got.cursor ?? null, age: sum.age || ageNote(got),
                     stopped: Boolean(got.cursor) && found.length < PAGE};
                 if (anew) this.showProgress(sum);
             } while (sum.stopped && sum.calls < most);
@@ -251,7 +251,8 @@ class List {
             ? `Nothing among the ${count(scanned)} looked at so far.`
             : 'No task matches.';
         this.where.textContent = `Page ${this.stack.length + 1}: ${some(found.length)}`
-            + (scanned > found.length ? ` of ${count(scanned)} looked at` : '');
+            + (scanned > found.length ? ` of ${count(scanned)} looked at` : '')
+            + (this.result.age ?? '');
         this.drawChosen();
     }
 

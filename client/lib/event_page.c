@@ -128,6 +128,13 @@ void event_page_sort(struct event_page *p)
 {
     if (p->n > 1)
         qsort(p->rows, p->n, sizeof(*p->rows), row_order);
+    if (p->is_newest && p->n > p->want) {
+        size_t n_old = p->n - p->want;
+        for (size_t i = 0; i < n_old; i++)
+            row_close(&p->rows[i]);
+        p->n = p->want;
+        memmove(p->rows, p->rows + n_old, p->n * sizeof(*p->rows));
+    }
     while (p->n > p->want)
         row_close(&p->rows[--p->n]);
 }

@@ -26,6 +26,7 @@ struct event_page {
     size_t n, cap;
     size_t want;               /* only the first so many will be */
     const char *task_id;       /* borrowed; NULL: any */
+    int is_newest;             /* sorting keeps the last rows, not the first */
     int ended;                 /* as in stint_events_options */
     struct redisReply **names; /* owned: answers that functions are in */
     size_t n_names;

@@ -17,6 +17,7 @@
 
 #define CALL_EVENTS_MAX 2000 /* asked of Redis at once: entries of 100 KB */
 #define BASE_CALLS_MAX  10   /* of one stream in one call */
+#define NEWEST_MAX      1000 /* events.lua looks at no more entries */
 
 struct reading {
     stint *s;
@@ -146,6 +147,26 @@ static int base_end(struct reading *g, const char *base, struct stint_err *err)
     return 0;
 }
 
+/* Adds the last events of a stream, back to the oldest one of a full page. */
+static int base_newest(struct reading *g, const char *base,
+                       struct stint_err *err)
+{
+    struct event_page *p = &g->page;
+    struct event_place at;
+    int64_t behind = -1;
+    char from[48];
+    snprintf(from, sizeof(from), "<%llu",
+             p->n == p->want ? (unsigned long long)p->rows[0].at.ms : 0);
+    struct redisReply *r = events_call(g, base, from, (int64_t)p->want, err);
+    if (r == NULL)
+        return -1;
+    int found = reply_take(g, base, r, &behind, &at, err);
+    event_page_sort(p);
+    end_note(g, p->n > 0 ? &p->rows[p->n - 1].at : NULL, reply_i64(r, 0));
+    client_reply_free(r);
+    return found < 0 ? -1 : 0;
+}
+
 /* Which streams: those of n groups; of a task's group only its part. */
 static int groups_read(struct reading *g, group_name *groups, size_t n,
                        struct stint_err *err)
@@ -159,8 +180,9 @@ static int groups_read(struct reading *g, group_name *groups, size_t n,
             group_name base;
             part_name(base, groups[i], k);
             if (one < 0 || one == k)
-                rc = g->to_end ? base_end(g, base, err)
-                               : base_read(g, base, err);
+                rc = g->to_end           ? base_end(g, base, err)
+                     : g->page.is_newest ? base_newest(g, base, err)
+                                         : base_read(g, base, err);
         }
     }
     return rc;
@@ -216,7 +238,8 @@ static void cursor_write(struct reading *g, const struct event_place *stopped,
                          size_t limit, char cursor[STINT_CURSOR_LEN + 1])
 {
     struct event_place to = {.is_time = 1};
-    if (stopped == NULL && g->page.n == limit && limit > 0)
+    if (stopped == NULL && g->page.n == limit && limit > 0 &&
+        !g->page.is_newest)
         stopped = &g->page.rows[g->page.n - 1].at;
     if (!g->from_start)
         to = g->after;
@@ -238,7 +261,12 @@ static int options_read(struct reading *g, const struct stint_events_options *o,
     g->page.task_id = o->task_id;
     g->page.ended = o->ended;
     g->to_end = o->after != NULL && strcmp(o->after, "$") == 0;
-    g->from_start = o->after == NULL || g->to_end;
+    g->page.is_newest = o->after != NULL && strcmp(o->after, "newest") == 0;
+    g->from_start = o->after == NULL || g->to_end || g->page.is_newest;
+    if (g->page.is_newest && (o->task_id || o->ended || o->limit > NEWEST_MAX))
+        return err_set(err, STINT_INVALID,
+                       "newest: at most %d events, and no filter but the group",
+                       NEWEST_MAX);
     if (o->limit > EVENTS_MAX)
         return err_set(err, STINT_INVALID, "at most %d events at once",
                        EVENTS_MAX);
@@ -271,7 +299,8 @@ int stint_events(stint *s, const struct stint_events_options *o,
     int rc = groups_read(&g, groups, n, err);
     free(groups);
     if (rc == 0) {
-        page_cut(&g);
+        if (!g.page.is_newest)
+            page_cut(&g);
         rc = event_page_functions(&g.page, s, err);
     }
     if (rc == 0)

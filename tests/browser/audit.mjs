@@ -29,7 +29,7 @@ export async function audit(browser) {
             await shot(page, `audit-${width}`);
         }
         await Promise.all([page.goto(`${url}/#/events`),
-            page.waitForResponse((r) => r.url().includes('/events/stream') && r.ok())]);
+            page.waitForResponse((r) => r.url().includes('/events/newest') && r.ok())]);
         await clean(page, 'audit');
         await page.context().close();
     } finally {

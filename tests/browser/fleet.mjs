@@ -193,7 +193,6 @@ export async function schedules(browser, ids) {
 export async function events(browser) {
     const page = await open(browser, '#/events?group_name=main');
     await page.locator('.head .live').waitFor();
-    await page.waitForTimeout(300); /* the stream is open */
     const {id} = await api('POST', '/tasks', {function: 'echo', args: ['live']});
     const mine = page.getByRole('row').filter({hasText: id.slice(-10)});
     await mine.filter({hasText: 'COMPLETED'}).first().waitFor();

@@ -523,6 +523,7 @@ static const struct one ones[] = {
     {"fleet_reader", "one", .args = {"r", "who", "5000", "5-0"}},
     {"events", "250,000 tasks, for one of them", .prepare = events,
      .args = {"-", "10000", "nosuch"}},
+    {"events", "the newest", .prepare = events, .args = {"<0", "1000", ""}},
     {"events", "10,000 tasks", .prepare = events, .args = {"-", "10000", ""}},
     {"event_functions", "20 of 1 MiB",
      .has = {"q", 20, "-", ":queued", LARGEST, 0}, .id = "q", .n = 20},

@@ -701,6 +701,7 @@ def limits():
 def events():
     first = c.get(f"{API}/events?limit=5")
     same("a page", 5, len(first["events"]))
+    same("the newest", 5, len(c.get(f"{API}/events/newest?limit=5")["events"]))
     cursor, seen = None, []
     for _ in range(100):
         after = f"&after={quoted(cursor)}" if cursor else ""

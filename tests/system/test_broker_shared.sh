@@ -4,6 +4,7 @@
 # change is seen at once, and what is out of date is not given out.
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/broker.sh"
+here=$(cd "$(dirname "$0")" && pwd)
 cd "$tmp" || exit 1
 
 redis-server --port 0 --unixsocket "$tmp/r.sock" --dir "$tmp" --save '' \
@@ -60,4 +61,9 @@ contains "and that of others soon" '"queued":2' "$(cat answer)"
 code=$(curl -s -o answer -w '%{http_code}' "$url/api/v1/tasks?limit=x")
 equal "a wrong one" 400 "$code"
 ask 1 "/api/v1/tasks?limit=5"
+
+echo 'bosstoken-0123456789-0123456789-0123456789 admin' >tokens
+chmod 600 tokens
+broker pages --token-file tokens --hide password
+python3 -B "$here/broker_pages.py" "$url" "$tmp/r.sock" || fail "pages"
 passed

@@ -39,7 +39,9 @@ struct stint_events_options {
     const char *group;   /* NULL: all */
     const char *after;   /* a cursor; NULL: the oldest there is; "$": the end:
                             no events, only its cursor; a time (ms since the
-                            epoch): from then on */
+                            epoch): from then on; "newest": the last `limit`,
+                            1,000 at most, without task_id and ended. Some of
+                            these may come again behind the cursor */
     const char *task_id; /* NULL: any; those of a broadcast's parts, too */
     size_t limit;        /* 0: 100; 10,000 at most */
     int ended;           /* 1: only of tasks that reached an end state; 2: these
