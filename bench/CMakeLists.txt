@@ -18,10 +18,6 @@ target_link_libraries(stint-bench-fleet PRIVATE
 add_executable(stint-bench-spawn spawn.c)
 target_link_libraries(stint-bench-spawn PRIVATE stint_build)
 
-# A steady rate of requests, for bench/broker.
-add_executable(stint-bench-load load.c)
-target_link_libraries(stint-bench-load PRIVATE stint_build)
-
 # Stint as one of the peers of bench/compare.
 add_executable(stint-bench-peer peers/stint.c peers/wire.c)
 target_link_libraries(stint-bench-peer PRIVATE
