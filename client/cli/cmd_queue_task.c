@@ -259,13 +259,8 @@ static void answer_json(const stint_task *task, const char *durability,
     json_t *o = json_new_object();
     json_put(o, "id", json_of_text(stint_task_id(task)));
     json_put(o, "errors", errors_json(errors));
-    if (stint_task_duplicate(task))
-        json_put(o, "duplicate", json_of_text(stint_task_duplicate(task)));
-    if (stint_task_declared(task))
-        json_put(o, "declared", json_of_text(stint_task_declared(task)));
-    if (spooled)
-        json_put(o, "spooled", json_boolean(true));
-    else if (durability) /* that was asked for, and is reached */
+    queued_put(o, task, spooled);
+    if (durability && !spooled) /* that was asked for, and is reached */
         json_put(o, "durability", json_of_text(durability));
     json_print(o);
 }

@@ -338,17 +338,22 @@ void queued_print(const stint_task *task)
         puts(stint_task_id(task));
 }
 
+void queued_put(json_t *o, const stint_task *task, int spooled)
+{
+    if (stint_task_duplicate(task))
+        json_put(o, "duplicate", json_of_text(stint_task_duplicate(task)));
+    if (stint_task_declared(task))
+        json_put(o, "declared", json_of_text(stint_task_declared(task)));
+    if (spooled)
+        json_put(o, "spooled", json_boolean(true));
+}
+
 static void id_print(const struct bulk *b, const stint_task *task, int spooled)
 {
     if (b->common->json) {
         json_t *o = json_new_object();
         json_put(o, "id", json_of_text(stint_task_id(task)));
-        if (stint_task_duplicate(task))
-            json_put(o, "duplicate", json_of_text(stint_task_duplicate(task)));
-        if (stint_task_declared(task))
-            json_put(o, "declared", json_of_text(stint_task_declared(task)));
-        if (spooled)
-            json_put(o, "spooled", json_boolean(true));
+        queued_put(o, task, spooled);
         json_print(o);
     } else
         queued_print(task);

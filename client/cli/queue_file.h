@@ -13,6 +13,8 @@ int queue_file_run(const struct common *common, const char *path,
 
 /* Prints the id, and what became of a declaration. */
 void queued_print(const stint_task *task);
+/* Adds "duplicate", "declared" and "spooled" to o, where they apply. */
+void queued_put(json_t *o, const stint_task *task, int spooled);
 
 /* What err says of depends_on, without the name; NULL: it is of something
  * else. */

@@ -385,10 +385,16 @@ static int stats_part(stint *s, const char *group, int part,
     return 0;
 }
 
+struct stats_teller {
+    stint_stats_fn fn;
+    void *arg;
+};
+
 /* 1: fn wants no more. */
-static int stats_group(stint *s, const char *group, stint_stats_fn fn,
-                       void *arg, struct stint_err *err)
+static int stats_group(stint *s, const char *group, void *arg,
+                       struct stint_err *err)
 {
+    const struct stats_teller *to = arg;
     struct stint_stats t = {.group = group};
     int parts = 1;
     if (stats_part(s, group, 0, &t, &parts, err))
@@ -398,7 +404,7 @@ static int stats_group(stint *s, const char *group, stint_stats_fn fn,
         if (stats_part(s, group, k, &t, NULL, err))
             return -1;
     t.events = events;
-    return fn(&t, arg) != 0;
+    return to->fn(&t, to->arg) != 0;
 }
 
 int stint_parts(stint *s, const char *group, stint_part_fn fn, void *arg,
@@ -423,18 +429,6 @@ int stint_parts(stint *s, const char *group, stint_part_fn fn, void *arg,
     return rc < 0 ? -1 : 0;
 }
 
-struct stats_teller {
-    stint_stats_fn fn;
-    void *arg;
-};
-
-static int stats_each(struct stint *s, const char *group, void *arg,
-                      struct stint_err *err)
-{
-    const struct stats_teller *to = arg;
-    return stats_group(s, group, to->fn, to->arg, err);
-}
-
 int stint_stats(stint *s, const char *group, stint_stats_fn fn, void *arg,
                 struct stint_err *err)
 {
@@ -442,5 +436,5 @@ int stint_stats(stint *s, const char *group, stint_stats_fn fn, void *arg,
     if (s == NULL || fn == NULL)
         return err_null(err, "s, fn");
     struct stats_teller to = {fn, arg};
-    return missing_each_group(s, group, stats_each, &to, err);
+    return missing_each_group(s, group, stats_group, &to, err);
 }

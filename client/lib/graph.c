@@ -16,12 +16,12 @@
 #include "parts.h"
 #include "redis/part.h"
 #include "status.h"
+#include "task/task.h"
 #include "text/name_map.h"
 
 #define NODES_DEFAULT 10000
 #define NODES_MAX     1000000
 #define STEP          50 /* tasks a call: each may name very many children */
-#define REF_LEN       (STINT_NAME_LEN + STINT_ID_LEN + 2)
 
 struct node {
     char *ref; /* GROUP/ID */
@@ -101,7 +101,7 @@ static int parent_add(struct graph *g, size_t child, size_t parent,
 static int node_add_parent(struct graph *g, size_t i, const char *named,
                            struct stint_err *err)
 {
-    char ref[REF_LEN];
+    char ref[TASK_REF_CAP];
     int alone = strchr(named, '/') == NULL;
     if (!task_ref_is_valid(named, strlen(named)))
         return 0;
@@ -140,7 +140,7 @@ static int node_read_task(struct graph *g, size_t i, const char *task,
 /* Nobody has it here: is it of another group? */
 static int node_look_elsewhere(struct graph *g, size_t i, struct stint_err *err)
 {
-    char ref[REF_LEN];
+    char ref[TASK_REF_CAP];
     group_name group;
     struct stint_err why = {0};
     if (status_locate(g->s, NULL, node_id(&g->nodes[i]), group, &why))
@@ -176,7 +176,7 @@ static int node_read(struct graph *g, size_t i, const struct redisReply *r,
     if (!gone && node_read_task(g, i, task, task_len, err))
         return -1;
     for (size_t k = 0; k < reply_n(children); k++) {
-        char ref[REF_LEN];
+        char ref[TASK_REF_CAP];
         snprintf(ref, sizeof(ref), "%s", reply_str(children, k, &len));
         part_ref_fold(ref);
         if (strchr(ref, '/') == NULL || !task_ref_is_valid(ref, strlen(ref)))
@@ -318,7 +318,7 @@ static int graph_look(stint *s, const char *group, const char *id, size_t limit,
 {
     struct graph g = {.s = s, .limit = limit ? limit : NODES_DEFAULT};
     group_name in;
-    char ref[REF_LEN];
+    char ref[TASK_REF_CAP];
     size_t n_all = 0;
     if (g.limit > NODES_MAX)
         g.limit = NODES_MAX;

@@ -337,10 +337,16 @@ static int rate_part(stint *s, const char *group, int part, struct sample *sum,
     return 0;
 }
 
+struct rate_teller {
+    stint_rate_fn fn;
+    void *arg;
+};
+
 /* 1: fn wants no more. */
-static int rate_group(stint *s, const char *group, stint_rate_fn fn, void *arg,
+static int rate_group(stint *s, const char *group, void *arg,
                       struct stint_err *err)
 {
+    const struct rate_teller *to = arg;
     struct sample sum = {0};
     struct stint_rate r = {.size = sizeof(r), .group_name = group};
     for (int k = 0; k < parts_of(s, group); k++)
@@ -355,19 +361,7 @@ static int rate_group(stint *s, const char *group, stint_rate_fn fn, void *arg,
     if (r.due > 0)
         r.time_to_clear_s =
             r.started_per_s > 0 ? (double)r.due / r.started_per_s : -1;
-    return fn(&r, arg) != 0;
-}
-
-struct rate_teller {
-    stint_rate_fn fn;
-    void *arg;
-};
-
-static int rate_each(struct stint *s, const char *group, void *arg,
-                     struct stint_err *err)
-{
-    const struct rate_teller *to = arg;
-    return rate_group(s, group, to->fn, to->arg, err);
+    return to->fn(&r, to->arg) != 0;
 }
 
 int stint_rates(stint *s, const char *group, stint_rate_fn fn, void *arg,
@@ -377,5 +371,5 @@ int stint_rates(stint *s, const char *group, stint_rate_fn fn, void *arg,
     if (s == NULL || fn == NULL)
         return err_null(err, "s, fn");
     struct rate_teller to = {fn, arg};
-    return missing_each_group(s, group, rate_each, &to, err);
+    return missing_each_group(s, group, rate_group, &to, err);
 }

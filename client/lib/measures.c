@@ -313,10 +313,16 @@ static int measures_tell(const struct measures *m, const char *group,
     return stop;
 }
 
+struct measures_teller {
+    stint_measure_fn fn;
+    void *arg;
+};
+
 /* 1: fn wants no more. */
-static int measures_group(stint *s, const char *group, stint_measure_fn fn,
-                          void *arg, struct stint_err *err)
+static int measures_group(stint *s, const char *group, void *arg,
+                          struct stint_err *err)
 {
+    const struct measures_teller *to = arg;
     struct measures m = {0};
     int rc = measures_row(&m, "") != NULL
                  ? 0
@@ -326,21 +332,9 @@ static int measures_group(stint *s, const char *group, stint_measure_fn fn,
     for (int k = 0; k < parts && rc == 0; k++)
         rc = measures_part(s, group, k, &m, err);
     if (rc == 0)
-        rc = measures_tell(&m, group, fn, arg);
+        rc = measures_tell(&m, group, to->fn, to->arg);
     free(m.at);
     return rc;
-}
-
-struct measures_teller {
-    stint_measure_fn fn;
-    void *arg;
-};
-
-static int measures_each(struct stint *s, const char *group, void *arg,
-                         struct stint_err *err)
-{
-    const struct measures_teller *to = arg;
-    return measures_group(s, group, to->fn, to->arg, err);
 }
 
 int stint_measures(stint *s, const char *group, stint_measure_fn fn, void *arg,
@@ -350,5 +344,5 @@ int stint_measures(stint *s, const char *group, stint_measure_fn fn, void *arg,
     if (s == NULL || fn == NULL)
         return err_null(err, "s, fn");
     struct measures_teller to = {fn, arg};
-    return missing_each_group(s, group, measures_each, &to, err);
+    return missing_each_group(s, group, measures_group, &to, err);
 }

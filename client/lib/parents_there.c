@@ -9,8 +9,7 @@
 #include "bounds.h"
 #include "err.h"
 #include "parts.h"
-
-#define REF_LEN (STINT_NAME_LEN + STINT_ID_LEN + 2)
+#include "task/task.h"
 
 void there_free(struct there *t)
 {
@@ -23,7 +22,7 @@ void there_free(struct there *t)
 
 int there_want(struct there *t, const char *group, const char *id)
 {
-    char ref[REF_LEN];
+    char ref[TASK_REF_CAP];
     snprintf(ref, sizeof(ref), "%s/%s", group, id);
     if (name_map_get(&t->by_ref, ref) != NULL)
         return 0;
@@ -84,7 +83,7 @@ int there_ask(struct there *t, struct stint *s, struct stint_err *err)
 
 int there_is(const struct there *t, const char *group, const char *id)
 {
-    char ref[REF_LEN];
+    char ref[TASK_REF_CAP];
     snprintf(ref, sizeof(ref), "%s/%s", group, id);
     const struct there_one *one = name_map_get(&t->by_ref, ref);
     return one != NULL ? one->is : -1;
