@@ -341,6 +341,7 @@ add_library(stintworker OBJECT
   worker/run/pool_run.c
   worker/run/pool_sharing.c
   worker/run/pools.c
+  worker/run/proc_file.c
   worker/run/process.c
   worker/run/program.c
   worker/run/program_steps.c
@@ -348,6 +349,7 @@ add_library(stintworker OBJECT
   worker/run/reap.c
   worker/run/resident.c
   worker/run/result.c
+  worker/run/run_progress.c
   worker/run/serve.c
   worker/run/stint_run.c
   worker/run/string_list.c

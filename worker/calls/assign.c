@@ -101,38 +101,41 @@ static void token_write(const struct worker *w, char *text, size_t cap)
     snprintf(text, cap, "%012" PRIx64, token & 0xffffffffffff);
 }
 
-/* Returns texts that the arguments borrow; free() them after the call. */
-static char *args_add_functions(struct args *a, const struct worker *w,
-                                const struct task_type *types, int n_types)
+/* Sends the assign that the last of g->asks describes. */
+static void assign_send(struct worker_group *g, const char *slots,
+                        int n_prefetch, const struct task_type *types,
+                        int n_types)
 {
-    for (int i = 0; i < n_types; i++)
-        args_add_str(a, types[i].name);
-    char *sealed = sealed_names(w, types, n_types);
-    for (char *name = sealed; name && *name; name += strlen(name) + 1)
-        args_add_str(a, name);
-    return sealed;
-}
-
-void call_assign(struct worker *w, struct worker_group *g, int n_run,
-                 int n_prefetch)
-{
+    struct worker *w = g->worker;
     struct args a;
-    char token[20], slots[32];
-    int rests = worker_rests(w); /* it only passes its marker on */
-    int casts = rests || !g->has_casts ? 0 : worker_free_casts(w);
-    /* One suspect at a time: if it ends the worker, others are not blamed. */
-    int may_be_suspect = w->held.suspects == 0 &&
-                         !(g->assigning > 0 && g->asks[0].may_be_suspect);
+    char token[20];
     token_write(w, token, sizeof(token));
-    snprintf(slots, sizeof(slots), "%d %s%s %d", n_run,
-             may_be_suspect ? "" : "s", rests ? "r" : "", casts);
     args_init(&a);
     args_add_str(&a, w->name);
     args_add_str(&a, token);
     args_add_str(&a, slots);
     args_add_i64(&a, n_prefetch);
-    char *sealed =
-        args_add_functions(&a, w, w->config->types, w->config->n_types);
+    for (int i = 0; i < n_types; i++)
+        args_add_str(&a, types[i].name);
+    char *sealed = sealed_names(w, types, n_types);
+    for (char *name = sealed; name && *name; name += strlen(name) + 1)
+        args_add_str(&a, name);
+    script_call(w->redis.caller, SCRIPT_ASSIGN, g->name, &a, on_assign, g);
+    args_close(&a);
+    free(sealed);
+}
+
+void call_assign(struct worker *w, struct worker_group *g, int n_run,
+                 int n_prefetch)
+{
+    char slots[32];
+    int rests = worker_rests(w); /* it only passes its marker on */
+    int casts = rests || !g->has_casts ? 0 : worker_free_casts(w);
+    /* One suspect at a time: if it ends the worker, others are not blamed. */
+    int may_be_suspect = w->held.suspects == 0 &&
+                         !(g->assigning > 0 && g->asks[0].may_be_suspect);
+    snprintf(slots, sizeof(slots), "%d %s%s %d", n_run,
+             may_be_suspect ? "" : "s", rests ? "r" : "", casts);
     check(g->assigning < ASSIGNING_MAX);
     g->asks[g->assigning].n = n_run + n_prefetch;
     g->asks[g->assigning].config = w->config;
@@ -145,27 +148,16 @@ void call_assign(struct worker *w, struct worker_group *g, int n_run,
     g->has_marker = 0;
     g->has_casts &= casts == 0;
     g->is_hungry = 0;
-    script_call(w->redis.caller, SCRIPT_ASSIGN, g->name, &a, on_assign, g);
-    args_close(&a);
-    free(sealed);
+    assign_send(g, slots, n_prefetch, w->config->types, w->config->n_types);
 }
 
 /* It takes no slot, no suspect and no broadcast, and we keep our marker. */
-void call_assign_more(struct worker *w, struct worker_group *g,
-                      struct gathering *gathering)
+void call_assign_more(struct worker_group *g, struct gathering *gathering)
 {
-    struct args a;
-    char token[20], slots[32];
+    char slots[32];
     int n = gathering->type->collect.tasks - gathering->n;
-    token_write(w, token, sizeof(token));
     snprintf(slots, sizeof(slots), "%d so 0",
              n < BATCH_TASKS_MAX ? n : BATCH_TASKS_MAX);
-    args_init(&a);
-    args_add_str(&a, w->name);
-    args_add_str(&a, token);
-    args_add_str(&a, slots);
-    args_add_i64(&a, 0);
-    char *sealed = args_add_functions(&a, w, gathering->type, 1);
     check(g->assigning < ASSIGNING_MAX);
     memset(&g->asks[g->assigning], 0, sizeof(g->asks[0]));
     g->asks[g->assigning].config = gathering->config;
@@ -173,7 +165,5 @@ void call_assign_more(struct worker *w, struct worker_group *g,
     g->assigning++;
     gathering->config->n_uses++;
     gathering->is_asking = 1;
-    script_call(w->redis.caller, SCRIPT_ASSIGN, g->name, &a, on_assign, g);
-    args_close(&a);
-    free(sealed);
+    assign_send(g, slots, 0, gathering->type, 1);
 }

@@ -32,8 +32,7 @@ void call_failed(struct worker *w, struct worker_group *g,
 void call_assign(struct worker *w, struct worker_group *g, int n_run,
                  int n_prefetch);
 /* Asks for tasks of a gathering's function only, as many as it has room for. */
-void call_assign_more(struct worker *w, struct worker_group *g,
-                      struct gathering *gathering);
+void call_assign_more(struct worker_group *g, struct gathering *gathering);
 /* Reads id, record and task, from element i of a reply on. */
 struct held_given assigned_read(const struct redisReply *reply, size_t i);
 /* Takes a task in hand, and begins it if it is RUNNING. Returns whether it runs

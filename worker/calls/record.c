@@ -4,12 +4,12 @@
 #include "calls/calls.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <jansson.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "err.h"
+#include "proc_file.h"
 #include "text/json_text.h"
 #include "text/time_text.h"
 
@@ -18,19 +18,7 @@
 
 int64_t record_rss_kb(void)
 {
-    char text[64];
-    char *p;
-    int fd = open("/proc/self/statm", O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return 0;
-    ssize_t n = read(fd, text, sizeof(text) - 1);
-    close(fd);
-    if (n <= 0)
-        return 0;
-    text[n] = '\0';
-    p = strchr(text, ' '); /* the first number is the address space */
-    return p != NULL ? strtoll(p, NULL, 10) * (sysconf(_SC_PAGESIZE) / 1024)
-                     : 0;
+    return proc_file_rss(getpid()) / 1024;
 }
 
 static json_t *record_run(const struct held *h)

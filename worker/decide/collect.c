@@ -38,7 +38,7 @@ static int gathering_look(struct worker *w, struct gathering *g, int64_t now_ms)
             !part->has_lease || part->must_list || part->is_listing)
             continue;
         if (part->assigning < ASSIGNING_MAX)
-            call_assign_more(w, part, g);
+            call_assign_more(part, g);
         return 1;
     }
     return 0;

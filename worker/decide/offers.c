@@ -5,15 +5,12 @@
 
 /* close_offer looks for its task among those that we hold. */
 #define OFFER_HELD_MAX 200
-/* queue_task reads the names of our functions. */
-#define OFFER_FUNCTIONS_MAX 1000
 
 static int worker_may_offer(const struct worker *w)
 {
     return !worker_rests(w) && !w->slots.never_offers &&
            w->slots.prefetch == 0 && w->held.n_uncalled == 0 &&
-           w->held.n <= OFFER_HELD_MAX &&
-           w->config->n_types <= OFFER_FUNCTIONS_MAX;
+           w->held.n <= OFFER_HELD_MAX;
 }
 
 static int group_may_offer(const struct worker_group *g)

@@ -259,17 +259,11 @@ void collection_show(struct collection *c, struct stint_run *call)
     for (int i = 0; i < c->n; i++) {
         struct member *m = &c->members[i];
         int64_t shorter_ms = c->run.timeout_ms - m->run->timeout_ms;
-        m->pub =
-            (struct stint_run){.ops = &ops,
-                               .id = m->id,
-                               .function = call->function,
-                               .json = c->lines.data + m->line_at,
-                               .json_len = m->run->json_len,
-                               .fence = m->run->fence,
-                               .attempt = m->run->attempt,
-                               .deadline_wall_ms = m->run->deadline_wall_ms,
-                               .end_mono_ms = call->end_mono_ms - shorter_ms,
-                               .on_answer = pub_on_answer};
+        stint_run_show(&m->pub, m->run, call->end_mono_ms - shorter_ms);
+        m->pub.id = m->id; /* our copies: a thread may outlive the run */
+        m->pub.json = c->lines.data + m->line_at;
+        m->pub.ops = &ops;
+        m->pub.on_answer = pub_on_answer;
         c->pubs[i] = &m->pub;
     }
     call->json = "{}";

@@ -21,6 +21,7 @@
 #include "err.h"
 #include "grant.h"
 #include "orphan.h"
+#include "proc_file.h"
 #include "process.h"
 
 #define PASS_PAUSE_NS 5000000 /* SIGKILL takes a moment */
@@ -139,20 +140,7 @@ int guard_start(const char *worker, int *fd, struct stint_err *err)
 /* The guard blocks its signals, so they stay pending, and /proc shows them. */
 int guard_is_signalled(pid_t guard)
 {
-    static const char name[] = "\nShdPnd:";
-    const unsigned long long wanted =
-        1ULL << (SIGTERM - 1) | 1ULL << (SIGINT - 1);
-    char path[40], text[4096], *line;
-    ssize_t n;
-    int fd;
+    const uint64_t wanted = 1U << (SIGTERM - 1) | 1U << (SIGINT - 1);
 
-    snprintf(path, sizeof(path), "/proc/%ld/status", (long)guard);
-    fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return 0;
-    n = read(fd, text, sizeof(text) - 1);
-    close(fd);
-    text[n > 0 ? n : 0] = '\0';
-    line = strstr(text, name);
-    return line && (strtoull(line + strlen(name), NULL, 16) & wanted) != 0;
+    return (proc_file_number(guard, "status", "\nShdPnd:", 16) & wanted) != 0;
 }

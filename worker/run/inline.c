@@ -9,6 +9,7 @@
 #include "collection.h"
 #include "ending.h"
 #include "err.h"
+#include "run_progress.h"
 #include "stint_run.h"
 #include "text/buf.h"
 
@@ -21,9 +22,7 @@ struct inline_slot {
     enum run_outcome ending; /* RUN_COMPLETED: nobody ended it */
     struct capture capture;  /* its log */
     int64_t n_saved;         /* states that the server has */
-    int has_progress, is_new;
-    double percent;
-    char text[PROGRESS_BYTES_MAX + 1];
+    struct run_progress progress;
 };
 
 struct inline_executor {
@@ -47,9 +46,7 @@ static void slot_progress(struct stint_run *pub, double percent,
 {
     struct inline_slot *r = (struct inline_slot *)pub;
     struct inline_executor *e = r->executor;
-    r->has_progress = r->is_new = 1;
-    r->percent = percent;
-    snprintf(r->text, sizeof(r->text), "%s", text);
+    run_progress_set(&r->progress, percent, text);
     e->o.on_progress(r->run, e->o.arg);
     e->o.pump(e->o.pump_arg);
 }
@@ -94,14 +91,7 @@ static void inline_start(struct executor *base, struct run *run)
     run->slot = r;
     r->due_ms = e->o.clock() + run->timeout_ms;
     r->pub.ops = &slot_ops;
-    r->pub.id = run->id;
-    r->pub.function = run->function;
-    r->pub.json = run->json;
-    r->pub.json_len = run->json_len;
-    r->pub.fence = run->fence;
-    r->pub.attempt = run->attempt;
-    r->pub.deadline_wall_ms = run->deadline_wall_ms;
-    r->pub.end_mono_ms = r->due_ms;
+    stint_run_show(&r->pub, run, r->due_ms);
     if (run->collection != NULL)
         collection_show(run->collection, &r->pub);
     capture_init(&r->capture);
@@ -141,16 +131,8 @@ static int inline_news(struct executor *base, struct run *run,
                        struct run_news *news)
 {
     struct inline_slot *r = run->slot;
-    int is_new = capture_news(&r->capture, news->output);
     (void)base;
-    if (r->is_new && !is_new)
-        capture_output(&r->capture, news->output);
-    is_new |= r->is_new;
-    r->is_new = 0;
-    news->has_progress = r->has_progress;
-    news->percent = r->percent;
-    snprintf(news->text, sizeof(news->text), "%s", r->text);
-    return is_new;
+    return run_progress_news(&r->progress, &r->capture, news);
 }
 
 static void inline_saved(struct executor *base, struct run *run, int64_t n)

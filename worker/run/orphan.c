@@ -11,6 +11,8 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "proc_file.h"
+
 #define KEEP_PASSES 100
 
 /* Looks for the entry in a stream of NUL-terminated entries. *at: how much of
@@ -71,20 +73,7 @@ void orphan_mark_set(uint64_t mark)
 /* Reads it from /proc: slower, but allowed for all processes. */
 static uint64_t mark_read(pid_t pid)
 {
-    static const char name[] = "Max file locks";
-    char path[40], data[4096], *line;
-    ssize_t n;
-    int fd;
-
-    snprintf(path, sizeof(path), "/proc/%ld/limits", (long)pid);
-    fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return 0;
-    n = read(fd, data, sizeof(data) - 1);
-    close(fd);
-    data[n > 0 ? n : 0] = '\0';
-    line = strstr(data, name);
-    return line ? strtoull(line + strlen(name), NULL, 10) : 0;
+    return proc_file_number(pid, "limits", "Max file locks", 10);
 }
 
 /* For other users' processes prlimit needs CAP_SYS_RESOURCE, which root in a

@@ -12,6 +12,7 @@
 #include "collection.h"
 #include "err.h"
 #include "pools.h"
+#include "proc_file.h"
 #include "text/log.h"
 #include "time/clock.h"
 
@@ -192,7 +193,7 @@ static int place_is_spent(const struct place *p)
     if (how->max_tasks > 0 && p->n_runs >= how->max_tasks)
         return 1;
     return how->max_rss_bytes > 0 &&
-           resident_rss(&p->resident) > how->max_rss_bytes;
+           proc_file_rss(p->resident.kid.pid) > how->max_rss_bytes;
 }
 
 /* One of its runs was answered. */
@@ -471,14 +472,6 @@ void place_on_caught_up(struct resident *r)
     pool_feed(((struct place *)r)->pool);
 }
 
-/* A frame from a process. */
-struct said {
-    struct place *place;
-    struct pool_run *run; /* that it names, or NULL */
-    const json_t *frame;
-    const char *json;
-};
-
 /* An object with the strings of a list as its keys; NULL: it is no list. */
 static json_t *names_read(const json_t *list)
 {
@@ -490,10 +483,8 @@ static json_t *names_read(const json_t *list)
     return names;
 }
 
-static void place_on_hello(const struct said *s)
+static void place_on_hello(struct place *p, const json_t *frame)
 {
-    struct place *p = s->place;
-    const json_t *frame = s->frame;
     const json_t *concurrent = json_object_get(frame, "concurrent");
     const char *name = json_string_value(json_object_get(frame, "name"));
     if (p->state != PLACE_STARTING)
@@ -517,9 +508,8 @@ static void place_on_hello(const struct said *s)
     place_rest(p);
 }
 
-static void place_on_pong(const struct said *s)
+static void place_on_pong(struct place *p)
 {
-    struct place *p = s->place;
     p->n_pongs++;
     if (p->state != PLACE_IDLE || !p->is_pinged)
         return;
@@ -527,88 +517,64 @@ static void place_on_pong(const struct said *s)
     place_set_due(p, clock_mono_ms() + PING_MS);
 }
 
-static void place_on_progress(const struct said *s)
-{
-    pool_run_on_progress(s->run, s->frame);
-}
-
-static void place_on_output(const struct said *s)
-{
-    pool_run_on_output(s->run, s->frame);
-}
-
-static void place_on_done(const struct said *s)
-{
-    pool_run_on_done(s->run, s->json);
-}
-
-static void place_on_failed(const struct said *s)
-{
-    pool_run_on_failed(s->run, s->frame);
-}
-
-static void place_on_save(const struct said *s)
-{
-    pool_run_on_save(s->run, s->json);
-}
-
-static void place_on_again(const struct said *s)
-{
-    pool_run_on_again(s->run, s->frame, s->json);
-}
-
+/* The frames that name a run. */
 static const struct heard {
     const char *type;
-    int of_run;    /* it must name a run that the process has */
     int is_answer; /* it ends that run */
-    void (*hear)(const struct said *s);
+    int is_step;
+    pool_run_hear_fn *hear;
 } heards[] = {
-    {"done", 1, 1, place_on_done},         {"again", 1, 1, place_on_again},
-    {"save", 1, 0, place_on_save},         {"failed", 1, 1, place_on_failed},
-    {"progress", 1, 0, place_on_progress}, {"output", 1, 0, place_on_output},
-    {"hello", 0, 0, place_on_hello},       {"pong", 0, 0, place_on_pong},
+    {"done", 1, 0, pool_run_on_done},
+    {"failed", 1, 0, pool_run_on_failed},
+    {"again", 1, 1, pool_run_on_again},
+    {"save", 0, 1, pool_run_on_save},
+    {"progress", 0, 0, pool_run_on_progress},
+    {"output", 0, 0, pool_run_on_output},
 };
-enum { HEARDS = sizeof(heards) / sizeof(heards[0]) };
 
-static void place_hear_answer(const struct heard *h, const struct said *s)
+static void place_hear(struct place *p, const struct heard *h,
+                       const json_t *frame, const char *json)
 {
-    json_object_del(s->place->pool->displaced, s->run->run->id);
-    place_let_go(s->place, s->run);
-    h->hear(s);
-    place_take_back(s->place);
+    const char *name = json_string_value(json_object_get(frame, "run"));
+    struct collection *call = p->run != NULL ? p->run->run->collection : NULL;
+    struct pool_run *e = name != NULL ? p->run : NULL;
+    while (e != NULL && strcmp(name, e->name) != 0)
+        e = e->next;
+    struct member *m =
+        e == NULL && call != NULL ? collection_find(call, name) : NULL;
+    if (m != NULL)
+        e = p->run; /* a call has its process to itself */
+    if (e == NULL) {
+        resident_break(&p->resident,
+                       "it speaks of a run that it does not have");
+        return;
+    }
+    e->is_heard = 1;
+    if (h->is_step && call != NULL) {
+        resident_break(&p->resident, AGAIN_COLLECTS);
+    } else if (m != NULL) {
+        pool_run_on_member(e, m, h->type, frame, json);
+    } else if (h->is_answer) {
+        json_object_del(p->pool->displaced, e->run->id);
+        place_let_go(p, e);
+        h->hear(e, frame, json);
+        place_take_back(p);
+    } else {
+        h->hear(e, frame, json);
+    }
 }
 
 void place_on_frame(struct resident *r, const char *type, struct json_t *frame,
                     const char *json)
 {
     struct place *p = (struct place *)r;
-    const struct heard *h = heards;
-    while (h < heards + HEARDS && strcmp(h->type, type) != 0)
-        h++;
-    if (h == heards + HEARDS)
-        return;
-    const char *run = json_string_value(json_object_get(frame, "run"));
-    struct said s = {p, run != NULL ? p->run : NULL, frame, json};
-    while (s.run != NULL && strcmp(run, s.run->name) != 0)
-        s.run = s.run->next;
-    int is_its = s.run != NULL;
-    struct member *m = NULL;
-    if (h->of_run && !is_its && p->run != NULL &&
-        p->run->run->collection != NULL)
-        m = collection_find(p->run->run->collection, run);
-    if (h->of_run && !is_its && m == NULL) {
-        resident_break(r, "it speaks of a run that it does not have");
-        return;
-    }
-    if (h->of_run)
-        (is_its ? s.run : p->run)->is_heard = 1;
-    if ((h->hear == place_on_again || h->hear == place_on_save) &&
-        p->run->run->collection != NULL)
-        resident_break(r, AGAIN_COLLECTS);
-    else if (m != NULL)
-        pool_run_on_member(p->run, m, type, frame, json);
-    else if (h->is_answer)
-        place_hear_answer(h, &s);
-    else
-        h->hear(&s);
+    for (size_t i = 0; i < sizeof(heards) / sizeof(*heards); i++)
+        if (strcmp(type, heards[i].type) == 0) {
+            place_hear(p, &heards[i], frame, json);
+            return;
+        }
+    if (strcmp(type, "hello") == 0)
+        place_on_hello(p, frame);
+    else if (strcmp(type, "pong") == 0)
+        place_on_pong(p);
 }

@@ -38,12 +38,11 @@ struct pool_run *pool_run_new(struct pool *pool, struct run *run,
     e->place = NULL;
     e->came_ms = now_ms;
     e->ending = RUN_COMPLETED;
-    e->is_heard = e->has_progress = e->is_new = 0;
-    e->is_concurrent = e->had_company = e->is_displaced = 0;
+    e->is_heard = e->is_concurrent = e->had_company = e->is_displaced = 0;
     e->cancel_ping = 0;
     capture_init(&e->output);
-    e->percent = -1;
-    e->text[0] = e->error[0] = '\0';
+    e->progress = (struct run_progress){0};
+    e->error[0] = '\0';
     snprintf(e->name, sizeof(e->name), "%s@%" PRIu64 "%s", run->id, run->fence,
              run->collection != NULL ? "+" : "");
     run->slot = e;
@@ -224,17 +223,16 @@ void pool_run_cancel(struct pool_run *e, enum run_outcome why)
 
 /* ---- Frames about it ----------------------------------------------------- */
 
-void pool_run_on_progress(struct pool_run *e, const struct json_t *frame)
+void pool_run_on_progress(struct pool_run *e, const struct json_t *frame,
+                          const char *json)
 {
+    (void)json;
     const struct executor_options *o = &e->pool->pools->o;
     const json_t *percent = json_object_get(frame, "percent");
     const char *text = json_string_value(json_object_get(frame, "text"));
     double p = json_number_value(percent);
-    e->percent = !json_is_number(percent) || !(p >= 0) ? -1 : p > 100 ? 100 : p;
-    size_t len = text ? utf8_cut(text, strlen(text), PROGRESS_BYTES_MAX) : 0;
-    memcpy(e->text, text != NULL ? text : "", len);
-    e->text[len] = '\0';
-    e->has_progress = e->is_new = 1;
+    p = !json_is_number(percent) || !(p >= 0) ? -1 : p > 100 ? 100 : p;
+    run_progress_set(&e->progress, p, text != NULL ? text : "");
     if (o->on_progress != NULL)
         o->on_progress(e->run, o->arg);
 }
@@ -248,8 +246,10 @@ static void output_add(struct pool_run *e, const json_t *text)
                     json_string_length(text));
 }
 
-void pool_run_on_output(struct pool_run *e, const struct json_t *frame)
+void pool_run_on_output(struct pool_run *e, const struct json_t *frame,
+                        const char *json)
 {
+    (void)json;
     output_add(e, json_object_get(frame, "text"));
 }
 
@@ -259,7 +259,7 @@ void pool_run_on_member(struct pool_run *e, struct member *m, const char *type,
     char error[ERROR_BYTES_MAX + 1];
     int is_failed = strcmp(type, "failed") == 0;
     if (strcmp(type, "progress") == 0) {
-        pool_run_on_progress(e, frame);
+        pool_run_on_progress(e, frame, json);
         return;
     }
     const json_t *text =
@@ -273,8 +273,10 @@ void pool_run_on_member(struct pool_run *e, struct member *m, const char *type,
     member_answer(m, &r);
 }
 
-void pool_run_on_save(struct pool_run *e, const char *json)
+void pool_run_on_save(struct pool_run *e, const struct json_t *frame,
+                      const char *json)
 {
+    (void)frame;
     const struct executor_options *o = &e->pool->pools->o;
     struct stint_err why = {0};
     size_t len;
@@ -307,16 +309,7 @@ static struct capture *output_get(struct pool_run *e, struct resident *r)
 int pool_run_news(struct pool_run *e, struct run_news *news)
 {
     struct resident *r = e->place != NULL ? &e->place->resident : NULL;
-    struct capture *output = output_get(e, r);
-    int is_new = output != NULL && capture_news(output, news->output);
-    if (output != NULL && e->is_new && !is_new)
-        capture_output(output, news->output);
-    is_new |= e->is_new;
-    e->is_new = 0;
-    news->has_progress = e->has_progress;
-    news->percent = e->percent;
-    memcpy(news->text, e->text, sizeof(news->text));
-    return is_new;
+    return run_progress_news(&e->progress, output_get(e, r), news);
 }
 
 /* ---- Its end ------------------------------------------------------------- */
@@ -358,8 +351,10 @@ static void pool_run_deliver(struct pool_run *e, struct resident *r,
     ps->spare = e;
 }
 
-void pool_run_on_done(struct pool_run *e, const char *json)
+void pool_run_on_done(struct pool_run *e, const struct json_t *frame,
+                      const char *json)
 {
+    (void)frame;
     struct run_result result = result_of_done(json, e->error);
     if (!e->had_company)
         resident_drain(&e->place->resident);
@@ -379,8 +374,10 @@ void pool_run_on_again(struct pool_run *e, const struct json_t *frame,
     pool_run_deliver(e, &e->place->resident, &result);
 }
 
-void pool_run_on_failed(struct pool_run *e, const struct json_t *frame)
+void pool_run_on_failed(struct pool_run *e, const struct json_t *frame,
+                        const char *json)
 {
+    (void)json;
     struct resident *r = &e->place->resident;
     struct run_result result = result_of_failed(frame, e->error);
     struct buf tail;

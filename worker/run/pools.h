@@ -8,6 +8,7 @@
 #include "executor.h"
 #include "nursery.h"
 #include "resident.h"
+#include "run_progress.h"
 
 #define NEWS_BYTES 4000 /* of the stderr of a child that did not start */
 
@@ -31,9 +32,7 @@ struct pool_run {
     int is_displaced;    /* see run_result */
     int64_t cancel_ping; /* the ping that went with its cancel */
     struct capture output; /* if it is concurrent */
-    int has_progress, is_new;
-    double percent;
-    char text[PROGRESS_BYTES_MAX + 1];
+    struct run_progress progress;
     char name[STINT_ID_LEN + 24]; /* in frames: ID@FENCE; a call adds + */
     char error[ERROR_BYTES_MAX + 1];
 };
@@ -157,20 +156,17 @@ struct pool_run *pool_run_new(struct pool *pool, struct run *run,
 int pool_run_begin(struct pool_run *e, struct place *place, int64_t now_ms);
 /* Asks its process to end it. */
 void pool_run_cancel(struct pool_run *e, enum run_outcome why);
-/* For frames about it. */
-void pool_run_on_progress(struct pool_run *e, const struct json_t *frame);
-void pool_run_on_output(struct pool_run *e, const struct json_t *frame);
+/* For a frame about it; json is the text of the frame. */
+typedef void pool_run_hear_fn(struct pool_run *e, const struct json_t *frame,
+                              const char *json);
+pool_run_hear_fn pool_run_on_progress, pool_run_on_output, pool_run_on_save;
+/* For its answer. These call on_done. */
+pool_run_hear_fn pool_run_on_done, pool_run_on_failed, pool_run_on_again;
 /* For any frame about one task of a call. */
 void pool_run_on_member(struct pool_run *e, struct member *m, const char *type,
                         const struct json_t *frame, const char *json);
-void pool_run_on_save(struct pool_run *e, const char *json);
 /* Tells its process that Redis has its n-th state. */
 void pool_run_saved(struct pool_run *e, int64_t n);
-/* Its answer; json is the text of the frame. Call on_done. */
-void pool_run_on_done(struct pool_run *e, const char *json);
-void pool_run_on_failed(struct pool_run *e, const struct json_t *frame);
-void pool_run_on_again(struct pool_run *e, const struct json_t *frame,
-                       const char *json);
 /* Its process is gone, or did not start. Calls on_done. */
 void pool_run_lose(struct pool_run *e, struct resident *r, const char *prefix);
 /* Ends a run without a process; on_done comes from the loop. RUN_FAILED: its

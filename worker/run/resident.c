@@ -213,20 +213,6 @@ void resident_send(struct resident *r, const struct buf *frame)
         watch_add(&r->on_room);
 }
 
-int64_t resident_rss(const struct resident *r)
-{
-    char path[40];
-    long size, pages = 0;
-    snprintf(path, sizeof(path), "/proc/%ld/statm", (long)r->kid.pid);
-    FILE *f = fopen(path, "re");
-    if (f == NULL)
-        return 0;
-    if (fscanf(f, "%ld %ld", &size, &pages) != 2)
-        pages = 0;
-    fclose(f);
-    return (int64_t)pages * sysconf(_SC_PAGESIZE);
-}
-
 /* ---- The end ------------------------------------------------------------- */
 
 void resident_kill(struct resident *r)

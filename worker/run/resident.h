@@ -80,8 +80,6 @@ struct capture *resident_capture(struct resident *r);
 void resident_ignore(struct resident *r);
 /* Reads what it has written so far, up to a limit. */
 void resident_drain(struct resident *r);
-/* Bytes of memory that it has; 0: unknown. */
-int64_t resident_rss(const struct resident *r);
 /* Sends a frame, copied. Keeps what the process does not read at once; if that
  * gets too much, breaks it. */
 void resident_send(struct resident *r, const struct buf *frame);

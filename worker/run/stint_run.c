@@ -325,6 +325,19 @@ int stint_run_await_signal(stint_run *r, double deadline_s, const char *state)
 
 /* ---- For executors ------------------------------------------------------- */
 
+void stint_run_show(struct stint_run *r, const struct run *run,
+                    int64_t end_mono_ms)
+{
+    r->id = run->id;
+    r->function = run->function;
+    r->json = run->json;
+    r->json_len = run->json_len;
+    r->fence = run->fence;
+    r->attempt = run->attempt;
+    r->deadline_wall_ms = run->deadline_wall_ms;
+    r->end_mono_ms = end_mono_ms;
+}
+
 int64_t stint_run_mono_ms(struct stint_run *r)
 {
     return r->ops->mono_ms != NULL ? r->ops->mono_ms(r) : clock_mono_ms();

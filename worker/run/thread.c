@@ -29,6 +29,7 @@
 #include "err.h"
 #include "executor.h"
 #include "redis/conf.h"
+#include "run_progress.h"
 #include "stint_run.h"
 #include "text/buf.h"
 #include "time/clock.h"
@@ -37,9 +38,7 @@
 struct notes {
     int is_used;
     struct capture capture;
-    int has_progress, is_new;
-    double percent;
-    char text[PROGRESS_BYTES_MAX + 1];
+    struct run_progress progress;
 };
 
 struct slot {
@@ -86,9 +85,8 @@ struct thread_pool {
     pthread_mutex_t lock; /* for all below */
     struct slot *waiting, **waiting_end;
     struct slot *back, **back_end;
-    struct sleeper
-        *idle;  /* the last to fall asleep first: its caches are warm */
-    int waking; /* a thread was woken, and has not come yet */
+    struct sleeper *idle; /* the latest first: its caches are warm */
+    int waking;           /* a thread was woken, and has not come yet */
     int closing;
 };
 
@@ -121,13 +119,9 @@ static void run_progress(struct stint_run *pub, double percent,
 {
     struct slot *r = (struct slot *)pub;
     struct thread_pool *p = r->pool;
-    struct notes *n;
 
     pthread_mutex_lock(&p->notes_lock);
-    n = notes_open(r);
-    n->has_progress = n->is_new = 1;
-    n->percent = percent;
-    snprintf(n->text, sizeof(n->text), "%s", text);
+    run_progress_set(&notes_open(r)->progress, percent, text);
     pthread_mutex_unlock(&p->notes_lock);
     if (atomic_exchange(&r->spoke, 1) == 0 &&
         atomic_exchange(&p->spoken, 1) == 0)
@@ -257,23 +251,6 @@ static void *thread_main(void *arg)
 
 /* ---- The loop's side ----------------------------------------------------- */
 
-static void run_show(struct slot *r, const struct run *run)
-{
-    struct stint_run *pub = &r->pub;
-
-    pub->ops = &run_ops;
-    pub->id = run->id;
-    pub->function = run->function;
-    pub->json = run->json;
-    pub->json_len = run->json_len;
-    pub->fence = run->fence;
-    pub->attempt = run->attempt;
-    pub->deadline_wall_ms = run->deadline_wall_ms;
-    pub->end_mono_ms = r->due_ms;
-    if (run->collection)
-        collection_show(run->collection, pub);
-}
-
 static void thread_wake(struct thread_pool *p)
 {
     pthread_mutex_lock(&p->lock);
@@ -298,7 +275,10 @@ static void pool_start(struct executor *e, struct run *run)
     run->slot = r;
     r->due_ms = clock_mono_ms() + run->timeout_ms;
     r->give_up_ms = INT64_MAX;
-    run_show(r, run);
+    r->pub.ops = &run_ops;
+    stint_run_show(&r->pub, run, r->due_ms);
+    if (run->collection)
+        collection_show(run->collection, &r->pub);
     if (r->due_ms < p->next_ms)
         p->next_ms = r->due_ms;
     r->up = NULL;
@@ -440,16 +420,8 @@ static int pool_news(struct executor *e, struct run *run, struct run_news *news)
     int is_new = 0;
 
     pthread_mutex_lock(&p->notes_lock);
-    if (n->is_used) {
-        is_new = capture_news(&n->capture, news->output);
-        if (n->is_new && !is_new)
-            capture_output(&n->capture, news->output);
-        is_new |= n->is_new;
-        n->is_new = 0;
-        news->has_progress = n->has_progress;
-        news->percent = n->percent;
-        snprintf(news->text, sizeof(news->text), "%s", n->text);
-    }
+    if (n->is_used)
+        is_new = run_progress_news(&n->progress, &n->capture, news);
     pthread_mutex_unlock(&p->notes_lock);
     return is_new;
 }
@@ -494,7 +466,7 @@ static void slot_free_up(struct thread_pool *p, struct slot *r)
     stint_run_clear(&r->pub);
     if (r->notes.is_used) {
         capture_close(&r->notes.capture);
-        r->notes.is_used = r->notes.has_progress = r->notes.is_new = 0;
+        r->notes = (struct notes){0};
     }
     r->ending = RUN_COMPLETED;
     r->given_up = 0;
