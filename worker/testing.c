@@ -203,6 +203,9 @@ static int bed_check(const stint_worker *sw, struct stint_err *err)
         return err_set(err, STINT_STATE,
                        "the worker has run on Redis: make a "
                        "new one");
+    if (sw->config->any.pool != NULL)
+        return err_set(err, STINT_INVALID,
+                       "* is a program: in memory only C functions run");
     if (sw->config->n_types == 0)
         return err_set(err, STINT_INVALID, "the worker knows no function");
     for (int i = 0; i < sw->config->n_types; i++)

@@ -330,6 +330,54 @@ TEST(test_many_tasks_in_one_call)
     EXPECT_STATUS("c", "TIMEOUT");
 }
 
+static int run_many_again(stint_run *call, void *arg)
+{
+    (void)arg;
+    stint_run_answer(stint_run_at(call, 0), 0);
+    note(stint_run_id(stint_run_at(call, 1)));
+    assert_int_equal(stint_run_again(call, 5, NULL), -1);
+    return 0;
+}
+
+TEST(test_a_refused_call_completes_no_open_task)
+{
+    struct stint_function_options o = STINT_FUNCTION_OPTIONS_INIT;
+    o.settings = "{\"collect\": {\"tasks\": 2}}";
+    OK(stint_worker_register(worker, "many", run_many_again, NULL, &o, &err));
+    queue("{\"function\":\"many\",\"id\":\"a\"}");
+    queue("{\"function\":\"many\",\"id\":\"b\"}");
+    assert_int_equal(run_due(), 2);
+    EXPECT_RAN("b ");
+    EXPECT_STATUS("a", "COMPLETED");
+    EXPECT_STATUS("b", "FAILED");
+}
+
+static int run_answer_twice(stint_run *r, void *arg)
+{
+    (void)arg;
+    OK(stint_run_set_result(r, "1"));
+    stint_run_answer(stint_run_at(r, 0), 0);
+    (void)stint_run_set_result(r, "2");
+    (void)stint_run_set_result(r, "no JSON");
+    (void)stint_run_again(r, 5, NULL);
+    stint_run_answer(r, 1);
+    return 1;
+}
+
+TEST(test_the_first_answer_stands_without_collect)
+{
+    OK(stint_worker_register(worker, "twice", run_answer_twice, NULL, NULL,
+                             &err));
+    queue("{\"function\":\"twice\",\"id\":\"a\"}");
+    assert_int_equal(run_due(), 1);
+    EXPECT_STATUS("a", "COMPLETED");
+    struct stint_status *t =
+        stint_task_status(s, NULL, "a", STINT_WITH_OUTPUT, &err);
+    assert_non_null(t);
+    assert_string_equal(t->result, "1");
+    stint_status_free(t);
+}
+
 TEST(test_the_clock_moves_only_when_told)
 {
     struct stint_err why = {0};
@@ -657,6 +705,13 @@ TEST(test_functions_of_processes_run_here_and_programs_do_not)
     assert_int_equal(stint_testing_run(s, w, NULL, &why), -1);
     assert_int_equal(why.code, STINT_INVALID);
     assert_non_null(strstr(why.text, "say is a program"));
+    stint_worker_free(w);
+    o.config_path = NULL;
+    o.tasks = "{\"*\":{\"child\":[\"true\"]}}";
+    w = stint_worker_new(&o, &err);
+    OK(stint_worker_register(w, "note", run_note, NULL, NULL, &err));
+    assert_int_equal(stint_testing_run(s, w, NULL, &why), -1);
+    assert_non_null(strstr(why.text, "* is a program"));
     stint_worker_free(w);
 }
 

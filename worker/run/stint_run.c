@@ -57,11 +57,14 @@ double stint_run_left_s(const stint_run *r)
     return (double)(r->end_mono_ms - now_ms) / 1000;
 }
 
-/* Makes the run fail, whatever its function returns. Returns -1. */
+/* Makes the run fail, whatever its function returns, unless it has answered.
+ * Returns -1. */
 __attribute__((format(printf, 2, 3))) static int refuse(stint_run *r,
                                                         const char *format, ...)
 {
     va_list ap;
+    if (r->is_answered)
+        return -1;
     va_start(ap, format);
     vsnprintf(r->refused, sizeof(r->refused), format, ap);
     va_end(ap);
@@ -131,7 +134,7 @@ int stint_run_is_cancelled(const stint_run *r)
 
 int stint_run_set_result(stint_run *r, const char *json)
 {
-    if (r == NULL)
+    if (r == NULL || r->is_answered)
         return -1;
     size_t len = json != NULL ? strlen(json) : 0; /* "" is not JSON either */
     const char *why = result_fault(json != NULL ? json : "", len);
@@ -177,13 +180,13 @@ static void text_fit(char *to, size_t max, const char *text)
 
 void stint_run_set_error(stint_run *r, const char *text)
 {
-    if (r != NULL)
+    if (r != NULL && !r->is_answered)
         text_fit(r->error, ERROR_BYTES_MAX, text != NULL ? text : "");
 }
 
 void stint_run_set_retry(stint_run *r, double delay_s)
 {
-    if (r == NULL)
+    if (r == NULL || r->is_answered)
         return;
     if (!(delay_s >= 0)) {
         r->retry = RETRY_NEVER;
@@ -300,7 +303,7 @@ int stint_run_save(stint_run *r, const char *state)
 int stint_run_again(stint_run *r, double after_s, const char *state)
 {
     struct stint_err why = {0};
-    if (r == NULL)
+    if (r == NULL || r->is_answered)
         return -1;
     if (is_collected(r))
         return refuse(r, AGAIN_COLLECTS);
@@ -349,7 +352,9 @@ int stint_run_call(struct stint_run *r, const struct function *f)
     int status = f->fn(r, f->arg);
     if (r->is_answered)
         status = r->status;
-    for (size_t i = 0; i < r->n_members && status == 0; i++) {
+    if (status != 0 || r->refused[0] != '\0')
+        return status; /* open members fail with the call */
+    for (size_t i = 0; i < r->n_members; i++) {
         if (!r->members[i]->is_seen)
             refuse(r->members[i],
                    "the function did not take this task: see stint_run_at");

@@ -63,8 +63,8 @@ struct stint_run {
 /* Tells r which run it is; borrows its texts. */
 void stint_run_show(struct stint_run *r, const struct run *run,
                     int64_t end_mono_ms);
-/* Calls the handler, and returns the status of the run. If that is 0, answers for
- * the members that the handler left. */
+/* Calls the handler, and returns the status of the run. Unless the run fails,
+ * answers for the members that the handler left. */
 int stint_run_call(struct stint_run *r, const struct function *f);
 int64_t stint_run_mono_ms(struct stint_run *r);
 
