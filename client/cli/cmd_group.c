@@ -2,6 +2,7 @@
 /* stint group: shows a group's parts and changes its settings; pauses and
  * empties it. */
 #include <inttypes.h>
+#include <string.h>
 
 #include "matching.h"
 
@@ -115,6 +116,35 @@ static int breakers_put(stint *s, const char *group, json_t *o,
     return rc;
 }
 
+struct wanted_breaker {
+    const char *function;
+    bool is_open;
+};
+
+static int breaker_find(const struct stint_breaker *b, void *arg)
+{
+    struct wanted_breaker *wanted = arg;
+    wanted->is_open |= b->is_open && !strcmp(b->function, wanted->function);
+    return 0;
+}
+
+/* A breaker that is not open is no error: a trial may just have closed it. */
+static int breaker_close(stint *s, const char *group, const char *function,
+                         struct stint_err *err)
+{
+    struct wanted_breaker wanted = {.function = function};
+    int64_t failures;
+    double window_s;
+    if (stint_breakers(s, group, &failures, &window_s, breaker_find, &wanted,
+                       err) ||
+        stint_close_breaker(s, group, function, err))
+        return -1;
+    if (!wanted.is_open)
+        message("nothing to close: %s has no open breaker in group %s",
+                function, group);
+    return 0;
+}
+
 static int parts_show(stint *s, const char *group, bool json, bool colour,
                       struct stint_err *err)
 {
@@ -166,7 +196,7 @@ static int group_show(const struct common *common,
     if (!rc && g->breaker)
         rc = stint_set_breaker(s, g->group, g->failures, g->window_s, &err);
     if (!rc && g->close)
-        rc = stint_close_breaker(s, g->group, g->close, &err);
+        rc = breaker_close(s, g->group, g->close, &err);
     if (!rc && g->pause)
         rc = stint_pause_group(s, g->group, &err);
     if (!rc && g->resume)

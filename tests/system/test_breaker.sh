@@ -39,6 +39,8 @@ exits "other functions run" 0 "$STINT" wait other --timeout 30
 kill_hard "$worker_pid"
 "$STINT" queue-task call --id last >/dev/null
 contains "why" "The breaker of call has been open" "$("$STINT" why last)"
+exits "a misspelt function" 0 "$STINT" group main --close-breaker cal
+contains "is named" "cal has no open breaker in group main" "$errout"
 contains "the metric" 'stint_breaker_open{group="main",function="call"} 1' \
     "$(curl -s "${url%/}/metrics")"
 until_true 20 "the webhook" grep -qs '"call","status":"BREAKER_OPEN".*refused' received
@@ -58,5 +60,9 @@ contains "Python sets it" '"failures":1,"window":2.5' "$("$STINT" group main --j
 until_true 30 "it opens again" shows '^call +open'
 python 'c.close_breaker("call")'
 contains "Python closes it" closing "$("$STINT" group main)"
+"$STINT" queue-task call >/dev/null
+until_true 30 "it opens once more" shows '^call +open'
+exits "the command closes it" 0 "$STINT" group main --close-breaker call
+equal "without a warning" "" "$errout"
 fsck_clean
 passed
