@@ -2,7 +2,7 @@
 -- step that queues, ends, requeues or deletes them. No key lists the members.
 -- prelude_batch_home.lua decides from these counts when a batch has ended.
 --
--- A member has `batch` in its record. One without other rules needs no record: its
+-- A member has `batch` in its record. A small one without other rules needs no record: its
 -- JSON ends with "batch":"NAME". So whoever makes a first record passes the task to
 -- fresh(). A name may be used again: `life` tells these batches apart, and an ended
 -- member has a digest of it in `counted`.
@@ -25,12 +25,6 @@ end
 batch_of = function(task)
     return find(task, '"batch":"', -NAME_LEN - 11, true)
         and match(task, '[{,]"batch":"([%w_.:-]+)"}$', -NAME_LEN - 12)
-end
-
--- What was queued as a task without a record, if that may name a batch.
-function batches.task(base, id)
-    local key = base .. ':task'
-    return redis.call('HSTRLEN', key, id) <= LARGE and redis.call('HGET', key, id)
 end
 
 -- ---- Counts ---------------------------------------------------------------------

@@ -35,8 +35,8 @@ end
 local function judge_cast(r, now)
     local status, payload = sum_up(r)
     -- Parts that failed were tried again. That nobody knew the function is a failure
-    -- of the whole, and is tried again like those of others.
-    if status == 'COMPLETED' or status == 'FAILED' and r.ran == '0' then
+    -- of the whole, and is tried again like those of others. renew: it was declared anew.
+    if status == 'COMPLETED' or status == 'FAILED' and (r.ran == '0' or r.renew) then
         local ended, due = judge(r, status, now, r.match and tonumber(r.match))
         return ended, due, payload
     elseif status == 'FAILED' and r.onward then -- without a retry of the whole

@@ -109,8 +109,8 @@ parent_ended = function(w, id, from, word, now, recs)
         return
     end
     put(w, 'ZREM', before, id)
-    -- What was queued may be long: it is read only now.
-    requeue(w, id, r, r.next, redis.call('HGET', w.base .. ':task', id),
+    -- Only its event needs what was queued, which may be long.
+    requeue(w, id, r, r.next, w.told ~= false and small_task(w.base, id),
             math.floor(since / 1000) == r.next and since % 1000
             or turn_in(before, id))
 end

@@ -35,7 +35,7 @@ local function record_of(f, id)
         local text = redis.call('HGET', f.base .. ':state', id)
         return text and decode(text)
             or fresh(redis.call('ZSCORE', f.base .. ':queued', id) or 0,
-                     batches.task(f.base, id))
+                     small_task(f.base, id))
     end
 end
 

@@ -52,6 +52,9 @@ local function requeue(w, id, r, due, task, turn)
     if r.renew then -- what a worker had was replaced
         due, r.renew, r.start, r.stop = tonumber(r.renew), nil, 0, 0
         steps.restart(w, id, r)
+        if r.slot then -- the new task lines up at its own time
+            limits.free_slots(w, id, r)
+        end
     end
     if r.limits then
         limits.line_up(w, id, r, due)

@@ -16,6 +16,12 @@ local function fetch(key, ids)
     return out
 end
 
+-- What was queued, or false if it is large.
+local function small_task(base, id)
+    local key = base .. ':task'
+    return redis.call('HSTRLEN', key, id) <= LARGE and redis.call('HGET', key, id)
+end
+
 -- What was queued, for who needs no more of it than the function: Redis takes a ms a
 -- MiB to read it, so that of large tasks "*" has to do, as in events.
 local HEAD = '* {}'

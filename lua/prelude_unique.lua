@@ -137,6 +137,10 @@ function unique.find_holders(base, now, q, refuse)
                             and 'it has this key, and others depend on this one')
         local word = 'KEPT'
         if id and not text and how == REPLACE and not ENDED[r.status] then
+            local parent = q.known[format('%s/%s', q.own, id)]
+            if parent then -- of a task of this call: only the new record is written
+                r.kids, parent.kids = '1', true
+            end
             word, text = 'REPLACED', obstacle(q, i, r)
         end
         if text then

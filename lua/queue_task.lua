@@ -367,7 +367,7 @@ end
 
 local asked = keys and {keys = keys, ids = ids, tasks = tasks, plain = plain,
                         parents = parents, kids = kids, old = old, lines = lines,
-                        batches = members or NONE,
+                        batches = members or NONE, known = known, own = own,
                         argv = ARGV, was = {}, told = {}}
 if asked then
     unique.find_holders(base, now, asked, refuse)
@@ -383,12 +383,12 @@ for k, record in ipairs(fetch(base .. ':state', names)) do
     record = record or kept_record(base, hours, p.id)
     if record then
         p.record, p.status = record, match(record, '^%u+')
-        p.kids = find(record, ' kids=1', 1, true)
+        p.kids = p.kids or find(record, ' kids=1', 1, true)
     elseif not seen[p.id] or old[seen[p.id]] then
         local due = redis.call('ZSCORE', queued_key, p.id)
         p.record = due and 'QUEUED 0 - - ' .. whole(due) .. ' 0 0'
         if due and has_batches then
-            p.record = encode(fresh(due, batches.task(base, p.id)))
+            p.record = encode(fresh(due, small_task(base, p.id)))
         end
     end
 end

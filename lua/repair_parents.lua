@@ -44,7 +44,7 @@ for i = 4, #ARGV do
             if not find(text, ' kids=1', 1, true) then
                 local p = text ~= '' and decode(text) or fresh(
                     redis.call('ZSCORE', base .. ':queued', parent) or 0,
-                    batches.task(base, parent))
+                    small_task(base, parent))
                 p.kids = '1'
                 changed[parent] = p
             end

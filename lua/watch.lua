@@ -15,7 +15,7 @@ end
 local w, ids, records = writer(base, 'watch'), {unpack(ARGV, 5)}, {}
 for i, text in ipairs(fetch(base .. ':state', ids)) do
     local due = not text and redis.call('ZSCORE', base .. ':queued', ids[i])
-    local r = text and decode(text) or due and fresh(due, batches.task(base, ids[i]))
+    local r = text and decode(text) or due and fresh(due, small_task(base, ids[i]))
     if not r or ENDED[r.status] then
         watch.note(w, ids[i], {}, true) -- those that its end had no time to wake
     elseif follows or (r.watch or name) ~= name then

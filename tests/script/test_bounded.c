@@ -32,7 +32,18 @@ static void many_children(void)
          NULL, NULL);
 }
 
-/* The same when a has ended, and all are still to be told. */
+static void large_children(void)
+{
+    many_children();
+    make((struct some){"c", 20, "QUEUED_0_-_-_NOW_0_0_parents=1_wait=1",
+                       ":waiting", LARGEST, 0});
+    eval("for i = 21, 1000 do"
+         "    redis.call('ZREM', '" G ":children:a1', 'main/c' .. i) end "
+         "redis.call('HSET', '" G ":settings', 'events', 1000)",
+         NULL, NULL);
+}
+
+/* many_children when a has ended, and all are still to be told. */
 static void many_endings(void)
 {
     many_children();
@@ -410,6 +421,8 @@ static const struct one ones[] = {
     {"close_breaker", "one of 99", .prepare = breakers, .args = {"b1"}},
     {"set_breaker", "99 close", .prepare = breakers, .args = {"0", "0"}},
     {"report", "a parent of 1,000", .prepare = many_children,
+     .args = {"w1", "a1", "5 t", "COMPLETED @f", ""}},
+    {"report", "a parent of 20 of 1 MiB", .prepare = large_children,
      .args = {"w1", "a1", "5 t", "COMPLETED @f", ""}},
     {"report", "100 that continue",
      .has = {"r", 100, RUNNING, ":running:w1", 10, 0}, .args = {"w1"},

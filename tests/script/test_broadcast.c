@@ -740,4 +740,17 @@ TEST(test_long_id)
     EXPECT("", "queue_task", "0", id + 1, "f", "+0", "", "cast=1", "{}");
 }
 
+TEST(test_a_declaration_outlives_a_last_run_that_fails)
+{
+    fired("declare=+0");
+    take("w1");
+    take("w2");
+    EXPECT("0 REPLACED id b", "queue_task", "0", "b", "f", "+0", "",
+           "cast=1 declare=+0", "{\"args\":[\"mended\"]}");
+    report("w1", "FAILED");
+    report("w2", "COMPLETED");
+    assert_string_equal(rules_status("b"), "QUEUED");
+    EXPECT("1 0", "fire", "9");
+}
+
 RULES_MAIN()

@@ -380,4 +380,63 @@ TEST(test_it_is_replaced_in_a_full_line)
            "limit=x unique=k dup=2", "{}");
 }
 
+TEST(test_what_replaces_a_task_cannot_wait_for_it)
+{
+    rules_queue("a", "unique=k");
+    ASSERT_NO_WRITE(assert_string_equal(
+        queue("b", "+0", "unique=k dup=2 after=a", ""),
+        "0 EXISTS unique task a: what replaces it can depend on no others"));
+}
+
+#define CHILD     "c", "f", "+0", "", "after=a", "{}"
+#define SUCCESSOR "b", "f", "+0", "", "unique=k dup=2 level=5", "{}"
+
+static void assert_child_follows(void)
+{
+    assert_string_equal(rules_field("a", "level"), "5");
+    assert_string_equal(rules_run_once("a", "COMPLETED"), "OK");
+    assert_string_equal(rules_assign("w1", 1, 0, "f"), "c");
+}
+
+TEST(test_one_call_replaces_it_and_gives_it_a_child)
+{
+    rules_queue("a", "unique=k");
+    EXPECT("0 REPLACED id a", "queue_task", "0", SUCCESSOR, CHILD);
+    assert_child_follows();
+}
+
+TEST(test_one_call_gives_it_a_child_and_replaces_it)
+{
+    rules_queue("a", "unique=k");
+    EXPECT("1 REPLACED id a", "queue_task", "0", CHILD, SUCCESSOR);
+    assert_child_follows();
+}
+
+/* A worker gives back a task that was replaced by one for later. */
+static void assert_slot_is_freed(int run, int prefetch)
+{
+    EXPECT("OK", "set_limit", "x", "running", "1");
+    rules_queue("a", "unique=k limit=x");
+    rules_queue("z", "limit=x");
+    assert_string_equal(rules_assign("w1", run, prefetch, "f"), "a");
+    assert_string_equal(queue("b", "+900", "unique=k dup=2 limit=x", ""),
+                        "0 REPLACED id a");
+    EXPECT("OK", "release", "w1", "a", rules_ticket("a"));
+    assert_string_equal(rules_assign("w1", 2, 0, "f"), "z");
+    assert_string_equal(rules_report("z", "COMPLETED"), "OK");
+    assert_string_equal(rules_assign("w1", 2, 0, "f"), "");
+    rules_now += 900;
+    assert_string_equal(rules_assign("w1", 2, 0, "f"), "a");
+}
+
+TEST(test_a_slot_of_the_old_task_starts_the_new_one_no_earlier)
+{
+    assert_slot_is_freed(0, 1);
+}
+
+TEST(test_a_slot_of_the_old_run_holds_nobody_up)
+{
+    assert_slot_is_freed(1, 0);
+}
+
 RULES_MAIN()
