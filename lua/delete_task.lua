@@ -21,18 +21,9 @@ if r.batch and not ENDED[r.status] then
     batches.end_member(w, r, 'DELETED')
 end
 tell(w, id, {status = 'GONE', worker = '-', fence = r.fence}, function_of(task))
-put(w, 'HDEL', base .. ':task', id)
-put(w, 'HDEL', base .. ':state', id)
-put(w, 'HDEL', base .. ':run', id)
+erase(w, id, r)
 put(w, 'UNLINK', base .. ':run:' .. id)
 put(w, 'UNLINK', base .. ':parents:' .. id)
-steps.drop(w, id, r)
-if r.watch then
-    watch.note(w, id, r, true)
-end
-if r.unique then
-    unique.drop_key(w, id, r)
-end
 local refusal = r.kids and end_life(
     w, id, ENDED[r.status] and r.status or 'DELETED', now, now_us, true)
 if refusal then

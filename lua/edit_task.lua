@@ -25,13 +25,8 @@ elseif ARGV[4] ~= version then
     return {num(now_us), 'STALE'}
 end
 
-local function read_time(text)
-    local ms = find(text or '', '^[-+]?%d+$') and text + (find(text, '^[-+]') and now or 0)
-    return ms and ms >= 0 and ms < 2 ^ 52 and num(ms) or nil
-end
-
-local new, start = decode('QUEUED 0 - - 0 0 0 ' .. (ARGV[9] or '')), read_time(ARGV[7])
-new.task, new.expire, new.is_restarted = ARGV[10], read_time(ARGV[8]), ARGV[6] == '1'
+local new, start = decode('QUEUED 0 - - 0 0 0 ' .. (ARGV[9] or '')), read_time(ARGV[7], now)
+new.task, new.expire, new.is_restarted = ARGV[10], read_time(ARGV[8], now), ARGV[6] == '1'
 local is_valid = #ARGV == 10 and find(mark, '^%d+$') and start and (new.expire or ARGV[8] == '')
     and find(new.task, function_of(task) .. ' {', 1, true) == 1 and #new.task <= PAYLOAD_MAX
 for _, name in ipairs({'begin', 'match', unpack(declared.EDITABLE)}) do

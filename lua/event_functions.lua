@@ -6,16 +6,9 @@
 local BYTES_MAX = 1048576 -- looked at
 local base = KEYS[1]
 local now, now_us = enter(ARGV, base)
-local has_large = redis.call('EXISTS', base .. ':large') == 1
-local reply, bytes, ids = {num(now_us)}, 0, {}
-for i = 3, #ARGV do
-    if has_large then
-        bytes = bytes + redis.call('HSTRLEN', base .. ':task', ARGV[i])
-        if bytes > BYTES_MAX and i > 3 then
-            break
-        end
-    end
-    ids[#ids + 1] = ARGV[i]
+local reply, ids = {num(now_us)}, {}
+for i = 1, has_large(base) and fitting(base .. ':task', ARGV, 3, BYTES_MAX) or #ARGV - 2 do
+    ids[i] = ARGV[i + 2]
 end
 local tasks = fetch(base .. ':task', ids)
 for i = 1, #ids do

@@ -2,8 +2,8 @@
 -- were delivered -> gone.
 -- FLAGS: allow-oom
 -- ARGV[3] how many to return  ARGV[4...] messages that were delivered
--- Returns now_us, then the messages: KIND GROUP ID FROM WORD, as `post` in the
--- prelude wrote them
+-- Returns now_us, then the messages: KIND GROUP ID FROM WORD, as `post` in
+-- prelude_families.lua wrote them
 local base = KEYS[1]
 local now, now_us = enter(ARGV, base)
 if #ARGV > 3 then

@@ -10,13 +10,13 @@
 -- flushes last: Lua has no roll-back. Payloads are opaque bytes. Numbers stay
 -- below 2^53 and leave through num().
 --
--- Records and replies have times in whole ms. A score in the sets of QUEUED tasks may
 -- Tasks share a few hashes: a hash for each would double the memory and halve the
 -- speed. Queues are sorted sets: streams are faster, but know neither start times nor
 -- states; lists save 10 %, but cannot find a task by its id. Keeping the names of keys
 -- between calls gains nothing. Naming only once what the tasks of a call share would
 -- save 11 % in bulk, but needs a second form of three calls.
 --
+-- Records and replies have times in whole ms. A score in the sets of QUEUED tasks may
 -- have a fraction: the turn of a task among those that are due in the same ms, as they
 -- run in the order in which they came. So what is due at `now` is below now + 1, and a
 -- score becomes a time by whole(). A task with such a score has a record: the scripts
@@ -53,6 +53,12 @@ end
 -- A score as the time in ms, as text.
 local function whole(score)
     return score and match(score, '^%d+')
+end
+
+-- MS, or +MS or -MS from now, as the time in ms, as text; or nil.
+local function read_time(text, now)
+    local ms = find(text or '', '^[-+]?%d+$') and text + (find(text, '^[-+]') and now or 0)
+    return ms and ms >= 0 and ms < 2 ^ 52 and num(ms) or nil
 end
 
 local IN_BYTES = 'B' < 'a' and 'a-c' < 'ab' -- Lua compares as the locale has it

@@ -1,4 +1,4 @@
--- Behind prelude_batches.lua: the home of all batches, in part 0 of the group main. It
+-- The home of all batches, in part 0 of the group main. It
 -- decides when a batch has ended, and then tells its callbacks, which wait for the
 -- parent main/@NAME as for a task.
 --

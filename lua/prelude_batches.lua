@@ -1,4 +1,4 @@
--- Behind prelude.lua: batches. Each part of a group counts its own members, in the
+-- Batches. Each part of a group counts its own members, in the
 -- step that queues, ends, requeues or deletes them. No key lists the members.
 -- prelude_batch_home.lua decides from these counts when a batch has ended.
 --

@@ -1,4 +1,4 @@
--- Behind prelude_limits.lua: circuit breakers. A function that fails too often with the
+-- Circuit breakers. A function that fails too often with the
 -- same error gets a record in :breakers. assign then parks its tasks (parked=2) as if
 -- nobody knew the function, and lets only some of them go:
 --   open     one from time to time. No failure costs an attempt; a success ends this

@@ -1,4 +1,4 @@
--- Behind prelude_series.lua: broadcasts. Each live worker of the group gets a part
+-- Broadcasts. Each live worker of the group gets a part
 -- of its own, which is a task like others and a run of the broadcast.
 
 local parts_ended, fire_due, due_parts

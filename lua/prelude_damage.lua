@@ -33,9 +33,7 @@ local function lose(w, id, r, now, now_us, task, why, is_worker_lost)
     local cast = of and redis.call('HGET', base .. ':state', of)
     if cast and decode(cast).cast then
         -- A part of a broadcast: which counts those that are left in a repair.
-        for _, name in ipairs({':task', ':state', ':run'}) do
-            put(w, 'HDEL', base .. name, id)
-        end
+        erase(w, id)
         tell(w, id, {status = 'GONE', worker = '-', fence = '0'})
         if not task and not r then
             return

@@ -1,4 +1,4 @@
--- Behind prelude_families.lua: a task gets another definition, from queue_task with the
+-- A task gets another definition, from queue_task with the
 -- rule declare=START or from edit_task. It keeps its id, runs, counts, state and children.
 --
 -- Fields of the record: from, till, off: start_time, stop_time and disabled as they were
@@ -154,9 +154,7 @@ end
 
 -- The id is there, with `task`. Returns the reply of queue_task.
 function declared.replace(base, id, task, new, now, now_us)
-    local text = redis.call('HGET', base .. ':state', id)
-    local r = text and decode(text)
-        or fresh(redis.call('ZSCORE', base .. ':queued', id) or 0, task)
+    local r = read_record(base, id, task)
     local field, why = declared.obstacle(r, new)
     if field then
         return {num(now_us), '0', 'STATE', field, why}

@@ -1,4 +1,4 @@
--- Behind prelude.lua: events, a capped stream of what happened to a group's
+-- Events, a capped stream of what happened to a group's
 -- tasks. An entry is what one call did to some of them (EVENT_TASKS at most)
 -- under one verb:
 --   verb VERB  n HOW_MANY  tasks "STATUS WORKER FENCE FUNCTION ID ID...", a line

@@ -1,4 +1,4 @@
--- Behind prelude_casts.lua: what follows for others when a task has ended: its
+-- What follows for others when a task has ended: its
 -- children, here and in other groups.
 --
 -- An id may be deleted and queued again, and a task may begin a new life, while

@@ -1,4 +1,4 @@
--- Behind prelude.lua: what the fleet's registry has. Both groups and workers are
+-- What the fleet's registry has. Both groups and workers are
 -- sorted sets, by when they were named or will have ended, and there may be
 -- thousands: a call tells a page of them.
 

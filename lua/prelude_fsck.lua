@@ -66,6 +66,14 @@ local function fault(f, text, what)
     end
 end
 
+-- A key of something that is gone: a repair deletes it.
+local function orphan(f, key, text)
+    fault(f, key .. ': ' .. text)
+    if f.w then
+        put(f.w, 'UNLINK', key)
+    end
+end
+
 -- A fault of a key: to be moved, as it is, out of our way.
 local function check_type(f, key, wanted)
     local is = type_of(f, key)

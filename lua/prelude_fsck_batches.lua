@@ -1,4 +1,4 @@
--- Behind prelude_fsck.lua: do batches have their keys? fsck_batches checks the counts.
+-- Do batches have their keys? fsck_batches checks the counts.
 
 -- A member that has not ended. New counts get their life when the home asks.
 local function check_batch_member(f, id, name)
@@ -15,10 +15,7 @@ end
 -- key: the hash of a batch, or its callbacks.
 local function check_batch_key(f, key, name)
     if not batches.load(f.base, name) then
-        fault(f, key .. ': is of a batch that is not there')
-        if f.w then
-            put(f.w, 'UNLINK', key)
-        end
+        orphan(f, key, 'is of a batch that is not there')
     elseif not score_in(f, f.base .. ':batches', name) then
         fault(f, key .. ': is not in ' .. f.base .. ':batches')
         if f.w then

@@ -1,4 +1,4 @@
--- Behind prelude_fsck.lua: do tasks and those they depend on know of each other,
+-- Do tasks and those they depend on know of each other,
 -- and broadcasts of their parts?
 
 local check_ending, check_parents, check_children, check_cast

@@ -1,4 +1,4 @@
--- Behind prelude_fsck_steps.lua: keys by their names: whose are they?
+-- Keys by their names: whose are they?
 
 do -- Lua has room for 200 names: others end with this file
 
@@ -15,27 +15,14 @@ local function fleet_key(f, name, key)
         fault(f, key .. ': is nobody\'s', 'LEFT')
     elseif check_type(f, key, 'zset')
         and not score_in(f, f.base .. ':leases', worker) then
-        fault(f, key .. ': is of a worker that is gone')
-        if f.w then
-            put(f.w, 'UNLINK', key)
-        end
-    end
-end
-
-local function orphan(f, key, text)
-    fault(f, key .. ': ' .. text)
-    if f.w then
-        put(f.w, 'UNLINK', key)
+        orphan(f, key, 'is of a worker that is gone')
     end
 end
 
 -- The record of a task, nil if there is none; what was queued is not read.
 local function record_of(f, id)
     if redis.call('HSTRLEN', f.base .. ':task', id) > 1 then
-        local text = redis.call('HGET', f.base .. ':state', id)
-        return text and decode(text)
-            or fresh(redis.call('ZSCORE', f.base .. ':queued', id) or 0,
-                     small_task(f.base, id))
+        return read_record(f.base, id)
     end
 end
 

@@ -1,4 +1,4 @@
--- Behind prelude_fsck_families.lua: do tasks, lines and limits agree?
+-- Do tasks, lines and limits agree?
 
 do -- Lua has room for 200 names: others end with this file
 

@@ -1,4 +1,4 @@
--- Behind prelude_fsck.lua: are the state and the signals there that a record names? A
+-- Are the state and the signals there that a record names? A
 -- repair makes up neither: the task goes on without them.
 function steps.check_task(f, id, r)
     local key = steps.key(f.base, id)

@@ -1,4 +1,4 @@
--- Behind prelude_fsck_limits.lua: a task, a member of a set; and the steps in which
+-- A task, a member of a set; and the steps in which
 -- fsck and repair walk through all of them.
 
 do -- Lua has room for 200 names: others end with this file
@@ -24,10 +24,8 @@ local function check_home(f, id, r, task)
         else
             put(w, 'ZADD', home, num(score), id)
         end
-        if r.status == 'QUEUED' and not r.disabled and not r.wait
-            and not r.of and (not r.limits or r.slot or r.parked) then
-            wake(w, r.next, r.parked and asked_as(r, task)
-                 or r.lost and not r.cast and SUSPECTS)
+        if r.status == 'QUEUED' then
+            wake_for(w, r, task)
         end
     end
     if r.status ~= 'QUEUED' then

@@ -1,4 +1,4 @@
--- Behind prelude_fsck.lua: do unique tasks and the hash of their keys agree?
+-- Do unique tasks and the hash of their keys agree?
 
 -- The task holds its key: does the hash say so? It may name another one that holds
 -- it: Redis's clock went back.

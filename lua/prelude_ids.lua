@@ -1,4 +1,4 @@
--- Behind prelude.lua: what stays of ended tasks, and for how long.
+-- What stays of ended tasks, and for how long.
 --
 -- The id of a pruned task is kept until an hour after its end, and at most two:
 -- a late retry of queue_task must not run it twice. Ids that were kept by the
@@ -195,18 +195,10 @@ prune_ids = function(w, ids, now, n_ids, is_full)
             put(w, 'ZREM', base .. (i > n_tasks and ':ids' or ':finished'), id)
         end
         if not stays and is_over then
-            put(w, 'HDEL', base .. ':task', id)
-            put(w, 'HDEL', base .. ':state', id)
-            put(w, 'HDEL', base .. ':run', id)
+            erase(w, id, r)
             put(w, 'UNLINK', base .. ':run:' .. id)
-            if r then
-                steps.drop(w, id, r)
-            end
             if r and r.kids then
                 put(w, 'UNLINK', base .. ':children:' .. id)
-            end
-            if r and r.unique then
-                unique.drop_key(w, id, r)
             end
             if l and i <= n_tasks then
                 l[#l + 1] = id

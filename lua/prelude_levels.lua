@@ -1,4 +1,4 @@
--- Behind prelude.lua: the order of tasks, priorities, and the markers that wake idle workers.
+-- The order of tasks, priorities, and the markers that wake idle workers.
 
 local first_of, levels_of, markers
 do -- Lua has room for 200 names: others end with this file

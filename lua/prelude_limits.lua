@@ -1,4 +1,4 @@
--- Behind prelude_measures.lua: limits, a gate in front of the queue. A task that
+-- Limits, a gate in front of the queue. A task that
 -- names limits stands in a line until each of them has room. Then it gets a slot
 -- in all of them at once, and a place in the queue behind those that are there.
 --

@@ -1,4 +1,4 @@
--- Behind all other preludes: the short ways of queue_task and report, for one task that
+-- The short ways of queue_task and report, for one task that
 -- needs nothing special. Somebody waits for such a task, so each command counts.
 --
 -- Both return the reply, or nil with nothing changed: then the verb takes its usual way,

@@ -1,4 +1,4 @@
--- Behind prelude.lua: how long tasks were due until they were started, and how
+-- How long tasks were due until they were started, and how
 -- long their runs took, counted by function in the hash KEYS[1]:measures.
 --
 -- A field is KIND, for the group in all, or KIND FUNCTION with a blank between

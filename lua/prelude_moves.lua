@@ -22,6 +22,33 @@ end
 -- wakes those that have none.
 local SUSPECTS = '!lost'
 
+-- Wakes a worker when the QUEUED task is due, unless it waits for more than its time.
+local function wake_for(w, r, task)
+    if not r.disabled and not r.wait and not r.of
+        and (not r.limits or r.slot or r.parked) then
+        wake(w, r.next, r.parked and asked_as(r, task)
+             or r.lost and not r.cast and SUSPECTS)
+    end
+end
+
+-- Deletes a task, and what features keep for it. r: its record, or a false value.
+local function erase(w, id, r)
+    local base = w.base
+    put(w, 'HDEL', base .. ':task', id)
+    put(w, 'HDEL', base .. ':state', id)
+    put(w, 'HDEL', base .. ':run', id)
+    if not r then
+        return
+    end
+    steps.drop(w, id, r)
+    if r.watch then
+        watch.note(w, id, r, true)
+    end
+    if r.unique then
+        unique.drop_key(w, id, r)
+    end
+end
+
 -- Output of a run that did not come to its report.
 local function forget_output(w, id, r)
     if r.live then
@@ -72,11 +99,7 @@ local function requeue(w, id, r, due, task, turn)
         put(w, 'ZADD', w.base .. ':expiry', r.expire, id)
     end
     save(w, id, r)
-    if not r.disabled and not r.wait and not r.of
-        and (not r.limits or r.slot or r.parked) then
-        wake(w, due, r.parked and asked_as(r, task)
-             or r.lost and not r.cast and SUSPECTS)
-    end
+    wake_for(w, r, task)
 end
 
 -- A run that is not the task's last: its line goes to the task's history. That
@@ -111,13 +134,7 @@ local function gather(w, id, r, status, now, payload, cron)
     elseif status ~= 'COMPLETED' and status ~= 'SKIPPED' then
         part.bad = part.bad + 1
     end
-    put(w, 'HDEL', w.base .. ':task', id)
-    put(w, 'HDEL', w.base .. ':state', id)
-    put(w, 'HDEL', w.base .. ':run', id)
-    steps.drop(w, id, r)
-    if r.watch then
-        watch.note(w, id, r, true)
-    end
+    erase(w, id, r)
     tell(w, id, {status = status == 'SKIPPED' and 'GONE' or status,
                  worker = r.worker, fence = r.fence})
     w.gone[id] = true

@@ -1,4 +1,4 @@
--- Behind prelude_measures.lua: offers. A worker with a free slot offers it to a group,
+-- Offers. A worker with a free slot offers it to a group,
 -- and queue_task hands the next due task straight to that worker. This saves a wake-up
 -- and a call to assign.
 --

@@ -1,4 +1,4 @@
--- Behind prelude_room.lua: the sets that hold a group's tasks, numbered, for walks
+-- The sets that hold a group's tasks, numbered, for walks
 -- in steps. There is one for each worker, and perhaps for each function that nobody
 -- knows, so a step finds its place by number or name and never lists them all.
 

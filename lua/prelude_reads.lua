@@ -16,6 +16,11 @@ local function fetch(key, ids)
     return out
 end
 
+-- Was there ever a task above 2 KiB? If not, nobody needs to count.
+local function has_large(base)
+    return redis.call('EXISTS', base .. ':large') == 1
+end
+
 -- What was queued, or false if it is large.
 local function small_task(base, id)
     local key = base .. ':task'
@@ -28,7 +33,7 @@ local HEAD = '* {}'
 
 local function fetch_heads(base, ids)
     local key, small, out = base .. ':task', {}, {}
-    if redis.call('EXISTS', base .. ':large') == 0 then
+    if not has_large(base) then
         return fetch(key, ids)
     end
     for i, id in ipairs(ids) do
@@ -77,15 +82,20 @@ local function paused_since(base)
     return redis.call('HGET', base .. ':settings', 'paused')
 end
 
+-- The record of a task that is there, even if none is stored. task: if it is at hand.
+local function read_record(base, id, task)
+    local text = redis.call('HGET', base .. ':state', id)
+    return text and decode(text) or fresh(
+        redis.call('ZSCORE', base .. ':queued', id) or 0, task or small_task(base, id))
+end
+
 -- A live task by its id: its record and what was queued; or nil.
 local function look_up(base, id)
     local task = redis.call('HGET', base .. ':task', id)
     if not task or task == '-' then
         return nil
     end
-    local text = redis.call('HGET', base .. ':state', id)
-    return text and decode(text) or fresh(
-        redis.call('ZSCORE', base .. ':queued', id) or 0, task), task
+    return read_record(base, id, task), task
 end
 
 -- The same, of one that has not ended and is no part of a broadcast; or nil,

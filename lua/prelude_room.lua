@@ -1,13 +1,8 @@
--- Behind prelude.lua: how much a look reads. What goes through a script takes
+-- How much a look reads. What goes through a script takes
 -- Redis 1.6 ms a MiB, so a look ends when it has read ROOM bytes, and its reply
 -- says where to go on. One text is always read, however large.
 
 local ROOM = 262144
-
--- Was there ever a task above 2 KiB? If not, nobody needs to count.
-local function has_large(base)
-    return redis.call('EXISTS', base .. ':large') == 1
-end
 
 -- How many of the fields of a hash, from index `first` on, have room: one at
 -- least.

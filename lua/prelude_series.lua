@@ -1,4 +1,4 @@
--- Behind prelude.lua: what follows when a run of a task has ended: the next of
+-- What follows when a run of a task has ended: the next of
 -- its series, a retry, or an end state.
 
 -- cron: the next match, as the worker of the run tells it: never one before

@@ -1,4 +1,4 @@
--- Behind prelude.lua: the settings of a group. Part 0 has them. No script sees
+-- The settings of a group. Part 0 has them. No script sees
 -- two parts, so each other part has a copy, which set_parts takes over.
 
 local SETTINGS = {'paused', 'events', 'breaker', 'window'}

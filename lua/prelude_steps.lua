@@ -1,4 +1,4 @@
--- Behind prelude_series.lua: tasks that run in steps. A run that is CONTINUED leaves its
+-- Tasks that run in steps. A run that is CONTINUED leaves its
 -- task QUEUED and due later. A task that waits for a signal is due at its deadline, and
 -- a signal makes it due now: so it needs no place of its own.
 --

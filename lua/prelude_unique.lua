@@ -1,4 +1,4 @@
--- Behind prelude_series.lua: unique tasks. No lock can be left behind, as the task
+-- Unique tasks. No lock can be left behind, as the task
 -- that holds a key is the lock: the hash :unique names the task of each key, and the
 -- record of that task says whether it still holds it. An entry goes with the end of
 -- its task, or where that holds its key for a time (`hold`), with the task itself.

@@ -1,4 +1,4 @@
--- Behind prelude.lua: wakes clients that wait for tasks. A waiter has a random number as
+-- Wakes clients that wait for tasks. A waiter has a random number as
 -- its name, and blocks on :inbox:NAME. The field `watch` of a record says who waits:
 --   NAME  that one, for the end
 --   0     those in :watchers:ID, for the end. The score is minus the end of the watch

@@ -58,7 +58,6 @@ local last_limited, last_line, last_plain -- rules, and what was read of them
 
 local PARENTS_MAX = 1000
 local LIMITS_LEN = 150 -- together: what workers read of a record is bounded
-local LARGE = 2048 -- bytes: a batch of smaller ones is never too much
 local NONE = {}
 local ID = '^[0-9a-zA-Z_.:-]+$' -- ranges are quicker than %w
 local OPEN, CLOSE = byte('{', 1), byte('}', 1)
@@ -70,19 +69,11 @@ local function refuse(i, code, field, text)
     bad[#bad + 1] = text
 end
 
-local function read_time(text)
-    local ms = find(text, '^[-+]?%d+$') and tonumber(text)
-    if ms and find(text, '^[-+]') then
-        ms = now + ms
-    end
-    return ms and ms >= 0 and ms < 2 ^ 52 and num(ms)
-end
-
 -- The time in ms as text, or false.
 local function when(text)
     local time = times[text]
     if time == nil then
-        time = read_time(text)
+        time = read_time(text, now) or false
         times[text] = time
     end
     return time
