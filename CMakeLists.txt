@@ -545,7 +545,7 @@ add_library(stinthttp OBJECT
   ${PROJECT_BINARY_DIR}/broker/openapi.c)
 target_include_directories(stinthttp PUBLIC
   client/include broker/http broker/api broker/metrics broker/webhook
-  core) # public_json.h, bounds.h, task/changes.h, text/, time/clock.h
+  core) # public_json.h, bounds.h, err.h, task/changes.h, text/, time/clock.h
 target_link_libraries(stinthttp
   PUBLIC m PkgConfig::libevent PkgConfig::jansson ${crypt_LIBRARY}
          PkgConfig::seal PkgConfig::zlib
@@ -629,6 +629,7 @@ add_executable(stint-cli
   client/cli/top_model.c
   client/cli/top_panes.c
   client/cli/top_view.c
+  core/err.c
   core/task/changes.c
   core/task/keyring.c
   core/task/seal.c

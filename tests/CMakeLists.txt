@@ -142,6 +142,7 @@ endif()
 # ---- script ------------------------------------------------------------------
 
 set(script_tests
+  test_access
   test_alike
   test_assign
   test_async
@@ -455,6 +456,7 @@ set(system_tests
   test_missed
   test_man
   test_metrics
+  test_no_writes
   test_notify
   test_operations_doc
   test_orphans

@@ -7,6 +7,8 @@
 #include <string.h>
 #include <sys/random.h>
 
+#include "err.h"
+
 /* Wrong passwords. A pair of user and address runs out first, so that it locks
  * out neither others at that address, nor that user elsewhere. */
 #define PAIR_PER_S 0.05
@@ -14,22 +16,14 @@
 #define EACH_PER_S 0.2
 #define EACH_BURST 30
 
-static int access_fail(struct stint_err *err, enum stint_code code,
-                       const char *format, const char *what)
-{
-    err->code = code;
-    snprintf(err->text, sizeof(err->text), format, what);
-    return -1;
-}
-
 static int access_rates(struct access *a, struct stint_err *err)
 {
     uint64_t seed = 0;
     a->rates = calloc(ACCESS_RATES, sizeof(*a->rates));
     if (a->rates == NULL)
-        return access_fail(err, STINT_NOMEM, "out of memory%s", "");
+        return err_set(err, STINT_NOMEM, "out of memory");
     if (getrandom(&seed, sizeof(seed), 0) != (ssize_t)sizeof(seed))
-        return access_fail(err, STINT_SYSTEM, "no randomness%s", "");
+        return err_set(err, STINT_SYSTEM, "no randomness");
     rate_init(&a->rates[RATE_REQUESTS], a->config->requests_per_s,
               a->config->burst, seed);
     rate_init(&a->rates[RATE_PAIR], PAIR_PER_S, PAIR_BURST, seed);
@@ -52,8 +46,8 @@ static int access_gate(struct access *a, struct stint_err *err)
         (void)gate_add_host(g, always[i]); /* the first ones fit */
     for (size_t i = 0; i < a->config->hosts.n; i++)
         if (gate_add_host(g, a->config->hosts.at[i]) < 0)
-            return access_fail(err, STINT_INVALID, "no name of a host: %.100s",
-                               a->config->hosts.at[i]);
+            return err_set(err, STINT_INVALID, "no name of a host: %.100s",
+                           a->config->hosts.at[i]);
     return 0;
 }
 
@@ -80,14 +74,14 @@ int access_listens(struct access *a, const char *host, int is_loopback,
                    int is_any, struct stint_err *err)
 {
     if (!is_loopback && gate_is_open(&a->gate))
-        return access_fail(err, STINT_INVALID,
-                           "listen: %.60s is not loopback: "
-                           "everybody who reaches it could do everything. Give "
-                           "--users-file or --token-file",
-                           host);
+        return err_set(err, STINT_INVALID,
+                       "listen: %.60s is not loopback: "
+                       "everybody who reaches it could do everything. Give "
+                       "--users-file or --token-file",
+                       host);
     a->gate.any_address |= is_any;
     if (!is_any && gate_add_host(&a->gate, host) < 0)
-        return access_fail(err, STINT_INVALID, "too many names of hosts%s", "");
+        return err_set(err, STINT_INVALID, "too many names of hosts");
     return 0;
 }
 

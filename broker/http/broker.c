@@ -10,31 +10,18 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <signal.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <sys/resource.h>
 
+#include "err.h"
 #include "http_server.h"
 #include "time/clock.h"
 
 #define LISTEN_DEFAULT "127.0.0.1:7420"
 #define BACKLOG        1024
-
-static int fail(struct stint_err *err, enum stint_code code, const char *format,
-                ...) __attribute__((format(printf, 3, 4)));
-static int fail(struct stint_err *err, enum stint_code code, const char *format,
-                ...)
-{
-    va_list ap;
-    err->code = code;
-    va_start(ap, format);
-    vsnprintf(err->text, sizeof(err->text), format, ap);
-    va_end(ap);
-    return -1;
-}
 
 /* ---- Listening ----------------------------------------------------------- */
 
@@ -70,7 +57,8 @@ static int listen_parse(const char *text, struct sockaddr_storage *at, int *len,
     const char *colon = strrchr(text, ':');
     if (colon == NULL || colon[1] < '0' || colon[1] > '9' ||
         strlen(colon + 1) > 5 || atol(colon + 1) > 65535)
-        return fail(err, STINT_INVALID, "listen: %.80s: no ADDRESS:PORT", text);
+        return err_set(err, STINT_INVALID, "listen: %.80s: no ADDRESS:PORT",
+                       text);
     /* It takes no port 0. */
     char address[80];
     const int is_any = atol(colon + 1) == 0;
@@ -78,7 +66,8 @@ static int listen_parse(const char *text, struct sockaddr_storage *at, int *len,
              is_any ? "1" : colon + 1);
     if (strlen(text) > 70 ||
         evutil_parse_sockaddr_port(address, (struct sockaddr *)at, len) < 0)
-        return fail(err, STINT_INVALID, "listen: %.80s: no ADDRESS:PORT", text);
+        return err_set(err, STINT_INVALID, "listen: %.80s: no ADDRESS:PORT",
+                       text);
     if (is_any && at->ss_family == AF_INET6)
         ((struct sockaddr_in6 *)at)->sin6_port = 0;
     else if (is_any)
@@ -139,8 +128,8 @@ static int server_listen_at(struct server *s, const char *text,
     if (listen_parse(text, &at, &len, err) < 0)
         return -1;
     if (s->n_listeners == HTTP_LISTENS_MAX)
-        return fail(err, STINT_INVALID, "listen: %d addresses at most",
-                    HTTP_LISTENS_MAX);
+        return err_set(err, STINT_INVALID, "listen: %d addresses at most",
+                       HTTP_LISTENS_MAX);
     unsigned flags =
         LEV_OPT_CLOSE_ON_FREE | LEV_OPT_CLOSE_ON_EXEC | LEV_OPT_REUSEABLE;
     if (at.ss_family == AF_INET6)
@@ -148,8 +137,8 @@ static int server_listen_at(struct server *s, const char *text,
     struct evconnlistener *l = evconnlistener_new_bind(
         s->base, NULL, NULL, flags, BACKLOG, (struct sockaddr *)&at, len);
     if (l == NULL)
-        return fail(err, STINT_SYSTEM, "cannot listen on %.80s: %s", text,
-                    strerror(errno));
+        return err_set(err, STINT_SYSTEM, "cannot listen on %.80s: %s", text,
+                       strerror(errno));
     /* Accepted sockets inherit TCP_NODELAY. Without it the end of a long answer
      * waits up to 40 ms for the client's acknowledgement. */
     int on = 1;
@@ -157,7 +146,7 @@ static int server_listen_at(struct server *s, const char *text,
                sizeof(on));
     if (evhttp_bind_listener(s->http, l) == NULL) {
         evconnlistener_free(l);
-        return fail(err, STINT_NOMEM, "out of memory");
+        return err_set(err, STINT_NOMEM, "out of memory");
     }
     s->listeners[s->n_listeners++] = l;
     listen_tell(s, l);
@@ -249,7 +238,7 @@ static int server_signals(struct server *s, struct stint_err *err)
     for (int i = 0; i < 3; i++) {
         s->signals[i] = evsignal_new(s->base, numbers[i], server_on_signal, s);
         if (s->signals[i] == NULL || evsignal_add(s->signals[i], NULL) < 0)
-            return fail(err, STINT_NOMEM, "out of memory");
+            return err_set(err, STINT_NOMEM, "out of memory");
     }
     signal(SIGPIPE, SIG_IGN);
     return 0;
@@ -262,7 +251,7 @@ static int server_http(struct server *s, struct stint_err *err)
     s->http = evhttp_new(s->base);
     if (s->http == NULL || conns_init(&s->conns, s->base) < 0 ||
         streams_init(&s->streams, s->base) < 0)
-        return fail(err, STINT_NOMEM, "out of memory");
+        return err_set(err, STINT_NOMEM, "out of memory");
     s->conns.body_max = server_body_max;
     s->conns.on_gone = server_on_gone;
     s->conns.on_tick = server_on_tick;
@@ -314,7 +303,7 @@ static int server_open(struct server *s, struct stint_err *err)
     to.timeout_s = HTTP_CALL_S;
     s->base = event_base_new();
     if (s->base == NULL)
-        return fail(err, STINT_NOMEM, "out of memory");
+        return err_set(err, STINT_NOMEM, "out of memory");
     if (broker_config_read(&s->config, s->o, err) < 0 ||
         server_hooks(s, err) < 0 ||
         access_open(&s->access, &s->config, s->base, err) < 0 ||
@@ -336,7 +325,7 @@ static int server_open(struct server *s, struct stint_err *err)
         webhooks_start(s->hooks, s->base, s->async, err) < 0)
         return -1;
     return manager_ready(&s->manager, s->base) < 0
-               ? fail(err, STINT_NOMEM, "out of memory")
+               ? err_set(err, STINT_NOMEM, "out of memory")
                : 0;
 }
 
@@ -372,7 +361,7 @@ int broker_run(const struct broker_options *o, struct stint_err *err)
     s.log = (struct log){o->log, o->log_arg, &s.log_limit};
     int rc = server_open(&s, err);
     if (rc == 0 && event_base_dispatch(s.base) < 0)
-        rc = fail(err, STINT_SYSTEM, "the event loop failed");
+        rc = err_set(err, STINT_SYSTEM, "the event loop failed");
     server_close(&s);
     return rc;
 }

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "err.h"
 #include "http_limits.h"
 #include "proxy.h"
 #include "text/text_file.h"
@@ -156,14 +157,6 @@ static int words_copy(struct config_words *to, struct broker_list from)
     return to->n == from.n;
 }
 
-static int config_fail(struct stint_err *err, const char *format, const char *a,
-                       const char *b, const char *c)
-{
-    err->code = STINT_INVALID;
-    snprintf(err->text, sizeof(err->text), format, a, b, c);
-    return -1;
-}
-
 static int config_file(struct broker_config *s, const char *path,
                        struct stint_err *err)
 {
@@ -174,21 +167,23 @@ static int config_file(struct broker_config *s, const char *path,
     size_t len;
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
-        return config_fail(err, "%.80s: %s%s", path, strerror(errno), "");
+        return err_set(err, STINT_INVALID, "%.80s: %s", path, strerror(errno));
     char *text = text_file_load(fd, SETTINGS_BYTES_MAX, &len, reason);
     close(fd);
     if (text == NULL)
-        return config_fail(err, "%.80s: %s%s", path, reason, "");
+        return err_set(err, STINT_INVALID, "%.80s: %s", path, reason);
     s->root = json_loadb(text, len, JSON_REJECT_DUPLICATES, &why);
     free(text);
     if (s->root == NULL) {
         char line[16];
         snprintf(line, sizeof(line), "%d", why.line);
-        return config_fail(err, "%.80s: line %s: %.80s", path, line, why.text);
+        return err_set(err, STINT_INVALID, "%.80s: line %s: %.80s", path, line,
+                       why.text);
     }
     const char *wrong = take_all(s, s->root, rows, N(rows), &name);
     if (wrong != NULL)
-        return config_fail(err, "%.80s: %.40s %s", path, name, wrong);
+        return err_set(err, STINT_INVALID, "%.80s: %.40s %s", path, name,
+                       wrong);
     if (listen.n > 0)
         s->listen = listen;
     return 0;
@@ -225,9 +220,9 @@ static int config_lists(const struct broker_config *s, struct stint_err *err)
     for (size_t i = 0; i < N(lists); i++)
         for (size_t k = 0; k < lists[i].words->n; k++)
             if (!lists[i].is_valid(lists[i].words->at[k]))
-                return config_fail(err, "--%s: %.80s: must be %s",
-                                   lists[i].option, lists[i].words->at[k],
-                                   lists[i].form);
+                return err_set(err, STINT_INVALID, "--%s: %.80s: must be %s",
+                               lists[i].option, lists[i].words->at[k],
+                               lists[i].form);
     return 0;
 }
 
@@ -236,13 +231,13 @@ static int config_proxy(const struct broker_config *s, struct stint_err *err)
     const char *headers[] = {s->user_header, s->groups_header};
     for (size_t i = 0; i < N(headers); i++)
         if (headers[i] != NULL && !is_made_of(headers[i], PLAIN))
-            return config_fail(err, "no name of a header: %.80s%s%s",
-                               headers[i], "", "");
+            return err_set(err, STINT_INVALID, "no name of a header: %.80s",
+                           headers[i]);
     if ((s->user_header || s->groups_header || s->proxy_roles.n) &&
         !(s->user_header && s->proxies.n && s->proxy_roles.n))
-        return config_fail(err, "users of a proxy need %s, %s and %s",
-                           "--trusted-proxy", "--proxy-user-header",
-                           "--proxy-role");
+        return err_set(err, STINT_INVALID,
+                       "users of a proxy need %s, %s and %s", "--trusted-proxy",
+                       "--proxy-user-header", "--proxy-role");
     return 0;
 }
 
@@ -253,9 +248,10 @@ static int config_base(struct broker_config *s, struct stint_err *err)
     if (*path != '/' || len > CONFIG_BASE_LEN ||
         !is_made_of(path, PLAIN "/~") || strstr(path, "//") ||
         strstr(path, "/."))
-        return config_fail(
-            err, "--base-path: %.80s: must be like %s, in at most %s bytes",
-            path, "/stint", HTTP_TEXT(CONFIG_BASE_LEN));
+        return err_set(
+            err, STINT_INVALID,
+            "--base-path: %.80s: must be like %s, in at most %s bytes", path,
+            "/stint", HTTP_TEXT(CONFIG_BASE_LEN));
     memcpy(s->base_path, path, len - (path[len - 1] == '/'));
     return 0;
 }
@@ -277,17 +273,15 @@ int broker_config_read(struct broker_config *s, const struct broker_options *o,
         !words_copy(&s->origins, o->origins) ||
         !words_copy(&s->proxies, o->proxies) ||
         !words_copy(&s->proxy_roles, o->proxy_roles))
-        return config_fail(err, "%s%s%s",
-                           "an option stands there more than " HTTP_TEXT(
-                               CONFIG_WORDS_MAX) " times",
-                           "", "");
+        return err_set(err, STINT_INVALID,
+                       "an option stands there more than " HTTP_TEXT(
+                           CONFIG_WORDS_MAX) " times");
     if (o->config_path != NULL && config_file(s, o->config_path, err) < 0)
         return -1;
     if ((s->certificate_path == NULL) != (s->key_path == NULL))
-        return config_fail(err, "%s%s%s",
-                           "TLS takes a certificate and a "
-                           "key",
-                           "", "");
+        return err_set(err, STINT_INVALID,
+                       "TLS takes a certificate and a "
+                       "key");
     return config_lists(s, err) < 0 || config_proxy(s, err) < 0
                ? -1
                : config_base(s, err);

@@ -24,14 +24,6 @@ static void login_cookie(struct http_call *c, const char *id, int64_t age_s)
     call_header(c, "Set-Cookie", text);
 }
 
-static void login_refuse(struct http_call *c, const char *name)
-{
-    if (c->req != NULL)
-        server_say(c->server, STINT_LOG_WARN, "login_refused",
-                   log_text("user", name), log_text("address", c->address));
-    call_problem(c, 401, "unauthorized", "name or password is wrong", NULL);
-}
-
 /* Counts a try by user and address. Returns 0 if it is one too many. A password
  * that was not wrong is taken back with `undo`. */
 static int login_count(struct http_call *c, const char *name, int undo)
@@ -39,7 +31,8 @@ static int login_count(struct http_call *c, const char *name, int undo)
     struct rate *rates = c->server->access.rates;
     int64_t now_ms = clock_mono_ms();
     char pair[200];
-    snprintf(pair, sizeof(pair), "%s %.100s", c->address, name);
+    snprintf(pair, sizeof(pair), "%llx %.100s",
+             (unsigned long long)rate_key(rates, c->address), name);
     const char *keys[] = {
         [RATE_PAIR] = pair, [RATE_ADDRESS] = c->address, [RATE_USER] = name};
     int i = undo ? ACCESS_RATES : RATE_PAIR;
@@ -52,10 +45,24 @@ static int login_count(struct http_call *c, const char *name, int undo)
     return 0;
 }
 
+/* Users may have been read again meanwhile. NULL: the hash that was checked is
+ * not this user's. */
+static const struct auth_row *login_user(struct http_call *c, const char *name)
+{
+    const struct auth_row *user = auth_user(&c->server->access.auth, name);
+    return user != NULL && strcmp(user->secret, c->checked) == 0 ? user : NULL;
+}
+
 static int login_store(stint *s, void *arg, struct stint_err *err)
 {
-    const struct http_call *c = arg;
-    return stint_set_session(s, c->session.name, SESSION_IDLE_MS, 1, err);
+    struct http_call *c = arg;
+    if (stint_set_session(s, c->session.name, SESSION_IDLE_MS, 1, err) == 0)
+        return 0;
+    const struct auth_row *user = login_user(c, c->user);
+    if (user == NULL || (err->code != STINT_MISCONF &&
+                         err->code != STINT_READONLY && err->code != STINT_OOM))
+        return -1;
+    return session_make(&c->session, user, 1, clock_wall_ms());
 }
 
 static void login_on_stored(int rc, const struct stint_err *err, void *arg)
@@ -78,17 +85,17 @@ static void login_on_stored(int rc, const struct stint_err *err, void *arg)
     call_resume(c);
 }
 
-/* Users may have been read again meanwhile. The hash that was checked must
- * still be the user's. */
 static void login_on_verified(int fits, void *arg)
 {
     struct http_call *c = arg;
     struct stint_err err = {.code = STINT_BUSY,
                             .text = "no session could be made"};
     const char *name = json_string_value(json_object_get(c->body, "user"));
-    const struct auth_row *user = auth_user(&c->server->access.auth, name);
-    if (!fits || user == NULL || strcmp(user->secret, c->checked) != 0) {
-        login_refuse(c, name);
+    const struct auth_row *user = login_user(c, name);
+    if (!fits || user == NULL) {
+        server_say(c->server, STINT_LOG_WARN, "login_refused",
+                   log_text("user", name), log_text("address", c->address));
+        call_problem(c, 401, "unauthorized", "name or password is wrong", NULL);
         call_resume(c);
         return;
     }
@@ -96,7 +103,7 @@ static void login_on_verified(int fits, void *arg)
     c->role = user->role;
     snprintf(c->user, sizeof(c->user), "%s", user->name);
     if (c->server->is_stopping ||
-        session_make(&c->session, user, clock_wall_ms()) < 0 ||
+        session_make(&c->session, user, 0, clock_wall_ms()) < 0 ||
         stint_async_call(c->server->async, login_store, login_on_stored, c,
                          NULL, &err) < 0)
         login_on_stored(-1, &err, c);
@@ -141,7 +148,7 @@ int handle_login(stint *s, struct http_call *c, struct stint_err *err)
 
 int handle_logout(stint *s, struct http_call *c, struct stint_err *err)
 {
-    if (c->session.name[0] != '\0' &&
+    if (c->session.name[0] != '\0' && !c->session.is_brief &&
         stint_set_session(s, c->session.name, 0, 0, err) < 0)
         return -1;
     login_cookie(c, "", 0);

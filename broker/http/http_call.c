@@ -8,6 +8,7 @@
 #include <strings.h>
 
 #include "answer.h"
+#include "err.h"
 #include "gzip.h"
 #include "text/json_text.h"
 #include "time/clock.h"
@@ -161,15 +162,6 @@ const char *call_query_name(const struct http_call *c, size_t i)
     return i < c->target.n_pairs ? c->target.pair[i].name : NULL;
 }
 
-static int fail(struct stint_err *err, enum stint_code code, const char *format,
-                const char *name, int64_t least, int64_t most)
-{
-    err->code = code;
-    snprintf(err->text, sizeof(err->text), format, name, (long long)least,
-             (long long)most);
-    return -1;
-}
-
 int call_query_count(const struct http_call *c, const char *name, int64_t least,
                      int64_t most, int64_t otherwise, int64_t *n,
                      struct stint_err *err)
@@ -183,9 +175,9 @@ int call_query_count(const struct http_call *c, const char *name, int64_t least,
     *n = strtoll(text, &end, 10);
     if (text[strspn(text, "-0123456789")] != '\0' || *text == '\0' || *end ||
         errno != 0 || *n < least || *n > most)
-        return fail(err, STINT_INVALID,
-                    "%.60s must be a number from %lld to %lld", name, least,
-                    most);
+        return err_set(err, STINT_INVALID,
+                       "%.60s must be a number from %lld to %lld", name,
+                       (long long)least, (long long)most);
     return 0;
 }
 

@@ -95,7 +95,8 @@ static int list_has(const char *list, const char *word, size_t len)
 {
     for (; *list != '\0'; list += strcspn(list, ",")) {
         list += strspn(list, ", \t");
-        if (strcspn(list, ",") == len && strncmp(list, word, len) == 0)
+        if (strncmp(list, word, len) == 0 &&
+            strcspn(list, ",") == len + strspn(list + len, " \t"))
             return 1;
     }
     return 0;

@@ -29,7 +29,7 @@ static uint64_t bytes_hash(uint64_t h, const unsigned char *bytes, size_t n)
     return h | 1;
 }
 
-static uint64_t address_key(const struct rate *r, const char *address)
+uint64_t rate_key(const struct rate *r, const char *address)
 {
     struct in6_addr v6;
     if (strchr(address, ':') != NULL &&
@@ -54,14 +54,14 @@ static struct rate_bucket *rate_find(struct rate *r, uint64_t key,
 
 void rate_return(struct rate *r, const char *address, int64_t now_ms)
 {
-    rate_find(r, address_key(r, address), now_ms)->left += 1;
+    rate_find(r, rate_key(r, address), now_ms)->left += 1;
 }
 
 int rate_take(struct rate *r, const char *address, int64_t now_ms)
 {
     if (r->burst < 1)
         return 1;
-    struct rate_bucket *b = rate_find(r, address_key(r, address), now_ms);
+    struct rate_bucket *b = rate_find(r, rate_key(r, address), now_ms);
     b->left += (double)(now_ms - b->at_ms) / 1000 * r->per_s;
     if (b->left > r->burst)
         b->left = r->burst;

@@ -26,6 +26,8 @@ struct rate {
 void rate_init(struct rate *r, double per_s, double burst, uint64_t seed);
 /* `address` is text; of IPv6 only the network (/64) counts. 1: it may. */
 int rate_take(struct rate *r, const char *address, int64_t now_ms);
+/* Returns the same number for all addresses that count as one. */
+uint64_t rate_key(const struct rate *r, const char *address);
 /* Undoes one rate_take. */
 void rate_return(struct rate *r, const char *address, int64_t now_ms);
 /* "127.…", "::1" and "::ffff:127.…". */

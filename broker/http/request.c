@@ -113,7 +113,11 @@ static int request_confirm(stint *s, void *arg, struct stint_err *err)
     int is_live = session_use(s, &c->session, err);
     if (is_live == 0) {
         call_header(c, "WWW-Authenticate", "Bearer realm=\"stint\"");
-        call_problem(c, 401, "unauthorized", "the session has ended", NULL);
+        call_problem(c, 401, "unauthorized",
+                     c->session.is_brief
+                         ? "this session may only look: log in again"
+                         : "the session has ended",
+                     NULL);
     }
     /* The dashboard needs its frame to say that Redis is away. */
     return is_live < 0 && c->route->run != handle_root ? -1 : 0;
@@ -136,7 +140,10 @@ static void request_on_confirmed(int rc, const struct stint_err *err, void *arg)
 static void request_start(struct http_call *c)
 {
     struct stint_err err = {0};
-    if (c->session.name[0] == '\0' || c->route->flags & ROUTE_OPEN)
+    int only_looks =
+        strcmp(c->route->method, "GET") == 0 || c->route->run == handle_logout;
+    if (c->session.name[0] == '\0' || c->route->flags & ROUTE_OPEN ||
+        (c->session.is_brief && only_looks))
         request_run(c);
     else if (stint_async_call(c->server->async, request_confirm,
                               request_on_confirmed, c, NULL, &err) < 0)

@@ -24,7 +24,7 @@ static int sign(char hex[static SECRET_TEXT + 1], const struct auth_row *user,
     return 0;
 }
 
-/* A claim is RANDOM.END.USER. */
+/* A claim is RANDOM.END.USER, that of a brief session RANDOM-END.USER. */
 static int session_sign(struct session *s, const struct auth_row *user,
                         const char *claim)
 {
@@ -35,16 +35,20 @@ static int session_sign(struct session *s, const struct auth_row *user,
         return -1;
     snprintf(s->cookie, sizeof(s->cookie), "%s.%.*s", signature, CLAIM_LEN,
              claim);
+    s->is_brief = claim[SECRET_TEXT] == '-';
     return 0;
 }
 
-int session_make(struct session *s, const struct auth_row *user, int64_t now_ms)
+int session_make(struct session *s, const struct auth_row *user, int is_brief,
+                 int64_t now_ms)
 {
     char id[SECRET_TEXT + 1], claim[CLAIM_LEN + 1];
     if (secret_make(id) < 0)
         return -1;
-    snprintf(claim, sizeof(claim), "%s.%lld.%s", id,
-             (long long)now_ms + SESSION_TOTAL_MS, user->name);
+    snprintf(claim, sizeof(claim), "%s%c%lld.%s", id, is_brief ? '-' : '.',
+             (long long)now_ms +
+                 (is_brief ? SESSION_BRIEF_MS : SESSION_TOTAL_MS),
+             user->name);
     return session_sign(s, user, claim);
 }
 

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "err.h"
 #include "public_json.h"
 #include "task/seal.h"
 #include "text/json_build.h"
@@ -41,14 +42,6 @@ struct look {
     bool is_behind;    /* a new error had no room in the page */
     bool lacks_memory;
 };
-
-static int look_fail(struct stint_err *err, enum stint_code code,
-                     const char *text)
-{
-    err->code = code;
-    snprintf(err->text, sizeof(err->text), "%s", text);
-    return -1;
-}
 
 static int64_t number_of(const json_t *o, const char *name)
 {
@@ -324,7 +317,7 @@ static int groups_check(struct look *l, json_t *counts, struct stint_err *err)
         groups_forget(l, counts);
         groups_forget(l, l->firing);
     } else if (json_object_size(l->groups) == 0)
-        return look_fail(err, why.code, why.text);
+        return err_set(err, why.code, "%s", why.text);
     json_object_foreach (l->groups, group, now) {
         if (clock_mono_ms() - renewed_ms > WEBHOOK_LEASE_MS / 6) {
             renewed_ms = clock_mono_ms();
@@ -360,7 +353,7 @@ static int look_run(struct look *l, json_t *counts, struct stint_err *err)
 {
     char why[KEYRING_WHY];
     if (keyring_load(&l->keys, keyring_path(), why))
-        return look_fail(err, STINT_INVALID, why);
+        return err_set(err, STINT_INVALID, "%s", why);
     l->groups = json_new_object();
     int rc = groups_check(l, counts, err);
     json_decref(l->groups);
@@ -371,7 +364,7 @@ static int look_run(struct look *l, json_t *counts, struct stint_err *err)
     size_t len =
         json_dumpb(l->notes, l->page->cursor, STINT_NOTES_LEN, JSON_COMPACT);
     if (l->lacks_memory || len == 0 || len > STINT_NOTES_LEN)
-        return look_fail(err, STINT_NOMEM, "out of memory");
+        return err_set(err, STINT_NOMEM, "out of memory");
     l->page->cursor[len] = '\0';
     return 0;
 }

@@ -144,6 +144,12 @@ static int hook_work(stint *s, void *arg, struct stint_err *err)
                                              NULL, 0, err);
 }
 
+/* Each look writes all notes of alerts to Redis, so these hooks look less often. */
+static int hook_rest_ms(const struct hook *h)
+{
+    return h->c.alerts.every_s >= 10 ? RENEW_MS : LOOK_MS;
+}
+
 static void hook_on_read(struct hook *h)
 {
     if (!h->page.is_held) {
@@ -153,7 +159,7 @@ static void hook_on_read(struct hook *h)
     } else if (h->page.n == 0) {
         int moved = strcmp(h->at, h->page.cursor) != 0;
         memcpy(h->at, h->page.cursor, sizeof(h->at));
-        hook_later(h, moved ? LOOK_MS / 5 : LOOK_MS);
+        hook_later(h, moved ? LOOK_MS / 5 : hook_rest_ms(h));
     } else {
         h->has_page = 1;
         h->next = 0;

@@ -104,13 +104,11 @@ static int part_see(struct fsck *f, const char *group, struct stint_err *err)
     struct args a;
     part_name(base, group, f->part);
     args_init(&a);
-    args_add_str(&a, "see");
-    args_add_str(&a, "-");
-    struct redisReply *r = client_call(f->s, SCRIPT_SET_PARTS, base, &a, err);
+    struct redisReply *r = client_call(f->s, SCRIPT_PARTS, base, &a, err);
     args_close(&a);
     if (r == NULL)
         return -1;
-    int n = reply_i64(r, 3) == 1 ? 0 : (int)reply_i64(r, 2);
+    int n = reply_i64(r, 2) == 1 ? 0 : (int)reply_i64(r, 1);
     client_reply_free(r);
     return n;
 }

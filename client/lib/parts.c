@@ -107,13 +107,11 @@ int parts_refresh(struct stint *s, const char *group, struct stint_err *err)
 {
     struct args a;
     args_init(&a);
-    args_add_str(&a, "see");
-    args_add_str(&a, "-");
-    struct redisReply *r = client_call(s, SCRIPT_SET_PARTS, group, &a, err);
+    struct redisReply *r = client_call(s, SCRIPT_PARTS, group, &a, err);
     args_close(&a);
     if (r == NULL)
         return err->code == STINT_AUTH ? parts_from_fleet(s, group, err) : -1;
-    int news = parts_learn(s, group, (int)reply_i64(r, 2), 1);
+    int news = parts_learn(s, group, (int)reply_i64(r, 1), 1);
     client_reply_free(r);
     return news < 0 ? err_set(err, STINT_NOMEM, "out of memory") : news;
 }

@@ -523,6 +523,7 @@ static const struct one ones[] = {
      .id = "main/p", .n = 1000},
     {"quarantine", "30 entries of 1 MiB", .prepare = quarantine,
      .args = {"0", "100"}},
+    {"parts", "a look", .prepare = places},
     {"set_parts", "a look", .prepare = places, .args = {"see", "-"}},
     {"fleet_heartbeat", "1,000 workers", .prepare = fleet,
      .args = {"w1", kib64, "5000", "main"}},

@@ -89,11 +89,13 @@ TEST(test_close_and_open)
     EXPECT("OK 1 0 1 0 0 0 -", "set_parts", "see", "-");
     EXPECT("OK 1 0 1 0 0 0", "set_parts", "close", "t1", "4", "4");
     EXPECT("OK 1 1 4 0 0 0 t1", "set_parts", "see", "-");
+    EXPECT("1 1", "parts");
     EXPECT("-PARTS 0", "queue_task", "0", F("a"));
     EXPECT("-PARTS 0", "queue_task", "0 4", F("a"));
     EXPECT("TAKEN 1 1 4 0 0 0", "set_parts", "open", "t2", "4");
     EXPECT("OK 1 1 4 0 0 0", "set_parts", "open", "t1", "4");
     EXPECT("OK 4 0 4 0 0 0", "set_parts", "open", "t1", "4"); /* a repeat */
+    EXPECT("4 0", "parts");
     EXPECT("", "queue_task", "0 4", F("a"));
     EXPECT("HELD 4 0 4 1 0 0", "set_parts", "close", "t3", "5", "5");
     EXPECT("OK 4 0 4 1 0 0", "set_parts", "close", "t3", "4", "4");

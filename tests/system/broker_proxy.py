@@ -24,7 +24,8 @@ def redis(*words):
 
 
 def login(user, host, password="correct horse"):
-    return call("/login", {"X-Forwarded-For": f"192.0.2.{host}",
+    address = host if isinstance(host, str) else f"192.0.2.{host}"
+    return call("/login", {"X-Forwarded-For": address,
                            "X-Forwarded-Proto": "https"},
                 {"user": user, "password": password})
 
@@ -55,6 +56,9 @@ def lock_out():
     equal("typos", {401, 429}, {login("ann", 2, "x").status for _ in range(12)})
     equal("others there", {200}, {login("bob", 2).status for _ in range(40)})
     equal("she, elsewhere", 200, login("ann", 3).status)
+    for i in range(40):
+        login("bob", f"2001:db8::{i}", "x")
+    equal("a network of IPv6 is one address", 200, login("bob", 3).status)
     equal("by address", {401, 429},
           {login(f"u{i}", 4, "x").status for i in range(50)})
     equal("by user", {401, 429},

@@ -147,10 +147,10 @@ exits "loaded again" 0 "$STINT" library load --url "$(url_of stint-deploy)"
 # By hand, not from what is tested.
 cat >"$tmp/may" <<'END'
 stint-deploy fleet_list
-stint-client set_limit limits
-stint-worker set_limit limits
-stint-broker set_limit limits
-stint-admin set_limit limits
+stint-client set_limit limits parts
+stint-worker set_limit limits parts
+stint-broker set_limit limits parts
+stint-admin set_limit limits parts
 stint-client queue_task fire deliver messages stop_task requeue_task enable_task
 stint-client disable_task delete_task task_status list stats why family
 stint-client set_priority run_now search postpone_task

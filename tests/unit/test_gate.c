@@ -129,7 +129,7 @@ TEST(the_table_holds)
 {
     struct gate g = {.cookie = "stint_session"};
     struct session s;
-    assert_int_equal(session_make(&s, &users[0], 1000), 0);
+    assert_int_equal(session_make(&s, &users[0], 0, 1000), 0);
     snprintf(cookie, sizeof(cookie), "a=1; stint_session=%s; b=2", s.cookie);
     snprintf(csrf, sizeof(csrf), "%s", s.csrf);
     assert_int_equal(gate_add_host(&g, "localhost"), 0);

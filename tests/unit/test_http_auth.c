@@ -202,7 +202,12 @@ TEST(cookies_are_signed_and_follow_their_users)
     struct auth_row ann = {"ann.b", "$6$a", ROLE_ADMIN};
     struct auth a = {&ann, NULL, 1, 0};
     struct session made, s;
-    assert_int_equal(session_make(&made, &ann, 0), 0);
+    assert_int_equal(session_make(&made, &ann, 1, 0), 0);
+    assert_non_null(session_read(&s, &a, made.cookie, SESSION_BRIEF_MS - 1));
+    assert_true(s.is_brief);
+    assert_null(session_read(&s, &a, made.cookie, SESSION_BRIEF_MS));
+    assert_int_equal(session_make(&made, &ann, 0, 0), 0);
+    assert_false(made.is_brief);
     assert_ptr_equal(session_read(&s, &a, made.cookie, SESSION_TOTAL_MS - 1),
                      &ann);
     assert_null(strstr(made.cookie, made.name));

@@ -76,8 +76,8 @@ export class Groups {
 
     // Asks Redis for the parts of a group. Returns true if that is news.
     async refresh(group) {
-        const reply = await this.#caller.call('set_parts', group, ['see', '-']);
-        return this.learn(group, Number(reply[2]), true);
+        const reply = await this.#caller.call('parts', group, []);
+        return this.learn(group, Number(reply[1]), true);
     }
 
     // Returns id -> [state record, "+"] of the tasks that are there. "-"

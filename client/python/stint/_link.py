@@ -95,8 +95,8 @@ class Link:
 
     def refresh(self, group: str) -> bool:
         """Asks Redis for the parts of a group. Returns True if that is news."""
-        reply = self.call("set_parts", group, "see", "-")
-        return self.learn(group, int(reply[2]), True)
+        reply = self.call("parts", group)
+        return self.learn(group, int(reply[1]), True)
 
     def look_again(self, group: str | None) -> bool:
         """Refreshes the groups in which a task was not found. Returns True if
