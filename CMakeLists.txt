@@ -618,6 +618,7 @@ add_executable(stint-cli
   client/cli/print.c
   client/cli/progress.c
   client/cli/queue_file.c
+  client/cli/record.c
   client/cli/safe_text.c
   client/cli/source.c
   client/cli/stats_functions.c

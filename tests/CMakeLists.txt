@@ -397,6 +397,7 @@ set_target_properties(eio PROPERTIES PREFIX "")
 
 set(system_tests
   test_acl
+  test_audit
   test_batch
   test_bench
   test_brevity

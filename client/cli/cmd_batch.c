@@ -6,6 +6,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "record.h"
 #include "text/last_line.h"
 
 const char cmd_batch_usage[] =
@@ -118,8 +119,12 @@ static int batch_run(struct showing *g, bool is_delete)
         return status;
     g->table.colour = colour_on(g->common);
     table_heads(&g->table, heads, sizeof heads / sizeof *heads);
-    if ((g->action && stint_change_batch(s, g->name, g->action, &err)) ||
-        (!is_delete && batches_show(s, g, &err)))
+    int rc = g->action ? stint_change_batch(s, g->name, g->action, &err) : 0;
+    /* Closing is a part of queueing. */
+    if (!rc && g->action && strcmp(g->action, "close") != 0)
+        record_change(s,
+                      (struct record){g->action, "batches", .name = g->name});
+    if (rc || (!is_delete && batches_show(s, g, &err)))
         status = error_print(&err);
     else if (is_delete && g->common->json)
         json_print(batch_deleted_json(g->name));

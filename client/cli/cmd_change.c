@@ -6,6 +6,8 @@
 
 #include <string.h>
 
+#include "record.h"
+
 #define WHICH_USAGE                                                            \
     "  --group-name G    the group of the tasks (looked up in "                \
     "all)\n" MATCHING_USAGE
@@ -138,6 +140,7 @@ struct requeued {
     bool json;
     int status;
     size_t n_dependents;
+    int64_t n_done;
 };
 
 static void requeued_print(const struct stint_requeued *t, void *arg)
@@ -146,6 +149,7 @@ static void requeued_print(const struct stint_requeued *t, void *arg)
     int status = t->why ? refusal_print(r->json, t->id, t->why) : EXIT_DONE;
     if (!t->why)
         result_print(r->json, t->id, "QUEUED", t->runs_once, NULL);
+    r->n_done += !t->why;
     if (status > r->status)
         r->status = status;
 }
@@ -154,6 +158,15 @@ static void dependent_count(const struct stint_requeued *t, void *arg)
 {
     struct requeued *r = arg;
     r->n_dependents += t->is_dependent != 0;
+}
+
+static void ids_record(stint *s, const struct words *ids, const struct plan *p,
+                       int64_t n_done)
+{
+    if (n_done)
+        record_change(s, (struct record){p->m.change->name, "tasks",
+                                         ids->n == 1 ? ids->at[0] : NULL,
+                                         .n_tasks = n_done});
 }
 
 /* In one call, so that children wait for parents. */
@@ -166,8 +179,10 @@ static int requeue_all(stint *s, const struct common *common,
     size_t n = common->words.n;
     unsigned flags = (p->m.act.reset ? STINT_REQUEUE_RESET : 0u) |
                      (p->dependents ? STINT_REQUEUE_DEPENDENTS : 0u);
-    if (stint_requeue_tasks(s, p->group, ids, n, flags, requeued_print, &r,
-                            &err))
+    int rc = stint_requeue_tasks(s, p->group, ids, n, flags, requeued_print, &r,
+                                 &err);
+    ids_record(s, &common->words, p, r.n_done);
+    if (rc)
         return error_print(&err);
     if (!p->dependents && r.status == EXIT_DONE &&
         !stint_requeue_tasks(s, p->group, ids, n,
@@ -189,12 +204,15 @@ static int change_all(const struct common *common, const struct plan *p)
     if (s && requeues)
         status = requeue_all(s, common, p);
     bool go_on = s && !requeues;
+    int64_t n_done = 0;
     for (size_t i = 0; go_on && i < common->words.n; i++) {
         int one = change_one(s, common, p, common->words.at[i]);
         go_on = one != EXIT_REDIS;
+        n_done += one == EXIT_DONE;
         if (one > status)
             status = one;
     }
+    ids_record(s, &common->words, p, n_done);
     stint_close(s);
     return status;
 }

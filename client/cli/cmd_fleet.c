@@ -2,6 +2,7 @@
 /* stint disable, resume, terminate and kill: send the command's name to
  * workers. */
 #include "cli.h"
+#include "record.h"
 
 #define FLEET_USAGE(verb)                                                      \
     "usage: stint " verb " WORKER|--group G|--all [options]\n\n"               \
@@ -51,6 +52,8 @@ static int fleet_command(const char *verb, struct common *common,
     struct stint_err err = {0};
     if (stint_command(s, verb, o, worker_told, common, NULL, &err))
         status = error_print(&err);
+    else
+        record_change(s, (struct record){verb, "workers", .name = o->worker});
     stint_close(s);
     return status;
 }

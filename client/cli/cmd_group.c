@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "matching.h"
+#include "record.h"
 
 const char cmd_group_usage[] =
     "usage: stint group GROUP [options]\n\n"
@@ -180,6 +181,14 @@ struct group_options {
     struct matching m; /* for purge */
 };
 
+/* Records a change that has succeeded. Returns rc. */
+static int group_record(stint *s, const char *group, const char *action, int rc)
+{
+    if (!rc)
+        record_change(s, (struct record){action, "groups", .name = group});
+    return rc;
+}
+
 static int group_show(const struct common *common,
                       const struct group_options *g)
 {
@@ -188,19 +197,29 @@ static int group_show(const struct common *common,
     stint *s = common_open(common, &status);
     if (!s)
         return status;
-    int rc = g->parts ? stint_set_parts(s, g->group, (int)g->parts, &err) : 0;
+    int rc =
+        g->parts
+            ? group_record(s, g->group, "parts",
+                           stint_set_parts(s, g->group, (int)g->parts, &err))
+            : 0;
     if (!rc && g->parts > 1)
         message("order and priority of tasks hold within a part of the group");
     if (!rc && g->keep >= 0)
-        rc = stint_keep_events(s, g->group, g->keep, &err);
+        rc = group_record(s, g->group, "events",
+                          stint_keep_events(s, g->group, g->keep, &err));
     if (!rc && g->breaker)
-        rc = stint_set_breaker(s, g->group, g->failures, g->window_s, &err);
+        rc = group_record(
+            s, g->group, "breaker",
+            stint_set_breaker(s, g->group, g->failures, g->window_s, &err));
     if (!rc && g->close)
-        rc = breaker_close(s, g->group, g->close, &err);
+        rc = group_record(s, g->group, "close-breaker",
+                          breaker_close(s, g->group, g->close, &err));
     if (!rc && g->pause)
-        rc = stint_pause_group(s, g->group, &err);
+        rc = group_record(s, g->group, "pause",
+                          stint_pause_group(s, g->group, &err));
     if (!rc && g->resume)
-        rc = stint_resume_group(s, g->group, &err);
+        rc = group_record(s, g->group, "resume",
+                          stint_resume_group(s, g->group, &err));
     if (!rc)
         rc = parts_show(s, g->group, common->json, colour_on(common), &err);
     if (rc)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cli.h"
+#include "record.h"
 
 const char cmd_limit_usage[] =
     "usage: stint limit NAME[/KEY] [options]\n\n"
@@ -89,6 +90,9 @@ static int limit_run(const struct common *common, const struct limit_options *l)
     int rc = l->is_change ? stint_set_limit(s, l->group, l->name,
                                             l->is_delete ? NULL : &l->o, &err)
                           : 0;
+    if (!rc && l->is_change)
+        record_change(s, (struct record){l->is_delete ? "delete" : "change",
+                                         "limits", .name = l->name});
     if (!rc)
         rc = stint_limits(s, l->group, l->name, limit_show, &g, &err);
     if (!rc && !common->json)

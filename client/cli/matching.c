@@ -6,6 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "record.h"
+
 enum { FAILURES_SHOWN = 10 };
 
 struct going {
@@ -122,6 +124,10 @@ int matching_run(const struct common *common, struct matching *m)
         uint64_t total = sum.matched;
         sum = (struct stint_acted)STINT_ACTED_INIT;
         rc = all_steps(s, m, false, total, &sum, &err);
+        if (sum.done)
+            record_change(s, (struct record){m->change->name, "tasks",
+                                             .n_tasks = (int64_t)sum.done,
+                                             .filter = &m->filter});
     }
     stint_close(s);
     if (!rc || sum.done)

@@ -6,6 +6,8 @@
 
 #include <string.h>
 
+#include "record.h"
+
 static const struct {
     int key;
     enum top_pane pane;
@@ -92,7 +94,8 @@ bool top_change_ask(const struct top_view *v, const struct top_model *m,
     return false;
 }
 
-int top_change_work(stint *s, const struct top_change *c, struct stint_err *err)
+static int change_make(stint *s, const struct top_change *c,
+                       struct stint_err *err)
 {
     struct stint_command_options o = STINT_COMMAND_OPTIONS_INIT;
     o.worker = c->name;
@@ -108,6 +111,22 @@ int top_change_work(stint *s, const struct top_change *c, struct stint_err *err)
         return stint_command(s, "resume", &o, NULL, NULL, NULL, err);
     }
     return -1;
+}
+
+int top_change_work(stint *s, const struct top_change *c, struct stint_err *err)
+{
+    const struct record records[] = {
+        [TOP_STOP] = {"stop", "tasks", c->name, .n_tasks = 1},
+        [TOP_REQUEUE] = {"requeue", "tasks", c->name, .n_tasks = 1},
+        [TOP_PAUSE] = {"pause", "groups", .name = c->name},
+        [TOP_RESUME] = {"resume", "groups", .name = c->name},
+        [TOP_DISABLE] = {"disable", "workers", .name = c->name},
+        [TOP_ENABLE] = {"resume", "workers", .name = c->name},
+    };
+    int rc = change_make(s, c, err);
+    if (rc >= 0)
+        record_change(s, records[c->verb]);
+    return rc;
 }
 
 void top_change_tell(const struct top_change *c, char note[400])
