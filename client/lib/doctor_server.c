@@ -294,8 +294,9 @@ static int is_loopback(const char *bind)
     return *bind != '\0'; /* empty: all addresses */
 }
 
-/* May anybody do anything? Of ACL LIST the line of user default. */
-static int default_is_open(struct doctor *d, struct stint_err *why)
+/* May anybody do anything? Of ACL LIST the line of user default. Also tells
+ * whether that user lacks rights. */
+static int default_is_open(struct doctor *d, int *is_narrow, struct stint_err *why)
 {
     size_t len;
     int is_open = 0;
@@ -307,6 +308,9 @@ static int default_is_open(struct doctor *d, struct stint_err *why)
         if (strncmp(line, "user default on ", 16) == 0 &&
             strstr(line, " nopass ") != NULL)
             is_open = 1;
+        if (strncmp(line, "user default ", 13) == 0 &&
+            (strstr(line, " ~* ") == NULL || strstr(line, " +@all") == NULL))
+            *is_narrow = 1;
     }
     client_reply_free(r);
     return is_open;
@@ -347,7 +351,8 @@ static int look_door(struct doctor *d, struct finding *f)
 {
     char bind[SETTING_CAP];
     struct stint_err why = {0};
-    int is_open = default_is_open(d, &why);
+    int is_narrow = 0;
+    int is_open = default_is_open(d, &is_narrow, &why);
     if (is_open < 0 && why.code != STINT_REDIS)
         return *d->err = why, -1;
     int is_near = is_open > 0 ? door_is_near(d, f, bind) : 0;
@@ -356,6 +361,12 @@ static int look_door(struct doctor *d, struct finding *f)
     if (is_open < 0)
         finding_say(f, UNKNOWN, "run it as a user who may ACL LIST", "%.200s",
                     why.text);
+    else if (!is_open && is_narrow && info_count(d->info, "aof_enabled") > 0)
+        finding_say(f, FAULT,
+                    "give it ~* +@all in the aclfile, as deploy/users does; "
+                    "it may stay off",
+                    "a restart may lose tasks: user default lacks the rights "
+                    "to replay the append-only file");
     else if (!is_open)
         finding_say(f, OK, NULL, "user default needs a password or is off");
     else if (is_near)

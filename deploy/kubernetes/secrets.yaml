@@ -17,7 +17,7 @@ metadata:
   namespace: stint
 stringData:
   users.acl: |
-    user default off
+    user default off ~* &* +@all
     user stint-worker on #…
 ---
 apiVersion: v1
