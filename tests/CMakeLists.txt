@@ -483,6 +483,7 @@ set(system_tests
   test_rest
   test_results
   test_rotation
+  test_runbooks
   test_sbom
   test_scheduling_doc
   test_seal
@@ -684,7 +685,7 @@ endforeach()
 
 set(plain_tests lint/layers lint/limits lint/luacheck lint/options lint/rules system/test_clock
   system/test_acl system/test_completion system/test_guard system/test_headers
-  system/test_install_clients system/test_operations_doc
+  system/test_install_clients system/test_operations_doc system/test_runbooks
   system/test_subproject system/test_brevity system/test_recipes
   system/test_man system/test_packages system/test_reproducible
   system/test_sbom system/test_scheduling_doc system/test_symbols

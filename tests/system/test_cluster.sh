@@ -162,6 +162,13 @@ exits "and moves back" 0 "$STINT" wait back --timeout 120
 
 worker wide --group wide
 wide=$worker_pid
+# As "Clusters" in the manual writes it.
+page=$here/../../docs/operations.md
+read -ra words < <(sed -n 's/^    stint group main/group wide/p' "$page")
+exits "${words[*]}" 0 "$STINT" "${words[@]}"
+slot=$(grep -o 'CLUSTER KEYSLOT [^`]*' "$page" | sed s/main/wide/ | node 0)
+contains "the slot of part 3" '{stint:wide~3}:parts' \
+    "$(node $((slot * 3 / 16384)) CLUSTER GETKEYSINSLOT "$slot" 100)"
 exits "a group in 6 parts" 0 "$STINT" group wide --parts 6
 tasks 600 w 1 wide | queue
 all_done "a worker that was there before takes from all parts"
