@@ -5,8 +5,8 @@ Signed-in pages of every kind ask as broker/web does when it has been open for
 long and tasks keep failing. A program asks for PATH, so that there are RATE
 requests a second in all. Their clock stands while the process is stopped.
 
-Prints a line when all is open, and at SIGTERM: requests a second, those of pages,
-answers other than 200, the largest Age, streams still open, and their MB."""
+Prints a line when all is open, and at SIGTERM: requests a second, those of
+pages, answers other than 200, the largest Age, open streams, and their MB."""
 import gzip
 import heapq
 import json
@@ -38,7 +38,7 @@ REST_S = 0.002  # for each task that a search has looked at, as in scan.js
 def read(body: bytes) -> tuple[int, int, str | None]:
     """Tasks found, tasks looked at, and the cursor."""
     told = json.loads(gzip.decompress(body) if body[0] == 0x1f else body)
-    return len(told.get("tasks", ())), told.get("scanned", 0), told.get("cursor")
+    return len(told["tasks"]), told["scanned"], told.get("cursor")
 
 
 def get(*paths: str) -> Steps:
@@ -85,9 +85,11 @@ def loops(page: int) -> list[Loop]:
         [(71000 * REST_S, partial(search, "scheduled=1", 2000)),
          every(5, *(f"/tasks/cron-{i}?group_name=main" for i in range(5)))],
         [(2, partial(search, "status=RUNNING", 500)),
-         every(10, "/groups", "/groups/main/functions", "/groups/bench/functions"),
+         every(10, "/groups", "/groups/main/functions",
+               "/groups/bench/functions"),
          *((10, partial(search, f"{query}&group_name={g}", 25))
-           for query in (f"{WAITS}&until=-1m", COMING) for g in ("main", "bench")),
+           for query in (f"{WAITS}&until=-1m", COMING)
+           for g in ("main", "bench")),
          (20000 * REST_S, partial(search, f"{COMING}&scheduled=1", 500))],
         [every(2, "/workers")],
         [every(2, "/batches")],
@@ -127,10 +129,12 @@ class Load:
             self.links.register(link, selectors.EVENT_READ, link)
             self.idle.append(link)
         link = self.idle.pop()
-        link.sendall(f"GET {path} HTTP/1.1\r\nHost: localhost\r\n{headers}\r\n".encode())
+        link.sendall(
+            f"GET {path} HTTP/1.1\r\nHost: localhost\r\n{headers}\r\n".encode())
         return link
 
-    def step(self, steps: Steps, headers: str, body: bytes | None = None) -> None:
+    def step(self, steps: Steps, headers: str,
+             body: bytes | None = None) -> None:
         try:
             wish = next(steps) if body is None else steps.send(body)
         except StopIteration:
@@ -139,7 +143,8 @@ class Load:
             self.busy[self.send(wish, headers)] = steps, headers, bytearray()
             self.sent += 1
         else:
-            heapq.heappush(self.resting, (self.now + wish, id(steps), steps, headers))
+            heapq.heappush(self.resting,
+                           (self.now + wish, id(steps), steps, headers))
 
     def receive(self, link: socket.socket) -> None:
         n = link.recv_into(self.room)

@@ -32,13 +32,15 @@ def post(path, body, headers=None):
 
 
 def queue(group, ids):
-    lines = (json.dumps({"function": "f", "group_name": group, "id": i}) for i in ids)
+    lines = (json.dumps({"function": "f", "group_name": group, "id": i})
+             for i in ids)
     call("POST", "/tasks/bulk", {"Content-Type": "application/x-ndjson"},
          "\n".join(lines).encode())
 
 
 def redis(*words):
-    return subprocess.check_output(["redis-cli", "-s", SOCKET, *words], text=True)
+    return subprocess.check_output(["redis-cli", "-s", SOCKET, *words],
+                                   text=True)
 
 
 def steps_of(pages):
@@ -48,7 +50,8 @@ def steps_of(pages):
         for path in SEARCHES:
             get(path, PAGE)
         post("/groups/g/pause", {})  # somebody else's change
-    return len(re.findall(r"(?im)^fcall\w*\n.*search", redis("SLOWLOG", "GET", "-1")))
+    return len(re.findall(r"(?im)^fcall\w*\n.*search",
+                          redis("SLOWLOG", "GET", "-1")))
 
 
 def searches():
@@ -71,13 +74,15 @@ def searches():
           ask(URL, "GET", "/api/v1" + path, PAGE).status)
     for _ in range(2):
         packed = get(path, PAGE | {"Accept-Encoding": "gzip"})
-        equal("packed once", ["gzip"], packed.headers.get_all("Content-Encoding"))
+        equal("packed once", ["gzip"],
+              packed.headers.get_all("Content-Encoding"))
         for body in gzip.decompress(packed.body), get(path, PAGE).body:
             equal("and hidden", "(hidden)",
                   json.loads(body)["tasks"][0]["vars"]["password"])
 
     call("DELETE", "/tasks/daily", PAGE)
-    equal("a program sees a change at once", [], get(SEARCHES[-2]).json()["tasks"])
+    equal("a program sees a change at once", [],
+          get(SEARCHES[-2]).json()["tasks"])
     acted = {"Cache-Control": "max-stale=0"}
     equal("so does the page that made it", [], get(path, acted).json()["tasks"])
     for _ in range(15):
@@ -106,7 +111,8 @@ def newest():
     equal("of one group", ["b47", "b49"], ids(path))
     cursor = get(path).json()["cursor"]
     queue("two", ["c"])
-    equal("the cursor goes on", ["c"], ids(f"/events?group_name=two&after={cursor}"))
+    equal("the cursor goes on", ["c"],
+          ids(f"/events?group_name=two&after={cursor}"))
     equal("no filter", 400,
           ask(URL, "GET", "/api/v1/events?after=newest&id=c", BOSS).status)
 
