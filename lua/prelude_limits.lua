@@ -22,6 +22,7 @@ local GATES_STEP = 20  -- looks at lines in a call: each takes about 20 us
 local LINES_STEP = 50  -- lines that one look at a changed limit puts into :gates
 local NAMES_STEP = 40  -- limits that the tasks of a call name: each takes up to 80 us
 local STARTS_STEP = 1000 -- that are forgotten at once
+local LISTED = 1       -- in w.touched: this call puts the line into :lines
 
 -- The names in 'api/acme+gpu'; a line of retries has an ! behind them.
 function limits.names(line)
@@ -153,9 +154,10 @@ function limits.line_up(w, id, r, due)
         limits.touch(w, '+' .. names[i])
     end
     local entry = '=' .. line_of(r)
-    if not (w.touched and w.touched[entry]) then -- many wait in the same line
+    if not (w.touched and w.touched[entry] == LISTED) then -- many wait in the same line
         put(w, 'ZADD', w.base .. ':lines', '0', line_of(r))
         limits.touch(w, entry)
+        w.touched[entry] = LISTED
     end
 end
 

@@ -518,4 +518,12 @@ TEST(test_many_keys_are_assigned_and_recovered_in_steps)
     EXPECT("2 0", "recover", "150", "0", "w1", "");
 }
 
+TEST(test_a_line_is_listed_behind_a_task_that_stays_out_of_it)
+{
+    EXPECT("", "queue_task", "0", "a", "f", "+0", "", "limit=x disabled=1",
+           "{}", "b", "f", "+500", "", "limit=x", "{}");
+    REDIS("x", "ZRANGE {stint:main}:lines 0 -1");
+    EXPECT_START("1 0 1 ", "stats");
+}
+
 RULES_MAIN()
