@@ -458,6 +458,10 @@ void sim_record_check(struct sim *s, const struct sim_call_view *c,
     check_judged(s, c, t);
     sim_steps_changed(s, t);
     t->is_renewed = t->is_renewed && sim_is_held(&t->rec);
+    /* Within a ms, turns count only among tasks that came with one priority. */
+    if (strcmp(c->verb, "set_priority") == 0 &&
+        t->before.priority != t->rec.priority)
+        t->turn = 0;
     t->moved_ms = sim_is_held(&t->rec) ? t->moved_ms : 0;
     t->changed_ms = sim_redis_ms(s);
     if (!is_cast(t))
