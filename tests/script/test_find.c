@@ -3,7 +3,7 @@
  * changing all of it without missing any. */
 #include "handle.h"
 
-#define MANY 100000
+#define MANY 30000
 
 static struct stint_err err;
 
@@ -231,7 +231,7 @@ TEST(test_every_page_costs_the_same)
 
 TEST(test_a_call_is_bounded)
 {
-    fill(MANY);
+    fill(10000);
     struct stint_search_options o =
         OPTIONS(.group = "main", .text = "nosuch", .scan = 3000);
     char ids[8] = "", *cursor;

@@ -83,20 +83,21 @@ exits() {
     shift 2
     timeout $((30 + patience)) "$@" >"$tmp/out" 2>"$tmp/errout" </dev/null
     got=$?
-    out=$(cat "$tmp/out")
-    errout=$(cat "$tmp/errout")
+    out=$(<"$tmp/out")
+    errout=$(<"$tmp/errout")
     [ "$got" -eq "$wanted" ] ||
         fail "$what: wanted exit $wanted, got $got; $out $errout"
     ok "$what"
 }
 
-# until_true SECONDS WHAT COMMAND...: tries it until it succeeds
+# until_true SECONDS WHAT COMMAND...: tries it until it succeeds. Each try starts
+# processes, so the pauses grow.
 until_true() {
-    local end=$((SECONDS + $1 + patience)) what=$2
+    local end=$((SECONDS + $1 + patience)) what=$2 tries_made=0
     shift 2
     until "$@"; do
         [ "$SECONDS" -lt "$end" ] || fail "$what: took too long"
-        sleep 0.05
+        if ((++tries_made < 5)); then sleep 0.05; else sleep 0.15; fi
     done
     ok "$what"
 }
@@ -104,7 +105,7 @@ until_true() {
 # The pid of the embedded Redis, empty if there is none.
 redis_pid() {
     timeout 60 "$STINT" embedded status --json 2>/dev/null |
-        grep -o '"pid": *[1-9][0-9]*' | grep -o '[0-9]*$'
+        grep -oP '"pid": *\K[1-9][0-9]*'
 }
 
 # worker NAME [arguments]: in the background; its pid to $worker_pid.
@@ -137,10 +138,7 @@ kill_hard() {
 # ended PID SECONDS: waits for our child; its exit status to $ended_status
 ended() {
     local end=$((SECONDS + $2 + patience))
-    while kill -0 "$1" 2>/dev/null; do
-        case "$(ps_state "$1")" in
-        Z | '') break ;;
-        esac
+    until gone "$1"; do
         [ "$SECONDS" -lt "$end" ] || fail "process $1 did not end in $2 s"
         sleep 0.05
     done
@@ -149,17 +147,11 @@ ended() {
     forget "$1"
 }
 
-# The state letter of a process, empty if there is none.
-ps_state() {
-    sed 's/.*) \(.\).*/\1/' "/proc/$1/stat" 2>/dev/null
-}
-
 # gone PID: true if it is no more, or only waits to be reaped
 gone() {
-    case "$(ps_state "$1")" in
-    Z | X | '') return 0 ;;
-    esac
-    return 1
+    local stat
+    read -r stat 2>/dev/null <"/proc/$1/stat" || return 0
+    [[ ${stat##*) } == [ZX]* ]]
 }
 
 # field NAME ID [options]: a field of a task, strings without their quotes
@@ -172,8 +164,9 @@ field() {
 # json_field NAME: the first field of that name in compact or spaced JSON;
 # only for values without quotes in them
 json_field() {
-    tr -d '\n' | grep -oE "\"$1\": *(\"[^\"]*\"|[^,}\" ]+)" | head -n 1 |
-        sed -E 's/^"[^"]*": *"?//; s/"$//'
+    local pattern="\"$1\": *(\"([^\"]*)\"|([^,}\" ]+))"
+    [[ $(tr -d '\n') =~ $pattern ]] &&
+        printf '%s\n' "${BASH_REMATCH[2]}${BASH_REMATCH[3]}"
 }
 
 # has_status STATUS ID

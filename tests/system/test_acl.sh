@@ -203,17 +203,23 @@ for role in $roles; do
         [ "${f#fleet_}" = "$f" ] || base='{stint}'
         arg=0
         [ "${f%_keys}" = "$f" ] || arg=:x # what is behind the base of a key
-        answer=$(as "$role" FCALL "stint_$f" 1 "$base" 1 0 "$arg" </dev/null)
+        echo "FCALL stint_$f 1 $base 1 0 $arg"
+    done | as "$role" --csv >"$tmp/answers"
+    equal "$role: a line for each call" "$(wc -l <<<"$functions")" \
+        "$(wc -l <"$tmp/answers")"
+    allowed=$(grep "^$role " "$tmp/may" | tr '\n' ' ')
+    for f in $functions; do
+        read -r answer
         got=yes
         case $answer in
         *NOPERM* | *"can't run this command"* | *"can't access"*) got=no ;;
         esac
         wanted=no
-        grep -q "^$role .*\b$f\b" "$tmp/may" && wanted=yes
+        [[ $allowed == *" $f "* ]] && wanted=yes
         [ "$got" = "$wanted" ] ||
             fail "$role $f: wanted $wanted, got $got: $answer"
         n=$((${n:-0} + 1))
-    done
+    done <"$tmp/answers"
     answer=$(as "$role" FCALL stint_fleet_list 1 other 1 0 0)
     case $answer in
     *NOPERM*) ;;

@@ -107,7 +107,7 @@ is_known() {
     timeout 120 "$STINT" worker --config "$tmp/key.json" >"$tmp/answer" 2>&1 \
         </dev/null
     [ $? -eq 2 ] || fail "stint worker with a wrong $2: $(cat "$tmp/answer")"
-    ! grep -qF "unknown key \"$2\"" "$tmp/answer"
+    [[ $(<"$tmp/answer") != *"unknown key \"$2\""* ]]
 }
 # Whatever stands in quotes in the worker's source may be a key.
 cat "$here"/../../worker/*.c "$here"/../../worker/run/*.c | grep -oE '"[a-z_]+"' | tr -d '"' | sort -u \

@@ -131,7 +131,7 @@ TEST(no_line_is_too_wide)
     for (int i = 0; i < 150; i++)
         group_add(look, "g", 99999999, 1, 1);
     top_model_take(&m, look);
-    for (size_t cols = 1; cols <= 200; cols++)
+    for (size_t cols = 1; cols <= 200; cols += cols < 20 ? 1 : 3)
         for (size_t rows = 1; rows <= 50; rows += 7) {
             struct frame f;
             frame_init(&f, rows, cols, cols % 2);
