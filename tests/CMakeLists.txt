@@ -6,6 +6,13 @@ pkg_check_modules(cmocka REQUIRED IMPORTED_TARGET cmocka)
 find_program(BASH_PROGRAM bash REQUIRED)
 set(guard ${CMAKE_CURRENT_SOURCE_DIR}/guard) # ends what a killed test has started
 
+# Some hundred programs link all objects, which mold does several times faster.
+include(CheckLinkerFlag)
+check_linker_flag(C -fuse-ld=mold has_mold)
+if(has_mold AND CMAKE_C_COMPILER_ID STREQUAL GNU)
+  add_link_options(-fuse-ld=mold -Wl,--no-threads)
+endif()
+
 # stint_test(label name [more sources]): tests/LABEL/NAME.c with all objects.
 function(stint_test label name)
   add_executable(${name} ${label}/${name}.c ${ARGN})
@@ -666,7 +673,7 @@ foreach(name format tidy shell)
   add_test(NAME lint/${name} COMMAND
            ${CMAKE_CURRENT_SOURCE_DIR}/lint/tool ${name} ${PROJECT_BINARY_DIR})
   set_tests_properties(lint/${name} PROPERTIES
-    LABELS "lint;plain" SKIP_RETURN_CODE 77 PROCESSORS 2)
+    LABELS "lint;plain" SKIP_RETURN_CODE 77)
 endforeach()
 if(PYTHON_PROGRAM)
   foreach(name layers limits luacheck options rules)
@@ -712,6 +719,15 @@ add_test(NAME mutants/fit COMMAND ${BASH_PROGRAM}
          ${CMAKE_CURRENT_SOURCE_DIR}/mutants/run --check)
 set_tests_properties(mutants/fit PROPERTIES
   LABELS "mutants;plain")
+
+# ---- Other versions of the servers and of the clients' libraries ---------------
+
+add_test(NAME versions/servers COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/servers/run)
+add_test(NAME versions/clients COMMAND ${guard}
+         ${CMAKE_CURRENT_SOURCE_DIR}/clients/run --quick)
+set_tests_properties(versions/servers versions/clients PROPERTIES
+  LABELS "versions;plain" SKIP_RETURN_CODE 77
+  ENVIRONMENT BUILD=${PROJECT_BINARY_DIR})
 
 # ---- sim ---------------------------------------------------------------------
 
@@ -760,12 +776,12 @@ endforeach()
 # ---- How many fit beside each other --------------------------------------------
 
 # Most tests wait more than they compute: tests/run lets three a core run at once.
-# The disk's test counts on Redis's fsync each second.
-set_property(TEST system/test_bench system/test_redis_disk PROPERTY PROCESSORS 2)
+# None asks for more than one place: ctest would keep it waiting until the end.
 # The longest begin first, so that none is left to run alone.
-foreach(test browser/test_dashboard script/test_calls script/test_nomem
-        script/test_wire system/test_bench system/test_cluster
-        system/test_install_clients system/test_redis_disk)
+foreach(test browser/test_dashboard lint/python lint/shell lint/tidy
+        python/test_child script/test_calls script/test_find script/test_nomem
+        script/test_spool script/test_wire system/test_cluster
+        system/test_install_clients versions/clients versions/servers)
   if(TEST ${test})
     set_property(TEST ${test} PROPERTY COST 100)
   endif()

@@ -67,5 +67,5 @@ add_test(NAME torture/campaign COMMAND ${guard} ${BASH_PROGRAM}
          ${CMAKE_CURRENT_SOURCE_DIR}/run --level 3 --tasks 8000 --seconds 40
          --seed 6)
 set_tests_properties(torture/campaign PROPERTIES
-  LABELS torture PROCESSORS 2 COST 100 RESOURCE_LOCK network
+  LABELS torture COST 100 RESOURCE_LOCK network
   ENVIRONMENT "BUILD=${PROJECT_BINARY_DIR};TORTURE_BUILT=1;ASAN_OPTIONS=verify_asan_link_order=0")
