@@ -37,12 +37,12 @@ skewed() {
 }
 
 # run ID SECONDS [options]: a task that notes its fence; its first run takes so
-# long
+# long, and does not end while the file "hold" is there
 run() {
     local id=$1 seconds=$2
     shift 2
     "$STINT" queue-task note --id "$id" --args "[\"$id\", \"$seconds\"]" \
-        --timeout 60 "$@" >/dev/null 2>>"$tmp/queue.log" || fail "queueing $id"
+        --timeout 600 "$@" >/dev/null 2>>"$tmp/queue.log" || fail "queueing $id"
 }
 began() {
     local id
@@ -83,6 +83,7 @@ again() {
 }
 # What is $mine runs again, however the clocks differ.
 elsewhere() {
+    rm "$tmp/hold"
     until_true 12 "what it had runs elsewhere" again
 }
 # only_mine NAME N: nothing else of NAME1... ran twice, and fences grew
@@ -101,7 +102,7 @@ only_mine() {
 mkdir "$tmp/ran"
 cat >"$tmp/worker.json" <<END
 {"tasks": {"note": {"exec": ["sh", "-c",
-  "echo \$STINT_FENCE >>\"$tmp/ran/\$0\"; [ \$(wc -l <\"$tmp/ran/\$0\") -gt 1 ] || exec sleep \$1",
+  "echo \$STINT_FENCE >>\"$tmp/ran/\$0\"; [ \$(wc -l <\"$tmp/ran/\$0\") -gt 1 ] || { sleep \$1; while [ -e $tmp/hold ]; do sleep 0.5; done; }",
   "{args.0}", "{args.1}"]}}}
 END
 clock one 0
@@ -113,14 +114,14 @@ skewed ahead 7200
 ahead=$worker_pid
 skewed behind -7200
 behind=$worker_pid
-worker right --concurrency 9
+worker right --concurrency 2 # so few that the others get some
 for i in 1 2 3 4 5 6 7 8 9; do
     run "skew$i" 2
 done
 clock client 7200
+due=$(redis_time)
 LD_PRELOAD=$CLOCK_SHIM STINT_TEST_CLOCK=$tmp/client.clock run later 0 \
     --start-time +2
-due=$(redis_time)
 done_all skew1 skew2 skew3 skew4 skew5 skew6 skew7 skew8 skew9 later
 once skew1 skew2 skew3 skew4 skew5 skew6 skew7 skew8 skew9 later
 began_s=$(($(head -n 1 "$tmp/ran/later") / 1000000)) # a fence has the time
@@ -153,10 +154,11 @@ kill -TERM "$worker_pid"
 ended "$worker_pid" 10
 
 # An hour back, and a worker is killed: its lease lies an hour ahead.
+touch "$tmp/hold"
 for i in 1 2 3 4 5 6 7 8 9; do
-    run "back$i" 3
+    run "back$i" 2
 done
-until_true 10 "they run" began back1 back2 back3 back4 back5 back6 back7 back8
+until_true 10 "they run" began back1 back2 back3 back4 back5 back6 back7 back8 back9
 of ahead back 9
 clock one 0
 kill_hard "$ahead"
@@ -166,8 +168,9 @@ only_mine back 9
 
 # Redis moves to a host whose clock is an hour late, and a worker is killed.
 clock two -3600
+touch "$tmp/hold"
 for i in 1 2 3 4 5 6; do
-    run "host$i" 3
+    run "host$i" 2
 done
 until_true 10 "they run" began host1 host2 host3 host4 host5 host6
 of behind host 6
