@@ -634,6 +634,7 @@ add_executable(stint-cli
   core/task/changes.c
   core/task/keyring.c
   core/task/seal.c
+  core/task/unique_key.c
   core/text/json_text.c
   core/text/last_line.c
   core/text/log.c

@@ -30,6 +30,7 @@ for i = 3, #ARGV, 4 do
         local text = not r and (redis.call('HGET', base .. ':state', id)
                                 or kept_record(base, hours_of(base, now), id))
         r = r or text and decode(text) -- pruned: what it ended as
+        local key, score = base .. ':children:' .. id, untold(born)
         if not r or ENDED[r.status] then
             local status = r and r.status or 'GONE'
             if born and counts ~= ''
@@ -38,8 +39,12 @@ for i = 3, #ARGV, 4 do
             end
             post(w, now, 'ended', from, own .. '/' .. id,
                  born and status .. '@' .. born or status)
-        else
-            put(w, 'ZADD', base .. ':children:' .. id, untold(born), from)
+            -- A failed parent notes the child as told, for a requeue with dependents.
+            score = recs[id] and status ~= 'COMPLETED'
+                and not redis.call('ZSCORE', key, from) and '1'
+        end
+        if score then
+            put(w, 'ZADD', key, score, from)
             if not r.kids then
                 r.kids = '1'
                 save(w, id, r)

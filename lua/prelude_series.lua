@@ -40,13 +40,17 @@ local function forgive(r)
     r.planned = false
 end
 
--- An ended task begins a new life: its last run goes to the history.
+-- An ended task begins a new life: its last run goes to the history. So does a failure
+-- without a run, with fence 0.
 local function reopen(w, id, r)
     local last = redis.call('HGET', w.base .. ':run', id)
     local line = redis.call('LINDEX', w.base .. ':run:' .. id, 0)
     if r.start > 0 and r.token ~= '-' and r.status ~= 'EXPIRED' and not r.cast
         and (not line or string.match(line, '^%u+ (%d+)') ~= r.fence) then
         history(w, id, r, r.status, r.stop, last)
+    elseif r.worker == '-' and not r.cast and (r.status == 'FAILED' or r.status == 'EXPIRED') then
+        history(w, id, {fence = '0', worker = '-', start = 0, discard = r.discard},
+                r.status, r.stop, last)
     end
     if last then
         put(w, 'HDEL', w.base .. ':run', id)

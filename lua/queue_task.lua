@@ -452,6 +452,20 @@ local function row_of(start, key, id)
     return row
 end
 
+local function add_child(p, score, child)
+    if p.links then
+        p.links[#p.links + 1] = score
+        p.links[#p.links + 1] = child
+        return
+    end
+    p.links = {score, child}
+    linked[#linked + 1] = p
+    if p.record and not p.kids then
+        local at = #states
+        states[at + 1], states[at + 2] = p.id, p.record .. ' kids=1'
+    end
+end
+
 -- The parent that failed the task already; otherwise r.wait is set.
 local function wait_for(i, r)
     local open, failed = {}, nil
@@ -459,15 +473,20 @@ local function wait_for(i, r)
     for _, p in ipairs(parents[i]) do
         if ENDED[p.status] then
             if p.status ~= 'COMPLETED' and not r.anyway then
-                failed = fate(p.ref, p.status)
+                failed = p
             end
         elseif p.child ~= i then -- it may be named twice
             p.child = i
             open[#open + 1] = p
         end
     end
+    -- Unless it is pruned, it notes the child as told, for a requeue with dependents.
+    if failed and (failed.links or not failed.record
+                   or redis.call('HSTRLEN', base .. ':task', failed.id) > 1) then
+        add_child(failed, '1', own .. '/' .. ids[i])
+    end
     if failed or #open == 0 then
-        return failed
+        return failed and fate(failed.ref, failed.status)
     end
     -- Later than that of those before it, which may be its parents.
     r.wait, r.born = num(#open), num(now_us + i - 1)
@@ -477,16 +496,8 @@ local function wait_for(i, r)
         waits[k] = p.ref
         if not p.id then
             link(w, now, ids[i], r, p.ref)
-        elseif p.links then
-            p.links[#p.links + 1] = score
-            p.links[#p.links + 1] = child
         else
-            p.links = {score, child}
-            linked[#linked + 1] = p
-            if p.record and not p.kids then
-                local at = #states
-                states[at + 1], states[at + 2] = p.id, p.record .. ' kids=1'
-            end
+            add_child(p, score, child)
         end
     end
 end

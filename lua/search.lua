@@ -60,7 +60,8 @@ end
 local places = {base = base, n = 0}
 for kind, row in ipairs(KINDS) do
     if kind >= kind0 and is_wanted(row[2])
-        and (not states.WAITING or row[1] == ':waiting' or row[3] == 'line') then
+        and (not states.WAITING or row[1] == ':waiting' or row[1] == ':held'
+             or row[3] == 'line') then
         add_places(places, row[1], row[3])
         places[#places].kind = kind
     end
@@ -136,6 +137,10 @@ end
 -- By its record alone: then what was queued need not be read.
 local function fits_record(record, due)
     local status = record and match(record, '^%u+') or 'QUEUED'
+    if states.WAITING and record and find(record, ' disabled=', 1, true)
+        and not find(record, ' wait=', 1, true) then
+        return false
+    end
     return (ARGV[5] == '' or states[status]) and fits_time(record, status, due)
         and (ARGV[10] ~= '1' or is_scheduled(record))
         and (in_error == '' or has_error(record, status))

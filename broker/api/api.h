@@ -90,6 +90,7 @@ API_HANDLER(list);
 API_HANDLER(errors);
 /* api_actions.c */
 API_HANDLER(actions);
+API_HANDLER(requeue);
 API_HANDLER(group_purge);
 /* api_tasks.c */
 API_HANDLER(task);

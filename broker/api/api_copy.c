@@ -6,24 +6,44 @@
 #include "api.h"
 #include "api_json.h"
 #include "public_json.h"
+#include "task/seal.h"
+#include "task/unique_key.h"
 
 /* Returns `given` with the values of `old` where it says JSON_HIDDEN. Both are
- * borrowed, as is the result. */
-static json_t *hidden_restore(json_t *given, json_t *old)
+ * borrowed, as is the result. *lost: `old` has no value in such a place. */
+static json_t *hidden_restore(json_t *given, json_t *old, bool *lost)
 {
     const char *key, *text = json_string_value(given);
     json_t *v;
     size_t i;
-    if (!old)
-        return given;
-    if (text && !strcmp(text, JSON_HIDDEN))
-        return old;
+    if (text && !strcmp(text, JSON_HIDDEN)) {
+        *lost |= !old;
+        return old ? old : given;
+    }
     json_object_foreach (given, key, v)
-        json_put(given, key,
-                 json_incref(hidden_restore(v, json_object_get(old, key))));
+        json_put(
+            given, key,
+            json_incref(hidden_restore(v, json_object_get(old, key), lost)));
     json_array_foreach (given, i, v)
-        json_array_set(given, i, hidden_restore(v, json_array_get(old, i)));
+        json_array_set(given, i,
+                       hidden_restore(v, json_array_get(old, i), lost));
     return given;
+}
+
+/* Was the task's unique key made of its function and arguments? Then a copy with
+ * other arguments needs another key. */
+static bool key_is_default(const json_t *o, const char *function)
+{
+    char made[41], why[KEYRING_WHY];
+    struct keyring keys;
+    const char *key = json_string_value(json_object_get(o, "unique"));
+    if (!key || keyring_load(&keys, keyring_path(), why))
+        return false;
+    bool is_made = !unique_key_make(made, function, json_object_get(o, "args"),
+                                    json_object_get(o, "vars")) &&
+                   !(keys.n > 0 && seal_digest(&keys, made));
+    keyring_close(&keys);
+    return is_made && !strcmp(key, made);
 }
 
 /* The task as it would be queued now. NULL: out of memory. */
@@ -44,6 +64,8 @@ static json_t *original_read(const struct stint_status *t)
         json_put(o, "task_name", json_of_text(t->task_name));
     if (t->stop_time_ms / 1000 > time(NULL))
         json_put(o, "stop_time", json_of_time(t->stop_time_ms));
+    if (key_is_default(o, t->function))
+        json_put(o, "unique", json_true());
     json_object_del(o, "batch");
     json_object_del(o, "after_batch");
     json_object_del(o, "traceparent");
@@ -75,13 +97,45 @@ static void unset_drop(json_t *o)
         json_object_del(o, "on_failure");
 }
 
+/* A change of anything else could reveal hidden values: another function, worker
+ * or argument may print them, and a unique key may be their digest. */
+static bool only_timing_changes(const json_t *body)
+{
+    static const char *const names[] = {
+        "id",      "start_time",   "stop_time",  "priority",
+        "timeout", "cronline",     "timezone",   "repeats",
+        "period",  "retry_failed", "retry_delay"};
+    size_t n = 0;
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        n += json_object_get(body, names[i]) != NULL;
+    return n == json_object_size(body);
+}
+
+static bool copy_is_allowed(struct http_call *c, const struct stint_status *t)
+{
+    if (call_role(c) == ROLE_ADMIN || only_timing_changes(call_body(c)))
+        return true;
+    json_t *shown = api_status(c, t, 0), *all = original_read(t);
+    bool sees_all = json_equal(json_object_get(shown, "args"),
+                               json_object_get(all, "args")) &&
+                    json_equal(json_object_get(shown, "vars"),
+                               json_object_get(all, "vars"));
+    json_decref(shown);
+    json_decref(all);
+    return sees_all;
+}
+
 static int copy_queue(stint *s, struct http_call *c,
                       const struct stint_status *t, struct stint_err *err)
 {
     json_t *o = original_read(t), *given = json_deep_copy(call_body(c));
-    int rc = json_object_update(o, hidden_restore(given, o));
+    bool lost = false;
+    int rc = json_object_update(o, hidden_restore(given, o, &lost));
     if (rc) {
         err->code = STINT_NOMEM;
+    } else if (lost) {
+        input_refuse(c, "task",
+                     "has " JSON_HIDDEN " where the original has no value");
     } else {
         unset_drop(o);
         rc = api_queue_object(s, c, o, false, err);
@@ -102,6 +156,11 @@ int api_task_copy(stint *s, struct http_call *c, struct stint_err *err)
         return -1;
     if (t->locked)
         call_problem(c, 409, "state", t->locked, NULL);
+    else if (!copy_is_allowed(c, t))
+        call_problem(c, 403, "forbidden",
+                     "the task has hidden values: only the role admin may "
+                     "change more than times, priority and retries",
+                     NULL);
     else
         rc = copy_queue(s, c, t, err);
     stint_status_free(t);

@@ -11,6 +11,7 @@
 
 enum {
     EVENTS_MAX = 1000, /* the last so many are shown */
+    APART_MS = 1000,   /* an event and a record of one script, at most */
     LOOKS_MAX = 200,   /* calls, each of which looks at a bounded number */
 };
 
@@ -18,6 +19,7 @@ struct moment {
     int64_t at_ms;
     size_t order; /* of equal times */
     int64_t fence;
+    bool is_noted; /* as a failure without a run */
     json_t *o;
 };
 
@@ -128,7 +130,29 @@ static void moment_add(struct timeline *t, int64_t at_ms, json_t *o)
     }
     t->at[t->n].at_ms = at_ms;
     t->at[t->n].fence = 0;
+    t->at[t->n].is_noted = true;
     t->at[t->n++].o = o;
+}
+
+/* A failure without a run has no fence, so its time finds its event. */
+static void failure_note(const struct http_call *c, struct timeline *t,
+                         const struct stint_run_status *r)
+{
+    json_t *text = api_output(c, "error", r->error ? r->error : "");
+    for (struct moment *m = t->at; m < t->at + t->n; m++) {
+        const char *status = json_string_value(json_object_get(m->o, "status"));
+        if (!m->is_noted && status && !strcmp(status, r->status) &&
+            !is_end_of_run(m->o) &&
+            llabs(m->at_ms - r->stop_time_ms) < APART_MS) {
+            m->is_noted = true;
+            json_put(m->o, "text", text);
+            return;
+        }
+    }
+    const char *verb = strcmp(r->status, "EXPIRED") ? "settle" : "expire";
+    json_t *end = moment_json(r->stop_time_ms, verb, r->status, "", 0);
+    json_put(end, "text", text);
+    moment_add(t, r->stop_time_ms, end);
 }
 
 static void runs_note(const struct http_call *c,
@@ -136,6 +160,10 @@ static void runs_note(const struct http_call *c,
 {
     for (size_t i = task->n_runs; i-- > 0;) {
         const struct stint_run_status *r = &task->runs[i];
+        if (!r->start_time_ms && !r->worker[0]) {
+            failure_note(c, t, r);
+            continue;
+        }
         if (run_is_noted(c, t, r))
             continue;
         moment_add(t, r->start_time_ms,

@@ -8,6 +8,7 @@ import {count, tasks} from './format.js';
 import {ENDED} from './parts.js';
 
 const TYPED_FROM = 100; /* to delete or stop so many, the reader types their number */
+const DEPENDENTS = 'the tasks that failed because of them';
 
 /* word → how it is called, and which tasks it fits */
 export const ACTIONS = {
@@ -87,40 +88,32 @@ export async function actOnOne(action, task) {
     return true;
 }
 
-/* A child that is requeued before its parent would not wait for it. */
-function parentsFirst(chosen) {
-    const left = new Map(chosen.map((task) => [`${task.group_name}/${task.id}`, task]));
-    const take = (key) => {
-        const task = left.get(key);
-        if (!left.delete(key)) return [];
-        return [...task.depends_on.flatMap((id) => take(id.includes('/') ? id
-            : `${task.group_name}/${id}`)), task];
-    };
-    return [...left.keys()].flatMap(take);
+/* In one call, so that children wait for their parents. */
+async function requeueSome(chosen, extra) {
+    const ids = chosen.map((task) => `${task.group_name}/${task.id}`);
+    const sum = await carryOut(`Requeue: ${tasks(ids.length)}`, '/tasks/requeue',
+        {ids, ...extra}, ids.length);
+    tell('requeue', sum.done, sum.failed, sum.why);
+    return true;
 }
 
-/* Those that were chosen in a list, one by one. */
-export async function actOnSome(action, picked) {
-    const family = action === 'requeue' && picked.some((task) => task.depends_on.length);
-    const chosen = family ? parentsFirst(picked) : picked;
-    const extra = await ask(action, tasks(chosen.length), true, chosen.length,
-        !family && 'the tasks that failed because of them');
+/* Those that were chosen in a list. */
+export async function actOnSome(action, chosen) {
+    const extra = await ask(action, tasks(chosen.length), true, chosen.length, DEPENDENTS);
     if (!extra) return false;
+    if (action === 'requeue') return requeueSome(chosen, extra);
     let at = 0;
-    let followers = 0;
     const wrong = [];
     await progress(`${ACTIONS[action].label.replace('…', '')}: ${tasks(chosen.length)}`,
         async () => {
-            const some = chosen.slice(at, at + (family ? 1 : 4));
+            const some = chosen.slice(at, at + 4);
             await Promise.all(some.map((task) => act(action, task, extra)
-                .then((told) => {
-                    followers += told.dependents ?? 0;
-                }, (e) => wrong.push(e))));
+                .catch((e) => wrong.push(e))));
             at += some.length;
             return {text: `${count(at)} of ${count(chosen.length)}`,
                 share: at / chosen.length, more: at < chosen.length};
         });
-    tell(action, at + followers - wrong.length, wrong.length, wrong[0]?.message);
+    tell(action, at - wrong.length, wrong.length, wrong[0]?.message);
     return true;
 }
 
@@ -183,7 +176,7 @@ export async function actOnAll(action, filter) {
         return false;
     }
     const what = `all ${tasks(counted)} that match`;
-    if (!extra) extra = await ask(action, what, true, counted);
+    if (!extra) extra = await ask(action, what, true, counted, DEPENDENTS);
     else if (!await confirm(`Change ${what}?`, `Their priority becomes ${
         extra.priority}.`, 'Change')) return false;
     if (!extra) return false;

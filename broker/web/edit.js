@@ -98,7 +98,8 @@ export function copy(task) {
         stop_time: Date.parse(task.stop_time) > now() ? task.stop_time : null};
     return ask('Queue a copy of this task', 'Queue it', shown, async (body) => {
         const told = await post(`/tasks/${seg(task.id)}/copy`, body, group);
-        toast(told.duplicate ? `Task ${told.id} has the key, and was ${told.duplicate}.`
+        toast(told.duplicate
+            ? `Nothing new was queued: task ${told.id} has the unique key, and was ${told.duplicate}.`
             : `Queued as ${told.id}.`);
         location.hash = taskPath({...group, id: told.id});
     });

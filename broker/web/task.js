@@ -117,7 +117,7 @@ function runsTable() {
     return new Table('Runs, newest first', [
         {label: 'State', cell: (r) => badge(r.status)},
         {label: 'Started', head: true, cell: (r) => when(r.start_time)},
-        {label: 'Took', class: 'num', cell: (r) => (r.stop_time ? duration(
+        {label: 'Took', class: 'num', cell: (r) => (r.start_time && r.stop_time ? duration(
             (Date.parse(r.stop_time) - Date.parse(r.start_time)) / 1000) : '–')},
         {label: 'Worker', class: 'opt', cell: (r) => text(r.worker, 60)},
         {label: 'Fence', class: 'opt mono', cell: (r) => r.run_id.split('@')[1] ?? ''},
@@ -125,7 +125,7 @@ function runsTable() {
             && (r.repeated ? h('span', {class: 'muted'}, 'The error shown above')
                 : traceback(r)),
         runDetails(r)]},
-    ], {key: (r) => r.run_id});
+    ], {key: (r) => `${r.run_id} ${r.start_time ?? r.stop_time}`});
 }
 
 function runDetails(r) {
@@ -256,7 +256,7 @@ class View {
             async () => {
                 if (await signalOne(task)) await this.look();
             }),
-        task.args !== null && button('Queue again…', 'admin', () => copy(this.task))];
+        task.args !== null && button('Queue again…', 'queue', () => copy(this.task))];
     }
 
     async look() {

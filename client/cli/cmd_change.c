@@ -239,8 +239,7 @@ static int matching_read(const struct command *c, struct plan *p,
 {
     if (ids->n)
         return usage_fail(c, "--matching takes the place of IDs");
-    if (p->dependents)
-        return usage_fail(c, "--dependents needs IDs");
+    p->m.act.dependents = p->dependents;
     if (p->group)
         p->m.filter.group = p->group;
     if (!filter_is_given(&p->m.filter))

@@ -172,10 +172,18 @@ static void act_on_requeued(const struct stint_requeued *t, void *arg)
 {
     struct acting *a = arg;
     a->sum.matched++;
-    a->sum.done += t->why == NULL;
+    a->sum.done += t->why == NULL && !a->o.dry_run;
     a->sum.failed += t->why != NULL;
     if (a->o.on_task != NULL)
         a->o.on_task(t->group_name, t->id, t->why, a->o.arg);
+}
+
+static void act_ref(const struct acting *a, size_t i,
+                    char ref[static TASK_REF_CAP])
+{
+    group_name part;
+    parts_route(a->q.s, a->tasks[i].group, a->tasks[i].id, part);
+    requeue_join(ref, part, a->tasks[i].id);
 }
 
 /* Requeues the tasks from `first` on, which have parents. */
@@ -190,10 +198,8 @@ static int act_on_children(struct acting *a, size_t first,
                            .arg = a};
     int rc = 0;
     for (size_t i = first; i < a->n && rc == 0; i++) {
-        group_name part;
         char ref[TASK_REF_CAP];
-        parts_route(q.s, a->tasks[i].group, a->tasks[i].id, part);
-        requeue_join(ref, part, a->tasks[i].id);
+        act_ref(a, i, ref);
         rc = requeue_with_ancestors(&q, ref, err);
     }
     json_decref(q.seen);
@@ -239,6 +245,9 @@ static int act_read(struct acting *a, const struct stint_act_options *o,
     const struct change *change = change_find(a->o.action);
     if (change == NULL)
         return err_set(err, STINT_INVALID, "action: must be " CHANGE_NAMES);
+    if (a->o.dependents && change->id != CHANGE_REQUEUE)
+        return err_set(err, STINT_INVALID,
+                       "dependents: is for the action requeue");
     if (change_priority_check(a->o.priority, err))
         return -1;
     a->order = (struct change_order){
@@ -359,6 +368,55 @@ static int act_goes_on(struct acting *a)
     return 1;
 }
 
+/* ---- With dependents ---------------------------------------------------------- */
+
+/* Adds all tasks that fit to `chosen`. */
+static int act_choose(struct acting *a, stint *s, json_t *chosen,
+                      struct stint_err *err)
+{
+    char at[SEARCH_CURSOR_CAP] = "", ref[TASK_REF_CAP];
+    uint64_t scanned = 0;
+    a->phase = PHASE_ALL;
+    do {
+        a->n = 0;
+        if (act_open(a, s, at, err) || search_page(&a->q, err))
+            return -1;
+        scanned += a->q.scanned;
+        for (size_t i = 0; i < a->n; i++) {
+            act_ref(a, i, ref);
+            if (json_object_set_new_nocheck(chosen, ref, json_false()))
+                return err_set(err, STINT_NOMEM, "out of memory");
+        }
+        if (json_object_size(chosen) > REQUEUE_CHOSEN_MAX)
+            return err_set(err, STINT_TOO_BIG,
+                           "over %d tasks match: narrow the filter, or leave "
+                           "out dependents",
+                           REQUEUE_CHOSEN_MAX);
+        memcpy(at, a->q.cursor, sizeof(at));
+    } while (*at != '\0');
+    a->sum.scanned = scanned;
+    return 0;
+}
+
+/* Takes one step, as a dependent may have ancestors on any page. */
+static int act_with_dependents(struct acting *a, stint *s,
+                               struct stint_err *err)
+{
+    struct requeueing q = {.s = s,
+                           .order = &a->order,
+                           .chosen = json_object(),
+                           .seen = json_object(),
+                           .fn = act_on_requeued,
+                           .arg = a};
+    unsigned dry = a->o.dry_run ? STINT_REQUEUE_DRY_RUN : 0u;
+    int rc = act_choose(a, s, q.chosen, err);
+    if (rc == 0)
+        rc = requeue_chosen(&q, STINT_REQUEUE_DEPENDENTS | dry, err);
+    json_decref(q.chosen);
+    json_decref(q.seen);
+    return rc;
+}
+
 int stint_act(stint *s, const struct stint_act_options *o,
               struct stint_acted *acted, char **cursor, struct stint_err *err)
 {
@@ -369,9 +427,11 @@ int stint_act(stint *s, const struct stint_act_options *o,
     if (acted != NULL && sized_check(acted, "stint_acted", err))
         return -1;
     struct acting a = {.sum = STINT_ACTED_INIT};
-    int rc = act_read(&a, o, err), begins = 1, more = 0;
+    int rc = act_read(&a, o, err), begins = !a.o.dependents, more = 0;
     if (rc == 0 && (a.tasks = calloc(a.o.limit, sizeof(*a.tasks))) == NULL)
         rc = err_set(err, STINT_NOMEM, "out of memory");
+    if (rc == 0 && a.o.dependents)
+        rc = act_with_dependents(&a, s, err);
     for (const char *at = rc == 0 ? act_resume(&a) : NULL; rc == 0 && begins;
          at = NULL) {
         rc = act_page(&a, s, at, err);

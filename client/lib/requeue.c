@@ -139,8 +139,13 @@ static int step_requeue(const struct requeueing *q, const struct step *t,
         .group_name = group,
         .is_dependent = json_is_true(json_object_get(q->chosen, t->ref))};
     change_args(q->order, done.id, &args);
+    /* A child must not run because the requeue of its parent was refused. */
+    int needs_all = done.is_dependent;
+    json_array_foreach (t->parents, i, one)
+        needs_all |=
+            json_is_false(json_object_get(q->seen, json_string_value(one)));
     if (t->parents != NULL)
-        args_add_str(&args, done.is_dependent ? "all" : "requeued");
+        args_add_str(&args, needs_all ? "all" : "requeued");
     json_array_foreach (t->parents, i, one)
         args_add_str(&args, json_string_value(one));
     struct redisReply *r =
@@ -156,6 +161,8 @@ static int step_requeue(const struct requeueing *q, const struct step *t,
         return err_set(err, why.code, "%s", why.text);
     } else if (q->s->tries <= 1 || !change_is_done(q->order->change, &why)) {
         done.why = &why;
+        json_object_iter_set_new(q->seen, json_object_iter_at(q->seen, t->ref),
+                                 json_false());
     }
     q->fn(&done, q->arg);
     return 0;

@@ -8,13 +8,16 @@
 #include "search.h"
 #include "status.h"
 
+#define REQUEUE_CHOSEN_MAX                                                     \
+    10000 /* dependents; tasks of a search that has them */
+
 /* The caller owns the two objects, whose keys are PART/ID. */
 struct requeueing {
     struct stint *s;
     const struct change_order *order;
     const struct search *search; /* finds the tasks to requeue; if NULL: */
     json_t *chosen;              /* names them; true for dependents */
-    json_t *seen;                /* empty at first */
+    json_t *seen;                /* empty at first; false: it was refused */
     stint_requeued_fn fn;
     void *arg;
     int knows_parts;
@@ -24,6 +27,9 @@ struct requeueing {
  * fn hears of each, also of a refusal. -1: err. */
 int requeue_with_ancestors(struct requeueing *q, const char *ref,
                            struct stint_err *err);
+
+/* Requeues q->chosen. flags: STINT_REQUEUE_DEPENDENTS and _DRY_RUN. */
+int requeue_chosen(struct requeueing *q, unsigned flags, struct stint_err *err);
 
 /* Write and read PART/ID. requeue_split returns the id, which is in ref. */
 void requeue_join(char ref[static TASK_REF_CAP], const char *part,

@@ -8,8 +8,7 @@
 
 #include "err.h"
 #include "parts.h"
-
-#define DEPENDENTS_MAX 10000
+#include "task/task.h"
 
 static int task_choose(struct requeueing *q, const char *ref, int is_dependent,
                        struct stint_err *err)
@@ -38,11 +37,15 @@ static int task_find(stint *s, const char *group, const char *id,
 static int id_choose(struct requeueing *q, const char *group, const char *id,
                      struct stint_err *err)
 {
-    group_name part;
+    group_name part, named;
     char ref[TASK_REF_CAP];
     struct stint_err why = {0};
     if (id == NULL)
         return err_null(err, "ids");
+    if (strchr(id, '/') != NULL && task_ref_is_valid(id, strlen(id))) {
+        id = requeue_split(id, part, named);
+        group = named;
+    }
     int rc = task_find(q->s, group, id, part, &why);
     if (rc && parts_look_again(q->s, group, &why))
         rc = task_find(q->s, group, id, part, &why);
@@ -95,7 +98,7 @@ static int children_choose(struct requeueing *q, const char *ref, size_t most,
     snprintf(blame, sizeof(blame), "{\"error\":\"it depends on %.128s/%.128s,",
              group, id);
     args_init(&args);
-    args_add_i64(&args, DEPENDENTS_MAX + 1);
+    args_add_i64(&args, REQUEUE_CHOSEN_MAX + 1);
     args_add_str(&args, id);
     struct redisReply *r = client_call(q->s, SCRIPT_FAMILY, part, &args, err);
     args_close(&args);
@@ -105,12 +108,12 @@ static int children_choose(struct requeueing *q, const char *ref, size_t most,
     int rc = 0;
     for (size_t i = 0; i < reply_n(children) && rc == 0; i++) {
         rc = child_choose(q, reply_str(children, i, &len), blame, err);
-        if (rc == 0 && (reply_n(children) > DEPENDENTS_MAX ||
+        if (rc == 0 && (reply_n(children) > REQUEUE_CHOSEN_MAX ||
                         json_object_size(q->chosen) > most))
             rc = err_set(err, STINT_TOO_BIG,
-                         "over %d tasks depend on it: requeue all that match "
-                         "a filter instead",
-                         DEPENDENTS_MAX);
+                         "there are over %d dependents: use a filter that "
+                         "matches them too",
+                         REQUEUE_CHOSEN_MAX);
     }
     client_reply_free(r);
     return rc;
@@ -119,7 +122,7 @@ static int children_choose(struct requeueing *q, const char *ref, size_t most,
 /* An object keeps its keys in order, so the loop meets those that it adds. */
 static int dependents_choose(struct requeueing *q, struct stint_err *err)
 {
-    size_t most = json_object_size(q->chosen) + DEPENDENTS_MAX;
+    size_t most = json_object_size(q->chosen) + REQUEUE_CHOSEN_MAX;
     const char *ref;
     json_t *v;
     json_object_foreach (q->chosen, ref, v) {
@@ -131,11 +134,12 @@ static int dependents_choose(struct requeueing *q, struct stint_err *err)
 
 /* ---- The calls ----------------------------------------------------------- */
 
-static int chosen_requeue(struct requeueing *q, unsigned flags,
-                          struct stint_err *err)
+int requeue_chosen(struct requeueing *q, unsigned flags, struct stint_err *err)
 {
     const char *ref;
     json_t *v;
+    if (flags & STINT_REQUEUE_DEPENDENTS && dependents_choose(q, err))
+        return -1;
     json_object_foreach (q->chosen, ref, v) {
         group_name part, group;
         const struct stint_requeued t = {.id = requeue_split(ref, part, group),
@@ -168,10 +172,8 @@ int stint_requeue_tasks(stint *s, const char *group, const char *const *ids,
     change_mark(&order);
     for (size_t i = 0; i < n && rc == 0; i++)
         rc = id_choose(&q, group, ids[i], err);
-    if (rc == 0 && flags & STINT_REQUEUE_DEPENDENTS)
-        rc = dependents_choose(&q, err);
     if (rc == 0)
-        rc = chosen_requeue(&q, flags, err);
+        rc = requeue_chosen(&q, flags, err);
     json_decref(q.chosen);
     json_decref(q.seen);
     return rc;

@@ -401,7 +401,7 @@ export class Client {
     /** Changes all tasks that fit; the filter {} means all. */
     act(action: 'stop' | 'requeue' | 'delete' | 'enable' | 'disable' | 'priority' |
         'run-now', filter: Filter,
-        options?: {priority?: number; reset?: boolean; dry_run?: boolean}):
+        options?: {priority?: number; reset?: boolean; dependents?: boolean; dry_run?: boolean}):
         Promise<Record<'matched' | 'done' | 'failed' | 'scanned', number>>;
     /** Returns the workers that got it. Throws NOTFOUND if there is none. */
     command(verb: 'disable' | 'resume' | 'terminate' | 'kill',
@@ -435,7 +435,7 @@ export class Client {
     stopTask(id: string, options?: OfGroup): Promise<boolean>;
     /** True: its stop_time has passed, so it runs once. */
     requeueTask(id: string,
-                options?: OfGroup & {reset?: boolean}): Promise<boolean>;
+                options?: OfGroup & {reset?: boolean; dependents?: boolean}): Promise<boolean>;
     /** Creates the task of that id, or changes it if it differs. */
     schedule(id: string, fn: string, options?: TaskOptions & {args?: unknown[]}):
         Promise<'created' | 'changed' | 'unchanged'>;

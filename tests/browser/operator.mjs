@@ -217,6 +217,25 @@ export async function again(browser) {
     await toast(page, '2 tasks requeued.');
     await api('POST', '/groups/main/resume', {});
     await shipFails('so does a child that was chosen first');
+
+    await go(page, '#/tasks?group_name=main&id=order-charge', 'Tasks');
+    await until('the parent alone matches', async () => await rows(page).count() === 1);
+    await page.locator('.top-bar select').selectOption({index: 1});
+    await press(page, 'Requeue');
+    await page.getByLabel('Also requeue the tasks that failed').press('Space');
+    const answer = page.waitForResponse((r) => r.request().postData()?.includes('dependents'));
+    await press(page.locator('dialog'), 'Requeue');
+    equal('all that match take their dependents along', 2, (await (await answer).json()).done);
+    await page.locator('dialog').waitFor({state: 'detached'});
+    await go(page, '#/tasks/main/order-ship', 'echo');
+    await until('failures without a run stay', async () =>
+        await page.locator('section:has-text("Runs, newest first") tbody tr').count() === 3);
+
+    await later({id: 'only', function: 'slow', unique: true});
+    await go(page, '#/tasks/main/only', 'slow');
+    await press(page, 'Queue again…');
+    await press(page, 'Queue it');
+    await toast(page, 'Nothing new was queued');
     await end(page, 'again');
 }
 

@@ -71,6 +71,24 @@ TEST(test_a_parent_that_has_failed_again)
     assert_string_equal(rules_assign("w1", 1, 0, "f"), "c");
 }
 
+TEST(test_a_child_that_came_after_the_failure)
+{
+    rules_bring("p", "FAILED", "");
+    rules_queue("c", "after=p");
+    EXPECT("1", "deliver", "link", "p", "other/d", "@5");
+    REDIS("2", "ZCOUNT {stint:main}:children:p 1 1");
+    EXPECT("OK", "requeue_task", "c", "0");
+    REDIS(rules_text("FAILED 0 - 0 %lld {\"error\":\"it depends on main/p, "
+                     "which ended FAILED\"}",
+                     (long long)rules_now),
+          "LRANGE {stint:main}:run:c 0 -1");
+    ASK("prune", "9", "0");
+    rules_queue("e", "after=p");
+    EXPECT("1", "deliver", "link", "p", "other/f", "@6");
+    assert_string_equal(rules_status("e"), "FAILED");
+    REDIS("0", "EXISTS {stint:main}:children:p");
+}
+
 TEST(test_not_there)
 {
     ASSERT_NO_WRITE(EXPECT_START("-NOTFOUND", "requeue_task", "a", "0"));
@@ -89,7 +107,7 @@ TEST(test_history)
                 {"FAILED", "1"},
                 {"TIMEOUT", "1"},
                 {"STOPPED", "1"},
-                {"EXPIRED", "0"}};
+                {"EXPIRED", "1"}};
 
     for (int i = 0; i < 5; i++) {
         rules_clean(NULL);

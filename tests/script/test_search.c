@@ -78,9 +78,10 @@ TEST(test_waiting)
     rules_queue("c1", "after=p");
     rules_queue("c2", "after=p level=2");
     rules_queue("held", "after=p disabled=1");
-    FINDS("c1 c2", .states = "QUEUED WAITING");
-    FINDS("c1 c2", .states = "QUEUED WAITING", .step = "1");
-    FINDS("high p c1 c2 held", .states = "QUEUED");
+    rules_queue("off", "disabled=1");
+    FINDS("c1 c2 held", .states = "QUEUED WAITING");
+    FINDS("c1 c2 held", .states = "QUEUED WAITING", .step = "1");
+    FINDS("high p c1 c2 held off", .states = "QUEUED");
 }
 
 TEST(test_every_status)

@@ -426,6 +426,19 @@ static void check_judged(struct sim *s, const struct sim_call_view *c,
     t->judged = NULL;
 }
 
+/* A failed task gets its first child: kids=1 is all that its record gains. */
+static int is_late_parent(const struct sim_call_view *c,
+                          const struct sim_task *t, const char *text)
+{
+    const char *at = strstr(text, " kids=1");
+    return at != NULL &&
+           (status_bit(t->before.status) & S_ENDED & ~S_COMPLETED) &&
+           (strcmp(c->verb, "queue_task") == 0 ||
+            strcmp(c->verb, "deliver") == 0) &&
+           strncmp(text, t->text, (size_t)(at - text)) == 0 &&
+           strcmp(at + strlen(" kids=1"), t->text + (at - text)) == 0;
+}
+
 void sim_record_check(struct sim *s, const struct sim_call_view *c,
                       struct sim_task *t, const char *text, size_t len)
 {
@@ -437,8 +450,9 @@ void sim_record_check(struct sim *s, const struct sim_call_view *c,
     t->changed = s->n_calls;
     t->starves_ms = 0;
     sim_breaker_record(s, t, text);
+    int stays = is_late_parent(c, t, text);
     memcpy(t->text, text, len + 1);
-    if (!is_family(t) && !is_cast(t))
+    if (!stays && !is_family(t) && !is_cast(t))
         check_move(s, c, t);
     check_early(s, c, t);
     if (is_cast(t))

@@ -412,6 +412,25 @@ def copied_and_requeued():
              (a["dependents"], c.get(f"{API}/tasks/heir")["status"]))
     same("history stays", ["FAILED", "QUEUED"],
          [e["status"] for e in c.get(f"{path}/timeline")["events"]][-2:])
+    for route, body in (
+            ("requeue", {"ids": ["main/heir", "orig"]}),
+            ("requeue", {"ids": ["orig"], "dependents": True}),
+            ("actions", {"action": "requeue", "filter": {"id": "orig"},
+                         "dependents": True})):
+        c.post(f"{path}/stop")
+        same("both", 2, c.post(f"{API}/tasks/{route}", body)["done"])
+        same("in order", "waits for 1 task",
+             c.get(f"{API}/tasks/heir")["reason"])
+    same("failures without a run stay, each once", 4,
+         [e["status"] for e in c.get(f"{API}/tasks/heir/timeline")["events"]
+          ].count("FAILED"))
+    same("also as runs", [None] * 4,
+         [r["start_time"] for r in c.get(f"{API}/tasks/heir?runs=1")["runs"]])
+    same("refusals", 3, c.post(f"{API}/tasks/requeue",
+                               {"ids": ["orig", "side/orig", "/"]})["failed"])
+    for ids in [], [1], "orig":
+        c.refused("POST", f"{API}/tasks/requeue", {"ids": ids}, "ids")
+    c.refused("POST", f"{path}/copy", {"vars": {"moved": "(hidden)"}}, "task")
     for id in "heir", "twin", "orig":
         c.call("DELETE", f"{API}/tasks/{id}", wanted=200)
     c.post(f"{API}/groups/main/resume")

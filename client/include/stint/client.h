@@ -461,7 +461,8 @@ struct stint_requeued {
 };
 typedef void (*stint_requeued_fn)(const struct stint_requeued *task, void *arg);
 /* Requeues tasks together: children wait for their parents, in whichever order
- * they are named. fn hears of each task; a refusal is no error of the call.
+ * they are named. An id may be GROUP/ID. fn hears of each task; a refusal is no
+ * error of the call.
  * TOO_BIG: there are over 10,000 dependents, and nothing has changed. */
 STINT_API STINT_CHECKED int stint_requeue_tasks(stint *s, const char *group,
                                                 const char *const *ids,
@@ -521,9 +522,12 @@ struct stint_act_options {
     void (*on_task)(const char *group, const char *id,
                     const struct stint_err *why, void *arg);
     void *arg;
+    /* For requeue: 1: also the tasks that failed because of them. One step does
+     * all. TOO_BIG: over 10,000 fit or depend on them, and nothing has changed. */
+    int64_t dependents;
 };
 #define STINT_ACT_OPTIONS_INIT                                                 \
-    {sizeof(struct stint_act_options), 0, 0, 0, 0, 0, 0, 0, 0, 0}
+    {sizeof(struct stint_act_options), 0, 0, 0, 0, 0, 0, 0, 0, 0, 0}
 struct stint_acted {
     size_t size;                    /* STINT_ACTED_INIT sets it */
     uint64_t matched, done, failed; /* done is 0 when dry_run */

@@ -7,7 +7,7 @@ import {randomBytes} from 'node:crypto';
 import {StintError} from './errors.js';
 import {namesCheck} from './names.cjs';
 import {valuesRead} from './options.js';
-import {requeueAll} from './requeue.js';
+import {dependentsFind, requeueAll} from './requeue.js';
 import {filterRead, searchPages} from './search.js';
 import {ENDED} from './status.js';
 
@@ -62,10 +62,12 @@ async function attempt(caller, {part, task}, verb, args, done) {
  * @param {import('./groups.js').Groups} groups
  * @param {string} action */
 export async function act(caller, groups, action, given, options) {
-    namesCheck(options, ['priority', 'reset', 'dry_run']);
+    namesCheck(options, ['priority', 'reset', 'dependents', 'dry_run']);
     if (!Object.hasOwn(CHANGES, action))
         throw new StintError('INVALID',
                              `action: must be ${Object.keys(CHANGES).join(', ')}`);
+    if (options.dependents && action !== 'requeue')
+        throw new StintError('INVALID', 'dependents: is for the action requeue');
     const {verb, states, done, frees, isDue} = CHANGES[action];
     const args = action === 'priority' ? [priorityWord(options.priority)]
         : action === 'requeue'
@@ -85,16 +87,15 @@ export async function act(caller, groups, action, given, options) {
             sum.scanned += scanned;
             const some = rows.filter(({task, st}) => !task.id.includes('@') &&
                 (!isWaiting || st.rules.wait > 0) && (isDue?.(task, options) ?? true));
-            if (isWaiting) // children first: a stopped parent would fail them
-                some.sort((a, b) => (b.st.rules.born ?? 0) - (a.st.rules.born ?? 0));
             await Promise.all(some.map(fn));
         }
     };
-    const children = []; // are requeued last
+    const ordered = []; // are requeued last, parents first
     const change = async (row) => {
+        const ref = `${row.part}/${row.task.id}`, {parents, kids} = row.st.rules;
         sum.matched++;
-        if (!options.dry_run && action === 'requeue' && row.st.rules.parents)
-            children.push(`${row.part}/${row.task.id}`);
+        if (action === 'requeue' && (parents || kids))
+            ordered.push(ref);
         else if (!options.dry_run)
             sum[await attempt(caller, row, verb, args, done) ? 'done' : 'failed']++;
     };
@@ -103,11 +104,19 @@ export async function act(caller, groups, action, given, options) {
         await each(true, (row) => row.st.next < postponed &&
                    attempt(caller, row, 'postpone_task', [String(postponed)]));
         Object.assign(f, {postponed});
-        await each(true, change);
+        const waiting = [];
+        await each(true, ({part, task: {id}, st}) => waiting.push({part, task: {id}, st}));
+        // Children first: a stopped parent would fail them.
+        for (const row of waiting.sort((a, b) => (b.st.rules.born ?? 0) - (a.st.rules.born ?? 0)))
+            await change(row);
     }
     await each(false, change);
-    const refusals = await requeueAll(caller, groups, children, args);
-    sum.done += children.length - refusals.length;
+    const more = options.dependents ? await dependentsFind(caller, ordered) : [];
+    sum.matched += more.length;
+    if (options.dry_run)
+        return sum;
+    const refusals = await requeueAll(caller, groups, ordered, args, more);
+    sum.done += ordered.length + more.length - refusals.length;
     sum.failed += refusals.length;
     return sum;
 }

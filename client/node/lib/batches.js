@@ -99,16 +99,25 @@ export class Batch {
         await this.#deliver();
     }
 
-    // Yields the ids of members, a page at a time.
+    // Yields members, a page at a time. born: since when one waits for others.
     async *#members(part, states) {
         let cursor = '';
         do {
             const reply = await this.#caller.call('search', part, ['200', cursor,
                 states, ...Array(7).fill(''), `"${this.#name.toLowerCase()}"`]);
-            yield reply.filter((_, i) => i % 6 === 3 &&
-                JSON.parse(reply[i + 2].replace(/^\S+/, '')).batch === this.#name);
+            yield reply.flatMap((id, i) => i % 6 === 3 &&
+                JSON.parse(reply[i + 2].replace(/^\S+/, '')).batch === this.#name
+                ? {part, id, born: Number(/ born=(\d+)/.exec(reply[i + 1])?.[1] ?? 0)} : []);
             cursor = reply[1];
         } while (cursor !== '');
+    }
+
+    async #all(states) {
+        const all = [];
+        for (const part of this.#parts)
+            for await (const page of this.#members(part, states))
+                all.push(...page);
+        return all;
     }
 
     // Leaves out members that have changed meanwhile. Throws the first other
@@ -120,8 +129,8 @@ export class Batch {
             refused ??= err.code === 'EXISTS' ? err : undefined;
         };
         for (const part of this.#parts)
-            for await (const ids of this.#members(part, states))
-                await Promise.all(ids.map((id) =>
+            for await (const page of this.#members(part, states))
+                await Promise.all(page.map(({id}) =>
                     this.#caller.call(verb, part, [id, ...args]).catch(onError)));
         if (refused)
             throw refused;
@@ -136,7 +145,10 @@ export class Batch {
                                                       ['none']));
         await this.#each('QUEUED WAITING', 'postpone_task',
                          String(nowMs + POSTPONE_MS));
-        await this.#each('QUEUED WAITING', 'stop_task');
+        // Children first: a stopped parent would fail them.
+        const waiting = await this.#all('QUEUED WAITING');
+        for (const {part, id} of waiting.sort((a, b) => b.born - a.born))
+            await this.#caller.call('stop_task', part, [id]).catch(allow('NOTFOUND', 'STATE'));
         await this.#each('QUEUED ASSIGNED RUNNING', 'stop_task');
         await this.#deliver();
         return true;
@@ -149,11 +161,8 @@ export class Batch {
     }
 
     async requeue(groups) {
-        const refs = [];
         await this.#read();
-        for (const part of this.#parts)
-            for await (const ids of this.#members(part, 'FAILED TIMEOUT'))
-                refs.push(...ids.map((id) => `${part}/${id}`));
+        const refs = (await this.#all('FAILED TIMEOUT')).map(({part, id}) => `${part}/${id}`);
         const refusals = await requeueAll(this.#caller, groups, refs,
                                           ['0', String(randomBytes(6).readUIntBE(0, 6))]);
         refusals.forEach(allow('NOTFOUND', 'STATE'));

@@ -25,7 +25,7 @@ import {groupOf} from './names.cjs';
 import {deliver, parentsAreFar, parentsOrder} from './parents.js';
 import {partName} from './parts.js';
 import {regroup} from './regroup.js';
-import {parentsRead} from './requeue.js';
+import {dependentsFind, parentsRead, requeueAll} from './requeue.js';
 import {keysLoad, sealReady} from './seal.js';
 import {filterRead, searchPages} from './search.js';
 import {settingsChange} from './settings.js';
@@ -657,11 +657,19 @@ export class Client {
 
     // Queues an ended task again; options.reset sets its counters to 0. Returns
     // true if its stop_time has passed: then it runs once and does not repeat.
+    // options.dependents: also the tasks that failed because of it.
     async requeueTask(id, options = {}) {
-        return await this.#change('requeue_task', id, options,
-                                  [options.reset ? '1' : '0',
-                                   String(randomBytes(6).readUIntBE(0, 6))],
-                                  ['QUEUED', 'ASSIGNED', 'RUNNING']) === 'ONCE';
+        const args = [options.reset ? '1' : '0', String(randomBytes(6).readUIntBE(0, 6))];
+        const word = await this.#change('requeue_task', id, options, args,
+                                        ['QUEUED', 'ASSIGNED', 'RUNNING']);
+        if (options.dependents) {
+            const part = await this.#locate(groupOf(options), id);
+            const more = await dependentsFind(this.#caller, [`${part}/${id}`]);
+            for (const err of await requeueAll(this.#caller, this.#groups, [], args, more))
+                if (err.code === 'EXISTS')
+                    throw err;
+        }
+        return word === 'ONCE';
     }
 
     // Sends a signal. Returns WOKEN; KEPT for the task's next wait; or AGAIN: it

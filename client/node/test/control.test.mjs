@@ -127,3 +127,19 @@ test('requeued children wait', {skip}, async () => {
     await client.requeueTask('kin2');
     assert.equal((await client.taskStatus('kin2')).reason, 'waits for 1 task');
 });
+
+test('dependents', {skip}, async () => {
+    const ids = ['dep1', 'dep2', 'dep3'];
+    await client.queueTasks(ids.map((id, n) => ({function: 'dep', id, batch: 'D', unique: id,
+        depends_on: ids.slice(0, n).slice(-1), disabled: n === 2, discard_results: n === 2})));
+    await client.stopTask('dep1');
+    await client.requeueTask('dep1', {dependents: true});
+    assert.equal((await client.taskStatus('dep2')).reason, 'waits for 1 task');
+    await client.stopTask('dep1');
+    assert.equal((await client.act('requeue', {id: 'dep1'}, {dependents: true})).done, 3);
+    await client.stopBatch('D');
+    assert.equal((await client.taskStatus('dep3')).status, 'STOPPED');
+    await client.queueTasks([{function: 'dep', unique: 'dep1'}]);
+    assert.equal((await client.act('requeue', {function: 'dep'})).failed, 1);
+    assert.equal((await client.taskStatus('dep2')).status, 'FAILED');
+});

@@ -86,29 +86,35 @@ class Batch:
         self.parts = self._home("change_batch", action)
         self._deliver()
 
-    def _members(self, part: str, states: str) -> Iterator[str]:
-        cursor = None
-        while cursor != "":
-            _, cursor, _, *found = self.link.call(
-                "search", part, "200", cursor or "", states, *[""] * 7,
-                '"%s"' % self.name.lower())
-            for id, task in zip(found[::6], found[2::6]):
-                if json.loads(task.partition(" ")[2]).get("batch") == self.name:
-                    yield id
+    def _members(self, states: str) -> Iterator[tuple[int, str, str]]:
+        """Yields since when each waits for others (or 0), its part and id."""
+        for part in self.parts:
+            cursor = None
+            while cursor != "":
+                _, cursor, _, *found = self.link.call(
+                    "search", part, "200", cursor or "", states, *[""] * 7,
+                    '"%s"' % self.name.lower())
+                for at in range(0, len(found), 6):
+                    id, record, task = found[at:at + 3]
+                    batch = json.loads(task.partition(" ")[2]).get("batch")
+                    if batch == self.name:
+                        born = record.partition(" born=")[2].partition(" ")[0]
+                        yield int(born or 0), part, id
 
     def _each(self, states: str, verb: str, *args: str) -> None:
         """Leaves out members that have changed meanwhile. Raises the first
         other refusal when all others are done."""
-        refused = None
-        for part in self.parts:
-            for id in self._members(part, states):
-                try:
-                    self.link.caller.call(verb, part, id, *args)
-                except Failed as why:
-                    if why.code == "EXISTS":
-                        refused = refused or why
-                    elif why.code not in ("NOTFOUND", "STATE"):
-                        raise why.as_error() from why.__cause__
+        refused, members = None, self._members(states)
+        if "WAITING" in states:  # children first: a stopped parent fails them
+            members = iter(sorted(members, reverse=True))
+        for _, part, id in members:
+            try:
+                self.link.caller.call(verb, part, id, *args)
+            except Failed as why:
+                if why.code == "EXISTS":
+                    refused = refused or why
+                elif why.code not in ("NOTFOUND", "STATE"):
+                    raise why.as_error() from why.__cause__
         if refused:
             raise refused.as_error()
 
@@ -131,8 +137,8 @@ class Batch:
 
     def requeue(self) -> None:
         self._read()
-        refs = ("%s/%s" % (part, id) for part in self.parts
-                for id in self._members(part, "FAILED TIMEOUT"))
+        refs = ("%s/%s" % (part, id)
+                for _, part, id in self._members("FAILED TIMEOUT"))
         for why in requeue_all(self.link, refs, False):
             if why.code == "EXISTS":
                 raise why.as_error()

@@ -20,7 +20,7 @@ from ._generated import BATCH_TASKS_MAX
 from ._limits import Limits, limit_set, limit_words, limits_list
 from ._link import Link
 from ._parents import deliver, parents_order
-from ._requeue import parents_read
+from ._requeue import dependents_find, parents_read, requeue_all
 from ._script import Failed, text_of
 from ._seal import keys_load
 from ._step_value import signal_encode
@@ -523,13 +523,21 @@ class Client:
         return "STOPPING" if word == "STOPPING" else "STOPPED"
 
     def requeue_task(self, id: str, *, reset: bool = False,
+                     dependents: bool = False,
                      group: str | None = None) -> bool:
         """Queues an ended task again, due at once. `reset` sets its counters to
         0. Returns True if its stop_time has passed: then it runs once and does
-        not repeat."""
-        return self._change(
+        not repeat. `dependents`: also the tasks that failed because of it."""
+        once = self._change(
             "requeue_task", group, id, ("QUEUED", "ASSIGNED", "RUNNING"),
             "1" if reset else "0", str(secrets.randbits(48))) == "ONCE"
+        if dependents:
+            ref = "%s/%s" % (self._locate(group, id), id)
+            more = dependents_find(self._link, [ref])
+            for why in requeue_all(self._link, (), reset, more):
+                if why.code == "EXISTS":
+                    raise why.as_error()
+        return once
 
     def signal_task(self, id: str, data: Any = None, *, key: str | None = None,
                     group: str | None = None) -> str:
@@ -540,7 +548,8 @@ class Client:
                             signal_encode(id, data))
 
     def act(self, action: str, *, priority: int | None = None,
-            reset: bool = False, dry_run: bool = False,
+            reset: bool = False, dependents: bool = False,
+            dry_run: bool = False,
             **filter: Unpack[_search.Filter]) -> dict[str, int]:
         """Changes all tasks that `search` finds, as --matching does. Returns
         the counts matched, done and failed. `action`: stop, requeue, delete,
@@ -551,7 +560,7 @@ class Client:
         if action == "priority":
             change = partial(change, priority=priority)
         return _matching.act(self._link, action, filter,
-                             None if dry_run else change, reset)
+                             None if dry_run else change, reset, dependents)
 
     def run_now(self, id: str, *, group: str | None = None) -> None:
         """Makes a QUEUED task due now. A schedule keeps its times."""

@@ -10,7 +10,7 @@ from typing import Any
 from ._batches import POSTPONE_MS
 from ._errors import Error, NotFound, Refused, StateError
 from ._link import Link
-from ._requeue import requeue_all
+from ._requeue import dependents_find, requeue_all
 from ._search import search
 from ._status import ENDED
 
@@ -25,23 +25,27 @@ _DISABLED = {"enable": True, "disable": False, "run-now": False}
 
 
 def act(link: Link, action: str, filter: Mapping[str, Any],
-        change: Callable[..., Any] | None, reset: bool) -> dict[str, int]:
+        change: Callable[..., Any] | None, reset: bool,
+        dependents: bool) -> dict[str, int]:
     """change None: only counts."""
     states = ACTIONS[action][1]
     if not any(filter.values()):
         raise Refused({"filter": "is required"})
+    if dependents and action != "requeue":
+        raise Refused({"dependents": "is for the action requeue"})
     filter = {**filter, "status": filter.get("status") or ",".join(states)}
     born = {(t["group_name"], t["id"]): st.rule("wait") and 1 + st.rule("born")
             for t, st in search(link, filter)
             if st.status in states and "@" not in t["id"]
             and _DISABLED.get(action) in (None, t["disabled"])}
-    counts = {"matched": len(born), "done": 0, "failed": 0}
+    refs = ["%s/%s" % (link.route(group, id), id) for group, id in born]
+    more = dependents_find(link, refs) if dependents else []
+    counts = {"matched": len(born) + len(more), "done": 0, "failed": 0}
     if change is None:
         return counts
     if action == "requeue":
-        refs = ("%s/%s" % (link.route(group, id), id) for group, id in born)
-        failed = len(requeue_all(link, refs, reset))
-        return {**counts, "done": len(born) - failed, "failed": failed}
+        failed = len(requeue_all(link, refs, reset, more))
+        return {**counts, "done": counts["matched"] - failed, "failed": failed}
     if action in ("stop", "delete"):
         until = link.now_ms() + POSTPONE_MS
         for group, id in (key for key in born if born[key]):

@@ -4,11 +4,14 @@ from __future__ import annotations
 
 import json
 import secrets
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 
+from ._errors import Error
 from ._link import Link
 from ._parents import deliver
 from ._script import Failed
+
+DEPENDENTS_MAX = 10000
 
 
 def parents_read(link: Link, part: str, id: str) -> list[str]:
@@ -24,10 +27,35 @@ def parents_read(link: Link, part: str, id: str) -> list[str]:
     return ["%s/%s" % (link.route(*ref), ref[1]) for ref in refs]
 
 
-def requeue_all(link: Link, refs: Iterable[str], reset: bool) -> list[Failed]:
-    """Requeues each PART/ID, all with one mark. Returns the refusals."""
-    mark, refusals = str(secrets.randbits(48)), []
-    stack = list(refs)[::-1]
+def dependents_find(link: Link, refs: list[str]) -> list[str]:
+    """Returns PART/ID of the tasks that failed because of these. One that keeps
+    no outcome counts if it failed without a run."""
+    found, seen = list(refs), set(refs)
+    for ref in found:
+        part, id = ref.split("/")
+        blame = '{"error":"it depends on %s/%s,' % (part.partition("~")[0], id)
+        children = link.call("family", part, DEPENDENTS_MAX + 1, id)[4]
+        if max(len(children), len(found) - len(refs)) > DEPENDENTS_MAX:
+            raise Error("over %d dependents" % DEPENDENTS_MAX, "TOOBIG")
+        for child in (child for child in children if child not in seen):
+            part, id = child.split("/")
+            record, _, _, outcome = link.call(
+                "task_status", part, "outcomes", id)[1:5]
+            if record.startswith("FAILED ") and (
+                    record.split()[5] == "0" if " discard=" in record
+                    else outcome.startswith(blame)):
+                seen.add(child)
+                found.append(child)
+    return found[len(refs):]
+
+
+def requeue_all(link: Link, refs: Iterable[str], reset: bool,
+                dependents: Collection[str] = ()) -> list[Failed]:
+    """Requeues each PART/ID, all with one mark. Returns the refusals. Any
+    failed parent fails a dependent, and the child of a refused task."""
+    mark, strict = str(secrets.randbits(48)), set(dependents)
+    refusals: dict[str, Failed] = {}
+    stack = [*refs, *dependents][::-1]
     left = set(stack)
     parents: dict[str, list[str]] = {}
     while stack:
@@ -39,13 +67,14 @@ def requeue_all(link: Link, refs: Iterable[str], reset: bool) -> list[Failed]:
                              if p in left and p not in parents)]
         elif ref in left:
             left.remove(ref)
+            needs_all = ref in strict or refusals.keys() & parents[ref]
             try:
                 if "MORE" in link.caller.call(
                         "requeue_task", part, id, "1" if reset else "0", mark,
-                        "requeued", *parents[ref]):
+                        "all" if needs_all else "requeued", *parents[ref]):
                     deliver(link, part)
             except Failed as why:
                 if why.code not in ("NOTFOUND", "STATE", "EXISTS"):
                     raise why.as_error() from why.__cause__
-                refusals.append(why)
-    return refusals
+                refusals[ref] = why
+    return list(refusals.values())

@@ -33,6 +33,24 @@ class Control(WithServer):
         self.assertEqual(c.task_status("k2")["reason"], "waits for 1 task")
         c.act("delete", function="kin")
 
+    def test_dependents(self):
+        c, ids = self.client, ["d1", "d2", "d3"]
+        for n, id in enumerate(ids):
+            c.queue_task("kin", id=id, batch="D", depends_on=ids[:n][-1:],
+                         disabled=n == 2, discard_results=n == 2, unique=id)
+        c.stop_task("d1")
+        c.requeue_task("d1", dependents=True)
+        self.assertEqual(c.task_status("d2")["reason"], "waits for 1 task")
+        c.stop_task("d1")
+        self.assertEqual(c.act("requeue", id="d1", dependents=True)["done"], 3)
+        c.stop_batch("D")
+        self.assertEqual(c.task_status("d3")["status"], "STOPPED")
+        c.queue_task("kin", unique="d1")
+        self.assertEqual(c.act("requeue", function="kin")["failed"], 1)
+        self.assertEqual(c.task_status("d2")["status"], "FAILED")
+        c.delete_batch("D")
+        c.act("delete", function="kin")
+
     def test_looks(self):
         c = self.client
         self.server.stint("group", "g", "--parts", "3")
