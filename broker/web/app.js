@@ -56,6 +56,7 @@ const main = document.getElementById('main');
 let shown = null;    /* {key, update, leave: AbortController} */
 let wanted = '#/';   /* where to go after the login */
 let shift = '';      /* the g that was typed before */
+let shiftEnd = null; /* the timer that forgets it */
 
 function parse(hash) {
     const [path, fields] = hash.replace(/^#\/?/, '').split(/\?(.*)/s);
@@ -286,7 +287,8 @@ function key(e) {
     const page = shift === 'g' && PAGES.find((p) => p.key === e.key);
     shift = shift === '' && e.key === 'g' ? 'g' : '';
     if (shift) {
-        setTimeout(() => {
+        clearTimeout(shiftEnd);
+        shiftEnd = setTimeout(() => {
             shift = '';
         }, 1500);
         return;

@@ -43,10 +43,11 @@ export function page(ctx) {
     const entries = [];
     let cursor = null;
     const table = new Table('Changes by administrators', [
-        {label: 'When', head: true, cell: (e) => time(e.at)},
-        {label: 'Who', cell: (e) => text(e.user || 'this host')},
-        {label: 'From', class: 'opt', cell: (e) => text(e.address)},
-        {label: 'What', cell: (e) => [text(what(e)), h('div', null, text(particulars(e), 1000)),
+        {label: 'When', head: true, class: 'nowrap', cell: (e) => time(e.at)},
+        {label: 'Who', class: 'user', cell: (e) => text(e.user || 'this host')},
+        {label: 'From', class: 'opt nowrap', cell: (e) => text(e.address)},
+        {label: 'What', cell: (e) => [text(what(e)),
+            h('span', {class: 'sub'}, text(particulars(e), 1000)),
             e.status >= 400 ? `Failed with ${e.status}; a part may be done.` : '']},
         {label: 'Tasks', class: 'num', cell: (e) => (e.tasks === null ? '–' : count(e.tasks))},
     ], {key: (e) => e.id});

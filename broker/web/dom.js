@@ -54,8 +54,10 @@ export function fill(node, ...children) {
     return node;
 }
 
-/* Is the reader marking text in there? Then it stays as it is for now. */
-export function isMarked(node) {
+/* Is the reader marking text in there, or in the middle of a click? Then it stays as
+ * it is for now. */
+export function isHeld(node) {
+    if (node.querySelector(':is(a, button, input, summary):active')) return true;
     const at = window.getSelection();
     return Boolean(at && !at.isCollapsed && at.anchorNode
         && node.contains(at.anchorNode));
@@ -63,9 +65,15 @@ export function isMarked(node) {
 
 const STOPS = 'a[href],button,input,select,textarea,summary,[tabindex="0"]';
 
-/* fill() for what is drawn again and again: the focus stays at its place. */
+/* For what is drawn again and again. Returns false if the reader holds it. */
 export function redraw(node, ...children) {
-    if (isMarked(node)) return node;
+    if (isHeld(node)) return false;
+    refill(node, children);
+    return true;
+}
+
+/* As fill(), but the focus stays at its place. */
+export function refill(node, ...children) {
     const stops = () => [...node.querySelectorAll(STOPS)];
     const at = node.contains(document.activeElement)
         ? stops().indexOf(document.activeElement) : -1;

@@ -72,7 +72,8 @@ function ask(title, verb, task, send) {
                 go.focus();
                 const others = fieldErrors(form, problem.errors ?? {});
                 wrong.textContent = others.join('; ') || problem.message;
-                wrong.hidden = false;
+                wrong.hidden = !others.length && Object.keys(problem.errors ?? {}).length > 0;
+                if (!wrong.hidden) wrong.scrollIntoView({block: 'nearest'});
             }
         }
         return [form];

@@ -42,11 +42,11 @@ export function page(ctx) {
         {label: 'Error', head: true, class: 'error-line', cell: (e) =>
             h('a', {href: taskPath(e), title: 'The latest task'},
                 text(e.locked ? '(encrypted)' : e.error || '(no message)', 300))},
-        {label: 'Function', cell: (e) => text(e.function)},
-        {label: 'Tasks', class: 'num', cell: (e) =>
+        {label: 'Function', class: 'half', cell: (e) => text(e.function)},
+        {label: 'Tasks', class: 'num half', cell: (e) =>
             h('a', {href: address(filterOf(e)), class: 'bad-text'}, count(e.count))},
-        {label: 'First', class: 'num', cell: (e) => when(e.first_time)},
-        {label: 'Last', class: 'num', cell: (e) => when(e.last_time)},
+        {label: 'First', class: 'num half', cell: (e) => when(e.first_time)},
+        {label: 'Last', class: 'num half', cell: (e) => when(e.last_time)},
         {label: 'Chart', class: 'error-chart', cell: (e) => [spark(e[span.value]),
             `${count(e[span.value].reduce((a, b) => a + b))} in ${SPANS[span.value]}`]},
         {say: 'What can be done', class: 'right error-actions', cell: (e) =>

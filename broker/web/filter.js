@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* The filter of a list of tasks: as fields of a form, as an address, and as the
  * server takes it. The names are the server's. */
-import {h} from './dom.js';
+import {fill, h} from './dom.js';
 import {now, seg} from './api.js';
+import {short} from './format.js';
 import {STATES, field, select} from './parts.js';
 import {day, fromWall, toWall, zone} from './zone.js';
 
@@ -32,7 +33,8 @@ const input = (name, props) => h('input', {name, autocomplete: 'off',
 
 /* The form; change(filter) when something was entered. set(filter) shows one. */
 export function filterForm(change) {
-    const more = h('details', {class: 'more'}, h('summary', null, 'More filters'),
+    const inUse = h('span', {class: 'in-use'});
+    const more = h('details', {class: 'more'}, h('summary', null, 'More filters', inUse),
         h('div', {class: 'fields'},
             field('State', select('status', [['', 'any'], ...STATES.map((w) => [w, w]),
                 ['FAILED,TIMEOUT', 'FAILED or TIMEOUT'],
@@ -84,6 +86,14 @@ export function filterForm(change) {
         change(filter);
     }
 
+    /* The fields stay folded, or they would fill a narrow screen. */
+    function summarize() {
+        fill(inUse, [...more.querySelectorAll('input')].filter((control) => control.value)
+            .map((control) => [' ', h('span', {class: 'chip'},
+                `${control.labels[0].textContent}: ${short(control.value, 30)}`)]));
+    }
+    more.addEventListener('toggle', summarize);
+
     return {
         node: form, search: text,
         /* Not what it told of: meanwhile the reader types in the next field. */
@@ -99,8 +109,7 @@ export function filterForm(change) {
                 control.value = control.type === 'datetime-local'
                     ? toWall(value).slice(0, 19) : value;
             }
-            if (WORDS.some((w) => w !== 'text' && w !== 'status' && filter[w]))
-                more.open = true;
+            summarize();
         },
     };
 }

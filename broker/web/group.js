@@ -128,8 +128,7 @@ export function page(ctx) {
         redraw(row, tiles(g));
         fill(state, g.paused ? badge('paused') : null);
         const now = JSON.stringify([g.paused, g.events, g.parts]);
-        if (now !== shown) redraw(places, tools(g, look));
-        shown = now;
+        if (now !== shown && redraw(places, tools(g, look))) shown = now;
     };
     ctx.head(visible(name), state, limit.add, places, spanChoice(span, (value) => {
         span = value;

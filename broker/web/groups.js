@@ -43,7 +43,7 @@ export function groupsTable(caption, brief, done) {
     if (!brief) {
         columns.push({label: 'Events', class: 'opt', cell: (g) =>
             (g.events ? `last ${count(g.events)}` : 'off')},
-        {say: 'What can be done', class: 'right', cell: (g) =>
+        {say: 'What can be done', class: 'right corner', cell: (g) =>
             pauseButton(g, done, {class: 'small'})});
     }
     return new Table(caption, columns, {key: (g) => g.group_name,

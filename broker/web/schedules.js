@@ -8,6 +8,7 @@ import {ENDED, badge, button, field, fieldErrors, groupLink, taskLink, text, wai
     from './parts.js';
 import {restUntil, scan} from './scan.js';
 import {Table} from './table.js';
+import {zone as shownZone} from './zone.js';
 
 const ROWS = 2000;  /* shown before the reader asks for more */
 const RENEWED = 10; /* rows read again at a time, between two searches */
@@ -86,7 +87,7 @@ function trial(ctx) {
         }
     }}}, h('h2', null, 'Try an expression'), h('div', {class: 'fields'},
         field('Cron expression', expression, {hint: 'minute hour day month weekday'}),
-        field('Time zone', zone, {hint: 'shown below in your own zone'})),
+        field('Time zone', zone, {hint: `the times below are in ${shownZone()}`})),
     h('p', {class: 'row'}, h('button', {type: 'submit'}, 'Show its next ten times')),
     found);
     return form;

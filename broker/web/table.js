@@ -6,7 +6,7 @@
  *
  * No row moves while the pointer or the focus is in a table, and never in a
  * `steady` one. A button announces new rows, and rows that left turn grey. */
-import {h, fill, isMarked} from './dom.js';
+import {h, fill, isHeld} from './dom.js';
 
 function outdated(row) {
     row.tr.classList.add('outdated');
@@ -81,7 +81,10 @@ export class Table {
     /* `fresh`: build every row anew, for what changes by the clock alone.
      * `anew`: the reader asked for these items, so rows may move. */
     show(items, {fresh = false, anew = false} = {}) {
-        if (!anew && isMarked(this.body) && this.rows.size) return;
+        /* A dialog gives the focus back to its button, so that button must stay. */
+        const asks = this.body.querySelector('[aria-busy]')
+            && document.querySelector('dialog[open]');
+        if (!anew && this.rows.size && (asks || isHeld(this.body))) return;
         const before = this.rows;
         const focus = this.place();
         const latest = new Map(items.map((item) => [this.key(item), item]));
@@ -116,8 +119,9 @@ export class Table {
     }
 
     restore(focus) {
-        const tr = focus && this.rows.get(focus.key)?.tr;
-        tr?.querySelectorAll('a,button,input,summary')[focus.index]
-            ?.focus({preventScroll: true});
+        if (!focus) return;
+        const control = this.rows.get(focus.key)?.tr
+            .querySelectorAll('a,button,input,summary')[focus.index];
+        (control ?? this.region).focus({preventScroll: true});
     }
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* One task: what it is, what became of it, why it does not run, and what can be
  * done about it. Its output follows while it runs. */
-import {h, isMarked, redraw, toast} from './dom.js';
+import {h, redraw, toast} from './dom.js';
 import {get, seg} from './api.js';
 import {ACTIONS, actOnOne, fits} from './actions.js';
 import {copy, edit} from './edit.js';
@@ -194,12 +194,11 @@ class View {
             this.runsCard);
     }
 
-    /* Draws a part if what it shows is new. */
+    /* Draws a part if what it shows is new. Returns false if the reader holds it. */
     put(name, value, make) {
         const text = JSON.stringify(value) ?? '';
-        if (this.texts[name] === text || isMarked(this[name])) return;
-        this.texts[name] = text;
-        redraw(this[name], make());
+        if (this.texts[name] !== text && redraw(this[name], make())) this.texts[name] = text;
+        return this.texts[name] === text;
     }
 
     show(task) {
@@ -274,8 +273,7 @@ class View {
         const state = JSON.stringify([task.status, task.next_run_time, runs]);
         if (state === this.state_told) return;
         const past = await get(`${this.path}/timeline`, this.fields, signal);
-        this.put('time', past, () => timeline(past, task.error));
-        this.state_told = state;
+        if (this.put('time', past, () => timeline(past, task.error))) this.state_told = state;
     }
 
     async lookAround() {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Tasks: searched, a page at a time, and acted on. A page is 100 tasks however
  * many there are; a search goes on until the page is full or the reader stops it. */
-import {fill, h, say, toast} from './dom.js';
+import {fill, h, refill, say, toast} from './dom.js';
 import {ageNote, get} from './api.js';
 import {ACTIONS, actOnAll, actOnSome, fits} from './actions.js';
 import {count, short, tasks as some} from './format.js';
@@ -164,11 +164,11 @@ class List {
 
     drawTabs() {
         const tab = (label, status) => {
-            const here = (this.filter.status ?? '') === status;
+            const here = (this.filter.status ?? '').toUpperCase().split(',').includes(status);
             return h('a', {href: address({...this.filter, status}, ''),
                 'aria-current': here ? 'page' : null}, label);
         };
-        fill(this.tabs, tab('All', ''), STATES.map((w) =>
+        refill(this.tabs, tab('All', ''), STATES.map((w) =>
             tab(w[0] + w.slice(1).toLowerCase(), w)));
     }
 

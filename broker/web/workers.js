@@ -8,6 +8,7 @@ import {badge, bar, button, facts, groupLink, text, when} from './parts.js';
 import {Table} from './table.js';
 
 const words = (list) => String(list ?? '').split(',').filter((w) => w !== '');
+const isLive = (worker) => worker.status !== 'DEAD' && worker.status !== 'KILLED';
 
 /* verb → how it is called, and what is asked before. */
 const COMMANDS = {
@@ -47,7 +48,8 @@ function commands(worker, look) {
 function details(worker) {
     const runs = worker.runs ?? [];
     return h('details', {'data-worker': worker.name},
-        h('summary', null, runs.length ? short(runs[0].function, 24) : 'idle',
+        h('summary', null, runs.length ? short(runs[0].function, 24)
+            : isLive(worker) ? 'idle' : 'nothing',
             runs.length > 1 && ` and ${count(runs.length - 1)} more`),
         runs.length > 0 && h('ul', null, runs.map((run) => h('li', null,
             text(run.function, 60), ' ', h('a', {class: 'mono',
@@ -71,7 +73,7 @@ function table(state) {
             text(worker.shown || worker.name, 60),
             h('span', {class: 'sub'}, text(worker.host, 60), ` · ${worker.pid}`)]},
         {label: 'State', cell: (worker) => badge(worker.status)},
-        {label: 'Busy', cell: (worker) => [
+        {label: 'Busy', cell: (worker) => isLive(worker) && [
             `${count(worker.running)} / ${count(worker.concurrency)}`,
             bar(worker.running, worker.concurrency,
                 `${worker.running} of ${worker.concurrency} places`)]},
@@ -103,11 +105,11 @@ export function page(ctx) {
         rows.show(workers);
         for (const d of rows.body.querySelectorAll('details'))
             if (opened.has(d.dataset.worker)) d.open = true;
-        const live = workers.filter((w) => w.status !== 'DEAD' && w.status !== 'KILLED');
+        const live = workers.filter(isLive);
         const places = live.reduce((n, w) => n + w.concurrency, 0);
         const busy = live.reduce((n, w) => n + w.running, 0);
-        fill(sum, `${count(live.length)} workers, ${count(busy)} of ${count(places)} `
-            + 'places taken', live.length < workers.length
+        fill(sum, `${count(live.length)} ${live.length === 1 ? 'worker' : 'workers'}, `
+            + `${count(busy)} of ${count(places)} places taken`, live.length < workers.length
             && `; ${count(workers.length - live.length)} dead`);
         empty.hidden = workers.length > 0;
     };
