@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Whether a page can be used by everybody, as far as a program can tell: names,
 // landmarks, headings, ids, tables, contrast, sizes, width, and the tab key.
-import {fail, ok} from './browser.mjs';
+import {fail, mode, ok, shot} from './browser.mjs';
 
 /* In the page: what is wrong, as sentences. */
 function look() {
@@ -122,25 +122,37 @@ function look() {
 
     const wide = document.documentElement.scrollWidth - window.innerWidth;
     if (wide > 0) bad.push(`the page is ${wide} px wider than the window`);
+    for (const node of document.querySelectorAll('dialog[open]'))
+        if (node.scrollWidth > node.clientWidth) tell(node, 'wider than its frame');
     return bad;
 }
 
-export async function check(page, what) {
+export async function check(page, name) {
+    const what = `${name.replaceAll(' ', '-')}-${mode.width}-${mode.colorScheme}`;
+    await shot(page, what);
     const bad = await page.evaluate(look);
     if (bad.length) fail(`${what}:\n  ${bad.join('\n  ')}`);
     ok(`${what}: names, headings, tables, contrast, width`);
 }
 
-/* Every control can be reached by the tab key, in the order in which they stand,
- * and shows that it has the focus. */
-export async function checkTab(page, what) {
-    const wanted = await page.evaluate(() => {
-        document.querySelector('.skip').focus();
-        window.stops = () => [...document.querySelectorAll('a[href],button,input,select,'
-            + 'textarea,summary,[tabindex="0"]')].filter((n) => !n.disabled
-            && n.tabIndex >= 0 && n.checkVisibility({visibilityProperty: true}));
+/* Every control in the element `within` can be reached by the tab key, in the order
+ * in which they stand, and shows that it has the focus. */
+export async function checkTab(page, what, within = 'main') {
+    /* Answers wait meanwhile: they could add a control. */
+    const wanted = await page.evaluate((selector) => {
+        const {text} = Response.prototype;
+        const gate = new Promise((done) => {
+            window.goOn = () => done(Object.assign(Response.prototype, {text}));
+        });
+        Response.prototype.text = function later() {
+            return gate.then(() => text.call(this));
+        };
+        window.stops = () => [...document.querySelector(selector).querySelectorAll(
+            'a[href],button,input,select,textarea,summary,[tabindex="0"]')].filter((n) =>
+            !n.disabled && n.tabIndex >= 0 && n.checkVisibility({visibilityProperty: true}));
+        window.stops()[0].focus();
         return window.stops().length;
-    });
+    }, within);
     let last = 0;
     /* A field for times has several stops. */
     for (let i = 0; i < wanted * 2 + 60 && last < wanted - 1; i++) {
@@ -158,6 +170,7 @@ export async function checkTab(page, what) {
         if (!at.ring) fail(`${what}: no focus is seen at ${at.told}`);
         last = at.order;
     }
+    await page.evaluate(() => window.goOn());
     if (last < wanted - 1) fail(`${what}: the tab key ends before the last control`);
     ok(`${what}: the tab key reaches all ${wanted} controls in their order`);
 }

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: MIT
 // What runs, is late and comes next; and counts that agree with their lists.
 import {check} from './a11y.mjs';
-import {api, clean, contains, equal, go, open, until} from './browser.mjs';
+import {api, contains, equal, go, ids, open, reaches, until, use} from './browser.mjs';
+import {start, stop} from './servers.mjs';
 
-export async function agenda(browser, ids) {
-    const tasks = [{id: 'agenda-runs', function: 'slow'},
+export async function agenda() {
+    const tasks = [{id: 'agenda-runs', function: 'slow', timeout: 3600},
         {id: 'agenda-late', function: 'nobody', start_time: '-2h'},
-        {id: 'agenda-far', function: 'echo', start_time: '+25h'},
-        {id: 'agenda-failed', function: 'wrong'}];
+        {id: 'agenda-far', function: 'echo', start_time: '+25h'}];
     for (const task of tasks) await api('POST', '/tasks', task);
-    const page = await open(browser, '#/agenda');
+    const page = await open('#/agenda');
     const row = (name, id) => page.getByRole('table', {name}).getByRole('row')
         .filter({hasText: id});
     await row('Running now', 'agenda-runs').waitFor();
@@ -18,24 +18,48 @@ export async function agenda(browser, ids) {
         await row('Next 24', 'period-00000000001').innerText());
     equal('nothing after a day', 0, await row('Next 24', 'agenda-far').count());
     equal('nothing disabled', 0, await page.getByText(ids.held).count());
-    for (const [width, colorScheme] of [[390, 'dark'], [1280, 'light']]) {
-        await page.setViewportSize({width, height: 800});
-        await page.emulateMedia({colorScheme});
-        await check(page, `agenda, ${width}`);
-    }
+    equal('with the time that it usually takes', true, /\d [µm]?s$/.test(await row('Next 24',
+        'period-00000000001').locator('[data-label="Usually takes"]').innerText()));
+    contains('how late a task is', '2 h', await row('Late', 'agenda-late').innerText());
+    await check(page, 'now and next');
+    await use(row('Running now', 'agenda-runs').getByRole('link', {name: 'agenda-runs'}));
+    await page.locator('.head .RUNNING').waitFor();
     await api('POST', '/tasks/agenda-runs/stop', {});
-    await until('it failed', async () =>
-        (await api('GET', '/tasks/agenda-failed')).status === 'FAILED');
+    await reaches('agenda-runs', 'STOPPED');
     for (const {id} of tasks.slice(1)) await api('DELETE', `/tasks/${id}`);
+}
 
+export async function counts() {
+    const {id} = await api('POST', '/tasks', {function: 'wrong'});
+    await reaches(id, 'FAILED');
+    await api('DELETE', `/tasks/${id}`);
+    for (const hash of ['#/', '#/groups/main']) {
+        const page = await open(hash);
+        const failed = page.locator('.tile', {hasText: 'Failed now'});
+        const [now, total] = (await failed.innerText()).match(/\d+/g).map(Number);
+        equal(`${hash}: a deleted task counts only in the total`, true, now > 0 && total > now);
+        await use(failed.getByRole('link'));
+        await page.getByText(`Page 1: ${now} tasks`).waitFor();
+        equal('"Failed now" leads to as many tasks, and the tabs say which',
+            ['Failed', 'Timeout'], await page.locator('.tabs [aria-current]').allInnerTexts());
+    }
+}
+
+export async function deadWorker() {
+    const worker = start(process.env.STINT, 'worker', '--config', process.env.WORKER_CONFIG,
+        '--name', 'doomed', '--concurrency', '7', '--heartbeat', '0.5');
+    await until('a third worker adds its places', async () =>
+        (await api('GET', '/overview')).workers.concurrency === 15);
+    await stop(worker, 'SIGKILL');
+    const page = await open('#/');
+    await page.locator('.tile', {hasText: '1 dead'}).waitFor();
+    contains('a dead worker is no capacity', 'of 8 places',
+        await page.locator('.tiles').innerText());
+    await check(page, 'dead overview');
+    await use(page.locator('.alerts').getByRole('link', {name: 'workers'}));
+    await page.getByText('2 workers, 0 of 8 places taken; 1 dead').waitFor();
+    await check(page, 'dead worker');
     await go(page, '#/groups/main', 'main');
-    const link = page.locator('.tile').filter({hasText: 'Failed now'}).getByRole('link');
-    await until('failed now is what its list holds', async () => Number(await link.innerText())
-        === (await api('GET', '/tasks?group_name=main&status=FAILED,TIMEOUT')).tasks.length);
-    await check(page, 'counts of a group');
-    await go(page, '#/', 'Overview');
-    await link.waitFor();
-    await check(page, 'counts of all groups');
-    await clean(page, 'agenda');
-    await page.context().close();
+    await until('nor does it serve its group', async () =>
+        await page.locator('.tile a[href="#/workers"]').innerText() === '2');
 }

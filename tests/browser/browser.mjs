@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-// What the browser tests share: a Chromium, pages that note whatever goes wrong
-// in them, and a few words for what a test says.
+// What the browser tests share: one page of one Chromium that notes whatever goes
+// wrong in it, a mouse or a keyboard, and a few words for what a test says.
 import {createRequire} from 'node:module';
 import {mkdirSync} from 'node:fs';
 import {join} from 'node:path';
@@ -9,6 +9,7 @@ const require = createRequire(join(process.env.BROWSER_MODULES, 'x.js'));
 const {chromium} = require('playwright-core');
 
 export const base = process.env.BROKER_URL;
+export const ids = JSON.parse(process.env.IDS);
 const shots = process.env.SCREENSHOTS;
 mkdirSync(shots, {recursive: true});
 
@@ -17,6 +18,10 @@ const PATIENCE_MS = Number(process.env.PATIENCE_MS ?? 90000);
 let checks = 0;
 const wrong = []; // console errors, exceptions, violations, of all pages
 const expected = []; // patterns of console errors that a test brings about
+let browser = null;
+let current = null; // the page that the tests share: a new one is dear
+let loaded = null; // the broker from which it has the dashboard
+export let mode = null; // {name, width, colorScheme, input}
 
 export function ok(what) {
     checks += 1;
@@ -38,28 +43,37 @@ export function contains(what, part, text) {
     ok(what);
 }
 
-export async function launch() {
+function launch() {
     return chromium.launch({
         executablePath: process.env.CHROMIUM,
         // Chromium's sandbox cannot be had by root, nor in many containers.
         // The browser itself is to ask nobody for anything.
         args: ['--no-sandbox', '--disable-dev-shm-usage', '--disable-gpu',
+            '--disable-software-rasterizer', '--in-process-gpu', '--disable-smooth-scrolling',
             '--no-first-run', '--disable-background-networking',
             '--disable-component-update', '--disable-sync', '--disable-quic'],
     });
 }
 
-// An address of the dashboard; anything wrong in the page is noted.
-export async function open(browser, hash, options = {}) {
-    const context = await browser.newContext({
-        viewport: {width: 1280, height: 800}, colorScheme: 'light',
-        reducedMotion: 'reduce', timezoneId: 'Europe/Berlin', ...options});
+async function newPage() {
+    browser ??= await launch();
+    const context = await browser.newContext({reducedMotion: 'reduce',
+        timezoneId: 'Europe/Berlin'});
     context.setDefaultTimeout(PATIENCE_MS);
     const page = await context.newPage();
     await page.addInitScript(() => {
         window.violations = [];
         document.addEventListener('securitypolicyviolation', (e) => {
             window.violations.push(`${e.violatedDirective} ${e.blockedURI}`);
+        });
+        // A message goes by itself, perhaps before a test looks.
+        window.messages = [];
+        document.addEventListener('DOMContentLoaded', () => {
+            const box = document.getElementById('toasts');
+            if (!box) return;
+            new MutationObserver((changes) => {
+                window.messages.push(...changes.flatMap((c) => [...c.addedNodes]));
+            }).observe(box, {childList: true});
         });
     });
     const note = (text) => wrong.push(`${page.url()}: ${text}`);
@@ -72,21 +86,81 @@ export async function open(browser, hash, options = {}) {
         d.dismiss();
     });
     page.on('request', (r) => {
-        if (!r.url().startsWith(page.home ?? base) && !r.url().startsWith('data:'))
+        if (!r.url().startsWith(loaded ?? page.url()) && !r.url().startsWith('data:'))
             note(`asked for ${r.url()}`);
     });
-    page.home = options.home ?? base;
-    await page.goto(`${page.home}/${hash}`);
-    await page.waitForSelector('h1');
     return page;
 }
 
+// name: WIDTH-SCHEME-INPUT
+export async function setMode(name) {
+    const [, width, colorScheme, input] = /^(\d+)-(light|dark)-(mouse|keys)$/.exec(name)
+        ?? fail(`${name} is no mode like 390-dark-keys or 1280-light-mouse`);
+    mode = {name, width: Number(width), colorScheme, input};
+    current ??= await newPage();
+    await current.setViewportSize({width: mode.width, height: 800});
+    await current.emulateMedia({colorScheme});
+    // The charts follow the width within a frame.
+    await current.evaluate(() => new Promise((done) => {
+        requestAnimationFrame(() => requestAnimationFrame(done));
+    }));
+}
+
+// The next open() loads the dashboard anew.
+export async function unload() {
+    await current.goto('about:blank');
+    loaded = null;
+}
+
+// Returns the page, at this address of the dashboard.
+export async function open(hash, home = base) {
+    if (loaded === home) {
+        await visit(current, hash);
+    } else {
+        await unload();
+        loaded = home;
+        await current.goto(`${home}/${hash}`);
+        await current.locator('h1').waitFor();
+    }
+    return current;
+}
+
+// After a test that passed: checks the page, and clears it for the next test.
+export async function leave(name) {
+    await clean(current, name);
+    await current.unrouteAll({behavior: 'ignoreErrors'});
+    await current.mouse.move(0, 0);
+    if (loaded !== base) return unload();
+    await current.evaluate(() => {
+        document.querySelector('dialog')?.close();
+        for (const message of window.messages.splice(0)) message.remove();
+    });
+    return visit(current, '#/between');
+}
+
+// After a test that failed: takes a picture, and discards the page.
+export async function discard(name) {
+    await picture(current, `wrong-${name}`).catch(() => {});
+    await current?.context().close();
+    current = loaded = null;
+    wrong.length = 0;
+}
+
+export const quit = () => browser?.close();
+
+const visit = (page, hash) => page.evaluate((to) => location.hash === to
+    || new Promise((done) => {
+        window.addEventListener('hashchange', () => done(), {once: true});
+        location.hash = to;
+    }), hash);
+
+// Waits until fn(arg) is true in the page.
+export const inPage = (page, fn, arg) => poll(String(fn), () => page.evaluate(fn, arg));
+
 // Goes to another page of the dashboard, as a link would.
 export async function go(page, hash, heading) {
-    await page.evaluate((h) => {
-        window.location.hash = h;
-    }, hash);
-    await page.waitForFunction((h) => document.querySelector('h1')?.textContent === h
+    await visit(page, hash);
+    await inPage(page, (h) => document.querySelector('h1')?.textContent === h
         && document.querySelectorAll('h1').length === 1, heading);
 }
 
@@ -106,27 +180,48 @@ export async function clean(page, what) {
     ok(`${what}: nothing is wrong in the console, no violation`);
 }
 
-// Calls fn(words) wide and narrow, in light and dark.
-export async function inEveryLook(page, name, fn) {
-    for (const [width, height, colorScheme] of [[390, 740, 'light'], [390, 740, 'dark'],
-        [1280, 800, 'dark'], [1280, 800, 'light']]) {
-        await page.setViewportSize({width, height});
-        await page.emulateMedia({colorScheme});
-        // The charts follow the width within a frame.
-        await page.evaluate(() => new Promise((done) => {
-            requestAnimationFrame(() => requestAnimationFrame(done));
-        }));
-        await fn(`${name}, ${width} ${colorScheme}`);
-        await shot(page, `${name}-${width}-${colorScheme}`);
-    }
+// Waits until the control is a stop of the tab key, has the focus, and is not covered.
+const reach = (control) => poll(`the keyboard reaches ${control}`, () => control.evaluate((n) => {
+    if (n.tabIndex < 0) return false;
+    n.focus();
+    return document.activeElement === n && [...n.getClientRects()].some((box) => {
+        const top = document.elementFromPoint(box.x + box.width / 2, box.y + box.height / 2);
+        if (!top) n.scrollIntoView({block: 'nearest'});
+        return n.contains(top);
+    });
+}));
+
+// Works a button, link, summary or checkbox with the input of the mode.
+export async function use(control) {
+    if (mode.input === 'mouse') return control.click();
+    await reach(control);
+    const page = control.page();
+    const isBox = await page.evaluate(() => document.activeElement.type === 'checkbox');
+    return page.keyboard.press(isBox ? 'Space' : 'Enter');
 }
+
+export const press = (within, name) => use(within.getByRole('button', {name, exact: true}));
+
+export async function choose(select, value) {
+    if (mode.input === 'mouse') {
+        await select.selectOption(value);
+        return;
+    }
+    await reach(select);
+    const steps = await select.evaluate((n, v) =>
+        [...n.options].findIndex((o) => o.value === v) - n.selectedIndex, value);
+    for (let i = 0; i < Math.abs(steps); i++)
+        await select.page().keyboard.press(steps > 0 ? 'ArrowDown' : 'ArrowUp');
+}
+
+export const rows = (page) => page.locator('main tbody tr');
 
 // A picture, if SHOTS asks for it.
 export async function shot(page, name) {
     if (process.env.SHOTS && new RegExp(process.env.SHOTS).test(name)) await picture(page, name);
 }
 
-export async function picture(page, name) {
+async function picture(page, name) {
     await page.screenshot({path: join(shots, `${name}.png`), animations: 'disabled'});
 }
 
@@ -144,18 +239,29 @@ export async function api(method, path, body) {
     return text ? JSON.parse(text) : {};
 }
 
-// Waits until fn() is true.
-export async function until(what, fn, ms = PATIENCE_MS) {
-    const end = Date.now() + ms;
-    while (!await fn()) {
+async function poll(what, fn) {
+    const end = Date.now() + PATIENCE_MS;
+    for (let ms = 20; !await fn(); ms = Math.min(ms * 2, 300)) {
         if (Date.now() > end) fail(`${what}: took too long`);
-        await new Promise((done) => setTimeout(done, 50));
+        await new Promise((done) => setTimeout(done, ms));
     }
+}
+
+// Waits until fn() is true.
+export async function until(what, fn) {
+    await poll(what, fn);
     ok(what);
 }
 
-export const toast = (page, text) =>
-    page.locator('.toast', {hasText: text}).first().waitFor();
+export const reaches = (id, status) => poll(`${id} is ${status}`, async () =>
+    (await api('GET', `/tasks/${id}`)).status === status);
+
+// Waits for a message with the text. Closes all messages, which may cover a button.
+export const toast = (page, text) => poll(`the message '${text}'`, () => page.evaluate((t) => {
+    if (!window.messages.some((m) => m.textContent.includes(t))) return false;
+    for (const message of window.messages.splice(0)) message.querySelector('button').click();
+    return true;
+}, text));
 
 export function summary() {
     console.log(`passed: ${checks} checks`);

@@ -1,10 +1,16 @@
 // SPDX-License-Identifier: MIT
 // The frame: keys, theme, the way of the focus, and who may do what.
 import {check} from './a11y.mjs';
-import {clean, contains, equal, expect, go, ok, open, shot, until} from './browser.mjs';
+import {contains, equal, expect, go, ok, open, toast, unload, until, use} from './browser.mjs';
+import {broker} from './servers.mjs';
 
-export async function keys(browser) {
-    const page = await open(browser, '#/');
+export async function keys() {
+    await unload();
+    const page = await open('#/');
+    /* Time stands still, or the page might forget a g before the letter comes. */
+    await page.evaluate(() => {
+        window.setTimeout = () => 0;
+    });
     const heading = (text) => page.locator('h1', {hasText: text}).waitFor();
     await page.keyboard.press('Tab');
     equal('the first stop skips to the content', 'Skip to the content',
@@ -36,46 +42,44 @@ export async function keys(browser) {
     await page.keyboard.press('?');
     await page.locator('dialog').waitFor();
     await check(page, 'the help');
-    await shot(page, 'help');
     await page.keyboard.press('Escape');
     await until('Escape closes it', async () => await page.locator('dialog').count() === 0);
-    await clean(page, 'keys');
-    await page.context().close();
+    await page.reload();
+    await heading('Tasks');
 }
 
-export async function theme(browser) {
-    const page = await open(browser, '#/groups');
+export async function theme() {
+    const page = await open('#/groups');
     const ground = () => page.evaluate(() =>
         getComputedStyle(document.body).backgroundColor);
+    await page.emulateMedia({colorScheme: 'light'});
     const light = await ground();
     const button = page.getByRole('button', {name: 'Theme'});
-    await button.click();
-    await button.click();
+    await use(button);
+    await use(button);
     const dark = await ground();
     equal('the switch darkens', false, light === dark);
     await page.reload();
     equal('and is kept', dark, await ground());
-    await button.click();
+    await use(button);
     await page.emulateMedia({colorScheme: 'dark'});
     equal('without it the system decides', dark, await ground());
-    await clean(page, 'theme');
-    await page.context().close();
 }
 
 /* A broker with users: who is nobody logs in; who may only read is told so. */
-export async function roles(browser, home) {
+export async function roles() {
+    const {url: home} = await broker('--users-file', process.env.USERS_FILE);
     expect(/status of 401/);
-    const page = await open(browser, '#/groups', {home});
+    const page = await open('#/groups', home);
     await page.locator('h1', {hasText: 'Log in'}).waitFor();
     await check(page, 'login');
-    await shot(page, 'login');
     await page.getByLabel('Name').fill('reader');
     await page.getByLabel('Password').fill('not it');
-    await page.getByRole('button', {name: 'Log in'}).click();
+    await use(page.getByRole('button', {name: 'Log in'}));
     await page.getByText('is not right').waitFor();
     ok('a wrong password is told');
     await page.getByLabel('Password').fill('secret-of-reader');
-    await page.getByRole('button', {name: 'Log in'}).click();
+    await use(page.getByRole('button', {name: 'Log in'}));
     await page.locator('h1', {hasText: 'Groups'}).waitFor();
     ok('the right one leads where one wanted to go');
     const pause = page.getByRole('button', {name: 'Pause'}).first();
@@ -84,26 +88,25 @@ export async function roles(browser, home) {
         await pause.getAttribute('aria-disabled'));
     contains('and says why', 'needs the role admin', await pause.getAttribute('title'));
     await pause.click({force: true});
-    await page.locator('.toast', {hasText: 'needs the role admin'}).waitFor();
+    await toast(page, 'needs the role admin');
     await check(page, 'a reader\'s page');
-    contains('who is there', 'reader', await page.locator('#who').innerText());
-    await page.getByRole('button', {name: 'Log out'}).click();
+    contains('who is there', 'reader', await page.locator('#who').textContent());
+    await use(page.getByRole('button', {name: 'Log out'}));
     await page.locator('h1', {hasText: 'Log in'}).waitFor();
     await page.getByLabel('Name').fill('boss');
     await page.getByLabel('Password').fill('secret-of-boss');
-    await page.getByRole('button', {name: 'Log in'}).click();
+    await use(page.getByRole('button', {name: 'Log in'}));
     await page.getByRole('button', {name: 'Pause'}).first().waitFor();
-    await page.getByRole('button', {name: 'Pause'}).first().click();
-    await page.getByRole('button', {name: 'Resume'}).first().click();
-    await page.locator('.toast', {hasText: 'handed out again'}).waitFor();
+    await use(page.getByRole('button', {name: 'Pause'}).first());
+    await use(page.getByRole('button', {name: 'Resume'}).first());
+    await toast(page, 'handed out again');
     ok('an admin may, with the token that came with the session');
-    await clean(page, 'roles');
-    await page.context().close();
+    await page.context().clearCookies();
 }
 
 /* A broker that is gone is told, and so is that it is back. */
-export async function lost(browser) {
-    const page = await open(browser, '#/workers');
+export async function lost() {
+    const page = await open('#/workers');
     await page.locator('main tbody tr').first().waitFor();
     expect(/ERR_FAILED|ERR_INTERNET|ERR_CONNECTION/);
     await page.route('**/api/**', (r) => r.abort());
@@ -113,6 +116,4 @@ export async function lost(browser) {
     await page.unroute('**/api/**');
     await page.locator('#lost').waitFor({state: 'hidden'});
     ok('and that it is back');
-    await clean(page, 'lost');
-    await page.context().close();
 }

@@ -1,24 +1,19 @@
 // SPDX-License-Identifier: MIT
 // An operator's day: lists that hold still, tracebacks, long searches, time zones,
-// edits, and a Redis that goes away. Buttons are pressed by keyboard.
-import {check} from './a11y.mjs';
-import {api, clean, contains, equal, expect, go, inEveryLook, ok, open, toast, until}
-    from './browser.mjs';
+// edits, and a Redis that goes away.
+import {mkdtempSync, existsSync, writeFileSync} from 'node:fs';
+import {tmpdir} from 'node:os';
+import {check, checkTab} from './a11y.mjs';
+import {api, choose, contains, equal, expect, go, ok, open, press, reaches, rows, toast, until,
+    use} from './browser.mjs';
+import {broker, queue, start, stop} from './servers.mjs';
 
-const rows = (page) => page.locator('main tbody tr');
-const press = (within, name) => within.getByRole('button', {name, exact: true}).press('Enter');
 const later = (more) => api('POST', '/tasks', {function: 'echo', start_time: '+9h', ...more});
-const checkAll = (page, what) => inEveryLook(page, what, (look) => check(page, look));
 const places = (page) => rows(page).evaluateAll((all) => all.map((tr) =>
     [tr.querySelector('a').textContent, tr.getBoundingClientRect().top]));
 
-async function end(page, what) {
-    await clean(page, what);
-    await page.context().close();
-}
-
-export async function steady(browser) {
-    const page = await open(browser, '#/groups');
+export async function steady() {
+    const page = await open('#/groups');
     await rows(page).first().waitFor();
     let before = await places(page);
     const {id} = await later({group_name: 'audio'});
@@ -26,6 +21,12 @@ export async function steady(browser) {
     equal('a new group moves no row', before, await places(page));
     await press(page, '1 new');
     equal('it comes when asked for', 'audio', (await places(page))[0][0]);
+    before = await places(page);
+    await press(page, 'Pause audio');
+    await page.getByRole('button', {name: 'Resume audio'}).waitFor();
+    equal('nor does a pause', before, await places(page));
+    await press(page, 'Resume audio');
+    await toast(page, 'handed out again');
 
     await go(page, '#/tasks?group_name=audio', 'Tasks');
     await rows(page).first().waitFor();
@@ -36,24 +37,23 @@ export async function steady(browser) {
     await page.getByRole('button', {name: '2 new'}).waitFor();
     equal('tasks that come and go move no row', before, await places(page));
     equal('the one that left is grey', 1, await page.locator('tr.outdated').count());
-    await checkAll(page, 'news');
+    await check(page, 'news');
     await press(page, '2 new');
     equal('the list is brought up to date', 2, await rows(page).count());
-    await end(page, 'steady');
 }
 
-export async function tracebacks(browser) {
+export async function tracebacks() {
     const {id} = await api('POST', '/tasks', {function: 'raises', retry_failed: 1,
         retry_delay: 0.01});
-    const page = await open(browser, `#/tasks/main/${id}`);
+    const page = await open(`#/tasks/main/${id}`);
     await page.locator('.head .FAILED').waitFor();
     await page.locator('.timeline .FAILED').first().waitFor();
     const times = async (part) => (await page.locator('main').innerText()).split(part).length - 1;
     equal('the exception is there once, without frames', [1, 0],
-        [await times('KeyError: 4711'), await times('in step_20')]);
-    await page.getByText('The whole error').press('Enter');
-    equal('the frames come on demand, once', 1, await times('in step_20'));
-    await checkAll(page, 'traceback');
+        [await times('KeyError: 4711'), await times('in step_99')]);
+    await use(page.getByText('The whole error'));
+    equal('the frames come on demand, once', 1, await times('in step_99'));
+    await check(page, 'traceback');
     equal('of JavaScript it is the line above the frames', 'TypeError: x', await page.evaluate(
         async () => (await import('./traceback.js')).lastLine('TypeError: x\n    at f (a.js:1)\n')));
     for (const whole of ['Traceback (most recent call last):\n  File "a.py"\nError: x\n',
@@ -62,15 +62,28 @@ export async function tracebacks(browser) {
             await page.evaluate(async (run) => (await import('./traceback.js')).apart(run),
                 {error: 'Error: x', output: `hello\n${whole}`}));
     }
-    await page.setViewportSize({width: 390, height: 740});
-    await go(page, `#/tasks?group_name=main&id=${id}`, 'Tasks');
-    await rows(page).getByText('KeyError: 4711').waitFor();
-    ok('a narrow list shows the exception');
-    await end(page, 'tracebacks');
 }
 
-export async function labels(browser) {
-    const page = await open(browser, '#/nowhere');
+export async function failures() {
+    const newestFirst = [];
+    for (const task of [{}, {group_name: 'side'}, {function: 'slow', timeout: 0.1},
+        {group_name: 'side'}]) {
+        const {id} = await api('POST', '/tasks', {function: 'raises', tags: ['night'], ...task});
+        await reaches(id, task.timeout ? 'TIMEOUT' : 'FAILED');
+        newestFirst.unshift(id);
+    }
+    const page = await open('#/tasks?tag=night&status=TIMEOUT&status=FAILED');
+    await page.getByText('Page 1: 4 tasks').waitFor();
+    equal('both states, newest first over all groups', newestFirst,
+        (await places(page)).map(([id]) => id));
+    equal('with the last line of a long error', 3,
+        await rows(page).getByText('KeyError: 4711').filter({visible: true}).count());
+    await rows(page).last().scrollIntoViewIfNeeded();
+    await check(page, 'failures');
+}
+
+export async function labels() {
+    const page = await open('#/nowhere');
     await page.evaluate(async () => {
         const [{Chart}, {duration}] = await Promise.all([import('./chart.js'),
             import('./format.js')]);
@@ -88,15 +101,15 @@ export async function labels(browser) {
         return all.filter((n) => n.getBoundingClientRect().left < box.left
             || n.getBoundingClientRect().right > box.right).map((n) => n.textContent);
     }, whole);
-    await inEveryLook(page, 'labels', async (look) => {
-        equal(`${look}: of a chart`, [], await outside('.plot text', '.plot'));
-        equal(`${look}: of three more pages`, [], await outside('#nav a', 'html'));
-    });
-    await end(page, 'labels');
+    await until('the labels of a chart are whole', async () =>
+        (await outside('.plot text', '.plot')).length === 0);
+    equal('so are those of three more pages', [], await outside('#nav a', 'html'));
+    await check(page, 'labels');
+    await page.locator('#nav li').evaluateAll((all) => all.slice(-3).forEach((n) => n.remove()));
 }
 
-export async function longSearch(browser) {
-    const page = await open(browser, '#/groups');
+export async function longSearch() {
+    const page = await open('#/nowhere');
     /* The broker returns one task a call. The twelfth call hangs. */
     let calls = 0;
     await page.route('**/api/v1/tasks?*', (r) => ++calls === 12
@@ -104,7 +117,7 @@ export async function longSearch(browser) {
     await go(page, '#/tasks?group_name=many&status=QUEUED', 'Tasks');
     await until('a search goes on by itself', () => calls === 12);
     await page.getByText(/Searching: \d+ found/).waitFor();
-    await checkAll(page, 'searching');
+    await check(page, 'searching');
     await press(page, 'Stop searching');
     await page.getByText('Searching:').waitFor({state: 'hidden'});
     equal('until it is stopped', 12, calls);
@@ -124,19 +137,19 @@ export async function longSearch(browser) {
 
     const offered = () => page.locator('.top-bar button').allInnerTexts();
     equal('waiting tasks cannot be requeued', false, (await offered()).includes('Requeue'));
-    await page.getByRole('link', {name: 'Failed', exact: true}).press('Enter');
+    await use(page.getByRole('link', {name: 'Failed', exact: true}));
     await page.getByText('No task matches').waitFor();
+    equal('the tab keeps the focus', 'Failed', await page.locator(':focus').innerText());
     equal('actions fit the tab', ['Requeue', 'Delete'], await offered());
     await page.locator('thead input').press('?');
     await page.locator('dialog').waitFor();
     ok('keys work on a checkbox');
-    await end(page, 'a long search');
 }
 
-export async function editing(browser) {
+export async function editing() {
     const {id} = await later({start_time: '2090-01-05T10:00:00Z', args: [1],
         vars: {password: 'sesame'}, function: 'hostile'});
-    const page = await open(browser, `#/tasks/main/${id}`);
+    const page = await open(`#/tasks/main/${id}`);
     await page.getByText('2090-01-05 10:00:00 UTC').first().waitFor();
     await press(page, 'Times are in UTC');
     await page.reload();
@@ -155,7 +168,8 @@ export async function editing(browser) {
     expect(/status of 400.*\/api\/v1\/tasks/);
     await refused('vars', '{"password": "(hidden)", "more": 1}');
     await refused('cronline', '99 * * * *');
-    await checkAll(page, 'edit');
+    await check(page, 'edit');
+    await checkTab(page, 'edit', 'dialog');
     for (const [name, value] of Object.entries({start_time: '2090-01-06T08:30', priority: '7',
         args: '[2]', repeats: '0', period: '90'})) await field(name).fill(value);
     const sent = page.waitForRequest((r) => r.method() === 'PATCH');
@@ -169,7 +183,10 @@ export async function editing(browser) {
     expect(new RegExp(`status of 404.*${id}`));
 
     await go(page, '#/tasks?group_name=nothing', 'Tasks');
-    await page.clock.setFixedTime('2027-03-29T10:00:00Z');
+    await page.evaluate(() => {
+        window.realNow = Date.now;
+        Date.now = () => Date.parse('2027-03-29T10:00:00Z');
+    });
     await press(page, 'Yesterday');
     contains('yesterday, when summer time began',
         'group_name=nothing&from=2027-03-27T23:00:00.000Z&until=2027-03-28T21:59:59.999Z',
@@ -177,80 +194,99 @@ export async function editing(browser) {
     await press(page, 'Today');
     await until('today', async () =>
         await page.locator('[name="from"]').inputValue() === '2027-03-29T00:00');
-    await end(page, 'editing');
+    await page.evaluate(() => {
+        Date.now = window.realNow;
+    });
+    await press(page, 'Times are in Europe/Berlin');
 }
 
-export async function again(browser) {
-    const {id} = await later({function: 'hostile', vars: {password: 'sesame'}, repeats: 0,
-        period: 9000, timeout: 77, retry_failed: 4});
-    const page = await open(browser, `#/tasks/main/${id}`);
+export async function again() {
+    const {id} = await later({function: 'hostile', vars: {password: 'sesame', api_key: 'k'},
+        repeats: 0, period: 9000, timeout: 77, retry_failed: 4});
+    const page = await open(`#/tasks/main/${id}`);
+    equal('both fields are hidden', ['(hidden)', '(hidden)'],
+        Object.values(JSON.parse(await page.getByLabel('Named arguments').innerText())));
     await press(page, 'Queue again…');
     await page.locator('dialog [name="vars"]').fill('{"password": "(hidden)", "more": 1}');
-    await checkAll(page, 'copy');
+    await check(page, 'copy');
     await press(page, 'Queue it');
     await page.getByLabel('Output', {exact: true}).getByText('sesame').waitFor();
     const copy = await api('GET', `/tasks/${page.url().split('/').at(-1)}`);
     equal('a copy runs with the real password, and the same options', [1, 0, 77, 4],
         [copy.vars.more, copy.repeats, copy.timeout, copy.retry_failed]);
+}
 
-    await api('POST', '/tasks', {id: 'order-charge', function: 'wrong', disabled: true});
+export async function family() {
+    const card = `${mkdtempSync(`${tmpdir()}/shop`)}/card`; /* charge fails without it */
+    await api('POST', '/tasks', {id: 'order-charge', function: 'charge', args: [card],
+        disabled: true});
     await api('POST', '/tasks', {id: 'order-ship', function: 'echo',
         depends_on: ['order-charge']});
     await api('POST', '/tasks/order-charge/enable', {});
     const shipFails = (what) => until(what, async () =>
         (await api('GET', '/tasks/order-ship')).status === 'FAILED');
     await shipFails('a child fails with its parent');
-    await go(page, '#/tasks/main/order-charge', 'wrong');
+    const page = await open('#/tasks/main/order-charge');
     await press(page, 'Requeue');
-    await page.getByLabel('Also requeue the 1 task that failed').press('Space');
-    await checkAll(page, 'requeue');
+    await use(page.getByLabel('Also requeue the 1 task that failed'));
+    await check(page, 'requeue');
     await press(page.locator('dialog'), 'Requeue');
     await toast(page, '1 task will follow it.');
     await shipFails('a requeued dependent waits for its parent');
 
     await go(page, '#/tasks?group_name=main&id=order-', 'Tasks');
     for (const name of ['order-ship', 'order-charge'])
-        await page.getByRole('checkbox', {name}).press('Space');
-    await api('POST', '/groups/main/pause', {});
-    await press(page, 'Requeue');
-    await press(page.locator('dialog'), 'Requeue');
-    await toast(page, '2 tasks requeued.');
-    await api('POST', '/groups/main/resume', {});
+        await use(page.getByRole('checkbox', {name}));
+    const requeue = async () => {
+        await api('POST', '/groups/main/pause', {});
+        await press(page, 'Requeue');
+        await press(page.locator('dialog'), 'Requeue');
+        await toast(page, '2 tasks requeued.');
+        await page.locator('button[aria-busy]').waitFor({state: 'detached'});
+        await api('POST', '/groups/main/resume', {});
+    };
+    await requeue();
     await shipFails('so does a child that was chosen first');
+    await go(page, '#/tasks?status=FAILED&id=order-', 'Tasks');
+    await choose(page.locator('select[name="scope"]'), 'all');
+    await requeue();
+    await shipFails('and one of all that failed');
 
-    await go(page, '#/tasks?group_name=main&id=order-charge', 'Tasks');
-    await until('the parent alone matches', async () => await rows(page).count() === 1);
-    await page.locator('.top-bar select').selectOption({index: 1});
-    await press(page, 'Requeue');
-    await page.getByLabel('Also requeue the tasks that failed').press('Space');
-    const answer = page.waitForResponse((r) => r.request().postData()?.includes('dependents'));
-    await press(page.locator('dialog'), 'Requeue');
-    equal('all that match take their dependents along', 2, (await (await answer).json()).done);
-    await page.locator('dialog').waitFor({state: 'detached'});
-    await go(page, '#/tasks/main/order-ship', 'echo');
-    await until('failures without a run stay', async () =>
-        await page.locator('section:has-text("Runs, newest first") tbody tr').count() === 3);
-
-    await later({id: 'only', function: 'slow', unique: true});
-    await go(page, '#/tasks/main/only', 'slow');
-    await press(page, 'Queue again…');
-    await press(page, 'Queue it');
-    await toast(page, 'Nothing new was queued');
-    await end(page, 'again');
+    writeFileSync(card, '');
+    await choose(page.locator('select[name="scope"]'), 'all');
+    await requeue();
+    await reaches('order-ship', 'COMPLETED');
+    await go(page, '#/tasks/main/order-charge', 'charge');
+    await page.locator('.timeline li.COMPLETED').scrollIntoViewIfNeeded();
+    equal('the timeline keeps each failure', 4, await page.locator('.timeline li.FAILED').count());
+    await check(page, 'history');
 }
 
-/* `home`: a broker with a Redis of its own, which is killed here. */
-export async function redisAway(browser, home, redisPid) {
-    const page = await open(browser, '#/', {home});
-    const colour = (part) => page.locator(part).first().evaluate((n) => getComputedStyle(n).color);
-    const isGrey = async () => await colour('.tile .big') === await colour('.tile dt');
-    equal('current numbers are not grey', false, await isGrey());
+export async function redisAway() {
+    const dir = mkdtempSync(`${tmpdir()}/r`);
+    const url = `unix://${dir}/s`;
+    const startRedis = () => start('redis-server', '--port', '0', '--unixsocket', `${dir}/s`,
+        '--dir', dir, '--logfile', 'log');
+    const redis = startRedis();
+    await until('a second Redis listens', () => existsSync(`${dir}/s`));
+    const home = (await broker('--url', url)).url;
+    queue({function: 'f'}, 3, '--url', url);
     expect(/status of 503/);
-    process.kill(redisPid, 'SIGKILL');
+    const page = await open('#/', home);
+    await page.getByText('3 queued in all').waitFor();
+    const isGrey = () => page.evaluate(() => new Set(['.tile .big', '.tile dt'].map((part) =>
+        getComputedStyle(document.querySelector(part)).color)).size === 1);
+    equal('current numbers are not grey', false, await isGrey());
+
+    await stop(redis, 'SIGTERM');
     await page.getByText(/Redis cannot be reached.*as of .*\d\d:\d\d:\d\d UTC/).waitFor();
-    await inEveryLook(page, 'stale', async (look) => {
-        equal(`${look}: old numbers are grey`, true, await isGrey());
-        await check(page, look);
-    });
-    await end(page, 'without Redis');
+    equal('old numbers stay, in grey', [true, true],
+        [await page.getByText('3 queued in all').isVisible(), await isGrey()]);
+    await check(page, 'stale');
+
+    startRedis();
+    await page.locator('#lost').waitFor({state: 'hidden'});
+    queue({function: 'f'}, 1, '--url', url);
+    await page.getByText('4 queued in all').waitFor();
+    equal('with Redis, the numbers are current again', false, await isGrey());
 }

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
-// Every page, in light and dark, wide and narrow: whether it can be
-// used. What the pages show is full of what would run if it were not text.
+// Whether every page can be used: in MODE, or else wide and light, and narrow and
+// dark. What the pages show is full of what would run if it were not text.
 import {check, checkTab} from './a11y.mjs';
-import {api, clean, contains, go, inEveryLook, ok, open, fail} from './browser.mjs';
+import {api, clean, contains, fail, go, ids, mode, ok, open, setMode} from './browser.mjs';
 
-export async function pages(browser, ids) {
+export async function pages() {
     const list = [
         ['overview', '#/', 'Overview', '.plot .line'],
         ['groups', '#/groups', 'Groups', 'tbody tr'],
@@ -20,24 +20,29 @@ export async function pages(browser, ids) {
         ['schedules', '#/schedules', 'Schedules', 'tbody tr'],
         ['events', '#/events', 'Events', 'tbody tr'],
         ['queue', '#/queue', 'Queue a task', 'form'],
-        ['audit', '#/audit', 'Audit log', 'table'],
+        ['audit', '#/audit', 'Audit log', ':is(tbody tr, .empty:visible)'],
         ['missing', '#/nowhere/at/all', 'There is no such page', 'p a'],
     ];
-    const page = await open(browser, '#/');
+    const page = await open('#/');
     for (const [name, hash, heading, there] of list) {
         await go(page, hash, heading);
         await page.locator(`main ${there}`).first().waitFor({state: 'attached'});
-        await inEveryLook(page, name, (look) => check(page, look));
-        if (name !== 'tasks' && name !== 'events') await checkTab(page, name);
+        await check(page, name);
+        if (!process.env.MODE) {
+            await setMode(mode.width === 390 ? '1280-light-keys' : '390-dark-keys');
+            await check(page, name);
+        }
+        if (name !== 'tasks' && name !== 'events')
+            await checkTab(page, name, name === 'missing' ? 'body' : 'main');
         await clean(page, name);
     }
-    await page.context().close();
 }
 
 /* What the payload is made of stands there letter by letter. */
-export async function literally(browser, ids) {
-    const page = await open(browser, `#/tasks/main/${ids.hostile}`);
+export async function literally() {
+    const page = await open(`#/tasks/main/${ids.hostile}`);
     await page.locator('.COMPLETED').first().waitFor();
+    await page.getByLabel('Output', {exact: true}).waitFor();
     const text = await page.locator('main').innerText();
     for (const part of ['<script>window.pwned=1</script>',
         '"><img src=x onerror=window.pwned=1>', 'שלום', '漢字', '\\u202e', '\\u0007',
@@ -53,6 +58,4 @@ export async function literally(browser, ids) {
         'main [onerror], main [onclick], main [style]:not(.bar > span)').length);
     if (bad) fail('an attribute of a payload is there');
     ok('no attribute came out of a payload');
-    await clean(page, 'a hostile task');
-    await page.context().close();
 }

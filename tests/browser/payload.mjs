@@ -3,7 +3,7 @@
 //   node payload.mjs few    one of each kind, with what would run if it were HTML
 //   node payload.mjs side    forty for the group side
 //   node payload.mjs bulk    three thousand for the group bulk
-//   node payload.mjs many N
+//   node payload.mjs many N  and five schedules behind them
 export const HOSTILE = '<script>window.pwned=1</script>"><img src=x '
     + 'onerror=window.pwned=1> שלום \u202eevil e\u0301漢字🎉 \u0007\u001b[31m'
     + ' javascript:window.pwned=1 {{7*7}} &lt;b&gt; \u2028 </textarea></pre>';
@@ -25,11 +25,11 @@ if (process.argv[2] === 'few') {
     add({id: 'parent-00000000002', function: 'echo', args: ['two']});
     add({id: 'child-000000000001', function: 'echo', task_name: label,
         depends_on: ['parent-00000000001', 'parent-00000000002']});
-    add({id: 'cron-0000000000001', function: 'echo', cronline: '0 6 * * *',
+    add({id: 'cron-0000000000001', function: 'echo', cronline: '0 6 1 1 *',
         timezone: 'Europe/Berlin'});
     add({id: 'period-00000000001', function: 'echo', task_name: label, repeats: 0,
         period: 3600, start_time: '+1h'});
-    for (let i = 0; i < 120; i++)
+    for (let i = 0; i < 30; i++)
         add({function: i % 9 ? 'echo' : 'wrong', task_name: i % 5 ? 'resize' : label,
             args: [`photo-${i}.jpg`, i % 7 ? i : HOSTILE], vars: {size: '800x600'}});
     for (let i = 0; i < 30; i++)
@@ -46,5 +46,8 @@ if (process.argv[2] === 'few') {
     for (let i = 0; i < n; i++)
         add({function: 'nightly', group_name: 'many', start_time: '+5h',
             args: [i, i % 50 ? 'a plain one' : HOSTILE]});
+    for (let i = 0; i < 5; i++)
+        add({function: 'nightly', group_name: 'many', start_time: '+2d', repeats: 0,
+            period: 86400});
 }
 process.stdout.write(`${lines.join('\n')}\n`);

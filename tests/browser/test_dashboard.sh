@@ -1,16 +1,17 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# The dashboard in Chromium: a fleet of two workers, a broker for everybody and
-# one with users, a hundred thousand tasks. playwright-core comes from npm, in the
-# version and with the sum of package-lock.json; where there is no network,
-# STINT_TESTS_OFFLINE=1 leaves this test out.
+# The dashboard in Chromium, with two workers, a broker and MANY tasks.
+# playwright-core comes from npm, in the version and with the sum of package-lock.json;
+# where there is no network, STINT_TESTS_OFFLINE=1 leaves this test out.
 #   test_dashboard.sh [TEST…]   those of dashboard.mjs; none: all
+# MODE=390-dark-keys runs them at that width, light or dark, by mouse or keys.
 # A failure leaves pictures in screenshots/ beside the program. SHOTS=REGEX asks for
 # those whose names match; SHOTS=. for all.
 here_browser=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 build=$(cd "$(dirname "${STINT:?}")" && pwd)
 . "$here_browser/../system/lib.sh"
-MANY=${MANY:-100000}
+MANY=${MANY:-2500} # more than one call of a search looks at
+heartbeat=10       # no worker is taken for dead on a busy machine
 
 # ---- the browser and its driver ----
 # The headless shell draws the same pages, without the cost of a window for each.
@@ -44,15 +45,16 @@ printf '"><img src=x onerror=window.pwned=1> \342\200\256evil \007\n' >&2
 exit 3
 END
 cat >"$tmp/raises.sh" <<'END'
+seq -f 'invoice %g' 300
 exec >&2
 echo 'Traceback (most recent call last):'
-seq -f '  File "shop.py", in step_%g' 20
+seq -f '  File "shop.py", in step_%g' 99
 echo 'KeyError: 4711'
 exit 1
 END
 cat >"$tmp/slow.sh" <<'END'
 i=0
-while [ $i -lt 300 ]; do
+while :; do
     i=$((i + 1))
     echo "line $i <b>not bold</b>"
     sleep 0.2
@@ -61,6 +63,7 @@ END
 cat >"$tmp/worker.json" <<END
 {"groups": ["main", "side"], "concurrency": 4, "tasks": {
   "echo": {"exec": ["echo", "{args}"]},
+  "charge": {"exec": ["cat", "{args}"]},
   "hostile": {"exec": ["bash", "$tmp/hostile.sh"]},
   "wrong": {"exec": ["sh", "$tmp/wrong.sh"]},
   "raises": {"exec": ["sh", "$tmp/raises.sh"]},
@@ -70,25 +73,11 @@ END
 worker w1
 worker w2
 
-# broker NAME [options]: in the background; its address to $url
-broker() {
-    local name=$1
-    shift
-    "$STINT" broker --listen 127.0.0.1:0 "$@" >"$tmp/$name.url" \
-        2>"$tmp/$name.log" </dev/null &
-    pids+=($!)
-    until_true 10 "the broker $name listens" test -s "$tmp/$name.url"
-    url=$(head -n 1 "$tmp/$name.url")
-}
-redis-server --port 0 --unixsocket "$tmp/lone" --dir "$tmp" --save '' \
-    >"$tmp/lone-redis.log" 2>&1 &
+"$STINT" broker --listen 127.0.0.1:0 --hide password,api_key >"$tmp/broker.url" \
+    2>"$tmp/broker.log" </dev/null &
 pids+=($!)
-export LONE_REDIS=$!
-until_true 20 "a second Redis listens" test -S "$tmp/lone"
-STINT_URL=unix://$tmp/lone broker lone
-export LONE_URL=$url
-broker open --hide password
-BROKER_URL=$url
+until_true 10 "the broker listens" test -s "$tmp/broker.url"
+BROKER_URL=$(head -n 1 "$tmp/broker.url")
 cat >"$tmp/users" <<'END'
 reader:READER_HASH:read
 boss:BOSS_HASH:admin
@@ -98,8 +87,6 @@ for user in reader boss; do
     sed -i "s|^$user:[A-Z_]*|$user:$hash|" "$tmp/users"
 done
 chmod 600 "$tmp/users"
-broker safe --users-file "$tmp/users"
-SAFE_URL=$url
 
 # queue KIND [N]
 queue() {
@@ -123,9 +110,9 @@ IDS='{"hostile":"hostile-0000000001","wrong":"wrong-000000000001",
 "tagged":"tagged-00000000001","held":"held-0000000000001",
 "child":"child-000000000001","cron":"cron-0000000000001"}'
 # shellcheck disable=SC2090
-export IDS MANY BROKER_URL SAFE_URL
+export IDS BROKER_URL USERS_FILE=$tmp/users WORKER_CONFIG=$tmp/worker.json
 export CHROMIUM=$chromium BROWSER_MODULES=$modules
-export SCREENSHOTS=$build/screenshots PAYLOAD=$here_browser/payload.mjs
+export SCREENSHOTS=$build/screenshots
 mkdir -p "$tmp/profile"
 TMPDIR=$tmp/profile timeout -k 5 800 node "$here_browser/dashboard.mjs" "$@" \
     </dev/null || fail "the dashboard"

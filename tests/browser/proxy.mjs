@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: MIT
+// Brokers behind a proxy, below /stint: sessions, wrong passwords, users whom the
+// proxy signs in, and the audit log.
+import {check} from './a11y.mjs';
+import {choose, contains, equal, expect, go, ok, open, press, rows, toast, until, use}
+    from './browser.mjs';
+import {broker, proxy, queue} from './servers.mjs';
+
+const BEHIND = ['--base-path', '/stint', '--trusted-proxy', '127.0.0.1'];
+const CLIENT = {'x-forwarded-for': '192.0.2.7'};
+
+/* Returns the status of the answer. */
+async function logIn(page, name, password) {
+    await page.getByLabel('Name').fill(name);
+    await page.getByLabel('Password').fill(password);
+    const [answer] = await Promise.all([page.waitForResponse(/\/login$/), press(page, 'Log in')]);
+    if (!answer.ok()) await page.locator('[aria-invalid="true"]').waitFor();
+    return answer.status();
+}
+
+export async function sessions() {
+    const another = () => broker(...BEHIND, '--users-file', process.env.USERS_FILE);
+    const first = await another();
+    let serving = first;
+    const home = `${await proxy(() => serving.url, CLIENT)}/stint`;
+    expect(/status of (401|429)/);
+    const page = await open('#/groups', home);
+    await until('wrong passwords lock a user out', async () =>
+        await logIn(page, 'reader', 'mistyped') === 429);
+    await check(page, 'locked out');
+    equal('but no other user', true, await logIn(page, 'boss', 'secret-of-boss') < 300);
+    await rows(page).first().waitFor();
+
+    serving = await another();
+    await press(page, 'Pause side');
+    await toast(page, 'until it is resumed');
+    ok('a broker that started after the login accepts the session');
+    serving = first;
+    await press(page, 'Resume side');
+    await toast(page, 'handed out again');
+    ok('and the first one still does');
+    await press(page, 'Log out');
+    await page.locator('h1', {hasText: 'Log in'}).waitFor();
+}
+
+export async function audit() {
+    queue({function: 'f', tags: ['audited'], start_time: '+2d'}, 1200);
+    const {url} = await broker(...BEHIND, '--proxy-user-header', 'X-User',
+        '--proxy-role', 'oncall=admin');
+    const home = `${await proxy(() => url, {...CLIENT, 'x-user': 'oncall'})}/stint`;
+    const page = await open('#/nowhere', home);
+    await page.goto(`${home}#/tasks?group_name=main&tag=audited`); /* without the slash */
+    await choose(page.locator('select[name="scope"]'), 'all');
+    equal('the dashboard comes compressed', true, await page.evaluate(() =>
+        performance.getEntriesByType('resource').some((r) =>
+            r.encodedBodySize > 0 && r.encodedBodySize < r.decodedBodySize)));
+    await press(page, 'Delete');
+    await page.getByLabel('To confirm').fill('1200');
+    await press(page.locator('dialog'), 'Delete');
+    await toast(page, '1,200 tasks deleted.');
+    await use(page.locator('#nav').getByText('Audit log'));
+    const row = await rows(page).filter({hasText: 'tag=audited'}).textContent();
+    for (const part of ['oncall', '192.0.2.7', 'delete', '1,200'])
+        contains(`one row for all steps of the change says ${part}`, part, row);
+    await check(page, 'audit of a user');
+    await Promise.all([go(page, '#/events?group_name=side', 'Events'),
+        page.waitForResponse((r) => r.url().includes('/events/') && r.ok())]);
+}
