@@ -597,6 +597,13 @@ add_test(NAME browser/test_dashboard COMMAND ${guard} ${BASH_PROGRAM}
 set_tests_properties(browser/test_dashboard PROPERTIES
   LABELS "browser;plain" SKIP_RETURN_CODE 77
   ENVIRONMENT "STINT=$<TARGET_FILE:stint-cli>")
+foreach(mode 1280-light-mouse 1280-dark-keys 390-light-mouse 390-dark-keys)
+  add_test(NAME browser/${mode} COMMAND ${guard} ${BASH_PROGRAM}
+           ${CMAKE_CURRENT_SOURCE_DIR}/browser/test_dashboard.sh)
+  set_tests_properties(browser/${mode} PROPERTIES
+    LABELS "browser;plain;long" SKIP_RETURN_CODE 77 RESOURCE_LOCK network
+    ENVIRONMENT "STINT=$<TARGET_FILE:stint-cli>;MODE=${mode};MANY=100000")
+endforeach()
 
 # ---- Tests for the thread sanitizer ------------------------------------------
 

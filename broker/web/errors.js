@@ -6,7 +6,7 @@ import {ACTIONS, actOnAll} from './actions.js';
 import {address} from './filter.js';
 import {count} from './format.js';
 import {Table} from './table.js';
-import {button, field, select, spark, taskPath, text, when} from './parts.js';
+import {button, select, spark, taskPath, text, when} from './parts.js';
 
 const SPANS = {hours: '24 hours', days: '14 days'};
 
@@ -23,10 +23,10 @@ function actionButton(action, e, done) {
 
 export function page(ctx) {
     const age = h('span', {class: 'muted'});
-    ctx.head('Errors', age);
     let rows = [];
     const show = () => table.show(rows, {fresh: true});
-    const span = select('span', Object.entries(SPANS), 'hours', {on: {change: show}});
+    const span = select('span', Object.entries(SPANS), 'hours',
+        {class: 'inline', on: {change: show}});
     const note = h('p', {class: 'empty'}, 'Counting…');
     const look = async () => {
         const told = await get('/errors', null, ctx.signal);
@@ -52,8 +52,7 @@ export function page(ctx) {
         {say: 'What can be done', class: 'right error-actions', cell: (e) =>
             [actionButton('requeue', e, look), ' ', actionButton('delete', e, look)]},
     ], {key: keyOf, steady: true});
-    ctx.root.append(h('div', {class: 'card'},
-        h('div', {class: 'fields'}, field('Charts show', span))),
-    h('div', {class: 'card flush'}, table.node, note));
+    ctx.head('Errors', age, h('label', {class: 'inline'}, 'Charts show', span));
+    ctx.root.append(h('div', {class: 'card flush'}, table.node, note));
     ctx.every(5000, look);
 }

@@ -194,9 +194,7 @@ export async function schedules() {
 }
 
 export async function events() {
-    const page = await open('#/nowhere');
-    await Promise.all([page.waitForResponse(/events\/(stream|newest)/),
-        go(page, '#/events?group_name=main', 'Events')]);
+    const page = await open('#/events?group_name=main');
     await page.locator('.head .live').waitFor();
     const {id} = await api('POST', '/tasks', {function: 'echo', args: ['live']});
     const mine = rows(page).filter({hasText: id.slice(-10)});

@@ -63,6 +63,6 @@ export async function audit() {
     for (const part of ['oncall', '192.0.2.7', 'delete', '1,200'])
         contains(`one row for all steps of the change says ${part}`, part, row);
     await check(page, 'audit of a user');
-    await Promise.all([go(page, '#/events?group_name=side', 'Events'),
-        page.waitForResponse((r) => r.url().includes('/events/') && r.ok())]);
+    await go(page, '#/events?group_name=side', 'Events');
+    await page.locator('.head .live').waitFor();
 }
