@@ -273,7 +273,8 @@ class View {
         const state = JSON.stringify([task.status, task.next_run_time, runs]);
         if (state === this.state_told) return;
         const past = await get(`${this.path}/timeline`, this.fields, signal);
-        if (this.put('time', past, () => timeline(past, task.error))) this.state_told = state;
+        if (this.put('time', [past, task.error], () => timeline(past, task.error)))
+            this.state_told = state;
     }
 
     async lookAround() {

@@ -45,12 +45,18 @@ export async function steady() {
 export async function tracebacks() {
     const {id} = await api('POST', '/tasks', {function: 'raises', retry_failed: 1,
         retry_delay: 0.01});
-    const page = await open(`#/tasks/main/${id}`);
+    await reaches(id, 'FAILED');
+    /* The task fails between the page's first two requests. */
+    const page = await open('#/nowhere');
+    const json = {...await api('GET', `/tasks/${id}`), status: 'RUNNING', error: null};
+    let calls = 0;
+    await page.route(`**/tasks/${id}?*`, (r) => (calls++ ? r.continue() : r.fulfill({json})));
+    await go(page, `#/tasks/main/${id}`, 'raises');
     await page.locator('.head .FAILED').waitFor();
     await page.locator('.timeline .FAILED').first().waitFor();
     const times = async (part) => (await page.locator('main').innerText()).split(part).length - 1;
-    equal('the exception is there once, without frames', [1, 0],
-        [await times('KeyError: 4711'), await times('in step_99')]);
+    await until('the exception is there once', async () => await times('KeyError: 4711') === 1);
+    equal('without frames', 0, await times('in step_99'));
     await use(page.getByText('The whole error'));
     equal('the frames come on demand, once', 1, await times('in step_99'));
     await check(page, 'traceback');

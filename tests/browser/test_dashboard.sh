@@ -45,8 +45,8 @@ printf '"><img src=x onerror=window.pwned=1> \342\200\256evil \007\n' >&2
 exit 3
 END
 cat >"$tmp/raises.sh" <<'END'
-seq -f 'invoice %g' 300
 exec >&2
+seq -f 'invoice %g' 300
 echo 'Traceback (most recent call last):'
 seq -f '  File "shop.py", in step_%g' 99
 echo 'KeyError: 4711'
