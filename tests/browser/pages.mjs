@@ -32,8 +32,7 @@ export async function pages() {
             await setMode(mode.width === 390 ? '1280-light-keys' : '390-dark-keys');
             await check(page, name);
         }
-        if (name !== 'tasks' && name !== 'events')
-            await checkTab(page, name, name === 'missing' ? 'body' : 'main');
+        await checkTab(page, name, name === 'missing' ? 'body' : 'main');
         await clean(page, name);
     }
 }
