@@ -220,6 +220,12 @@ export async function again() {
     const copy = await api('GET', `/tasks/${page.url().split('/').at(-1)}`);
     equal('a copy runs with the real password, and the same options', [1, 0, 77, 4],
         [copy.vars.more, copy.repeats, copy.timeout, copy.retry_failed]);
+
+    await later({id: 'only', function: 'slow', unique: true});
+    await go(page, '#/tasks/main/only', 'slow');
+    await press(page, 'Queue again…');
+    await press(page, 'Queue it');
+    await toast(page, 'Nothing new was queued');
 }
 
 export async function family() {
@@ -243,9 +249,10 @@ export async function family() {
     await go(page, '#/tasks?group_name=main&id=order-', 'Tasks');
     for (const name of ['order-ship', 'order-charge'])
         await use(page.getByRole('checkbox', {name}));
-    const requeue = async () => {
+    const requeue = async (withDependents) => {
         await api('POST', '/groups/main/pause', {});
         await press(page, 'Requeue');
+        if (withDependents) await use(page.getByLabel('Also requeue the tasks that failed'));
         await press(page.locator('dialog'), 'Requeue');
         await toast(page, '2 tasks requeued.');
         await page.locator('button[aria-busy]').waitFor({state: 'detached'});
@@ -258,10 +265,16 @@ export async function family() {
     await requeue();
     await shipFails('and one of all that failed');
 
+    await go(page, '#/tasks/main/order-ship', 'echo');
+    await until('failures without a run stay', async () =>
+        await page.locator('section:has-text("Runs, newest first") tbody tr').count() === 3);
+
     writeFileSync(card, '');
+    await go(page, '#/tasks?group_name=main&id=order-charge', 'Tasks');
     await choose(page.locator('select[name="scope"]'), 'all');
-    await requeue();
+    await requeue(true);
     await reaches('order-ship', 'COMPLETED');
+    ok('all that match take their dependents along');
     await go(page, '#/tasks/main/order-charge', 'charge');
     await page.locator('.timeline li.COMPLETED').scrollIntoViewIfNeeded();
     equal('the timeline keeps each failure', 4, await page.locator('.timeline li.FAILED').count());
