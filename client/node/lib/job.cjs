@@ -24,11 +24,14 @@ class Job {
 
     async result(options = {}) {
         namesCheck(options, ['timeout', 'signal']);
-        await this.#client.wait(this.id, {...options, group: this.group});
-        const ended = await this.status({output: true});
+        let ended;
+        do { // again, if somebody requeued it
+            await this.#client.wait(this.id, {...options, group: this.group});
+            ended = await this.status({output: true});
+        } while (['QUEUED', 'ASSIGNED', 'RUNNING'].includes(ended.status));
         if (ended.status !== 'COMPLETED')
             throw new TaskFailed(ended);
-        if (ended.locked)
+        if (ended.locked && ended.result === null) // the arguments may have an older key
             throw new StintError('INVALID', `task ${this.id}: ${ended.locked}`);
         return ended.result;
     }

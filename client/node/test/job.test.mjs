@@ -90,6 +90,17 @@ test('a program outlives a lost connection, and ends without Redis', {skip}, () 
                                                 {unref: true, timeout: 0.2}));
         await assert.rejects(add.delay(1), {code: 'UNREACHABLE'})`));
 
+test('the result of a task that is requeued, or partly locked', async (t) => {
+    const seen = [{status: 'QUEUED'}, {status: 'COMPLETED', result: 1},
+                  {status: 'COMPLETED', result: 2, locked: 'no key'},
+                  {status: 'COMPLETED', result: null, locked: 'no key'}];
+    setDefaultClient({queueTask() {}, wait() {}, taskStatus: () => seen.shift()});
+    t.after(() => setDefaultClient(null));
+    const job = task('seen', () => {}).job('a');
+    assert.deepEqual([await job.result(), await job.result()], [1, 2]);
+    await assert.rejects(job.result(), /no key/);
+});
+
 test('definitions', () => {
     const handler = (run, a) => [run.function, a];
     const one = task('one', handler), two = task('two', {timezone: 'UTC'}, handler);
