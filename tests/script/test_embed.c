@@ -370,10 +370,11 @@ static void stuck_child(struct program *p)
     add(w, "is_deaf", is_deaf, p);
     if (stint_worker_start(w, base, on_end, p, &err) < 0)
         _exit(8);
-    for (int i = 0; i < 5000 && p->n_ended == 0; i++) {
+    for (int i = 0, is_stopped = 0; i < 60000 && p->n_ended == 0; i++) {
         event_base_loop(base, EVLOOP_NONBLOCK);
         nanosleep(&(struct timespec){0, 1000000}, NULL);
-        if (i == 600) { /* it has been written off */
+        if (!is_stopped && has_status(p, "a", "TIMEOUT")) { /* written off */
+            is_stopped = 1;
             stint_worker_stop(w);
             stint_worker_stop(w);
         }

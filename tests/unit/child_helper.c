@@ -96,6 +96,14 @@ static void sleep_ms(long ms)
     nanosleep(&t, NULL);
 }
 
+/* Waits until the file that the first argument names is gone, if it names one. */
+static void gate_wait(void)
+{
+    const char *path = json_string_value(arg(0));
+    while (path != NULL && access(path, F_OK) == 0)
+        sleep_ms(2);
+}
+
 /* ---- What a run can be -------------------------------------------------- */
 
 static void do_echo(void)
@@ -274,6 +282,7 @@ static void do_progress(void)
                         "gone!clear!step one\n"));
     send_json(json_pack("{s:s, s:s, s:f, s:s}", "type", "progress", "run", run,
                         "percent", 41.5, "text", "halfway"));
+    gate_wait();
     sleep_ms(json_integer_value(arg(0)));
     done(NULL);
 }
@@ -301,7 +310,7 @@ static void do_close(void)
 static void do_stray(void)
 {
     done(NULL);
-    sleep_ms(20);
+    gate_wait();
     puts("nobody's");
     fflush(stdout);
 }

@@ -85,6 +85,7 @@ void begin(struct fixture *f)
     buf_init(&f->log, 1 << 20);
     f->to_log = (struct log){on_log, f, NULL};
     f->n_fds = fds_count();
+    f->grace_ms = GRACE_MS;
 }
 
 void go(struct fixture *f)
@@ -92,7 +93,7 @@ void go(struct fixture *f)
     struct stint_err err = {STINT_OK, ""};
     f->base = event_base_new();
     struct executor_options o = {.base = f->base,
-                                 .grace_ms = GRACE_MS,
+                                 .grace_ms = f->grace_ms,
                                  .worker = "w1.test",
                                  .children =
                                      children_new(f->base, "w1.test", &err),
@@ -116,6 +117,14 @@ void setup(struct fixture *f, const char *mode, int processes)
 {
     begin(f);
     pool_add(f, mode, NULL, processes);
+    go(f);
+}
+
+void setup_patient(struct fixture *f, const char *mode)
+{
+    begin(f);
+    f->grace_ms = 60000;
+    pool_add(f, mode, NULL, 1);
     go(f);
 }
 

@@ -26,6 +26,7 @@ struct fixture {
     struct buf log;
     struct log to_log;
     int n_fds;
+    int64_t grace_ms;
 };
 
 /* A run and what came of it. */
@@ -50,6 +51,8 @@ struct child_pool *pool_add(struct fixture *f, const char *mode,
                             const char *note, int processes);
 void go(struct fixture *f);
 void setup(struct fixture *f, const char *mode, int processes);
+/* One process, with a grace period that outlasts the test. */
+void setup_patient(struct fixture *f, const char *mode);
 /* No descriptor and no process may be left. */
 void teardown(struct fixture *f);
 

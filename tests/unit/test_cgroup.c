@@ -206,7 +206,9 @@ TEST(test_kill)
 
     /* The other one is what a worker leaves that dies. */
     pid = spawn_in(&other, "exec sleep 100");
-    nanosleep(&(struct timespec){0, 100000000}, NULL);
+    for (int i = 0; i < 3000 && !strchr(get(other.path, "cgroup.procs"), '\n');
+         i++)
+        nanosleep(&(struct timespec){0, 10000000}, NULL);
     cgroup_base_sweep(base, getpid() + 1);
     assert_int_equal(waitpid(pid, &status, WNOHANG), 0);
     cgroup_base_sweep(base, getpid());

@@ -31,6 +31,19 @@ static int is_alive(pid_t pid)
     return end != NULL && end[2] != 'Z' && end[2] != 'X';
 }
 
+/* A file that holds the helper up until the test removes it. */
+struct gate {
+    char path[32], args[40];
+};
+
+static struct gate gate_make(void)
+{
+    struct gate g = {"/tmp/stint-gate.XXXXXX", ""};
+    assert_int_equal(close(mkstemp(g.path)), 0);
+    snprintf(g.args, sizeof(g.args), "[\"%s\"]", g.path);
+    return g;
+}
+
 /* ---- What goes well ------------------------------------------------------ */
 
 TEST(run_gives_what_the_child_answers)
@@ -60,14 +73,14 @@ TEST(frame_has_timeout_and_deadline)
     struct job j, first;
     setup(&f, "good", 1);
     job_start(&f, &first, 0, "progress", "[300]", 60000);
-    job_start(&f, &j, 0, "frame", "[]", 2500);
+    job_start(&f, &j, 0, "frame", "[]", 20500);
     loop_all(&f);
     json_t *frame = json_loads(j.result, 0, NULL);
-    assert_true(json_number_value(json_object_get(frame, "timeout")) == 2.5);
+    assert_true(json_number_value(json_object_get(frame, "timeout")) == 20.5);
     /* It waited for 300 ms; only then its time began. */
     json_int_t deadline =
         json_integer_value(json_object_get(frame, "deadline"));
-    assert_in_range(deadline, 1002500 + 290, 1002500 + 2000);
+    assert_in_range(deadline, 1020500 + 290, 1020500 + j.end_ms - j.start_ms);
     json_decref(frame);
     job_free(&first);
     job_free(&j);
@@ -117,7 +130,9 @@ TEST(output_belongs_to_its_run)
                 j.r.output_len > OUTPUT_BYTES_MAX - 3000);
     assert_non_null(strstr(j.output, " bytes cut ...]\n"));
     job_free(&j);
-    job_run(&f, &j, "stray", "[]");
+    struct gate gate = gate_make();
+    job_run(&f, &j, "stray", gate.args);
+    unlink(gate.path);
     assert_null(j.output);
     job_free(&j);
     loop_until_logged(&f, "nobody's");
@@ -132,7 +147,8 @@ TEST(progress_is_news)
     struct run_news news = {.output = &text};
     setup(&f, "good", 1);
     buf_init(&text, 4 * OUTPUT_BYTES_MAX);
-    job_start(&f, &j, 0, "progress", "[400]", 60000);
+    struct gate gate = gate_make();
+    job_start(&f, &j, 0, "progress", gate.args, 60000);
     assert_int_equal(f.e->ops->news(f.e, &j.run, &news), 0);
     loop_until(&f, &f.n_progress);
     assert_int_equal(f.n_progress, 1);
@@ -141,6 +157,7 @@ TEST(progress_is_news)
     assert_string_equal(news.text, "halfway");
     assert_string_equal(text.data, "step one\n");
     assert_int_equal(f.e->ops->news(f.e, &j.run, &news), 0);
+    unlink(gate.path);
     loop_all(&f);
     assert_string_equal(j.output, "step one\n");
     job_free(&j);
@@ -294,8 +311,8 @@ TEST(death_from_outside_costs_one_run)
     struct job victim, j;
     setup(&f, "good", 1);
     job_run(&f, &j, "pid", "[]");
-    job_start(&f, &victim, 0, "deaf", "[]", 60000);
-    loop(&f, 50);
+    job_start(&f, &victim, 0, "progress", "[60000]", 60000);
+    loop_until(&f, &f.n_progress);
     kill((pid_t)strtol(j.result, NULL, 10), SIGKILL);
     loop_all(&f);
     assert_string_equal(victim.error, "killed by signal 9 (SIGKILL)");
@@ -315,7 +332,7 @@ TEST(timeout_is_a_cancel_then_a_kill)
 {
     struct fixture f;
     struct job j;
-    setup(&f, "good", 1);
+    setup_patient(&f, "good");
     works(&f, 0);
     job_start(&f, &j, 0, "polite", "[]", 300);
     loop_all(&f);
@@ -324,6 +341,10 @@ TEST(timeout_is_a_cancel_then_a_kill)
     assert_int_equal(j.r.has_exit, 0); /* it lives */
     assert_in_range(j.end_ms - j.start_ms, 295, 300 + LATE_MS);
     job_free(&j);
+    works(&f, 0);
+    teardown(&f);
+    setup(&f, "good", 1);
+    works(&f, 0);
     job_start(&f, &j, 0, "deaf", "[]", 300);
     loop_all(&f);
     assert_int_equal(j.r.outcome, RUN_TIMEOUT);
@@ -339,7 +360,7 @@ TEST(stop_is_for_waiting_and_running)
 {
     struct fixture f;
     struct job polite, deaf, waits, last;
-    setup(&f, "good", 1);
+    setup_patient(&f, "good");
     works(&f, 0);
     job_start(&f, &polite, 0, "polite", "[]", 60000);
     job_start(&f, &deaf, 0, "deaf", "[]", 60000);
@@ -360,7 +381,7 @@ TEST(stop_is_for_waiting_and_running)
     loop_all(&f);
     assert_int_equal(deaf.r.outcome, RUN_STOPPED);
     assert_int_equal(deaf.r.signal, SIGKILL);
-    assert_in_range(deaf.end_ms - polite.end_ms, 0, 150);
+    assert_in_range(deaf.end_ms - polite.end_ms, 0, LATE_MS); /* no grace */
     assert_int_equal(last.r.outcome, RUN_COMPLETED);
     job_free(&polite);
     job_free(&deaf);
@@ -385,7 +406,7 @@ TEST(what_it_started_dies_with_it)
     f.e->ops->stop(f.e, &j.run, 1);
     loop_all(&f);
     /* It was killed before the run was over; the kernel may be at it yet. */
-    for (int i = 0; i < 50 && is_alive(pid); i++)
+    for (int i = 0; i < 10000 && is_alive(pid); i++)
         loop(&f, 2);
     assert_false(is_alive(pid));
     job_free(&j);
@@ -461,9 +482,13 @@ TEST(starts_that_fail_are_backed_off)
         assert_int_equal(truncate(path, 0), 0);
         begin(&f);
         pool_add(&f, modes[i], path, 1);
+        int64_t began_ms = clock_mono_ms();
         go(&f);
-        loop(&f, 1200);
-        assert_in_range(starts_count(path), 3, 4);
+        loop_until_logged(&f, "again_s=0.800");
+        assert_in_range(clock_mono_ms() - began_ms, 690, 700 + 2 * LATE_MS);
+        /* Counted first: a fifth start needs 1,500 ms. */
+        int n = starts_count(path);
+        assert_in_range(n, 4, clock_mono_ms() - began_ms < 1490 ? 4 : 5);
         teardown(&f);
     }
     unlink(path);

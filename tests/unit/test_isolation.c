@@ -216,7 +216,7 @@ TEST(c_function_is_cancelled_or_killed)
 {
     struct fixture f;
     struct job j;
-    setup(&f, NULL, 1);
+    setup_patient(&f, NULL);
     works(&f, 0);
     job_start(&f, &j, 0, "polite", "[]", 200);
     loop_all(&f);
@@ -231,6 +231,10 @@ TEST(c_function_is_cancelled_or_killed)
     assert_int_equal(j.r.outcome, RUN_STOPPED);
     assert_string_equal(j.error, "left half of it");
     job_free(&j);
+    works(&f, 0);
+    teardown(&f);
+    setup(&f, NULL, 1);
+    works(&f, 0);
     job_start(&f, &j, 0, "spin", "[]", 200);
     loop_all(&f);
     assert_int_equal(j.r.outcome, RUN_TIMEOUT);

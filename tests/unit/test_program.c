@@ -32,6 +32,8 @@ struct fixture {
     struct executor *e;
     struct children *children;
     int n_open, n_done;
+    struct run *run;     /* the last that started */
+    const char *awaited; /* it cannot time out before it has printed this */
     enum run_outcome outcome;
     char *result, *output, *error, *stderr_tail;
     size_t output_len;
@@ -65,6 +67,17 @@ static void on_timer(evutil_socket_t fd, short what, void *arg)
 
     (void)fd;
     (void)what;
+    if (f->awaited) {
+        struct buf text;
+        struct run_news news = {.output = &text};
+
+        buf_init(&text, OUTPUT_BYTES_MAX);
+        f->e->ops->news(f->e, f->run, &news);
+        if (text.len > 0 && strstr(text.data, f->awaited))
+            f->awaited = NULL;
+        buf_close(&text);
+        return;
+    }
     f->e->ops->tick(f->e, clock_mono_ms());
 }
 
@@ -122,6 +135,7 @@ static void run_start(struct fixture *f, struct run *run)
     int n = f->n_done;
 
     f->n_open++;
+    f->run = run;
     f->e->ops->start(f->e, run);
     assert_int_equal(f->n_done, n);
 }
@@ -137,6 +151,7 @@ static void run_argv(struct fixture *f, char **argv, int64_t timeout_ms)
     assert_int_equal(program_check(&p, &err), 0);
     run_start(f, &run);
     event_base_dispatch(f->base);
+    f->run = NULL;
     json_decref(run.task);
 }
 
@@ -320,6 +335,7 @@ TEST(test_evidence)
     assert_int_equal(f.evidence.exit_status, 0);
     assert_in_range(strlen(f.stderr_tail), 1990, 2000);
     assert_string_equal(f.stderr_tail + strlen(f.stderr_tail) - 5, "10000");
+    f.awaited = "late";
     run_sh(&f, "echo late >&2; sleep 100", 300);
     assert_int_equal(f.outcome, RUN_TIMEOUT);
     assert_int_equal(f.evidence.has_exit, 2);
@@ -354,8 +370,9 @@ TEST(test_timeout)
     int64_t took;
 
     setup(&f);
-    took =
-        run_until_timeout(&f, "trap '' TERM; while :; do sleep 1; done", 300);
+    f.awaited = "deaf";
+    took = run_until_timeout(
+        &f, "trap '' TERM; echo deaf; while :; do sleep 1; done", 300);
     assert_string_equal(f.error, "timeout after 0.3 s");
     assert_true(took >= 500); /* after the grace */
     assert_int_equal(f.evidence.signal, SIGKILL);
@@ -369,6 +386,7 @@ TEST(test_flood)
     struct fixture f;
 
     setup(&f);
+    f.awaited = " bytes cut";
     run_until_timeout(&f, "exec yes", 300);
     assert_int_equal(f.evidence.signal, SIGTERM);
     assert_true(f.output_len <= OUTPUT_BYTES_MAX);
@@ -380,6 +398,7 @@ TEST(test_flood)
     run_until_timeout(&f, "exec yes >&3", 300);
     assert_int_equal(f.evidence.signal, SIGTERM);
     assert_null(f.result);
+    f.awaited = "y";
     assert_true(
         run_until_timeout(&f, "trap '' TERM; yes >&2 & exec yes", 300) >= 500);
     assert_int_equal(f.evidence.signal, SIGKILL);
@@ -438,12 +457,12 @@ TEST(test_grandchildren)
 
     setup(&f);
     run_sh(&f,
-           "sleep 100 & echo $!; setsid sh -c 'echo $$; exec sleep 100' & "
-           "sleep 0.5",
+           "trap 'exit 0' USR1; sleep 100 & echo $!; "
+           "setsid sh -c 'echo $$; kill -USR1 $PPID; exec sleep 100' & wait",
            60000);
     assert_int_equal(f.outcome, RUN_COMPLETED);
     assert_int_equal(sscanf(f.output, "%ld %ld", &near, &away), 2);
-    for (int i = 0; i < 100 && !(is_dead((pid_t)near) && is_dead((pid_t)away));
+    for (int i = 0; i < 3000 && !(is_dead((pid_t)near) && is_dead((pid_t)away));
          i++) {
         event_base_loop(f.base, EVLOOP_ONCE);
     }
@@ -485,7 +504,7 @@ TEST(test_daemon)
     setup(&f);
     run_sh(&f,
            "setsid sh -c 'exec env -i sh -c \"echo \\$\\$; "
-           "exec sleep 100\" &' ; sleep 0.3",
+           "exec sleep 100\" &' | head -n 1",
            60000);
     assert_int_equal(f.outcome, RUN_COMPLETED);
     assert_int_equal(sscanf(f.output, "%ld", &daemon), 1);
@@ -760,6 +779,19 @@ TEST(test_many)
     teardown(&f);
 }
 
+static int environment_begins(pid_t pid, const char *entry)
+{
+    char path[40], first[40] = "";
+
+    snprintf(path, sizeof(path), "/proc/%d/environ", (int)pid);
+    FILE *file = fopen(path, "r");
+    if (file == NULL)
+        return 0;
+    int is = fgets(first, sizeof(first), file) && strcmp(first, entry) == 0;
+    fclose(file);
+    return is;
+}
+
 TEST(test_guard)
 {
     char *argv[] = {(char *)"sleep", (char *)"100", NULL};
@@ -776,6 +808,8 @@ TEST(test_guard)
     }
     kill(guard, SIGTERM);
     nanosleep(&(struct timespec){0, 200000000}, NULL);
+    for (int i = 0; i < 30000 && !environment_begins(child, env[0]); i++)
+        nanosleep(&(struct timespec){0, 1000000}, NULL);
     assert_int_equal(waitpid(guard, &status, WNOHANG), 0);
     close(fd);
     /* The test is the child's parent and the guard's: it is spared. */
@@ -789,15 +823,18 @@ TEST(test_guard)
 /* Without the environment the mark is enough. */
 TEST(test_guard_by_mark)
 {
+    const uint64_t mark = orphan_mark_of("guard.mark") | 9;
     int status;
     pid_t child = fork();
 
     if (child == 0) {
-        orphan_mark_set(orphan_mark_of("guard.mark") | 9);
+        orphan_mark_set(mark);
         execle("/bin/sleep", "sleep", "100", (char *)NULL, (char *[]){NULL});
         _exit(1);
     }
     nanosleep(&(struct timespec){0, 100000000}, NULL);
+    for (int i = 0; i < 30000 && orphan_mark(child) != mark; i++)
+        nanosleep(&(struct timespec){0, 1000000}, NULL);
     assert_int_equal(orphans_kill("guard.other", 1), 0);
     assert_int_equal(waitpid(child, &status, WNOHANG), 0);
     assert_int_equal(orphans_kill("guard.mark", 1), 1);

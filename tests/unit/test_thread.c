@@ -13,6 +13,8 @@
 
 #define TASK "{\"args\":[1,\"two\"],\"vars\":{\"a\":true}}"
 
+#define GRACE_MS 20000
+
 struct fixture {
     struct event_base *base;
     struct event *timer;
@@ -71,7 +73,7 @@ static void on_timer(evutil_socket_t fd, short what, void *arg)
     f->e->ops->tick(f->e, clock_mono_ms());
 }
 
-static void setup(struct fixture *f, int n_threads)
+static void setup_grace(struct fixture *f, int n_threads, int64_t grace_ms)
 {
     const struct timeval tv = {0, 10000};
     struct stint_err err = {STINT_OK, ""};
@@ -82,7 +84,7 @@ static void setup(struct fixture *f, int n_threads)
     f->timer = event_new(f->base, -1, EV_PERSIST, on_timer, f);
     event_add(f->timer, &tv);
     o.base = f->base;
-    o.grace_ms = 200;
+    o.grace_ms = grace_ms;
     o.worker = "w1.test";
     o.on_done = on_done;
     o.on_progress = on_progress;
@@ -91,6 +93,11 @@ static void setup(struct fixture *f, int n_threads)
     o.n_threads = n_threads;
     f->e = thread_executor_new(&o, &err);
     assert_non_null(f->e);
+}
+
+static void setup(struct fixture *f, int n_threads)
+{
+    setup_grace(f, n_threads, GRACE_MS);
 }
 
 static void teardown(struct fixture *f)
@@ -286,10 +293,10 @@ TEST(test_close)
     assert_int_equal(f.n_done, 3);
 }
 
-/* Deaf to everything but the test. */
+/* Deaf to everything but the test. It sets *arg to 0 when it begins. */
 static int until_told(stint_run *run, void *arg)
 {
-    (void)run;
+    atomic_store((atomic_int *)arg, 0);
     while (!atomic_load((atomic_int *)arg))
         nanosleep(&(struct timespec){0, 1000000}, NULL);
     stint_run_log(run, "too late");
@@ -301,14 +308,16 @@ static int until_told(stint_run *run, void *arg)
  * other one works meanwhile. */
 TEST(test_overstays)
 {
-    atomic_int told = 0, n = 0;
+    atomic_int told = -1, n = 0;
     struct function fn = {until_told, &told};
     struct fixture f;
     struct run run;
     int64_t began_ms = clock_mono_ms();
 
-    setup(&f, 2);
+    setup_grace(&f, 2, 200);
     run_start(&f, &run, &fn, 50);
+    while (atomic_load(&told) != 0)
+        nanosleep(&(struct timespec){0, 1000000}, NULL);
     event_base_dispatch(f.base);
     assert_true(clock_mono_ms() - began_ms >= 250);
     assert_int_equal(f.outcome, RUN_TIMEOUT);
@@ -376,7 +385,7 @@ TEST(test_stopped_while_waiting_is_not_given_up)
         run_start(&f, &runs[i], &fn, 60000);
     nanosleep(&(struct timespec){0, 50000000}, NULL);
     f.e->ops->stop(f.e, &runs[1], 0);
-    f.e->ops->tick(f.e, clock_mono_ms() + 1000); /* past the grace period */
+    f.e->ops->tick(f.e, clock_mono_ms() + GRACE_MS + 1000);
     assert_int_equal(f.n_done, 0);
     while (f.n_done < 1)
         event_base_loop(f.base, EVLOOP_ONCE);
@@ -424,21 +433,22 @@ TEST(test_retry_advice)
 static int looks_around(stint_run *run, void *arg)
 {
     double left_s = stint_run_left_s(run);
+    double gone_s = (double)(clock_mono_ms() - *(int64_t *)arg) / 1000;
     json_t *answer =
         json_pack("[O,O]", stint_run_arg(run, 1), stint_run_var(run, "a"));
-    int fine = stint_run_deadline_ms(run) == 4711 && left_s > 59 &&
+    int fine = stint_run_deadline_ms(run) == 4711 && left_s > 59 - gone_s &&
                left_s <= 60 && !stint_run_arg(run, 2) &&
                !stint_run_var(run, "b") &&
                stint_run_set_result_json(run, answer) == 0;
 
-    (void)arg;
     json_decref(answer);
     return !fine;
 }
 
 TEST(test_what_a_handler_sees)
 {
-    struct function fn = {looks_around, NULL};
+    int64_t began_ms = clock_mono_ms();
+    struct function fn = {looks_around, &began_ms};
     struct fixture f;
     struct run run;
 

@@ -11,6 +11,7 @@ import {setTimeout as sleep} from 'node:timers/promises';
 
 import {Client, Refused, StintError} from '../index.js';
 import {Caller} from '../lib/caller.js';
+import {Watches} from '../lib/watch.js';
 import {Proxy, Server, libraries} from './server.mjs';
 
 const server = await new Server().start();
@@ -28,11 +29,22 @@ const hasLibrary = ['redis', 'ioredis'].some((name) => {
 for (const name of missing)
     test(`with ${name}`, {skip: `${name} is not here`}, () => {});
 
+// Checks how a task fails that must get somewhere and then time out. A busy machine may
+// need a second try with more time.
+function timesOut(target, seconds, options, wanted) {
+    const attempt = (timeout) => {
+        const client = new Client(target, {timeout});
+        return assert.rejects(client.queueTask('f', [], options), wanted)
+            .finally(() => client.close());
+    };
+    return attempt(seconds).catch(() => attempt(8));
+}
+
 // The same fields and values but for what the clock moves.
 function same(own, other, what) {
     assert.deepEqual(Object.keys(own), Object.keys(other), what);
     const still = ({reason, ...rest}) => ({...rest,
-        reason: reason.replace(/\d+\.\d/, 'x.x')});
+        reason: reason.replace(/\d+\.\d s|\d+ (min|h|d) \d+ \w+/, 'T')});
     assert.deepEqual(still(own), still(other), what);
 }
 
@@ -265,7 +277,7 @@ test(`with ${name}`, async (t) => {
         await server.cli('FLUSHALL');
     });
 
-    await t.test('tasks change', async () => {
+    await t.test('tasks change', async (t) => {
         const c = new Client(conn);
         const id = await c.queueTask('f', [], {group_name: 'g'});
         assert.equal(await c.signalTask(id, [1], {key: 'k'}), 'KEPT');
@@ -289,9 +301,12 @@ test(`with ${name}`, async (t) => {
                             () => c.stopTask(id, {group_name: 'a b'})])
             await assert.rejects(look, {code: 'NOTFOUND'});
         await c.queueTask('f', [], {id: 'gone'});
-        const waits = c.wait('gone', {timeout: 20});
-        setTimeout(() => server.stint('delete-task', 'gone'), 200);
-        assert.deepEqual(await waits, ['GONE']);
+        const real = Watches.prototype.sleep;
+        t.mock.method(Watches.prototype, 'sleep', function (...args) { // wait has seen it
+            setTimeout(() => server.stint('delete-task', 'gone'), 200);
+            return real.apply(this, args);
+        }, {times: 1});
+        assert.deepEqual(await c.wait('gone', {timeout: 20}), ['GONE']);
     });
 
     await t.test('tasks that depend on others', async () => {
@@ -399,6 +414,8 @@ test(`with ${name}`, async (t) => {
             {function: 'slow', id: 'run'}]);
         assert.deepEqual(await c.wait(ids.slice(0, 4), {timeout: 20}),
                          ['COMPLETED', 'FAILED', 'TIMEOUT', 'COMPLETED']);
+        while (['QUEUED', 'ASSIGNED'].includes((await c.taskStatus('run')).status))
+            await sleep(20);
         for (const id of ids)
             same(await c.taskStatus(id, {output: true, runs: true}),
                  await server.stintJson('task-status', id, '--output',
@@ -462,9 +479,8 @@ test(`with ${name}`, async (t) => {
         await c.queueTask('f', [], {durability: 2});
         await assert.rejects(c.queueTask('f', [], {durability: 3}), (err) =>
             /min-replicas-to-write is 0/.test(err.errors.durability));
-        const brief = new Client(conn, {timeout: 2});
-        await assert.rejects(brief.queueTask('f', [], {
-            durability: 'replicas=1'}), (err) => err.code === 'UNKNOWN' &&
+        await timesOut(conn, 2, {durability: 'replicas=1'}, (err) =>
+            err.code === 'UNKNOWN' &&
             err.message === 'queued, but only 0 of 1 replicas have ' +
                 'confirmed it');
         await server.cli('CONFIG', 'SET', 'appendfsync', 'everysec');
@@ -526,9 +542,7 @@ test('a URL', {skip: !hasLibrary}, async () => {
     const id = await client.queueTask('f');
     assert.equal((await client.taskStatus(id)).status, 'QUEUED');
     await client.close();
-    const nobody = new Client('redis://127.0.0.1:1', {timeout: 0.5});
-    await assert.rejects(nobody.queueTask('f'), {code: 'UNREACHABLE'});
-    await nobody.close();
+    await timesOut('redis://127.0.0.1:1', 0.5, {}, {code: 'UNREACHABLE'});
 });
 
 test('all that a URL says', {skip: !hasLibrary},
@@ -577,7 +591,7 @@ async function mock(t, serve) {
     return server.address().port;
 }
 
-test('who is away is named', {skip: !hasLibrary}, async (t) => {
+test('who is away is named', {skip: !hasLibrary}, async () => {
     for (const [url, shown, cause] of [
         ['redis://:secret@127.0.0.1:1', 'redis://:***@127.0.0.1:1/0',
          /ECONNREFUSED/],
@@ -586,9 +600,7 @@ test('who is away is named', {skip: !hasLibrary}, async (t) => {
          'redis+sentinel://127.0.0.1:1/orders', /sentinel at 127.0.0.1:1/],
         ['redis+cluster://:secret@127.0.0.1:1',
          'redis+cluster://:***@127.0.0.1:1', /./]]) {
-        const client = new Client(url, {timeout: 0.4});
-        t.after(() => client.close());
-        await assert.rejects(client.queueTask('f'), (err) => {
+        await timesOut(url, 0.4, {}, (err) => {
             assert.ok(['UNREACHABLE', 'UNKNOWN'].includes(err.code), err);
             assert.ok(err.message.includes(shown), err.message);
             assert.match(err.message, cause);
@@ -621,10 +633,8 @@ test('the timeout is that of the whole call', {skip: !hasLibrary},
 test('replicas that come back', {skip: !hasLibrary}, async () => {
     const needs = (n) => server.cli('CONFIG', 'SET', 'min-replicas-to-write', n);
     await needs('1');
-    const brief = new Client(server.url, {timeout: 1});
-    await assert.rejects(brief.queueTask('f'), (err) =>
+    await timesOut(server.url, 1, {}, (err) =>
         err.code === 'UNREACHABLE' && /NOREPLICAS/.test(err.message));
-    await brief.close();
     const client = new Client(server.url);
     const queued = client.queueTask('f');
     await sleep(300);

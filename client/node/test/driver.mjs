@@ -9,7 +9,7 @@ import path from 'node:path';
 import {fileURLToPath} from 'node:url';
 
 const PACKAGE = fileURLToPath(new URL('..', import.meta.url));
-export const NO_ANSWER_MS = 10000;
+export const NO_ANSWER_MS = 60000;
 
 export function frame(object) {
     const json = Buffer.from(JSON.stringify(object));

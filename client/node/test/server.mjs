@@ -54,7 +54,7 @@ export class Server {
 
     // What it says on stderr is in its .log.
     worker(...args) {
-        const worker = spawn(STINT, ['worker', '--heartbeat', '0.5', ...args], {
+        const worker = spawn(STINT, ['worker', '--heartbeat', '3', ...args], {
             env: {...process.env, STINT_URL: this.url},
             stdio: ['ignore', 'ignore', 'pipe']});
         worker.log = '';

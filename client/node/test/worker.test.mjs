@@ -48,7 +48,11 @@ test('tasks through a worker', {
         concurrency: 3, tasks: Object.fromEntries(names.map((name) =>
             [name, {child: [process.execPath, tasks], processes: 3}]))}));
     const worker = server.worker('--config', config, '--name', 'w', '--grace',
-                                 '0.5');
+                                 '60');
+    const hasty = path.join(server.folder, 'hasty.json');
+    writeFileSync(hasty, JSON.stringify({groups: ['hasty'], tasks: {
+        deaf: {child: [process.execPath, tasks], processes: 1}}}));
+    server.worker('--config', hasty, '--grace', '0.5');
     const [conn, disconnect] = await connect();
     const client = new Client(conn);
     const end = async (fn, args, options) => {
@@ -91,7 +95,7 @@ test('tasks through a worker', {
     assert.equal(t.status, 'FAILED');
     assert.equal(t.error, 'why');
     assert.equal(t.runs.length, 1);
-    t = await end('deaf', [], {timeout: 0.5});
+    t = await end('deaf', [], {timeout: 0.5, group: 'hasty'});
     assert.equal(t.status, 'TIMEOUT');
 
     const polite = await client.queueTask('polite');

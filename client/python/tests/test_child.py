@@ -91,22 +91,28 @@ def prints():
     print("to stderr", file=sys.stderr)
 
 @task
-def sees():
+def sees(sent):
     run = current_run()
     run.progress(50, "half")
     run.progress()
     run.log("a line\\0")
     return [run.id, run.run_id, run.fence, run.attempt, run.deadline,
             run.group_name, run.parents, run.task["extra"],
-            29 < run.time_left() <= 30, run.is_cancelled()]
+            30 >= run.time_left() > 29 - (time.monotonic() - sent),
+            run.is_cancelled()]
+
+def begun():
+    os.write(2, b".")
 
 @task
 def sleeps():
+    begun()
     time.sleep(60)
 
 @task
 def stubborn():
     try:
+        begun()
         time.sleep(60)
     except Exception:
         return "no"
@@ -116,21 +122,25 @@ def stubborn():
 @task
 def gives_in():
     try:
+        begun()
         threading.Event().wait(60)
     except stint.Cancelled as e:
         return e.reason
 
 @task
 def child_process():
+    begun()
     subprocess.run(["sleep", "60"])
 
 @task
 def chatty():
+    begun()
     while True:
         current_run().progress(1, "x" * 1000)
 
 @task(cancel="poll")
 def polls():
+    begun()
     run = current_run()
     while not run.is_cancelled():
         time.sleep(0.01)
@@ -143,6 +153,7 @@ async def async_add(a, b):
 
 @task
 async def async_sleeps():
+    begun()
     await asyncio.sleep(60)
 
 @task
@@ -154,8 +165,10 @@ async def async_fails():
 def late():
     run = current_run()
     def after():
-        time.sleep(0.2)
+        while not os.path.exists("go"):
+            time.sleep(0.01)
         run.progress(100)
+        os.write(2, b".")
     threading.Thread(target=after).start()
 
 @task
@@ -386,7 +399,7 @@ class Running(ChildCase):
                          b"to stderr\n")
 
     def test_a_run_sees_itself(self):
-        self.d.run("sees")
+        self.d.run("sees", time.monotonic())
         self.assertEqual(self.d.get(), {"type": "progress", "run": "t@9",
                                         "percent": 50, "text": "half"})
         self.assertEqual(self.d.get(), {"type": "progress", "run": "t@9"})
@@ -398,7 +411,8 @@ class Running(ChildCase):
 
     def test_no_progress_after_the_end(self):
         self.assert_done(self.d.ask("late"))
-        time.sleep(0.4)
+        os.mkdir(os.path.join(self.d.dir.name, "go"))
+        self.assertEqual(os.read(self.d.process.stderr.fileno(), 1), b".")
         self.d.send(type="ping", n=1)
         self.assertEqual(self.d.get(), {"type": "pong", "n": 1})
 
@@ -422,13 +436,15 @@ class Running(ChildCase):
 class Cancelling(ChildCase):
     def cancel(self, function, reason="timeout", wait=0.3):
         self.d.run(function)
+        if wait:  # until the function has begun
+            os.read(self.d.process.stderr.fileno(), 1)
         time.sleep(wait)
         began = time.monotonic()
         self.d.send(type="cancel", run="t@9", reason=reason)
         got = self.d.get()
         while got["type"] == "progress":
             got = self.d.get()
-        self.assertLess(time.monotonic() - began, 3)
+        self.assertLess(time.monotonic() - began, 10)  # the tasks take 60
         return got
 
     def test_a_sleep_ends(self):

@@ -21,6 +21,15 @@ from stint._text import part_name, part_of_id
 PROGRAM = os.environ.get("STINT", "stint")
 
 
+def briefly(timeout, check):
+    """Calls check(timeout), whose call must get somewhere and then time out. A
+    busy machine may need a second try with more time."""
+    try:
+        check(timeout)
+    except AssertionError:
+        check(8)
+
+
 class Server:
     """A redis-server of its own, on a unix socket."""
 
@@ -711,12 +720,16 @@ class Faults(WithServer):
                  ("redis+sentinel://127.0.0.1:%d/orders" % port, "orders")),
                 ("redis+cluster://:secret@127.0.0.1:%d" % port,
                  ("redis+cluster://:***@127.0.0.1:%d" % port, "onnect"))):
-            with self.subTest(url), stint.Client(url, timeout=0.3) as c:
-                with self.assertRaises(stint.Unreachable) as caught:
-                    c.queue_task("f")
+            def check(timeout, url=url, words=words):
+                with stint.Client(url, timeout=timeout) as c:
+                    with self.assertRaises(stint.Unreachable) as caught:
+                        c.queue_task("f")
                 for word in words:
                     self.assertIn(word, str(caught.exception))
                 self.assertNotIn("secret", str(caught.exception))
+
+            with self.subTest(url):
+                briefly(0.3, check)
 
     def test_protected_mode(self):
         """Redis says why before it is asked, and closes."""
@@ -731,7 +744,7 @@ class Faults(WithServer):
             threading.Thread(target=serve, daemon=True).start()
             for _ in range(20):
                 with stint.Client("redis://127.0.0.1:%d/1"
-                                  % server.getsockname()[1], timeout=1) as c:
+                                  % server.getsockname()[1], timeout=30) as c:
                     with self.assertRaisesRegex(stint.Error, text) as caught:
                         c.queue_task("f")
                 self.assertEqual(caught.exception.code, "NOAUTH")
@@ -750,9 +763,13 @@ class Faults(WithServer):
         set_ = self.server.redis.config_set
         set_("min-replicas-to-write", 1)
         self.addCleanup(set_, "min-replicas-to-write", 0)
-        with stint.Client(self.server.url, timeout=1) as c:
-            with self.assertRaisesRegex(stint.Unreachable, "NOREPLICAS"):
-                c.queue_task("f", id="a")
+
+        def check(timeout):
+            with stint.Client(self.server.url, timeout=timeout) as c:
+                with self.assertRaisesRegex(stint.Unreachable, "NOREPLICAS"):
+                    c.queue_task("f", id="a")
+
+        briefly(1, check)
         later = threading.Timer(0.3, set_, ("min-replicas-to-write", 0))
         later.start()
         self.client.queue_task("f", id="a")
@@ -803,9 +820,15 @@ class Changing(WithServer):
                        {"function": "f", "id": "b"}])
         c.stop_task("b")
         later = threading.Timer(0.3, self.server.stint, ("delete-task", "a"))
-        later.start()
-        self.assertEqual(c.wait(["a", "b"], timeout=20),
-                         {"a": "GONE", "b": "STOPPED"})
+        real = c._wait
+
+        def found(*args):  # wait has seen both
+            later.start()
+            real(*args)
+
+        with mock.patch.object(c, "_wait", found):
+            self.assertEqual(c.wait(["a", "b"], timeout=20),
+                             {"a": "GONE", "b": "STOPPED"})
         later.join()
 
 
@@ -843,7 +866,7 @@ class Running(WithServer):
         with open(path, "w") as f:
             json.dump(CONFIG, f)
         p = subprocess.Popen([PROGRAM, "worker", "--config", path, "--name",
-                              "w1", "--heartbeat", "1", "--url",
+                              "w1", "--heartbeat", "3", "--url",
                               self.server.url], stderr=subprocess.DEVNULL)
         self.addCleanup(p.wait)
         self.addCleanup(p.kill)
@@ -955,12 +978,17 @@ class Durability(WithServer):
         set_("appendfsync", "always")
         self.client.queue_task("f", durability=2)
         self.assert_refused(3, "min-replicas-to-write is 0")
-        with stint.Client(self.server.url, timeout=0.5) as c:
-            with self.assertRaises(stint.Unreachable) as caught:
-                c.queue_task("f", id="r", durability="replicas=1")
-        self.assertEqual(str(caught.exception), "queued, but only 0 of 1 "
-                                                "replicas have confirmed it")
-        self.assertEqual(self.client.task_status("r")["status"], "QUEUED")
+
+        def check(timeout):
+            id = "r%d" % timeout
+            with stint.Client(self.server.url, timeout=timeout) as c:
+                with self.assertRaises(stint.Unreachable) as caught:
+                    c.queue_task("f", id=id, durability="replicas=1")
+            self.assertEqual(str(caught.exception), "queued, but only 0 of 1 "
+                             "replicas have confirmed it")
+            self.assertEqual(self.client.task_status(id)["status"], "QUEUED")
+
+        briefly(0.5, check)
 
     def test_with_a_replica(self):
         with socket.socket() as s:

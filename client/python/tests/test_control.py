@@ -14,7 +14,7 @@ class Control(WithServer):
     def alike(self, mine, *args):
         def timeless(row):
             return {**row, "oldest_due_ms": 0, "reason": re.sub(
-                r"\d+(\.\d s| min \d+ s)", "T", row.get("reason", ""))}
+                r"\d+(\.\d s| (min|h) \d+ \w+)", "T", row.get("reason", ""))}
 
         lines = self.server.stint(*args, "--json").splitlines()
         theirs = [timeless(o) for o in map(json.loads, lines) if len(o) > 1]
