@@ -41,7 +41,11 @@ run() { # command, expected; the pid of what goes on behind is $doc_worker
         eval "$1"
         doc_worker=$!
         pids+=("$doc_worker")
-        sleep 0.5
+        if [[ $1 == *'>broker.url'* ]]; then
+            until_true 10 "the broker listens" test -s broker.url
+        else
+            sleep 0.5
+        fi
         return
     fi
     eval "$1" >out 2>&1 </dev/null

@@ -700,12 +700,13 @@ def limits():
     same("what is set", [1, 9, 0.5, None],
          [a["limits"][0][name] for name in ("running", "rate", "per",
                                             "waiting")])
-    for id in ("l1", "l2"):
-        queue(function="nap", id=id, args=[0.5], limits=["api/acme"] * 2)
+    for id, seconds in (("l1", 600), ("l2", 0)):
+        queue(function="nap", id=id, args=[seconds], limits=["api/acme"] * 2)
     same("as it was queued", ["api/acme", "api/acme"],
          c.get(f"{API}/tasks/l2")["limits"])
     same("it waits", 1, c.get(f"{path}?limit=api/acme")["limits"][0]
          ["tasks_waiting"])
+    c.post(f"{API}/tasks/l1/stop")
     same("it runs", "COMPLETED", ended("l2")["status"])
     c.call("PUT", path, {"limit": "api", "waiting": 1}, 200)
     for name, value in (("running", -1), ("per", 0), ("rate", 100001),

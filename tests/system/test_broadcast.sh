@@ -2,13 +2,14 @@
 # SPDX-License-Identifier: MIT
 # Broadcasts: a run on every live worker of the group, busy or not.
 . "$(dirname "$0")/lib.sh"
+cd "$tmp" || fail "no directory"
 
 cat >"$tmp/worker.json" <<'END'
 {"tasks": {
   "nap": {"exec": ["sleep", "{args.0}"]},
   "six": {"exec": ["sh", "-c", "echo 6 >&3"]},
   "tell": {"exec": ["echo", "six is {parents.number.result}"]},
-  "who": {"exec": ["sh", "-c", "echo from $STINT_WORKER; sleep \"$0\"",
+  "who": {"exec": ["sh", "-c", "echo from $STINT_WORKER; sleep \"$0\"; while [ -e hold ]; do sleep 0.1; done",
     "{args.0}"]}}}
 END
 printf '{"tasks": {"nap": {"exec": ["sleep", "{args.0}"]}}}\n' \
@@ -46,9 +47,10 @@ worker three --concurrency 1
 until_true 10 "three workers" three_workers
 
 # All of them run it, though one is busy.
-queue nap --id busy --args '["30"]'
+queue nap --id busy --args '["600"]' --timeout 900
 until_true 10 "busy runs" has_status RUNNING busy
-queue who --id all --broadcast --args '["2"]'
+touch hold
+queue who --id all --broadcast --args '["0"]'
 until_true 5 "it runs" has_status RUNNING all
 equal "how far it is" "broadcast: 0 of 3 workers have ended" \
     "$(field reason all)"
@@ -57,6 +59,7 @@ until_true 1 "are there with their workers" sh -c \
     '[ "$("$0" task-status all --runs | grep -c "^worker .*\.")" = 3 ]' "$STINT"
 exits "why" 0 "$STINT" why all
 contains "why knows it, too" "0 of 3 have ended" "$out"
+rm hold
 "$STINT" wait all --timeout 120 >/dev/null 2>"$tmp/wait.log" ||
     fail "all: $(field reason all)"
 ok "it is COMPLETED"
@@ -99,6 +102,7 @@ equal "and counted no more" 0 "$("$STINT" stats --json | json_field broadcasts)"
 worker five
 five=$worker_pid
 until_true 5 "five is there" shown "^five"
+touch hold
 queue who --id series --broadcast --repeats 0 --period 1 --retry-failed -1 \
     --args '["0.5"]'
 lost_run() {
@@ -111,6 +115,7 @@ until_true 5 "five runs it" sh -c \
     '"$0" task-status series --runs | grep -q "^worker .*five"' "$STINT"
 kill_hard "$five"
 until_true 10 "its run is LOST" lost_run
+rm hold
 until_true 10 "the series goes on" runs_again "$(field times_run series)"
 exits "stop it" 0 "$STINT" stop-task series
 until_true 5 "it is STOPPED, too" has_status STOPPED series

@@ -3,6 +3,7 @@
 # Processes that stay, and C functions in processes, through the program: what
 # they give, what a crash and a kill cost, and that nothing of them stays.
 . "$(dirname "$0")/lib.sh"
+cd "$tmp" || fail "no directory"
 
 CHILD_HELPER=${CHILD_HELPER:-$(dirname "$NOOP_MODULE")/child_helper}
 # Its second argument counts its starts, and marks it.
@@ -18,7 +19,8 @@ slow="{\"child\": [\"sh\", \"-c\",
 cat >"$tmp/worker.json" <<END
 {"concurrency": 4,
  "tasks": {"echo": $child, "print": $child, "pid": $child, "deaf": $child,
-           "bye": $child, "nothing": $slow, "noop": $apart, "crash": $apart, "sleep_ms": $apart}}
+           "bye": $child, "nothing": $slow, "noop": $apart, "crash": $apart, "sleep_ms": $apart,
+  "many": $apart}}
 END
 
 queue() {
@@ -129,10 +131,12 @@ until_true 20 "another worker takes them" has_status RUNNING asleep
 "$STINT" stop-task busy asleep >/dev/null 2>&1
 until_true 20 "what listens is stopped" has_status STOPPED asleep
 until_true 20 "what does not, too" has_status STOPPED busy
-queue sleep_ms --id nap --args '[700]'
+queue many --id nap --args '["hang"]' # until there is a file "go"
 until_true 10 "a nap begins" has_status RUNNING nap
 mapfile -t pids_below < <(below "$two")
 kill -TERM "$two"
+until_true 10 "the worker hears it" grep -q TERMINAT two.log
+touch go
 ended "$two" 20
 equal "SIGTERM ends the worker" 0 "$ended_status"
 equal "after its runs" COMPLETED "$(field status nap)"

@@ -165,7 +165,7 @@ exits "list an unknown status" 2 "$STINT" list --status SLEEPING
 exits "stop a queued task" 0 "$STINT" stop-task a1
 equal "it is STOPPED" STOPPED "$(field status a1)"
 exits "it will not run again" 0 "$STINT" task-status a1
-lacks "no next run is promised" next_run_time "$out"
+equal "no next run is promised" "" "$(grep next_run_time <<<"$out")"
 exits "wait for a stopped task" 1 "$STINT" wait a1 --timeout 120
 exits "stop it again" 1 "$STINT" stop-task a1
 
@@ -179,7 +179,8 @@ bytes" "$? $(cat "$tmp/errout")"
 exits "one that is there no more" 0 "$STINT" queue-task hello --id soon-gone
 "$STINT" wait soon-gone a1 --json >"$tmp/waited" 2>"$tmp/errout" &
 pid=$!
-sleep 0.5
+is_watched() { [[ $(redis-cli -s "${url#unix://}" HGET '{stint:main}:state' soon-gone) == *watch=* ]]; }
+until_true 10 "it is waited for" is_watched
 exits "it is deleted" 0 "$STINT" delete-task soon-gone
 wait "$pid"
 equal "that is no success" 1 $?

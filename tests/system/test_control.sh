@@ -81,7 +81,7 @@ until_true 10 "the stopped one runs again" has_status RUNNING family
 exits "--group is as good" 0 "$STINT" stop-task family --group main
 
 # disable-task and enable-task.
-queue echo --id idle --start-time +2s --args '["hi"]'
+queue echo --id idle --start-time +1h --args '["hi"]'
 exits "disable a task" 0 "$STINT" disable-task idle later
 equal "the answer" "idle DISABLED
 later DISABLED" "$out"
@@ -118,9 +118,9 @@ until_true 5 "it is STOPPED" has_status STOPPED runs
 # task is STOPPED all the same.
 "$STINT" terminate --worker one >/dev/null || fail "terminate"
 ended "$worker_pid" 10
-worker two --group side
+worker two --group side --grace 600
 two=$worker_pid
-worker three --group side
+worker three --group side --grace 600
 queue stubborn --id lost --group-name side --args "[\"$tmp/lost\"]"
 until_true 10 "it runs" test -s "$tmp/lost.pid"
 holder=$two

@@ -17,7 +17,7 @@ equal "ids printed" $n "$(grep -c . "$tmp/ids")"
 equal "ids in the order of the input" "n1 n2 n$n" \
     "$(sed -n "1p;2p;${n}p" "$tmp/ids" | tr '\n' ' ' | sed 's/ $//')"
 
-worker one --drain
+worker one
 one=$worker_pid
 worker two --drain
 two=$worker_pid

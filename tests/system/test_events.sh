@@ -22,7 +22,8 @@ exits "now they are" 0 "$STINT" group main --events 100
 "$STINT" events --follow >"$tmp/followed" 2>"$tmp/follow.log" </dev/null &
 follower=$!
 pids+=("$follower")
-sleep 0.6
+follows() { "$STINT" queue-task yes --disabled >/dev/null && test -s "$tmp/followed"; }
+until_true 10 "somebody follows" follows
 trace=00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01
 TRACEPARENT=$trace exits "one with a trace" 0 "$STINT" queue-task yes --id one
 contains "is kept" "\"traceparent\":\"$trace\"" \

@@ -14,8 +14,8 @@ queue() {
 
 queue hello --id past --stop-time -60s
 queue hello --id unserved --stop-time +2s
-queue hello --id future --start-time +3s
 queued=$(date +%s%N)
+queue hello --id future --start-time +3s
 worker one --group other # serves nobody's tasks, but reaps
 until_true 15 "stop_time in the past: EXPIRED" has_status EXPIRED past
 until_true 15 "nobody ran it in time: EXPIRED" has_status EXPIRED unserved

@@ -3,9 +3,11 @@
 # Open files: a worker takes only what they suffice for. Broadcasts that come in a
 # heap wait for room, slots have theirs, and a limit that is too low is told at once.
 . "$(dirname "$0")/lib.sh"
+cd "$tmp" || fail "no directory"
 
 cat >"$tmp/worker.json" <<'END'
-{"tasks": {"nap": {"exec": ["sleep", "{args.0}"]}}}
+{"tasks": {"nap": {"exec": ["sleep", "{args.0}"]},
+           "gate": {"exec": ["flock", "-s", "gate", "true"]}}}
 END
 
 # limited SOFT HARD NAME [arguments]: a worker with these limits
@@ -14,7 +16,7 @@ limited() {
     shift 2
     # The limits are the process's: Redis is there already, with its own.
     ulimit -S -n "$soft" && ulimit -H -n "$hard" &&
-        exec "$STINT" worker --config "$tmp/worker.json" --heartbeat 0.5 \
+        exec "$STINT" worker --config "$tmp/worker.json" --heartbeat 3 \
             --name "$@"
 }
 "$STINT" stats >/dev/null || fail "no Redis"
@@ -46,14 +48,18 @@ exits "stop it" 0 "$STINT" stop-task beside
 
 # The soft limit is raised as far as the slots need it.
 exits "the small one leaves" 0 "$STINT" terminate --worker small
+ended "${pids[-1]}" 10
 limited 64 4096 large --concurrency 60 >>"$tmp/large.log" 2>&1 </dev/null &
 pids+=($!)
-seq 60 | sed 's/.*/{"function":"nap","id":"p&","args":["1"]}/' >"$tmp/tasks"
+exec 9>gate
+flock 9
+seq 60 | sed 's/.*/{"function":"gate","id":"p&"}/' >"$tmp/tasks"
 "$STINT" queue-task --file "$tmp/tasks" >"$tmp/ids"
 sixty() {
     [ "$(count_status RUNNING)" = 60 ]
 }
 until_true 10 "60 programs at once" sixty
+flock -u 9
 "$STINT" wait --timeout 120 - <"$tmp/ids" || fail "not all are COMPLETED"
 ok "all are COMPLETED"
 fsck_clean

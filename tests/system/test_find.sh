@@ -124,9 +124,10 @@ calls() {
         sed -n 's/^cmdstat_fcall:calls=\([0-9]*\).*/\1/p'
 }
 sleep 1
+since=$SECONDS
 before=$(calls)
 sleep 2
-[ $(($(calls) - before)) -lt 40 ] ||
+[ $(($(calls) - before)) -lt $((20 * (SECONDS - since))) ] ||
     fail "a paused group keeps workers busy: $(($(calls) - before)) calls"
 ok "nobody is woken for nothing"
 finds "nothing has run" "p1 p2 p3" --id p --status QUEUED

@@ -7,7 +7,7 @@
 cat >"$tmp/worker.json" <<'END'
 {"tasks": {
   "echo": {"exec": ["echo", "{args.0}"]},
-  "nap": {"exec": ["sh", "-c", "echo $$ >\"$0.pid\"; exec sleep \"$1\"",
+  "nap": {"exec": ["sh", "-c", "echo $$ >\"$0.pid\"; while [ -e \"$0.hold\" ]; do sleep 0.1; done; exec sleep \"$1\"",
     "{args.0}", "{args.1}"]}}}
 END
 
@@ -110,12 +110,14 @@ until_true 3 "one takes tasks" worker_is ACTIVE one
 until_true 3 "two, too" worker_is ACTIVE two
 
 # terminate: it finishes what runs.
-nap last 1.5 side
+touch "$tmp/last.hold"
+nap last 0 side
 until_true 10 "last runs" test -s "$tmp/last.pid"
 full=$("$STINT" workers | grep -o '^two\.[^ ]*')
 exits "terminate two" 0 "$STINT" terminate --worker "$full"
 equal "its whole name is fine" "$full" "$out"
 until_true 10 "two is TERMINATING" worker_is TERMINATING two
+rm "$tmp/last.hold"
 ended "$two" 10
 equal "it exits with 0" 0 "$ended_status"
 equal "what ran was finished" COMPLETED "$(field status last)"

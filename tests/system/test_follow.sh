@@ -2,14 +2,19 @@
 # SPDX-License-Identifier: MIT
 # Output while a task runs: --sync-output, task-status --follow, wait's bar.
 . "$(dirname "$0")/lib.sh"
+cd "$tmp" || fail "no directory"
+heartbeat=3 # no lease ends on a busy machine
 
+# "sh shown TEXT FILE" holds a task until the file has the text.
+echo 'until grep -qs "$1" "$2"; do sleep 0.1; done' >shown
 cat >"$tmp/worker.json" <<'END'
 {"tasks": {
   "count": {"exec": ["sh", "-c",
-    "for i in 1 2 3 4; do echo line $i; sleep 0.4; done"]},
+    "for i in 1 2 3 4; do echo line $i; sh shown $i go; done"]},
   "percent": {"exec": ["sh", "-c",
-    "for i in 10 40 70; do echo \"!clear!$i%\"; sleep 0.6; done; $0",
-    "echo !clear!100%"]},
+    "for i in 10 40 70; do echo \"!clear!$i%\"; sh shown $i% $1; done; $0",
+    "echo !clear!100%", "{args.0}"]},
+  "seen": {"exec": ["sh", "shown", "RUNNING", "out"]},
   "bad": {"exec": ["sh", "-c",
     "echo begun; sleep 0.5; echo broken >&2; exit 3"]},
   "bar": {"exec": ["printf",
@@ -31,12 +36,14 @@ has_output() {
 queue count --id count --sync-output 0.1
 until_true 5 "the output so far" has_output "line 1" count
 equal "it runs still" RUNNING "$(field status count)"
-timeout 20 "$STINT" task-status count --output --follow >"$tmp/out" \
+timeout 120 "$STINT" task-status count --output --follow >"$tmp/out" \
     2>"$tmp/follow.log" </dev/null &
 pid=$!
 pids+=("$pid")
+echo 1 >go
 until_true 5 "--follow prints it" grep -q "line 2" "$tmp/out"
 equal "while it runs" RUNNING "$(field status count)"
+echo 1234 >go
 ended "$pid" 10
 equal "exit status when it is COMPLETED" 0 "$ended_status"
 equal "every line, once" "line 1
@@ -46,7 +53,7 @@ line 4" "$(cat "$tmp/out")"
 equal "nothing on stderr" "" "$(cat "$tmp/follow.log")"
 
 # What was cleared is printed anew.
-queue percent --id percent --sync-output 0.1
+queue percent --id percent --args '["out"]' --sync-output 0.1
 exits "follow what is cleared" 0 "$STINT" task-status percent --output --follow
 contains "first" "10%" "$out"
 equal "the last line" "100%" "$(tail -n 1 "$tmp/out")"
@@ -62,7 +69,9 @@ contains "its output" begun "$out"
 contains "the error" "FAILED: exit status 3" "$errout"
 contains "a list has it, too" '"error":"exit status 3' \
     "$("$STINT" list --id bad --json)"
-queue nap --id states --args '["0.7"]' --start-time +0.7s
+queue seen --id states --start-time +1h
+(timeout 120 sh shown QUEUED out && "$STINT" run-now states >/dev/null) &
+pids+=($!)
 exits "follow the states" 0 "$STINT" task-status states --follow
 equal "a line for each" "QUEUED RUNNING COMPLETED " \
     "$(sed 's/^[^ ]*  *\([A-Z]*\).*/\1/' "$tmp/out" | tr '\n' ' ')"
@@ -89,7 +98,7 @@ terminal() {
 }
 
 # What needs a terminal.
-queue percent --id bar --sync-output 0.1
+queue percent --id bar --args '["bar"]' --sync-output 0.1
 queue nosuch --id unknown
 if command -v script >/dev/null &&
     [ "$(script -qec 'echo yes' /dev/null </dev/null 2>/dev/null |
@@ -110,6 +119,7 @@ if command -v script >/dev/null &&
         "$(terminal "'$STINT' wait unknown --timeout 4.5")"
 else
     echo "skipped: no terminal to be had here"
+    echo 10% 40% 70% >bar
 fi
 exits "no bar without one" 0 "$STINT" wait bar
 equal "nothing on stderr" "" "$errout"

@@ -3,6 +3,7 @@
 # stint fsck --repair: mends what was broken by hand, names what it cannot mend,
 # and may be repeated while a fleet is at work, which does not notice.
 . "$(dirname "$0")/lib.sh"
+heartbeat=3 # no lease ends on a busy machine
 
 cat >"$tmp/worker.json" <<END
 {"concurrency": 8,
@@ -67,15 +68,15 @@ busy() {
     [ "$("$STINT" list --status QUEUED --limit 0 --json |
         grep -cE '"(n|s)[0-9]+"')" -gt 0 ]
 }
-while busy && [ "$SECONDS" -lt 60 ]; do
+while [ "$n" -lt 3 ] || { busy && [ "$SECONDS" -lt 60 ]; }; do
     "$STINT" fsck --repair >"$tmp/repair.out" 2>&1 ||
         fail "a repair under load: $(cat "$tmp/repair.out")"
     grep -q " 0 faults" "$tmp/repair.out" ||
         fail "faults under load: $(cat "$tmp/repair.out")"
     n=$((n + 1))
 done
-[ "$n" -gt 2 ] || fail "only $n repairs"
-exits "all end" 0 "$STINT" wait --timeout 120 s1 s40 n1 n300
+mapfile -t ids <"$tmp/ids"
+exits "all end" 0 "$STINT" wait --timeout 120 "${ids[@]}"
 equal "none ran twice" 300 "$(sort "$tmp/ran" | uniq -c | grep -c ' 1 n')"
 equal "all ran" 300 "$(wc -l <"$tmp/ran" | tr -d ' ')"
 fsck_clean

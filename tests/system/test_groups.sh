@@ -7,11 +7,11 @@
 
 cat >"$tmp/worker.json" <<END
 {"concurrency": 1,
- "tasks": {"nap": {"exec": ["sleep", "0.01"]}}}
+ "tasks": {"nap": {"exec": ["sh", "-c", "echo \$0 >>$tmp/order; sleep 0.01", "{args.0}"]}}}
 END
-n=120
+n=60
 for group in main images; do
-    seq $n | sed "s/.*/{\"function\":\"nap\",\"group_name\":\"$group\"}/"
+    seq $n | sed "s/.*/{\"function\":\"nap\",\"group_name\":\"$group\",\"args\":[\"$group\"]}/"
 done >"$tmp/tasks"
 echo '{"function":"nap","id":"far","group_name":"other"}' >>"$tmp/tasks"
 echo '{"function":"unheard-of","id":"odd","priority":9}' >>"$tmp/tasks"
@@ -21,13 +21,14 @@ completed() { # of a group
     "$STINT" stats --group "$1" --json | json_field completed
 }
 enough() {
-    main=$(completed main)
-    images=$(completed images)
+    main=$(head -n 60 "$tmp/order" | grep -c main)
+    images=$(head -n 60 "$tmp/order" | grep -c images)
     [ $((main + images)) -ge 60 ]
 }
+: >"$tmp/order"
 worker w1 --group main --group main --group images
 until_true 20 "some are done" enough
-# Two to one; the two counts are not taken at the same instant.
+# Two to one, among the first 60.
 if [ "$main" -lt $((images * 3 / 2)) ] || [ "$main" -gt $((images * 3)) ]; then
     fail "main $main, images $images"
 fi

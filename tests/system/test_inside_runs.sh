@@ -147,9 +147,12 @@ if [ "$(id -u)" = 0 ]; then
     admin canary-7f3a CONFIG SET requirepass canary-two >/dev/null
     echo canary-two >"$tmp/password"
     password=canary-two
-    sleep 1.2 # two heartbeats
-    run n friend "$STINT queue-task sh --id by-friend-2"
-    contains "with today's password" "by-friend-2" "$out"
+    friend_queues() { # once a heartbeat has read the file
+        run "n$((++tries))" friend "$STINT queue-task sh --id by-friend-2"
+        client task-status by-friend-2 >/dev/null 2>&1
+    }
+    tries=0
+    until_true 10 "with today's password" friend_queues
 fi
 kill "$worker_pid"
 ended "$worker_pid" 20

@@ -49,10 +49,7 @@ equal "every program ran" $n "$(find "$tmp/ran" -type f | wc -l)"
 runs=$(cat "$tmp/ran"/* | wc -l)
 [ "$runs" -le $((n + 12 * 3 * 6)) ] || fail "$runs runs of $n programs"
 ok "no more runs than the kills explain ($runs)"
-bad=0
-for file in "$tmp/ran"/*; do
-    sort -n -c -u "$file" 2>/dev/null || bad=$((bad + 1))
-done
+bad=$(awk 'FNR > 1 && $1 <= last { n++ } { last = $1 } END { print n + 0 }' "$tmp/ran"/*)
 equal "the fences of a task only grow" 0 "$bad"
 fsck_clean
 passed

@@ -19,6 +19,7 @@ END
 cat >"$tmp/daemons" <<'END'
 setsid sh -c 'env -i sleep "$0" & env -i setsid sleep "$0" &' "$1"
 sleep "$2"
+while [ -e "$0.hold" ]; do sleep 0.1; done
 END
 cat >"$tmp/worker.json" <<END
 {"concurrency": 4, "tasks": {
@@ -87,8 +88,10 @@ equal "a step that fails is named" \
 
 run daemons long --args "[\"$base.2\", \"900\"]"
 until_true 10 "daemons run" mark_is_there "$base.2"
-run daemons short --args "[\"$base.1\", \"1\"]"
+touch "$tmp/daemons.hold"
+run daemons short --args "[\"$base.1\", \"0.3\"]"
 until_true 10 "those of another run, too" mark_is_there "$base.1"
+rm "$tmp/daemons.hold"
 wait_for short
 equal "that run completed" COMPLETED "$(field status short)"
 is_gone_now "its daemons are gone, though without environment" "$base.1"

@@ -3,6 +3,7 @@
 # The worker's log: a line an event, as text or JSON; nothing of what tasks are
 # given or say is in it.
 . "$(dirname "$0")/lib.sh"
+heartbeat=3 # no lease ends on a busy machine
 
 cat >"$tmp/worker.json" <<'END'
 {"tasks": {
@@ -14,9 +15,7 @@ queue() {
     "$STINT" queue-task "$@" >/dev/null || fail "queueing $*"
 }
 
-for i in $(seq 30); do
-    queue bad --id "bad$i"
-done
+queue --file - < <(seq -f '{"function":"bad","id":"bad%g"}' 30)
 queue echo --id good --args '["canary-arg"]'
 exits "a form that there is not" 2 "$STINT" worker --config "$tmp/worker.json" \
     --log xml

@@ -75,7 +75,7 @@ for how in "$tmp/notify" "@stint-test-$$" "$tmp/notify-2 --supervise"; do
     kill "$w"
     ended "$w" 10
     equal "it ends well" 0 "$ended_status"
-    has '^STOPPING=1$' || fail "STOPPING: $(cat "$said")"
+    until_true 5 "STOPPING" has '^STOPPING=1$'
     equal "READY came before all" "READY=1" \
         "$(grep -vE 'listening|WATCHDOG' "$said" | head -n 1)"
     from_main "$w"
@@ -112,6 +112,7 @@ kill -CONT "$b"
 kill "$b"
 ended "$b" 10
 equal "it ends well" 0 "$ended_status"
+until_true 5 "STOPPING" has '^STOPPING=1$'
 equal "all in order" \
     "READY=1 RELOADING=1 READY=1 RELOADING=1 READY=1 STOPPING=1" \
     "$(sed -E '/listening|WATCHDOG/d; s/ MONO.*//' "$said" | paste -sd' ')"
@@ -127,7 +128,7 @@ manager "$tmp/other" "$said"
 NOTIFY_SOCKET=$tmp/other WATCHDOG_USEC=400000 WATCHDOG_PID=1 "$STINT" worker \
     --config "$tmp/worker.json" --max-empty-runs 1 --heartbeat 0.6 \
     >>"$tmp/w.log" 2>&1 </dev/null
-has 'READY' || fail "READY: $(cat "$said")"
+until_true 5 "READY" has READY
 has 'WATCHDOG' && fail "it feeds another's watchdog"
 ok "a watchdog of another process is left alone"
 NOTIFY_SOCKET=$tmp/nobody "$STINT" worker --config "$tmp/worker.json" \

@@ -4,13 +4,14 @@
 # its end, its timeout, and with a killed worker. With keep_background a
 # successful run may leave some behind, which the worker's end does not touch.
 . "$(dirname "$0")/lib.sh"
+heartbeat=3 # no lease ends on a busy machine
 
 # Lengths of sleep that nobody else uses mark our processes.
 base=$((100000 + $$ % 100000))
 cat >"$tmp/worker.json" <<END
 {"tasks": {
  "spread": {"exec": ["sh", "-c",
-  "sleep \"\$0\" & setsid sleep \"\$1\" & wait", "{args.0}", "{args.1}"]},
+  "sleep \"\$0\" & setsid sleep \"\$1\" & : >$tmp/spread; wait", "{args.0}", "{args.1}"]},
  "leave": {"exec": ["sh", "-c",
   "sleep \"\$0\" & setsid sleep \"\$1\" &", "{args.0}", "{args.1}"]},
  "keep": {"keep_background": true, "exec": ["sh", "-c",
@@ -25,7 +26,7 @@ both_are_there() {
     --timeout 1 >/dev/null 2>>"$tmp/queue.log" || fail "queueing"
 worker one --concurrency 2
 one=$worker_pid
-until_true 10 "the children run" both_are_there
+until_true 10 "the children have started" test -e "$tmp/spread"
 "$STINT" wait timed --timeout 120 >/dev/null 2>"$tmp/wait.log"
 equal "the task timed out" TIMEOUT "$(field status timed)"
 until_true 8 "nothing is left of its child" mark_is_gone "$base.1"

@@ -12,6 +12,7 @@ cat >"$tmp/programs.json" <<END
 {"concurrency": 4,
  "tasks": {"nap": {"exec": ["sleep", "{args.0}"]},
            "false": {"exec": ["false"]},
+           "gate": {"exec": ["sh", "-c", "until [ -e $tmp/go ]; do sleep 0.1; done"]},
            "see": {"exec": ["cat"]},
            "number": {"exec": ["sh", "-c", "echo 7 >&3"]}}}
 END
@@ -138,7 +139,7 @@ done
     >>"$tmp/w1.log" 2>&1 </dev/null &
 w1=$!
 pids+=("$w1")
-timeout 150 "$STINT" wait after >/dev/null || fail "the family"
+timeout 150 "$STINT" wait after kid7 >/dev/null || fail "the family"
 equal "the last of the family" COMPLETED "$(field status after)"
 timeout 150 "$STINT" wait orphan >/dev/null
 equal "whose parent failed" FAILED "$(field status orphan)"
@@ -167,7 +168,7 @@ fsck_clean
 # ---- A worker dies -----------------------------------------------------------
 
 for i in 1 2 3 4; do
-    "$STINT" queue-task nap --id "d$i" --args '["2"]' >/dev/null || fail "d$i"
+    "$STINT" queue-task gate --id "d$i" >/dev/null || fail "d$i"
 done
 all_run() {
     [ "$(count_status RUNNING)" = 4 ]
@@ -178,9 +179,10 @@ until_true 10 "four run" all_run
 w2=$!
 pids+=("$w2")
 kill_hard "$w1"
+touch "$tmp/go"
 timeout 150 "$STINT" wait d1 d2 d3 d4 >/dev/null || fail "a dead worker's"
 equal "its tasks run elsewhere" 4 "$("$STINT" list --json --limit 0 \
-    --function nap | grep '"id":"d' | grep -c '"times_run":1')"
+    --function gate | grep '"id":"d' | grep -c '"times_run":1')"
 contains "lost once" LOST "$("$STINT" task-status d1 --runs --json)"
 
 # ---- Shares ------------------------------------------------------------------
@@ -188,15 +190,16 @@ contains "lost once" LOST "$("$STINT" task-status d1 --runs --json)"
 kill -TERM "$w2"
 ended "$w2" 10
 cat >"$tmp/one.json" <<END
-{"concurrency": 1, "tasks": {"short": {"exec": ["sleep", "0.01"]}}}
+{"concurrency": 1, "tasks": {"short": {"exec": ["sh", "-c",
+  "echo \$0 >>$tmp/order; sleep 0.01", "{args.0}"]}}}
 END
 for group in main images; do
-    seq 100 | sed "s/.*/{\"function\":\"short\",\"group_name\":\"$group\"}/"
+    seq 100 | sed "s/.*/{\"function\":\"short\",\"group_name\":\"$group\",\"args\":[\"$group\"]}/"
 done | "$STINT" queue-task --file - >"$tmp/ids" || fail "shares"
-before=$(statistic completed)
+: >"$tmp/order"
 enough() {
-    main=$(($(statistic completed) - before))
-    images=$("$STINT" stats --group images --json | json_field completed)
+    main=$(head -n 60 "$tmp/order" | grep -c main)
+    images=$(head -n 60 "$tmp/order" | grep -c images)
     [ $((main + images)) -ge 60 ]
 }
 "$STINT" worker --config "$tmp/one.json" --name w3 --heartbeat 0.5 \

@@ -47,6 +47,7 @@ worker third --concurrency 6
 third=$worker_pid
 until_true 10 "the third is there" sh -c '"$0" workers | grep -q "^third"' "$STINT"
 exits "the second takes nothing" 0 "$STINT" disable --worker second
+until_true 10 "it has heard" sh -c '"$0" workers | grep -q "^second.*DISABLED"' "$STINT"
 for i in 1 2 3 4 5 6; do
     "$STINT" queue-task nap --id "n$i" --timeout 900 >/dev/null
 done

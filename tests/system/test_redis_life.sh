@@ -73,10 +73,10 @@ until_true 30 "32: and goes on" completed 863
 
 # ---- 40: BUSY: somebody's endless script, longer than the threshold
 queue 60 b note
-R EVAL 'local t = redis.call("TIME")[1] while redis.call("TIME")[1] - t < 3 do end' 0 \
-    >/dev/null 2>&1 &
-sleep 0.5
-R PING 2>&1 | grep -q BUSY || fail "not busy"
+R EVAL 'while true do end' 0 >/dev/null 2>&1 &
+is_busy() { [[ $(R PING 2>&1) == *BUSY* ]]; }
+until_true 10 "40: it is busy" is_busy
+(sleep 2 && R SCRIPT KILL >/dev/null) &
 exits "40: a client waits for it" 0 "$STINT" queue-task note --id b61
 until_true 30 "40: and goes on" completed 924
 none_twice 61 b
@@ -128,10 +128,7 @@ equal "46: no keys of tasks are left" 0 \
 
 # ---- 49: everything is gone, under load
 queue 10 long sleep ',"args":["33.25"]'
-runs() {
-    [ "$(R SCARD "{stint:main}:running:$(R ZRANGE '{stint:main}:workers' 0 0)")" -gt 0 ]
-}
-until_true 10 "they run" runs
+until_true 10 "they run" mark_is_there 33.25
 R FLUSHALL >/dev/null
 until_true 10 "49: children of what is gone are ended" mark_is_gone 33.25
 queue 50 z note

@@ -87,7 +87,7 @@ redis_kill
 # ---- 33, 34: level 3: what was confirmed is on the replica that is promoted
 rm -rf "$tmp/r/appendonlydir"
 mkdir "$tmp/r2"
-port=$((20000 + RANDOM % 20000))
+port=$((20000 + RANDOM % 12000))
 redis_up --appendfsync always --port "$port" --bind 127.0.0.1 \
     --min-replicas-to-write 1 --min-replicas-max-lag 2
 redis_wait

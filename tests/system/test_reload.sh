@@ -3,6 +3,8 @@
 # SIGHUP: another configuration for a worker that runs. Nothing is lost or run
 # twice, however often it comes; a broken file changes nothing.
 . "$(dirname "$0")/lib.sh"
+cd "$tmp" || fail "no directory"
+heartbeat=3 # no lease ends on a busy machine
 
 CHILD_HELPER=${CHILD_HELPER:-$(dirname "$NOOP_MODULE")/child_helper}
 module="{\"module\": \"$NOOP_MODULE\"}"
@@ -70,8 +72,8 @@ contains "all of it" "concurrency=3 functions=3" "$(grep reload "$tmp/w.log")"
 until_true 5 "a function that was added runs" has_status COMPLETED two
 until_true 5 "a C function, too" has_status COMPLETED n1
 queue one --id one
-contains "the fleet knows" '"functions":"two,noop,sleep_ms"' \
-    "$("$STINT" workers --json)"
+fleet_knows() { [[ $("$STINT" workers --json) == *'"functions":"two,noop,sleep_ms"'* ]]; }
+until_true 5 "the fleet knows" fleet_knows
 sleep 0.5
 equal "what was removed stays QUEUED" QUEUED "$(field status one)"
 equal "what runs goes on" RUNNING "$(field status long)"
@@ -94,12 +96,13 @@ touch "$tmp/enough"
 until_true 10 "what ran is finished" has_status COMPLETED long
 
 # ---- Concurrency: up, down
-config 12 '"main"' "$noop" "$one"
+rm enough
+config 12 '"main"' "$noop" "$one" "$nap" "\"many\": $module"
 reloaded w "$w"
 until_true 5 "what waited for its function runs" has_status COMPLETED one
-for i in $(seq 24); do
-    queue sleep_ms --id "s$i" --args '[3000]'
-done
+# Twelve threads wait for the file "go", then twelve programs for "enough".
+queue --file - < <(seq -f '{"function":"many","id":"s%g","args":["hang"],"priority":1}' 12
+    seq -f '{"function":"nap","id":"s%g"}' 13 24)
 running() {
     [ "$("$STINT" stats --json | json_field running)" = "$1" ]
 }
@@ -108,11 +111,13 @@ count_is_completed() {
         grep -c "\"id\":\"$2")" = "$1" ]
 }
 until_true 5 "12 at once" running 12
-config 2 '"main"' "$noop"
+config 2 '"main"' "$noop" "$nap"
 reloaded w "$w"
+touch go
 until_true 10 "now 2 at once" running 2
-config 24 '"main"' "$noop"
+config 24 '"main"' "$noop" "$nap"
 reloaded w "$w"
+touch enough
 until_true 10 "and the rest" count_is_completed 24 's[0-9]'
 
 # ---- Groups
@@ -157,19 +162,21 @@ kill "$c"
 ended "$c" 20
 
 # ---- Under load: 5,000 tasks, a reload each 100 ms
+rm enough
 load=$tmp/load.jsonl
 for i in $(seq 5000); do
     f=noop
     [ $((i % 4)) = 0 ] && f='echo'
     [ $((i % 50)) = 1 ] && f=one
+    [ "$i" = 1 ] && f=nap # keeps the worker for five reloads
     a='[]'
     [ "$f" = echo ] && a="[$i]"
     echo "{\"function\":\"$f\",\"id\":\"l$i\",\"args\":$a,\"group_name\":\"load\"}"
 done >"$load"
 "$STINT" queue-task --file "$load" >/dev/null || fail "queueing the load"
-config 4 '"load"' "$(child starts-3 2)" "$noop" "$one"
+config 4 '"load"' "$(child starts-3 2)" "$nap" "$noop" "$one"
 cp "$tmp/worker.json" "$tmp/a.json"
-config 7 '"load", "side"' "$(child starts-4 3)" "$one" "$noop"
+config 7 '"load", "side"' "$(child starts-4 3)" "$nap" "$one" "$noop"
 cp "$tmp/worker.json" "$tmp/b.json"
 worker l --drain --prefetch 5
 l=$worker_pid
@@ -179,6 +186,7 @@ while ! gone "$l" && [ $n -lt 300 ]; do
     if [ $((n % 2)) = 0 ]; then cp "$tmp/a.json" "$tmp/new"; else cp "$tmp/b.json" "$tmp/new"; fi
     mv "$tmp/new" "$tmp/worker.json"
     kill -HUP "$l" 2>/dev/null
+    [ -e enough ] || [ "$(reloads l)" -lt 5 ] || touch enough
     n=$((n + 1))
     sleep 0.1
 done

@@ -60,13 +60,16 @@ contains "which is said, too" "is a replica" "$errout"
 # ---- The primary becomes a replica and is one again --------------------------
 
 # A client that waits, and a worker, are connected all the time.
+kill -STOP "$worker_pid" # it must not run the task before the change
 "$STINT" queue-task sleep_ms --args '[1]' --id b --start-time +3s >/dev/null ||
     fail "queueing"
 "$STINT" wait b --timeout 120 >"$tmp/wait.log" 2>&1 &
 waiting=$!
 pids+=("$waiting")
-sleep 0.5
+is_watched() { [[ $(at one HGET '{stint:main}:state' b) == *watch=* ]]; }
+until_true 10 "the client waits" is_watched
 at one REPLICAOF 127.0.0.1 1 >/dev/null
+kill -CONT "$worker_pid"
 sleep 4
 equal "meanwhile nothing is told, nothing is run" 0 \
     "$(at one HGET '{stint:main}:state' b | grep -c COMPLETED)"

@@ -24,7 +24,7 @@ worker two
 broker=$!
 pids+=("$broker")
 until_true 10 "the broker listens" test -s "$tmp/broker.out"
-timeout 60 "$PYTHON" "$here/rest.py" "$(head -n 1 "$tmp/broker.out")" \
+timeout 240 "$PYTHON" "$here/rest.py" "$(head -n 1 "$tmp/broker.out")" \
     >"$tmp/rest.out" 2>&1 || fail "$(tail -n 40 "$tmp/rest.out")"
 cat "$tmp/rest.out"
 kill -0 "$broker" || fail "the broker is gone"

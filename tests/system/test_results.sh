@@ -42,6 +42,7 @@ cat >"$tmp/worker.json" <<'JSON'
 {"concurrency": 4,
  "tasks": {
   "say": {"exec": ["echo", "{args}"]},
+  "stay": {"exec": ["sh", "-c", "wc -c; exec sleep 600"]},
   "number": {"exec": ["sh", "-c", "echo \"$0\" >&3", "{args.0}"]},
   "print": {"exec": ["sh", "-c", "head -c 65000 /dev/zero | tr '\\0' x"]},
   "double": {"exec": ["sh", "-c", "echo $(($0 * 2)) >&3",
@@ -109,7 +110,7 @@ contains "the limit" "16777216" "$(field reason all)"
 contains "and the way out" "names of files" "$(field reason all)"
 
 # What they are asked for can be stopped, and others run meanwhile.
-queue count stopped --depends-on "$(cut -d, -f1-60 <<<"$names")"
+queue stay stopped --depends-on "$(cut -d, -f1-60 <<<"$names")"
 "$STINT" stop-task stopped >/dev/null
 completed stopped && fail "stopped is COMPLETED"
 equal "stopped while it is asked for" STOPPED "$(field status stopped)"
@@ -160,8 +161,12 @@ contains "on_dependency run: it sees that" '"output":"GONE\n"' \
     "$("$STINT" task-status status-run --output --json)"
 
 # Its time is over: the id and the record are still there.
-queue number one --args '[21]' --result-ttl 1
-queue double late --depends-on one --start-time +2.5s
+queue number one --args '[21]' --result-ttl 1 --disabled
+queue double late --depends-on one --disabled
+exits "the parent may run" 0 "$STINT" enable-task one
+completed one # or it is gone already
+sleep 2
+exits "and then its child" 0 "$STINT" enable-task late
 fails late "$gone"
 
 # An id alone may be of another group.

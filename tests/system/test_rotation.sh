@@ -63,10 +63,11 @@ said=$(grep NOPERM "$tmp/w.log" | head -n 1)
 contains "with the command" "fcall" "$said"
 exits "a client is told, too" 3 "$STINT" queue-task f
 contains "with the command" "fcall" "$errout"
+since=$SECONDS
 before=$(refusals NOPERM)
 sleep 3
 after=$(refusals NOPERM)
-[ $((after - before)) -le 15 ] || fail "$((after - before)) tries in 3 s"
+[ $((after - before)) -le $((5 * (SECONDS - since))) ] || fail "$((after - before)) tries in 3 s"
 ok "and it is tried again without haste: $((after - before)) times in 3 s"
 admin ACL SETUSER alice +fcall >/dev/null
 until_true 10 "it goes on when the right is back" completes
@@ -80,11 +81,12 @@ contains "with the user" alice "$said"
 contains "and the command" 'AUTH' "$said"
 exits "a client is told, too" 3 "$STINT" queue-task f
 contains "with the user" alice "$errout"
+since=$SECONDS
 before=$(refusals WRONGPASS)
 sleep 4
 after=$(refusals WRONGPASS)
 # Three connections, each once in a second at most.
-[ $((after - before)) -le 12 ] || fail "$((after - before)) tries in 4 s"
+[ $((after - before)) -le $((3 * (SECONDS - since))) ] || fail "$((after - before)) tries in 4 s"
 [ $((after - before)) -ge 1 ] || fail "it does not try again"
 ok "and it is tried again without haste: $((after - before)) times in 4 s"
 echo canary-two >"$tmp/password.new"

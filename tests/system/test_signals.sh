@@ -60,17 +60,8 @@ wait "$storm"
 forget "$storm"
 equal "each ran" "$n" "$(find "$tmp/ran" -type f | wc -l)"
 equal "and once" "$n" "$(cat "$tmp/ran"/* | wc -l)"
-zombies() {
-    local stat n=0
-    for stat in /proc/[0-9]*/stat; do
-        case "$(sed 's/.*) \(. [0-9]*\) .*/\1/' "$stat" 2>/dev/null)" in
-        "Z $one") n=$((n + 1)) ;;
-        esac
-    done
-    echo "$n"
-}
 no_zombies() {
-    [ "$(zombies)" = 0 ]
+    ! grep -qsF ") Z $one " /proc/[0-9]*/stat
 }
 until_true 5 "no child of it is left unreaped" no_zombies
 fds_as_before() {

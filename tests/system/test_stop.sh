@@ -3,22 +3,26 @@
 # SIGTERM: the worker finishes what runs, releases what waits, exits 0. A second
 # SIGTERM releases all at once.
 . "$(dirname "$0")/lib.sh"
+heartbeat=3 # no lease ends on a busy machine
 
 cat >"$tmp/worker.json" <<'END'
 {"tasks": {"nap": {"exec": ["sh", "-c",
-  "echo $$ >\"$0.pid\"; exec sleep \"$1\"", "{args.0}", "{args.1}"]}}}
+  "echo $$ >\"$0.pid\"; while [ -e \"$0.hold\" ]; do sleep 0.1; done; exec sleep \"$1\"", "{args.0}", "{args.1}"]}}}
 END
 nap() {
     "$STINT" queue-task nap --id "$1" --args "[\"$tmp/$1\", \"$2\"]" \
         --timeout 900 >/dev/null 2>>"$tmp/queue.log" || fail "queueing $1"
 }
 
-nap short 2
-nap waiting 1
+touch "$tmp/short.hold"
+nap short 0
+nap waiting 0
 worker one --concurrency 1 --prefetch 1
 until_true 10 "short runs" test -s "$tmp/short.pid"
 until_true 10 "waiting is ASSIGNED" has_status ASSIGNED waiting
 kill -TERM "$worker_pid"
+until_true 10 "the worker hears it" grep -q TERMINAT "$tmp/one.log"
+rm "$tmp/short.hold"
 ended "$worker_pid" 15
 equal "exit status after SIGTERM" 0 "$ended_status"
 equal "what ran was finished" COMPLETED "$(field status short)"
@@ -36,6 +40,7 @@ nap long 600
 worker three --concurrency 1
 until_true 10 "long runs" test -s "$tmp/long.pid"
 kill -TERM "$worker_pid"
+until_true 10 "the worker hears it" grep -q TERMINAT "$tmp/three.log"
 sleep 1
 kill -0 "$worker_pid" || fail "the worker did not wait for its run"
 ok "the worker waits for its run"

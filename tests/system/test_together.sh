@@ -5,12 +5,13 @@
 # its attempt; what succeeds in time is COMPLETED; what failed by itself, was
 # stopped or timed out stays what it is. A SIGHUP to all fails nothing.
 . "$(dirname "$0")/lib.sh"
+heartbeat=3 # no lease ends on a busy machine
 
 # Each says in a file of its name that it runs. "status" handles the signal and
 # exits with a status of its own.
 cat >"$tmp/worker.json" <<END
 {"concurrency": 8, "tasks": {
- "nap": {"exec": ["sh", "-c", "echo \$\$ >\"$tmp/\$0.pid\"; exec sleep \"\$1\"",
+ "nap": {"exec": ["sh", "-c", "echo \$\$ >\"$tmp/\$0.pid\"; while [ -e \"$tmp/\$0.hold\" ]; do sleep 0.1; done; exec sleep \"\$1\"",
                   "{args.0}", "{args.1}"]},
  "status": {"exec": ["sh", "-c",
    "trap \"exit \$1\" TERM INT; echo \$\$ >\"$tmp/\$0.pid\"; while :; do sleep 0.05; done",
@@ -37,6 +38,12 @@ runs() {
 pid_of() {
     cat "$tmp/$1.pid"
 }
+# The worker's signal must follow within half a second, so this starts no process.
+mkfifo "$tmp/silent"
+a_moment() {
+    read -rt 0.05 <>"$tmp/silent"
+}
+
 # below PID: all processes below it
 below() {
     local pid
@@ -65,11 +72,12 @@ for signal in TERM INT; do
     queue status shell $((128 + $(kill -l $signal)))
     worker "order-$signal"
     runs first second shell
+    second=$(pid_of second)
     kill -"$signal" "$(pid_of first)" "$(pid_of shell)"
-    sleep 0.1
+    a_moment
     kill -"$signal" "$worker_pid"
-    sleep 0.1
-    kill -"$signal" "$(pid_of second)"
+    a_moment
+    kill -"$signal" "$second"
     ended "$worker_pid" 10
     equal "the worker ends well after SIG$signal" 0 "$ended_status"
     given_back first second shell
@@ -138,10 +146,9 @@ for signal in TERM INT; do
     done
     worker "children-$signal"
     runs "${languages[@]}"
-    for language in "${languages[@]}"; do
-        kill -"$signal" "$(pid_of "$language")"
-    done
-    sleep 0.1
+    mapfile -t children < <(cat "$tmp"/*.pid)
+    kill -"$signal" "${children[@]}"
+    a_moment
     kill -"$signal" "$worker_pid"
     ended "$worker_pid" 10
     given_back "${languages[@]}"
@@ -181,14 +188,16 @@ equal "who fails by itself while its worker leaves has FAILED" FAILED \
 equal "who was stopped is STOPPED" STOPPED "$(field status stopped)"
 
 # ---- A reload, by a signal to all
-queue nap hup 1
+touch "$tmp/hup.hold"
+queue nap hup 0
 worker reloads
 runs hup
 rm "$tmp/hup.pid"
 # shellcheck disable=SC2046
-kill -HUP $(below "$worker_pid") "$worker_pid"
+kill -HUP "$worker_pid" $(below "$worker_pid")
 until_true 10 "the worker reloads" grep -q event=reload "$tmp/reloads.log"
 runs hup
+rm "$tmp/hup.hold"
 until_true 10 "who died by it is COMPLETED then" has_status COMPLETED hup
 equal "and has not failed" 0 "$(field times_failed hup)"
 kill -0 "$worker_pid" || fail "the worker has ended"

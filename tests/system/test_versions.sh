@@ -99,7 +99,7 @@ for command in "queue-task noop" "stats" "list" "task-status kept" "fsck" \
 done
 exits "so is a worker" 3 "$STINT" worker --config "$tmp/worker.json"
 contains "and says why" "newer Stint" "$errout"
-sleep 1 # the running worker beats
+until_true 10 "the running worker beats" grep -q "protocol 2" "$tmp/old.log"
 equal "nobody has touched its functions" "$text" \
     "$(r FUNCTION LIST WITHCODE | cksum)"
 equal "nor its data" "$before" "$(digest)"

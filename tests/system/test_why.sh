@@ -51,7 +51,7 @@ contains "it is named" nobody "$errout"
 exits "no id" 2 "$STINT" why
 
 # With a worker.
-worker one --concurrency 1 --prefetch 1
+worker one --concurrency 1 --prefetch 1 --grace 600
 "$STINT" wait due --timeout 120 >/dev/null 2>&1 || fail "due did not run"
 why "it is COMPLETED" "COMPLETED: It ended COMPLETED" due
 queue strange --id strange
