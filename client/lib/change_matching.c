@@ -65,12 +65,18 @@ static int act_is_due(const struct acting *a, const struct stint_status *t)
     }
 }
 
+/* For its parents, or for the slots of its limits. */
+static int waits_for_others(const struct task_state *st)
+{
+    return st->waits > 0 || (st->n_limits > 0 && st->slot_ms == 0);
+}
+
 /* A stint_list_fn. Parts of a broadcast are not changed one by one. */
 static int act_collect(const struct stint_status *t, void *arg)
 {
     struct acting *a = arg;
     if (strchr(t->id, '@') != NULL ||
-        (a->phase != PHASE_ALL && a->q.st->waits == 0) ||
+        (a->phase != PHASE_ALL && !waits_for_others(a->q.st)) ||
         (a->phase == PHASE_POSTPONE && a->postponed_ms != 0 &&
          t->next_run_time_ms >= a->postponed_ms) ||
         !act_is_due(a, t))

@@ -505,4 +505,17 @@ TEST(test_pause_all_parts)
     assert_int_equal(err.code, STINT_INVALID);
 }
 
+/* Retries that keep their slot stand in a line whose name ends with a "!". */
+TEST(test_a_page_may_end_in_a_line_of_retries)
+{
+    queue("{\"function\":\"f\",\"id\":\"a\",\"limits\":[\"y\"],"
+          "\"start_time\":\"+1h\"}");
+    char ids[4096] = "", *next = NULL;
+    assert_int_equal(stint_search(s, &OPTIONS(.cursor = "main,10,x!,5,t"), note,
+                                  ids, &next, NULL, &err),
+                     0);
+    assert_string_equal(ids, "a");
+    free(next);
+}
+
 TEST_MAIN(.up = handle_up, .down = handle_down, .before = clean)

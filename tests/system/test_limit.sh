@@ -67,5 +67,11 @@ takes_calls() {
 takes_calls 3 '"limits":["many/&"]'
 takes_calls 3 '"batch":"b&"'
 takes_calls 1 '"batch":"same"'
+
+exits "a limit in another group" 0 "$STINT" limit x --group purged --running 5
+seq 600 | sed 's/.*/{"function":"none","group_name":"purged","limits":["x"]}/' >"$tmp/tasks"
+exits "more than a page waits for it" 0 "$STINT" queue-task --file "$tmp/tasks"
+exits "a purge" 0 "$STINT" group purged --purge --yes
+contains "none gets a slot and escapes" "600 tasks deleted" "$out $errout"
 fsck_clean
 passed

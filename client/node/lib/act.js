@@ -86,7 +86,8 @@ export async function act(caller, groups, action, given, options) {
         for await (const {rows, scanned} of searchPages(caller, groups, f)) {
             sum.scanned += scanned;
             const some = rows.filter(({task, st}) => !task.id.includes('@') &&
-                (!isWaiting || st.rules.wait > 0) && (isDue?.(task, options) ?? true));
+                (!isWaiting || st.rules.wait > 0 || 'limits' in st.rules) &&
+                (isDue?.(task, options) ?? true));
             await Promise.all(some.map(fn));
         }
     };
