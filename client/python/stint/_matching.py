@@ -31,6 +31,9 @@ def act(link: Link, action: str, filter: Mapping[str, Any],
     states = ACTIONS[action][1]
     if not any(filter.values()):
         raise Refused({"filter": "is required"})
+    for name, value in filter.items():
+        if value is None or value == "":  # it would match every task
+            raise Refused({name: "has no value"})
     if dependents and action != "requeue":
         raise Refused({"dependents": "is for the action requeue"})
     filter = {**filter, "status": filter.get("status") or ",".join(states)}
