@@ -37,4 +37,7 @@ exits "a user who may not write the log" 0 "$STINT" delete-task d \
     --url "unix://narrow:word@$tmp/r/s"
 equal "hears nothing of it" "" "$errout"
 equal "and leaves no entry" 7 "$(R ZCARD '{stint}:audit')"
+
+curl -s "$url/api/v1/tasks/requeue" -H 'Content-Type: application/json' -d '{"ids":["d"]}'
+contains "ticked tasks are named" '"ids":["d"]' "$(curl -s "$url/api/v1/audit")"
 passed
