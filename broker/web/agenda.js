@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* What runs now, what is late, and what will run in the next 24 hours. */
 import {h} from './dom.js';
-import {get, now, seg} from './api.js';
+import {ageNote, get, now, seg} from './api.js';
 import {address} from './filter.js';
 import {count, duration, time} from './format.js';
 import {badge, groupLink, taskLink, text, when} from './parts.js';
@@ -42,9 +42,11 @@ function section(title, nothing, filter, order, columns) {
                 .values()].sort((a, b) => Date.parse(a[order]) - Date.parse(b[order]));
             const more = found.some((f) => f.more);
             table.show(tasks, {fresh: true});
-            note.textContent = more ? `Only ${count(tasks.length)} are shown.` : nothing;
+            const age = ageNote(Math.min(...found.map((f) => f.at)));
+            const rest = tasks.length > 0 ? 'These are all.' : nothing;
+            note.textContent = (more ? `Only ${count(tasks.length)} are shown.` : rest) + age;
             all.hidden = !more;
-            foot.hidden = !more && tasks.length > 0;
+            foot.hidden = !more && !age && tasks.length > 0;
         },
     };
 }

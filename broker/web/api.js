@@ -76,7 +76,14 @@ addEventListener('hashchange', () => { acted = performance.now(); });
 
 /* An answer that the broker had kept → its age in seconds. */
 export const ages = new WeakMap();
-export const ageNote = (told) => (ages.get(told) >= 10 ? ` (${ages.get(told)} s ago)` : '');
+/* When an answer that has just come was looked up, by Date.now(). */
+export const madeAt = (told) => Date.now() - 1000 * (ages.get(told) ?? 0);
+
+/* " (40 s ago)"; nothing for a recent time. */
+export function ageNote(at) {
+    const seconds = Math.round((Date.now() - at) / 1000);
+    return seconds >= 10 ? ` (${seconds} s ago)` : '';
+}
 
 async function send(method, path, body, signal) {
     const headers = {Accept: 'application/json',

@@ -2,7 +2,7 @@
 /* Counts of tasks. A number is a link only if the list behind it holds what it
  * counts. Totals include tasks that are gone, so they are no links. */
 import {h} from './dom.js';
-import {ages, get, seg} from './api.js';
+import {ageNote, ages, get, madeAt, seg} from './api.js';
 import {address} from './filter.js';
 import {count} from './format.js';
 import {tile} from './parts.js';
@@ -23,20 +23,26 @@ export const listLink = (g, status, label, props) =>
 export async function countFailed(groups, signal, totals = {}) {
     if (!counted.has(signal)) counted.set(signal, new Map());
     const known = counted.get(signal);
-    totals.failed_now = {count: 0, more: false};
+    totals.failed_now = {count: 0, more: false, at: Infinity};
     for (const g of groups) {
         const mark = `${failedTotal(g)} ${sum(g, 'completed', 'stopped', 'expired') - g.retained}`;
         let last = known.get(g.group_name) ?? {count: 0, more: false, rest: 0};
         if (failedTotal(g) > 0 && last.mark !== mark && Date.now() >= last.rest) {
             const told = await get(`/groups/${seg(g.group_name)}/failed`, null, signal);
-            last = {...told, mark: ages.has(told) ? null : mark, rest: restUntil(told.scanned)};
+            last = {...told, mark: ages.has(told) ? null : mark, at: madeAt(told),
+                rest: restUntil(told.scanned)};
             known.set(g.group_name, last);
         }
-        g.failed_now = {count: last.count, more: last.more};
+        const at = last.mark === mark ? Infinity : last.at ?? Infinity;
+        g.failed_now = {count: last.count, more: last.more, at};
+        totals.failed_now.at = Math.min(totals.failed_now.at, at);
         totals.failed_now.count += last.count;
         totals.failed_now.more ||= last.more;
     }
 }
+
+/* Says how old the count is, if it may have changed since. */
+export const failedAge = (g) => ageNote(g.failed_now?.at);
 
 export function failedLink(g) {
     const {count: n, more} = g.failed_now ?? {};

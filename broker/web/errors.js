@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Failed tasks, a row for each function and error. */
 import {h} from './dom.js';
-import {ageNote, get} from './api.js';
+import {ageNote, get, madeAt} from './api.js';
 import {ACTIONS, actOnAll} from './actions.js';
 import {address} from './filter.js';
 import {count} from './format.js';
@@ -31,7 +31,8 @@ export function page(ctx) {
     const look = async () => {
         const told = await get('/errors', null, ctx.signal);
         const {errors, complete, missing} = told;
-        age.textContent = ageNote(told) && `Counted${ageNote(told)}`;
+        const note = ageNote(madeAt(told));
+        age.textContent = note && `Counted${note}`;
         rows = errors;
         show();
         note.hidden = complete && errors.length > 0;

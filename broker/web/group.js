@@ -10,7 +10,7 @@ import {charts, history, spanChoice} from './history.js';
 import {limits} from './limits.js';
 import {badge, button, select, text, tile} from './parts.js';
 import {pauseButton} from './groups.js';
-import {countFailed, dueTile, failedLink, failedTotal, listLink} from './counts.js';
+import {countFailed, dueTile, failedAge, failedLink, failedTotal, listLink} from './counts.js';
 import {Table} from './table.js';
 
 const PURGED = ['QUEUED', 'COMPLETED', 'FAILED', 'TIMEOUT', 'STOPPED', 'EXPIRED'];
@@ -45,7 +45,7 @@ function tiles(g) {
         tile('Running', listLink(g, 'RUNNING', count(g.running)),
             listLink(g, 'ASSIGNED', `${count(g.assigned)} assigned`)),
         tile('Completed', brief(g.completed), total('COMPLETED')),
-        tile('Failed now', failedLink(g), `${count(failedTotal(g))} in total`),
+        tile(`Failed now${failedAge(g)}`, failedLink(g), `${count(failedTotal(g))} in total`),
         tile('Stopped, expired', count((g.stopped ?? 0) + (g.expired ?? 0)),
             total('STOPPED,EXPIRED')),
         tile('Oldest due', duration(g.oldest_due_s), g.due > 0

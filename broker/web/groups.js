@@ -3,7 +3,7 @@
 import {h, toast} from './dom.js';
 import {get, post, seg} from './api.js';
 import {count, duration} from './format.js';
-import {countFailed, failedLink, failedTotal, listLink} from './counts.js';
+import {countFailed, failedAge, failedLink, failedTotal, listLink} from './counts.js';
 import {Table} from './table.js';
 import {badge, button, groupLink} from './parts.js';
 
@@ -54,13 +54,16 @@ export function page(ctx) {
     ctx.head('Groups');
     const empty = h('p', {class: 'empty'}, 'No group yet: one is made by the first '
         + 'task that is queued into it.');
+    const age = h('p', {class: 'muted'});
     const look = async () => {
         const {groups} = await get('/groups', null, ctx.signal);
-        await countFailed(groups, ctx.signal);
+        const totals = {};
+        await countFailed(groups, ctx.signal, totals);
+        age.textContent = failedAge(totals) && `Failed now: counted${failedAge(totals)}`;
         table.show(groups);
         empty.hidden = groups.length > 0;
     };
     const table = groupsTable('Groups', false, look);
-    ctx.root.append(h('div', {class: 'card flush'}, table.node, empty));
+    ctx.root.append(h('div', {class: 'card flush'}, table.node, empty), age);
     ctx.every(2000, look);
 }

@@ -4,7 +4,7 @@
 import {fresh, h, redraw} from './dom.js';
 import {get, seg} from './api.js';
 import {brief, count, duration, rate, tasks} from './format.js';
-import {countFailed, dueTile, failedLink, failedTotal, listLink} from './counts.js';
+import {countFailed, dueTile, failedAge, failedLink, failedTotal, listLink} from './counts.js';
 import {charts, history, spanChoice} from './history.js';
 import {groupsTable} from './groups.js';
 import {select, spark, text, tile} from './parts.js';
@@ -78,7 +78,7 @@ function tiles(told) {
         tile('Completed', rate(settled(recent.rates)),
             [`${brief(t.completed ?? 0)} in total, `, listLink(t, 'COMPLETED', 'latest')],
             {extra: spark(recent.rates, 's4')}),
-        tile('Failed now', failedLink(t),
+        tile(`Failed now${failedAge(t)}`, failedLink(t),
             `${count(failedTotal(t))} in total, ${rate(settled(recent.failures))}`,
             {extra: spark(recent.failures, 's3'), bad: settled(recent.failures) > 0}),
         dueTile(t),

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* What comes back by itself: by cron or by period, with its next times. */
 import {fill, h, toast} from './dom.js';
-import {get, now, seg} from './api.js';
+import {ageNote, get, now, seg} from './api.js';
 import {act} from './actions.js';
 import {duration, time} from './format.js';
 import {ENDED, badge, button, field, fieldErrors, groupLink, taskLink, text, waits, when}
@@ -97,6 +97,8 @@ export function page(ctx) {
     let most = ROWS;
     let found = [];
     let rest = 0;
+    let at = Infinity;
+    const age = h('p', {class: 'muted'});
     const empty = h('p', {class: 'empty'}, 'Looking…');
     const more = h('div', {class: 'pager', hidden: true}, button('Show more', 'read', () => {
         most += ROWS;
@@ -108,12 +110,13 @@ export function page(ctx) {
         rows.show([...found].sort((a, b) => keyOf(a).localeCompare(keyOf(b))));
         for (const d of rows.body.querySelectorAll('details'))
             if (opened.has(d.dataset.id) && !d.open) d.open = true;
+        age.textContent = ageNote(at) && `Searched${ageNote(at)}`;
         empty.hidden = found.length > 0;
         empty.textContent = 'Nothing comes back by itself.';
     };
     const search = async () => {
         const told = await scan({scheduled: 1}, most, ctx.signal);
-        found = told.tasks;
+        ({tasks: found, at} = told);
         rest = restUntil(told.scanned);
         more.hidden = !told.more;
         show();
@@ -143,6 +146,6 @@ export function page(ctx) {
         {say: 'What can be done', cell: (t) => buttons(t, () => renew(t))},
     ], {key: keyOf});
     ctx.head('Schedules');
-    ctx.root.append(h('div', {class: 'card flush'}, rows.node, empty, more), trial(ctx));
+    ctx.root.append(h('div', {class: 'card flush'}, rows.node, empty, more), trial(ctx), age);
     ctx.every(5000, look);
 }

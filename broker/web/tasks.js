@@ -2,7 +2,7 @@
 /* Tasks: searched, a page at a time, and acted on. A page is 100 tasks however
  * many there are; a search goes on until the page is full or the reader stops it. */
 import {fill, h, refill, say, toast} from './dom.js';
-import {ageNote, get} from './api.js';
+import {ageNote, get, madeAt} from './api.js';
 import {ACTIONS, actOnAll, actOnSome, fits} from './actions.js';
 import {count, short, tasks as some} from './format.js';
 import {address, filterForm, read} from './filter.js';
@@ -195,7 +195,8 @@ class List {
                     limit: PAGE - sum.found.length, cursor: sum.next}, signal);
                 const found = [...sum.found, ...got.tasks];
                 sum = {found, scanned: sum.scanned + (got.scanned ?? 0),
-                    calls: sum.calls + 1, next: got.cursor ?? null, age: sum.age || ageNote(got),
+                    calls: sum.calls + 1, next: got.cursor ?? null,
+                    age: sum.age || ageNote(madeAt(got)),
                     stopped: Boolean(got.cursor) && found.length < PAGE};
                 if (anew) this.showProgress(sum);
             } while (sum.stopped && sum.calls < most);

@@ -45,6 +45,22 @@ export async function counts() {
     }
 }
 
+export async function ages() {
+    await reaches((await api('POST', '/tasks', {function: 'wrong'})).id, 'FAILED');
+    const searches = /\/api\/v1\/(tasks\?|errors|groups\/[^/]+\/failed)/;
+    const page = await open('#/nowhere');
+    await page.route(searches, async (r) => r.fulfill({headers: {Age: '100'},
+        json: await api('GET', r.request().url().split('/api/v1')[1])}));
+    for (const [hash, title] of [['#/', 'Overview'], ['#/groups', 'Groups'],
+        ['#/groups/main', 'main'], ['#/tasks', 'Tasks'], ['#/errors', 'Errors'],
+        ['#/agenda', 'Now and next'], ['#/schedules', 'Schedules']]) {
+        await go(page, hash, title);
+        await until(`${title} says how old a shared search is`, async () =>
+            /\(1\d\d s ago\)/i.test(await page.locator('main').innerText()));
+    }
+    await page.unrouteAll({behavior: 'wait'});
+}
+
 export async function deadWorker() {
     const worker = start(process.env.STINT, 'worker', '--config', process.env.WORKER_CONFIG,
         '--name', 'doomed', '--concurrency', '7', '--heartbeat', '0.5');

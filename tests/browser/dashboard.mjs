@@ -3,7 +3,7 @@
 // started both.
 import {discard, fail, leave, quit, setMode, summary} from './browser.mjs';
 import {errors} from './errors.mjs';
-import {agenda, counts, deadWorker} from './agenda.mjs';
+import {agenda, ages, counts, deadWorker} from './agenda.mjs';
 import {literally, pages} from './pages.mjs';
 import {filtered, oneTask, queueing, searching, thousands, waiting} from './tasks.mjs';
 import {batches, breaker, charts, events, groups, limits, schedules, workers} from './fleet.mjs';
@@ -21,7 +21,7 @@ const all = [
     [WIDE, {keys, queueing, oneTask, literally, searching, thousands, schedules, batches,
         events, theme, lost, roles}],
     [NARROW, {sessions, audit, redisAway, errors, steady, tracebacks, failures, labels,
-        longSearch, editing, again, family, agenda, counts, deadWorker}],
+        longSearch, editing, again, family, agenda, counts, ages, deadWorker}],
     [WIDE, {pages, charts, waiting, filtered, breaker, groups, limits, workers}],
 ].flatMap(([mode, tests]) => Object.entries(tests).map(([name, test]) => ({name, test, mode})));
 
