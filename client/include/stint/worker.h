@@ -76,8 +76,8 @@ STINT_API void stint_run_set_retry(stint_run *r, double delay_s);
 STINT_API size_t stint_run_count(const stint_run *call);
 STINT_API stint_run *stint_run_at(stint_run *call, size_t i);
 /* Ends one of these runs with its result, error and retry. Status 0: COMPLETED;
- * anything else: FAILED. The first answer stands, even if the call fails or times
- * out later. Runs without an answer end by what the handler returns. */
+ * anything else: FAILED. The first answer stands if the call fails later, and with
+ * "collect" also if it times out. Other runs end by what the handler returns. */
 STINT_API void stint_run_answer(stint_run *r, int status);
 
 /* Steps. The state that an earlier run left, and the data of the signal that
