@@ -67,9 +67,10 @@ static json_t *details_of(const struct http_call *c)
     for (size_t i = 0; (name = call_query_name(c, i)) != NULL; i++)
         json_object_set_new(details, name, json_string(call_query(c, name)));
     json_object_foreach (c->body, name, value) {
-        int is_hidden = call_hides(c, name) ||
-                        ((json_is_object(value) || json_is_array(value)) &&
-                         strcmp(name, "filter") != 0 && strcmp(name, "ids") != 0);
+        int is_hidden =
+            call_hides(c, name) ||
+            ((json_is_object(value) || json_is_array(value)) &&
+             strcmp(name, "filter") != 0 && strcmp(name, "ids") != 0);
         if (strcmp(name, "cursor") == 0)
             continue;
         json_object_set_new(details, name,

@@ -296,7 +296,8 @@ static int is_loopback(const char *bind)
 
 /* May anybody do anything? Of ACL LIST the line of user default. Also tells
  * whether that user lacks rights. */
-static int default_is_open(struct doctor *d, int *is_narrow, struct stint_err *why)
+static int default_is_open(struct doctor *d, int *is_narrow,
+                           struct stint_err *why)
 {
     size_t len;
     int is_open = 0;
