@@ -86,7 +86,8 @@ class Control(WithServer):
         c.queue_task("f", id="c", depends_on=["b"])
         self.assertRaises(stint.Refused, c.act, "stop", tag=None)
         for empty in None, "":
-            self.assertRaises(stint.Refused, c.act, "delete", function="f", tag=empty)
+            self.assertRaises(stint.Refused, c.act, "delete", function="f",
+                              tag=empty)
         self.assertRaises(stint.Refused, c.act, "priority", function="f")
         self.assertEqual(c.act("delete", function="f", dry_run=True),
                          {"matched": 3, "done": 0, "failed": 0})
