@@ -19,7 +19,7 @@ function(stint_test label name)
   target_include_directories(${name} PRIVATE ${label})
   target_link_libraries(${name} PRIVATE
     stintcore stintworker stintbroker stint_build PkgConfig::cmocka)
-  target_compile_options(${name} PRIVATE -Og) # to optimize takes longer than to run
+  target_compile_options(${name} PRIVATE -Og -g1) # to optimize takes longer than to run
   add_test(NAME ${label}/${name} COMMAND ${guard} $<TARGET_FILE:${name}>)
   set_tests_properties(${label}/${name} PROPERTIES
     LABELS "${label}")
@@ -331,7 +331,7 @@ if(TARGET stintmemory)
     target_link_libraries(${name}_both PRIVATE
       stintcore stintworker stintbroker stintmemory stint_build
       PkgConfig::cmocka)
-    target_compile_options(${name}_both PRIVATE -Og)
+    target_compile_options(${name}_both PRIVATE -Og -g1)
     target_link_options(${name}_both PRIVATE ${both_options})
     add_test(NAME script/${name}_both
              COMMAND ${guard} $<TARGET_FILE:${name}_both>)
@@ -782,7 +782,7 @@ endforeach()
 
 # ---- How many fit beside each other --------------------------------------------
 
-# Most tests wait more than they compute: tests/run lets three a core run at once.
+# Most tests wait more than they compute: tests/run lets four a core run at once.
 # None asks for more than one place: ctest would keep it waiting until the end.
 # The longest begin first, so that none is left to run alone.
 foreach(test browser/test_dashboard lint/python lint/shell lint/tidy
