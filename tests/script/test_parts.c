@@ -320,6 +320,10 @@ static void queuer(const char *url, unsigned seed)
         if (rc && err.code != STINT_EXISTS && err.code != STINT_BUSY)
             _exit(2);
         n += rc == 0;
+        /* The last changer may have died with the parts closed. */
+        if (n == 0 && is_over(until) && err.code == STINT_BUSY &&
+            stint_set_parts(s, "main", 5, NULL) == 0)
+            continue;
         const struct timespec nap = {0, rand_r(&seed) % 3000000};
         nanosleep(&nap, NULL);
         if (parts_with(c, id) > 1)
