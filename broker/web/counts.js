@@ -51,9 +51,14 @@ export function failedLink(g) {
 }
 
 /* A list by time also holds tasks that are held back, which do not count as due. */
+const dueAddress = (g) => queuedTotal(g) === g.queued
+    && address({group_name: g.group_name, status: 'QUEUED', until: 'now'});
+
+export const dueLink = (g) =>
+    (dueAddress(g) ? h('a', {href: dueAddress(g)}, count(g.due)) : count(g.due));
+
 export function dueTile(g) {
     return tile('Due', count(g.due),
         listLink(g, 'QUEUED', `${count(queuedTotal(g))} queued in all`),
-        {href: queuedTotal(g) === g.queued
-            && address({group_name: g.group_name, status: 'QUEUED', until: 'now'})});
+        {href: dueAddress(g)});
 }

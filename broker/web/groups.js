@@ -3,7 +3,8 @@
 import {h, toast} from './dom.js';
 import {get, post, seg} from './api.js';
 import {count, duration} from './format.js';
-import {countFailed, failedAge, failedLink, failedTotal, listLink} from './counts.js';
+import {countFailed, dueLink, failedAge, failedLink, failedTotal, listLink, queuedTotal}
+    from './counts.js';
 import {Table} from './table.js';
 import {badge, button, groupLink} from './parts.js';
 
@@ -28,8 +29,9 @@ export function groupsTable(caption, brief, done) {
     const columns = [
         {label: 'Group', head: true, cell: (g) => [groupLink(g.group_name), ' ',
             g.paused && badge('paused')]},
-        number('Due', 'due'),
-        number('Queued', 'queued', 'num opt'),
+        {label: 'Due', class: 'num', cell: dueLink},
+        {label: 'Queued', class: 'num opt',
+            cell: (g) => listLink(g, 'QUEUED', count(queuedTotal(g)))},
         number('Waiting', 'waiting', 'num opt'),
         {label: 'Running', class: 'num', cell: (g) => listLink(g, 'RUNNING', count(g.running))},
         number('Completed', 'completed', 'num opt'),

@@ -43,6 +43,16 @@ export async function counts() {
         equal('"Failed now" leads to as many tasks, and the tabs say which',
             ['Failed', 'Timeout'], await page.locator('.tabs [aria-current]').allInnerTexts());
     }
+    for (const start_time of ['-1s', '+1h', '+1h'])
+        await api('POST', '/tasks', {function: 'echo', group_name: 'tally', start_time});
+    for (const [label, n] of [['Due', '1'], ['Queued', '3']]) {
+        const page = await open('#/groups');
+        const link = page.locator('tr', {hasText: 'tally'}).locator(`[data-label="${label}"] a`);
+        equal(`a group counts what is ${label}`, n, await link.textContent());
+        await go(page, await link.getAttribute('href'), 'Tasks');
+        await page.getByText(`Page 1: ${n} task`).waitFor();
+    }
+    await api('POST', '/tasks/actions', {action: 'delete', filter: {group_name: 'tally'}});
 }
 
 export async function ages() {
