@@ -13,6 +13,7 @@ mkdir -p "$tmp/some/where"
 (cd "$top" && tar cf - CMakeLists.txt core client worker broker lua cmake docs \
     deploy bench LICENSE README.md CHANGELOG.md) | tar xf - -C "$tmp/some/where"
 { cmake -S "$tmp/some/where" -B "$tmp/out" -DBUILD_TESTING=OFF \
+    -G "$(cached CMAKE_GENERATOR | cut -d= -f2)" \
     "$(cached CMAKE_C_COMPILER)" "$(cached CMAKE_C_FLAGS)" \
     "$(cached CMAKE_BUILD_TYPE)" &&
     cmake --build "$tmp/out" -j "$(nproc)" --target stint-cli --target stint; } \
