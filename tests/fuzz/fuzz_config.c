@@ -2,6 +2,7 @@
 /* A worker's configuration. What is refused is refused with a text. */
 #define _GNU_SOURCE /* memfd_create */
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "fuzz.h"
@@ -16,7 +17,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct stint_err err = {0};
     if (fd < 0)
         fd = memfd_create("worker.json", MFD_CLOEXEC);
-    must(fd >= 0 && ftruncate(fd, 0) == 0);
+    /* A file that others may write is refused before it is read. */
+    must(fd >= 0 && fchmod(fd, 0600) == 0 && ftruncate(fd, 0) == 0);
     must(pwrite(fd, data, size, 0) == (ssize_t)size);
     snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
     config_init(&c);
