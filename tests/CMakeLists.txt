@@ -341,6 +341,7 @@ if(TARGET stintmemory)
     endif()
   endforeach()
   target_compile_definitions(test_random_both PRIVATE BOTH_RECOVERS_ALL)
+  set_property(TEST script/test_random_both PROPERTY ENVIRONMENT STINT_STEPS=1000)
 endif()
 
 if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/script/test_nomem.c)
@@ -761,6 +762,7 @@ add_subdirectory(torture)
 # plain      shows a sanitizer nothing new
 # long       repeats work, installs packages or tries every failure: tests/run --long
 # sanitized  runs in one process, so tests/run leaves it to the address sanitizer
+# servers    also runs with other versions of Redis and Valkey
 set_property(TEST system/test_reproducible system/test_subproject
              system/test_brevity system/test_recipes system/test_generated_client
              APPEND PROPERTY LABELS long)
@@ -769,14 +771,28 @@ foreach(test script/test_calls script/test_nomem system/test_install_clients)
     set_property(TEST ${test} APPEND PROPERTY LABELS long)
   endif()
 endforeach()
+set_property(TEST system/test_control system/test_depends system/test_fleet
+             system/test_recover APPEND PROPERTY LABELS long) # they run as *_acl
+set_property(TEST script/test_cluster script/test_fsck script/test_heartbeat
+             script/test_offer script/test_queue_task script/test_watch
+             system/test_control_acl system/test_evalsha system/test_sentinel
+             APPEND PROPERTY LABELS servers)
+option(STINT_SPARE "Build no test with the label long or sanitized" OFF)
 add_custom_target(sanitized-tests DEPENDS child_helper noop)
 get_property(tests DIRECTORY PROPERTY TESTS)
 foreach(test IN LISTS tests)
   get_property(labels TEST ${test} PROPERTY LABELS)
-  if(labels MATCHES "unit|script" AND NOT labels MATCHES "plain|long")
-    set_property(TEST ${test} APPEND PROPERTY LABELS sanitized)
-    get_filename_component(target ${test} NAME)
+  get_filename_component(target ${test} NAME)
+  if(NOT labels MATCHES "unit|script")
+    continue()
+  elseif(NOT labels MATCHES "plain|long")
+    list(APPEND labels sanitized)
+    set_property(TEST ${test} PROPERTY LABELS ${labels})
     add_dependencies(sanitized-tests ${target})
+  endif()
+  if(STINT_SPARE AND labels MATCHES "long|sanitized" AND NOT "servers" IN_LIST labels)
+    set_property(TARGET ${target} PROPERTY EXCLUDE_FROM_ALL ON)
+    set_property(TEST ${test} PROPERTY DISABLED ON)
   endif()
 endforeach()
 
@@ -788,7 +804,7 @@ endforeach()
 foreach(test browser/test_dashboard lint/python lint/shell lint/tidy
         python/test_child script/test_calls script/test_find script/test_nomem
         script/test_spool script/test_wire system/test_cluster
-        system/test_install_clients versions/clients versions/servers)
+        system/test_install_clients unit/test_testing versions/clients versions/servers)
   if(TEST ${test})
     set_property(TEST ${test} PROPERTY COST 100)
   endif()

@@ -54,5 +54,6 @@ add_test(NAME sim/shrink COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/shrinks
   $<TARGET_FILE:sim_fleet>)
 set_tests_properties(sim/fleet sim/large sim/twice sim/real sim/shrink
   PROPERTIES LABELS sim)
+set_property(TEST sim/fleet PROPERTY COST 100)
 add_test(NAME sim/more COMMAND sim_fleet --from 401 --seeds 2000)
 set_tests_properties(sim/more PROPERTIES LABELS "sim;plain;long")
