@@ -127,13 +127,15 @@ def audit():
 
 
 def live_pages():
-    ann, links = session(), []
+    ann, links, statuses = session(), [], set()
     for _ in range(600):
         links.append(connect(DIRECT))
         links[-1].sendall(b"GET /api/v1/events/stream HTTP/1.1\r\n"
                           b"Host: localhost\r\nCookie: %s\r\n\r\n"
                           % ann["Cookie"].encode())
-    equal("600 live pages", {200}, {status_of(x.recv(4096)) for x in links})
+        if len(links) % 200 == 0:  # only 500 may wait for their answer
+            statuses |= {status_of(x.recv(4096)) for x in links[-200:]}
+    equal("600 live pages", {200}, statuses)
     equal("others go on", 200, call("/api/v1/groups", ann, url=DIRECT).status)
 
 
