@@ -11,7 +11,8 @@ port=$((20000 + RANDOM % 10000))
 start() { # NUMBER OPTIONS...: it listens on port + NUMBER
     mkdir -p "$tmp/redis$1"
     redis-server --port $((port + $1)) --bind 127.0.0.1 --save '' \
-        --dir "$tmp/redis$1" --repl-diskless-sync-delay 0 "${@:2}" \
+        --dir "$tmp/redis$1" --repl-diskless-sync-delay 0 \
+        --replica-lazy-flush no "${@:2}" \
         >"$tmp/redis$1.log" 2>&1 &
     pids+=("$!")
 }

@@ -22,7 +22,7 @@ start_redis() { # NUMBER [options]
     shift
     mkdir -p "$tmp/redis$n"
     redis-server --port $((base + n)) --bind 127.0.0.1 --dir "$tmp/redis$n" \
-        --save '' --appendonly yes --appendfsync always \
+        --save '' --appendonly yes --appendfsync always --replica-lazy-flush no \
         --min-replicas-to-write 2 --repl-diskless-sync-delay 0 \
         --requirepass rosebud --masterauth rosebud "$@" \
         >>"$tmp/redis$n.log" 2>&1 &

@@ -66,6 +66,7 @@ static int node_configure(const struct node *n)
             "unixsocketperm 700\ndir %s\nlogfile %s.log\nsave \"\"\n"
             "appendonly yes\nappendfsync %s\nmaxmemory-policy noeviction\n"
             "busy-reply-threshold 200\nenable-debug-command yes\n"
+            "replica-lazy-flush no\n"
             "repl-diskless-sync-delay 0\nrepl-ping-replica-period 1\n"
             "repl-timeout 5\nauto-aof-rewrite-min-size 64mb\n"
             "user nemesis on nopass ~* &* +@all\n"
