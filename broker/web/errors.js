@@ -31,8 +31,8 @@ export function page(ctx) {
     const look = async () => {
         const told = await get('/errors', null, ctx.signal);
         const {errors, complete, missing} = told;
-        const note = ageNote(madeAt(told));
-        age.textContent = note && `Counted${note}`;
+        const ago = ageNote(madeAt(told));
+        age.textContent = ago && `Counted${ago}`;
         rows = errors;
         show();
         note.hidden = complete && errors.length > 0;

@@ -67,6 +67,8 @@ export async function ages() {
         await go(page, hash, title);
         await until(`${title} says how old a shared search is`, async () =>
             /\(1\d\d s ago\)/i.test(await page.locator('main').innerText()));
+        equal(`${title} shows no error`, [],
+            await page.locator('main .notice.bad:visible').allInnerTexts());
     }
     await page.unrouteAll({behavior: 'wait'});
 }
