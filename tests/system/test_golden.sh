@@ -86,4 +86,82 @@ for dir in "$golden"/[0-9]*/; do
     fsck_clean
 done
 [ "$n_versions" -ge 1 ] || fail "no golden data"
+
+# ---- Features -----------------------------------------------------------------
+
+# shellcheck source=tests/golden/features.sh
+. "$golden/features.sh"
+write_feature_worker
+touch "$tmp/up"
+s() {
+    "$STINT" "$@" >/dev/null || fail "$*"
+}
+noted() { # PATTERN: the words of the runs that match it, in their order
+    grep -E "^($1)\$" "$tmp/noted" | xargs
+}
+again() { # GROUP FUNCTION ID [options]: as make_features has queued it
+    "$STINT" queue-task "$2" --group-name "$1" --args "[\"$3\"]" \
+        --result-ttl 300000000 "${@:4}"
+}
+
+n_versions=0
+for dir in "$golden"/features/*/; do
+    dir=${dir%/}
+    version="features of ${dir##*/}"
+    n_versions=$((n_versions + 1))
+    unset STINT_KEY_FILE
+    : >"$tmp/noted"
+    gold load "$dir"
+    gold check "$dir"
+    ok "$version: $(tail -n 1 "$tmp/gold.log")"
+    gold load "$dir"
+    fsck_clean
+    while read -r id was; do
+        [ "$(field status "$id")" = "$was" ] || fail "$version: $id is not $was"
+    done <"$dir/states"
+    contains "$version: the breaker is open" "need open" \
+        "$("$STINT" group breaker | tr -s ' ')"
+    equal "unique keys are held" "unique-waits unique-done unique-made" "$({
+        again unique note other --unique waits
+        again unique note other --unique lasts
+        again unique note unique-made --unique
+    } 2>/dev/null | xargs)"
+    equal "a declaration is the same" "declared-done unchanged" \
+        "$(again declared note declared-done --id declared-done --replace)"
+
+    install -m 600 "$dir/keys" "$tmp/keys"
+    export STINT_KEY_FILE=$tmp/keys
+    equal "an encrypted unique key is held" sealed-unique \
+        "$(again sealed note sealed-unique --unique 2>/dev/null)"
+    s enable-task limited-disabled unique-waits unique-made signalled sealed-unique \
+        sealed-heir sealed-rotated sealed-signalled
+    s signal awaits --data 42
+    s signal sealed-awaits --data 44
+    s batch open --close
+    equal "a series changes" "declared-series changed" "$(
+        again declared note declared-series --id declared-series --replace)"
+    s enable-task declared-series
+
+    worker features
+    until_true 90 "$version: nothing is live any more" until_now
+    equal "every task is completed" "$(wc -l <"$dir/states")" "$(count_status COMPLETED)"
+    equal "the order behind a kept slot" "kept-0 kept-1 kept-2 kept-3" "$(noted 'kept-.')"
+    equal "the order behind a lost run" "slot-0 slot-1 slot-2 slot-3" "$(noted 'slot-.')"
+    equal "what replaced a lost run runs" unique-next "$(noted 'unique-(runs|next)')"
+    equal "a callback comes after the members" after-closed \
+        "$(noted 'member-([1-3]|runs)|after-closed' | sed 's/.* //')"
+    equal "a changed declaration runs" declared-anew \
+        "$(noted 'declared-(runs|anew)' | sed 's/.* //')"
+    equal "an encrypted result reaches a child" heir-of-sealed-done "$(noted 'heir.*')"
+    for wanted in 'awaits [7,42]' 'signalled [7,43]' 'sealed-awaits [7,44]' \
+        'sealed-signalled [7,45]' 'continues 8'; do
+        contains "state and signal of ${wanted% *}" "\"result\":${wanted#* }" \
+            "$("$STINT" task-status "${wanted% *}" --output --json)"
+    done
+    equal "no slot is left" "" "$(r KEYS '*:slots:*')"
+    kill -TERM "$worker_pid"
+    ended "$worker_pid" 20
+    fsck_clean
+done
+[ "$n_versions" -ge 1 ] || fail "no golden data of features"
 passed
