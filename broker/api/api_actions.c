@@ -193,10 +193,10 @@ int api_group_purge(stint *s, struct http_call *c, struct stint_err *err)
         !member_text(c, call_body(c), "status", &st.filter.status) ||
         !step_read(c, &st))
         return 0;
-    if (!st.filter.status)
+    if (!json_object_get(call_body(c), "status"))
         st.filter.status = "QUEUED";
     for (size_t i = 0; i < sizeof states / sizeof *states; i++)
-        known |= !strcmp(states[i], st.filter.status);
+        known |= st.filter.status && !strcmp(states[i], st.filter.status);
     if (!known) {
         input_refuse(c, "status", "must be QUEUED or an end state");
         return 0;

@@ -22,7 +22,7 @@ static const struct {
 };
 #define TEXTS (sizeof texts / sizeof *texts)
 
-/* "" means no filter, because forms send empty fields. */
+/* In a query "" means no filter, because forms send empty fields. */
 static void text_set(struct stint_search_options *o, size_t i, const char *text)
 {
     *(const char **)(void *)((char *)o + texts[i].at) =
@@ -37,7 +37,7 @@ bool api_filter_query(struct http_call *c, struct stint_search_options *o)
            query_flag(c, "scheduled", &o->scheduled);
 }
 
-static bool filter_knows(struct http_call *c, const json_t *filter)
+static bool filter_check(struct http_call *c, const json_t *filter)
 {
     const char *name;
     json_t *v;
@@ -47,6 +47,9 @@ static bool filter_knows(struct http_call *c, const json_t *filter)
             known |= !strcmp(name, texts[i].name);
         if (!known)
             return input_refuse(c, name, "is not a field of a filter");
+        if (json_is_null(v) || (json_is_string(v) && !json_string_length(v)))
+            return input_refuse(c, name,
+                                "has no value, and would match every task");
     }
     return true;
 }
@@ -58,7 +61,7 @@ bool api_filter_body(struct http_call *c, const json_t *filter,
         return true;
     if (!json_is_object(filter))
         return input_refuse(c, "filter", "must be an object");
-    if (!filter_knows(c, filter))
+    if (!filter_check(c, filter))
         return false;
     for (size_t i = 0; i < TEXTS; i++) {
         const char *text;

@@ -242,6 +242,10 @@ static int matching_read(const struct command *c, struct plan *p,
     p->m.act.dependents = p->dependents;
     if (p->group)
         p->m.filter.group = p->group;
+    const char *empty = filter_empty(&p->m.filter);
+    if (empty)
+        return usage_fail(c, "--%s has no value, and would match every task",
+                          empty);
     if (!filter_is_given(&p->m.filter))
         return usage_fail(c, "--matching needs one of its options, at least");
     return matching_check(c, &p->m);

@@ -309,6 +309,10 @@ static int act_open(struct acting *a, stint *s, const char *cursor,
     struct stint_search_options f = STINT_SEARCH_OPTIONS_INIT;
     if (sized_read(&f, a->o.filter, "stint_search_options", err))
         return -1;
+    const char *empty = search_filter_empty(&f);
+    if (empty != NULL)
+        return err_set(err, STINT_INVALID,
+                       "%s: has no value, and would match every task", empty);
     f.limit = 0;
     f.cursor = cursor;
     if (search_open(&a->q, s, &f, act_collect, a, err))

@@ -175,6 +175,24 @@ int search_filter_read(struct search_filter *f,
     return 0;
 }
 
+const char *search_filter_empty(const struct stint_search_options *o)
+{
+    const struct {
+        const char *name, *value;
+    } fields[] = {
+        {"status", o->status},       {"group", o->group},
+        {"function", o->function},   {"id", o->id},
+        {"task_name", o->task_name}, {"tag", o->tag},
+        {"error", o->error},         {"text", o->text},
+        {"from", o->from},           {"until", o->until},
+        {"batch", o->batch},         {"error_digest", o->error_digest},
+    };
+    for (size_t i = 0; i < sizeof(fields) / sizeof(*fields); i++)
+        if (fields[i].value != NULL && *fields[i].value == '\0')
+            return fields[i].name;
+    return NULL;
+}
+
 int search_filter_is_relative(const struct search_filter *f)
 {
     return f->from_is_relative || f->until_is_relative;

@@ -35,6 +35,9 @@ const char *search_state(const char *text, size_t n);
 int search_filter_read(struct search_filter *f,
                        const struct stint_search_options *o,
                        struct stint_err *err);
+/* Returns the name of an option that is "", or NULL. A search ignores such an
+ * option; a change must refuse it. */
+const char *search_filter_empty(const struct stint_search_options *o);
 /* Are there relative times? They become absolute. */
 int search_filter_is_relative(const struct search_filter *f);
 void search_filter_settle(struct search_filter *f, int64_t now_ms);

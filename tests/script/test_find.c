@@ -444,6 +444,29 @@ TEST(test_actions_refused)
     }
 }
 
+TEST(test_actions_refuse_empty_filters)
+{
+    char *cursor;
+    const struct stint_search_options empty[] = {
+        OPTIONS(.status = ""),    OPTIONS(.group = ""),
+        OPTIONS(.function = ""),  OPTIONS(.id = ""),
+        OPTIONS(.task_name = ""), OPTIONS(.tag = ""),
+        OPTIONS(.error = ""),     OPTIONS(.text = ""),
+        OPTIONS(.from = ""),      OPTIONS(.until = ""),
+        OPTIONS(.batch = ""),     OPTIONS(.error_digest = "")};
+    for (size_t i = 0; i < 2 * sizeof(empty) / sizeof(*empty); i++) {
+        const struct stint_act_options o = {.size = sizeof(o),
+                                            .action =
+                                                i % 2 ? "requeue" : "delete",
+                                            .dependents = (int64_t)(i % 2),
+                                            .filter = &empty[i / 2]};
+        err = (struct stint_err){0};
+        assert_int_equal(stint_act(s, &o, NULL, &cursor, &err), -1);
+        assert_int_equal(err.code, STINT_INVALID);
+        assert_non_null(strstr(err.text, "has no value"));
+    }
+}
+
 /* What the rules refuse is told, and the others are done. */
 static void hear(const char *group, const char *id, const struct stint_err *why,
                  void *arg)

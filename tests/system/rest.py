@@ -562,6 +562,14 @@ def actions(good):
              "priority"),
             ({"action": "requeue", "filter": bulk, "reset": "yes"}, "reset")]:
         c.refused("POST", url, body, field)
+    for field in ("status group_name function id task_name tag batch error "
+                  "error_digest text from until scheduled").split():
+        for empty in "", None:
+            body = {"action": "delete", "filter": {**bulk, field: empty}}
+            c.refused("POST", url, body, field)
+    for empty in "", None:
+        c.refused("POST", f"{API}/groups/bulk/purge", {"status": empty},
+                  "status")
     c.post(url, {"action": "stop", "filter": bulk, "cursor": "x"}, 400)
     c.post(url, {"action": "stop", "filter": {"status": "NOPE"}}, 400)
     total, _ = steps(action="stop", filter=odd, dry_run=True)

@@ -76,6 +76,18 @@ for i in 1 2 3 4 5; do queue many --id "m$i" --tag m --start-time +1h; done
 exits "without a filter" 2 "$STINT" stop-task --matching --yes
 exits "with ids, too" 2 "$STINT" stop-task a --matching --tag m --yes
 exits "a filter without --matching" 2 "$STINT" stop-task a --tag m
+for command in {stop,requeue,enable,disable,delete}-task run-now "set-priority 1"; do
+    for filter in status group group-name function id task-name tag batch error \
+        error-digest text from until; do
+        # shellcheck disable=SC2086
+        "$STINT" $command --matching --scheduled "--$filter" "" --yes 2>"$tmp/err"
+        [ $? -eq 2 ] || fail "$command takes an empty --$filter"
+    done
+done
+exits "an empty filter" 2 "$STINT" delete-task --matching --tag "" --yes
+contains "is named" "--tag has no value" "$errout"
+exits "a list with one" 0 "$STINT" list --tag ""
+contains "warns" "--tag has no value" "$errout"
 exits "nobody to ask" 2 "$STINT" stop-task --matching --tag m
 contains "what to say" "--yes" "$errout"
 exits "only count" 0 "$STINT" stop-task --matching --tag m --dry-run

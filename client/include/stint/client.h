@@ -543,8 +543,8 @@ struct stint_acted {
  * after them. stop and delete begin with tasks that wait for others, so that none
  * that fits runs because another one went first; steps that only prepare this
  * match nothing. failed: another was quicker, or the state forbids it. Errors:
- * INVALID (an option, or states that the action has nothing to do with), or of
- * the calls: a step may be repeated with the same cursor. */
+ * INVALID (an option, a filter that is "", or states that the action has nothing
+ * to do with), or of the calls: a step may be repeated with the same cursor. */
 STINT_API STINT_CHECKED int stint_act(stint *s,
                                       const struct stint_act_options *o,
                                       struct stint_acted *acted, char **cursor,

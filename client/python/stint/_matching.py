@@ -36,7 +36,7 @@ def act(link: Link, action: str, filter: Mapping[str, Any],
             raise Refused({name: "has no value"})
     if dependents and action != "requeue":
         raise Refused({"dependents": "is for the action requeue"})
-    filter = {**filter, "status": filter.get("status") or ",".join(states)}
+    filter = {**filter, "status": filter.get("status", ",".join(states))}
     born = {(t["group_name"], t["id"]): st.rule("wait") and 1 + st.rule("born")
             for t, st in search(link, filter)
             if st.status in states and "@" not in t["id"]

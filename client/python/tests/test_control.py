@@ -85,6 +85,8 @@ class Control(WithServer):
         c.queue_task("f", id="b", depends_on=["a"])
         c.queue_task("f", id="c", depends_on=["b"])
         self.assertRaises(stint.Refused, c.act, "stop", tag=None)
+        self.assertRaises(stint.Refused, c.act, "delete", function="f",
+                          status=[])
         for empty in None, "":
             self.assertRaises(stint.Refused, c.act, "delete", function="f",
                               tag=empty)
