@@ -71,6 +71,15 @@ static int look_policy(struct doctor *d, struct finding *f)
 static int look_disk(struct doctor *d, struct finding *f)
 {
     char on[SETTING_CAP], sync[SETTING_CAP];
+    if (info_aof(d->info) == INFO_AOF_WAITING) {
+        finding_say(
+            f, FAULT,
+            "mend its disk, then run BGREWRITEAOF; do not restart Redis "
+            "before that has succeeded",
+            "the append-only file waits for a rewrite that has failed: "
+            "Redis acknowledges tasks that it may not store");
+        return 0;
+    }
     int rc = doctor_setting(d, f, "appendonly", on);
     if (rc > 0)
         rc = doctor_setting(d, f, "appendfsync", sync);
@@ -112,8 +121,8 @@ static int look_disk_state(struct doctor *d, struct finding *f)
                 finding_say(
                     f, i == 0 ? FAULT : WARNING,
                     i == 0 ? "free its disk; if it goes on refusing writes "
-                             "(MISCONF): CONFIG SET appendonly no, then yes; "
-                             "nothing is kept until that rewrite has ended"
+                             "(MISCONF): run BGREWRITEAOF, wait until that has "
+                             "succeeded, and restart Redis"
                            : "look for room on its disk and memory for a "
                              "fork, and at Redis's log",
                     "%s is %.*s", states[i], (int)strcspn(at, "\r\n"), at);
@@ -121,6 +130,13 @@ static int look_disk_state(struct doctor *d, struct finding *f)
             }
     if (info_find(d->info, states[0]) == NULL)
         return 0;
+    if (info_aof(d->info) == INFO_AOF_REWRITING) {
+        finding_say(f, WARNING,
+                    "look again soon. If the file was just switched on, Redis "
+                    "stores nothing until this rewrite has succeeded",
+                    "the append-only file is being rewritten");
+        return 0;
+    }
     /* A log that was cut in the middle of a script keeps that open, and the
      * start after next carries a part of it out (seen with 7.0.15). */
     char rewritten[16];

@@ -25,11 +25,13 @@
 #include <unistd.h>
 
 #include "err.h"
+#include "info.h"
 #include "store_net.h"
 #include "time/clock.h"
 
 #define START_MS 60000
 #define STOP_MS  30000
+#define INFO_CAP 4096
 
 struct embedded {
     char dir[512];
@@ -184,9 +186,9 @@ static enum answer reply_answer(const redisReply *r)
     return strncmp(r->str, "MISCONF", 7) == 0 ? ANSWER_MISCONF : ANSWER_LOADING;
 }
 
-/* Sends one command, PING or SHUTDOWN. */
-static enum answer embedded_ask(const struct embedded *e, const char *command,
-                                int64_t *pid)
+/* Sends one command. text may be NULL; it gets the reply, cut to fit. */
+static enum answer embedded_read(const struct embedded *e, const char *command,
+                                 int64_t *pid, char text[INFO_CAP])
 {
     const struct timeval second = {1, 0};
     redisContext *c = redisConnectUnixWithTimeout(e->socket, second);
@@ -204,6 +206,8 @@ static enum answer embedded_ask(const struct embedded *e, const char *command,
         redisReply *r = redisCommand(c, command);
         net_sigpipe_release(&hold);
         answer = reply_answer(r);
+        if (text)
+            snprintf(text, INFO_CAP, "%s", r && r->str ? r->str : "");
         if (r)
             freeReplyObject(r);
     }
@@ -213,6 +217,12 @@ static enum answer embedded_ask(const struct embedded *e, const char *command,
         redisFree(c);
     errno = why;
     return answer;
+}
+
+static enum answer embedded_ask(const struct embedded *e, const char *command,
+                                int64_t *pid)
+{
+    return embedded_read(e, command, pid, NULL);
 }
 
 /* ---- Starting ----------------------------------------------------------- */
@@ -307,18 +317,23 @@ static _Noreturn void server_exec(char *const argv[], int dir, int alive)
     _exit(127);
 }
 
+static int server_find(char *path, size_t cap, struct stint_err *err)
+{
+    if (program_find(path, cap, "redis-server") &&
+        program_find(path, cap, "valkey-server"))
+        return err_set(err, STINT_SYSTEM,
+                       "no redis-server in PATH: install it "
+                       "(apt-get install redis-server), or set STINT_URL");
+    return 0;
+}
+
 static int server_spawn(int dir, int alive, struct stint_err *err)
 {
     char program[512];
     char conf[] = "redis.conf";
     char *argv[] = {program, conf, NULL};
 
-    if (program_find(program, sizeof(program), "redis-server") &&
-        program_find(program, sizeof(program), "valkey-server"))
-        return err_set(err, STINT_SYSTEM,
-                       "no redis-server in PATH: install it "
-                       "(apt-get install redis-server), or set STINT_URL");
-    if (conf_write(dir, err))
+    if (server_find(program, sizeof(program), err) || conf_write(dir, err))
         return -1;
     pid_t pid = fork();
     if (pid < 0)
@@ -333,6 +348,40 @@ static int server_spawn(int dir, int alive, struct stint_err *err)
     while (waitpid(pid, NULL, 0) < 0 && errno == EINTR)
         ;
     return 0;
+}
+
+/* SHUTDOWN answers only if it is refused; a silent one gets SIGTERM too. */
+static int server_shut(const struct embedded *e, int alive,
+                       struct stint_err *err)
+{
+    int64_t now = clock_mono_ms(), until = now + STOP_MS, pid;
+
+    if (lock_take(alive, 0) == 0)
+        return 0;
+    if (embedded_ask(e, "SHUTDOWN", &pid) == ANSWER_NOMEM)
+        return err_set(err, STINT_NOMEM, "out of memory");
+    for (int i = 1; lock_take(alive, 0); i++) {
+        if (clock_mono_ms() >= until)
+            return err_set(err, STINT_TIMEOUT,
+                           "the embedded Redis did not "
+                           "stop within %d s",
+                           STOP_MS / 1000);
+        if (i % 100 == 0 && pid > 0)
+            kill((pid_t)pid, SIGTERM);
+        pause_ms(10);
+    }
+    return 0;
+}
+
+/* With `lock` held. */
+static int server_stop(const struct embedded *e, int dir, struct stint_err *err)
+{
+    int alive = lock_open(dir, "alive", err);
+    int rc = alive >= 0 ? server_shut(e, alive, err) : -1;
+
+    if (alive >= 0)
+        close(alive);
+    return rc;
 }
 
 #define LOG_TAIL 2048
@@ -379,30 +428,51 @@ static int disk_works(int dir)
     return works;
 }
 
-/* After one failed fsync Redis refuses all writes until its append-only file is
- * turned off and on, which writes it anew. Not before the disk is well: between
- * the two nothing would be kept. */
-static int server_cure(const struct embedded *e, int dir, struct stint_err *err)
+/* Waits until no rewrite of the append-only file runs or is due. Returns 1 if
+ * the last one has succeeded. */
+static int rewrite_await(const struct embedded *e, int64_t until)
 {
-    enum answer answer = ANSWER_SILENT;
+    char info[INFO_CAP], status[8] = "";
     int64_t pid;
 
-    if (!disk_works(dir))
-        return 0; /* calls will say MISCONF */
-    embedded_ask(e, "CONFIG SET appendonly no", &pid);
-    for (int i = 0; i < 50 && answer != ANSWER_PONG; i++) {
-        if (i > 0)
-            pause_ms(100);
-        answer = embedded_ask(e, "CONFIG SET appendonly yes", &pid);
+    while (clock_mono_ms() < until) {
+        enum answer answer = embedded_read(e, "INFO persistence", &pid, info);
+        if (answer != ANSWER_PONG && answer != ANSWER_SILENT)
+            return 0;
+        if (answer == ANSWER_PONG &&
+            info_count(info, "aof_rewrite_scheduled") +
+                    info_count(info, "aof_rewrite_in_progress") ==
+                0) {
+            info_text(info, "aof_last_bgrewrite_status", status,
+                      sizeof(status));
+            break;
+        }
+        pause_ms(20);
     }
-    if (answer != ANSWER_PONG)
-        return err_set(err, STINT_MISCONF,
-                       "the append-only file of the "
-                       "embedded Redis is off and cannot be turned on: see "
-                       "redis.log, and stop it");
+    return strcmp(status, "ok") == 0;
+}
+
+/* After one failed fsync Redis 7.0 refuses all writes until it starts again.
+ * What it holds is first written to a new append-only file, and it refuses
+ * writes throughout. Switching the file off and on would also end the refusal,
+ * but Redis would then acknowledge tasks before, and even if never, it has a
+ * file. Returns 1 if Redis is well, or has stopped and can be started. */
+static int server_cure(const struct embedded *e, int dir, int64_t until)
+{
+    char program[512];
+    struct stint_err why = {0};
+    int64_t pid;
+
+    if (!disk_works(dir) || server_find(program, sizeof(program), &why))
+        return 0;
+    rewrite_await(e, until); /* one that began while the disk was failing */
+    if (embedded_ask(e, "BGREWRITEAOF", &pid) != ANSWER_PONG ||
+        !rewrite_await(e, until))
+        return 0;
     log_note(dir, "the disk had failed and is well again: the append-only "
                   "file is written anew");
-    return 0;
+    return embedded_ask(e, "PING", &pid) != ANSWER_MISCONF ||
+           server_stop(e, dir, &why) == 0;
 }
 
 /* Redis cuts a torn tail off its file, but may leave the first half of a
@@ -460,12 +530,15 @@ static int server_await(const struct embedded *e, int dir,
                         struct stint_err *err)
 {
     int64_t until = clock_mono_ms() + START_MS, pid;
-    int n_started = 0;
+    int n_started = 0, n_cures = 0;
     enum answer answer;
 
     while ((answer = embedded_ask(e, "PING", &pid)) != ANSWER_PONG) {
-        if (answer == ANSWER_MISCONF)
-            return server_cure(e, dir, err);
+        if (answer == ANSWER_MISCONF) {
+            if (n_cures++ > 0 || !server_cure(e, dir, until))
+                return 0; /* calls will say MISCONF */
+            until = clock_mono_ms() + START_MS;
+        }
         if (answer == ANSWER_NOMEM)
             return err_set(err, STINT_NOMEM, "out of memory");
         if (clock_mono_ms() >= until)
@@ -548,29 +621,6 @@ int stint_embedded_status(struct stint_embedded_status *st,
                                   : 0;
 }
 
-/* SHUTDOWN answers only if it is refused; a silent one gets SIGTERM too. */
-static int server_stop(const struct embedded *e, int alive,
-                       struct stint_err *err)
-{
-    int64_t now = clock_mono_ms(), until = now + STOP_MS, pid;
-
-    if (lock_take(alive, 0) == 0)
-        return 0;
-    if (embedded_ask(e, "SHUTDOWN", &pid) == ANSWER_NOMEM)
-        return err_set(err, STINT_NOMEM, "out of memory");
-    for (int i = 1; lock_take(alive, 0); i++) {
-        if (clock_mono_ms() >= until)
-            return err_set(err, STINT_TIMEOUT,
-                           "the embedded Redis did not "
-                           "stop within %d s",
-                           STOP_MS / 1000);
-        if (i % 100 == 0 && pid > 0)
-            kill((pid_t)pid, SIGTERM);
-        pause_ms(10);
-    }
-    return 0;
-}
-
 int stint_embedded_stop(struct stint_err *err)
 {
     ERR_OWN(err);
@@ -584,10 +634,7 @@ int stint_embedded_stop(struct stint_err *err)
     int lock = dir >= 0 ? lock_open(dir, "lock", err) : -1;
     if (lock >= 0)
         lock_take(lock, 1);
-    int alive = lock >= 0 ? lock_open(dir, "alive", err) : -1;
-    int rc = alive >= 0 ? server_stop(&e, alive, err) : -1;
-    if (alive >= 0)
-        close(alive);
+    int rc = lock >= 0 ? server_stop(&e, dir, err) : -1;
     if (lock >= 0)
         close(lock);
     if (dir >= 0)

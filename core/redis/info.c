@@ -37,3 +37,32 @@ int info_text(const char *text, const char *name, char *to, size_t cap)
              at != NULL ? at : "");
     return at != NULL;
 }
+
+static int info_is(const char *text, const char *name, const char *value)
+{
+    const char *at = info_find(text, name);
+    return at != NULL && strncmp(at, value, strlen(value)) == 0;
+}
+
+/* `at` is the value of aof_enabled; the other lines follow it. */
+static enum info_aof aof_of_primary(const char *at)
+{
+    if (*at == '0')
+        return INFO_AOF_OFF;
+    if (!info_is(at, "aof_rewrite_in_progress", "1") &&
+        !info_is(at, "aof_rewrite_scheduled", "1"))
+        return INFO_AOF_ON;
+    return info_is(at, "aof_last_bgrewrite_status", "err") ? INFO_AOF_WAITING
+                                                           : INFO_AOF_REWRITING;
+}
+
+enum info_aof info_aof(const char *text)
+{
+    const char *at = info_find(text, "aof_enabled");
+    enum info_aof worst = at != NULL ? INFO_AOF_ON : INFO_AOF_UNTOLD;
+    for (; at != NULL; at = info_find(at, "aof_enabled")) {
+        enum info_aof state = aof_of_primary(at);
+        worst = state > worst ? state : worst;
+    }
+    return worst;
+}

@@ -17,4 +17,16 @@ int64_t info_count(const char *text, const char *name);
 /* Copies the value of the first such line, cut to fit. 0: there is none. */
 int info_text(const char *text, const char *name, char *to, size_t cap);
 
+/* The state of the append-only file; a later one is worse. */
+enum info_aof {
+    INFO_AOF_ON,
+    INFO_AOF_REWRITING, /* if it was just switched on, it stores nothing yet */
+    INFO_AOF_UNTOLD,    /* INFO has no such line */
+    INFO_AOF_WAITING,   /* for another try of a rewrite that has failed. Redis
+                           acknowledges writes meanwhile, and may store none */
+    INFO_AOF_OFF
+};
+/* Returns the worst state among the primaries. */
+enum info_aof info_aof(const char *text);
+
 #endif

@@ -59,9 +59,22 @@ until_refused() {
 until_true 30 "28: refused" until_refused
 contains "28: it says why" "MISCONF" "$(cat "$tmp/refused")"
 exits "28: looking goes on" 0 "$STINT" list
-rm "$STINT_EIO"
+# Switched off and on while the disk fails, it acknowledges and stores nothing.
 R CONFIG SET appendonly no >/dev/null
 R CONFIG SET appendonly yes >/dev/null
+has_failed() {
+    R INFO persistence | grep -q '^aof_last_bgrewrite_status:err'
+}
+until_true 30 "28: its rewrite fails" has_failed
+exits "28: doctor sees that" 1 "$STINT" doctor --json
+contains "28: and says so" "waits for a rewrite that has failed" "$out"
+equal "28: no level holds" 0 "$(json_field durability <<<"$out")"
+rm "$STINT_EIO"
+is_stored() {
+    R INFO persistence | grep -q '^aof_last_bgrewrite_status:ok' ||
+        { R BGREWRITEAOF >/dev/null && false; }
+}
+until_true 30 "28: a rewrite succeeds" is_stored
 exits "28: the cure" 0 "$STINT" queue-task note --id e21
 until_e_ran() { # those that were not refused count as completed, too
     [ "$(grep '^e' "$tmp/ran" | sort -u | grep -c .)" -eq 21 ]
@@ -141,6 +154,11 @@ chmod +x "$tmp/bin/redis-server"
 PATH=$tmp/bin:$PATH "$STINT" queue-task noop --id z1 >/dev/null || fail "z1"
 touch "$STINT_EIO"
 until_true 30 "28: the embedded one refuses" until_refused
+# Stint's own probe of the disk succeeds here, but Redis's rewrite does not.
+for i in 1 2 3; do
+    until_refused || fail "28: it acknowledges a task that it cannot store"
+done
+contains "28: and goes on refusing" "MISCONF" "$(cat "$tmp/refused")"
 rm "$STINT_EIO"
 exits "28: and is cured by the next" 0 "$STINT" queue-task noop --id z2
 exits "28: nothing is lost" 0 "$STINT" task-status z1
