@@ -630,6 +630,7 @@ add_executable(stint-cli
   client/cli/top_model.c
   client/cli/top_panes.c
   client/cli/top_view.c
+  client/cli/worker_child.c
   core/err.c
   core/task/changes.c
   core/task/keyring.c

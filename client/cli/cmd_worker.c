@@ -3,7 +3,6 @@
 #include "cli.h"
 
 #include <errno.h>
-#include <jansson.h>
 #include <limits.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -12,6 +11,7 @@
 
 #include "bounds.h"
 #include "log_print.h"
+#include "worker_child.h"
 
 const char cmd_worker_usage[] =
     "usage: stint worker [options]\n\n"
@@ -120,53 +120,9 @@ struct given {
     struct words groups;
     int64_t concurrency, prefetch, max_empty_runs;
     const char *level, *log;
-    int supervise, reload;
-    struct words python;
-    const char *node;
-    int64_t processes;
+    int supervise;
+    struct child_flags child;
 };
-
-/* The Python of the active virtualenv, or of one in this directory. */
-static json_t *python_find(void)
-{
-    const char *active = getenv("VIRTUAL_ENV");
-    if (active != NULL && active[0] != '\0')
-        return json_sprintf("%s/bin/python", active);
-    if (access(".venv/bin/python", X_OK) == 0)
-        return json_string(".venv/bin/python");
-    if (access("venv/bin/python", X_OK) == 0)
-        return json_string("venv/bin/python");
-    return json_string("python3");
-}
-
-static json_t *python_child(const struct given *g)
-{
-    /* -B: cached bytecode hides a second change within the same second. */
-    json_t *argv =
-        json_pack("[o,s,s]", python_find(), g->reload ? "-Bm" : "-m", "stint");
-    struct words modules = {0};
-    words_split(&g->python, &modules);
-    for (size_t i = 0; i < modules.n; i++)
-        if (json_array_append_new(argv, json_string(modules.at[i])) < 0) {
-            json_decref(argv);
-            argv = NULL;
-            break;
-        }
-    words_free_copies(&modules);
-    return argv;
-}
-
-/* The entry "*" for --python or --node; free() it. NULL: a name is not UTF-8. */
-static char *tasks_write(const struct given *g)
-{
-    json_t *tasks = json_pack(
-        "{s:{s:o,s:o*}}", "*", "child",
-        g->node ? json_pack("[s,s,s]", "node", "--", g->node) : python_child(g),
-        "processes", g->processes > 0 ? json_integer(g->processes) : NULL);
-    char *text = json_dumps(tasks, JSON_COMPACT);
-    json_decref(tasks);
-    return text;
-}
 
 /* This directory, or that of a module which may be outside it. */
 static const char *watch_find(const char *node, char dir[static PATH_MAX])
@@ -187,16 +143,6 @@ static int given_check(const struct command *c, const struct common *common,
         (g->concurrency < 1 || g->concurrency > CONCURRENCY_MAX))
         return usage_fail(c, "--concurrency: must be from 1 to %d",
                           CONCURRENCY_MAX);
-    if (g->python.n && g->node)
-        return usage_fail(c, "--python, --node: start a worker for each");
-    if (g->node && access(g->node, R_OK) < 0)
-        return usage_fail(c, "--node: %s: %s", g->node, strerror(errno));
-    if (g->processes != INT64_MIN && !g->python.n && !g->node)
-        return usage_fail(c, "--processes: needs --python or --node");
-    if (g->processes != INT64_MIN &&
-        (g->processes < 1 || g->processes > CONCURRENCY_MAX))
-        return usage_fail(c, "--processes: must be from 1 to %d",
-                          CONCURRENCY_MAX);
     if (g->prefetch < 0 || g->prefetch > PREFETCH_MAX)
         return usage_fail(c, "--prefetch: must be from 0 to %d", PREFETCH_MAX);
     if (g->max_empty_runs < 0 || g->max_empty_runs > INT_MAX)
@@ -209,7 +155,7 @@ static int given_check(const struct command *c, const struct common *common,
         return usage_fail(c, "--log-level: no such level: %s", g->level);
     if (log_form_find(g->log, &is_json) < 0)
         return usage_fail(c, "--log: must be text or json");
-    return -1;
+    return child_flags_check(c, &g->child);
 }
 
 int cmd_worker_run(const struct command *c, int argc, char **argv)
@@ -217,14 +163,14 @@ int cmd_worker_run(const struct command *c, int argc, char **argv)
     struct common common = {0};
     struct stint_worker_options o = STINT_WORKER_OPTIONS_INIT;
     struct given g = {.concurrency = INT64_MIN,
-                      .processes = INT64_MIN,
+                      .child = {.processes = INT64_MIN},
                       .level = "info",
                       .log = "text"};
     const struct option_row rows[] = {
-        {"python", OPTION_WORDS, &g.python},
-        {"node", OPTION_TEXT, &g.node},
-        {"processes", OPTION_COUNT, &g.processes},
-        {"reload", OPTION_FLAG, &g.reload},
+        {"python", OPTION_WORDS, &g.child.python},
+        {"node", OPTION_TEXT, &g.child.node},
+        {"processes", OPTION_COUNT, &g.child.processes},
+        {"reload", OPTION_FLAG, &g.child.reload},
         {"config", OPTION_TEXT, &o.config_path},
         {"group", OPTION_WORDS, &g.groups},
         {"concurrency", OPTION_COUNT, &g.concurrency},
@@ -246,8 +192,8 @@ int cmd_worker_run(const struct command *c, int argc, char **argv)
         options_parse(c, rows, sizeof rows / sizeof *rows, &common, argc, argv);
     if (status < 0)
         status = given_check(c, &common, &g, &o);
-    if (status < 0 && (g.python.n || g.node)) {
-        o.tasks = tasks = tasks_write(&g);
+    if (status < 0 && child_flags_are_given(&g.child)) {
+        o.tasks = tasks = child_flags_write(&g.child);
         if (tasks == NULL)
             status = usage_fail(c, "--python, --node: names must be UTF-8");
     }
@@ -262,7 +208,7 @@ int cmd_worker_run(const struct command *c, int argc, char **argv)
         o.concurrency = g.concurrency > 0 ? (int)g.concurrency : 0;
         o.prefetch = (int)g.prefetch;
         o.max_empty_runs = (int)g.max_empty_runs;
-        o.watch = g.reload ? watch_find(g.node, dir) : NULL;
+        o.watch = g.child.reload ? watch_find(g.child.node, dir) : NULL;
         o.announce = 1;
         o.log = log_print;
         o.log_arg = &how;
@@ -271,7 +217,7 @@ int cmd_worker_run(const struct command *c, int argc, char **argv)
     }
     words_free_copies(&groups);
     words_free(&g.groups);
-    words_free(&g.python);
+    words_free(&g.child.python);
     free(tasks);
     words_free(&common.words);
     return status;

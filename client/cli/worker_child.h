@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: MIT */
+/* Turns the flags of `stint worker` that name an application, such as --python,
+ * into the entry "*" of a configuration. */
+#ifndef STINT_CLI_WORKER_CHILD_H
+#define STINT_CLI_WORKER_CHILD_H
+
+#include "cli.h"
+
+/* As given. A number that was not given is INT64_MIN. */
+struct child_flags {
+    struct words python;
+    const char *node;
+    int64_t processes;
+    int reload;
+};
+
+/* Do the flags name an application? */
+int child_flags_are_given(const struct child_flags *f);
+/* Returns -1 if they go together, else the exit status of the usage error. */
+int child_flags_check(const struct command *c, const struct child_flags *f);
+/* Returns "tasks" with the entry as JSON; free() it. NULL: a name is not
+ * UTF-8. */
+char *child_flags_write(const struct child_flags *f);
+
+#endif
