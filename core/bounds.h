@@ -18,6 +18,8 @@
 #define ARGS_BYTES_MAX      (PAYLOAD_BYTES_MAX - WORD_BYTES_MAX - 16) /*
                                              all arguments as JSON: Redis stays
                                              quick */
+#define CONTEXT_BYTES_MAX   8192          /* the values that hooks add to a task
+                                             when it is queued, as JSON */
 #define JSON_DEPTH_MAX      64            /* levels of arrays and objects:
                                              walkers recurse */
 #define CRON_TEXT_LEN       500           /* bytes of a cronline: all minutes,

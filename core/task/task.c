@@ -161,6 +161,8 @@ static json_t *task_arguments(const struct task_fields *f)
         bad |= json_object_set(rest, "args", f->args);
     if (!bad && json_object_size(f->vars) > 0)
         bad |= json_object_set(rest, "vars", f->vars);
+    if (!bad && json_object_size(f->context) > 0)
+        bad |= json_object_set(rest, "context", f->context);
     if (bad)
         json_decref(rest);
     return bad ? NULL : rest;
@@ -346,13 +348,15 @@ static void errors_sum_up(const struct stint_errors *errors,
                 errors->at[0].field, errors->at[0].text);
 }
 
-struct stint_task *task_from_object(json_t *object, const char *flat_args,
+static struct stint_task *task_make(json_t *object, const char *flat_args,
+                                    json_t *context,
                                     struct stint_errors *errors,
                                     struct stint_err *err)
 {
     struct task_fields f;
     int rc = task_fields_read(&f, object, errors);
     f.flat_args = flat_args;
+    f.context = context;
     if (rc == 0 && errors->n > 0) {
         errors_sum_up(errors, err);
         return NULL;
@@ -377,6 +381,23 @@ struct stint_task *task_from_object(json_t *object, const char *flat_args,
         stint_task_free(t);
         return NULL;
     }
+    return t;
+}
+
+struct stint_task *task_from_object(json_t *object, const char *flat_args,
+                                    struct stint_errors *errors,
+                                    struct stint_err *err)
+{
+    return task_make(object, flat_args, NULL, errors, err);
+}
+
+struct stint_task *task_from_stored(json_t *object, struct stint_errors *errors,
+                                    struct stint_err *err)
+{
+    json_t *context = json_incref(json_object_get(object, "context"));
+    json_object_del(object, "context");
+    struct stint_task *t = task_make(object, NULL, context, errors, err);
+    json_decref(context);
     return t;
 }
 

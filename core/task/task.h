@@ -50,6 +50,11 @@ struct stint_task *task_from_object(json_t *object, const char *flat_args,
                                     struct stint_errors *errors,
                                     struct stint_err *err);
 
+/* The same for the options of a stored task. Its member "context" moves from
+ * the object into the task. */
+struct stint_task *task_from_stored(json_t *object, struct stint_errors *errors,
+                                    struct stint_err *err);
+
 /* Reads the keys of STINT_KEY_FILE, if that is set. Errors: SYSTEM, NOMEM. */
 int task_keys_load(struct keyring *keys, struct stint_err *err);
 

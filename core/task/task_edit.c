@@ -11,6 +11,7 @@
 #include "err.h"
 #include "seal.h"
 #include "text/json_text.h"
+#include "text/time_text.h"
 
 static const char *const editable[] = {
     "args",        "vars",          "start_time",      "stop_time",
@@ -63,7 +64,7 @@ json_t *task_edit_read(const char *json, struct stint_errors *errors,
 /* Moves the arguments, plain or encrypted; to NULL: drops them. */
 static int arguments_move(json_t *from, json_t *to)
 {
-    static const char *const names[] = {"sealed", "args", "vars"};
+    static const char *const names[] = {"sealed", "args", "vars", "context"};
     for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++) {
         json_t *v = json_object_get(from, names[i]);
         if (v != NULL && to != NULL && json_object_set(to, names[i], v))
@@ -119,7 +120,9 @@ static int options_merge(json_t *o, json_t *from)
 
 static int time_set(json_t *o, const char *name, int64_t ms)
 {
-    return json_object_set_new(o, name, json_real((double)ms / 1000));
+    char text[TIME_TEXT_LEN];
+    time_text_write(ms, text);
+    return json_object_set_new(o, name, json_string(text));
 }
 
 static int options_add_rules(json_t *o, const struct task_state *st,
@@ -184,7 +187,7 @@ stint_task *task_edit(const char *id, const char *record, const char *text,
         no_memory(err);
     else if (arguments_open(o, errors, err) == 0 &&
              options_edit(o, record, changes, err) == 0)
-        t = task_from_object(o, NULL, errors, err);
+        t = task_from_stored(o, errors, err);
     if (t != NULL && keeps && arguments_restore(t, kept)) {
         no_memory(err);
         stint_task_free(t);

@@ -22,7 +22,10 @@
     "must be a time: now, +45s, -2h, RFC 3339 with a zone, "                   \
     "or seconds since the epoch"
 #define TIME_RANGE "must be a time in the years 1970 to 9999"
-#define FLAG_TEXT  "must be true or false"
+#define TIME_DIGITS                                                            \
+    "as a number it needs all ten digits of seconds since the epoch; "         \
+    "write +60s for a delay"
+#define FLAG_TEXT "must be true or false"
 
 static const struct field fields[] = {
     {"function", FIELD_FUNCTION, AT(function), 0, 0,
@@ -188,7 +191,7 @@ static int factor_read(const json_t *v, const struct field *d, int64_t *n)
     return 0;
 }
 
-static int time_read(const json_t *v, struct task_time *t)
+static int time_parse(const json_t *v, struct task_time *t)
 {
     t->given = 1;
     if (json_is_number(v)) {
@@ -202,6 +205,17 @@ static int time_read(const json_t *v, struct task_time *t)
         strlen(json_string_value(v)) != json_string_length(v))
         return -1;
     return time_text_read(json_string_value(v), &t->ms, &t->relative);
+}
+
+/* A number such as 300 or 20261225 is hardly meant as a day in 1970. */
+static int time_read(const json_t *v, struct task_time *t)
+{
+    const char *text = json_string_value(v);
+    if (time_parse(v, t))
+        return -1;
+    if (text != NULL && text[strspn(text, "0123456789.")] != '\0')
+        return 0;
+    return time_has_ten_digits(t->ms) ? 0 : -1;
 }
 
 static int flag_read(const json_t *v, int *flag)
@@ -386,8 +400,11 @@ static void field_refuse(const struct field *d, const json_t *v,
                          const struct stint_err *why,
                          struct stint_errors *errors)
 {
+    struct task_time parsed;
     if (field_is_over(d, v) && d->kind == FIELD_TIME)
         errors_add(errors, d->name, "%s", TIME_RANGE);
+    else if (d->kind == FIELD_TIME && time_parse(v, &parsed) == 0)
+        errors_add(errors, d->name, "%s", TIME_DIGITS);
     else if (field_is_over(d, v))
         errors_add(errors, d->name, "must be at most %.0f", d->max);
     else if (d->kind == FIELD_CRON ? why->code != STINT_OK

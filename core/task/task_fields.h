@@ -25,6 +25,7 @@ struct task_fields {
     const char *batch, *after_batch;
     const char *unique; /* "": the default key */
     json_t *args, *vars, *timeout, *depends_on, *tags, *limits;
+    json_t *context; /* no option: an edit keeps it, see docs/keys.md */
     struct task_time start_time, stop_time;
     int64_t period_ms, delay_ms, cap_ms, ttl_ms; /* delay -1: not given */
     int64_t timeout_ms, sync_ms, hold_ms;

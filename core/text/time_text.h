@@ -15,6 +15,11 @@
 int time_text_read(const char *text, int64_t *ms, int *relative);
 /* Was that refused because of its year, or is it a number far beyond? */
 int time_text_is_out(const char *text);
+/* Has this time ten digits as seconds since the epoch? That is 2001 to 2286. */
+static inline int time_has_ten_digits(int64_t ms)
+{
+    return ms >= INT64_C(1000000000000) && ms < INT64_C(10000000000000);
+}
 /* Writes RFC 3339 in UTC with milliseconds: "2026-11-23T20:02:50.123Z". Returns
  * text. */
 const char *time_text_write(int64_t ms, char text[static TIME_TEXT_LEN]);

@@ -238,8 +238,8 @@ TEST(absolute_times_stay)
 {
     struct stint_err err = {0};
     struct buf b;
-    stint_task *t = task_of("{\"function\":\"f\",\"start_time\":1000,"
-                            "\"stop_time\":2000}");
+    stint_task *t = task_of("{\"function\":\"f\",\"start_time\":1000000000,"
+                            "\"stop_time\":2000000000}");
     stint_task *const one[] = {t};
     struct spool_frame f;
     const char *space;
@@ -250,8 +250,8 @@ TEST(absolute_times_stay)
     assert_int_equal(spool_next(b.data, b.len, &at, &f), SPOOL_FRAME);
     stint_task **got = spool_tasks(&f, 250, &space, &space_len, &err);
     assert_non_null(got);
-    assert_string_equal(got[0]->start, "1000000");
-    assert_string_equal(got[0]->stop, "2000000");
+    assert_string_equal(got[0]->start, "1000000000000");
+    assert_string_equal(got[0]->stop, "2000000000000");
     spool_tasks_free(got, 1);
     stint_task_free(t);
     buf_close(&b);

@@ -4,6 +4,7 @@
 #include "../test.h"
 #include "bounds.h"
 #include "task/task.h"
+#include "task/task_edit.h"
 #include "task/task_fields.h"
 
 static stint_task *read_task(const char *json, struct stint_errors *errors)
@@ -297,6 +298,30 @@ TEST(test_options_come_back)
         "\"on_duplicate\":\"keep\"}");
     free(usual);
     json_decref(back);
+}
+
+static void assert_edited(const char *changes, const char *text)
+{
+    struct stint_errors errors = {0};
+    struct stint_err err = {0};
+    json_t *o = task_edit_read(changes, &errors, &err);
+    stint_task *t = task_edit("a", "QUEUED 0 - - 5000 0 0 begin=5000",
+                              "f {\"args\":[1],\"context\":{\"tenant\":7}}", o,
+                              &errors, &err);
+    assert_non_null(t);
+    assert_string_equal(t->text, text);
+    assert_string_equal(t->start, "5000");
+    stint_task_free(t);
+    json_decref(o);
+}
+
+TEST(test_an_edit_keeps_the_context_and_a_start_in_1970)
+{
+    assert_edited("{\"args\":[2]}",
+                  "f {\"args\":[2],\"context\":{\"tenant\":7}}");
+    assert_edited("{\"timeout\":5}",
+                  "f {\"args\":[1],\"context\":{\"tenant\":7},\"timeout\":5}");
+    assert_refused("\"context\":{}", "context");
 }
 
 TEST_MAIN(NO_FIXTURES)

@@ -39,7 +39,8 @@ STINT_API void stint_close(stint *s);
 
 /* Options of a task, as `stint queue-task` has them. NULL and the values of
  * STINT_TASK_OPTIONS_INIT mean "the default". Times are text: now, +45s, -60s,
- * +2h (relative to Redis's clock), RFC 3339, or seconds since the epoch. */
+ * +2h (relative to Redis's clock), RFC 3339, or all ten digits of seconds since
+ * the epoch. */
 struct stint_task_options {
     size_t size;
     const char *function; /* required */

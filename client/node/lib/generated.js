@@ -17,6 +17,7 @@ export const SEAL_PLAIN_BYTES = 2048;
 export const SEAL_BYTES_MAX = 4194304;
 export const STATE_BYTES_MAX = 262144;
 export const SIGNAL_BYTES_MAX = 65536;
+export const CONTEXT_BYTES_MAX = 8192;
 export const FRAME_BYTES_MAX = 4194304;
 export const PARTS_MAX = 256;
 export const BATCH_TASKS_MAX = 250;

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import heapq
 from collections.abc import Iterator, Mapping
-from datetime import datetime
+from datetime import datetime, timedelta
 from typing import Any, TypedDict
 
 from . import _json
@@ -30,8 +30,8 @@ class Filter(TypedDict, total=False):
     batch: str | None
     error: str | None
     text: str | None
-    since: datetime | float | str | None
-    until: datetime | float | str | None
+    since: datetime | timedelta | float | str | None
+    until: datetime | timedelta | float | str | None
     scheduled: bool | None
 
 

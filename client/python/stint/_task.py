@@ -27,6 +27,8 @@ FUNCTION = re.compile(r"[A-Za-z0-9_.:/-]{1,128}")
 GROUP = re.compile(r"[A-Za-z0-9_.-]{1,128}")
 _ID = r"[A-Za-z0-9_.:-]{1,128}"
 _TIME_RANGE = "must be a time in the years 1970 to 9999"
+_TIME_DIGITS = ("as a number it needs all ten digits of seconds since the "
+                "epoch; write +60s for a delay")
 # Members of the stored JSON, in their order, besides args and vars.
 _STORED = ("task_name", "timeout", "depends_on", "cronline", "timezone", "tags",
            "limits", "traceparent", "durability", "sync_output",
@@ -94,11 +96,18 @@ def _number(v: Any, least: float, most: float) -> float:
     return float(v)
 
 
+def _in_seconds(v: Any) -> Any:
+    if not isinstance(v, timedelta):
+        return v
+    return v.total_seconds() if v.microseconds else v // timedelta(seconds=1)
+
+
 def _seconds(v: Any, least: float, most: float) -> float:
-    return int(_number(v, least, most) * 1000 + 0.5) / 1000
+    return int(_number(_in_seconds(v), least, most) * 1000 + 0.5) / 1000
 
 
 def _timeout(v: Any, least: float, most: float) -> Any:
+    v = _in_seconds(v)
     _number(v, least, most)
     if v == 0:
         raise Wrong
@@ -129,6 +138,10 @@ def _time(v: Any, *_: float) -> str:
         if v.utcoffset() is None:  # nobody knows when that is
             raise Wrong
         ms = (v - _text.EPOCH) // timedelta(milliseconds=1)
+    elif isinstance(v, timedelta):
+        ms, relative = v // timedelta(milliseconds=1), True
+        if abs(ms) > _text.TIME_MS_MAX:
+            raise Wrong
     elif isinstance(v, str):
         found = _text.time_read(v)
         if found is None:
@@ -140,6 +153,10 @@ def _time(v: Any, *_: float) -> str:
         ms = int(v * 1000 + 0.5) if 0 <= v < 253402300800 else -1
     if not relative and not 0 <= ms <= _text.TIME_MS_MAX:
         raise Wrong(_TIME_RANGE)
+    is_number = (not v.strip("0123456789.") if isinstance(v, str)
+                 else isinstance(v, (int, float)))
+    if is_number and not 10**12 <= ms < 10**13:  # 300 is no day in 1970
+        raise Wrong(_TIME_DIGITS)
     return ("%+d" if relative else "%d") % ms
 
 
