@@ -43,9 +43,7 @@ pkg_check_modules(hiredis REQUIRED IMPORTED_TARGET hiredis)
 pkg_check_modules(libevent REQUIRED IMPORTED_TARGET libevent)
 pkg_check_modules(jansson REQUIRED IMPORTED_TARGET jansson)
 pkg_check_modules(seal REQUIRED IMPORTED_TARGET libcrypto>=1.1.1 libzstd>=1.4)
-# TLS: where hiredis has it (since 1.0).
-pkg_check_modules(hiredis_ssl IMPORTED_TARGET hiredis_ssl)
-pkg_check_modules(openssl IMPORTED_TARGET openssl>=1.1.1)
+pkg_check_modules(openssl REQUIRED IMPORTED_TARGET openssl>=1.1.1)
 # Only for the testing mode's module; distributions name it differently.
 pkg_search_module(lua51 IMPORTED_TARGET lua5.1 lua-5.1 lua51)
 
@@ -219,6 +217,7 @@ add_library(stintcore OBJECT
   core/redis/store_open.c
   core/redis/store_open_async.c
   core/redis/store_sync.c
+  core/redis/tls_trust.c
   core/sized.c
   core/task/changes.c
   core/task/durability.c
@@ -256,20 +255,8 @@ target_include_directories(stintcore PUBLIC
   $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/core>)
 target_link_libraries(stintcore
   PUBLIC PkgConfig::hiredis PkgConfig::libevent PkgConfig::jansson
-         PkgConfig::seal ${CMAKE_DL_LIBS}
+         PkgConfig::seal PkgConfig::openssl ${CMAKE_DL_LIBS}
   PRIVATE stint_build)
-
-set(stint_tls_libraries)
-if(hiredis_ssl_FOUND AND openssl_FOUND)
-  set(stint_tls_libraries PkgConfig::hiredis_ssl PkgConfig::openssl)
-  target_compile_definitions(stintcore PRIVATE STINT_HAVE_TLS)
-  target_link_libraries(stintcore PUBLIC ${stint_tls_libraries})
-  message(STATUS "hiredis ${hiredis_ssl_VERSION} with TLS: rediss:// is built")
-else()
-  message(STATUS
-    "rediss:// is not built: it takes hiredis >= 1.0 with hiredis_ssl, and "
-    "OpenSSL >= 1.1.1 (found: hiredis ${hiredis_VERSION})")
-endif()
 
 add_library(stintbroker OBJECT
   broker/duties.c
@@ -550,7 +537,7 @@ target_link_libraries(stinthttp
   PUBLIC m PkgConfig::libevent PkgConfig::jansson ${crypt_LIBRARY}
          PkgConfig::seal PkgConfig::zlib
   PRIVATE stint_build)
-if(libevent_openssl_FOUND AND openssl_FOUND)
+if(libevent_openssl_FOUND)
   target_compile_definitions(stinthttp PRIVATE STINT_HAVE_HTTPS)
   target_link_libraries(stinthttp PUBLIC
     PkgConfig::libevent_openssl PkgConfig::openssl)

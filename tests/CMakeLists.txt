@@ -503,6 +503,7 @@ set(system_tests
   test_tables
   test_together
   test_threats
+  test_tls
   test_top
   test_trace
   test_units
@@ -776,6 +777,7 @@ set_property(TEST system/test_control system/test_depends system/test_fleet
 set_property(TEST script/test_cluster script/test_fsck script/test_heartbeat
              script/test_offer script/test_queue_task script/test_watch
              system/test_control_acl system/test_evalsha system/test_sentinel
+             system/test_tls
              APPEND PROPERTY LABELS servers)
 option(STINT_SPARE "Build no test with the label long or sanitized" OFF)
 add_custom_target(sanitized-tests DEPENDS child_helper noop)

@@ -125,7 +125,7 @@ struct option_row {
 /* What every command takes. */
 struct common {
     const char *url;
-    char url_read[2048]; /* a copy of url, if its password is starred in argv */
+    char url_read[32768]; /* a copy of url, whose password is starred in argv */
     const char *name_space;
     int json;
     const char *color; /* NULL, auto, always, never */

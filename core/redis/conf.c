@@ -408,15 +408,6 @@ static int conf_parse_sentinel(struct conf *c, const char *at,
     return 0;
 }
 
-int conf_has_tls(void)
-{
-#ifdef STINT_HAVE_TLS
-    return 1;
-#else
-    return 0;
-#endif
-}
-
 static const char *scheme_skip(const char *url, const char *scheme)
 {
     size_t n = strlen(scheme);
@@ -435,7 +426,41 @@ static const struct scheme {
     {"rediss://", 1, conf_parse_tcp},
     {"rediss+cluster://", 1, conf_parse_cluster},
     {"rediss+sentinel://", 1, conf_parse_sentinel},
+    {"valkey://", 0, conf_parse_tcp},
+    {"valkey+cluster://", 0, conf_parse_cluster},
+    {"valkey+sentinel://", 0, conf_parse_sentinel},
+    {"valkeys://", 1, conf_parse_tcp},
+    {"valkeys+cluster://", 1, conf_parse_cluster},
+    {"valkeys+sentinel://", 1, conf_parse_sentinel},
 };
+
+/* Does a /, ? or # in the password cut it off from its @? An @ in the value of
+ * a parameter does not count. */
+static int password_is_cut(const char *at)
+{
+    struct slice authority = slice_until(at, "/?#");
+    const char *rest = at + authority.len;
+    const char *query = rest + strcspn(rest, "?");
+    const char *end = query + strcspn(query, "=");
+
+    return memchr(authority.at, ':', authority.len) != NULL &&
+           memchr(rest, '@', (size_t)(end - rest)) != NULL;
+}
+
+static int conf_parse_by(const struct scheme *scheme, struct conf *c,
+                         const char *at, struct stint_err *err)
+{
+    struct stint_err why = {0};
+
+    c->tls = scheme->tls;
+    if (scheme->parse(c, at, &why) == 0)
+        return 0;
+    return err_set(err, why.code, "%s",
+                   password_is_cut(at)
+                       ? "the password of the URL has a /, ? or # in it: write "
+                         "them as %2F, %3F and %23"
+                       : why.text);
+}
 
 int conf_parse_url(struct conf *c, const char *url, struct stint_err *err)
 {
@@ -443,13 +468,8 @@ int conf_parse_url(struct conf *c, const char *url, struct stint_err *err)
     c->port = 6379;
     for (size_t i = 0; i < sizeof(schemes) / sizeof(schemes[0]); i++) {
         const char *rest = scheme_skip(url, schemes[i].name);
-        if (!rest)
-            continue;
-        c->tls = schemes[i].tls;
-        if (c->tls && !conf_has_tls())
-            return err_set(err, STINT_INVALID, CONF_TLS_MISSING,
-                           schemes[i].name);
-        return schemes[i].parse(c, rest, err);
+        if (rest)
+            return conf_parse_by(&schemes[i], c, rest, err);
     }
     if (strcmp(url, "memory:") == 0)
         return err_set(err, STINT_INVALID,

@@ -6,7 +6,8 @@
  *     some nodes of a cluster, which name the others
  *   redis+sentinel://[user:password@]host[:port],.../NAME[/db]
  *     sentinels (26379), which know where the primary NAME is
- * and rediss://, rediss+cluster://, rediss+sentinel:// by TLS. A query may
+ * and rediss://, rediss+cluster://, rediss+sentinel:// by TLS. "valkey" may
+ * stand for "redis". A query may
  * follow: ?name=value&name=value, see conf_query.c. User, password and values
  * are percent-decoded. */
 #ifndef STINT_CORE_CONF_H
@@ -16,8 +17,11 @@
 
 struct buf;
 
-#define CONF_NODES_MAX 16  /* that a URL names: one that answers is enough */
-#define CONF_PATH_CAP  256 /* of files it names */
+#define CONF_NODES_MAX        16 /* that a URL names: one that answers is enough */
+#define CONF_PATH_CAP         256  /* of files it names */
+#define CONF_PASSWORD_CAP     8192 /* services use long tokens as passwords */
+#define CONF_FINGERPRINT_LEN  64   /* SHA-256 in hex */
+#define CONF_FINGERPRINTS_MAX 8
 
 struct conf_node {
     char host[256];
@@ -25,23 +29,23 @@ struct conf_node {
 };
 
 struct conf {
-    char host[256];     /* "" for a unix socket; of a cluster the first */
-    int port;           /* 6379 */
-    char path[108];     /* of the unix socket, "" for TCP */
-    char user[128];     /* "": none */
-    char password[512]; /* "": none */
-    int db;             /* 0 */
-    char shown[400];    /* the URL with the password as ***, for messages;
+    char host[256]; /* "" for a unix socket; of a cluster the first */
+    int port;       /* 6379 */
+    char path[108]; /* of the unix socket, "" for TCP */
+    char user[128]; /* "": none */
+    char password[CONF_PASSWORD_CAP]; /* "": none */
+    int db;                           /* 0 */
+    char shown[400]; /* the URL with the password as ***, for messages;
                            of a long list of nodes only the beginning */
-    int n_nodes;        /* of a cluster; 0: this is none */
-    int is_node;        /* a node of a cluster, primary or replica */
-    int n_sentinels;    /* 0: the address is known without them */
+    int n_nodes;     /* of a cluster; 0: this is none */
+    int is_node;     /* a node of a cluster, primary or replica */
+    int n_sentinels; /* 0: the address is known without them */
     struct conf_node nodes[CONF_NODES_MAX]; /* or the sentinels */
 
     char password_file[CONF_PATH_CAP]; /* "": none; read at each connect */
     char master[128];                  /* what the sentinels call it */
     char sentinel_user[128];           /* what they want to hear themselves */
-    char sentinel_password[512];
+    char sentinel_password[CONF_PASSWORD_CAP];
     char sentinel_password_file[CONF_PATH_CAP];
     int of_primary; /* sentinels said that it is the primary */
 
@@ -50,23 +54,24 @@ struct conf {
     char tls_cert[CONF_PATH_CAP]; /* ours, for those who ask; "": none */
     char tls_key[CONF_PATH_CAP];
     char tls_name[256]; /* in the server's certificate; "": host */
+    char tls_verify[8]; /* "full" or "", "ca", "none" */
+    /* Pinned certificates in lower-case hex, with commas between them. As they
+     * are given, they may also have a colon after each byte. */
+    char tls_fingerprint[CONF_FINGERPRINTS_MAX * CONF_FINGERPRINT_LEN * 3 / 2];
+
+    char
+        server_durability[8]; /* "0" to "3", as the operator states it, or "" */
 
     char name_space[STINT_NAME_LEN + 1]; /* "": the URL says none */
 };
 
-/* What the URL does not say is taken from the environment: STINT_PASSWORD_FILE,
- * STINT_TLS_CA, STINT_TLS_CERT, STINT_TLS_KEY, STINT_TLS_NAME. Errors: INVALID,
- * with what is wrong; a URL that wants TLS where this was built without. */
+/* What the URL does not say is taken from the environment: see conf_query.c.
+ * Errors: INVALID, with what is wrong. */
 int conf_parse_url(struct conf *c, const char *url, struct stint_err *err);
 
-/* Was Stint built with TLS? If not, this is the error; a format for the
- * scheme. */
-int conf_has_tls(void);
-#define CONF_TLS_MISSING                                                       \
-    "%s needs TLS, and this Stint was built without it: it takes hiredis 1.0 " \
-    "or newer with libhiredis_ssl. Build it with that, or let stunnel "        \
-    "encrypt "                                                                 \
-    "(stint(1), TLS)"
+/* What tls_verify says; a later one is weaker. */
+enum conf_verify { CONF_VERIFY_FULL, CONF_VERIFY_CA, CONF_VERIFY_NONE };
+enum conf_verify conf_verifies(const struct conf *c);
 
 /* How to reach one node of the cluster `c`, or the primary that its sentinels
  * named: its user and password, the node's address. *to is a single Redis. */
@@ -80,7 +85,6 @@ void conf_of_sentinel(struct conf *to, const struct conf *c,
 /* The password, as it is now: of the URL, or the first line of the file. out:
  * "" if there is none. Errors: AUTH: the file cannot be read, or is too long;
  * the text says which. */
-#define CONF_PASSWORD_CAP 512
 int conf_password(const struct conf *c, char out[static CONF_PASSWORD_CAP],
                   struct stint_err *err);
 

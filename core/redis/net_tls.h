@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* TLS for a connection of hiredis: at least version 1.2. The server's
- * certificate and name are always verified, and a rediss:// URL never connects
- * without TLS. This needs hiredis 1.0 and libhiredis_ssl (STINT_HAVE_TLS).
- * Files are read at each connect, so certificates can be renewed without a
- * restart. */
+/* TLS 1.2 or newer for a connection of hiredis, of any version. A rediss:// URL
+ * never connects without it. The socket must not block. */
 #ifndef STINT_CORE_NET_TLS_H
 #define STINT_CORE_NET_TLS_H
 
@@ -13,21 +10,22 @@ struct conf;
 struct redisContext;
 struct tls;
 
-/* Starts TLS on a connected context, which must not block until it is done.
- * NULL: *err (INVALID: what a file lacks; AUTH: the server's certificate is
- * refused; UNREACHABLE: what else the server did). */
+/* Prepares TLS on a connected context; tls_shake follows. conf must outlive the
+ * handshake. NULL: *err (INVALID: what a file lacks). */
 struct tls *tls_start(struct redisContext *c, const struct conf *conf,
                       struct stint_err *err);
 /* Continues the handshake. After TLS_READ or TLS_WRITE call again when the
- * socket is ready for that. -1: *err (AUTH, UNREACHABLE); close the
- * connection. */
+ * socket is ready for that. -1: *err (AUTH: the server's certificate is refused;
+ * UNREACHABLE); close the connection. */
 enum tls_step { TLS_DONE, TLS_READ, TLS_WRITE };
 int tls_shake(struct tls *t, struct stint_err *err);
-/* 1: there is more to read, even if the socket is not readable. */
+
+/* These take the place of redisBufferRead and redisBufferWrite, and return what
+ * those do. They never wait, and never raise SIGPIPE. */
+int tls_read(struct tls *t, struct redisContext *c);
+int tls_write(struct tls *t, struct redisContext *c, int *done);
+/* 1: there is more to read, even if the socket is not readable. t may be NULL. */
 int tls_has_more(const struct tls *t);
-/* Call this after reading: bytes from Redis show that it took our
- * certificate. */
-void tls_heard(struct tls *t, const struct redisContext *c);
 /* Returns why a read or write failed if it was TLS, else `otherwise`. */
 const char *tls_reason(const struct tls *t, const char *otherwise);
 /* After redisFree. NULL is fine. */

@@ -347,12 +347,10 @@ static void async_reply(struct store_async *s, redisReply *reply)
 static int async_read_bytes(struct store_async *s)
 {
     struct reply_limit *limit = reply_arena_limit(s->arena);
-    int rc = redisBufferRead(s->c) != REDIS_OK;
+    int rc = net_read(s->c, s->tls) != REDIS_OK;
 
-    if (!rc && reply_limit_look(limit, s->c->reader) == 0) {
-        tls_heard(s->tls, s->c);
+    if (!rc && reply_limit_look(limit, s->c->reader) == 0)
         return 0;
-    }
     async_drop_text(
         s, s->state == ASYNC_READY ? STINT_UNKNOWN : STINT_UNREACHABLE,
         reply_limit_reason(limit, net_is_cut(s->c)
@@ -464,7 +462,7 @@ static void async_connected(struct store_async *s)
 static void async_write(struct store_async *s)
 {
     int done = 0;
-    int rc = net_write(s->c, s->tls != NULL, &done);
+    int rc = net_write(s->c, s->tls, &done);
     unsigned gen = s->gen;
     if (rc != REDIS_OK && s->state == ASYNC_HELLO && net_is_cut(s->c)) {
         s->c->err = 0; /* why it was closed may be there to read */

@@ -19,6 +19,7 @@
 #include <time.h>
 
 #include "err.h"
+#include "net_tls.h"
 #include "time/clock.h"
 
 int64_t store_until(const struct store *s, int64_t timeout_ms)
@@ -160,21 +161,41 @@ void net_sigpipe_release(const struct net_sigpipe *p)
     errno = saved;
 }
 
-#define SEND_BYTES_MAX 16384 /* hiredis is to free a larger buffer */
+#define SEND_BYTES_MAX 16384 /* hiredis sends more than that */
+#define KEEP_BYTES_MAX 65536 /* a larger buffer is freed when it is empty */
 
-int net_write(redisContext *c, int is_tls, int *done)
+void net_consume(redisContext *c, size_t n)
 {
+    size_t left = sdslen(c->obuf) - n;
+    sds fresh =
+        left == 0 && sdsalloc(c->obuf) > KEEP_BYTES_MAX ? sdsempty() : NULL;
+
+    if (fresh != NULL) {
+        sdsfree(c->obuf);
+        c->obuf = fresh;
+    } else if (n > 0) {
+        memmove(c->obuf, c->obuf + n, left + 1);
+        sdssetlen(c->obuf, left);
+    }
+}
+
+int net_read(redisContext *c, struct tls *tls)
+{
+    return tls != NULL ? tls_read(tls, c) : redisBufferRead(c);
+}
+
+int net_write(redisContext *c, struct tls *tls, int *done)
+{
+    if (tls != NULL)
+        return tls_write(tls, c, done);
     /* One system call instead of five. Whatever is left, an error too, is for
      * hiredis. */
-    if (!is_tls && c->err == 0 && c->obuf != NULL &&
-        sdslen(c->obuf) <= SEND_BYTES_MAX) {
+    if (c->err == 0 && c->obuf != NULL && sdslen(c->obuf) <= SEND_BYTES_MAX) {
         ssize_t n =
             send(c->fd, c->obuf, sdslen(c->obuf), MSG_NOSIGNAL | MSG_DONTWAIT);
         if (n > 0) {
-            size_t left = sdslen(c->obuf) - (size_t)n;
-            memmove(c->obuf, c->obuf + n, left + 1);
-            sdssetlen(c->obuf, left);
-            *done = left == 0;
+            net_consume(c, (size_t)n);
+            *done = sdslen(c->obuf) == 0;
             return REDIS_OK;
         }
     }

@@ -57,9 +57,12 @@ struct net_sigpipe {
 };
 void net_sigpipe_hold(struct net_sigpipe *p);
 void net_sigpipe_release(const struct net_sigpipe *p);
-/* As redisBufferWrite, without SIGPIPE. */
-struct redisContext;
-int net_write(struct redisContext *c, int is_tls, int *done);
+/* As redisBufferRead and redisBufferWrite, without SIGPIPE. tls may be NULL. */
+struct tls;
+int net_read(struct redisContext *c, struct tls *tls);
+int net_write(struct redisContext *c, struct tls *tls, int *done);
+/* Drops n bytes that were sent from the front of hiredis's buffer. */
+void net_consume(struct redisContext *c, size_t n);
 
 /* The commands of the handshake. */
 enum hello { HELLO_AUTH, HELLO_SELECT, HELLO_NAME, HELLO_PING, HELLO_N };

@@ -120,10 +120,25 @@ static int sync_read(struct store_sync *s, void **reply, int64_t until)
         if (*reply)
             return 0;
         if (reply_limit_look(&s->limit, s->c->reader) ||
-            sync_wait_bytes(s, &until) || redisBufferRead(s->c) != REDIS_OK)
+            sync_wait_bytes(s, &until) || net_read(s->c, s->tls) != REDIS_OK)
             return -1;
-        tls_heard(s->tls, s->c);
     }
+}
+
+/* Writes all of hiredis's buffer. A socket with TLS does not block, so this
+ * waits for room in it. */
+static int sync_write(struct store_sync *s)
+{
+    int done = 0;
+
+    while (net_write(s->c, s->tls, &done) == REDIS_OK) {
+        if (done)
+            return REDIS_OK;
+        if (s->tls &&
+            fd_wait(s->c->fd, POLLOUT, clock_mono_ms() + s->timeout_ms))
+            break;
+    }
+    return REDIS_ERR;
 }
 
 /* The address of the host, by its name. */
@@ -147,21 +162,12 @@ static int sync_look_up(struct store_sync *s, const struct conf *conf,
     return at ? 0 : -1;
 }
 
-static void fd_block(int fd, int is_on)
-{
-    int flags = fcntl(fd, F_GETFL);
-
-    fcntl(fd, F_SETFL, is_on ? flags & ~O_NONBLOCK : flags | O_NONBLOCK);
-}
-
-/* Non-blocking meanwhile, so that there is a deadline. */
 static int sync_tls(struct store_sync *s, const struct conf *conf,
                     int64_t until, struct stint_err *err)
 {
-    int step = TLS_READ, rc = -1;
+    int step = TLS_READ;
 
-    s->c->flags &= ~REDIS_BLOCK;
-    fd_block(s->c->fd, 0);
+    fcntl(s->c->fd, F_SETFL, fcntl(s->c->fd, F_GETFL) | O_NONBLOCK);
     s->tls = tls_start(s->c, conf, err);
     while (s->tls && step > TLS_DONE) {
         step = tls_shake(s->tls, err);
@@ -174,11 +180,7 @@ static int sync_tls(struct store_sync *s, const struct conf *conf,
             step = -1;
         }
     }
-    if (s->tls && step == TLS_DONE)
-        rc = 0;
-    fd_block(s->c->fd, 1);
-    s->c->flags |= REDIS_BLOCK;
-    return rc;
+    return s->tls && step == TLS_DONE ? 0 : -1;
 }
 
 static int sync_dial(struct store_sync *s, const struct conf *conf,
@@ -213,7 +215,6 @@ static int sync_hello_step(struct store_sync *s, const struct conf *conf,
 {
     struct hello_words words;
     void *reply = NULL;
-    int done = 0;
 
     if (hello_argv(conf, step, &words, err))
         return -1;
@@ -222,8 +223,7 @@ static int sync_hello_step(struct store_sync *s, const struct conf *conf,
     int rc = redisAppendCommandArgv(s->c, words.argc, words.argv, NULL);
     if (rc != REDIS_OK)
         return err_set(err, STINT_NOMEM, "out of memory");
-    while (rc == REDIS_OK && !done)
-        rc = redisBufferWrite(s->c, &done);
+    rc = sync_write(s);
     if (rc != REDIS_OK && !net_is_cut(s->c)) /* without memory: of no use */
         return err_set(err, STINT_UNREACHABLE,
                        "cannot reach Redis at %.100s: "
@@ -290,18 +290,15 @@ static const struct conf *sync_find(struct store_sync *s, int64_t until,
 static int sync_connect_once(struct store_sync *s, int64_t until,
                              struct stint_err *err)
 {
-    struct net_sigpipe hold;
     const struct conf *conf = sync_find(s, until, err);
 
     if (!conf)
         return -1;
-    net_sigpipe_hold(&hold);
     int rc = sync_dial(s, conf, until, err) || sync_hello(s, conf, until, err)
                  ? -1
                  : 0;
     if (rc)
         sync_disconnect(s);
-    net_sigpipe_release(&hold);
     return rc;
 }
 
@@ -386,12 +383,10 @@ static size_t sync_unwritten(const struct store_sync *s)
 static void sync_flush(struct store_sync *s)
 {
     size_t before = sync_unwritten(s);
-    int done = before == 0, rc = REDIS_OK;
 
-    if (done)
+    if (before == 0)
         return;
-    while (!done && rc == REDIS_OK)
-        rc = net_write(s->c, s->tls != NULL, &done);
+    int rc = sync_write(s);
     int saved = errno;
     if (rc == REDIS_OK) {
         s->n_sent = s->calls.n;

@@ -31,7 +31,7 @@ target_compile_definitions(sim_fleet PRIVATE
   SIM_KEYS="${PROJECT_SOURCE_DIR}/tests/vectors/seal.keys")
 target_link_libraries(sim_fleet PRIVATE
   PkgConfig::hiredis PkgConfig::libevent PkgConfig::jansson ${CMAKE_DL_LIBS}
-  PkgConfig::seal ${stint_tls_libraries} m stint_build stintmemory)
+  PkgConfig::seal PkgConfig::openssl m stint_build stintmemory)
 
 # Hundreds of small seeds, some large ones, and some on a real
 # redis-server, too; with sanitizers fewer. By hand: tests/sim/run --seeds N.

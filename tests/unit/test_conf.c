@@ -258,7 +258,6 @@ TEST(test_inside_run)
     unsetenv("STINT_URL");
 }
 
-/* Where TLS is not built in, the message says what is missing and what to do. */
 TEST(test_tls)
 {
     static const char url[] = "rediss://:p@h:6380/2?tls_ca=/ca&tls_cert=/c&"
@@ -266,17 +265,6 @@ TEST(test_tls)
     struct stint_err err = {0};
     struct conf c;
 
-    if (!conf_has_tls()) {
-        assert_int_equal(conf_parse_url(&c, url, &err), -1);
-        assert_int_equal(err.code, STINT_INVALID);
-        assert_non_null(strstr(err.text, "hiredis 1.0"));
-        assert_non_null(strstr(err.text, "libhiredis_ssl"));
-        assert_non_null(strstr(err.text, "stunnel"));
-        memset(&err, 0, sizeof(err));
-        assert_int_equal(conf_parse_url(&c, "rediss+cluster://h", &err), -1);
-        assert_non_null(strstr(err.text, "rediss+cluster://"));
-        return;
-    }
     assert_int_equal(conf_parse_url(&c, url, &err), 0);
     assert_int_equal(c.tls, 1);
     assert_string_equal(c.tls_ca, "/ca");
@@ -291,6 +279,68 @@ TEST(test_tls)
     unsetenv("STINT_TLS_CA");
     assert_int_equal(conf_parse_url(&c, "rediss://h?tls_cert=/c", &err), -1);
     assert_non_null(strstr(err.text, "tls_key"));
+}
+
+#define PIN "00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff"
+
+TEST(test_verifying)
+{
+    static const struct {
+        const char *query;
+        enum conf_verify means;
+    } cases[] = {
+        {"db=1", CONF_VERIFY_FULL},
+        {"tls_verify=ca", CONF_VERIFY_CA},
+        {"ssl_cert_reqs=CERT_NONE", CONF_VERIFY_NONE},
+        {"ssl_cert_reqs=optional", CONF_VERIFY_FULL},
+        {"ssl_cert_reqs=None&ssl_check_hostname=False", CONF_VERIFY_NONE},
+        {"ssl_check_hostname=false&ssl_cert_reqs=required", CONF_VERIFY_CA},
+    };
+    struct stint_err err = {0};
+    struct conf c;
+    char url[200];
+
+    for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+        snprintf(url, sizeof(url), "valkeys://h?%s", cases[i].query);
+        assert_int_equal(conf_parse_url(&c, url, &err), 0);
+        assert_int_equal(conf_verifies(&c), cases[i].means);
+    }
+    setenv("STINT_TLS_VERIFY", "none", 1);
+    assert_int_equal(conf_parse_url(&c, "rediss://h", &err), 0);
+    assert_int_equal(conf_verifies(&c), CONF_VERIFY_NONE);
+    assert_int_equal(conf_parse_url(&c, "rediss://h?tls_verify=full", &err), 0);
+    assert_int_equal(conf_verifies(&c), CONF_VERIFY_FULL);
+    unsetenv("STINT_TLS_VERIFY");
+    assert_int_equal(
+        conf_parse_url(&c,
+                       "rediss://h?tls_fingerprint=" PIN ",00:11:22:33:44556677"
+                       "8899AABBCCDDEEFF00112233445566778899aabbccddeeff",
+                       &err),
+        0);
+    assert_string_equal(c.tls_fingerprint, PIN "," PIN);
+}
+
+TEST(test_causes_are_named)
+{
+    static const char *const cases[][2] = {
+        {"redis://:se/cret@h:1", "%2F"},
+        {"rediss://me:12/cret=@h:1/0", "%2F"},
+        {"redis+cluster://me:se#cret@h", "%23"},
+        {"redis://h:1?password_file=/a@b&odd=1", "unknown"},
+        {"rediss://h?tls_verify=no", "full, ca or none"},
+        {"redis://h?ssl_cert_reqs=none", "ssl_cert_reqs is of no use"},
+        {"rediss://h?tls_fingerprint=00", "64 hex digits"},
+        {"rediss://h?tls_fingerprint=" PIN ",", "64 hex digits"},
+        {"rediss://h?tls_ca=/a&ssl_ca_certs=/b", "twice"},
+        {"redis://h?server_durability=4", "0, 1, 2 or 3"},
+    };
+    for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+        struct stint_err err = {0};
+        struct conf c;
+        assert_int_equal(conf_parse_url(&c, cases[i][0], &err), -1);
+        assert_non_null(strstr(err.text, cases[i][1]));
+        assert_null(strstr(err.text, "cret"));
+    }
 }
 
 TEST(test_refused)

@@ -265,7 +265,10 @@ static void url_compare(const json_t *v, const struct conf *c)
                  {own, "tls_ca", c->tls_ca},
                  {own, "tls_cert", c->tls_cert},
                  {own, "tls_key", c->tls_key},
-                 {own, "tls_name", c->tls_name}};
+                 {own, "tls_name", c->tls_name},
+                 {own, "tls_verify", c->tls_verify},
+                 {own, "tls_fingerprint", c->tls_fingerprint},
+                 {own, "server_durability", c->server_durability}};
     for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
         const char *wanted = text_of(texts[i].in, texts[i].key);
         if (strcmp(texts[i].got, wanted != NULL ? wanted : "") != 0)
@@ -287,8 +290,6 @@ TEST(urls_say_where_redis_is)
         const char *url = text_of(v, "url"), *wanted = text_of(v, "error");
         struct stint_err err = {0};
         struct conf c;
-        if (json_is_true(json_object_get(v, "tls")) && !conf_has_tls())
-            continue;
         json_object_foreach (env, name, value)
             setenv(name, json_string_value(value), 1);
         int refused = conf_parse_url(&c, url, &err);

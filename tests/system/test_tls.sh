@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# TLS, where Stint is built with it: who is let in, who is refused and what the
+# TLS: who is let in, who is refused and what the
 # message says, and work that goes through it. STINT: the program; SERVER: the
 # server (redis-server). Row 61 of the catalogue, threat S25.
-. "$(dirname "$0")/../system/lib.sh"
+. "$(dirname "$0")/lib.sh"
 server=${SERVER:-redis-server}
-unset STINT_TLS_CA STINT_TLS_CERT STINT_TLS_KEY STINT_TLS_NAME
+unset STINT_TLS_CA STINT_TLS_CERT STINT_TLS_KEY STINT_TLS_NAME STINT_TLS_VERIFY \
+    STINT_TLS_FINGERPRINT
 cd "$tmp" || exit 1
 
 # ---- Certificates ------------------------------------------------------------
@@ -28,6 +29,7 @@ certificate() { # NAME AUTHORITY SUBJECT-ALT-NAME [options]
 authority ours
 authority theirs
 certificate good ours DNS:localhost,IP:127.0.0.1
+certificate named ours DNS:localhost
 certificate other ours DNS:redis.example
 certificate expired ours DNS:localhost,IP:127.0.0.1 \
     -days -1
@@ -96,8 +98,30 @@ refused "a certificate for another name" "is for another name than localhost" \
     "rediss://localhost:$port?$ca"
 exits "unless that name is wanted" 0 \
     "$STINT" stats --url "rediss://localhost:$port?$ca&tls_name=redis.example"
+exits "or only the chain is verified" 0 \
+    "$STINT" stats --url "rediss://localhost:$port?$ca&tls_verify=ca"
 serve expired expired
 refused "an expired one" "expired" "rediss://localhost:$port?$ca"
+
+# A certificate that nobody has signed: pin it, or say that nothing is verified.
+authority self
+serve self self --requirepass rosebud
+self="rediss://:rosebud@localhost:$port"
+fingerprint() {
+    openssl x509 -in "$1.crt" -noout -sha256 -fingerprint | cut -d= -f2
+}
+refused "a self-signed one" "self.signed.*tls_fingerprint" "$self"
+refused "with tls_verify=ca, too" "self.signed" "$self?tls_verify=ca"
+exits "pinned" 0 "$STINT" stats --url "$self?tls_fingerprint=$(fingerprint self)"
+exits "among others, from the environment" 0 env STINT_URL="$self" \
+    STINT_TLS_FINGERPRINT="$(fingerprint good),$(fingerprint self)" "$STINT" stats
+refused "another pin" "$(fingerprint self | tr -d : | tr A-F a-f)" \
+    "$self?tls_fingerprint=$(fingerprint good)&tls_verify=none"
+refused "a pin beside the right authority" "another fingerprint" \
+    "rediss://localhost:$good?$ca&tls_fingerprint=$(fingerprint self)"
+exits "not verified" 0 "$STINT" stats --url "$self?tls_verify=none"
+exits "as a service prints it" 0 \
+    "$STINT" stats --url "valkeys${self#rediss}?ssl_cert_reqs=none"
 
 # A plain server: never without TLS, and not for ever.
 "$server" --port "$next_port" --bind 127.0.0.1 --dir "$tmp" --save '' \
@@ -163,10 +187,11 @@ ended "$worker_pid" 10
 
 # ---- Work ----------------------------------------------------------------------
 
-serve work good --requirepass rosebud
+token=$(printf 'rosebud%.0s' {1..1000})
+serve work good --requirepass "$token"
 work=$served
 work_port=$port
-echo rosebud >password
+echo "$token" >password
 export STINT_URL="rediss://localhost:$port/2?$ca&password_file=$tmp/password"
 # head -c limits what is printed: a run's output is bounded anyway.
 cat >worker.json <<'END'
@@ -185,13 +210,24 @@ head -c 700000 /dev/zero | tr '\0' x >payload
 exits "a task of 700 kB and 200 outputs of 60 kB pass" 0 \
     bash -c 'timeout 60 "$STINT" wait - <ids'
 fsck_clean
+# More than the sockets hold, to a server that takes nothing for a while.
+for _ in $(seq 20); do head -n 1 tasks; done >large
+kill -STOP "$work"
+"$STINT" queue-task --file large >ids 2>queue.log &
+queuer=$!
+pids+=("$queuer")
+sleep 0.5
+kill -CONT "$work"
+ended "$queuer" 30
+equal "20 such tasks are queued" "0 20" "$ended_status $(wc -l <ids)"
+exits "and run" 0 bash -c '"$STINT" wait - <ids'
 
 # Another certificate meanwhile: the worker says so, and comes back.
 kill_hard "$work"
-serve_at work expired "$work_port" --requirepass rosebud
+serve_at work expired "$work_port" --requirepass "$token"
 until_true 20 "the worker refuses an expired one" grep -q "expired" w.log
 kill_hard "$served"
-serve_at work good "$work_port" --requirepass rosebud
+serve_at work good "$work_port" --requirepass "$token"
 comes_back() {
     local id
     id=$("$STINT" queue-task big 2>/dev/null) &&
@@ -201,9 +237,10 @@ until_true 20 "and goes on with a good one" comes_back
 
 # ---- A cluster, and sentinels ---------------------------------------------------
 
-serve cluster good --cluster-enabled yes --tls-cluster yes \
-    --tls-replication yes --cluster-announce-hostname localhost \
-    --cluster-preferred-endpoint-type hostname
+# Both announce an address, which the certificate does not have.
+serve cluster named --cluster-enabled yes --tls-cluster yes \
+    --tls-replication yes --cluster-announce-ip 127.0.0.1 \
+    --cluster-port $((next_port + 5))
 timeout 5 "${server%server}cli" -h localhost -p "$port" --tls --cacert ours.crt \
     CLUSTER ADDSLOTSRANGE 0 16383 >/dev/null || fail "slots"
 cluster="rediss+cluster://localhost:$port?$ca"
@@ -214,6 +251,7 @@ until_true 20 "rediss+cluster:// works" cluster_works
 exits "by another authority it does not" 3 \
     "$STINT" stats --url "rediss+cluster://localhost:$port?tls_ca=$tmp/theirs.crt"
 
+serve primary named
 cat >sentinel.conf <<END
 port 0
 tls-port $next_port
@@ -224,7 +262,7 @@ tls-key-file $tmp/good.key
 tls-ca-cert-file $tmp/ours.crt
 tls-auth-clients no
 tls-replication yes
-sentinel monitor orders 127.0.0.1 $good 1
+sentinel monitor orders 127.0.0.1 $port 1
 END
 "$server" sentinel.conf --sentinel >sentinel.log 2>&1 &
 pids+=("$!")
