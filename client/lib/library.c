@@ -33,12 +33,6 @@ static struct redisReply *server_say(struct store *at, int n,
     return a.reply;
 }
 
-static int is_error(const struct redisReply *r, const char *begins)
-{
-    return r->type == REDIS_REPLY_ERROR &&
-           strncmp(r->str, begins, strlen(begins)) == 0;
-}
-
 /* Takes the reply. 0, or -1: it was an error, err. */
 static int reply_end(struct redisReply *r, const char *doing,
                      struct stint_err *err)
@@ -124,7 +118,7 @@ static int library_look(struct store *at, struct stint_library *row,
     struct redisReply *r = server_say(at, 5, argv, len, err);
     row->version = 0;
     row->sha1[0] = '\0';
-    *no_functions = r != NULL && is_error(r, "ERR unknown command");
+    *no_functions = r != NULL && reply_lacks_command(r);
     if (*no_functions) {
         client_reply_free(r);
         r = NULL;

@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "bounds.h"
 #include "err.h"
@@ -24,6 +25,8 @@ struct script_wait {
     void *arg;
     char key[KEY_CAP]; /* the call's: where it went */
     long found;        /* for loading: the version in Redis, -1: none */
+    int by_scripts;    /* it was sent as EVALSHA, not as FCALL */
+    enum script_id id; /* of a call */
     int64_t sent_us;   /* by the clock of the meter, if there is one */
 };
 
@@ -45,6 +48,7 @@ static struct script_wait *script_wait_new(struct script_caller *c,
         w->fn = fn;
         w->arg = arg;
         w->found = -1;
+        w->by_scripts = c->no_functions;
         snprintf(w->key, sizeof(w->key), "%s", key);
     }
     return w;
@@ -57,6 +61,18 @@ static void script_base_key(const struct script_caller *c, char key[KEY_CAP],
         snprintf(key, KEY_CAP, "{%s:%s}", c->base, group);
     else
         snprintf(key, KEY_CAP, "{%s}", c->base);
+}
+
+int reply_lacks_command(const struct redisReply *r)
+{
+    static const char *const words[] = {
+        "ERR unknown command", "ERR unknown subcommand",
+        "ERR unsupported command", "ERR command is not available"};
+    for (size_t i = 0; i < sizeof(words) / sizeof(*words); i++)
+        if (r->type == REDIS_REPLY_ERROR &&
+            strncasecmp(r->str, words[i], strlen(words[i])) == 0)
+            return 1;
+    return 0;
 }
 
 static int reply_is_missing(const struct redisReply *r)
@@ -83,6 +99,20 @@ static void script_ignore(const struct redisReply *reply,
 static void script_load_at(struct script_caller *c, const char *key,
                            script_done_fn fn, void *arg);
 
+/* -1: out of memory, and fn is not called. */
+static int script_load_one(struct script_caller *c, const char *key,
+                           enum script_id id, store_reply_fn fn, void *arg)
+{
+    char *text = script_text(id);
+    if (text == NULL)
+        return -1;
+    const char *argv[] = {"SCRIPT", "LOAD", text};
+    const size_t len[] = {6, 4, strlen(text)};
+    store_call_at(c->store, key, 3, argv, len, fn, arg);
+    free(text);
+    return 0;
+}
+
 static void script_on_reply(const struct redisReply *reply,
                             const struct stint_err *why, void *arg)
 {
@@ -99,8 +129,13 @@ static void script_on_reply(const struct redisReply *reply,
         w.fn(reply, NULL, w.arg);
         return;
     }
-    if (reply_is_missing(reply)) {
+    if (reply_is_missing(reply) ||
+        (!w.by_scripts && reply_lacks_command(reply))) {
         script_load_at(w.c, w.key, script_ignore, NULL);
+        /* That asks one script for the version. Whoever loaded it may have
+         * stopped before this one. */
+        if (w.by_scripts)
+            script_load_one(w.c, w.key, w.id, script_ignore, NULL);
         err_set(&err, STINT_NOSCRIPT,
                 "Redis does not have Stint's functions "
                 "(stint library load): %.100s",
@@ -140,6 +175,7 @@ void script_call(struct script_caller *c, enum script_id id, const char *group,
         err_set(&err, STINT_NOMEM, "out of memory");
         fn(NULL, &err, arg);
     } else {
+        w->id = id;
         if (c->meter != NULL) {
             c->meter->calls++;
             w->sent_us = c->meter->clock_us();
@@ -168,6 +204,19 @@ static int reply_is_denied(const struct redisReply *r)
     return r->type == REDIS_REPLY_ERROR && strncmp(r->str, "NOPERM", 6) == 0;
 }
 
+/* Starts again with the same rules as scripts, if the reply calls for that.
+ * Returns 1 if it has; w is freed then. */
+static int script_falls_back(struct script_wait *w, const struct redisReply *r)
+{
+    struct script_wait was = *w;
+    if (r == NULL || !reply_lacks_command(r) || w->by_scripts)
+        return 0;
+    free(w);
+    was.c->no_functions = 1;
+    script_load_at(was.c, was.key, was.fn, was.arg);
+    return 1;
+}
+
 /* The user may not load: somebody else has to. */
 static void script_denied(const struct script_wait *w,
                           const struct redisReply *reply, struct stint_err *err)
@@ -190,14 +239,9 @@ static void script_on_loaded(const struct redisReply *reply,
 {
     struct script_wait w = *(struct script_wait *)arg;
     struct stint_err err = {0};
+    if (script_falls_back(arg, reply))
+        return;
     if (reply != NULL && reply->type == REDIS_REPLY_ERROR) {
-        if (strncmp(reply->str, "ERR unknown command", 19) == 0 &&
-            !w.c->no_functions) {
-            w.c->no_functions = 1; /* Redis 6: the same rules as scripts */
-            script_load_at(w.c, w.key, w.fn, w.arg);
-            free(arg);
-            return;
-        }
         if (!reply_is_denied(reply)) {
             err_from_reply(&err, reply->str, reply->len);
             err_wrap(&err, "cannot load Stint's functions into Redis");
@@ -239,19 +283,15 @@ char *script_text(enum script_id id)
 static void script_load_each(struct script_caller *c, struct script_wait *w)
 {
     for (enum script_id id = 0; id < SCRIPT_N; id++) {
-        char *text = script_text(id);
-        if (text == NULL) {
+        int last = id + 1 == SCRIPT_N;
+        if (script_load_one(c, w->key, id,
+                            last ? script_on_loaded : script_ignore,
+                            last ? w : NULL)) {
             struct stint_err err = {0};
             err_set(&err, STINT_NOMEM, "out of memory");
             script_wait_fail(w, &err);
             return;
         }
-        const char *argv[] = {"SCRIPT", "LOAD", text};
-        const size_t len[] = {6, 4, strlen(text)};
-        int last = id + 1 == SCRIPT_N;
-        store_call_at(c->store, w->key, 3, argv, len,
-                      last ? script_on_loaded : script_ignore, last ? w : NULL);
-        free(text);
     }
 }
 
@@ -304,6 +344,8 @@ static void script_on_version(const struct redisReply *reply,
         script_wait_fail(w, why);
         return;
     }
+    if (script_falls_back(w, reply))
+        return;
     if (script_is_refused(reply, &err)) {
         script_wait_fail(w, &err);
         return;

@@ -147,6 +147,10 @@ int script_signal_key(const struct script_caller *c, char *key, size_t cap,
 int script_written_key(const struct script_caller *c, char *key, size_t cap,
                        const char *group);
 
+/* Does Redis say that it has no such command? Redis 6 and several services have
+ * no FUNCTION and no FCALL. */
+int reply_lacks_command(const struct redisReply *r);
+
 /* Read an element of a reply. "" or 0: out of range, or of another type. */
 size_t reply_n(const struct redisReply *r);
 const char *reply_str(const struct redisReply *r, size_t i, size_t *len);

@@ -42,5 +42,11 @@ stopped() {
     has_status STOPPED long
 }
 until_true 10 "it is STOPPED" stopped
+# Somebody has loaded the script that tells the version, and no other.
+kill_hard "$worker_pid"
+redis-cli -s "$tmp/redis.sock" SCRIPT FLUSH >/dev/null
+redis-cli -s "$tmp/redis.sock" -x SCRIPT LOAD \
+    <"$(dirname "$STINT")/lua/fleet_list.lua" >/dev/null
+exits "a missing script is loaded" 0 "$STINT" queue-task noop
 fsck_clean
 passed
