@@ -129,6 +129,7 @@ add_library(stintcore OBJECT
   client/lib/cron_next.c
   client/lib/doctor.c
   client/lib/doctor_fleet.c
+  client/lib/doctor_keeping.c
   client/lib/doctor_server.c
   client/lib/doctor_version.c
   client/lib/edit_task.c

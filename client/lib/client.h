@@ -9,6 +9,7 @@
 #include <stint/stint.h>
 
 #include "redis/args.h"
+#include "redis/conf.h"
 #include "redis/memory_link.h"
 #include "redis/script.h"
 #include "redis/store.h"
@@ -21,9 +22,17 @@ struct watch;
 
 typedef char group_name[STINT_NAME_LEN + 1];
 
+/* What the URL says about the server. */
+struct url_facts {
+    int states_level, level;   /* server_durability; level is 0 without it */
+    enum conf_verify verifies; /* FULL also without TLS, and with a pin */
+};
+struct url_facts url_facts_of(const struct conf *c);
+
 /* What a handle has learnt of Redis. The calls of a stint_async share one:
  * while one waits, others change it. */
 struct learnt {
+    struct url_facts url;
     struct group_known **known; /* see parts.h; a row stays where it is */
     size_t n_known, known_cap;
     struct name_map by_name;  /* of the same rows */

@@ -32,10 +32,11 @@ int doctor_setting(struct doctor *d, struct finding *f, const char *name,
                     "primaries",
                     "%s is not the same on all primaries", name);
     else if (rc == 0)
-        finding_say(f, STINT_FINDING_UNKNOWN,
-                    "run it as a user who may "
-                    "CONFIG GET, INFO and TIME",
-                    "%s: %.200s", name, why.text);
+        finding_say(
+            f, STINT_FINDING_UNKNOWN,
+            "look it up at your provider, or run doctor as a user who may "
+            "CONFIG GET",
+            "Redis does not tell its setting %s: %.200s", name, why.text);
     else if (rc < 0)
         err_set(d->err, why.code, "%s", why.text);
     return rc;

@@ -32,6 +32,13 @@ extern const struct doctor_look doctor_silent_looks[]; /* doctor_server.c */
 extern const struct doctor_look doctor_server_looks[];
 extern const struct doctor_look doctor_fleet_looks[]; /* doctor_fleet.c */
 
+/* doctor_keeping.c. The last three set and judge d->level, in this order. */
+int look_policy(struct doctor *d, struct finding *f);
+int look_disk_state(struct doctor *d, struct finding *f);
+int look_disk(struct doctor *d, struct finding *f);
+int look_replicas(struct doctor *d, struct finding *f);
+int look_durability(struct doctor *d, struct finding *f);
+
 /* doctor_version.c. What is known of a release, the worse the later. */
 enum release_state {
     RELEASE_FIXED,   /* has all the fixes that we know of */

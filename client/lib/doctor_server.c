@@ -43,150 +43,6 @@ static int look_role(struct doctor *d, struct finding *f)
     return 0;
 }
 
-/* ---- What is kept -------------------------------------------------------- */
-
-static int look_policy(struct doctor *d, struct finding *f)
-{
-    char value[SETTING_CAP];
-    int rc = 0; /* more users may INFO than CONFIG GET */
-    for (const char *at = d->info;
-         (at = info_find(at, "maxmemory_policy")) != NULL && rc < 2;) {
-        snprintf(value, sizeof(value), "%.*s", (int)strcspn(at, "\r\n"), at);
-        rc = strcmp(value, "noeviction") == 0 ? 1 : 2;
-    }
-    if (rc == 0)
-        rc = doctor_setting(d, f, "maxmemory-policy", value);
-    if (rc <= 0)
-        return rc;
-    if (strcmp(value, "noeviction") == 0)
-        finding_say(f, OK, NULL, "maxmemory-policy noeviction");
-    else
-        finding_say(f, FAULT,
-                    "CONFIG SET maxmemory-policy noeviction, and in "
-                    "redis.conf: when memory is short Redis drops tasks",
-                    "maxmemory-policy is %.40s", value);
-    return 0;
-}
-
-static int look_disk(struct doctor *d, struct finding *f)
-{
-    char on[SETTING_CAP], sync[SETTING_CAP];
-    if (info_aof(d->info) == INFO_AOF_WAITING) {
-        finding_say(
-            f, FAULT,
-            "mend its disk, then run BGREWRITEAOF; do not restart Redis "
-            "before that has succeeded",
-            "the append-only file waits for a rewrite that has failed: "
-            "Redis acknowledges tasks that it may not store");
-        return 0;
-    }
-    int rc = doctor_setting(d, f, "appendonly", on);
-    if (rc > 0)
-        rc = doctor_setting(d, f, "appendfsync", sync);
-    if (rc <= 0)
-        return rc;
-    int is_on = strcmp(on, "yes") == 0;
-    d->level = !is_on ? 0 : strcmp(sync, "always") == 0 ? 2 : 1;
-    if (!is_on)
-        finding_say(f, FAULT,
-                    "CONFIG SET appendonly yes, and in redis.conf: a "
-                    "stop of Redis loses all since its last snapshot",
-                    "no append-only file: nothing is promised");
-    else if (strcmp(sync, "no") == 0)
-        finding_say(f, WARNING, "CONFIG SET appendfsync everysec (or always)",
-                    "appendfsync no: a power cut loses up to half a minute");
-    else if (d->level == 1)
-        finding_say(f, d->wanted > 1 ? FAULT : OK,
-                    d->wanted > 1
-                        ? "CONFIG SET appendfsync always, and in redis.conf"
-                        : "a stop of Redis may lose the calls it answered in "
-                          "its last second or two; appendfsync always loses "
-                          "none (level 2)",
-                    "append-only file, appendfsync everysec: level 1");
-    else
-        finding_say(f, OK, NULL,
-                    "append-only file, appendfsync always: level "
-                    "2");
-    return 0;
-}
-
-static int look_disk_state(struct doctor *d, struct finding *f)
-{
-    static const char *const states[] = {"aof_last_write_status",
-                                         "aof_last_bgrewrite_status",
-                                         "rdb_last_bgsave_status"};
-    for (size_t i = 0; i < sizeof(states) / sizeof(*states); i++)
-        for (const char *at = d->info; (at = info_find(at, states[i])) != NULL;)
-            if (strncmp(at, "ok", 2) != 0) {
-                finding_say(
-                    f, i == 0 ? FAULT : WARNING,
-                    i == 0 ? "free its disk; if it goes on refusing writes "
-                             "(MISCONF): run BGREWRITEAOF, wait until that has "
-                             "succeeded, and restart Redis"
-                           : "look for room on its disk and memory for a "
-                             "fork, and at Redis's log",
-                    "%s is %.*s", states[i], (int)strcspn(at, "\r\n"), at);
-                return 0;
-            }
-    if (info_find(d->info, states[0]) == NULL)
-        return 0;
-    if (info_aof(d->info) == INFO_AOF_REWRITING) {
-        finding_say(f, WARNING,
-                    "look again soon. If the file was just switched on, Redis "
-                    "stores nothing until this rewrite has succeeded",
-                    "the append-only file is being rewritten");
-        return 0;
-    }
-    /* A log that was cut in the middle of a script keeps that open, and the
-     * start after next carries a part of it out (seen with 7.0.15). */
-    char rewritten[16];
-    info_text(d->info, "aof_last_rewrite_time_sec", rewritten,
-              sizeof(rewritten));
-    finding_say(f, OK,
-                strcmp(rewritten, "-1") == 0 &&
-                        info_count(d->info, "aof_enabled") > 0
-                    ? "its log was not rewritten since it started: if it did "
-                      "not stop cleanly before, run BGREWRITEAOF once"
-                    : NULL,
-                "the last writes to disk went well");
-    return 0;
-}
-
-static int look_replicas(struct doctor *d, struct finding *f)
-{
-    char value[SETTING_CAP];
-    int rc = doctor_setting(d, f, "min-replicas-to-write", value);
-    if (rc <= 0)
-        return rc;
-    long wanted = strtol(value, NULL, 10);
-    long long good = info_find(d->info, "min_slaves_good_slaves") != NULL
-                         ? info_count(d->info, "min_slaves_good_slaves")
-                         : info_count(d->info, "connected_slaves");
-    if (wanted > 0 && good < wanted)
-        finding_say(f, FAULT,
-                    "start its replicas, or lower "
-                    "min-replicas-to-write: writes are refused (NOREPLICAS)",
-                    "%lld of %ld replicas are there", good, wanted);
-    else if (wanted > 0) {
-        if (d->level == 2)
-            d->level = 3;
-        finding_say(f, d->wanted == 3 && d->level < 3 ? FAULT : OK,
-                    d->level < 3 ? "level 3 also needs appendfsync always"
-                                 : NULL,
-                    "%lld replicas, writes need %ld%s", good, wanted,
-                    d->level == 3 ? ": level 3" : "");
-    } else if (d->wanted == 3)
-        finding_say(f, FAULT,
-                    "CONFIG SET min-replicas-to-write 1, with a "
-                    "replica",
-                    "min-replicas-to-write is 0: not level 3");
-    else
-        finding_say(f, OK, NULL,
-                    "min-replicas-to-write is 0: a lost primary "
-                    "takes its last writes with it");
-    return 0;
-}
-
 /* ---- Memory and connections ---------------------------------------------- */
 
 static int look_memory(struct doctor *d, struct finding *f)
@@ -404,6 +260,22 @@ static int look_door(struct doctor *d, struct finding *f)
     return 0;
 }
 
+static int look_tls(struct doctor *d, struct finding *f)
+{
+    enum conf_verify verifies = d->s->learnt->url.verifies;
+    if (verifies == CONF_VERIFY_NONE)
+        finding_say(f, WARNING,
+                    "give tls_ca or tls_fingerprint in the URL instead",
+                    "the server's certificate is not verified: anybody on the "
+                    "way can pose as Redis and get the password and the tasks");
+    else if (verifies == CONF_VERIFY_CA)
+        finding_say(f, WARNING,
+                    "give tls_name or tls_fingerprint in the URL instead",
+                    "the name in the server's certificate is not verified: any "
+                    "certificate of the same authority passes");
+    return 0;
+}
+
 static int look_debug(struct doctor *d, struct finding *f)
 {
     char value[SETTING_CAP];
@@ -422,10 +294,11 @@ const struct doctor_look doctor_silent_looks[] = {{"cluster", look_cluster},
                                                   {NULL, NULL}};
 
 const struct doctor_look doctor_server_looks[] = {
-    {"server", look_version},  {"role", look_role},
-    {"eviction", look_policy}, {"persistence", look_disk},
-    {"disk", look_disk_state}, {"replicas", look_replicas},
-    {"memory", look_memory},   {"connections", look_clients},
-    {"settings", look_limits}, {"access", look_door},
-    {"debug", look_debug},     {NULL, NULL},
+    {"server", look_version},        {"role", look_role},
+    {"eviction", look_policy},       {"persistence", look_disk},
+    {"disk", look_disk_state},       {"replicas", look_replicas},
+    {"durability", look_durability}, {"memory", look_memory},
+    {"connections", look_clients},   {"settings", look_limits},
+    {"access", look_door},           {"tls", look_tls},
+    {"debug", look_debug},           {NULL, NULL},
 };

@@ -49,6 +49,15 @@ static int settings_read(struct client_settings *to,
     return 0;
 }
 
+struct url_facts url_facts_of(const struct conf *c)
+{
+    int states_level = *c->server_durability != '\0';
+    return (struct url_facts){
+        .states_level = states_level,
+        .level = states_level ? *c->server_durability - '0' : 0,
+        .verifies = *c->tls_fingerprint ? CONF_VERIFY_FULL : conf_verifies(c)};
+}
+
 int client_settings(struct client_settings *to, const struct stint_options *o,
                     struct stint_err *err)
 {
@@ -74,6 +83,7 @@ static int client_dial(struct stint *s, struct client_settings *to,
     }
     if (conf_resolve(&to->conf, url, err))
         return -1;
+    s->learnt->url = url_facts_of(&to->conf);
     struct stint_err why = {0};
     s->store = store_sync_open(&to->conf, to->deadline_ms, &why);
     if (s->store == NULL && s->spool != NULL && client_may_retry(why.code)) {

@@ -6,6 +6,7 @@
  * Durability 2 is Redis's own work: with appendfsync always it answers when the
  * call is on its disk. In a cluster CONFIG GET goes to all primaries, which
  * must be set up alike. */
+#include <hiredis/hiredis.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -14,43 +15,83 @@
 #include "err.h"
 #include "queue.h"
 
-/* A setting of Redis. -1: err. */
-static int setting_get(struct stint *s, const char *name,
-                       char value[SETTING_CAP], struct stint_err *err)
+/* UNKNOWN would mean that the tasks may be queued. */
+static int unanswered(const struct stint_err *why, struct stint_err *err)
+{
+    return err_set(err,
+                   why->code == STINT_UNKNOWN ? STINT_UNREACHABLE : why->code,
+                   "%s", why->text);
+}
+
+/* Refuses what INFO shows to be wrong. A user need not have the right to it. */
+static int file_check(struct stint *s, struct stint_err *err)
 {
     struct stint_err why = {0};
+    struct redisReply *r = ask_server(s, "INFO", "persistence", NULL, &why);
+    if (r == NULL && why.code != STINT_REDIS)
+        return unanswered(&why, err);
+    enum info_aof aof = info_aof(r != NULL && r->str != NULL ? r->str : "");
+    client_reply_free(r);
+    if (aof == INFO_AOF_OFF)
+        return err_set(
+            err, STINT_INVALID,
+            "durability: Redis has no append-only file (appendonly no)");
+    if (aof == INFO_AOF_WAITING)
+        return err_set(
+            err, STINT_INVALID,
+            "durability: Redis's append-only file waits for a rewrite "
+            "that has failed");
+    return 0;
+}
+
+/* Reads a setting that `level` needs. Returns 1 if Redis hides it and the URL
+ * states that level, so that there is nothing to check. -1: err. */
+static int setting_get(struct stint *s, int level, const char *name,
+                       char value[SETTING_CAP], struct stint_err *err)
+{
+    const struct url_facts *url = &s->learnt->url;
+    struct stint_err why = {0};
     int rc = ask_setting(s, name, value, &why);
-    if (rc > 0)
-        return 0;
-    if (rc == 0)
-        return err_set(err, STINT_INVALID,
-                       "durability: Redis does not let us "
-                       "see its setting %s: %.150s",
-                       name, why.text);
-    /* UNKNOWN would mean that the tasks may be queued. */
-    return err_set(err,
-                   why.code == STINT_UNKNOWN ? STINT_UNREACHABLE : why.code,
-                   "%s", why.text);
+    if (rc != 0)
+        return rc > 0 ? 0 : unanswered(&why, err);
+    if (ask_differs(&why))
+        return err_set(
+            err, STINT_INVALID,
+            "durability: Redis does not let us see its setting %s: %.150s",
+            name, why.text);
+    if (!url->states_level)
+        return err_set(
+            err, STINT_INVALID,
+            "durability: Redis does not let us see its setting %s "
+            "(CONFIG GET); state its level by server_durability in the URL",
+            name);
+    return url->level >= level
+               ? 1
+               : err_set(
+                     err, STINT_INVALID,
+                     "durability: server_durability states that Redis keeps "
+                     "only level %d",
+                     url->level);
 }
 
 static int disk_check(struct stint *s, struct stint_err *err)
 {
     char value[SETTING_CAP];
-    if (setting_get(s, "appendonly", value, err))
-        return -1;
-    if (strcmp(value, "yes") != 0)
+    int rc =
+        file_check(s, err) ? -1 : setting_get(s, 2, "appendonly", value, err);
+    if (rc == 0 && strcmp(value, "yes") != 0)
         return err_set(err, STINT_INVALID,
                        "durability: Redis has no "
                        "append-only file (appendonly %.20s)",
                        value);
-    if (setting_get(s, "appendfsync", value, err))
-        return -1;
-    if (strcmp(value, "always") != 0)
+    if (rc == 0)
+        rc = setting_get(s, 2, "appendfsync", value, err);
+    if (rc == 0 && strcmp(value, "always") != 0)
         return err_set(err, STINT_INVALID,
                        "durability: Redis does not sync "
                        "each write (appendfsync is %.20s, not always)",
                        value);
-    return 0;
+    return rc < 0 ? -1 : 0;
 }
 
 static int durability_check(struct stint *s, const struct durability *d,
@@ -61,13 +102,12 @@ static int durability_check(struct stint *s, const struct durability *d,
         return -1;
     if (d->level < 3)
         return 0;
-    if (setting_get(s, "min-replicas-to-write", value, err))
-        return -1;
-    if (strtol(value, NULL, 10) < 1)
+    int rc = setting_get(s, 3, "min-replicas-to-write", value, err);
+    if (rc == 0 && strtol(value, NULL, 10) < 1)
         return err_set(err, STINT_INVALID,
                        "durability: Redis takes writes "
                        "without replicas (min-replicas-to-write is 0)");
-    return 0;
+    return rc < 0 ? -1 : 0;
 }
 
 struct durability queue_durability(stint_task *const *tasks, size_t n)

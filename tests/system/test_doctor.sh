@@ -35,6 +35,8 @@ contains "the cure" 'CONFIG SET appendonly yes' "$out"
 set_to appendonly yes
 finds "level 1" 0 'ok +persistence .*everysec: level 1'
 finds "level 2 is asked for" 1 'fault +persistence .*everysec' --durability 2
+set_to appendfsync no
+finds "nor does no sync give it" 1 'fault +durability +level 2' --durability 2
 set_to appendfsync always
 finds "level 2" 0 'ok +persistence .*always: level 2' --durability 2
 finds "level 3 is asked for" 1 'fault +replicas .*not level 3' --durability 3
@@ -42,7 +44,10 @@ set_to min-replicas-to-write 1
 finds "no replica" 1 'fault +replicas +0 of 1 replicas'
 set_to min-replicas-to-write 0
 set_to maxmemory-policy volatile-lru
-finds "eviction" 1 'fault +eviction +maxmemory-policy is volatile-lru'
+finds "eviction of keys that expire" 0 'warning +eviction .* is volatile-lru'
+contains "endangers no task" "Tasks are safe" "$out"
+set_to maxmemory-policy allkeys-lru
+finds "eviction of any key" 1 'fault +eviction +maxmemory-policy is allkeys-lru'
 set_to maxmemory-policy noeviction
 set_to maxmemory 100k
 finds "too little memory" 1 'fault +memory .*above maxmemory'
@@ -108,6 +113,32 @@ until_true 20 "a dead worker" death_seen
 cli ACL SETUSER u on '>x' '~*' '&*' +@all -config -info -acl >/dev/null
 exits "one who may not look" 0 "$STINT" doctor --url "unix://u:x@$socket"
 contains "hears what he may not see" 'unknown  persistence' "$out"
+finds "what is not known does not count" 1 'fault +durability' --durability 1 \
+    --url "unix://u:x@$socket"
+
+# Without CONFIG, as a hosted Redis.
+cli ACL SETUSER u +info >/dev/null
+hosted=unix://u:x@$socket
+stating() {
+    STINT_URL="$hosted?server_durability=$1" "${@:2}"
+}
+finds "INFO tells of the file" 0 'unknown +persistence .*level 1 is assumed' \
+    --url "$hosted" --durability 1
+finds "but not of its syncs" 1 'fault +durability' --url "$hosted" --durability 2
+exits "nor does queueing guess" 2 \
+    "$STINT" queue-task nap --url "$hosted" --durability 2
+contains "but says what to do" server_durability "$errout"
+stating 2 finds "a stated level" 0 'ok +persistence +level 2, as' --durability 2
+stating 2 exits "holds for queueing" 0 "$STINT" queue-task nap --durability 2
+stating 2 exits "but no higher one" 2 "$STINT" queue-task nap --durability 3
+stating 3 finds "level 3 needs a replica" 1 'fault +replicas .*no replica'
+set_to appendonly no
+finds "it keeps nothing" 1 'fault +persistence +no append-only' --url "$hosted"
+stating 3 finds "whatever is stated" 1 'fault +durability' --durability 3
+stating 2 exits "also for queueing" 2 "$STINT" queue-task nap --durability 2
+stating 0 finds "the operator accepts that" 0 'warning +persistence'
+set_to appendonly yes
+
 exits "JSON" 0 "$STINT" doctor --json
 [ "$(json_field durability <<<"$out")" = 2 ] || fail "durability in $out"
 [ "$(json_field faults <<<"$out")" = 0 ] || fail "faults in $out"

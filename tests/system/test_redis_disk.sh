@@ -69,6 +69,8 @@ until_true 30 "28: its rewrite fails" has_failed
 exits "28: doctor sees that" 1 "$STINT" doctor --json
 contains "28: and says so" "waits for a rewrite that has failed" "$out"
 equal "28: no level holds" 0 "$(json_field durability <<<"$out")"
+exits "28: a task that needs the disk" 2 "$STINT" queue-task noop --durability 2
+contains "28: is refused" "waits for a rewrite" "$errout"
 rm "$STINT_EIO"
 is_stored() {
     R INFO persistence | grep -q '^aof_last_bgrewrite_status:ok' ||

@@ -120,6 +120,8 @@ refused "another pin" "$(fingerprint self | tr -d : | tr A-F a-f)" \
 refused "a pin beside the right authority" "another fingerprint" \
     "rediss://localhost:$good?$ca&tls_fingerprint=$(fingerprint self)"
 exits "not verified" 0 "$STINT" stats --url "$self?tls_verify=none"
+exits "doctor" 0 "$STINT" doctor --url "$self?tls_verify=none"
+contains "  warns of that" "certificate is not verified" "$out"
 exits "as a service prints it" 0 \
     "$STINT" stats --url "valkeys${self#rediss}?ssl_cert_reqs=none"
 
