@@ -639,7 +639,9 @@ set(python_tests
   test_client
   test_control
   test_package
+  test_queueing
   test_readme
+  test_runs
   test_seal
   test_serve
   test_vectors)

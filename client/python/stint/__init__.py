@@ -7,14 +7,18 @@ from ._client import Client
 from ._default import default_client, set_default_client
 from ._errors import (Error, NotFound, Refused, StateError, TaskFailed,
                       Unreachable, WaitTimeout)
+from ._hooks import around, on_queue, on_start, on_stop
 from ._job import Job
 from ._options import Options
+from ._registry import configure
 from ._run import Again, Cancelled, NoRetry, Retry, Run, current_run
 from ._testing import Testing, testing
+from ._worker import Worker
 
 __version__ = "0.1.0"
 __all__ = ["Again", "Cancelled", "Client", "Error", "Job", "NoRetry",
            "NotFound", "Options", "Refused", "Retry", "Run", "StateError",
            "TaskFailed", "TaskFunction", "Unreachable", "WaitTimeout",
            "current_run", "default_client", "run", "set_default_client", "task",
-           "Testing", "testing"]
+           "Testing", "testing", "Worker", "around", "configure", "on_queue",
+           "on_start", "on_stop"]

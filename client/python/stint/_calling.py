@@ -4,18 +4,24 @@ that pickle, inspect and other decorators treat it like the original."""
 from __future__ import annotations
 
 import contextlib
+import contextvars
+import copy
 import functools
+import importlib
 import inspect
 import typing
 from collections.abc import Callable, Coroutine, Iterator, Mapping
 from typing import TYPE_CHECKING, Any, Generic, Protocol, TypeVar, overload
 
-from . import _run, _trace, aio
+from . import _run, _unique, aio
 from ._client import Client
 from ._declare import Declared
 from ._default import default_client
 from ._job import Job
 from ._options import Options
+from ._registry import Handler, registry
+from ._settings import Collect, Settings, retry_on_read, settings_take
+from ._signature import Arguments
 from ._step_value import state_copy
 from ._task import defaults_read
 from ._text import id_make
@@ -31,39 +37,58 @@ T = TypeVar("T")
 
 
 class Call(Generic[P, R]):
-    """A function's name with options for its tasks."""
+    """A function with options for its tasks."""
 
-    def __init__(self, name: str, options: Mapping[str, Any]) -> None:
-        self.name = name
+    def __init__(self, handler: Handler, options: Mapping[str, Any]) -> None:
+        self._handler = handler
         self._options = options
+
+    @property
+    def name(self) -> str:
+        return self._handler.name
+
+    @property
+    def _group(self) -> str:
+        return self._options.get("group_name") or "main"
 
     def options(self, **options: Unpack[Options]) -> Call[P, R]:
         """Returns a copy with these options, too. None drops a default."""
-        return Call(self.name, {**self._options, **defaults_read(options)})
+        return Call(self._handler, {**self._options, **defaults_read(options)})
 
-    def _queue(self, client: Client, args: Any, vars: Any) -> str:
-        return client.queue_task(self.name, args, vars, **self._options)
-
-    def _job(self, client: Client, id: str) -> Job[R]:
-        return Job(id, group=self._options.get("group_name") or "main",
-                   client=client)
+    def _queue(self, client: Client, call: Arguments) -> str:
+        options = self._options
+        if _unique.has_default_key(options):
+            options = {**options, "unique": _unique.key_of(
+                client._link, self._group, self.name, call,
+                self._handler.signature.shortest(*call))}
+        return client.queue_task(self.name, *call, **options)
 
     def delay(self, /, *args: P.args, **vars: P.kwargs) -> Job[R]:
         """Queues a task with the default client."""
+        call = self._handler.signature.encode(args, vars)
         client = default_client()
-        return self._job(client, self._queue(client, args, vars))
+        return Job(self._queue(client, call), group=self._group, client=client)
 
     async def adelay(self, /, *args: P.args, **vars: P.kwargs) -> Job[R]:
         """The same as `delay`, for asyncio."""
+        call = self._handler.signature.encode(args, vars)
         client = default_client()
-        id = await aio.call(client, lambda c: self._queue(c, args, vars))
-        return self._job(client, id)
+        id = await aio.call(client, lambda c: self._queue(c, call))
+        return Job(id, group=self._group, client=client)
+
+    def delay_on_commit(self, /, *args: P.args, **vars: P.kwargs) -> None:
+        """Queues a task when Django's transaction commits, or now if there is
+        none. The arguments are checked and copied now."""
+        call = copy.deepcopy(self._handler.signature.encode(args, vars))
+        context = contextvars.copy_context()  # for the on_queue hooks
+        importlib.import_module("django.db.transaction").on_commit(
+            lambda: context.run(self._queue, default_client(), call))
 
     def schedule(self, id: str, cronline: str, /, *args: P.args,
                  **vars: P.kwargs) -> Declared:
         """Declares a schedule as Client.schedule does, with these options."""
         return default_client().schedule(
-            id, self.name, args, vars,
+            id, self.name, *self._handler.signature.encode(args, vars),
             **self.options(cronline=cronline)._options)
 
 
@@ -81,6 +106,9 @@ class TaskFunction(Protocol[P, C, R]):
 
     async def adelay(self, /, *args: P.args, **vars: P.kwargs) -> Job[R]:
         """The same as `delay`, for asyncio."""
+
+    def delay_on_commit(self, /, *args: P.args, **vars: P.kwargs) -> None:
+        """Queues a task when Django's transaction commits."""
 
     def schedule(self, id: str, cronline: str, /, *args: P.args,
                  **vars: P.kwargs) -> Declared:
@@ -111,7 +139,7 @@ class _PlainRun(_run.Run):
 def _plain(call: Call[..., Any], args: Any, vars: Any) -> Iterator[None]:
     id = id_make()
     task = {"id": id, "function": call.name, "args": list(args), "vars": vars,
-            "group_name": call._options.get("group_name") or "main"}
+            "group_name": call._group}
     token = _run.plain.set(
         _PlainRun({"run": id + "@0", "task": task}, lambda *_: None))
     try:
@@ -120,19 +148,24 @@ def _plain(call: Call[..., Any], args: Any, vars: Any) -> Iterator[None]:
         _run.plain.reset(token)
 
 
-def _within(context: Callable[[Any, Any], Any], fn: Callable[..., Any]) -> Any:
-    """Returns a function that runs fn within context(args, vars)."""
+def _plainly(call: Call[..., Any], fn: Callable[..., Any]) -> Any:
+    """Returns a function that gives fn the run of a plain call."""
 
-    def call(*args: Any, **vars: Any) -> Any:
-        with context(args, vars):
-            return fn(*args, **vars)
+    async def finish(coroutine: Any, args: Any, vars: Any) -> Any:
+        with _plain(call, args, vars):
+            return await coroutine
 
-    async def acall(*args: Any, **vars: Any) -> Any:
-        with context(args, vars):
-            return await fn(*args, **vars)
+    def plain(*args: Any, **vars: Any) -> Any:
+        with _plain(call, args, vars):
+            value = fn(*args, **vars)
+        is_begun = inspect.iscoroutine(value)  # by a decorator
+        return finish(value, args, vars) if is_begun else value
+
+    async def aplain(*args: Any, **vars: Any) -> Any:
+        return await finish(fn(*args, **vars), args, vars)
 
     return functools.wraps(fn)(
-        acall if inspect.iscoroutinefunction(fn) else call)
+        aplain if inspect.iscoroutinefunction(fn) else plain)
 
 
 @overload
@@ -144,30 +177,39 @@ def task(fn: Callable[P, T]) -> TaskFunction[P, T, T]: ...
 @overload
 def task(*, name: str | None = None, cancel: str = "raise",
          collect: typing.Literal[False] = False,
-         **options: Unpack[Options]) -> _Decorator: ...
+         **options: Unpack[Settings]) -> _Decorator: ...
 @overload
-def task(*, name: str | None = None, cancel: str = "raise", collect: bool,
-         **options: Unpack[Options]
+def task(*, name: str | None = None, cancel: str = "raise",
+         collect: bool | Collect, **options: Unpack[Settings]
          ) -> Callable[[Callable[..., T]], TaskFunction[..., T, Any]]: ...
 def task(fn: Any = None, *, name: str | None = None, cancel: str = "raise",
-         collect: bool = False, **options: Any) -> Any:
+         collect: bool | Collect = False, **options: Any) -> Any:
     """Lets workers run the function, under its own name or `name`, and gives it
-    `delay`, `adelay`, `schedule` and `options`. The options are their defaults.
+    `delay`, `adelay`, `delay_on_commit`, `schedule` and `options`. The options
+    are their defaults, except for those of `Settings`.
 
     `cancel`: "raise" raises Cancelled in the function; with "poll" it asks
     `current_run().is_cancelled()`. With `collect` it gets a list of runs, and
     calls their `answer` or returns a list of answers."""
-    register = _run.task(name=name, cancel=cancel, collect=collect)
+    if cancel not in ("raise", "poll"):
+        raise ValueError('cancel must be "raise" or "poll"')
+    retry_on = retry_on_read(options.pop("retry_on", None))
+    settings = settings_take(options, collect)
     defaults = defaults_read(options)
 
     def decorate(fn: Any) -> Any:
         if not callable(fn):
             raise TypeError("@task takes a function; pass a name as name=")
-        call: Call[..., Any] = Call(name or fn.__name__, defaults)
-        register(_within(_trace.running, fn))
-        made = _within(functools.partial(_plain, call), fn)
+        handler = Handler(fn, name=name, polls=cancel == "poll",
+                          collects=bool(collect), retry_on=retry_on,
+                          settings=settings)
+        registry.add(handler)
+        _run.tag_log_records()
+        call: Call[..., Any] = Call(handler, defaults)
+        made = handler.public = _plainly(call, fn)
         made.name, made.options = call.name, call.options
         made.delay, made.adelay = call.delay, call.adelay
+        made.delay_on_commit = call.delay_on_commit
         made.schedule = call.schedule
         return made
 

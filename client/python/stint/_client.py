@@ -17,6 +17,7 @@ from ._errors import Error, NotFound, Refused, WaitTimeout
 from ._events import Events
 from ._flight import Flight, Progress
 from ._generated import BATCH_TASKS_MAX
+from ._hooks import context_of
 from ._limits import Limits, limit_set, limit_words, limits_list
 from ._link import Link
 from ._parents import deliver, parents_order
@@ -112,7 +113,8 @@ class Client:
         id, index) and returns that id."""
         keys = keys_load()
         with _trace.sending(tasks) as traced:
-            given = [Task(options, i, keys) for i, options in enumerate(traced)]
+            given = [Task(options, i, keys, context_of(options))
+                     for i, options in enumerate(traced)]
             if given:
                 with self._link.deadline.call():
                     self._queue(given, progress)
@@ -429,7 +431,7 @@ class Client:
         watch = Watch(self._link)
         wanted = _task_options(function, args, vars, options)
         with _trace.sending([wanted]) as (traced,):
-            t = Task(traced, 0, keys_load())
+            t = Task(traced, 0, keys_load(), context_of(traced))
             is_watched = self._queue_watched(t, watch)
         if is_watched:
             part = self._link.route(t.group, t.id)

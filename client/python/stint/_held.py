@@ -6,9 +6,10 @@ from __future__ import annotations
 import json
 from typing import Any
 
-from ._child import _clean, _done, _failed
 from ._generated import OUTPUT_BYTES_MAX
 from ._memory import Server
+from ._outcome import answered, clean
+from ._registry import handlers
 from ._run import Run
 from ._seal import keys_load
 from ._status import State, _object
@@ -64,8 +65,8 @@ class Held:
             '{"sealed":"%s"}' % keys.seal("", self.run.id, text))
 
     def _log(self, text: str) -> None:
-        self._output = _clean((self._output + text).rpartition("!clear!")[2],
-                              OUTPUT_BYTES_MAX, end=True)
+        self._output = clean((self._output + text).rpartition("!clear!")[2],
+                             OUTPUT_BYTES_MAX, end=True)
 
     def _hear(self, run: Run, frame: dict[str, Any]) -> None:
         if self._is_over:
@@ -80,10 +81,8 @@ class Held:
             self._server.call("SAVE", self._name,
                               self._encode(state=frame["state"]))
             run._saved.put(True)
-        elif isinstance(frame["value"], BaseException):
-            self.end(_failed(frame["value"]))
         else:
-            self.end(_done(frame["value"]))
+            self.end(answered(frame["value"], run, handlers[run.function]))
 
     def check(self) -> None:
         """Cancels the run if its time is up, or somebody has stopped it."""
@@ -98,7 +97,7 @@ class Held:
         """Reports the last frame of the run, once."""
         if self._is_over:
             return
-        self._is_over = True
+        self._is_over = self.run._is_over = True
         self.run._saved.put(False)
         self._log(frame.get("traceback", ""))
         reason = self.run.cancel_reason

@@ -8,6 +8,8 @@ from . import aio
 from ._client import Client
 from ._default import default_client
 from ._errors import Error, TaskFailed
+from ._json import Unfit
+from ._registry import handlers
 from ._status import ENDED
 
 R = TypeVar("R", covariant=True)
@@ -36,7 +38,13 @@ class Job(Generic[R]):
             raise TaskFailed(task)
         if "locked" in task and task["result"] is None:
             raise Error("task %s: %s" % (self.id, task["locked"]), "NOAUTH")
-        return cast(R, task["result"])
+        result, handler = task["result"], handlers.get(task["function"])
+        try:
+            return cast(R, handler.signature.result.decode(result) if handler
+                        else result)
+        except Unfit as why:
+            raise Error("task %s: the result %s" % (self.id, why),
+                        "INVALID") from None
 
     def status(self) -> dict[str, Any]:
         """Returns what `stint task-status --json --output` prints."""

@@ -48,6 +48,11 @@ def _check(v: Any, room: int) -> None:
         raise Unfit("holds a %s, which JSON cannot" % type(v).__name__)
 
 
+def check(v: Any) -> None:
+    """Raises Unfit as `dumps` would."""
+    _check(v, JSON_DEPTH_MAX)
+
+
 def _token(m: re.Match[str]) -> str:
     if m[1] is None:
         return "e%d" % int(m[0][1:])
@@ -58,7 +63,9 @@ def sort(v: Any) -> Any:
     """The same with the keys of all objects in the order of their bytes."""
     if isinstance(v, dict):
         return {key: sort(v[key]) for key in sorted(v)}
-    return [sort(child) for child in v] if isinstance(v, list) else v
+    if isinstance(v, (list, tuple)):
+        return [sort(child) for child in v]
+    return v
 
 
 def dumps(v: Any, depth: int = JSON_DEPTH_MAX) -> str:

@@ -1,22 +1,20 @@
 # SPDX-License-Identifier: MIT
-"""What a task's code uses: the decorator, its run, and exceptions to raise."""
+"""What a task's code uses: its run, and exceptions to raise."""
 from __future__ import annotations
 
 import asyncio
 import functools
-import inspect
 import logging
 import math
 import queue
 import threading
 import time
+import weakref
+from collections.abc import Callable
 from contextvars import ContextVar
-from typing import Any, Callable, TypeVar, overload
+from typing import Any
 
 from ._step_value import state_copy
-from ._task import FUNCTION
-
-F = TypeVar("F", bound=Callable[..., Any])
 
 
 class Cancelled(BaseException):
@@ -67,50 +65,6 @@ class Again(BaseException):
 NO_STEPS = "steps need a newer worker, or a function without collect"
 
 
-class Handler:
-    def __init__(self, fn: Callable[..., Any], cancel: str,
-                 collects: bool) -> None:
-        self.fn = fn
-        self.collects = collects
-        self.is_async = inspect.iscoroutinefunction(fn)
-        self.polls = cancel == "poll"
-
-
-# By the function's name, as it is queued.
-handlers: dict[str, Handler] = {}
-
-
-@overload
-def task(fn: F) -> F: ...
-@overload
-def task(*, name: str | None = None, cancel: str = "raise",
-         collect: bool = False) -> Callable[[F], F]: ...
-def task(fn: F | None = None, *, name: str | None = None, cancel: str = "raise",
-         collect: bool = False) -> F | Callable[[F], F]:
-    """Lets workers run the function, under its own name or `name`. Calls of it
-    work as before. `cancel`: "raise" raises Cancelled in it; with "poll" it
-    asks `current_run().is_cancelled()`. asyncio cancels an `async def`.
-
-    With `collect` it gets a list of runs, as many as the worker's "collect"
-    allows. It calls their `answer`, or returns a list with an answer for each.
-    Runs without an answer end as the function does."""
-    if cancel not in ("raise", "poll"):
-        raise ValueError('cancel must be "raise" or "poll"')
-
-    def keep(fn: F) -> F:
-        known_as = name if name is not None else fn.__name__
-        if not FUNCTION.fullmatch(known_as):
-            raise ValueError("%r is not a name of a function: 1 to 128 of "
-                             "A-Za-z0-9_.:/-" % known_as)
-        if known_as in handlers:
-            raise ValueError("there are two tasks named %s" % known_as)
-        handlers[known_as] = Handler(fn, cancel, collect)
-        tag_log_records()
-        return fn
-
-    return keep if fn is None else keep(fn)
-
-
 class Run:
     """One execution of a task."""
 
@@ -132,6 +86,8 @@ class Run:
         self.attempt: int = self.task.get("attempt", 1)
         #: Status and result of the tasks it depends on, by id.
         self.parents: dict[str, Any] = self.task.get("parents") or {}
+        #: What the on_queue hooks have added to the task.
+        self.context: dict[str, Any] = self.task.get("context") or {}
         #: What an earlier run left, or None.
         self.state: Any = self.task.get("step", {}).get("state")
         #: Of the signal that began this step; None: none came.
@@ -150,6 +106,11 @@ class Run:
         if isinstance(frame.get("timeout"), (int, float)):
             self._until = time.monotonic() + frame["timeout"]
         self._send = send
+        self._overlaps = False  # with other work of its process
+        self._is_in_function = False
+        self._is_over = False
+        self._error: BaseException | None = None  # that it was answered with
+        self._started: set[weakref.ref[Any]] = set()  # see _leftovers.py
         #: Of a call for many tasks: their runs.
         self.runs = [Run(one, send) for one in frame.get("runs", ())]
 
@@ -201,17 +162,28 @@ class Run:
         self._send(self, {"type": "output", "text": "%s\n" % text})
 
 
-_current: Run | None = None
+_current: Run | None = None  # it has the process to itself
 # The run of a plain call. A worker's run comes first.
 plain: ContextVar[Run | None] = ContextVar("stint.plain", default=None)
-# A run that shares its process.
-concurrent: ContextVar[Run | None] = ContextVar("stint.run", default=None)
+# The run that this code belongs to, also after its end.
+own: ContextVar[Run | None] = ContextVar("stint.run", default=None)
+OF_THREAD = "_stint_run"  # an attribute of the threads that a run starts
+
+
+def owner() -> Run | None:
+    """Returns the run that has started this code. It may have ended."""
+    return own.get() or getattr(threading.current_thread(), OF_THREAD, None)
+
+
+def _running() -> Run | None:
+    run = owner()
+    return run if run is not None and not run._is_over else _current or run
 
 
 def current_run() -> Run:
-    """Returns the run of this process, in any thread. Of concurrent runs it
-    returns that of the asyncio task. Raises RuntimeError if there is none."""
-    run = concurrent.get() or _current or plain.get()
+    """Returns the run that this code belongs to, also in the threads and
+    asyncio tasks that it starts. Raises RuntimeError if there is none."""
+    run = _running() or plain.get()
     if run is None:
         raise RuntimeError("no task is running here")
     return run
@@ -224,7 +196,7 @@ def tag_log_records() -> None:
     make = logging.getLogRecordFactory()
 
     def tagged(*args: Any, **kwargs: Any) -> logging.LogRecord:
-        record, run = make(*args, **kwargs), concurrent.get() or _current
+        record, run = make(*args, **kwargs), _running()
         record.stint_task_id = run and run.id
         record.stint_attempt = run and run.attempt
         return record

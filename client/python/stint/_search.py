@@ -51,6 +51,8 @@ def _read(link: Link, name: str, value: Any) -> Any:
     if name not in Filter.__annotations__:
         raise Refused({name: "unknown filter"})
     if name in ("since", "until"):
+        if value == "0" or (type(value) in (int, float) and value == 0):
+            return 0  # the beginning, as over HTTP
         try:
             ms = options_read({"function": "f", "stop_time": value},
                               0)["stop_time"]

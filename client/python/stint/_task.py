@@ -15,6 +15,7 @@ from . import _cron, _json, _text
 from ._errors import Refused
 from ._generated import (
     ARGS_BYTES_MAX,
+    CONTEXT_BYTES_MAX,
     DEPENDS_MAX,
     FIELDS,
     TAGS_MAX,
@@ -29,7 +30,7 @@ _ID = r"[A-Za-z0-9_.:-]{1,128}"
 _TIME_RANGE = "must be a time in the years 1970 to 9999"
 _TIME_DIGITS = ("as a number it needs all ten digits of seconds since the "
                 "epoch; write +60s for a delay")
-# Members of the stored JSON, in their order, besides args and vars.
+# Members of the stored JSON, in their order, besides args, vars and context.
 _STORED = ("task_name", "timeout", "depends_on", "cronline", "timezone", "tags",
            "limits", "traceparent", "durability", "sync_output",
            "after_batch", "batch")  # batch last: then it needs no record
@@ -285,18 +286,35 @@ def options_read(given: Mapping[str, Any], index: int) -> Options:
 # ---- The task ---------------------------------------------------------------
 
 
+def unique_key(function: str, args: str, vars: str, keys: Keys | None) -> str:
+    """Returns the SHA-1 of [function, args, vars] as canonical JSON."""
+    parts = [_json.dumps(function)]
+    parts += [_json.dumps(_json.sort(json.loads(text)))
+              for text in (args, vars)]
+    sha1 = hashlib.sha1(("[%s]" % ",".join(parts)).encode("utf-8"),
+                        usedforsecurity=False).hexdigest()
+    return keys.digest(sha1) if keys else sha1
+
+
 def _unique_key(f: Options, keys: Keys | None) -> str | None:
-    """The SHA-1 of [function, args, vars] as canonical JSON, or its own key."""
+    """Returns the task's own key, or the default one, or None."""
     if isinstance(f.get("unique"), str):
         return str(f["unique"])
     if not f.get("unique") and not f.get("unique_for"):
         return None
-    parts = [_json.dumps(f["function"])]
-    parts += [_json.dumps(_json.sort(json.loads(f.get(name) or usual)))
-              for name, usual in (("args", "[]"), ("vars", "{}"))]
-    sha1 = hashlib.sha1(("[%s]" % ",".join(parts)).encode("utf-8"),
-                        usedforsecurity=False).hexdigest()
-    return keys.digest(sha1) if keys else sha1
+    return unique_key(f["function"], f.get("args", "[]"), f.get("vars", "{}"),
+                      keys)
+
+
+def _context(values: Mapping[str, Any], index: int) -> str:
+    try:
+        text = _json.dumps(values)
+    except _json.Unfit as why:
+        raise Refused({"context": str(why)}, index=index) from None
+    if len(text.encode("utf-8")) > CONTEXT_BYTES_MAX:
+        raise Refused({"context": "too big: more than %d bytes"
+                       % CONTEXT_BYTES_MAX}, index=index)
+    return text
 
 
 def _rules(f: Options) -> str:
@@ -329,7 +347,7 @@ def _rules(f: Options) -> str:
 
 
 def _arguments(f: Options) -> list[str]:
-    return ['"%s":%s' % (name, f[name]) for name in ("args", "vars")
+    return ['"%s":%s' % (name, f[name]) for name in ("args", "vars", "context")
             if f.get(name, "[]") not in ("[]", "{}")]
 
 
@@ -352,7 +370,8 @@ class Task:
                  "timezone")
 
     def __init__(self, options: Mapping[str, Any], index: int = 0,
-                 keys: Keys | None = None) -> None:
+                 keys: Keys | None = None,
+                 context: Mapping[str, Any] | None = None) -> None:
         f = options_read(options, index)
         self.index = index  # in the list as it was given
         self.made = "id" not in f  # no other task can have the id
@@ -368,6 +387,8 @@ class Task:
         self.start: str = f.get("start_time", "+0")
         self.stop: str = f.get("stop_time", "")
         self.rules = _rules(f)
+        if context:
+            f["context"] = _context(context, index)
         if keys:
             self.rules = ("%s seal=%s" % (self.rules, keys.id)).lstrip()
             plain = "{%s}" % ",".join(_arguments(f))

@@ -3,23 +3,31 @@
 from __future__ import annotations
 
 import asyncio
+import atexit
 import contextlib
 import contextvars
+import copy
+import functools
 import math
 import threading
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timedelta
 from functools import cached_property
-from typing import Any
+from typing import Any, TypeVar
 
-from . import _child, _default, _memory, _run, _task
+from . import _default, _memory, _outcome, _perform, _run, _task
 from ._client import Client
 from ._errors import Error, WaitTimeout
+from ._gate import Gate
 from ._held import Held
+from ._loop import Loop
+from ._registry import handlers
 from ._script import Library
 from ._seal import keys_load
 from ._text import EPOCH, TIME_MS_MAX
+
+T = TypeVar("T")
 
 RUNS_MAX = 20000  # at one instant, as in <stint/testing.h>
 # A wait without a timeout gives up after so many moves of the clock, and before
@@ -32,27 +40,52 @@ _within: contextvars.ContextVar[Held | None] = contextvars.ContextVar(
     "stint.testing", default=None)
 
 
-def _outcome(handler: _run.Handler, held: list[Held]) -> dict[str, Any]:
-    """Calls a function as a child does, and returns the last frame."""
-    runs = [one.run for one in held]
-    before = _run._current
+@functools.cache
+def _lasting_loop() -> asyncio.AbstractEventLoop:
+    """Returns the loop of all tests: a module's pool outlives a test."""
+    loop = asyncio.new_event_loop()
+    atexit.register(lambda: Loop(loop).close())
+    return loop
+
+
+def _with_loop(fn: Callable[[Loop], T]) -> T:
+    """Calls fn in a copy of this context, where it can turn a loop."""
+
+    def call() -> T:
+        if not _lasting_loop().is_running():
+            return fn(Loop(_lasting_loop()))
+        # An async task waits for this one.
+        with contextlib.closing(Loop(asyncio.new_event_loop())) as loop:
+            return fn(loop)
+
+    context = contextvars.copy_context()
+    if asyncio._get_running_loop() is None:
+        return context.run(call)
+    with ThreadPoolExecutor(1) as thread:
+        return thread.submit(context.run, call).result()
+
+
+def _last_frame(held: list[Held], set_up: contextvars.Context,
+                loop: Loop) -> dict[str, Any]:
+    """Calls a function as a child does."""
+    run, before = held[0].run, _run._current
+    handler = handlers[run.function]
+    if handler.collects:
+        run = copy.copy(run)  # the call
+        run.runs = [one.run for one in held]
+    for variable, value in set_up.items():
+        variable.set(value)
     _within.set(held[0])
-    _run.set_current(runs[0])
+    _run.set_current(run)
+    gate = Gate(run, polls=True)  # `skip` raises Cancelled itself
     try:
-        value = (handler.fn(list(runs)) if handler.collects
-                 else _child._invoke(runs[0], handler))
         if handler.is_async:
-            value = asyncio.run(value)
-        if handler.collects:
-            _child._answer_each(runs, value)
-        return _child._done(None if handler.collects else value)
-    except _run.Again as e:
-        return e.frame if not handler.collects else {"type": "failed",
-                                                     "error": _run.NO_STEPS}
-    except SystemExit as e:
-        return _child._exited(e)
-    except (Exception, _run.Cancelled, asyncio.CancelledError) as e:
-        return _child._failed(e)  # but Ctrl-C and pytest.fail end the test
+            return loop.wait(_perform.perform_async(gate, handler),
+                             contextvars.copy_context())
+        return _perform.perform(gate, handler, None, loop)
+    except (Exception, SystemExit, _run.Again, _run.Cancelled,
+            asyncio.CancelledError) as e:  # Ctrl-C and pytest.fail end the test
+        return _outcome.raised(e, run, handler)
     finally:
         _run.set_current(before)
 
@@ -68,6 +101,7 @@ class Testing:
         self._held: list[Held] = []
         self._turn = threading.Lock()
         self._groups: dict[object, Any] = {}  # what each Link knows here
+        self._set_up: contextvars.Context | None = None  # by the start hooks
         self.skip(now)
 
     @cached_property
@@ -94,7 +128,7 @@ class Testing:
         self._command("CLOCK", self._ms(to))
         own = _within.get()
         if own and own.run.cancel_reason and \
-                not _run.handlers[own.run.function].polls:
+                not handlers[own.run.function].polls:
             raise _run.Cancelled(own.run.cancel_reason)
 
     def _now_ms(self) -> int:
@@ -117,18 +151,27 @@ class Testing:
 
     # ---- The worker ---------------------------------------------------------
 
-    def _perform(self, taken: list[list[str]]) -> None:
-        handler = _run.handlers[taken[0][4]]
+    def _start(self) -> contextvars.Context:
+        """Calls the start hooks, once."""
+        if self._set_up is None:
+            context = contextvars.Context()
+            _with_loop(lambda loop: _perform.start(loop, context))
+            self._set_up = context
+        return self._set_up
+
+    def _stop(self) -> None:
+        context = self._set_up
+        if context is not None:
+            _with_loop(lambda loop: _perform.stop(loop, context))
+
+    def _do(self, taken: list[list[str]]) -> None:
+        handler = handlers[taken[0][4]]
         held = [Held(self._server, one, not handler.collects) for one in taken]
-        context, before = contextvars.copy_context(), self._held
+        before = self._held
         self._held = before + held
         try:
-            if asyncio._get_running_loop() is None:
-                frame = context.run(_outcome, handler, held)
-            else:  # the task may want a loop of its own
-                with ThreadPoolExecutor(1) as thread:
-                    frame = thread.submit(context.run, _outcome, handler,
-                                          held).result()
+            frame = _with_loop(functools.partial(_last_frame, held,
+                                                 self._start()))
         finally:
             self._held = before
         for one in held:
@@ -137,8 +180,8 @@ class Testing:
     def _take(self) -> Any:
         keys = keys_load()
         return self._server.call(
-            "TAKE", " ".join(_run.handlers),
-            " ".join(name for name, h in _run.handlers.items() if h.collects),
+            "TAKE", " ".join(handlers),
+            " ".join(name for name, h in handlers.items() if h.collects),
             " ".join(keys.secrets if keys else ()))
 
     @contextlib.contextmanager
@@ -163,7 +206,7 @@ class Testing:
                                 "repeat without a pause?" % RUNS_MAX, "TOOBIG")
                 taken, due_ms = self._take()
                 if taken:
-                    self._perform(taken)
+                    self._do(taken)
                     n += len(taken)
                     continue
                 to_ms = min(due_ms or math.inf, until_ms)
@@ -220,7 +263,10 @@ def testing(*, now: datetime | str = "2000-01-01T00:00:00Z",
     try:
         own = t.client  # made now, it never reaches Redis
         _default.set_default_client(chosen or own)
-        yield t
+        try:
+            yield t
+        finally:
+            t._stop()
     finally:
         _memory.active = before
         _default.set_default_client(chosen)

@@ -37,7 +37,7 @@ def sending(tasks: Iterable[Mapping[str, Any]]
         yield tasks
 
 
-def running(*_: Any) -> Any:
+def running() -> Any:
     """Returns the context for the function of the current run."""
     trace = sys.modules.get("opentelemetry.trace")
     return _span(trace) if trace else contextlib.nullcontext()

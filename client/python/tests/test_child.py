@@ -220,13 +220,16 @@ def leaves_thread():
 class Driver:
     """The worker's side."""
 
-    def __init__(self, modules=("tasks",), files=None, program=None):
+    def __init__(self, modules=("tasks",), files=None, program=None,
+                 options=None):
         self.dir = tempfile.TemporaryDirectory()
         for name, text in (files or {"tasks.py": TASKS}).items():
             with open(os.path.join(self.dir.name, name), "w") as f:
                 f.write(text)
         self.sock, other = socket.socketpair()
         env = dict(os.environ, STINT_CHILD_FD=str(other.fileno()))
+        if options is not None:
+            env["STINT_CHILD_OPTIONS"] = json.dumps(options)
         argv = program or [sys.executable, "-m", "stint", *modules]
         self.process = subprocess.Popen(
             argv, cwd=self.dir.name, env=env, pass_fds=[other.fileno()],
@@ -335,10 +338,11 @@ class Running(ChildCase):
 
     def test_what_json_cannot_hold_fails(self):
         self.assert_failed(self.d.ask("unfit"), "TypeError: the result holds a "
-                           "set, which JSON cannot")
+                           "set, which JSON cannot", retry="never")
         self.assert_done(self.d.ask("large", 262142), result="x" * 262142)
         self.assert_failed(self.d.ask("large", 262143), "ValueError: the "
-                           "result has 262145 bytes of JSON, more than 262144")
+                           "result has 262145 bytes of JSON, more than 262144",
+                           retry="never")
         self.assert_alive()
 
     def test_errors(self):
@@ -371,7 +375,7 @@ class Running(ChildCase):
         self.assert_failed(got, "TypeError: add() missing 1 required "
                            "positional argument: 'a'")
         self.assert_failed(self.d.ask("wat"),
-                           "there is no function wat here")
+                           "there is no function wat here", unrun=True)
 
     def test_retry_advice(self):
         self.assert_failed(self.d.ask("retry"), "asked for another try",

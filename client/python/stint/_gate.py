@@ -1,0 +1,110 @@
+# SPDX-License-Identifier: MIT
+"""Interrupts a cancelled run: once, and only while its gate is open. The gate
+closes when the function ends, so that hooks clean up undisturbed.
+
+How a run is interrupted depends on where it runs:
+- The main thread gets SIGURG. Its handler raises Cancelled, which ends
+  time.sleep and the like. Processes without a handler ignore SIGURG.
+- Another thread gets Cancelled at its next line of Python. A call that blocks
+  does not end.
+- An asyncio task is cancelled."""
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import signal
+import threading
+from collections.abc import Callable, Iterator
+from typing import Optional
+
+from ._run import Cancelled, Run
+
+# Interrupts the run. The gate's lock is held.
+Way = Optional[Callable[["Gate"], None]]
+
+
+class Gate:
+    def __init__(self, run: Run, polls: bool) -> None:
+        self.run = run
+        self.way: Way = None  # None: it is closed
+        self.is_spent = polls
+        self._lock = threading.RLock()
+
+    def is_due(self) -> bool:
+        return (self.way is not None and not self.is_spent
+                and self.run.is_cancelled())
+
+    def open(self, way: Way) -> None:
+        """Raises Cancelled if the run is cancelled already."""
+        with self._lock:
+            self.way = way
+            self.raise_if_due()
+
+    def close(self) -> Way:
+        """Returns how it was open."""
+        with self._lock:
+            way, self.way = self.way, None
+        return way
+
+    def raise_if_due(self) -> None:
+        if self.is_due():
+            self.is_spent = True
+            raise Cancelled(str(self.run.cancel_reason))
+
+    def knock(self) -> bool:
+        """Interrupts the run if that is due. Any thread may call it. Returns
+        True if it has tried."""
+        with self._lock:
+            way = self.way if self.is_due() else None
+            if way is not None:
+                way(self)
+        return way is not None
+
+    @contextlib.contextmanager
+    def as_cancelled(self) -> Iterator[None]:
+        """Turns asyncio's exception for a cancelled run into ours."""
+        try:
+            yield
+        except asyncio.CancelledError as e:
+            if self.run.cancel_reason is None:
+                raise
+            raise Cancelled(self.run.cancel_reason).with_traceback(
+                e.__traceback__) from None
+
+
+def by_signal(_: Gate) -> None:
+    """The handler of SIGURG has to call `raise_if_due`."""
+    signal.pthread_kill(threading.main_thread().ident or 0, signal.SIGURG)
+
+
+def in_this_thread() -> Way:
+    ident = threading.get_ident()
+
+    def interrupt(gate: Gate) -> None:
+        import ctypes  # few processes need it
+
+        def init(e: Cancelled, *_: object) -> None:
+            Cancelled.__init__(e, str(gate.run.cancel_reason))
+
+        # Python takes only a class, and calls it without arguments.
+        kind = type("Cancelled", (Cancelled,),
+                    {"__init__": init, "__module__": Cancelled.__module__})
+        gate.is_spent = True
+        ctypes.pythonapi.PyThreadState_SetAsyncExc(ctypes.c_ulong(ident),
+                                                   ctypes.py_object(kind))
+
+    return interrupt
+
+
+def in_this_task() -> Way:
+    loop, task = asyncio.get_running_loop(), asyncio.current_task()
+
+    def cancel(gate: Gate) -> None:
+        if gate.way is interrupt and gate.is_due() and task is not None:
+            gate.is_spent = True
+            task.cancel()
+
+    def interrupt(gate: Gate) -> None:
+        loop.call_soon_threadsafe(cancel, gate)
+
+    return interrupt

@@ -1,0 +1,148 @@
+# SPDX-License-Identifier: MIT
+"""Knows what a run has started, so that none of it overlaps the next try of a
+task that has failed or was cancelled. A run that completes may leave anything.
+
+- A program gets STINT_RUN in its environment, and the worker ends it.
+- An asyncio task is cancelled. It may have served a pool of the module, so the
+  process is replaced afterwards.
+- A thread cannot be ended: the process is replaced before the run is reported.
+
+Python has no hooks for the start of threads and programs, so `install` wraps
+the calls that start them. Outside a run the wrappers change nothing."""
+from __future__ import annotations
+
+import asyncio
+import contextvars
+import functools
+import os
+import subprocess
+import threading
+import time
+import weakref
+from collections.abc import Callable
+from concurrent.futures import Future, ThreadPoolExecutor
+from typing import Any
+
+from . import _run
+from ._run import Run
+
+POLL_S = 0.01
+_ENV_AT = 10  # the place of env among the arguments of Popen
+
+# Threads that a pool makes belong to no run. Their work does.
+_is_submitting = contextvars.ContextVar("stint.submitting", default=False)
+
+
+def _note(run: Run | None, started: object) -> None:
+    if run is not None and run._is_in_function:
+        run._started.add(weakref.ref(started, run._started.discard))
+
+
+def _start(plain: Callable[..., None], thread: threading.Thread) -> None:
+    run = None if _is_submitting.get() else _run.owner()
+    if run is not None and run._is_in_function:
+        setattr(thread, _run.OF_THREAD, run)
+        _note(run, thread)
+    plain(thread)
+
+
+def _submit(plain: Callable[..., Any], pool: ThreadPoolExecutor,
+            fn: Callable[..., Any], /, *args: Any, **named: Any) -> Any:
+    run = _run.owner()
+    if run is None:
+        return plain(pool, fn, *args, **named)
+
+    def work() -> Any:
+        token = _run.own.set(run)
+        try:
+            return fn(*args, **named)
+        finally:
+            _run.own.reset(token)
+
+    token = _is_submitting.set(True)
+    try:
+        future = plain(pool, work)
+    finally:
+        _is_submitting.reset(token)
+    _note(run, future)
+    return future
+
+
+def _popen(plain: Callable[..., None], popen: Any, /, *args: Any,
+           **named: Any) -> None:
+    run = _run.owner()
+    if run is not None and run._overlaps and len(args) <= _ENV_AT:
+        env = named.get("env")
+        named["env"] = {**(os.environ if env is None else env),
+                        "STINT_RUN": run.run_id}
+    plain(popen, *args, **named)
+
+
+def _wrap(kind: type, name: str, wrapper: Callable[..., Any]) -> None:
+    plain = getattr(kind, name)
+
+    @functools.wraps(plain)
+    def method(*args: Any, **named: Any) -> Any:
+        return wrapper(plain, *args, **named)
+
+    setattr(kind, name, method)
+
+
+@functools.cache  # once
+def install() -> None:
+    _wrap(threading.Thread, "start", _start)
+    _wrap(ThreadPoolExecutor, "submit", _submit)
+    _wrap(subprocess.Popen, "__init__", _popen)
+
+
+def watch_tasks(loop: asyncio.AbstractEventLoop) -> Callable[[], None]:
+    """Notes the asyncio tasks that runs create. Returns how to undo that."""
+    plain: Any = loop.get_task_factory()
+
+    def make(loop: Any, coroutine: Any, **named: Any) -> Any:
+        task = (plain(loop, coroutine, **named) if plain is not None
+                else asyncio.Task(coroutine, loop=loop, **named))
+        _note(_run.own.get(), task)
+        return task
+
+    def undo() -> None:
+        if loop.get_task_factory() is make:
+            loop.set_task_factory(plain)
+
+    loop.set_task_factory(make)
+    return undo
+
+
+def _goes_on(started: object, run: Run) -> bool:
+    if isinstance(started, threading.Thread):
+        # Daemons are mostly the services of libraries. A mere failure is too
+        # common to replace the process for them.
+        return started.is_alive() and (run.is_cancelled() or not started.daemon)
+    if isinstance(started, Future):
+        return not started.cancel() and not started.done()
+    return isinstance(started, asyncio.Task) and not started.done()
+
+
+def of(run: Run) -> list[object]:
+    """Returns what the run has started and what goes on. Work that still waits
+    for a thread of a pool is cancelled."""
+    return [started for started in (one() for one in run._started.copy())
+            if _goes_on(started, run)]
+
+
+async def _wait(run: Run, seconds: float) -> list[object]:
+    until = time.monotonic() + seconds
+    while (left := of(run)) and time.monotonic() < until:
+        await asyncio.sleep(POLL_S)
+    return left
+
+
+async def end(run: Run, seconds: float, may_cancel: bool) -> tuple[bool, bool]:
+    """Gives the leftovers so many seconds to end by themselves, and as many
+    after a cancel. Returns whether it has cancelled asyncio tasks, and whether
+    something still goes on."""
+    tasks = [one for one in await _wait(run, seconds)
+             if may_cancel and isinstance(one, asyncio.Task)]
+    for task in tasks:
+        task.cancel()
+    return bool(tasks), bool(await _wait(run, seconds if tasks else 0))

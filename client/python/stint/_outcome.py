@@ -1,0 +1,154 @@
+# SPDX-License-Identifier: MIT
+"""Makes the frame that tells how a run ended (worker/PROTOCOL.md)."""
+from __future__ import annotations
+
+import builtins
+import contextlib
+import os
+import signal
+import traceback
+from types import TracebackType
+from typing import Any
+
+from . import _json
+from ._generated import ERROR_BYTES_MAX, RESULT_BYTES_MAX
+from ._registry import Errors, Handler
+from ._run import NO_STEPS, Again, NoRetry, Retry, Run
+from ._values import Codec
+
+Frame = dict[str, Any]
+
+TEXT_BYTES_MAX = 256 * 1024  # of output: the worker keeps less
+
+_HERE = os.path.dirname(os.path.abspath(__file__)) + os.sep
+_FINAL = "_stint_is_final"  # an attribute of exceptions
+
+
+def clean(text: str, most: int, end: bool = False) -> str:
+    """Returns at most so many bytes of the text, without NUL."""
+    data = text.replace("\0", "\ufffd").encode("utf-8", "replace")
+    data = data[-most:] if end else data[:most]
+    return data.decode("utf-8", "ignore")
+
+
+def _own_traceback(tb: TracebackType | None) -> TracebackType | None:
+    """Returns the traceback without the frames that call the task."""
+    frames: list[TracebackType] = []
+    while tb is not None:
+        file = os.path.abspath(tb.tb_frame.f_code.co_filename)
+        if not file.startswith(_HERE) and (frames or
+                                           file != contextlib.__file__):
+            frames.append(tb)
+        tb = tb.tb_next
+    for one in reversed(frames):
+        tb = TracebackType(tb, one.tb_frame, one.tb_lasti, one.tb_lineno)
+    return tb
+
+
+def _error_of(e: BaseException) -> str:
+    name = type(e).__name__
+    try:
+        text = str(e)
+    except Exception:
+        text = "(its text cannot be made)"
+    if isinstance(e, (Retry, NoRetry)):
+        return text
+    return "%s: %s" % (name, text) if text else name
+
+
+def _is_one_of(e: BaseException, kinds: Errors) -> bool:
+    is_group = isinstance(e, getattr(builtins, "BaseExceptionGroup", ()))
+    return isinstance(e, kinds) or (is_group and any(
+        _is_one_of(one, kinds) for one in getattr(e, "exceptions", ())))
+
+
+def failed(e: BaseException, retry_on: Errors | None = None) -> Frame:
+    out: Frame = {"type": "failed",
+                  "error": clean(_error_of(e), ERROR_BYTES_MAX)}
+    tb = _own_traceback(e.__traceback__)
+    if isinstance(e, Retry):
+        out["retry"] = e.after or "now"
+    elif isinstance(e, NoRetry) or _FINAL in vars(e) or (
+            retry_on is not None and isinstance(e, Exception)
+            and not _is_one_of(e, retry_on)):
+        out["retry"] = "never"
+    cause = e.__cause__ or (None if e.__suppress_context__ else e.__context__)
+    meant = isinstance(e, (Retry, NoRetry))  # its place tells nothing
+    if cause is not None or (tb is not None and not meant):
+        try:
+            lines = traceback.format_exception(type(e), e, tb)
+        except Exception:  # its str() fails
+            lines = traceback.format_tb(tb)
+        out["traceback"] = clean("".join(lines), TEXT_BYTES_MAX, end=True)
+    return out
+
+
+def _exited(e: SystemExit) -> Frame:
+    """Treats sys.exit like the end of a program."""
+    if e.code is None or (isinstance(e.code, int) and e.code == 0):
+        return {"type": "done"}
+    if isinstance(e.code, int):
+        out: Frame = {"type": "failed", "error": "exit status %d" % e.code}
+        if e.code > 128:  # a signal, as shells write it
+            out["signal"] = e.code - 128
+        return out
+    return {"type": "failed", "error": clean(str(e.code), ERROR_BYTES_MAX)}
+
+
+def raised(e: BaseException, run: Run, handler: Handler) -> Frame:
+    """Returns the frame of a run that an exception has ended."""
+    if isinstance(e, Again):
+        return e.frame if run._has_steps else {"type": "failed",
+                                               "error": NO_STEPS}
+    if isinstance(e, SystemExit):
+        return _exited(e)
+    if isinstance(e, KeyboardInterrupt):
+        return dict(failed(e), signal=int(signal.SIGINT))
+    return failed(e, handler.retry_on)
+
+
+def _final(e: Exception) -> Exception:
+    setattr(e, _FINAL, True)
+    return e
+
+
+def done(value: Any, codec: Codec) -> Frame:
+    """Raises if the result cannot be stored. That failure is final: another try
+    would repeat what the task has done."""
+    if value is None:
+        return {"type": "done"}
+    try:
+        data = codec.encode(value)
+    except _json.Unfit as why:
+        raise _final(TypeError("the result %s" % why)) from None
+    size = len(_json.dumps(data).encode("utf-8"))
+    if size > RESULT_BYTES_MAX:
+        raise _final(ValueError("the result has %d bytes of JSON, more than %d"
+                                % (size, RESULT_BYTES_MAX)))
+    return {"type": "done", "result": data}
+
+
+def answered(value: Any, run: Run, handler: Handler) -> Frame:
+    """Returns the frame for `run.answer(value)`."""
+    if not isinstance(value, BaseException):
+        try:
+            return done(value, handler.signature.result)
+        except (TypeError, ValueError) as e:
+            value = e
+    run._error = run._error or value
+    return failed(value, handler.retry_on)
+
+
+def returned(value: Any, run: Run, handler: Handler) -> Frame:
+    """Returns the frame of a run whose function has returned. Raises as `done`
+    does."""
+    if not handler.collects:
+        return done(value, handler.signature.result)
+    runs = run.runs or [run]
+    if value is not None:
+        if not isinstance(value, (list, tuple)) or len(value) != len(runs):
+            raise _final(TypeError("the function must return None or a list of "
+                                   "%d answers" % len(runs)))
+        for one, answer in zip(runs, value):
+            one.answer(answer)
+    return {"type": "done"}

@@ -1,0 +1,397 @@
+# SPDX-License-Identifier: MIT
+"""Runs tasks for a worker at the other end of a socket (worker/PROTOCOL.md).
+
+A thread, the reader, reads the frames, and passes runs and cancellations on.
+The thread that calls `serve` does the runs that have the process to themselves,
+and turns the event loop in between. Runs that overlap are tasks on that loop,
+or have a thread each."""
+from __future__ import annotations
+
+import contextlib
+import contextvars
+import os
+import queue
+import select
+import signal
+import socket
+import sys
+import threading
+import time
+from collections.abc import Callable
+from functools import partial
+from typing import NoReturn
+
+from . import _gate, _json, _leftovers, _outcome, _output, _perform, _run
+from ._frames import BrokenFrame, Frames, frame
+from ._gate import Gate
+from ._generated import JSON_DEPTH_MAX
+from ._loop import Loop
+from ._outcome import Frame
+from ._registry import Handler, handlers, registry
+from ._run import Run
+from ._threads import Threads
+
+NAG_S = 0.1     # repeats the signal: one just before a system call is missed
+GRACE_S = 5.0   # unless the worker names its own
+SETTLE_S = 1.0  # for what a failed run has left to end by itself
+
+
+class Lost(Exception):
+    """The session cannot go on."""
+
+
+class _Active:
+    """A run that is not answered yet."""
+
+    def __init__(self, run: Run, handler: Handler) -> None:
+        self.run, self.handler = run, handler
+        self.gate = Gate(run, handler.polls)
+        self.early: Frame | None = None  # by its own `answer`
+        self.task: object = None  # the loop keeps only a weak reference
+
+
+class Session:
+    """Subclasses say what the end of the session means for the process."""
+
+    #: The process is an application that has other work, too.
+    is_guest = False
+
+    def __init__(self, sock: socket.socket, loop: Loop, *, threads: bool,
+                 grace: float) -> None:
+        self._sock, self._loop, self._grace = sock, loop, grace
+        self._sock.setblocking(True)
+        self._pid = os.getpid()
+        self._id = self._identity()
+        self._threads = Threads() if threads else None
+        self._context = contextvars.copy_context()  # each run gets a copy
+        # For the runs, and to send a frame. A finalizer may print meanwhile.
+        self._lock = threading.RLock()
+        self._active: dict[str, _Active] = {}  # by run_id
+        self._members: dict[str, Run] = {}  # of a call that collects
+        self._alone: _Active | None = None  # it has the process to itself
+        self._queue: queue.SimpleQueue[_Active | None] = queue.SimpleQueue()
+        self._frames = Frames()
+        self._reader = threading.Thread(target=self._read, name="stint",
+                                        daemon=True)
+        self._sending = 0  # frames that the main thread is sending
+        self._quits = False  # Ctrl-C was pressed
+
+    def _lost(self, text: str) -> None:
+        """Is told that the socket cannot be used any more."""
+        raise NotImplementedError
+
+    def _abandon(self) -> None:
+        """Is told that runs go on although the worker is gone."""
+        raise NotImplementedError
+
+    def _ready(self) -> None:
+        """Is told that the worker has Redis."""
+
+    # ---- Frames out ---------------------------------------------------------
+
+    def _identity(self) -> tuple[int, int]:
+        s = os.fstat(self._sock.fileno())
+        return s.st_dev, s.st_ino
+
+    def _write(self, data: bytes) -> None:
+        """Needs the lock. A task may have closed the socket, and its number may
+        belong to another file."""
+        try:
+            if self._identity() != self._id:
+                raise OSError("the task has closed it")
+            self._sock.sendall(data)
+        except OSError as why:
+            self._lost("the connection to the worker is lost: %s" % why)
+
+    def _send(self, o: Frame, run: Run | None = None) -> None:
+        """Sends a frame; one of a run only while the run goes on."""
+        if run is not None:
+            o = dict(o, run=run.run_id)
+        data = frame(_json.dumps(o, JSON_DEPTH_MAX + 1))
+        in_main = threading.current_thread() is threading.main_thread()
+        self._sending += in_main
+        try:
+            with self._lock:
+                if run is None or not run._is_over:
+                    self._write(data)
+        finally:
+            if in_main:
+                self._sending -= 1
+                self._raise_if_due()
+
+    def _send_of_run(self, run: Run, o: Frame) -> None:
+        if os.getpid() != self._pid:
+            raise RuntimeError("a forked process is not part of the run")
+        if o["type"] == "answer":
+            o = _outcome.answered(o["value"], run, handlers[run.function])
+            active = self._active.get(run.run_id)
+            if active is not None and active.run is run:
+                active.early = active.early or o  # it would free the slot
+                return
+        if "text" in o:
+            o["text"] = _outcome.clean(o["text"], _outcome.TEXT_BYTES_MAX)
+        self._send(o, run)
+
+    def _answer(self, active: _Active, o: Frame) -> None:
+        run = active.run
+        _output.flush()
+        if active.early is not None:
+            o = dict(active.early, **({"lingers": True} if "lingers" in o
+                                      else {}))
+        data = frame(_json.dumps(dict(o, run=run.run_id), JSON_DEPTH_MAX + 1))
+        with self._lock:
+            for one in (run, *run.runs):
+                one._is_over = True
+            del self._active[run.run_id]
+            if self._alone is active:
+                self._alone, self._members = None, {}
+            self._write(data)
+        run._saved.put(False)
+
+    # ---- Cancelling ---------------------------------------------------------
+
+    def _raise_if_due(self, *_: object) -> None:
+        """Raises Cancelled in the main thread, but never within a frame."""
+        alone = self._alone
+        if alone and alone.gate.way is _gate.by_signal and self._sending == 0:
+            alone.gate.raise_if_due()
+
+    def _cancel(self, active: _Active, reason: str) -> None:
+        for one in (active.run, *active.run.runs):
+            one.cancel_reason = one.cancel_reason or reason
+        active.run._saved.put(False)
+        active.gate.knock()
+
+    def _is_nagging(self) -> bool:
+        """Signals a cancelled run. Returns True if that has to be repeated."""
+        alone = self._alone
+        return alone is not None and alone.gate.knock()
+
+    # ---- Frames in ----------------------------------------------------------
+
+    def _read(self) -> None:
+        """Reads frames until the worker is gone."""
+        try:
+            while self._read_some():
+                pass
+        except Lost as why:
+            self._lost(str(why))
+        except BrokenFrame as why:
+            self._lost("the worker sent what is no frame: it %s" % why)
+        except (KeyError, TypeError) as why:
+            self._lost("the worker sent a frame that lacks something: %r" % why)
+        except OSError as why:
+            self._lost("the connection to the worker is lost: %s" % why)
+        self._on_end()
+
+    def _read_some(self) -> bool:
+        poll = select.poll()
+        poll.register(self._sock.fileno(), select.POLLIN)
+        while not poll.poll(NAG_S * 1000 if self._is_nagging() else None):
+            pass
+        if self._identity() != self._id:
+            raise OSError("the task has closed it")
+        data = self._sock.recv(65536)
+        if not data and self._frames.rest:
+            raise Lost("the worker is gone in the middle of a frame")
+        for one in self._frames.feed(data):
+            _FRAMES.get(one["type"], lambda *_: None)(self, one)
+        return bool(data)
+
+    def _hand_over(self, active: _Active | None) -> None:
+        """Has the serving thread do a run by itself, or end."""
+        self._queue.put(active)
+        if self._loop.is_used:
+            self._loop.wake()
+
+    def _on_ping(self, o: Frame) -> None:
+        pong = {"type": "pong", "n": o["n"]}
+        if any(one.run._overlaps and one.handler.is_async
+               for one in list(self._active.values())):
+            self._loop.soon(self._send, pong)  # not if it is blocked
+        else:
+            self._send(pong)
+
+    def _on_run(self, o: Frame) -> None:
+        run = Run(o, self._send_of_run)
+        if run.function not in handlers:
+            self._unrun(run, "there is no function %s here" % run.function)
+            return
+        active = _Active(run, handlers[run.function])
+        run._overlaps = self.is_guest or o.get("concurrent") is True
+        if o.get("concurrent") is not True:
+            if self._alone is not None:
+                raise Lost("the worker sent a run while there was one")
+            self._members = {one.run_id: one for one in run.runs}
+            self._alone = self._active[run.run_id] = active
+            self._hand_over(active)
+            return
+        self._active[run.run_id] = active
+        if active.handler.is_async:
+            self._loop.soon(self._begin, active, context=self._context.copy())
+        elif self._threads is None:
+            raise Lost("the worker wants %s to overlap" % run.function)
+        else:
+            try:
+                self._threads.start(partial(self._do_in_thread, active))
+            except RuntimeError as why:
+                del self._active[run.run_id]
+                self._unrun(run, str(why))
+
+    def _unrun(self, run: Run, why: str) -> None:
+        self._send({"type": "failed", "error": why, "unrun": True}, run)
+
+    def _on_cancel(self, o: Frame) -> None:
+        reason = str(o.get("reason", "stopped"))
+        if active := self._active.get(o["run"]):
+            self._cancel(active, reason)
+        if member := self._members.get(o["run"]):
+            member.cancel_reason = reason
+
+    def _on_saved(self, o: Frame) -> None:
+        if active := self._active.get(o["run"]):
+            active.run._saved.put(True)
+
+    def _on_end(self) -> None:
+        """Ends the runs, since the worker is gone."""
+        for active in list(self._active.values()):
+            self._cancel(active, "shutdown")
+        until = time.monotonic() + self._grace
+        while self._active and time.monotonic() < until:
+            self._is_nagging()
+            time.sleep(NAG_S)
+        if self._active:
+            self._abandon()
+        self._hand_over(None)
+
+    # ---- Running ------------------------------------------------------------
+
+    def _raised(self, active: _Active, e: BaseException) -> Frame:
+        if os.getpid() != self._pid and isinstance(e, SystemExit):
+            _leave(e.code if isinstance(e.code, int) else bool(e.code))
+        if isinstance(e, KeyboardInterrupt) and not self.is_guest:
+            self._quits = True
+        return _outcome.raised(e, active.run, active.handler)
+
+    def _has_left_some(self, active: _Active, out: Frame) -> bool:
+        """Tells if the run has left something that has to end."""
+        if os.getpid() != self._pid:  # a fork that came back from the task
+            _leave(0 if out["type"] == "done" else 1)
+        run = active.run
+        return (out["type"] == "failed" or run.is_cancelled()) and bool(
+            _leftovers.of(run))
+
+    async def _clear_up(self, active: _Active, out: Frame) -> Frame:
+        grace = active.handler.settings.get("grace", self._grace)
+        has_cancelled, lingers = await _leftovers.end(
+            active.run, min(SETTLE_S, grace / 4), not self.is_guest)
+        if has_cancelled and not lingers:
+            self._send({"type": "retire", "reason": "a run of %s left asyncio "
+                        "tasks, which were cancelled" % active.run.function})
+        return dict(out, lingers=True) if lingers else out
+
+    async def _do_async(self, active: _Active) -> Frame:
+        try:
+            out = await _perform.perform_async(active.gate, active.handler)
+        except GeneratorExit:
+            raise  # the process ends
+        except BaseException as e:
+            out = self._raised(active, e)
+        if self._has_left_some(active, out):
+            out = await self._clear_up(active, out)
+        return out
+
+    def _do(self, active: _Active, way: _gate.Way) -> Frame:
+        context = self._context.copy()
+        if active.handler.is_async:
+            return self._loop.wait(self._do_async(active), context)
+        try:
+            out = context.run(_perform.perform, active.gate, active.handler,
+                              way, self._loop)
+        except BaseException as e:
+            out = self._raised(active, e)
+        active.gate.close()
+        self._loop.renew()
+        if self._has_left_some(active, out):
+            out = self._loop.wait(self._clear_up(active, out), context)
+        return out
+
+    def _begin(self, active: _Active) -> None:
+        async def do() -> None:
+            self._answer(active, await self._do_async(active))
+            if self._quits:
+                raise KeyboardInterrupt
+
+        active.task = self._loop.asyncio.create_task(do())
+
+    def _do_in_thread(self, active: _Active) -> Callable[[], None]:
+        return partial(self._answer, active,
+                       self._do(active, _gate.in_this_thread()))
+
+    def _do_alone(self, active: _Active) -> None:
+        if self.is_guest:  # its other threads have nothing to do with the run
+            out = self._do(active, _gate.in_this_thread())
+        else:
+            _run.set_current(active.run)
+            out = self._do(active, _gate.by_signal)
+            _run.set_current(None)
+        self._answer(active, out)
+        if self._quits:
+            raise KeyboardInterrupt
+
+    def _next(self) -> _Active | None:
+        if self._loop.is_used and self._loop.owner is not None:
+            self._loop.turn(lambda: not self._queue.empty())
+        return self._queue.get()
+
+    def _hello(self) -> Frame:
+        overlapping = [name for name, h in handlers.items() if not h.collects
+                       and (h.is_async or self._threads is not None)]
+        return {"type": "hello", "protocol": 1,
+                "name": "python %d.%d.%d" % sys.version_info[:3],
+                "functions": list(handlers), "collect": True,
+                "concurrent": overlapping,
+                "settings": {name: h.settings for name, h in handlers.items()}}
+
+    def start(self) -> None:
+        """Calls the start hooks, and raises what they raise."""
+        _perform.start(self._loop, self._context)
+
+    def serve(self) -> None:
+        """Runs tasks until the worker says exit or is gone."""
+        if not self.is_guest:
+            signal.signal(signal.SIGURG, self._raise_if_due)
+        _leftovers.install()
+        hello = self._hello()
+        with contextlib.ExitStack() as stack:
+            registry.is_served = True
+            stack.callback(setattr, registry, "is_served", False)
+            stack.callback(_leftovers.watch_tasks(self._loop.asyncio))
+            if self._threads is not None:
+                stack.callback(self._threads.close)
+            if hello["concurrent"] or self.is_guest:
+                self._loop.is_used = True
+                _output.divert(stack, copies=self.is_guest)
+            _output.flush()
+            self._send(hello)
+            self._reader.start()
+            while active := self._next():
+                self._do_alone(active)
+
+    def stop(self) -> None:
+        """Calls the stop hooks, and closes the loop."""
+        _perform.stop(self._loop, self._context)
+        self._loop.close()
+
+
+_FRAMES: dict[str, Callable[[Session, Frame], None]] = {
+    "ping": Session._on_ping, "run": Session._on_run,
+    "cancel": Session._on_cancel, "saved": Session._on_saved,
+    "ready": lambda session, _: session._ready(),
+    "exit": lambda session, _: session._hand_over(None),
+}
+
+
+def _leave(status: int) -> NoReturn:
+    _output.flush()
+    os._exit(status)

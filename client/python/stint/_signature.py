@@ -1,0 +1,156 @@
+# SPDX-License-Identifier: MIT
+"""Checks a call against a function's parameters, and converts its arguments and
+its result by their annotations."""
+from __future__ import annotations
+
+import inspect
+import types
+import typing
+from collections.abc import Callable, Mapping, Sequence
+from inspect import Parameter
+from typing import Any
+
+from . import _json
+from ._errors import Refused
+from ._json import Unfit
+from ._values import Codec
+
+Arguments = tuple[list[Any], dict[str, Any]]
+_Convert = Callable[[Parameter, Any], Any]
+_MANY = (Parameter.VAR_POSITIONAL, Parameter.VAR_KEYWORD)
+
+
+class WrongCall(Refused, TypeError):
+    """The arguments do not fit the function. Nothing was queued."""
+
+
+def _codec(annotation: Any, names: dict[str, Any]) -> Codec:
+    """An annotation that cannot be read counts as none. It may name what only
+    a type checker imports."""
+    if annotation is Parameter.empty:
+        return Codec()
+    try:
+        holder = types.SimpleNamespace(__annotations__={"it": annotation})
+        return Codec(typing.get_type_hints(
+            holder, names, include_extras=True)["it"])
+    except Exception:
+        return Codec()
+
+
+def _read(fn: Callable[..., Any] | None) -> tuple[inspect.Signature, bool]:
+    """Returns the signature, and whether it is sure. A decorator that takes any
+    arguments may pass others to the function below it."""
+    try:
+        if fn is not None:
+            outer = inspect.signature(fn, follow_wrapped=False)
+            if hasattr(fn, "__wrapped__") and any(
+                    p.kind in _MANY for p in outer.parameters.values()):
+                return inspect.signature(fn), False
+            return outer, True
+    except (ValueError, NameError):  # NameError: annotations of Python 3.14
+        pass
+    return inspect.signature(lambda *args, **vars: None), False
+
+
+class Signature:
+    def __init__(self, fn: Callable[..., Any] | None) -> None:
+        """fn None: it takes anything."""
+        self._own, self._is_sure = _read(fn)
+        self._name = getattr(fn, "__name__", "")
+        names = getattr(fn and inspect.unwrap(fn), "__globals__", {})
+        self._codecs = {name: _codec(p.annotation, names)
+                        for name, p in self._own.parameters.items()}
+        self.result = _codec(self._own.return_annotation, names)
+        self._converts = not all(c.is_plain for c in self._codecs.values())
+
+    def _bound(self, args: Sequence[Any],
+               vars: Mapping[str, Any]) -> inspect.BoundArguments | None:
+        try:
+            return self._own.bind(*args, **vars)
+        except TypeError:
+            return None
+
+    def _each(self, args: Sequence[Any], vars: Mapping[str, Any],
+              convert: _Convert) -> Arguments:
+        """Converts the arguments of a call that fits, and keeps their places.
+        Raises WrongCall."""
+        every = list(self._own.parameters.values())
+        places = [p for p in every if p.kind <= Parameter.VAR_POSITIONAL]
+        named = {p.name: p for p in every if p.kind in (
+            Parameter.POSITIONAL_OR_KEYWORD, Parameter.KEYWORD_ONLY)}
+
+        def one(field: str, p: Parameter, value: Any) -> Any:
+            try:
+                return convert(p, value)
+            except Unfit as why:
+                raise WrongCall({field: "%s (%s of %s)" % (
+                    why, p.name, self._name)}) from None
+
+        return ([one("args", places[min(i, len(places) - 1)], value)
+                 for i, value in enumerate(args)],
+                {name: one("vars", named.get(name, every[-1]), value)
+                 for name, value in vars.items()})
+
+    def _encode(self, p: Parameter, value: Any) -> Any:
+        codec = self._codecs[p.name]
+        data = codec.encode(value)
+        if data is value and value is not p.default and (
+                self._is_sure or not codec.is_plain):
+            codec.check(data)
+        return data
+
+    def _is_past_bind(self, vars: Mapping[str, Any]) -> bool:
+        every = self._own.parameters.values()
+        return any(p.kind == p.VAR_KEYWORD for p in every) and any(
+            p.kind == p.POSITIONAL_ONLY and p.name in vars for p in every)
+
+    def encode(self, args: Sequence[Any], vars: Mapping[str, Any]) -> Arguments:
+        """Returns the arguments as they travel. Raises WrongCall."""
+        try:
+            self._own.bind(*args, **vars)
+        except TypeError as why:
+            # Before Python 3.13, bind refuses f(a=1) for f(a=0, /, **more).
+            if self._is_sure and not self._is_past_bind(vars):
+                raise WrongCall({"args": "%s(): %s" % (self._name, why)}
+                                ) from None
+            return list(args), dict(vars)
+        return self._each(args, vars, self._encode)
+
+    def decode(self, args: list[Any], vars: dict[str, Any]) -> Arguments:
+        """Returns the arguments as the function gets them. Raises WrongCall."""
+        if not self._converts or self._bound(args, vars) is None:
+            return args, vars  # if they do not fit, the call says why
+
+        def decode(p: Parameter, data: Any) -> Any:
+            is_default = type(data) is type(p.default) and data == p.default
+            return data if is_default else self._codecs[p.name].decode(data)
+
+        return self._each(args, vars, decode)
+
+    def _is_default(self, p: Parameter, data: Any) -> bool:
+        try:
+            return p.default is not p.empty and (
+                _json.dumps(_json.sort(self._codecs[p.name].encode(p.default)))
+                == _json.dumps(_json.sort(data)))
+        except Unfit:
+            return False
+
+    def shortest(self, args: list[Any], vars: dict[str, Any]) -> Arguments:
+        """Returns one form for all spellings of an encoded call: without the
+        defaults, and by position as far as that goes."""
+        bound = self._bound(args, vars)
+        if bound is None:
+            return args, vars
+        every = self._own.parameters
+        # Only the last of the arguments that need their place can be left out.
+        needed = list(every)[:len(args)]
+        while needed and self._is_sure and self._is_default(
+                every[needed[-1]], bound.arguments[needed[-1]]):
+            needed.pop()
+        if self._is_sure and not (needed and every[needed[-1]].kind in _MANY):
+            needed = [name for name in needed
+                      if every[name].kind == Parameter.POSITIONAL_ONLY]
+        for name, data in list(bound.arguments.items()):
+            if name not in needed and self._is_default(every[name], data):
+                del bound.arguments[name]
+        return list(bound.args), bound.kwargs

@@ -1,0 +1,37 @@
+# SPDX-License-Identifier: MIT
+"""Threads for `def` runs that overlap. The worker bounds their number: it sends
+no more runs than --threads. They are daemons, since a run may never end."""
+from __future__ import annotations
+
+import queue
+import threading
+from collections.abc import Callable
+
+# Does a run, and returns the function that sends its answer.
+Work = Callable[[], Callable[[], None]]
+
+
+class Threads:
+    def __init__(self) -> None:
+        self._work: queue.SimpleQueue[Work | None] = queue.SimpleQueue()
+        self._idle = threading.Semaphore(0)
+        self._count = 0
+
+    def start(self, work: Work) -> None:
+        """Raises RuntimeError if the system has no more threads."""
+        if not self._idle.acquire(blocking=False):
+            threading.Thread(target=self._serve, daemon=True,
+                             name="stint-%d" % (self._count + 1)).start()
+            self._count += 1
+        self._work.put(work)
+
+    def _serve(self) -> None:
+        while work := self._work.get():
+            answer = work()
+            self._idle.release()  # first: the answer brings the next run
+            answer()
+            del work, answer  # they hold the arguments and the result
+
+    def close(self) -> None:
+        for _ in range(self._count):
+            self._work.put(None)

@@ -1,0 +1,56 @@
+# SPDX-License-Identifier: MIT
+"""Gives all spellings of one call the same unique key."""
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Mapping
+from typing import Any
+
+from . import _json, _memory
+from ._link import Link
+from ._script import Failed, text_of
+from ._seal import keys_load
+from ._signature import Arguments
+from ._status import State
+from ._task import unique_key
+
+
+def has_default_key(options: Mapping[str, Any]) -> bool:
+    unique = options.get("unique")
+    return not isinstance(unique, str) and bool(
+        unique or options.get("unique_for"))
+
+
+def _key(function: str, call: Arguments) -> str:
+    return unique_key(function, _json.dumps(call[0]), _json.dumps(call[1]),
+                      keys_load())
+
+
+def _is_held(link: Link, group: str, key: str) -> bool:
+    """Tells what unique.holder_of in lua/prelude_unique.lua does."""
+    link.refresh(group)
+    id = None
+    with contextlib.suppress(Failed):  # queueing will tell what is wrong
+        id = text_of(link.caller.command(
+            "HGET", link.caller.key(link.route(group, key)) + ":unique", key))
+    found = link.look(group, [id]) if id else {}
+    if id not in found:
+        return False
+    st = State(found[id][0])
+    if st.rule("hold"):
+        return abs(link.now_ms() - st.rule("since")) < st.rule("hold")
+    return not st.has_ended()
+
+
+def key_of(link: Link, group: str, function: str, spelled: Arguments,
+           shortest: Arguments) -> str | bool:
+    """Returns the option `unique` for a call. Clients that do not know the
+    function make the key of a call as it is spelled. If a task holds that key,
+    this call is its duplicate."""
+    try:
+        own, common = _key(function, spelled), _key(function, shortest)
+    except _json.Unfit:
+        return True  # queueing refuses it
+    if own == common or (not _memory.active and _is_held(link, group, own)):
+        return True
+    return common

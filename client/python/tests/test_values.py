@@ -1,0 +1,174 @@
+# SPDX-License-Identifier: MIT
+"""Typed arguments and results, with pydantic."""
+from __future__ import annotations
+
+import dataclasses
+import enum
+import subprocess
+import sys
+import unittest
+from datetime import date, datetime, timedelta, timezone
+from decimal import Decimal
+from pathlib import Path
+from typing import TYPE_CHECKING, Any, Optional, TypedDict
+from uuid import UUID
+from zoneinfo import ZoneInfo
+
+import pydantic
+
+import stint
+from stint import task
+
+if TYPE_CHECKING:
+    from nowhere import Unknown
+
+
+class Size(enum.Enum):
+    SMALL = "s"
+
+
+@dataclasses.dataclass
+class Line:
+    price: Decimal
+    photo: bytes
+
+
+class Order(pydantic.BaseModel):
+    id: UUID = pydantic.Field(alias="orderId")
+    due: date
+
+
+class Login(pydantic.BaseModel):
+    password: pydantic.SecretStr
+
+
+class Row(TypedDict):
+    a: int
+
+
+NOW = datetime(2026, 1, 2, 3, 4, 5, 6, timezone.utc)
+ID = UUID(int=1)
+CASES = [
+    (datetime, NOW, "2026-01-02T03:04:05.000006Z"),
+    (datetime, datetime(2026, 1, 2), "2026-01-02T00:00:00"),
+    (date, date(2026, 1, 2), "2026-01-02"),
+    (timedelta, timedelta(minutes=5), "PT5M"),
+    (UUID, ID, str(ID)),
+    (Decimal, Decimal("0.10"), "0.10"),
+    (bytes, b"\0\xff", "AP8="),
+    (Path, Path("/a b"), "/a b"),
+    (Size, Size.SMALL, "s"),
+    (Line, Line(Decimal(1), b"\xff"), {"price": "1", "photo": "_w=="}),
+    (Order, Order(orderId=ID, due=date(2026, 1, 2)),
+     {"orderId": str(ID), "due": "2026-01-02"}),
+    (Optional[UUID], None, None),
+    (dict[int, list[date]], {1: [date(2026, 1, 2)]}, {"1": ["2026-01-02"]}),
+]
+got = []
+
+
+def echo_of(kind):
+    def echo(value):
+        got.append(value)
+        return value
+    echo.__annotations__ = {"value": kind, "return": kind}
+    return task(name="echo%d" % len(stint._registry.handlers))(echo)
+
+
+@task
+def mixed(a: Unknown, *days: date, n: int = None, **ids: UUID):
+    got.append((a, days, n, ids))
+
+
+@task(retry_failed=2)
+def lies() -> date:
+    got.append(1)
+    return object()
+
+
+class Values(unittest.TestCase):
+    def setUp(self):
+        testing = stint.testing()
+        self.t = testing.__enter__()
+        self.addCleanup(testing.__exit__, None, None, None)
+        got.clear()
+
+    def test_there_and_back_as_plain_json(self):
+        for kind, value, plain in CASES:
+            with self.subTest(kind):
+                job = echo_of(kind).delay(value)
+                back = job.get()
+                self.assertEqual([got[-1], back], [value] * 2)
+                self.assertEqual({type(got[-1]), type(back)}, {type(value)})
+                status = job.status()
+                self.assertEqual([*status["args"], status["result"]],
+                                 [plain] * 2)
+
+    def test_an_hour_that_comes_twice(self):
+        at = datetime(2026, 10, 25, 2, 30, fold=1,
+                      tzinfo=ZoneInfo("Europe/Rome"))
+        self.assertEqual(echo_of(datetime).delay(at).get().timestamp(),
+                         at.timestamp())
+
+    def test_other_languages_send_plain_json(self):
+        self.t.client.queue_task("mixed", [1, "2026-01-02"], {"x": str(ID)})
+        wrong = self.t.client.queue_task("mixed", [1, "soon"])
+        self.t.run()
+        self.assertEqual(got, [(1, (date(2026, 1, 2),), None, {"x": ID})])
+        self.assertRegex(stint.Job(wrong).status()["error"],
+                         r"valid date.*\(days of mixed\)")
+
+    def test_no_type_changes_silently(self):
+        for kind, value in ((Any, NOW), (dict, {"a": NOW}), ("Unknown", NOW),
+                            (dict[UUID, Any], {ID: NOW}), (str, ID),
+                            (Optional[pydantic.SecretStr],
+                             pydantic.SecretStr("x")),
+                            (Login, Login(password="x")),
+                            (unittest.TestCase, self)):
+            with self.subTest(kind):
+                self.assertRaises(stint.Refused, echo_of(kind).delay, value)
+
+    def test_wrong_values_fail_in_the_caller_and_stay_secret(self):
+        for kind, value in ((datetime, "a secret"), (int, "a secret"),
+                            (list[int], ["a secret"]), (Size, "a secret"),
+                            (Order, {"orderId": "a secret"}), (UUID, NOW),
+                            (UUID, None)):
+            with self.subTest(kind), self.assertRaisesRegex(
+                    stint.Refused, "does not fit its annotation") as why:
+                echo_of(kind).delay(value)
+            self.assertNotIn("a secret", str(why.exception))
+
+    def test_plain_annotations_change_nothing(self):
+        for kind, value in ((int, "7"), (str, 7), (float, 1),
+                            (tuple[int, int], [1, 2]), (Row, {"a": 1, "b": 2})):
+            back = echo_of(kind).delay(value).get()
+            self.assertEqual((back, type(back)), (value, type(value)))
+        mixed.delay(1, n=None).get()
+
+    def test_a_result_that_does_not_fit_fails_once(self):
+        self.assertRaisesRegex(stint.TaskFailed, "the result does not fit",
+                               lies.delay().get)
+        self.assertEqual(got, [1])
+
+    def test_a_unique_key_is_of_the_json(self):
+        once = echo_of(UUID).options(unique=True)
+        self.assertEqual(once.delay(ID).id, once.delay(value=str(ID)).id)
+
+    def test_pydantic_is_imported_only_when_it_is_needed(self):
+        said = subprocess.run([sys.executable, "-c", """if 1:
+            import datetime, sys, stint
+            @stint.task
+            def plain(a: int, b: str = "") -> list[int]: return [a]
+            @stint.task
+            def typed(day: datetime.date): pass
+            with stint.testing():
+                plain.delay(1, "x").get()
+                print("pydantic" in sys.modules)
+                sys.modules["pydantic"] = None
+                typed.delay("2026-01-02").get()
+                typed.delay(datetime.date.today())
+            """], capture_output=True, text=True)
+        self.assertEqual(said.stdout, "False\n")
+        self.assertIn("stay plain JSON", said.stderr)
+        self.assertIn("holds a date, which JSON cannot. Its annotation needs a "
+                      "package: pip install", said.stderr)
