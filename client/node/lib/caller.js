@@ -69,11 +69,24 @@ export class Caller {
     #connection;
     #namespace;
     #loaded = null; // a promise
+    #root = this; // has #loaded for all that timed() made of it
 
     constructor(connection, namespace, timeoutMs) {
         this.#connection = connection;
         this.#namespace = namespace;
         this.deadline = new Deadline(timeoutMs);
+    }
+
+    /** Returns a caller whose calls share one deadline, which starts now unless it
+     * has started.
+     * @returns {Caller} */
+    timed() {
+        if (this.deadline.hasStarted)
+            return this;
+        const timed = new Caller(this.#connection, this.#namespace, 0);
+        timed.#root = this;
+        timed.deadline = this.deadline.started();
+        return timed;
     }
 
     get connection() {
@@ -133,11 +146,11 @@ export class Caller {
     async once(verb, group, args) {
         if (memory.active)
             return this.#fcall(verb, group, args);
-        this.#loaded ??= this.#load(null).catch((err) => {
-            this.#loaded = null;
+        this.#root.#loaded ??= this.#load(null).catch((err) => {
+            this.#root.#loaded = null;
             throw err;
         });
-        await this.#loaded;
+        await this.#root.#loaded;
         try {
             return await this.#fcall(verb, group, args);
         } catch (err) {
@@ -150,7 +163,7 @@ export class Caller {
     // Repeats a call until there is a reply. Sets seen.isRepeated if Redis may
     // have carried it out more than once.
     call(verb, group, args, seen = {}) {
-        return this.deadline.call(() => this.#call(verb, group, args, seen));
+        return this.timed().#call(verb, group, args, seen);
     }
 
     async #call(verb, group, args, seen) {

@@ -138,27 +138,22 @@ export class Client {
     // first is queued. Calls onProgress(queued, all). If another task has the
     // unique key of one, calls onDuplicate('kept' or 'replaced', id, index) and
     // returns that id.
-    queueTasks(list, options = {}) {
-        return this.#caller.deadline.call(() =>
-            this.#queue(list, options));
-    }
-
-    async #queue(list, hooks) {
+    async queueTasks(list, hooks = {}) {
         const keys = keysLoad();
         // Read at once: the caller may change its objects while this waits.
         const given = Array.from(list, (options, i) => taskMake(options, i, keys));
-        return this.#sendTraced(given, keys, hooks);
+        return this.#sendTraced(this.#groups.timed(), given, keys, hooks);
     }
 
-    #sendTraced(given, keys, hooks) {
+    #sendTraced(groups, given, keys, hooks) {
         return traceQueue(given, (traceparent) => {
             if (traceparent !== undefined)
                 given.forEach((task) => taskTrace(task, traceparent));
-            return this.#send(given, keys, hooks);
+            return this.#send(groups, given, keys, hooks);
         });
     }
 
-    async #send(given, keys, hooks) {
+    async #send(groups, given, keys, hooks) {
         if (keys !== null) {
             await sealReady();
             given.forEach((task) => taskSeal(task, keys));
@@ -166,20 +161,20 @@ export class Client {
         const durability = durabilityMost(given);
         if (given.length === 0)
             return [];
-        await durabilityCheck(this.#caller, durability);
-        const tasks = await parentsOrder(this.#groups, given);
-        await this.#cronStart(tasks);
+        await durabilityCheck(groups.caller, durability);
+        const tasks = await parentsOrder(groups, given);
+        await this.#cronStart(groups, tasks);
         let queued = 0;
         try {
-            await flightQueue(this.#caller, this.#groups, tasks, (n, all) => {
+            await flightQueue(groups.caller, groups, tasks, (n, all) => {
                 queued = n;
                 hooks.onProgress?.(n, all);
             });
         } finally {
             if (queued > 0)
-                await this.#nudge(tasks);
+                await this.#nudge(groups, tasks);
         }
-        await durabilityWait(this.#caller, durability, given[0].group);
+        await durabilityWait(groups.caller, durability, given[0].group);
         await memory.active?.queued();
         for (const {duplicate, index} of given.filter((task) => task.duplicate))
             hooks.onDuplicate?.(duplicate.word.toLowerCase(), duplicate.id, index);
@@ -191,15 +186,15 @@ export class Client {
     async schedule(id, fn, options = {}) {
         const keys = keysLoad(), task = declaration(id, fn, options, keys);
         // Without the caller's trace: it would differ at each deployment.
-        await this.#caller.deadline.call(() => this.#send([task], keys, {}));
+        await this.#send(this.#groups.timed(), [task], keys, {});
         return declared(task);
     }
 
-    async #cronStart(tasks) {
+    async #cronStart(groups, tasks) {
         const crons = tasks.filter((task) => task.cronline !== null);
         if (crons.length === 0)
             return;
-        const nowMs = replyMs(await this.#caller.call('fleet_list', null,
+        const nowMs = replyMs(await groups.caller.call('fleet_list', null,
                                                       ['none']));
         for (const task of crons)
             cronStart(task, nowMs);
@@ -207,21 +202,21 @@ export class Client {
 
     // Starts broadcasts and tells other groups of children at once. If that
     // fails, a reaper does it a little later.
-    async #nudge(tasks) {
+    async #nudge(groups, tasks) {
         const fired = new Set(), told = new Set();
         for (const task of tasks) {
-            const part = this.#groups.route(task.group, task.id);
+            const part = groups.route(task.group, task.id);
             if (task.isBroadcast)
                 fired.add(part);
             if (task.options.after_batch ||
-                (task.depends.length > 0 && parentsAreFar(this.#groups, task)))
+                (task.depends.length > 0 && parentsAreFar(groups, task)))
                 told.add(part);
         }
         try {
             for (const part of fired)
-                await this.#caller.call('fire', part, ['10']);
+                await groups.caller.call('fire', part, ['10']);
             for (const part of told)
-                await deliver(this.#caller, part);
+                await deliver(groups.caller, part);
         } catch (err) {
             if (!(err instanceof StintError))
                 throw err;
@@ -232,36 +227,36 @@ export class Client {
 
     // Returns the part that has, or would have, the task. group undefined:
     // searches all.
-    async #locate(group, id) {
+    async #locate(groups, group, id) {
         if (typeof id !== 'string' || id === '')
             throw new TypeError('the id of a task is wanted');
         if (group !== undefined) {
             if (!isGroup(group))
                 throw notFound(id);
-            return this.#groups.route(group, id);
+            return groups.route(group, id);
         }
-        const names = await this.#groups.all();
+        const names = await groups.all();
         const looks = await Promise.all(names.map((name) =>
-            this.#groups.look(name, [id])));
+            groups.look(name, [id])));
         const found = names.filter((_, i) => isThere(
             looks[i].get(id)?.[1] ?? ''));
         if (found.length === 0)
             throw notFound(id);
         if (found.length > 1)
             throw several(found[0], found[1], id);
-        return this.#groups.route(found[0], id);
+        return groups.route(found[0], id);
     }
 
     // Returns the lines of ended runs; without `all` at least the latest. Runs
     // that end meanwhile make pages overlap.
-    async #lines(part, id, page, all) {
+    async #lines(groups, part, id, page, all) {
         const lines = new Set();
         for (let n = 0; page.at(-1) === 'MORE';) {
             n += page.length - 1;
             page.slice(0, -1).forEach((line) => lines.add(line));
             if (lines.size > 0 && !all)
                 return [...lines];
-            const reply = await this.#caller.call('task_status', part,
+            const reply = await groups.caller.call('task_status', part,
                                                   [`runs ${n}`, id]);
             page = reply[5];
         }
@@ -269,10 +264,10 @@ export class Client {
         return [...lines];
     }
 
-    async #look(id, options) {
+    async #look(groups, id, options) {
         await sealReady();
-        const part = await this.#locate(groupOf(options), id);
-        const reply = await this.#caller.call('task_status', part,
+        const part = await this.#locate(groups, groupOf(options), id);
+        const reply = await groups.caller.call('task_status', part,
                                               ['runs 0', id]);
         if (!isThere(reply[2]))
             throw notFound(id);
@@ -280,14 +275,14 @@ export class Client {
         const parts = [];
         let ids = options.runs ? partIds(id, st) : [];
         while (ids.length > 0) {
-            const more = await this.#caller.call('task_status', part,
+            const more = await groups.caller.call('task_status', part,
                 ['outcomes', ...ids.slice(0, BATCH_TASKS_MAX)]);
             const told = Math.floor(more.length / 5); // there was room for
             ids.slice(0, told).forEach((one, i) => parts.push(
                 partRun(one, more[1 + 5 * i], more[4 + 5 * i])));
             ids = ids.slice(told);
         }
-        reply[5] = await this.#lines(part, id, reply[5], options.runs);
+        reply[5] = await this.#lines(groups, part, id, reply[5], options.runs);
         return statusFull(id, part, st, reply.slice(1),
                           parts.filter((run) => run !== null), options,
                           replyMs(reply));
@@ -298,7 +293,7 @@ export class Client {
     // first. Throws NOTFOUND.
     async taskStatus(id, options = {}) {
         return this.#groups.lookTwice(groupOf(options),
-                                      () => this.#look(id, options));
+                                      (groups) => this.#look(groups, id, options));
     }
 
     // Waits until all tasks have ended and returns their statuses in the order
@@ -392,9 +387,9 @@ export class Client {
         const until = performance.now() + ms, keys = keysLoad();
         const task = taskMake(
             {...options, function: fn, ...args !== undefined && {args}}, 0, keys);
-        const send = () => this.#caller.deadline.call(async () => {
-            await this.#sendTraced([task], keys, {});
-        });
+        const send = async () => {
+            await this.#sendTraced(this.#groups.timed(), [task], keys, {});
+        };
         // The inbox may have the result of an earlier task with a given id.
         const isPlain = !options.id && keys === null && task.rules === '' &&
             task.depends.length === 0;
@@ -494,15 +489,16 @@ export class Client {
     // Returns what `stint why ID --json` prints.
     async why(id, options = {}) {
         const group = groupOf(options);
-        return this.#groups.lookTwice(group, async () =>
-            whyRead(this, this.#caller, await this.#locate(group, id), id));
+        return this.#groups.lookTwice(group, async (groups) =>
+            whyRead(this, groups.caller, await this.#locate(groups, group, id), id));
     }
 
     // Returns what `stint graph ID --json` prints.
     async graph(id, options = {}) {
         const group = groupOf(options);
-        return this.#groups.lookTwice(group, async () => graphRead(this.#caller,
-            this.#groups, `${await this.#locate(group, id)}/${id}`, options.limit || 10000));
+        return this.#groups.lookTwice(group, async (groups) => graphRead(
+            groups.caller, groups, `${await this.#locate(groups, group, id)}/${id}`,
+            options.limit || 10000));
     }
 
     // ---- Workers and groups -------------------------------------------------
@@ -546,11 +542,10 @@ export class Client {
     async #limitSet(limit, words, group = 'main') {
         if (typeof limit !== 'string')
             throw new TypeError('the name of a limit is wanted');
-        await this.#caller.deadline.call(async () => {
-            await this.#groups.wanted(group);
-            await this.#groups.register(group);
-            await this.#caller.call('set_limit', group, [limit, ...words]);
-        });
+        const groups = this.#groups.timed();
+        await groups.wanted(group);
+        await groups.register(group);
+        await groups.caller.call('set_limit', group, [limit, ...words]);
     }
 
     // Sets values of the limit NAME or NAME/KEY, as `stint limit` does.
@@ -624,16 +619,16 @@ export class Client {
 
     // Returns the script's word. A repeated call that finds the task in a state
     // of `done` has succeeded before.
-    async #changeOnce(verb, id, group, args, done) {
-        const part = await this.#locate(group, id);
+    async #changeOnce(groups, verb, id, group, args, done) {
+        const part = await this.#locate(groups, group, id);
         const seen = {};
         const parents = verb === 'requeue_task'
-            ? ['requeued', ...await parentsRead(this.#caller, this.#groups, part, id)] : [];
+            ? ['requeued', ...await parentsRead(groups.caller, groups, part, id)] : [];
         try {
-            const reply = await this.#caller.call(verb, part, [id, ...args, ...parents],
+            const reply = await groups.caller.call(verb, part, [id, ...args, ...parents],
                                                   seen);
             if (reply[2] === 'MORE')
-                await deliver(this.#caller, part);
+                await deliver(groups.caller, part);
             return reply[1];
         } catch (err) {
             if (seen.isRepeated && changeIsDone(err, done))
@@ -645,8 +640,8 @@ export class Client {
     }
 
     #change(verb, id, options, args, done) {
-        return this.#groups.lookTwice(groupOf(options), () =>
-            this.#changeOnce(verb, id, groupOf(options), args, done));
+        return this.#groups.lookTwice(groupOf(options), (groups) =>
+            this.#changeOnce(groups, verb, id, groupOf(options), args, done));
     }
 
     // Returns false while the task's worker kills it.
@@ -663,7 +658,7 @@ export class Client {
         const word = await this.#change('requeue_task', id, options, args,
                                         ['QUEUED', 'ASSIGNED', 'RUNNING']);
         if (options.dependents) {
-            const part = await this.#locate(groupOf(options), id);
+            const part = await this.#locate(this.#groups, groupOf(options), id);
             const more = await dependentsFind(this.#caller, [`${part}/${id}`]);
             for (const err of await requeueAll(this.#caller, this.#groups, [], args, more))
                 if (err.code === 'EXISTS')

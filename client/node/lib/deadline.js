@@ -1,33 +1,36 @@
 // SPDX-License-Identifier: MIT
-// Bounds the time of a call with its repetitions.
-import {AsyncLocalStorage} from 'node:async_hooks';
+// Bounds the time of a call with its repetitions. Callers pass it on by hand: an
+// AsyncLocalStorage would slow down every promise of the application.
 import {setTimeout as sleep} from 'node:timers/promises';
 
 export class Deadline {
-    #calls = new AsyncLocalStorage();
     #timeoutMs;
+    #until = null; // null: the time has not started
 
+    /** @param {number} timeoutMs */
     constructor(timeoutMs) {
         this.#timeoutMs = timeoutMs;
     }
 
-    // Starts the time, unless an outer call has done so.
-    call(fn) {
-        return this.#calls.getStore() !== undefined ? fn()
-            : this.#calls.run({until: performance.now() + this.#timeoutMs}, fn);
+    get hasStarted() {
+        return this.#until !== null;
+    }
+
+    // Returns a copy whose time starts now.
+    started() {
+        const copy = new Deadline(this.#timeoutMs);
+        copy.#until = performance.now() + this.#timeoutMs;
+        return copy;
     }
 
     // Gives a call that makes progress its full time again.
     restart() {
-        const call = this.#calls.getStore();
-        if (call !== undefined)
-            call.until = performance.now() + this.#timeoutMs;
+        if (this.hasStarted)
+            this.#until = performance.now() + this.#timeoutMs;
     }
 
     get leftMs() {
-        const call = this.#calls.getStore();
-        return call === undefined ? this.#timeoutMs
-                                  : call.until - performance.now();
+        return this.hasStarted ? this.#until - performance.now() : this.#timeoutMs;
     }
 
     // Sleeps after so many tries. Returns false if the time is up.

@@ -24,15 +24,26 @@ export async function* fleetPages(caller, what) {
 
 export class Groups {
     #caller;
-    #servers = new WeakMap(); // each test has other groups than Redis
+    #servers; // each test has other groups than Redis
 
-    constructor(caller) {
+    constructor(caller, servers = new WeakMap()) {
         this.#caller = caller;
+        this.#servers = servers;
+    }
+
+    /** @returns {import('./caller.js').Caller} */
+    get caller() {
+        return this.#caller;
+    }
+
+    // Returns the same groups with the caller of Caller.timed().
+    timed() {
+        return new Groups(this.#caller.timed(), this.#servers);
     }
 
     // name -> {parts, isSure, isRegistered, registeredAt}
     get #known() {
-        const server = memory.active ?? this;
+        const server = memory.active ?? this.#servers;
         if (!this.#servers.has(server))
             this.#servers.set(server, new Map());
         return this.#servers.get(server);
@@ -143,19 +154,20 @@ export class Groups {
         return [group];
     }
 
-    // Calls look(), and again if it throws NOTFOUND and the group turns out to
-    // have other parts.
+    // Calls look(groups), and again if it throws NOTFOUND and the group turns out
+    // to have other parts. All calls share one deadline.
     lookTwice(group, look) {
-        return this.#caller.deadline.call(() => look().catch(async (err) => {
+        const timed = this.timed();
+        return look(timed).catch(async (err) => {
             const names = group !== undefined ? [group]
                 : [...this.#known.keys()].filter((g) => this.partsOf(g) > 1);
             let isNews = false;
             if (err instanceof StintError && err.code === 'NOTFOUND')
                 for (const name of names.filter(isGroup))
-                    isNews = await this.refresh(name) || isNews;
+                    isNews = await timed.refresh(name) || isNews;
             if (!isNews)
                 throw err;
-            return look();
-        }));
+            return look(timed);
+        });
     }
 }
