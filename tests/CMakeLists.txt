@@ -568,9 +568,12 @@ set(node_tests
   child
   client
   cluster
+  context
   control
+  hooks
   job
   json
+  overlap
   readme
   seal
   trace

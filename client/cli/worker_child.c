@@ -41,8 +41,36 @@ static json_t *python_child(const struct child_flags *f)
     return argv;
 }
 
+/* Runs before a TypeScript file. It loads the project's tsx, or else relies on
+ * Node.js to strip the types. It has no braces, which would be placeholders, and
+ * no ?, # or %, which a URL would read. */
+static const char typescript_loader[] =
+    "data:text/javascript,"
+    "const file = process.argv[1] || '/';"
+    "const url = await import('node:url');"
+    "await import('node:module')"
+    ".then((m) => m.createRequire(file).resolve('tsx'))"
+    ".then((tsx) => import(url.pathToFileURL(tsx)), () =>"
+    " (process.features.typescript && !file.endsWith('.tsx')) ||"
+    " !/tsx*$/.test(file) ||"
+    " process.exit(console.error('stint: this Node.js cannot run ' + file +"
+    " ': npm install tsx, or use Node.js 22.18 or later') || 1));";
+
+static int is_typescript(const char *file)
+{
+    static const char *const endings[] = {".ts", ".mts", ".cts", ".tsx"};
+    const char *dot = strrchr(file, '.');
+    for (size_t i = 0; dot && i < sizeof endings / sizeof *endings; i++)
+        if (strcmp(dot, endings[i]) == 0)
+            return 1;
+    return 0;
+}
+
 static json_t *node_child(const char *file)
 {
+    if (is_typescript(file))
+        return json_pack("[s,s,s,s,s]", "node", "--import", typescript_loader,
+                         "--", file);
     return json_pack("[s,s,s]", "node", "--", file);
 }
 

@@ -3,11 +3,17 @@
 // so this file imports it, and calls wait for that.
 'use strict';
 const {defaultClientOf, setDefaultClient} = require('./lib/default_client.cjs');
-const {logFields} = require('./lib/current.cjs');
+const {currentRun, logFields} = require('./lib/current.cjs');
+const {definitionRead} = require('./lib/definition.cjs');
 const errors = require('./lib/errors.cjs');
-const {callableMake, definitionRead} = require('./lib/job.cjs');
+const {around, onQueue, onStart: startHookAdd, onStop} = require('./lib/hooks.cjs');
+const {callableMake} = require('./lib/job.cjs');
+const {callerFile} = require('./lib/origin.cjs');
+const {configure, register} = require('./lib/registry.cjs');
+const {useSentry} = require('./lib/sentry.cjs');
 
 const imported = import('./index.js');
+const defining = imported.then(() => import('./lib/define.js'));
 
 class Client {
     #client;
@@ -44,18 +50,32 @@ function defaultClient() {
 
 // An error in these ends the process, since nobody catches it.
 function task(name, second, third) {
-    const definition = definitionRead(name, second, third);
-    imported.then((stint) => stint.task(name, second, third));
+    const definition = definitionRead(callerFile(task), name, second, third);
+    register(definition);
+    defining.then(({defaultsCheck, serveWhenLoaded}) => {
+        defaultsCheck(definition);
+        serveWhenLoaded();
+    });
     return callableMake(definition, defaultClient);
 }
 
+function onStart(hook) {
+    defining.then(({serveWhenLoaded}) => serveWhenLoaded());
+    return startHookAdd(hook);
+}
+
 function serve() {
-    imported.then((stint) => stint.serve());
+    defining.then(() => imported).then((stint) => stint.serve());
+}
+
+async function startWorker(options) {
+    return (await imported).startWorker(options);
 }
 
 async function testing(options) {
     return (await imported).testing(options);
 }
 
-module.exports = {...errors, Client, defaultClient, logFields, serve,
-                  setDefaultClient, task, testing};
+module.exports = {...errors, Client, around, configure, currentRun, defaultClient,
+                  logFields, onQueue, onStart, onStop, serve, setDefaultClient,
+                  startWorker, task, testing, useSentry};

@@ -14,7 +14,11 @@ export interface Run {
     readonly attempt: number;
     readonly function: string;
     readonly groupName: string;
+    /** The task's arguments; within the handler as its schema returned them. */
+    readonly args: any[];
     readonly vars: Record<string, any>;
+    /** What the hooks of onQueue() returned when the task was queued. */
+    readonly context: Record<string, any>;
     /** The tasks that it depended on, by the names it gave them. */
     readonly parents: Record<string, {status: string; result?: any}>;
     /** Seconds. */
@@ -23,7 +27,8 @@ export interface Run {
     readonly deadline: number;
     /** All of the task. */
     readonly task: Record<string, any>;
-    /** Aborted with a Cancelled when the run has to end. */
+    /** Aborted when the run has to end: with a Cancelled, or with an error of the run
+     * that nobody caught. */
     readonly signal: AbortSignal;
     readonly isCancelled: boolean;
     /** What an earlier run left, or null. */
@@ -75,9 +80,9 @@ export interface Queueable<Args extends unknown[], Result> {
     job(id: string): Job<Result>;
 }
 
-export interface Callable<Args extends unknown[], Returned>
-    extends Queueable<Args, Awaited<Returned>> {
-    options(options: TaskOptions): Callable<Args, Returned>;
+export interface Callable<Args extends unknown[], Returned, Result = Awaited<Returned>>
+    extends Queueable<Args, Result> {
+    options(options: TaskOptions): Callable<Args, Returned, Result>;
     /** Calls the handler here and now, with a run that reports to nobody. */
     direct(...args: Args): Returned;
 }
@@ -87,15 +92,127 @@ export type TaskFunction<H extends Handler> = H & Callable<
         : H extends (run: Run, ...args: infer Args) => unknown ? Args : never,
     ReturnType<H>>;
 
+/** A Standard Schema, as zod, valibot and others make them. */
+export interface Schema<In = any, Out = any> {
+    readonly '~standard': {
+        readonly validate: (value: unknown) => unknown;
+        readonly types?: {readonly input: In; readonly output: Out} | undefined;
+    };
+}
+type Input<S> = S extends Schema<infer In, any> ? In : never;
+type Output<S> = S extends Schema<any, infer Out> ? Out : never;
+/** Lets a caller leave out last arguments that may be undefined. */
+type Trimmed<Args extends unknown[]> = Args extends [...infer Head, infer Last]
+    ? undefined extends Last ? Args | Trimmed<Head> : Args : Args;
+type ArgsSchema = Schema | readonly [] | readonly [Schema, ...Schema[]];
+type Inputs<S> = Trimmed<S extends Schema ? [Input<S>]
+    : Extract<{-readonly [I in keyof S]: Input<S[I]>}, unknown[]>>;
+type Outputs<S> = S extends Schema ? [Output<S>]
+    : Extract<{-readonly [I in keyof S]: Output<S[I]>}, unknown[]>;
+
+export interface Schemas {
+    /** Of the only argument, or a list with one for each argument. */
+    schema: ArgsSchema;
+    result: Schema;
+}
+
+/** A class of errors, or a function that says whether an error is worth a retry. */
+export type Retried = (abstract new (...args: any[]) => Error) | ((err: any) => unknown);
+
+/** At most so many tasks in a call, for which the worker waits so many seconds.
+ * true: worker.json says that. */
+export type Collect = true | {tasks: number; wait?: number};
+
+export interface FunctionOptions extends TaskOptions {
+    /** Other errors end the task, whatever its retry_failed. */
+    retry_on?: Retried | readonly Retried[];
+    /** As in worker.json. An entry there with the function's name wins. */
+    max_rss?: number | string;
+    max_tasks?: number;
+    grace?: number;
+}
+
 /** Says which function is done by a handler. Comes before serve(). `defaults` are
  * the options of each delay(). */
 export function task<H extends Handler>(name: string, handler: H): TaskFunction<H>;
 export function task<C extends Collector>(name: string, handler: C,
-    options: {collect: true}): C & Queueable<any[], any>;
+    options: {collect: Collect}): C & Queueable<any[], any>;
 export function task<C extends Collector>(name: string,
-    defaults: TaskOptions & {collect: true}, handler: C): C & Queueable<any[], any>;
-export function task<H extends Handler>(name: string, defaults: TaskOptions,
+    defaults: FunctionOptions & Partial<Schemas> & {collect: Collect}, handler: C):
+    C & Queueable<any[], any>;
+export function task<S extends ArgsSchema, R extends Schema>(name: string,
+    defaults: FunctionOptions & {schema: S; result: R},
+    handler: (run: Run, ...args: Outputs<S>) => Input<R> | Promise<Input<R>>):
+    Callable<Inputs<S>, Promise<Input<R>>, Output<R>>;
+export function task<S extends ArgsSchema, Returned>(name: string,
+    defaults: FunctionOptions & {schema: S; result?: undefined},
+    handler: (run: Run, ...args: Outputs<S>) => Returned):
+    Callable<Inputs<S>, Promise<Awaited<Returned>>>;
+export function task<R extends Schema, Args extends unknown[],
+                     Returned extends Input<R> | Promise<Input<R>>>(name: string,
+    defaults: FunctionOptions & {schema?: undefined; result: R},
+    handler: (run: Run, ...args: Args) => Returned): Callable<Args, Returned, Output<R>>;
+export function task<H extends Handler>(name: string, defaults: FunctionOptions,
     handler: H): TaskFunction<H>;
+
+/** With 'module', the task `send` in src/mail.ts of the package billing is named
+ * billing.mail.send. A name with a dot stays. Call it before the first task(). */
+export function configure(options: {names?: 'bare' | 'module'}): void;
+
+// ---- Hooks: each call returns a function that removes its hook ---------------
+
+/** Runs once in each process of a worker, before its first task. If it throws, the
+ * process takes no task. */
+export function onStart(hook: () => unknown): () => void;
+/** Runs after the last task of that process; the last hook first. */
+export function onStop(hook: () => unknown): () => void;
+/** Runs around each run; the first hook is the outermost. What it returns or throws
+ * is the run's outcome. If it returns nothing, the outcome of next() stands. */
+export function around(hook: (run: Run, next: () => Promise<unknown>) => unknown): () => void;
+/** Runs for each task that this process queues. What it returns travels with the task
+ * as `run.context`: JSON of up to 8 KiB. */
+export function onQueue(hook: (task: Readonly<{
+    function: string; args: readonly unknown[]; vars: Record<string, unknown>;
+    options: TaskOptions;
+}>) => (Record<string, unknown> & {then?: never}) | undefined | void): () => void;
+
+/** Gives each run a scope of its own, and reports each failed run as one event. Pass
+ * the module @sentry/node, 8 or later. */
+export function useSentry(sentry: {withIsolationScope(callback: any): unknown}): () => void;
+
+// ---- Workers ----------------------------------------------------------------
+
+/** The options of `stint worker`; times are seconds. */
+export interface WorkerOptions {
+    /** 1 unless it is given. */
+    concurrency?: number;
+    group?: string | string[];
+    /** By default STINT_URL, or else the embedded Redis. */
+    url?: string;
+    namespace?: string;
+    name?: string;
+    prefetch?: number;
+    heartbeat?: number;
+    grace?: number;
+    shutdown?: number;
+    log?: 'text' | 'json';
+    log_level?: 'error' | 'warn' | 'info' | 'debug';
+    /** The path of the program stint; by default that of the package, or of PATH. */
+    program?: string;
+}
+
+export interface Worker {
+    /** Of the program beside the application. */
+    readonly pid: number;
+    /** Resolves when the worker has ended in order, also by `stint terminate`. If it
+     * fails and nobody handles the rejection, Node.js ends the application. */
+    readonly closed: Promise<void>;
+    /** Takes no more tasks, waits for the runs, and calls the stop hooks. */
+    close(): Promise<void>;
+}
+
+/** Runs the tasks that are defined inside this process. */
+export function startWorker(options?: WorkerOptions): Promise<Worker>;
 
 /** The client of delay(). Unless one is set, it uses STINT_URL or else the embedded
  * Redis, and lets the program end. */
@@ -105,6 +222,9 @@ export function setDefaultClient(client: Client | null): Client | null;
 
 /** Takes runs from the worker that started this program, until it has none. */
 export function serve(): void;
+
+/** The run that the calling code belongs to. */
+export function currentRun(): Run | undefined;
 
 /** Fields for a log record, such as pino's `mixin`; none outside a run. */
 export function logFields(): {stint_task_id?: string, stint_attempt?: number};
@@ -123,13 +243,13 @@ export class NoRetry extends Error {
 /** The reason of a run's signal. */
 export class Cancelled extends Error {
     constructor(reason: string);
-    /** timeout, stopped; others may come. */
+    /** timeout, stopped, shutdown; others may come. */
     readonly reason: string;
 }
 
 // ---- Queueing ---------------------------------------------------------------
 
-/** 'now', '+45s', '-2h', RFC 3339, or seconds since the epoch. */
+/** 'now', '+45s', '-2h', RFC 3339, or all ten digits of seconds since the epoch. */
 export type Time = string | number | Date;
 
 export interface TaskOptions extends OfGroup {

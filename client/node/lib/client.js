@@ -17,6 +17,7 @@ import {isGroup} from './options.js';
 import {flightQueue} from './flight.js';
 import {graphRead} from './graph.js';
 import {fleetPages, Groups} from './groups.js';
+import {contextMake} from './hooks.cjs';
 import {jsonRead} from './json.js';
 import {limitsList, limitWords} from './limits.js';
 import {BATCH_TASKS_MAX} from './generated.js';
@@ -141,7 +142,8 @@ export class Client {
     async queueTasks(list, hooks = {}) {
         const keys = keysLoad();
         // Read at once: the caller may change its objects while this waits.
-        const given = Array.from(list, (options, i) => taskMake(options, i, keys));
+        const given = Array.from(list, (options, i) =>
+            taskMake(options, i, keys, contextMake));
         return this.#sendTraced(this.#groups.timed(), given, keys, hooks);
     }
 
@@ -386,7 +388,8 @@ export class Client {
         const ms = (waiting.timeout ?? Infinity) * 1000;
         const until = performance.now() + ms, keys = keysLoad();
         const task = taskMake(
-            {...options, function: fn, ...args !== undefined && {args}}, 0, keys);
+            {...options, function: fn, ...args !== undefined && {args}}, 0, keys,
+            contextMake);
         const send = async () => {
             await this.#sendTraced(this.#groups.timed(), [task], keys, {});
         };

@@ -3,14 +3,21 @@
 'use strict';
 const {AsyncLocalStorage} = require('node:async_hooks');
 
-// `storage` makes all promises slower, so only concurrent runs use it. `sole` is
-// a run that has the process to itself.
-const current = {storage: new AsyncLocalStorage(), sole: null};
+// `storage` makes all promises slower, so only a process that runs tasks uses it.
+// `sole` is a run that has the process to itself. All copies of the package in a
+// process share both.
+const current = globalThis[Symbol.for('stint.current.1')] ??=
+    {storage: new AsyncLocalStorage(), sole: null};
+
+// Returns the run that the calling code belongs to, or undefined.
+function currentRun() {
+    return current.storage.getStore() ?? current.sole ?? undefined;
+}
 
 // Returns the fields for a log record; none outside a run.
 function logFields() {
-    const run = current.sole ?? current.storage.getStore();
+    const run = currentRun();
     return run ? {stint_task_id: run.id, stint_attempt: run.attempt} : {};
 }
 
-module.exports = {current, logFields};
+module.exports = {current, currentRun, logFields};

@@ -3,6 +3,9 @@
 // require share the classes.
 'use strict';
 
+// When to try again. Unlike a class, all copies of the package share this key.
+const ADVICE = Symbol.for('stint.retry');
+
 // Fails the run and sets when the next try starts: `after` so many seconds, or
 // at once. It adds no tries.
 class Retry extends Error {
@@ -18,6 +21,10 @@ class Retry extends Error {
                                  'seconds >= 0');
         this.after = after;
     }
+
+    get [ADVICE]() {
+        return this.after > 0 ? this.after : 'now';
+    }
 }
 
 // Fails the run without another try.
@@ -27,9 +34,13 @@ class NoRetry extends Error {
     constructor(reason = 'not to be tried again', options) {
         super(reason, options);
     }
+
+    get [ADVICE]() {
+        return 'never';
+    }
 }
 
-// The reason of a run's signal: timeout, stopped; others may come.
+// The reason of a run's signal: timeout, stopped, shutdown; others may come.
 class Cancelled extends Error {
     name = 'Cancelled';
 

@@ -3,11 +3,11 @@
 import {fileURLToPath} from 'node:url';
 import {inspect} from 'node:util';
 
-import {NoRetry, Retry} from './errors.js';
 import {textClean} from './frames.js';
 import {ERROR_BYTES_MAX, OUTPUT_BYTES_MAX} from './generated.js';
 
 const OWN = fileURLToPath(new URL('.', import.meta.url));
+const ADVICE = Symbol.for('stint.retry'); // see errors.cjs
 
 // Returns at most so many bytes of UTF-8, without a broken character.
 function cut(text, bytes) {
@@ -25,8 +25,31 @@ export function isError(thrown) {
         Object.prototype.toString.call(thrown) === '[object Error]';
 }
 
+const finals = new WeakSet();
+
+/** Says that another try would end in the same error.
+ * @template {Error} E @param {E} err @returns {E} */
+export function markFinal(err) {
+    finals.add(err);
+    return err;
+}
+
+/** Is the error marked, or none of those that the function wants to retry?
+ * @param {any} thrown @param {Function[]} [retryOn] classes and predicates */
+export function isFinal(thrown, retryOn) {
+    const fits = (one) => {
+        try {
+            return one === Error || one.prototype instanceof Error ? thrown instanceof one
+                                                                   : one(thrown);
+        } catch { // when in doubt, the task keeps its tries
+            return true;
+        }
+    };
+    return finals.has(thrown) || (retryOn !== undefined && !retryOn.some(fits));
+}
+
 function errorText(thrown) {
-    if (thrown instanceof NoRetry || thrown instanceof Retry)
+    if (thrown?.[ADVICE] !== undefined)
         return thrown.message;
     if (isError(thrown))
         return thrown.message ? `${thrown.name}: ${thrown.message}`
@@ -50,10 +73,8 @@ export function failureFrame(thrown) {
     const frame = {type: 'failed'};
     try {
         frame.error = cut(errorText(thrown), ERROR_BYTES_MAX);
-        if (thrown instanceof NoRetry)
-            frame.retry = 'never';
-        else if (thrown instanceof Retry)
-            frame.retry = thrown.after > 0 ? thrown.after : 'now';
+        if (thrown?.[ADVICE] !== undefined)
+            frame.retry = thrown[ADVICE];
         else if (isError(thrown))
             frame.traceback = cut(traceback(thrown), OUTPUT_BYTES_MAX);
     } catch (err) { // a getter of the error threw

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 // A run in the hands of testing(). It gets the frame that a worker would send,
 // and its frames become commands of lua/testing/worker.lua.
-import {answerFrame} from './child.js';
 import {OUTPUT_BYTES_MAX} from './generated.js';
+import {answerFrame} from './invoke.js';
 import {jsonRead, jsonWrite} from './json.js';
 import {Run} from './run.js';
 import {keysLoad, seal} from './seal.js';
@@ -39,7 +39,7 @@ export class Held {
             {run: task.run_id, task, steps, timeout: task.timeout,
              deadline: start + task.timeout * 1000},
             (_, frame) => this.#hear(typeof frame === 'string' ? jsonRead(frame) : frame),
-            (_, value) => this.end(jsonRead(answerFrame(value))));
+            (run, value) => this.end(jsonRead(answerFrame(run, value))));
     }
 
     /** @param {string[]} names */

@@ -2,14 +2,20 @@
 // What task() returns, and the job that its delay() returns. It is CommonJS,
 // since require('stint').task() must return before the ES modules are loaded.
 'use strict';
-const {StintError, TaskFailed} = require('./errors.cjs');
-const {groupOf, namesCheck} = require('./names.cjs');
+const {optionsJoin} = require('./definition.cjs');
+const {Refused, StintError, TaskFailed} = require('./errors.cjs');
+const {namesCheck, UNIQUE_ARGS} = require('./names.cjs');
+const {argsRead, argsShorten, argsWrite, Mismatch, valueRead} = require('./schema.cjs');
+
+/** @typedef {import('./definition.cjs').Definition} Definition */
 
 class Job {
     #client;
+    #schema; // of the result, or undefined
 
-    constructor(client, id, group) {
+    constructor(client, id, group, schema) {
         this.#client = client;
+        this.#schema = schema;
         this.id = id;
         this.group = group;
     }
@@ -33,7 +39,11 @@ class Job {
             throw new TaskFailed(ended);
         if (ended.locked && ended.result === null) // the arguments may have an older key
             throw new StintError('INVALID', `task ${this.id}: ${ended.locked}`);
-        return ended.result;
+        if (this.#schema === undefined)
+            return ended.result;
+        return valueRead(this.#schema, 'the result', ended.result).catch((err) => {
+            throw new StintError('INVALID', `task ${this.id}: ${err.message}`, {cause: err});
+        });
     }
 }
 
@@ -41,7 +51,7 @@ class Job {
 function directRun(name, args, {group = 'main', vars = {}}) {
     return {
         id: '', runId: '', fence: 0, attempt: 1, function: name, groupName: group,
-        vars, parents: {}, timeout: Infinity, deadline: Infinity,
+        args, vars, context: {}, parents: {}, runs: [], timeout: Infinity, deadline: Infinity,
         task: {function: name, args, vars}, state: null, signalData: null,
         signal: new AbortController().signal, isCancelled: false,
         progress() {}, log() {}, answer() {}, save: async () => true,
@@ -50,55 +60,50 @@ function directRun(name, args, {group = 'main', vars = {}}) {
         }};
 }
 
-// An option that is undefined leaves the default as it is.
-function optionsJoin(defaults, options) {
-    if (options === null || typeof options !== 'object')
-        throw new TypeError('an object of options is wanted');
-    const given = {...options, group: groupOf(options), group_name: undefined};
-    return {...defaults, ...Object.fromEntries(
-        Object.entries(given).filter(([, value]) => value !== undefined))};
-}
-
 // As null, a last argument that is undefined would hide its parameter's default.
 function argsTrim(args) {
     return args.slice(0, args.findLastIndex((arg) => arg !== undefined) + 1);
 }
 
+/** Throws Refused for arguments that do not fit their schemas.
+ * @param {unknown} err @returns {never} */
+function refuse(err) {
+    throw err instanceof Mismatch ? new Refused('INVALID', {args: err.message}) : err;
+}
+
+/** @param {Definition} definition @param {Record<string, any>} options
+ * @param {() => any} clientGet */
 function methodsMake(definition, options, clientGet) {
-    const {name, handler, collect} = definition;
+    const {name, handler, collect, schemas, result} = definition;
+    const checked = (args) => argsWrite(schemas, argsTrim(args)).catch(refuse);
+    const direct = (args) => handler(directRun(name, args, options), ...args);
     return {
         options: (more) =>
             methodsMake(definition, optionsJoin(options, more), clientGet),
-        job: (id) => new Job(clientGet(), id, options.group),
-        async delay(...args) {
+        job: (id) => new Job(clientGet(), id, options.group, result),
+        async delay(...given) {
             const client = clientGet();
-            return new Job(client, await client.queueTask(name, argsTrim(args), options),
-                           options.group ?? 'main');
+            const args = schemas ? await checked(given) : argsTrim(given);
+            const all = schemas && (options.unique || options.unique_for)
+                ? {...options, [UNIQUE_ARGS]: argsTrim(await argsShorten(schemas, args))}
+                : options;
+            return new Job(client, await client.queueTask(name, args, all),
+                           options.group ?? 'main', result);
         },
-        async schedule(id, cronline, ...args) {
+        async schedule(id, cronline, ...given) {
             if (typeof cronline !== 'string')
                 throw new TypeError('schedule: an id and a cronline are wanted');
-            return clientGet().schedule(id, name,
-                                        {...options, cronline, args: argsTrim(args)});
+            const args = schemas ? await checked(given) : argsTrim(given);
+            return clientGet().schedule(id, name, {...options, cronline, args});
         },
-        ...!collect && {
-            direct: (...args) => handler(directRun(name, args, options), ...args)}};
-}
-
-/** Reads the arguments of task(): the options come before or after the handler.
- * @param {string} name */
-function definitionRead(name, second, third) {
-    const [handler, options] = typeof second === 'function' ? [second, third]
-                                                            : [third, second];
-    if (typeof handler !== 'function')
-        throw new TypeError(`task ${name}: a function is wanted`);
-    const {collect = false, ...defaults} = optionsJoin({}, options ?? {});
-    return {name, handler, collect, defaults};
+        ...!collect && {direct: (...args) => schemas
+            ? checked(args).then((json) => argsRead(schemas, json)).then(direct)
+            : direct(args)}};
 }
 
 /** Returns the handler with delay() and the others. It is a copy, since a
  * handler may serve several names.
- * @param {ReturnType<typeof definitionRead>} definition
+ * @param {Definition} definition
  * @param {() => object} clientGet */
 function callableMake(definition, clientGet) {
     /** @this {unknown} */
@@ -110,4 +115,4 @@ function callableMake(definition, clientGet) {
                          methodsMake(definition, definition.defaults, clientGet));
 }
 
-module.exports = {callableMake, definitionRead};
+module.exports = {callableMake};

@@ -7,6 +7,8 @@ import {randomUUID} from 'node:crypto';
 import {JSON_DEPTH_MAX} from './generated.js';
 
 const INT64_MAX = 2n ** 63n - 1n;
+// Objects whose content JSON.stringify drops.
+const OPAQUE = ['Map', 'Set', 'Promise', 'Generator', 'AsyncGenerator', 'ArrayBuffer'];
 // Halves of surrogate pairs: UTF-8 has none.
 export const HALVES = /\p{Surrogate}/gu;
 
@@ -52,6 +54,8 @@ function stringWrite(s) {
 
 // Returns what JSON.stringify would write.
 function plain(v, key) {
+    if (v instanceof Date && Number.isNaN(v.getTime()))
+        throw new JsonError('holds an invalid Date');
     if (v !== null && (typeof v === 'object' || typeof v === 'bigint') &&
         typeof v.toJSON === 'function')
         v = v.toJSON(key);
@@ -77,6 +81,8 @@ function valueWrite(v, key, depth) {
     if (Array.isArray(v))
         return '[' + Array.from(v, (item, i) =>
             valueWrite(item, String(i), depth + 1) ?? 'null').join(',') + ']';
+    if (OPAQUE.includes(v[Symbol.toStringTag]))
+        throw new JsonError(`holds a ${v[Symbol.toStringTag]}, which JSON would turn into {}`);
     const members = [];
     for (const name of Object.keys(v)) {
         const text = valueWrite(v[name], name, depth + 1);

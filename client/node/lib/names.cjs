@@ -3,6 +3,9 @@
 'use strict';
 const {StintError} = require('./errors.cjs');
 
+// An option of this package: the arguments that make a task's unique key.
+const UNIQUE_ARGS = Symbol('unique arguments');
+
 /** @param {{group?: string, group_name?: string}} options */
 function groupOf({group, group_name: other}) {
     if (group !== undefined && other !== undefined && group !== other)
@@ -21,4 +24,4 @@ function namesCheck(options, known) {
             throw new StintError('INVALID', `${name}: unknown option`);
 }
 
-module.exports = {groupOf, namesCheck};
+module.exports = {UNIQUE_ARGS, groupOf, namesCheck};

@@ -9,6 +9,8 @@ import {timeIsOut, timeRead} from './time.js';
 import {zoneIsKnown} from './zone.js';
 
 const TIME_RANGE = 'must be a time in the years 1970 to 9999';
+const TIME_DIGITS = 'as a number it needs all ten digits of seconds since the epoch; ' +
+    'write +60s for a delay';
 const ID = '[A-Za-z0-9_.:-]{1,128}';
 const GROUP = '[A-Za-z0-9_.-]{1,128}';
 
@@ -66,8 +68,15 @@ function flag(v) {
 
 // ms since the epoch, or +ms or -ms from Redis's now.
 function time(v) {
-    if (v instanceof Date)
-        return time(v.getTime() / 1000);
+    const ms = timeParse(v instanceof Date ? v.getTime() / 1000 : v);
+    // A number such as 300 or 20261225 is hardly meant as a day in 1970.
+    const isNumber = typeof v === 'string' ? /^[\d.]+$/.test(v) : !(v instanceof Date);
+    if (isNumber && (Number(ms) < 1e12 || Number(ms) >= 1e13))
+        throw new Wrong(TIME_DIGITS);
+    return ms;
+}
+
+function timeParse(v) {
     const s = typeof v === 'bigint' ? Number(v) : v;
     if (typeof s === 'number' ? s < 0 || s >= 253402300800
                               : typeof s === 'string' && timeIsOut(s))

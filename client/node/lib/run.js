@@ -1,11 +1,22 @@
 // SPDX-License-Identifier: MIT
 // The run that a handler gets.
 import {Cancelled} from './errors.js';
+import {markFinal} from './failure.js';
 import {textClean} from './frames.js';
 import {stateFrame} from './step_value.js';
 
 const PROGRESS_MS = 100; // people do not read faster
 const TEXT_CHARS = 256 * 1024; // of a frame: all escaped, 1.5 MiB
+
+/** Like a result, a state that cannot be stored is not worth another try.
+ * @param {object} frame @param {unknown} state */
+function stateText(frame, state) {
+    try {
+        return stateFrame(frame, state);
+    } catch (err) {
+        throw markFinal(err);
+    }
+}
 
 // send(run, frame) sends a frame about a run, or its text; answer(run, value) its
 // end. Nothing is sent once the run is over.
@@ -31,7 +42,10 @@ export class Run {
         this.attempt = task.attempt;
         this.function = task.function;
         this.groupName = task.group_name;
+        this.args = task.args ?? [];
         this.vars = task.vars ?? {};
+        this.context = task.context ?? {};
+        this.error = undefined; // what its answer() has failed it with
         this.#hasSteps = frame.steps === true;
         this.state = task.step?.state ?? null;
         this.signalData = task.step?.signal ?? null;
@@ -54,7 +68,8 @@ export class Run {
             this.#answer(this, value);
     }
 
-    // Aborted with a Cancelled when the run has to end.
+    // Aborted when the run has to end: with a Cancelled, or with an error of the
+    // run that nobody caught.
     get signal() {
         return this.#abort.signal;
     }
@@ -91,7 +106,7 @@ export class Run {
     // false if the run is cancelled or over.
     save(state) {
         this.#stepsCheck();
-        const text = stateFrame({type: 'save', run: this.runId}, state);
+        const text = stateText({type: 'save', run: this.runId}, state);
         if (!this.#isOver)
             this.#send(text);
         if (this.#isOver || this.isCancelled)
@@ -106,9 +121,11 @@ export class Run {
         const {after, signal, state, ...rest} = Object(options);
         if (typeof options !== 'object' || Object.keys(rest).length > 0)
             throw new TypeError('again: takes {after, signal, state}');
+        if (typeof after === 'number' && !Number.isFinite(after))
+            throw new RangeError('again: after must be a number of seconds');
         const frame = {type: 'again', after, signal};
         this.#again = state === undefined ? JSON.stringify(frame)
-                                          : stateFrame(frame, state);
+                                          : stateText(frame, state);
     }
 
     #stepsCheck() {
@@ -142,9 +159,15 @@ export class Run {
 
     // For this package: asks the handler to end.
     static cancel(run, reason) {
-        run.#abort.abort(new Cancelled(reason));
+        Run.abort(run, new Cancelled(reason));
+    }
+
+    /** For this package: the same, for any reason.
+     * @param {Run} run @param {unknown} why */
+    static abort(run, why) {
+        run.#abort.abort(why);
         for (const one of run.runs)
-            Run.cancel(one, reason);
+            Run.abort(one, why);
         Run.saved(run, Infinity, false);
     }
 

@@ -36,7 +36,8 @@ export async function filterRead(caller, given) {
         filter[name] = lower(text);
     }
     for (const [name, option] of Object.entries(LIKE)) {
-        const {f, errors} = valuesRead({[option]: given[name]});
+        const isEpoch = option === 'start_time' && String(given[name]) === '0';
+        const {f, errors} = valuesRead({[option]: isEpoch ? new Date(0) : given[name]});
         if (errors[option])
             throw new StintError('INVALID', `${name}: ${errors[option]}`);
         filter[name] = f[option];
@@ -72,7 +73,8 @@ function fits(f, {task: t, st}) {
         (!f.text || has(places.filter(Boolean), f.text));
 }
 
-function rowRead(part, [id, record, text, due, outcome], nowMs) {
+function rowRead(part, row, nowMs) {
+    const [id, record, text, due, outcome] = row;
     const st = stateRead(record, due), task = statusMake(id, part, st, text, null, nowMs);
     return {part, st, task: {...task, error: outcomeRead(outcome || '{}').error}};
 }

@@ -5,13 +5,14 @@ import {createHash, randomBytes} from 'node:crypto';
 
 import {cronNextMs, cronParse} from './cron.js';
 import {Refused} from './errors.js';
-import {ARGS_BYTES_MAX, FIELDS} from './generated.js';
+import {ARGS_BYTES_MAX, CONTEXT_BYTES_MAX, FIELDS} from './generated.js';
 import {jsonRead, jsonSorted, jsonWrite, realWrite} from './json.js';
-import {optionsRead} from './options.js';
+import {UNIQUE_ARGS} from './names.cjs';
+import {optionsRead, valuesRead} from './options.js';
 import {idJoin} from './parts.js';
 import {seal, sealDigest} from './seal.js';
 
-// Members of the stored JSON, in their order, besides args and vars.
+// Members of the stored JSON, in their order, besides args, vars and context.
 const STORED = ['task_name', 'timeout', 'depends_on', 'cronline', 'timezone',
                 'tags', 'limits', 'traceparent', 'durability', 'sync_output',
                 'after_batch', 'batch']; // batch last: then it needs no record
@@ -32,19 +33,19 @@ export function idMake() {
 
 // The SHA-1 of [function, args, vars] as canonical JSON, or its own key; null: it
 // is not unique.
-function uniqueKey(f, keys) {
+function uniqueKey(f, keys, args = f.args ?? '[]') {
     if (typeof f.unique === 'string')
         return f.unique;
     if (!f.unique && !f.unique_for)
         return null;
-    const all = [f.function, jsonRead(f.args ?? '[]'), jsonRead(f.vars ?? '{}')];
+    const all = [f.function, jsonRead(args), jsonRead(f.vars ?? '{}')];
     const sha1 = createHash('sha1').update(jsonSorted(all)).digest('hex');
     return keys ? sealDigest(keys, sha1) : sha1;
 }
 
 // Writes KEY=NUMBER for what differs from the defaults, and unique=KEY.
 function rulesWrite(given) {
-    const rules = [], f = {...given};
+    const rules = [], {context: _context, ...f} = given;
     if (f.cronline) {
         rules.push('cron=1');
         f.repeats ??= 0;
@@ -76,7 +77,7 @@ function rulesWrite(given) {
 }
 
 function argumentsWrite(f) {
-    return ['args', 'vars'].filter((name) =>
+    return ['args', 'vars', 'context'].filter((name) =>
         !['[]', '{}', undefined].includes(f[name])).map((name) =>
         `"${name}":${f[name]}`);
 }
@@ -95,14 +96,27 @@ function textWrite(f) {
     return `${f.function} {${members.join(',')}}`;
 }
 
+/** Adds the values of the queueing hooks to f, or what is wrong with them to errors.
+ * @param {object | undefined} context */
+function contextAdd(context, f, errors) {
+    const read = valuesRead({vars: context});
+    f.context = read.f.vars;
+    if (read.errors.vars !== undefined)
+        errors.context = read.errors.vars;
+    else if (Buffer.byteLength(f.context ?? '') > CONTEXT_BYTES_MAX)
+        errors.context = `too big: more than ${CONTEXT_BYTES_MAX} bytes`;
+}
+
 // Makes a task as the script takes it out of its options. Throws Refused.
-// With keys, taskSeal must follow.
-export function taskMake(options, index = 0, keys = null) {
+// With keys, taskSeal must follow. contextOf(options) returns its context.
+export function taskMake(options, index = 0, keys = null, contextOf = null) {
     const {f, errors} = optionsRead(options);
+    if (contextOf !== null && Object.keys(errors).length === 0)
+        contextAdd(contextOf(options), f, errors);
     const id = typeof options?.id === 'string' ? options.id : null;
     if (Object.keys(errors).length > 0)
         throw new Refused('INVALID', errors, index, id);
-    const key = uniqueKey(f, keys);
+    const key = uniqueKey(f, keys, jsonWrite(options[UNIQUE_ARGS]));
     if (key !== null)
         f.unique = key;
     const text = textWrite(f), bytes = Buffer.byteLength(text);
@@ -136,7 +150,7 @@ export function taskTrace(task, traceparent) {
     task.bytes = Buffer.byteLength(task.text);
 }
 
-// Encrypts args and vars, and returns the task. Throws Refused.
+// Encrypts args, vars and context, and returns the task. Throws Refused.
 export function taskSeal(task, keys) {
     const f = task.options;
     f.sealed = seal(keys, f.function, task.id, `{${argumentsWrite(f).join(',')}}`);

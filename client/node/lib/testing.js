@@ -3,16 +3,16 @@
 // so the test may fake them.
 import {AsyncLocalStorage} from 'node:async_hooks';
 
-import {answerEach, doneFrame, handlers, invoke} from './child.js';
 import {Client} from './client.js';
 import {current} from './current.cjs';
 import {setDefaultClient} from './default_client.cjs';
 import {StintError} from './errors.js';
-import {failureFrame} from './failure.js';
 import {Held} from './held.js';
+import {invoke} from './invoke.js';
 import {jsonRead} from './json.js';
 import {memory, serverMake} from './memory.js';
 import {namesCheck} from './names.cjs';
+import {registry} from './registry.cjs';
 import {Run} from './run.js';
 import {keysLoad, sealReady} from './seal.js';
 import {timeRead} from './time.js';
@@ -26,16 +26,12 @@ const DORMANT_MS = 5 * 365 * 86400000;
 const within = new AsyncLocalStorage(); // the Held whose handler runs
 
 /** Calls a handler as a child does, and returns the last frame.
- * @param {Run[]} runs */
+ * @param {Run[]} runs several are those of one call */
 async function outcome(runs) {
-    const {handler, collect} = handlers.get(runs[0].function);
-    try {
-        const done = doneFrame(await (collect ? answerEach(handler, runs)
-                                              : invoke(runs[0])));
-        return jsonRead(Run.againFrame(runs[0]) ?? done);
-    } catch (err) {
-        return failureFrame(err);
-    }
+    const [first] = runs, run = runs.length === 1 ? first : Object.assign(
+        new Run({run: first.runId, task: first.task, timeout: first.timeout,
+                 deadline: first.deadline}, () => {}, () => {}), {runs});
+    return jsonRead(await current.storage.run(run, invoke, run));
 }
 
 export class Worker {
@@ -55,11 +51,10 @@ export class Worker {
 
     /** @param {string[][]} taken */
     async #perform(taken) {
-        const {collect} = handlers.get(taken[0][4]);
+        const {collect} = registry.tasks.get(taken[0][4]);
         const held = taken.map((one) => new Held(this.#call, one, !collect));
         held.forEach((one) => this.#held.add(one));
-        const frame = await within.run(held[0], () =>
-            current.storage.run(held[0].run, outcome, held.map(({run}) => run)));
+        const frame = await within.run(held[0], outcome, held.map(({run}) => run));
         for (const one of held) {
             this.#held.delete(one);
             one.end(frame);
@@ -67,9 +62,10 @@ export class Worker {
     }
 
     #take() {
-        const names = [...handlers.keys()];
+        const names = [...registry.tasks.keys()];
         return this.#call('TAKE', names.join(' '),
-                          names.filter((name) => handlers.get(name).collect).join(' '),
+                          names.filter((name) => registry.tasks.get(name).collect)
+                              .join(' '),
                           [...keysLoad()?.secrets.keys() ?? []].join(' '));
     }
 

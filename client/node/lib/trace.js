@@ -60,25 +60,23 @@ function linksOf(run) {
         traceId, spanId, traceFlags: Number.parseInt(flags, 16), isRemote: true}}];
 }
 
-/** Returns a handler that runs in a span, linked to those that queued its tasks.
- * The span of a single run is also a child of that span.
- * @param {Function} handler */
-export function traceHandler(handler) {
-    return (given, ...args) => {
-        const api = apiGet();
-        if (!api)
-            return handler(given, ...args);
-        const runs = [given].flat(), links = runs.flatMap(linksOf);
-        const parent = runs.length === 1 && links.length === 1
-            ? api.trace.setSpanContext(api.ROOT_CONTEXT, links[0].context)
-            : api.ROOT_CONTEXT;
-        const tasks = runs.map((run) => ({function: run.function, group: run.groupName}));
-        const options = {kind: api.SpanKind.CONSUMER, links, parent};
-        return within(api, 'process', tasks, options, (span) => {
-            if (runs.length === 1)
-                span.setAttributes({'messaging.message.id': runs[0].id,
-                                    'stint.attempt': runs[0].attempt});
-            return handler(given, ...args);
-        });
-    };
+/** Calls body() in a span, linked to those that queued the tasks of the runs. The
+ * span of a single run is also a child of that span.
+ * @param {import('./run.js').Run[]} runs @param {() => Promise<unknown>} body */
+export function traceRun(runs, body) {
+    const api = apiGet();
+    if (!api)
+        return body();
+    const links = runs.flatMap(linksOf);
+    const parent = runs.length === 1 && links.length === 1
+        ? api.trace.setSpanContext(api.ROOT_CONTEXT, links[0].context)
+        : api.ROOT_CONTEXT;
+    const tasks = runs.map((run) => ({function: run.function, group: run.groupName}));
+    const options = {kind: api.SpanKind.CONSUMER, links, parent};
+    return within(api, 'process', tasks, options, (span) => {
+        if (runs.length === 1)
+            span.setAttributes({'messaging.message.id': runs[0].id,
+                                'stint.attempt': runs[0].attempt});
+        return body();
+    });
 }

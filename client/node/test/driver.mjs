@@ -28,19 +28,27 @@ export class Driver {
 
     // The child runs `source`, which may import from 'stint'. `through` is a
     // program of the shell that its output goes through, by a real pipe; the
-    // pipes of Node are sockets.
-    constructor(source, {through = null} = {}) {
+    // pipes of Node are sockets. `files` are written beside it, and then
+    // prepare(folder) is called. `concurrent`: its runs overlap.
+    constructor(source, {through = null, env = {}, files = {}, prepare = () => {},
+                         concurrent = false} = {}) {
+        this.concurrent = concurrent;
         this.folder = mkdtempSync(path.join(tmpdir(), 'stint-node.'));
         const file = path.join(this.folder, 'tasks.mjs');
         writeFileSync(file, source);
         mkdirSync(path.join(this.folder, 'node_modules'));
         symlinkSync(PACKAGE, path.join(this.folder, 'node_modules', 'stint'));
+        for (const [name, text] of Object.entries(files)) {
+            mkdirSync(path.dirname(path.join(this.folder, name)), {recursive: true});
+            writeFileSync(path.join(this.folder, name), text);
+        }
+        prepare(this.folder);
         const command = through === null ? [process.execPath, file]
             : ['sh', '-c', `"$0" "$1" | { exec 3>&-; ${through}; }`,
                process.execPath, file];
         this.process = spawn(command[0], command.slice(1), {
             stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
-            env: {...process.env, STINT_CHILD_FD: '3'}});
+            env: {...process.env, STINT_CHILD_FD: '3', ...env}});
         this.socket = this.process.stdio[3];
         this.socket.on('data', (chunk) => this.#hear(chunk));
         this.socket.on('error', () => {});
@@ -92,6 +100,7 @@ export class Driver {
     run(fn, args = [], more = {}) {
         const id = `${fn}@${++this.runs}`;
         this.send({type: 'run', run: id, timeout: 60, deadline: 1795472718425,
+                   ...this.concurrent && {concurrent: true},
                    task: {id: fn, function: fn, args, vars: {},
                           group_name: 'main', fence: 7, attempt: 1,
                           run_id: id, ...more}});

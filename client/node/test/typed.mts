@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: MIT
 // A user's program. tests/lint/node fails if tsc accepts a marked line, or
 // rejects another.
-import {Run, task} from 'stint';
+import {around, onQueue, Run, Schema, startWorker, task} from 'stint';
+import {tasksOf} from 'stint/nestjs';
 
 const add = task('add', {retry_failed: 3}, (run, a: number, b: number) => a + b);
 const who = task('who', async (run) => run.id);
@@ -31,3 +32,35 @@ task('typo', {retry_faild: 3}, () => 1);
 add.options({priority: 'high'});
 // @ts-expect-error
 export const text: string = await job.result();
+
+declare const day: Schema<string, Date>, flag: Schema<boolean | undefined, boolean>;
+const one = task('one', {schema: day, retry_on: RangeError}, (run, when) => when.getDay());
+const two = task('two', {schema: [day, flag], result: day, max_rss: '1G',
+                         retry_on: [TypeError, (err) => err.code === 'EPIPE']},
+                 async (run, when, isFull) => isFull ? when.toJSON() : '');
+const dated = task('dated', {result: day}, (run, n: number) => String(n));
+task('some', {collect: {tasks: 10}, schema: day}, (runs) => runs.map((run) => run.args[0]));
+export const weekday: number = await (await one.delay('')).result() + await one.direct('');
+export const dates: Date[] = [await (await two.delay('')).result(),
+                              await (await two.delay('', true)).result(),
+                              await (await dated.delay(1)).result()];
+around(async (run, next) => run.context.tenant && next());
+onQueue(({args}) => args.length > 0 ? {n: args.length} : undefined);
+await (await startWorker({concurrency: 10, group: ['a', 'b']})).close();
+declare class Mail { send(run: Run, to: string): Promise<number>; }
+export const sent: number = await (await tasksOf(Mail).send.delay('a')).result();
+
+// @ts-expect-error
+one.delay(new Date());
+// @ts-expect-error
+two.delay();
+// @ts-expect-error
+task('wrong', {schema: day}, (run, when: string) => when);
+// @ts-expect-error
+task('wrong', {result: day}, () => 1);
+// @ts-expect-error
+one.options({retry_on: RangeError});
+// @ts-expect-error
+onQueue(async () => ({}));
+// @ts-expect-error
+tasksOf(Mail).send.delay(1);

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: MIT
+// Reads the arguments of task(), and sorts its options into those of the function,
+// those of the worker, and the defaults of its tasks.
+'use strict';
+const {groupOf} = require('./names.cjs');
+const {nameMake} = require('./registry.cjs');
+const {schemaCheck} = require('./schema.cjs');
+
+/** @typedef {object} Definition
+ * @property {string} name
+ * @property {string} file where it is defined
+ * @property {Function} handler
+ * @property {Function} source what the user wrote, if the handler wraps that
+ * @property {boolean} collect
+ * @property {import('./schema.cjs').Schema[]} [schemas] one for each argument
+ * @property {import('./schema.cjs').Schema} [result]
+ * @property {Function[]} [retryOn]
+ * @property {Record<string, unknown>} settings keys of worker.json; the worker checks them
+ * @property {Record<string, any>} defaults */
+
+const SETTINGS = ['max_rss', 'max_tasks', 'grace'];
+
+/** An option that is undefined leaves the default as it is.
+ * @param {object} defaults @param {object} options @returns {Record<string, any>} */
+function optionsJoin(defaults, options) {
+    if (options === null || typeof options !== 'object')
+        throw new TypeError('an object of options is wanted');
+    const given = {...options, group: groupOf(options), group_name: undefined};
+    return {...defaults, ...Object.fromEntries(
+        Object.entries(given).filter(([, value]) => value !== undefined))};
+}
+
+/** @param {string} name @param {unknown} handler */
+function handlerCheck(name, handler) {
+    if (typeof name !== 'string' || !/^[A-Za-z0-9_.:/-]{1,128}$/.test(name))
+        throw new TypeError('task: a name of 1 to 128 of A-Za-z0-9_.:/- is wanted');
+    if (typeof handler !== 'function')
+        throw new TypeError(`task ${name}: a function is wanted`);
+    if (/GeneratorFunction$/.test(handler[Symbol.toStringTag]))
+        throw new TypeError(`task ${name}: the body of a generator would never run`);
+}
+
+/** The options come before or after the handler.
+ * @param {string} file @param {string} given the name
+ * @returns {Definition} */
+function definitionRead(file, given, second, third) {
+    const [handler, options] = typeof second === 'function' ? [second, third]
+                                                            : [third, second];
+    const name = nameMake(given, file);
+    handlerCheck(name, handler);
+    const {collect = false, schema, result, retry_on: retried, ...defaults} =
+        optionsJoin({}, options ?? {});
+    const settings = collect && typeof collect === 'object' ? {collect} : {};
+    for (const key of SETTINGS.filter((one) => one in defaults)) {
+        settings[key] = defaults[key];
+        delete defaults[key];
+    }
+    const [schemas, retryOn] = [schema, retried].map((one) =>
+        one === undefined ? undefined : [one].flat());
+    schemas?.forEach((one) => schemaCheck(`task ${name}: schema`, one));
+    if (result !== undefined)
+        schemaCheck(`task ${name}: result`, result);
+    if (retryOn?.some((one) => typeof one !== 'function'))
+        throw new TypeError(
+            `task ${name}: retry_on: classes of errors or functions are wanted`);
+    return {name, file, handler, source: handler, collect: Boolean(collect), schemas,
+            result, retryOn, settings, defaults};
+}
+
+module.exports = {definitionRead, optionsJoin};

@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: MIT
+// Calls the handler of a run within its span and the hooks, and makes the run's
+// last frame. Workers and testing() share this.
+import {Cancelled} from './errors.js';
+import {failureFrame, isError, isFinal, markFinal} from './failure.js';
+import {RESULT_BYTES_MAX} from './generated.js';
+import {hooksAround} from './hooks.cjs';
+import {jsonWrite} from './json.js';
+import {registry} from './registry.cjs';
+import {Run} from './run.js';
+import {argsRead, Mismatch, travelled, valueWrite} from './schema.cjs';
+import {traceRun} from './trace.js';
+
+/** @typedef {import('./definition.cjs').Definition} Definition */
+
+/** Another try would do the same again, and then fail in the same way.
+ * @param {unknown} err @returns {never} */
+function mismatchThrow(err) {
+    throw err instanceof Mismatch ? markFinal(new TypeError(err.message)) : err;
+}
+
+/** Returns the text of the frame "done", without its run.
+ * @param {unknown} value */
+function doneFrame(value) {
+    if (isError(value))
+        throw markFinal(new TypeError(`the result is an error: throw it (${value})`,
+                                      {cause: value}));
+    let text;
+    try {
+        text = jsonWrite(value);
+    } catch (err) {
+        throw markFinal(new TypeError(`the result ${err.message}`, {cause: err}));
+    }
+    if (text === undefined && value !== undefined)
+        throw markFinal(new TypeError(`the result is a ${typeof value}, not JSON`));
+    if (text === undefined)
+        return '{"type":"done"}';
+    const bytes = Buffer.byteLength(text);
+    if (bytes > RESULT_BYTES_MAX)
+        throw markFinal(new RangeError(`the result has ${bytes} bytes, more than ${
+            RESULT_BYTES_MAX}`));
+    return `{"type":"done","result":${text}}`;
+}
+
+/** @param {Definition} definition @param {unknown} value */
+async function resultFrame({result}, value) {
+    return doneFrame(result === undefined ? value
+        : await valueWrite(result, 'the result', value).catch(mismatchThrow));
+}
+
+/** Returns the text of the frame "failed", without its run.
+ * @param {Run} run @param {unknown} thrown */
+export function failedFrame(run, thrown) {
+    const frame = failureFrame(thrown);
+    if (frame.retry === undefined && !(run.signal.reason instanceof Cancelled) &&
+        isFinal(thrown, registry.tasks.get(run.function)?.retryOn))
+        frame.retry = 'never';
+    return JSON.stringify(frame);
+}
+
+/** Returns the text of the frame for a result or an Error, without its run.
+ * @param {Run} run @param {any} value */
+export function answerFrame(run, value) {
+    try {
+        if (typeof value?.then === 'function')
+            throw new TypeError('the answer is a promise: await it');
+        if (isError(value))
+            throw value;
+        return doneFrame(registry.tasks.get(run.function)?.result ? travelled(value) : value);
+    } catch (err) {
+        run.error ??= err;
+        return failedFrame(run, err);
+    }
+}
+
+/** Returns the runs whose arguments fit the schemas, and fails the others.
+ * @param {Definition} definition @param {Run[]} runs */
+async function runsFitting({schemas}, runs) {
+    const fitting = [];
+    for (const run of runs) {
+        try {
+            run.args = await argsRead(schemas, run.args).catch(mismatchThrow);
+            fitting.push(run);
+        } catch (err) {
+            run.answer(err);
+        }
+    }
+    return fitting;
+}
+
+/** @param {Definition} definition @param {Run[]} all */
+async function answerEach(definition, all) {
+    const runs = definition.schemas ? await runsFitting(definition, all) : all;
+    const answers = runs.length > 0 ? await definition.handler.call(undefined, [...runs])
+                                    : undefined;
+    if (answers === undefined)
+        return;
+    if (!Array.isArray(answers) || answers.length !== runs.length)
+        throw new TypeError(`the handler must return nothing or an array of ${
+            runs.length} answers`);
+    await Promise.all(runs.map((run, i) => Promise.resolve(answers[i]).then(
+        (value) => run.answer(value),
+        (err) => run.answer(isError(err) ? err : new Error(String(err))))));
+}
+
+/** @param {Definition} definition @param {Run} run */
+async function answerOne({handler, schemas}, run) {
+    if (schemas)
+        run.args = await argsRead(schemas, run.task.args ?? []).catch(mismatchThrow);
+    return handler(run, ...run.args);
+}
+
+/** Returns why this process cannot run it, or undefined.
+ * @param {Run} run */
+function lackOf(run) {
+    const definition = registry.tasks.get(run.function);
+    if (definition === undefined)
+        return `there is no task ${run.function} here`;
+    return run.runs.length > 0 && !definition.collect
+        ? `the worker collects tasks of ${run.function}: it needs {collect: true}`
+        : undefined;
+}
+
+/** Returns the text of the last frame of a run, without the run. It never throws.
+ * @param {Run} run
+ * @param {(working: Promise<unknown>) => Promise<unknown>} watch may end the
+ *     handler's work in another way */
+export async function invoke(run, watch = (working) => working) {
+    const lack = lackOf(run);
+    if (lack !== undefined)
+        return JSON.stringify({type: 'failed', error: lack, unrun: true});
+    const definition = registry.tasks.get(run.function);
+    const runs = run.runs.length > 0 ? run.runs : [run];
+    const frameOf = (value) => Run.againFrame(run) ?? resultFrame(definition, value);
+    let result, frame;
+    const body = async () => {
+        result = await watch(definition.collect ? answerEach(definition, runs)
+                                                : answerOne(definition, run));
+        frame = await frameOf(result); // here, so that hooks see what is wrong with it
+        return result;
+    };
+    try {
+        const value = await traceRun(runs, () => hooksAround(run, body));
+        return frame !== undefined && value === result ? frame : await frameOf(value);
+    } catch (err) {
+        return failedFrame(run, err);
+    }
+}

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: MIT
+// Serves the tasks of a process that a worker has started, and ends that process.
+import {createRequire} from 'node:module';
+import net from 'node:net';
+import {pathToFileURL} from 'node:url';
+
+import {Child, uncaughtLog} from './child.js';
+import {current} from './current.cjs';
+import {traceback} from './failure.js';
+import {hooksStart, hooksStop} from './hooks.cjs';
+import {outputFlushed} from './output.js';
+import {registry} from './registry.cjs';
+
+const GRACE_S = 5; // of a worker that does not tell its own
+const FLUSH_MS = 2000; // should nobody read the pipes any more
+
+/** @param {number} status */
+async function exit(status) {
+    setTimeout(() => process.exit(status), FLUSH_MS);
+    await outputFlushed();
+    process.exit(status);
+}
+
+/** The worker kills a process whose hooks take too long, but it may be gone.
+ * @param {number} status @param {number} graceMs */
+async function leave(status, graceMs) {
+    setTimeout(() => exit(1), Math.max(graceMs, GRACE_S * 1000));
+    await hooksStop((err) => process.stderr.write(`stint: onStop: ${traceback(err)}\n`));
+    await exit(status);
+}
+
+/** @param {net.Socket} socket
+ * @param {{grace?: number} | null} options null: the worker does not know "retire" */
+function childStart(socket, options) {
+    const graceMs = (options?.grace ?? GRACE_S) * 1000;
+    let status = 0, isSpoilt = false;
+    const leaveIfSpoilt = () => {
+        if (isSpoilt && options === null && child.isIdle) {
+            status = 1;
+            child.end();
+        }
+    };
+    const child = new Child(socket, {isGuest: false, graceMs, onIdle: leaveIfSpoilt,
+        async onEnd(fault) {
+            if (fault !== undefined)
+                process.stderr.write(`stint: from the worker: ${fault}\n`);
+            else if (status !== 0)
+                await child.flushed();
+            await leave(fault === undefined ? status : 1, graceMs);
+        }});
+    process.on('uncaughtException', (err, origin) => {
+        const run = current.storage.getStore(), isBlamed = child.blame(err);
+        if (!isBlamed)
+            uncaughtLog(err, `that fails no task: it comes from ${
+                run ? `task ${run.id}, which has ended` : 'outside all runs'}`);
+        // An exception may have left any state behind. A rejection leaves at most a
+        // handler that goes on, and the last frame of its run says so.
+        const isException = origin !== 'unhandledRejection';
+        if (isException && options !== null && !isSpoilt)
+            child.send({type: 'retire', reason: 'an exception that nobody caught'});
+        isSpoilt ||= isException || (isBlamed && options === null);
+        leaveIfSpoilt();
+    });
+}
+
+/** @param {string} how 'asked' or 'unasked' */
+function serveAs(how) {
+    const {STINT_CHILD_FD: fd, STINT_CHILD_OPTIONS: options = 'null'} = process.env;
+    if (registry.served !== null)
+        throw new Error('serve: is called twice');
+    if (fd === undefined || !/^\d+$/.test(fd))
+        throw new Error('serve: there is no worker. It starts this program: ' +
+            '{"tasks": {"NAME": {"child": ["node", "FILE"]}}}');
+    if (registry.tasks.size === 0 && registry.hooks.onStart.length === 0)
+        throw new Error('serve: there is no task to serve');
+    for (const name of ['FD', 'OPTIONS', 'SERVE']) // programs of ours are no children
+        delete process.env[`STINT_CHILD_${name}`];
+    registry.served = how;
+    const socket = new net.Socket({fd: Number(fd), readable: true, writable: true});
+    hooksStart().then(() => childStart(socket, JSON.parse(options))).catch((err) => {
+        process.stderr.write(`stint: onStart: ${traceback(err)}\n`);
+        return exit(1);
+    });
+}
+
+// Runs tasks until the worker has no more, then ends the process.
+export function serve() {
+    if (registry.served !== 'unasked')
+        serveAs('asked');
+}
+
+// If the worker asks for that, serves once the main module has run to its end,
+// awaits included. Importing it again only waits for that.
+export function serveWhenLoaded() {
+    if (process.env.STINT_CHILD_SERVE !== '1')
+        return;
+    delete process.env.STINT_CHILD_SERVE;
+    setImmediate(async () => {
+        const main = process.argv[1], load = main && createRequire(main);
+        if (registry.served === null && main && load.main === undefined)
+            await import(/* webpackIgnore: true */ pathToFileURL(load.resolve(main)).href);
+        if (registry.served === null)
+            serveAs('unasked');
+    });
+}

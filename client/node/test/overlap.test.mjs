@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: MIT
+// Runs that share a process keep their errors, output and programs apart.
+import assert from 'node:assert/strict';
+import test from 'node:test';
+
+import {Driver} from './driver.mjs';
+
+const TASKS = `
+import {execFile} from 'node:child_process';
+import {once} from 'node:events';
+import {write, writeSync} from 'node:fs';
+import {setTimeout as sleep} from 'node:timers/promises';
+import {promisify} from 'node:util';
+import {serve, task} from 'stint';
+
+const gate = new EventTarget();
+const outside = once(gate, 'outside');
+outside.then(() => { throw new Error('nobody\\'s'); });
+task('open', (run, name) => void gate.dispatchEvent(new Event(name)));
+task('waits', async (run) => { const opened = once(gate, 'go'); run.progress(0);
+                               await opened; return run.isCancelled; });
+task('hasty', () => { Promise.reject(new Error('hasty')); return 1; });
+task('polite', async (run) => { Promise.reject(new Error('polite'));
+    await once(run.signal, 'abort'); run.log('cleaned up'); });
+task('deaf', async () => { Promise.reject(new Error('deaf')); await sleep(1e5); });
+task('throws', async (run) => { setImmediate(() => { throw new Error('thrown'); });
+                                await once(run.signal, 'abort'); });
+task('leaves', () => { once(gate, 'late').then(() => { throw new Error('late'); }); });
+task('prints', async (run) => {
+    const bytes = Buffer.from('é\\n');
+    console.log('console');
+    process.stderr.write('6865780a', 'hex');
+    writeSync(1, bytes, 0, 1);
+    writeSync(1, bytes, {offset: 1});
+    const {bytesWritten} = await promisify(write)(2, 'async\\n');
+    once(gate, 'print').then(() => writeSync(1, 'ended\\n'));
+    return bytesWritten; });
+task('cleans', async (run) => { run.progress(0);
+    run.signal.onabort = () => console.log('mine'); await once(run.signal, 'abort'); });
+task('mark', async () => (await promisify(execFile)(
+    '/bin/sh', ['-c', 'echo $STINT_RUN $A'], {env: {A: 'a', STINT_RUN: 'old'}})).stdout);
+serve();`;
+
+async function started(concurrent = true) {
+    const d = new Driver(TASKS, {concurrent, env: {STINT_CHILD_OPTIONS: '{"grace":0.1}'}});
+    assert.equal((await d.next())?.type, 'hello', d.stderr);
+    return d;
+}
+
+// Calls body() while another run goes on, which must not notice.
+async function beside(d, body) {
+    const run = d.run('waits');
+    await d.next();
+    await body();
+    d.run('open', ['go']);
+    const frames = [await d.next(), await d.next()];
+    assert.deepEqual(frames.find((one) => one.run === run), {type: 'done', run, result: false});
+    assert.equal(await d.end(), 0);
+}
+
+const brief = ({type, error, lingers}) => [type, error, lingers];
+
+test('an unhandled rejection fails its own run, and the process stays', async () => {
+    const d = await started();
+    await beside(d, async () => {
+        d.run('hasty');
+        assert.deepEqual(brief(await d.next()), ['failed', 'Error: hasty', undefined]);
+        d.run('polite');
+        assert.equal((await d.next()).text, 'cleaned up');
+        assert.deepEqual(brief(await d.next()), ['failed', 'Error: polite', undefined]);
+    });
+});
+
+test('a handler that goes on after its rejection is said to linger', async () => {
+    const d = await started();
+    await beside(d, async () => {
+        d.run('deaf');
+        assert.deepEqual(brief(await d.next()), ['failed', 'Error: deaf', true]);
+    });
+});
+
+test('after an exception the process asks to be replaced', async () => {
+    const d = await started();
+    await beside(d, async () => {
+        d.run('throws');
+        assert.equal((await d.next()).type, 'retire');
+        assert.deepEqual(brief(await d.next()), ['failed', 'Error: thrown', undefined]);
+    });
+});
+
+for (const concurrent of [true, false])
+test(`a rejection of no run is logged and fails nobody; overlap: ${concurrent}`, async () => {
+    const d = await started(concurrent);
+    await d.result('leaves');
+    for (const name of ['late', 'outside'])
+        assert.equal((await d.result('open', [name])).type, 'done');
+    assert.equal(await d.end(), 0);
+    assert.match(d.stderr, /Error: late\n.*from task leaves, which has ended/s);
+    assert.match(d.stderr, /Error: nobody's\n.*from outside all runs/s);
+});
+
+test('each line goes one way: to its run, or else to the descriptor', async () => {
+    const d = await started();
+    await beside(d, async () => {
+        const run = d.run('prints');
+        let text = '', frame;
+        while ((frame = await d.next()).type === 'output' && frame.run === run)
+            text += frame.text;
+        assert.deepEqual([text, frame.result], ['console\nhex\né\nasync\n', 6]);
+        await d.result('open', ['print']);
+        const cleans = d.run('cleans');
+        await d.next();
+        d.send({type: 'cancel', run: cleans, reason: 'timeout'});
+        assert.deepEqual(await d.next(), {type: 'output', text: 'mine\n', run: cleans});
+        await d.next();
+    });
+    assert.deepEqual([d.stdout, d.stderr], ['ended\n', '']);
+});
+
+test('a program has the mark of its run', async () => {
+    const d = await started();
+    assert.equal((await d.result('mark')).result, 'mark@1 a\n');
+    await d.end();
+});
