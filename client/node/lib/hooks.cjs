@@ -5,11 +5,12 @@ const {registry} = require('./registry.cjs');
 
 /** Returns a function that removes the hook.
  * @param {string} kind @param {Function} hook */
-function hookAdd(kind, hook) {
+function hookAdd(kind, hook, isFirst = false) {
     if (typeof hook !== 'function')
         throw new TypeError(`${kind}: a function is wanted`);
     const entry = (...args) => hook(...args); // a function may be added twice
-    registry.hooks[kind] = [...registry.hooks[kind], entry];
+    const others = registry.hooks[kind];
+    registry.hooks[kind] = isFirst ? [entry, ...others] : [...others, entry];
     return () => {
         registry.hooks[kind] = registry.hooks[kind].filter((one) => one !== entry);
     };
@@ -98,5 +99,5 @@ function contextMake(given) {
     }));
 }
 
-module.exports = {around, contextMake, hooksAround, hooksStart, hooksStop, onQueue,
-                  onStart, onStop};
+module.exports = {around, contextMake, hookAdd, hooksAround, hooksStart, hooksStop,
+                  onQueue, onStart, onStop};
