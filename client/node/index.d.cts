@@ -126,6 +126,8 @@ export type Collect = true | {tasks: number; wait?: number};
 export interface FunctionOptions extends TaskOptions {
     /** Other errors end the task, whatever its retry_failed. */
     retry_on?: Retried | readonly Retried[];
+    /** false: each run has a process to itself. For handlers that block. */
+    concurrent?: boolean;
     /** As in worker.json. An entry there with the function's name wins. */
     max_rss?: number | string;
     max_tasks?: number;

@@ -7,6 +7,7 @@ import {traceback} from './failure.js';
 import {FrameReader, frameBytes} from './frames.js';
 import {answerFrame, invoke} from './invoke.js';
 import {moduleName} from './origin.cjs';
+import {Outcomes} from './outcomes.js';
 import {flushed, outputFlushed, outputTap, outputUntap, outputWatch} from './output.js';
 import {programsMark} from './programs.js';
 import {registry} from './registry.cjs';
@@ -16,6 +17,7 @@ const PROTOCOL = 1;
 // After an error that nobody caught, a handler has this long to end. While other
 // runs keep its process busy anyway, it has the grace.
 const FAULT_MS = 1000;
+const BLOCK_MS = 1000; // a handler that keeps other runs waiting so long is logged
 
 /** @typedef {object} Host
  * @property {boolean} isGuest the process is an application's, and nobody replaces it
@@ -40,16 +42,24 @@ function helloFrame() {
             modules.set(file, moduleName(file));
         return [name, {module: modules.get(file), ...own}];
     });
-    return {type: 'hello', protocol: PROTOCOL, collect: true, concurrent: true,
-            functions: [...registry.tasks.keys()], settings: Object.fromEntries(settings),
+    const functions = [...registry.tasks.keys()];
+    const concurrent = functions.filter((name) => registry.tasks.get(name).concurrent);
+    return {type: 'hello', protocol: PROTOCOL, collect: true, functions,
+            concurrent: concurrent.length === functions.length || concurrent,
+            settings: Object.fromEntries(settings),
             name: `node ${process.versions.node}`};
+}
+
+/** Writes to the process's log, and to the output of no run.
+ * @param {string} text */
+function say(text) {
+    current.storage.run(undefined, () => process.stderr.write(`stint: ${text}\n`));
 }
 
 /** Logs an error that nobody caught.
  * @param {unknown} err @param {string} whose */
 export function uncaughtLog(err, whose) {
-    current.storage.run(undefined, () =>
-        process.stderr.write(`stint: uncaught: ${traceback(err)}\nstint: ${whose}\n`));
+    say(`uncaught: ${traceback(err)}\nstint: ${whose}`);
 }
 
 export class Child {
@@ -58,6 +68,9 @@ export class Child {
     #reader = new FrameReader();
     /** @type {Map<string, Going>} by runId */
     #runs = new Map();
+    #outcomes = new Outcomes();
+    /** @type {Set<string>} functions that were logged for blocking */
+    #blockers = new Set();
     #isOver = false;
 
     /** @param {import('node:stream').Duplex} socket @param {Host} host */
@@ -180,12 +193,15 @@ export class Child {
             outputTap(run, isGuest);
         // Frames that came with this one are read first.
         setImmediate(() => current.storage.run(run, () => this.#perform(going)));
+        this.#outcomes.releaseNext(); // before the next handler, which may block
     }
 
     /** @param {Going} going */
     async #perform(going) {
-        const {run} = going;
-        const frame = await invoke(run, (working) => this.#watch(going, working));
+        const {run} = going, startMs = performance.now();
+        const invoked = invoke(run, (working) => this.#watch(going, working));
+        this.#blockingLog(run.function, performance.now() - startMs);
+        const frame = await invoked;
         clearTimeout(going.timer);
         if (going.isSole) // what comes after the last frame would be lost
             await outputFlushed();
@@ -199,12 +215,20 @@ export class Child {
             this.#host.onIdle?.();
     }
 
+    /** @param {string} name @param {number} ms before its handler's first await */
+    #blockingLog(name, ms) {
+        if (ms < BLOCK_MS || this.#runs.size === 1 || this.#blockers.has(name))
+            return;
+        this.#blockers.add(name);
+        say(`${name} blocked the event loop for ${Math.round(ms)} ms while the timeouts ` +
+            'of other runs went on: give it {concurrent: false}');
+    }
+
     /** Returns the outcome of a handler, or throws what nobody caught meanwhile.
      * @param {Going} going @param {Promise<unknown>} working */
     #watch(going, working) {
         return new Promise((resolve, reject) => {
-            // Node.js reports unhandled rejections only when it has nothing else to do.
-            const settle = (how) => (outcome) => setImmediate(() => {
+            const settle = (how) => (outcome) => this.#outcomes.hold(() => {
                 going.giveUp = undefined;
                 if (going.fault)
                     reject(going.fault.error);

@@ -12,6 +12,7 @@ const {schemaCheck} = require('./schema.cjs');
  * @property {Function} handler
  * @property {Function} source what the user wrote, if the handler wraps that
  * @property {boolean} collect
+ * @property {boolean} concurrent its runs may overlap others
  * @property {import('./schema.cjs').Schema[]} [schemas] one for each argument
  * @property {import('./schema.cjs').Schema} [result]
  * @property {Function[]} [retryOn]
@@ -48,8 +49,8 @@ function definitionRead(file, given, second, third) {
                                                             : [third, second];
     const name = nameMake(given, file);
     handlerCheck(name, handler);
-    const {collect = false, schema, result, retry_on: retried, ...defaults} =
-        optionsJoin({}, options ?? {});
+    const {collect = false, concurrent = true, schema, result, retry_on: retried,
+           ...defaults} = optionsJoin({}, options ?? {});
     const settings = collect && typeof collect === 'object' ? {collect} : {};
     for (const key of SETTINGS.filter((one) => one in defaults)) {
         settings[key] = defaults[key];
@@ -60,11 +61,13 @@ function definitionRead(file, given, second, third) {
     schemas?.forEach((one) => schemaCheck(`task ${name}: schema`, one));
     if (result !== undefined)
         schemaCheck(`task ${name}: result`, result);
+    if (typeof concurrent !== 'boolean')
+        throw new TypeError(`task ${name}: concurrent: must be true or false`);
     if (retryOn?.some((one) => typeof one !== 'function'))
         throw new TypeError(
             `task ${name}: retry_on: classes of errors or functions are wanted`);
-    return {name, file, handler, source: handler, collect: Boolean(collect), schemas,
-            result, retryOn, settings, defaults};
+    return {name, file, handler, source: handler, collect: Boolean(collect), concurrent,
+            schemas, result, retryOn, settings, defaults};
 }
 
 module.exports = {definitionRead, optionsJoin};

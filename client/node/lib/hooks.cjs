@@ -80,7 +80,7 @@ function hooksAround(run, body) {
                             'returned a result');
         return value === undefined ? inner : value;
     };
-    return from(0);
+    return hooks.length === 0 ? body() : from(0);
 }
 
 /** Returns the values of the queueing hooks for a task, or undefined.

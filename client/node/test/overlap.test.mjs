@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: MIT
 // Runs that share a process keep their errors, output and programs apart.
 import assert from 'node:assert/strict';
+import {writeFileSync} from 'node:fs';
 import test from 'node:test';
 
-import {Driver} from './driver.mjs';
+import {Driver, frame} from './driver.mjs';
 
 const TASKS = `
 import {execFile} from 'node:child_process';
@@ -103,10 +104,10 @@ test('each line goes one way: to its run, or else to the descriptor', async () =
     const d = await started();
     await beside(d, async () => {
         const run = d.run('prints');
-        let text = '', frame;
-        while ((frame = await d.next()).type === 'output' && frame.run === run)
-            text += frame.text;
-        assert.deepEqual([text, frame.result], ['console\nhex\né\nasync\n', 6]);
+        let text = '', last;
+        while ((last = await d.next()).type === 'output' && last.run === run)
+            text += last.text;
+        assert.deepEqual([text, last.result], ['console\nhex\né\nasync\n', 6]);
         await d.result('open', ['print']);
         const cleans = d.run('cleans');
         await d.next();
@@ -121,4 +122,32 @@ test('a program has the mark of its run', async () => {
     const d = await started();
     assert.equal((await d.result('mark')).result, 'mark@1 a\n');
     await d.end();
+});
+
+test('a handler that blocks holds back no answer of an earlier one', async () => {
+    const d = new Driver(`
+    import {existsSync} from 'node:fs';
+    import {setTimeout as sleep} from 'node:timers/promises';
+    import {serve, task} from 'stint';
+    function block(file, ms = 20) {
+        do
+            Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+        while (!existsSync(file));
+    }
+    task('sync', (run, ...args) => block(...args));
+    task('async', async (run, file) => { await sleep(1); block(file); });
+    task('alone', {concurrent: false}, () => {});
+    serve();`);
+    assert.deepEqual((await d.next()).concurrent, ['sync', 'async']);
+    for (const [name, ...before] of [['sync', ['/', 1000]], ['async', ['/'], ['/']]]) {
+        const gate = `${d.folder}/${name}`, all = [...before, [gate]];
+        d.socket.write(Buffer.concat(all.map((args, i) => frame(
+            {type: 'run', run: `${i}`, concurrent: true, task: {function: name, args}}))));
+        assert.deepEqual(await d.next(), {type: 'done', run: '0'});
+        writeFileSync(gate, '');
+        for (let i = 1; i < all.length; i++)
+            assert.equal((await d.next()).type, 'done');
+    }
+    await d.end();
+    assert.match(d.stderr, /^stint: sync blocked the event loop .*concurrent: false/);
 });
