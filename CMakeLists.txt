@@ -347,6 +347,7 @@ add_library(stintworker OBJECT
   worker/stint_worker.c
   worker/supervisor.c
   worker/testing.c
+  worker/trouble.c
   worker/trusted.c
   worker/worker.c)
 target_include_directories(stintworker PUBLIC

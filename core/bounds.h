@@ -74,6 +74,8 @@
                                              in a frame */
 #define COLLECT_WAIT_S      60            /* `wait` of `collect`: it takes a
                                              slot */
+#define TROUBLES_MAX        8             /* troubles that it shows at once */
+#define TROUBLE_BYTES_MAX   240           /* text of a trouble */
 
 /* ---- Manual: groups ------------------------------------------------------- */
 

@@ -221,6 +221,10 @@ json_t *worker_json(const struct stint_worker_status *w)
     json_put(o, "runs",
              json_is_array(runs) ? json_incref(runs) : json_new_array());
     json_decref(runs);
+    json_t *troubles = json_new_array();
+    for (int64_t i = 0; i < w->n_troubles; i++)
+        json_add(troubles, json_of_text(w->troubles[i]));
+    json_put(o, "troubles", troubles);
     return o;
 }
 

@@ -21,6 +21,7 @@
 #include "task/task.h"
 #include "text/buf.h"
 #include "text/log.h"
+#include "trouble.h"
 
 #define WORKER_NAME_LEN STINT_NAME_LEN
 #define UNBLOCK_MS      20  /* until Redis knows that we stopped waiting */
@@ -374,6 +375,7 @@ struct worker {
     struct worker_fleet fleet;
     struct reaper reaper;
     struct worker_record record;
+    struct troubles troubles;
     struct held_tasks held;
     struct worker_slots slots;
     struct worker_empty empty;

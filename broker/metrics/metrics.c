@@ -216,6 +216,8 @@ static void worker_states_show(struct metric_writer *e,
       "Since its last sign of life.")                                          \
     X("outbox", METRIC_GAUGE, outbox, 1,                                       \
       "Finished tasks that Redis does not know of yet.")                       \
+    X("troubles", METRIC_GAUGE, n_troubles, 1,                                 \
+      "Causes that keep it from doing all of its work.")                       \
     X("resident_memory_bytes", METRIC_GAUGE, rss_kb, 1024,                     \
       "Memory of its process.")                                                \
     X("reconnects", METRIC_COUNTER, reconnects, 1,                             \

@@ -107,6 +107,7 @@ static int see_worker(const struct stint_worker_status *w, void *arg)
     s->n_workers++;
     snprintf(one->status, sizeof(one->status), "%s", w->status);
     one->is = *w;
+    one->is.troubles = NULL; /* only their number is kept */
     one->name = strdup(w->name);
     one->host = strdup(w->host);
     one->groups = strdup(w->groups);

@@ -9,6 +9,7 @@ import {Table} from './table.js';
 
 const words = (list) => String(list ?? '').split(',').filter((w) => w !== '');
 const isLive = (worker) => worker.status !== 'DEAD' && worker.status !== 'KILLED';
+const troubles = (worker) => (isLive(worker) ? worker.troubles ?? [] : []);
 
 /* verb → how it is called, and what is asked before. */
 const COMMANDS = {
@@ -72,7 +73,8 @@ function table(state) {
         {label: 'Worker', head: true, cell: (worker) => [
             text(worker.shown || worker.name, 60),
             h('span', {class: 'sub'}, text(worker.host, 60), ` · ${worker.pid}`)]},
-        {label: 'State', cell: (worker) => badge(worker.status)},
+        {label: 'State', cell: (worker) => [badge(worker.status),
+            troubles(worker).map((t) => h('div', {class: 'bad-text'}, `Trouble: ${t}.`))]},
         {label: 'Busy', cell: (worker) => isLive(worker) && [
             `${count(worker.running)} / ${count(worker.concurrency)}`,
             bar(worker.running, worker.concurrency,

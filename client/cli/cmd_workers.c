@@ -3,11 +3,15 @@
 #include "cli.h"
 
 #include <inttypes.h>
+#include <string.h>
+
+#include "bounds.h"
 
 const char cmd_workers_usage[] =
     "usage: stint workers [options]\n\n"
     "Shows every worker as its last heartbeat left it. LOAD is that of its\n"
     "host, averaged over a minute; SKEW is its host's clock less Redis's.\n"
+    "If a live worker cannot do all of its work, TROUBLE says why.\n"
     "--json shows the functions it can run, what it runs and what it has\n"
     "counted, too.\n";
 
@@ -22,6 +26,17 @@ static int row_json(const struct stint_worker_status *w, void *arg)
     (void)arg;
     json_print(worker_json(w));
     return ferror(stdout);
+}
+
+static void troubles_add(struct table *t, const struct stint_worker_status *w)
+{
+    char text[TROUBLES_MAX * (TROUBLE_BYTES_MAX + 2)] = "-";
+    size_t len = 0;
+    int64_t n = strcmp(w->status, "DEAD") != 0 ? w->n_troubles : 0;
+    for (int64_t i = 0; i < n && len < sizeof text; i++)
+        len += (size_t)snprintf(text + len, sizeof text - len, "%s%s",
+                                i > 0 ? "; " : "", w->troubles[i]);
+    table_add_cell(t, text, n > 0 ? PAINT_BAD : PAINT_NONE);
 }
 
 static int row_add(const struct stint_worker_status *w, void *arg)
@@ -42,6 +57,7 @@ static int row_add(const struct stint_worker_status *w, void *arg)
     table_add(t, w->version);
     table_add(t, w->started_ms ? time_text_write(w->started_ms, text) : NULL);
     table_add_right(t, age_text(w->heartbeat_age_ms, text), PAINT_NONE);
+    troubles_add(t, w);
     return 0;
 }
 
@@ -49,7 +65,7 @@ static int workers_show(const struct common *common)
 {
     static const char *const heads[] = {
         "NAME",   "STATUS", "RUNNING", "OF",      "LOAD",    "SKEW",
-        "GROUPS", "HOST",   "PID",     "VERSION", "STARTED", "HEARTBEAT",
+        "GROUPS", "HOST",   "PID",     "VERSION", "STARTED", "HEARTBEAT", "TROUBLE",
     };
     int status = EXIT_DONE;
     stint *s = common_open(common, &status);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "bounds.h"
 #include "doctor.h"
 #include "text/time_text.h"
 
@@ -44,7 +45,8 @@ static int look_clock(struct doctor *d, struct finding *f)
 /* ---- Workers ------------------------------------------------------------- */
 
 struct fleet_seen {
-    size_t active, other, dead, skewed, versions;
+    size_t active, other, dead, skewed, versions, troubled;
+    char troubled_one[80], trouble[TROUBLE_BYTES_MAX + 1];
     char dead_one[80];
     char version[32]; /* of the first */
     char skewed_one[80];
@@ -63,6 +65,11 @@ static int worker_see(const struct stint_worker_status *w, void *arg)
         seen->active++;
     else
         seen->other++;
+    if (w->n_troubles > 0 && seen->troubled++ == 0) {
+        snprintf(seen->troubled_one, sizeof(seen->troubled_one), "%s",
+                 w->shown);
+        snprintf(seen->trouble, sizeof(seen->trouble), "%s", w->troubles[0]);
+    }
     if (seen->versions == 0)
         snprintf(seen->version, sizeof(seen->version), "%s", w->version);
     if (seen->versions == 0 ||
@@ -89,6 +96,11 @@ static int look_workers(struct doctor *d, struct finding *f)
                     seen.other > 0 ? ": those there are are disabled or leaving"
                     : seen.dead > 0 ? ": all have died"
                                     : "");
+    else if (seen.troubled > 0)
+        finding_say(f, WARNING,
+                    "remove the cause; stint workers shows all troubles",
+                    "%s has trouble (%zu such): %s", seen.troubled_one,
+                    seen.troubled, seen.trouble);
     else if (seen.dead > 0)
         finding_say(f, WARNING,
                     "look for the reason in its log; what it had "

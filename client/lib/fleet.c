@@ -49,6 +49,19 @@ static int names_join(struct buf *b, const json_t *names)
     return 0;
 }
 
+/* Returns how many troubles the record names; the texts are borrowed from it. */
+static int64_t record_troubles(const json_t *o, const char *texts[TROUBLES_MAX])
+{
+    size_t i;
+    const json_t *v;
+    int64_t n = 0;
+    json_array_foreach (json_object_get(o, "troubles"), i, v) {
+        if (json_is_string(v) && n < TROUBLES_MAX)
+            texts[n++] = json_string_value(v);
+    }
+    return n;
+}
+
 /* ---- All workers ----------------------------------------------------------- */
 
 /* Where a worker's three elements begin. */
@@ -165,6 +178,7 @@ static int worker_show(const struct worker_row *row, stint_workers_fn fn,
     const json_t *shown = json_object_get(o, "runs");
     char *runs = json_is_array(shown) ? json_write(shown, JSON_COMPACT) : NULL;
     failed |= json_is_array(shown) && runs == NULL;
+    const char *troubles[TROUBLES_MAX];
     struct stint_worker_status w = {
         .name = row->name,
         .host = record_text(o, "host"),
@@ -188,7 +202,9 @@ static int worker_show(const struct worker_row *row, stint_workers_fn fn,
         .reaped = record_i64(o, "reaped"),
         .reaper_calls = record_i64(o, "reaper_calls"),
         .rss_kb = record_i64(o, "rss_kb"),
-        .runs = runs != NULL ? runs : "[]"};
+        .runs = runs != NULL ? runs : "[]",
+        .troubles = troubles,
+        .n_troubles = record_troubles(o, troubles)};
     int stop =
         failed ? err_set(err, STINT_NOMEM, "out of memory") : fn(&w, arg) != 0;
     free(runs);

@@ -41,6 +41,9 @@ struct explaining {
     /* from the records of the group's live workers: */
     int64_t knowing, knowing_active; /* that have the function */
     int64_t slots, busy;             /* of the latter */
+    int64_t troubled;                /* that have trouble */
+    char troubled_one[STINT_NAME_LEN + 1]; /* the first of these by name */
+    char trouble[sizeof(((struct stint_why *)0)->reason)]; /* and what it is */
     int holder_is_dead;
     int is_blind; /* there are none: that part of the cluster is missing */
     struct stint_why *why;
@@ -94,14 +97,38 @@ static int names_have(const char *names, const char *name)
     return 0;
 }
 
+static void troubles_note(struct explaining *e,
+                          const struct stint_worker_status *w)
+{
+    size_t len = 0;
+    if (w->n_troubles == 0 ||
+        (e->troubled++ > 0 && strcmp(w->name, e->troubled_one) > 0))
+        return;
+    snprintf(e->troubled_one, sizeof(e->troubled_one), "%s", w->name);
+    for (int64_t i = 0; i < w->n_troubles && len < sizeof(e->trouble); i++)
+        len += (size_t)snprintf(e->trouble + len, sizeof(e->trouble) - len,
+                                "%s%s", i > 0 ? "; " : "", w->troubles[i]);
+}
+
+static void why_troubles(struct explaining *e)
+{
+    if (e->troubled > 0)
+        say(e, "Worker %s has trouble: %s.", e->troubled_one, e->trouble);
+    if (e->troubled > 1)
+        say(e, "In all, %" PRId64 " workers of group %s have trouble.",
+            e->troubled, e->group);
+}
+
 static int why_on_worker(const struct stint_worker_status *w, void *arg)
 {
     struct explaining *e = arg;
     int dead = strcmp(w->status, "DEAD") == 0;
     if (dead && strcmp(w->name, e->st.worker) == 0)
         e->holder_is_dead = 1;
-    if (dead || !names_have(w->groups, e->group) ||
-        !names_have(w->functions, e->function))
+    if (dead || !names_have(w->groups, e->group))
+        return 0;
+    troubles_note(e, w); /* a trouble may be why it lacks the function */
+    if (!names_have(w->functions, e->function))
         return 0;
     e->knowing++;
     if (strcmp(w->status, "ACTIVE") == 0) {
@@ -355,6 +382,7 @@ static void why_queued(struct explaining *e)
             e->st.seal);
     if (why_workers(e) && !lacks_key && due && *e->limit == '\0')
         why_turn(e);
+    why_troubles(e);
 }
 
 /* ---- Held and ended ------------------------------------------------------ */

@@ -296,6 +296,8 @@ export interface WorkerStatus {
     reaper_calls: number;
     rss_kb: number;
     runs: {id: string, function: string, since: string}[];
+    /** What keeps it from doing all of its work. */
+    troubles: string[];
 }
 
 /** A connected client of redis or of ioredis. */

@@ -108,6 +108,13 @@ groups:
         annotations:
           summary: "{{ $value }} workers died without a word"
           description: Their tasks run elsewhere. See stint workers for the hosts.
+      - alert: StintWorkerTrouble
+        expr: max by (worker) (stint_worker_troubles{job="stint"}) > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.worker }} cannot do all of its work"
+          description: stint workers and stint doctor name the cause.
       - alert: StintLeasesLost
         expr: >-
           sum(max by (worker) (increase(stint_worker_leases_lost_total{job="stint"}[15m])))

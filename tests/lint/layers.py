@@ -8,7 +8,7 @@ import sys
 
 # From the lowest to the highest. "worker.h": what all layers above it share.
 LAYERS = ('run', 'worker.h', 'held', 'calls', 'decide', 'top')
-SHARED = ('config', 'config_task', 'trusted', 'worker')
+SHARED = ('config', 'config_task', 'trouble', 'trusted', 'worker')
 
 
 def rank(folder, stem):

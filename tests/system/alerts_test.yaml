@@ -104,3 +104,17 @@ tests:
               description: >-
                 Tasks go on without it, but nobody sees them: dashboard, REST and
                 these alerts. See its log.
+
+  - name: one worker has trouble, another had it for a moment
+    interval: 30s
+    input_series:
+      - {series: 'stint_worker_troubles{job="stint",worker="a"}', values: '1x20'}
+      - {series: 'stint_worker_troubles{job="stint",worker="b"}', values: '0x10 1 0x9'}
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: StintWorkerTrouble
+        exp_alerts:
+          - exp_labels: {severity: ticket, worker: a}
+            exp_annotations:
+              summary: "a cannot do all of its work"
+              description: stint workers and stint doctor name the cause.

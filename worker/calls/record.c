@@ -77,6 +77,16 @@ static void record_counts(const struct worker *w, json_t *o)
     record_add(o, "rss_kb", w->record.rss_kb != NULL ? w->record.rss_kb() : 0);
 }
 
+static void record_troubles(const struct worker *w, json_t *o)
+{
+    if (w->troubles.n == 0)
+        return;
+    json_t *texts = json_array();
+    for (int i = 0; i < w->troubles.n; i++)
+        json_array_append_new(texts, json_string(w->troubles.at[i].text));
+    json_object_set_new(o, "troubles", texts);
+}
+
 char *record_write(const struct worker *w)
 {
     json_t *o = record_names(w);
@@ -92,6 +102,7 @@ char *record_write(const struct worker *w)
     if (w->record.load != NULL && w->record.load() >= 0)
         json_object_set_new(o, "load", json_real(w->record.load()));
     record_counts(w, o);
+    record_troubles(w, o);
     size_t len = json_dumpb(o, NULL, 0, JSON_COMPACT) + sizeof(",'runs':[]");
     json_object_set_new(
         o, "runs",

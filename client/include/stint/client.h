@@ -612,6 +612,9 @@ struct stint_worker_status {
     int64_t rss_kb;          /* now: memory of its process */
     const char *runs;        /* JSON array, what runs longest, 20 at most:
                              [{"id":…,"function":…,"since":RFC 3339}] */
+    /* What keeps it from doing all of its work: "it cannot be woken: …". */
+    const char *const *troubles;
+    int64_t n_troubles;
 };
 typedef int (*stint_workers_fn)(const struct stint_worker_status *w, void *arg);
 STINT_API STINT_CHECKED int stint_workers(stint *s, stint_workers_fn fn,

@@ -71,7 +71,7 @@ function workerRow(name, end, o, nowMs) {
             ? Math.round(o.load * 100) / 100 : null,
         skew_ms: o.skew_ms ?? 0,
         ...Object.fromEntries(WORKER_COUNTS.map((key) => [key, o[key] ?? 0])),
-        runs: o.runs ?? []};
+        runs: o.runs ?? [], troubles: o.troubles ?? []};
 }
 
 function namespaceCheck(namespace) {

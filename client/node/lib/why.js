@@ -86,6 +86,15 @@ function* turn({st, ahead, ended, answer}, active) {
                           : `All ${slots} slots of the workers are taken.`;
 }
 
+function* troubles(group, troubled) {
+    if (troubled.length === 0)
+        return;
+    const first = troubled.reduce((a, b) => a.name < b.name ? a : b);
+    yield `Worker ${first.name} has trouble: ${first.troubles.join('; ')}.`;
+    if (troubled.length > 1)
+        yield `In all, ${troubled.length} workers of group ${group} have trouble.`;
+}
+
 // What keeps the task from being due.
 async function* obstacles(e) {
     const {st: {rules}, now, fn} = e;
@@ -125,14 +134,16 @@ async function* queued(e) {
     if (key)
         yield `It is encrypted, and waits for a worker with key ${
             key} in its STINT_KEY_FILE.`;
-    const knowing = (await e.client.workers()).filter((w) => w.status !== 'DEAD' &&
-        w.groups.split(',').includes(e.group) && w.functions.split(',').includes(e.fn));
+    const serving = (await e.client.workers()).filter((w) => w.status !== 'DEAD' &&
+        w.groups.split(',').includes(e.group));
+    const knowing = serving.filter((w) => w.functions.split(',').includes(e.fn));
     const active = knowing.filter((w) => w.status === 'ACTIVE');
     const missing = workersMissing(e, knowing, active);
     if (missing)
         yield missing;
     else if (isDue && !key && !e.limit)
         yield* turn(e, active);
+    yield* troubles(e.group, serving.filter((w) => w.troubles.length > 0));
 }
 
 async function* held({st, now, client}) {

@@ -128,9 +128,9 @@ class Why:
 
     def _workers(self, is_in_line: bool) -> Iterator[str]:
         group, function = self.group, self.function
-        knowing = [w for w in workers(self.link) if w["status"] != "DEAD"
-                   and group in w["groups"].split(",")
-                   and function in w["functions"].split(",")]
+        serving = [w for w in workers(self.link) if w["status"] != "DEAD"
+                   and group in w["groups"].split(",")]
+        knowing = [w for w in serving if function in w["functions"].split(",")]
         active = [w for w in knowing if w["status"] == "ACTIVE"]
         if not self.live:
             yield "No live worker serves group %s." % group
@@ -147,6 +147,16 @@ class Why:
                    "disabled or about to leave." % (group, function))
         elif is_in_line:
             yield from self._turn(active)
+        yield from self._troubles([w for w in serving if w["troubles"]])
+
+    def _troubles(self, troubled: list[Any]) -> Iterator[str]:
+        if troubled:
+            first = min(troubled, key=lambda w: str(w["name"]))
+            yield "Worker %s has trouble: %s." % (
+                first["name"], "; ".join(first["troubles"]))
+        if len(troubled) > 1:
+            yield "In all, %d workers of group %s have trouble." % (
+                len(troubled), self.group)
 
     def _queued(self) -> Iterator[str]:
         holds = list(self._holds())
