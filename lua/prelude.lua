@@ -24,7 +24,7 @@
 
 local PROTOCOL = '1'
 local FORMAT = '1'   -- of the data: what is kept below {stint}:format
-local LIBRARY = '2 @LIBRARY_SHA1@' -- SCRIPT_LIBRARY of script.h, and which
+local LIBRARY = '3 @LIBRARY_SHA1@' -- SCRIPT_LIBRARY of script.h, and which
 local find, match, sub, byte, format -- of string, set by enter()
 local HOUR, DAY = 3600000, 86400000
 local RUNS_KEPT = 20        -- earlier runs kept per task

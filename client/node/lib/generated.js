@@ -24,7 +24,7 @@ export const BATCH_BYTES_MAX = 524288;
 export const BATCH_PARENTS_MAX = 500;
 export const BATCH_NAMES_MAX = 40;
 export const CALL_DEADLINE_MS = 5000;
-export const SCRIPT_LIBRARY = 2;
+export const SCRIPT_LIBRARY = 3;
 
 /** @type {Record<string, [string, number, number, string, any, string?]>} */
 export const FIELDS = {

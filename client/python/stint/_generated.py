@@ -28,7 +28,7 @@ BATCH_BYTES_MAX = 524288
 BATCH_PARENTS_MAX = 500
 BATCH_NAMES_MAX = 40
 CALL_DEADLINE_MS = 5000
-SCRIPT_LIBRARY = 2
+SCRIPT_LIBRARY = 3
 
 FIELDS: dict[str, tuple[str, int, int, str, Any, Any]] = {
     "function": ('FUNCTION', 0, 0, 'must be 1 to 128 of A-Za-z0-9_.:/-', None, None),
