@@ -248,6 +248,7 @@ add_library(stintcore OBJECT
   core/time/calendar.c
   core/time/clock.c
   core/time/cron.c
+  core/time/heartbeat.c
   core/time/zone.c
   core/time/zone_rule.c
   ${PROJECT_BINARY_DIR}/lua/scripts.c)
@@ -283,6 +284,7 @@ add_library(stintworker OBJECT
   worker/calls/parent_results.c
   worker/calls/record.c
   worker/calls/state.c
+  worker/calls/unwoken.c
   worker/calls/wakeups.c
   worker/config.c
   worker/config_build.c

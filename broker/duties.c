@@ -21,6 +21,7 @@
 #include "sized.h"
 #include "task/task.h"
 #include "time/clock.h"
+#include "time/heartbeat.h"
 
 #define LOAD_AGAIN_MS 1000 /* somebody has to load the functions */
 
@@ -203,11 +204,8 @@ static int duties_options(struct stint_duties *d,
                           struct stint_err *err)
 {
     const char *space = o->name_space != NULL ? o->name_space : "stint";
-    if (seconds_read(&d->heartbeat_ms, "heartbeat_s", o->heartbeat_s, 3, err))
+    if (heartbeat_read(&d->heartbeat_ms, o->heartbeat_s, err))
         return -1;
-    if (d->heartbeat_ms < 100 || d->heartbeat_ms > 600000)
-        return err_set(err, STINT_INVALID,
-                       "heartbeat must be from 0.1 to 600 seconds");
     if (!task_group_is_valid(space, strlen(space)))
         return err_set(err, STINT_INVALID,
                        "namespace must be 1 to %d of "

@@ -8,10 +8,12 @@
 -- behind a blank Redis's time (us) as the worker heard it last: what it was
 -- assigned since, it cannot list, and a list that comes late (from a connection
 -- that is dead) gives none of it back. Older workers leave it out
--- ARGV[6...] two a task: id, ticket
+-- ARGV[6...] two a task: id, ticket. Without a list, 'waits': it wants to know
+-- whether its blocking calls have missed something
 -- Returns now_us, OK or NEW (there was no lease: it should send its list), 1 if
--- somebody's lease has ended (recover is due), 1 if parts of broadcasts wait
--- for it, how many tasks it holds as Redis sees it (behind the list: after what
+-- somebody's lease has ended (recover is due; with 'waits' the words marker and
+-- signal follow, if the group has one), 1 if parts of broadcasts wait for it,
+-- how many tasks it holds as Redis sees it (behind the list: after what
 -- was given back), how many it has lost, these
 -- (id and ticket of each), then the ids it is to stop
 local BLANK, R, A = 32, 82, 65 -- of " ", "RUNNING" and "ASSIGNED"
@@ -34,6 +36,11 @@ for _, other in ipairs(redis.call('ZRANGEBYSCORE', base .. ':workers', '-inf',
     if other ~= worker then
         reply[3] = '1'
     end
+end
+if listed == '0' and ARGV[6] == 'waits' then
+    reply[3] = format('%s%s%s', reply[3],
+        redis.call('EXISTS', base .. ':wake') == 1 and ' marker' or '',
+        redis.call('EXISTS', base .. ':signal:' .. worker) == 1 and ' signal' or '')
 end
 -- Assigned after it was heard; a fence ahead of the clock tells nothing.
 local function is_news(r)

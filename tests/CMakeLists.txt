@@ -451,6 +451,7 @@ set(system_tests
   test_herd
   test_http_doc
   test_idle
+  test_idle_calls
   test_woken
   test_hand_over
   test_kills
@@ -477,6 +478,7 @@ set(system_tests
   test_recipes
   test_recover
   test_redis_bounds
+  test_shards
   test_signals
   test_redis_disk
   test_redis_life
@@ -507,6 +509,7 @@ set(system_tests
   test_top
   test_trace
   test_units
+  test_unwoken
   test_versions
   test_errors
   test_webhooks

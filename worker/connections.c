@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /* A worker's connections to Redis: one for calls, others that block
- * (w.wakeups). The worker counts as connected when Redis has our functions. */
+ * (w.wakeups). The worker counts as connected when Redis has our functions.
+ *
+ * The connections that block are open only while the one for calls is. Else
+ * they could take the last places of a Redis with few (maxclients), and keep
+ * the worker out for good. */
 #include <event2/event.h>
 #include <hiredis/hiredis.h>
 #include <stdlib.h>
@@ -10,8 +14,8 @@
 #include "redis/info.h"
 #include "stint_worker.h"
 
-#define WAIT_DEADLINE_MS 40000 /* BZPOPMIN's 30 s and a margin */
-#define LOAD_AGAIN_S     1
+#define WAIT_MARGIN_MS 10000 /* for a reply, beyond the time that it blocks */
+#define LOAD_AGAIN_S   1
 
 /* ---- Before it starts ---------------------------------------------------- */
 
@@ -93,15 +97,74 @@ static void settings_check(stint_worker *sw)
     args_close(&a);
 }
 
-/* ---- The connection for calls -------------------------------------------- */
+/* ---- Connections that block ---------------------------------------------- */
 
-/* Has connections that block look for their primary again. They hear nothing
- * for long, and so notice a failover late. */
+static void on_wait_state(int connected, const struct stint_err *why, void *arg)
+{
+    (void)why;
+    wait_on_state(arg, connected);
+}
+
+static int wait_connect(stint_worker *sw, struct wait_connection *c,
+                        struct stint_err *err)
+{
+    char key[2 * STINT_NAME_LEN + 32];
+    wait_key(c->wait, &sw->caller, key, sizeof(key));
+    c->store = store_async_open_at(&sw->conf, sw->base,
+                                   wakeups_block_ms(&sw->w) + WAIT_MARGIN_MS,
+                                   key, on_wait_state, c->wait, err);
+    script_caller_init(&c->caller, c->store, sw->conf.name_space);
+    return c->store != NULL ? 0 : -1;
+}
+
+static int wait_open(struct worker_wait *wait, void *arg, struct stint_err *err)
+{
+    stint_worker *sw = arg;
+    struct wait_connection *c = calloc(1, sizeof(*c));
+    if (c == NULL)
+        return err_set(err, STINT_NOMEM, "out of memory");
+    c->wait = wait;
+    if (sw->w.redis.is_connected && wait_connect(sw, c, err) < 0) {
+        free(c);
+        return -1;
+    }
+    wait->caller = &c->caller;
+    c->next = sw->waits;
+    sw->waits = c;
+    return 0;
+}
+
+/* Has open ones look for their primary again. They hear nothing for long, and
+ * so notice a failover late. */
 static void waits_refresh(stint_worker *sw)
 {
     for (struct wait_connection *c = sw->waits; c != NULL; c = c->next)
-        store_async_refresh(c->store);
+        if (c->store != NULL)
+            store_async_refresh(c->store);
 }
+
+static int waits_connect(stint_worker *sw, struct stint_err *err)
+{
+    waits_refresh(sw);
+    for (struct wait_connection *c = sw->waits; c != NULL; c = c->next)
+        if (c->store == NULL && wait_connect(sw, c, err) < 0)
+            return -1;
+    return 0;
+}
+
+static void waits_disconnect(stint_worker *sw)
+{
+    for (struct wait_connection *c = sw->waits; c != NULL; c = c->next) {
+        if (c->store == NULL)
+            continue;
+        c->wait->is_dropped = 1;
+        c->store->ops->close(c->store);
+        c->store = NULL;
+        wait_on_state(c->wait, 0);
+    }
+}
+
+/* ---- The connection for calls -------------------------------------------- */
 
 /* Tries to load the functions again on this connection: a new one would be
  * refused the same. */
@@ -133,12 +196,16 @@ static void on_load(const struct redisReply *reply, const struct stint_err *err,
             load_later(sw, err);
         return; /* else the connection is lost, and comes back by itself */
     }
+    struct stint_err why = {0};
+    if (waits_connect(sw, &why) < 0) {
+        load_later(sw, &why);
+        return;
+    }
     sw->told = STINT_OK;
     log_info(&sw->log, log_event("connect"), log_text("redis", sw->conf.shown));
     for (int i = 0; sw->w.redis.is_cluster && i < sw->w.groups.n; i++)
         script_load(&sw->caller, sw->w.groups.at[i].name, on_load_ignored,
                     NULL);
-    waits_refresh(sw);
     worker_on_connected(&sw->w, 1);
     announce_ready(sw);
     if (!sw->has_warned)
@@ -171,35 +238,7 @@ static void on_state(int connected, const struct stint_err *why, void *arg)
     log_at(&sw->log, is_news ? STINT_LOG_WARN : STINT_LOG_DEBUG,
            log_event("disconnect"), log_text("error", why->text));
     worker_on_connected(&sw->w, 0);
-}
-
-/* ---- Connections that block ---------------------------------------------- */
-
-static void on_wait_state(int connected, const struct stint_err *why, void *arg)
-{
-    (void)why;
-    wait_on_state(arg, connected);
-}
-
-static int wait_open(struct worker_wait *wait, void *arg, struct stint_err *err)
-{
-    stint_worker *sw = arg;
-    struct wait_connection *c = calloc(1, sizeof(*c));
-    char key[2 * STINT_NAME_LEN + 32];
-    if (c == NULL)
-        return err_set(err, STINT_NOMEM, "out of memory");
-    wait_key(wait, &sw->caller, key, sizeof(key));
-    c->store = store_async_open_at(&sw->conf, sw->base, WAIT_DEADLINE_MS, key,
-                                   on_wait_state, wait, err);
-    if (c->store == NULL) {
-        free(c);
-        return -1;
-    }
-    script_caller_init(&c->caller, c->store, sw->conf.name_space);
-    wait->caller = &c->caller;
-    c->next = sw->waits;
-    sw->waits = c;
-    return 0;
+    waits_disconnect(sw);
 }
 
 /* ---- All of them --------------------------------------------------------- */
@@ -223,14 +262,15 @@ int connections_open(stint_worker *sw, struct stint_err *err)
 
 void connections_close(stint_worker *sw)
 {
+    if (sw->store != NULL) /* first: its last replies may open others */
+        sw->store->ops->close(sw->store);
     while (sw->waits != NULL) {
         struct wait_connection *c = sw->waits;
         sw->waits = c->next;
-        c->store->ops->close(c->store);
+        if (c->store != NULL)
+            c->store->ops->close(c->store);
         free(c);
     }
-    if (sw->store != NULL)
-        sw->store->ops->close(sw->store);
     if (sw->again != NULL)
         event_free(sw->again);
     free(sw->w.wakeups.at);

@@ -17,6 +17,7 @@
 #include "err.h"
 #include "sized.h"
 #include "time/clock.h"
+#include "time/heartbeat.h"
 
 /* ---- Making one ---------------------------------------------------------- */
 
@@ -81,12 +82,8 @@ static int options_read(stint_worker *sw, const struct stint_worker_options *o,
                             !task_group_is_valid(o->name, strlen(o->name))))
         return err_set(err, STINT_INVALID,
                        "name must be 1 to 100 of A-Za-z0-9_.-");
-    if (seconds_read(&w->times.heartbeat_ms, "heartbeat_s", o->heartbeat_s, 3,
-                     err))
+    if (heartbeat_read(&w->times.heartbeat_ms, o->heartbeat_s, err))
         return -1;
-    if (w->times.heartbeat_ms < 100 || w->times.heartbeat_ms > 600000)
-        return err_set(err, STINT_INVALID,
-                       "heartbeat must be from 0.1 to 600 seconds");
     w->times.lease_ms = LEASE_MS(w->times.heartbeat_ms);
     if (seconds_read(&w->times.shutdown_ms, "shutdown_s", o->shutdown_s, 30,
                      err) ||

@@ -42,7 +42,8 @@ struct registered {
 /* The connection behind one of w.wakeups. */
 struct wait_connection {
     struct wait_connection *next;
-    struct store *store;
+    struct worker_wait *wait; /* borrowed */
+    struct store *store;      /* NULL while there is no connection for calls */
     struct script_caller caller;
 };
 

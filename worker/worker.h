@@ -242,14 +242,24 @@ struct worker_wait {
     int is_connected;
     int is_waiting;        /* BZPOPMIN is under way */
     int no_suspects;       /* it does not wait for suspects */
+    int is_dropped;        /* we have ended it ourselves */
+    int64_t sent_mono_ms;  /* when it was sent */
+    int64_t block_ms;      /* and for how long it may block */
     int64_t again_mono_ms; /* after an error: not before */
     int64_t rest_mono_ms;  /* after a hand-over: not before, unless we offer */
+    int64_t away_mono_ms;  /* since when it is not connected; 0: unknown */
+    /* calls/unwoken.c */
+    int n_failed;           /* calls in a row */
+    struct stint_err why;   /* they failed */
+    int64_t missed_mono_ms; /* a heartbeat found something for the call under
+                               way; 0: none has */
 };
 
 struct wakeups {
-    struct worker_wait *at; /* owned; for work, then for signals; they never
-                                move */
-    int n, cap;
+    struct worker_wait *at; /* owned; they never move */
+    int n;
+    int is_apart;         /* each group has connections of its own */
+    int64_t poll_mono_ms; /* calls/unwoken.c: the next look for tasks */
 };
 
 /* The fleet, as far as this worker knows: calls/fleet_heartbeat.c. */

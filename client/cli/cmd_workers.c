@@ -64,8 +64,9 @@ static int row_add(const struct stint_worker_status *w, void *arg)
 static int workers_show(const struct common *common)
 {
     static const char *const heads[] = {
-        "NAME",   "STATUS", "RUNNING", "OF",      "LOAD",    "SKEW",
-        "GROUPS", "HOST",   "PID",     "VERSION", "STARTED", "HEARTBEAT", "TROUBLE",
+        "NAME",    "STATUS",    "RUNNING", "OF",  "LOAD",
+        "SKEW",    "GROUPS",    "HOST",    "PID", "VERSION",
+        "STARTED", "HEARTBEAT", "TROUBLE",
     };
     int status = EXIT_DONE;
     stint *s = common_open(common, &status);

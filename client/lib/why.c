@@ -39,9 +39,9 @@ struct explaining {
                                  lacks: running, rate or order */
     int64_t room_ms; /* when it has room; 0: nobody knows */
     /* from the records of the group's live workers: */
-    int64_t knowing, knowing_active; /* that have the function */
-    int64_t slots, busy;             /* of the latter */
-    int64_t troubled;                /* that have trouble */
+    int64_t knowing, knowing_active;       /* that have the function */
+    int64_t slots, busy;                   /* of the latter */
+    int64_t troubled;                      /* that have trouble */
     char troubled_one[STINT_NAME_LEN + 1]; /* the first of these by name */
     char trouble[sizeof(((struct stint_why *)0)->reason)]; /* and what it is */
     int holder_is_dead;

@@ -14,6 +14,16 @@ TEST(test_lease)
     EXPECT("OK 0 0 0 0", "heartbeat", "w1", "1000000000000", "0");
 }
 
+TEST(test_tells_what_blocking_calls_have_missed)
+{
+    EXPECT("OK 0 0 0 0", "heartbeat", "w1", "1000", "0", "waits");
+    rules_queue("a", "");
+    EXPECT("OK 0 marker 0 0 0", "heartbeat", "w1", "1000", "0", "waits");
+    REDIS("1", "ZADD {stint:main}:signal:w1 0 s");
+    EXPECT("OK 0 marker signal 0 0 0", "heartbeat", "w1", "1000", "0", "waits");
+    EXPECT("OK 0 0 0 0", "heartbeat", "w1", "1000", "0");
+}
+
 TEST(test_without_a_list_changes_no_task)
 {
     for (int i = 0; i < RULES_STATES; i++) {

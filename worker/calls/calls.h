@@ -108,6 +108,10 @@ void group_has_parted(struct worker_group *g);
 
 /* ---- wakeups.c ----------------------------------------------------------- */
 
+#define PROBE_MS 1000 /* a deaf connection blocks so long, to try itself out */
+
+/* How long the worker's calls block at most. */
+int64_t wakeups_block_ms(const struct worker *w);
 /* Makes the connections that block. Errors: NOMEM, and those of
  * w->driver.open_wait. */
 int wakeups_make(struct worker *w, int is_cluster, struct stint_err *err);
@@ -118,7 +122,13 @@ int wait_key(const struct worker_wait *wait, const struct script_caller *c,
              char *key, size_t cap);
 /* Its connection is there (1) or lost (0). */
 void wait_on_state(struct worker_wait *wait, int connected);
-/* Is there a connection for the signals of the group? */
+/* Has it anything to wait for? Its group may be one that we left. */
+int wait_has_keys(const struct worker_wait *wait);
+/* Ends its call, if one is under way, by making the connection anew. */
+void wait_stop(struct worker_wait *wait);
+/* The connection for the group's markers or signals; NULL: there is none. */
+struct worker_wait *wakeups_find(const struct worker_group *g, int for_work);
+/* Do the signals of the group reach us? */
 int wakeups_hear_signals(const struct worker_group *g);
 /* Begin to wait, where that is due; return the next deadline. */
 int64_t wakeups_tick_work(struct worker *w, int64_t now_ms, int has_room);
@@ -126,5 +136,17 @@ int64_t wakeups_tick_signals(struct worker *w, int64_t now_ms);
 /* Waits for no work any more: a call that blocks could take the marker that we
  * are about to pass on. */
 void wakeups_stop(struct worker *w);
+
+/* ---- unwoken.c ----------------------------------------------------------- */
+
+/* Is it known that this connection cannot wake us? */
+int wait_is_deaf(const struct worker_wait *wait);
+/* Notes that its blocking call has failed. */
+void unwoken_note_failure(struct worker_wait *wait,
+                          const struct stint_err *why);
+/* Reads what a heartbeat says of the keys that we wait on. */
+void unwoken_hear(struct worker_group *g, const char *words);
+/* Sets or clears the trouble, and polls. Returns the next deadline. */
+int64_t unwoken_tick(struct worker *w, int64_t now_ms);
 
 #endif

@@ -117,7 +117,7 @@ int groups_follow(struct worker *w, struct stint_err *err)
         else if (g->stay == GROUP_SERVED)
             group_leave(g, w->clock.mono_ms());
     }
-    if (w->redis.is_cluster)
+    if (w->wakeups.is_apart)
         wakeups_stop(w); /* they name functions, which may have changed */
     return wakeups_follow(w, err);
 }

@@ -84,6 +84,7 @@ static void on_heartbeat(const struct redisReply *reply,
     lease_renew(g, strcmp(reply_str(reply, 1, &len), "NEW") == 0, was_listed);
     if (reply_i64(reply, 2) == 1)
         reaper_look(&w->reaper, g->name); /* whoever leads may be the dead */
+    unwoken_hear(g, reply_str(reply, 2, &len));
     if (reply_i64(reply, 3) == 1 && !worker_rests(w))
         g->has_casts = g->is_hungry = 1;
     g->n_lists = was_listed ? g->n_lists + 1 : 0;
@@ -128,6 +129,8 @@ void call_heartbeat(struct worker *w, struct worker_group *g, int64_t now_ms,
     args_add_str(&a, listed);
     if (g->must_list)
         args_add_held(&a, g);
+    else
+        args_add_str(&a, "waits");
     if (g->must_list || leave)
         offer_forget(g); /* as Redis does */
     g->is_listing = g->must_list;

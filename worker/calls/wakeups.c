@@ -11,9 +11,10 @@
  * worker send its heartbeat at once. That brings what there is to do, so a lost
  * signal costs one heartbeat.
  *
- * With one Redis there is one connection of each kind for all groups. In a
- * cluster each group has its own, as a command cannot name keys of several
- * slots; one more is for the signals of the fleet. */
+ * With one Redis there is one connection of each kind for all groups. Where a
+ * command cannot name keys of several slots, each group has its own, and one
+ * more is for the signals of the fleet. That is so in a cluster, and with shards
+ * behind one address, which show only by the error CROSSSLOT. */
 #include "calls/calls.h"
 
 #include <hiredis/hiredis.h>
@@ -22,16 +23,37 @@
 
 #include "err.h"
 
-#define WAIT_S  "30"
 #define KEY_CAP (3 * STINT_NAME_LEN + 32)
 
-static void wait_stop(struct worker_wait *wait)
-{
-    if (wait->is_waiting)
-        store_async_reset(wait->caller->store);
-}
+/* Rare heartbeats are meant to save calls, so waits are longer then, too. Load
+ * balancers forget connections that are silent for four minutes. */
+#define BLOCK_LEAST_MS 30000
+#define BLOCK_MOST_MS  120000
+#define AWAY_MS        3000 /* a connection may take so long to come back */
+
+/* ---- The connections ----------------------------------------------------- */
+
+/* In wakeups.at: work and signals of all groups, or of the first if they are
+ * apart. Then follow the fleet's signals, and two for each further group. */
+enum { AT_WORK, AT_SIGNALS, AT_FLEET, WAITS_MAX = 2 * SERVED_MAX + 1 };
 
 #define ALL -1 /* groups, even those that come later */
+
+int64_t wakeups_block_ms(const struct worker *w)
+{
+    int64_t ms = 2 * w->times.heartbeat_ms;
+    return ms < BLOCK_LEAST_MS  ? BLOCK_LEAST_MS
+           : ms > BLOCK_MOST_MS ? BLOCK_MOST_MS
+                                : ms;
+}
+
+void wait_stop(struct worker_wait *wait)
+{
+    if (!wait->is_waiting)
+        return;
+    wait->is_dropped = 1;
+    store_async_reset(wait->caller->store);
+}
 
 static int wait_end(const struct worker_wait *wait)
 {
@@ -42,7 +64,7 @@ static int wait_new(struct worker *w, int for_work, int for_fleet, int first,
                     int n, struct stint_err *err)
 {
     struct worker_wait *wait = &w->wakeups.at[w->wakeups.n];
-    check(w->wakeups.n < w->wakeups.cap);
+    check(w->wakeups.n < WAITS_MAX);
     *wait = (struct worker_wait){.worker = w,
                                  .for_work = for_work,
                                  .for_fleet = for_fleet,
@@ -57,30 +79,58 @@ static int wait_new(struct worker *w, int for_work, int for_fleet, int first,
 
 int wakeups_make(struct worker *w, int is_cluster, struct stint_err *err)
 {
-    w->redis.is_cluster = is_cluster;
-    w->wakeups.cap = is_cluster ? 2 * SERVED_MAX + 1 : 2;
-    w->wakeups.at = calloc((size_t)w->wakeups.cap, sizeof(*w->wakeups.at));
+    const int n = is_cluster ? 1 : ALL;
+    w->redis.is_cluster = w->wakeups.is_apart = is_cluster;
+    w->wakeups.at = malloc(WAITS_MAX * sizeof(*w->wakeups.at));
     if (w->wakeups.at == NULL)
         return err_set(err, STINT_NOMEM, "out of memory");
-    if (is_cluster)
-        return wait_new(w, 0, 1, 0, 0, err) < 0 ? -1 : wakeups_follow(w, err);
-    return wait_new(w, 1, 0, 0, ALL, err) < 0 ||
-                   wait_new(w, 0, 1, 0, ALL, err) < 0
-               ? -1
-               : 0;
+    if (wait_new(w, 1, 0, 0, n, err) < 0 ||
+        wait_new(w, 0, !is_cluster, 0, n, err) < 0)
+        return -1;
+    return wakeups_follow(w, err);
 }
 
 int wakeups_follow(struct worker *w, struct stint_err *err)
 {
-    if (!w->redis.is_cluster) /* a call that blocks cannot get more keys */
-        for (int i = 0; i < w->wakeups.n; i++)
-            wait_stop(&w->wakeups.at[i]);
-    for (int i = (w->wakeups.n - 1) / 2; w->redis.is_cluster && i < w->groups.n;
-         i++)
-        if (wait_new(w, 1, 0, i, 1, err) < 0 ||
-            wait_new(w, 0, 0, i, 1, err) < 0)
+    struct wakeups *all = &w->wakeups;
+    if (!all->is_apart) { /* a call that blocks cannot get more keys */
+        for (int i = 0; i < all->n; i++)
+            wait_stop(&all->at[i]);
+        return 0;
+    }
+    if (all->n == AT_FLEET && wait_new(w, 0, 1, 0, 0, err) < 0)
+        return -1;
+    while (all->n < 2 * w->groups.n + 1)
+        if (wait_new(w, all->n % 2, 0, (all->n - 1) / 2, 1, err) < 0)
             return -1;
     return 0;
+}
+
+/* This Redis has shards, each with a clock of its own. */
+static void wakeups_split(struct worker *w)
+{
+    struct stint_err err = {0};
+    log_info(w->log, log_event("shards"),
+             log_text("text", "each group gets connections of its own"));
+    w->wakeups.is_apart = w->reaper.apart = 1;
+    for (int i = AT_WORK; i <= AT_SIGNALS; i++) {
+        w->wakeups.at[i].n = 1;
+        w->wakeups.at[i].for_fleet = 0;
+        wait_stop(&w->wakeups.at[i]);
+    }
+    if (wakeups_follow(w, &err) < 0) {
+        log_error(w->log, log_event("wait"), log_text("error", err.text),
+                  log_text("text", "the worker ends"));
+        w->stop.n_asked = 1;
+    }
+}
+
+struct worker_wait *wakeups_find(const struct worker_group *g, int for_work)
+{
+    const struct wakeups *all = &g->worker->wakeups;
+    int i = all->is_apart ? (int)(g - g->worker->groups.at) : 0;
+    int at = (i > 0 ? 2 * i + 1 : 0) + (for_work ? AT_WORK : AT_SIGNALS);
+    return at < all->n ? &all->at[at] : NULL;
 }
 
 int wait_key(const struct worker_wait *wait, const struct script_caller *c,
@@ -94,15 +144,15 @@ int wait_key(const struct worker_wait *wait, const struct script_caller *c,
 
 int wakeups_hear_signals(const struct worker_group *g)
 {
-    const struct worker *w = g->worker;
-    int at = w->redis.is_cluster ? 2 + 2 * (int)(g - w->groups.at) : 1;
-    return at < w->wakeups.n && w->wakeups.at[at].is_connected;
+    const struct worker_wait *wait = wakeups_find(g, 0);
+    return wait != NULL && wait->is_connected && !wait_is_deaf(wait);
 }
 
 void wait_on_state(struct worker_wait *wait, int connected)
 {
     struct worker *w = wait->worker;
     wait->is_connected = connected;
+    wait->away_mono_ms = 0;
     /* The old connection may have taken a marker or a signal with it. */
     for (int i = wait->first; connected && i < wait_end(wait); i++) {
         if (wait->for_work)
@@ -162,24 +212,27 @@ static void wait_hear_signal(struct worker_wait *wait, const char *key,
         w->fleet.due_mono_ms = 0;
 }
 
-/* Warns only of a missing right, which does not come back by itself. */
 static void wait_failed(struct worker_wait *wait,
                         const struct redisReply *reply,
                         const struct stint_err *err)
 {
     struct worker *w = wait->worker;
-    const char *what = wait->for_work ? "wait" : "signals";
     struct stint_err why = {0};
     if (reply != NULL)
         err_from_reply(&why, reply->str, reply->len);
     else
         why = *err;
-    int is_refused = why.code == STINT_AUTH;
+    log_debug(w->log, log_event("call"),
+              log_text("verb", wait->for_work ? "wait" : "signals"),
+              log_text("error", why.text));
+    if (!w->wakeups.is_apart && strstr(why.text, "CROSSSLOT") != NULL) {
+        wakeups_split(w);
+        return;
+    }
+    if (!wait->is_dropped)
+        unwoken_note_failure(wait, &why);
     wait->again_mono_ms =
-        w->clock.mono_ms() + (is_refused ? REFUSED_MS : BACK_OFF_MS);
-    log_at(w->log, is_refused ? STINT_LOG_WARN : STINT_LOG_DEBUG,
-           log_event("call"), log_text("verb", what),
-           log_text("error", why.text));
+        w->clock.mono_ms() + (wait_is_deaf(wait) ? REFUSED_MS : BACK_OFF_MS);
 }
 
 static void wait_on_reply(const struct redisReply *reply,
@@ -191,6 +244,8 @@ static void wait_on_reply(const struct redisReply *reply,
     wait->is_waiting = 0;
     if (reply == NULL || reply->type == REDIS_REPLY_ERROR)
         wait_failed(wait, reply, err);
+    else
+        wait->n_failed = 0;
     if (reply_n(reply) == 3) {
         const char *key = reply_str(reply, 0, &len);
         if (wait->for_work)
@@ -277,7 +332,11 @@ static void wait_send(struct worker_wait *wait)
         keys_add_work(&k, wait);
     else
         keys_add_signals(&k, wait);
-    args_add_str(&k.args, WAIT_S);
+    wait->block_ms =
+        wait_is_deaf(wait) ? PROBE_MS : wakeups_block_ms(wait->worker);
+    args_add_i64(&k.args, wait->block_ms / 1000);
+    wait->sent_mono_ms = wait->worker->clock.mono_ms();
+    wait->missed_mono_ms = wait->is_dropped = 0;
     wait->no_suspects = wait->worker->held.suspects > 0;
     wait->is_waiting = 1;
     script_command(wait->caller, &k.args, wait_on_reply, wait);
@@ -296,8 +355,7 @@ void wakeups_stop(struct worker *w)
 
 /* ---- Ticks --------------------------------------------------------------- */
 
-/* A connection in a cluster may belong to a group that we left. */
-static int wait_has_keys(const struct worker_wait *wait)
+int wait_has_keys(const struct worker_wait *wait)
 {
     for (int i = wait->first; i < wait_end(wait); i++) {
         enum group_stay stay = wait->worker->groups.at[i].stay;
@@ -307,17 +365,30 @@ static int wait_has_keys(const struct worker_wait *wait)
     return wait->for_fleet;
 }
 
+/* When its next call is due. If the connection stays away, the call is made all
+ * the same: it fails, and so tells the reason. */
+static int64_t wait_due_ms(struct worker_wait *wait, int64_t now_ms)
+{
+    int64_t due_ms = wait->again_mono_ms;
+    if (!wait->is_connected && wait->away_mono_ms == 0)
+        wait->away_mono_ms = now_ms;
+    if (!wait->is_connected && !wait_is_deaf(wait) &&
+        due_ms < wait->away_mono_ms + AWAY_MS)
+        return wait->away_mono_ms + AWAY_MS;
+    if (due_ms < wait->rest_mono_ms && worker_offered_slots(wait->worker) == 0)
+        return wait->rest_mono_ms;
+    return due_ms;
+}
+
 static int64_t waits_tick(struct worker *w, int64_t now_ms, int for_work)
 {
     int64_t next = INT64_MAX;
     for (int i = 0; i < w->wakeups.n; i++) {
         struct worker_wait *wait = &w->wakeups.at[i];
         if (wait->for_work != for_work || wait->is_waiting ||
-            !wait->is_connected || !wait_has_keys(wait))
+            !wait_has_keys(wait))
             continue;
-        int64_t due_ms = wait->again_mono_ms;
-        if (due_ms < wait->rest_mono_ms && worker_offered_slots(w) == 0)
-            due_ms = wait->rest_mono_ms;
+        int64_t due_ms = wait_due_ms(wait, now_ms);
         if (now_ms >= due_ms)
             wait_send(wait);
         else if (due_ms < next)

@@ -254,6 +254,7 @@ static int64_t tick_executors(struct worker *w, int64_t now_ms)
 static int64_t tick_connected(struct worker *w, int64_t now_ms)
 {
     int64_t next = groups_look(w, now_ms);
+    next = sooner(next, unwoken_tick(w, now_ms));
     offers_tick_close(w, now_ms); /* before a heartbeat lists what we hold */
     next = sooner(next, tick_heartbeats(w, now_ms));
     tick_reports(w);

@@ -19,7 +19,7 @@ struct stint_duties_options {
     size_t size;
     const char *url; /* as in stint_options */
     const char *name_space;
-    double heartbeat_s; /* between two elections; 0: 3 s */
+    double heartbeat_s; /* between two elections; 0: STINT_HEARTBEAT, or 3 s */
     stint_log_fn log;   /* NULL: no log */
     void *log_arg;
 };
