@@ -478,6 +478,7 @@ set(system_tests
   test_recipes
   test_recover
   test_redis_bounds
+  test_sandboxed
   test_shards
   test_signals
   test_redis_disk
@@ -521,6 +522,12 @@ foreach(name IN LISTS system_tests)
     LABELS system
     ENVIRONMENT "STINT=$<TARGET_FILE:stint-cli>;NOOP_MODULE=$<TARGET_FILE:noop>;CHILD_HELPER=$<TARGET_FILE:child_helper>")
 endforeach()
+
+# A kernel that refuses what sandboxes refuse.
+add_executable(sandbox system/sandbox.c)
+target_link_libraries(sandbox PRIVATE stint_build)
+set_property(TEST system/test_sandboxed APPEND PROPERTY
+  ENVIRONMENT "SANDBOX=$<TARGET_FILE:sandbox>")
 
 # Servers and workers with wrong clocks.
 add_library(clock_shim MODULE system/clock_shim.c torture/shim_clock.c)

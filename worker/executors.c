@@ -4,6 +4,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "child.h"
 #include "children.h"
 #include "err.h"
 #include "guard.h"
@@ -73,6 +74,21 @@ struct executor *executor_make(stint_worker *sw, struct config *c,
     return make[kind](&o, err);
 }
 
+/* Sandboxes and emulators lack features. The worker can do without these. */
+static void kernel_check(const stint_worker *sw)
+{
+    if (!child_gets_pid_fd())
+        log_warn(&sw->log, log_event("kernel"),
+                 log_text("lacks", "CLONE_PIDFD"),
+                 log_text("text", "the end of a program may be noticed up to "
+                                  "10 ms late"));
+    if (!children_are_adopted(sw->children))
+        log_warn(&sw->log, log_event("kernel"),
+                 log_text("lacks", "PR_SET_CHILD_SUBREAPER"),
+                 log_text("text", "after each run, all processes are searched "
+                                  "for what it left behind"));
+}
+
 /* Whoever watches over processes must be there before them, and before there
  * are threads: also if only a later configuration has processes. */
 static int watchers_start(stint_worker *sw, struct stint_err *err)
@@ -81,7 +97,10 @@ static int watchers_start(stint_worker *sw, struct stint_err *err)
     if (sw->guard < 0)
         return -1;
     sw->children = children_new(sw->base, sw->w.name, err);
-    return sw->children != NULL ? 0 : -1;
+    if (sw->children == NULL)
+        return -1;
+    kernel_check(sw);
+    return 0;
 }
 
 int executors_open(stint_worker *sw, struct stint_err *err)

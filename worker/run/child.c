@@ -124,15 +124,19 @@ static pid_t child_clone(struct start *s, int flags)
 {
     _Alignas(64) char stack[STACK_BYTES];
     sigset_t all, old;
-    pid_t pid;
+    pid_t pid = -1;
     int code;
 
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &old);
-    pid = clone(child_main, stack + sizeof(stack),
-                flags | CLONE_VFORK | SIGCHLD |
-                    (s->child->pid_fd != NULL ? CLONE_PIDFD : 0),
-                s, &s->pid_fd);
+    flags |= CLONE_VFORK | SIGCHLD;
+    if (s->child->pid_fd != NULL)
+        pid = clone(child_main, stack + sizeof(stack), flags | CLONE_PIDFD, s,
+                    &s->pid_fd);
+    if (pid < 0) { /* a sandbox may refuse the flag, with any error */
+        s->pid_fd = -1;
+        pid = clone(child_main, stack + sizeof(stack), flags, s);
+    }
     code = errno;
     pthread_sigmask(SIG_SETMASK, &old, NULL);
     errno = code;
@@ -187,6 +191,32 @@ pid_t child_start(const struct child *c, const char **step)
     if (c->pid_fd != NULL)
         *c->pid_fd = s.pid_fd;
     return pid;
+}
+
+static int probe_main(void *arg)
+{
+    (void)arg;
+    _exit(0);
+}
+
+int child_gets_pid_fd(void)
+{
+    _Alignas(64) char stack[STACK_BYTES];
+    sigset_t all, old;
+    int fd = -1;
+
+    sigfillset(&all);
+    pthread_sigmask(SIG_SETMASK, &all, &old);
+    pid_t pid =
+        clone(probe_main, stack + sizeof(stack),
+              MEMORY_SHARED | CLONE_VFORK | CLONE_PIDFD | SIGCHLD, NULL, &fd);
+    if (pid > 0)
+        waitpid(pid, NULL, 0);
+    pthread_sigmask(SIG_SETMASK, &old, NULL);
+    if (pid < 0 || fd < 0)
+        return 0;
+    close(fd);
+    return 1;
 }
 
 static int is_program(const char *path)

@@ -31,5 +31,8 @@ char *child_path_find(const char *name, const char *dirs);
  * program runs. -1 with errno: *step is what failed ("cwd /x"), NULL: execve.
  * It dies with the thread that calls this. */
 pid_t child_start(const struct child *c, const char **step);
+/* Returns whether the kernel gives a pidfd with a new child. Starts one to find
+ * out. */
+int child_gets_pid_fd(void);
 
 #endif

@@ -6,6 +6,8 @@
 #define _GNU_SOURCE /* SYS_gettid, SYS_pidfd_open */
 #include "children.h"
 
+#include <dirent.h>
+#include <errno.h>
 #include <event2/event.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -37,6 +39,7 @@ struct children {
     uint64_t mark;        /* the worker's */
     uint64_t n_marks;
     int list_fd; /* lists the main thread's children; -1: no such file */
+    int adopts;  /* we are a subreaper */
     struct event_base *base;
     struct event *look, *later;
     char *cgroup_base; /* NULL: not needed yet */
@@ -105,6 +108,15 @@ static struct kid *kid_by_entry(const struct children *c, pid_t pid)
     return k;
 }
 
+/* Has the process ended? If it is not our child, it may never be reaped. */
+static int is_zombie(pid_t pid)
+{
+    char path[64], target[1];
+
+    snprintf(path, sizeof(path), "/proc/%ld/exe", (long)pid);
+    return readlink(path, target, sizeof(target)) < 0 && errno == ENOENT;
+}
+
 /* A process that we adopted. Kills it if it belongs to a child of ours that
  * ended. If it has ended itself, reaps it. Leaves alone what belongs to another
  * worker, to the worker itself (guard, nursery), or probably to the program
@@ -126,7 +138,8 @@ static void stranger_kill(struct children *c, pid_t pid)
         continue;
     if (!ours)
         k = kid_by_entry(c, pid);
-    if ((ours || k) && kill(pid, SIGKILL) == 0 && k)
+    if ((ours || k) && kill(pid, SIGKILL) == 0 && k &&
+        (c->adopts || !is_zombie(pid)))
         k->n_orphans++;
 }
 
@@ -153,6 +166,22 @@ static void list_read(struct children *c, int fd)
     }
 }
 
+/* Where we cannot adopt or list orphans, any process may be one. */
+static void processes_pass(struct children *c)
+{
+    DIR *dir = opendir("/proc");
+    const struct dirent *d;
+
+    while (dir && (d = readdir(dir)) != NULL) {
+        pid_t pid = (pid_t)strtol(d->d_name, NULL, 10);
+
+        if (pid > 1 && pid != getpid() && !kid_by_pid(c, pid))
+            stranger_kill(c, pid);
+    }
+    if (dir)
+        closedir(dir);
+}
+
 /* Adopted processes are children of the main thread, while there is one. */
 static void orphans_pass(struct children *c)
 {
@@ -160,8 +189,11 @@ static void orphans_pass(struct children *c)
     char path[64];
     int fd;
 
-    if (c->list_fd >= 0)
-        list_read(c, c->list_fd);
+    if (!c->adopts || c->list_fd < 0) {
+        processes_pass(c);
+        return;
+    }
+    list_read(c, c->list_fd);
     if (own == getpid())
         return;
     snprintf(path, sizeof(path), "/proc/self/task/%ld/children", (long)own);
@@ -387,15 +419,17 @@ struct children *children_new(struct event_base *base, const char *worker,
     c->base = base;
     c->look = evtimer_new(base, on_look, c);
     c->later = evtimer_new(base, on_later, c);
-    if (prctl(PR_SET_CHILD_SUBREAPER, 1) < 0) {
-        err_errno(err, "subreaper");
-    } else if (!c->look || !c->later) {
-        err_set(err, STINT_SYSTEM, "events for children");
-    } else {
+    c->adopts = prctl(PR_SET_CHILD_SUBREAPER, 1) == 0;
+    if (c->look && c->later)
         return c;
-    }
+    err_set(err, STINT_SYSTEM, "events for children");
     children_free(c);
     return NULL;
+}
+
+int children_are_adopted(const struct children *c)
+{
+    return c->adopts;
 }
 
 void children_free(struct children *c)

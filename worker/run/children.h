@@ -59,9 +59,12 @@ struct kid {
     struct cgroup cgroup;
 };
 
-/* Makes the process a subreaper. worker as in STINT_WORKER. */
+/* Makes the process a subreaper, if the kernel allows it. worker as in
+ * STINT_WORKER. */
 struct children *children_new(struct event_base *base, const char *worker,
                               struct stint_err *err);
+/* 0: the process is no subreaper, so each pass looks at all processes. */
+int children_are_adopted(const struct children *c);
 /* There must be no child left. NULL: does nothing. */
 void children_free(struct children *c);
 
