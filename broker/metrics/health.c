@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* GET /readyz. The broker is ready if Redis takes calls and no group has due
- * tasks that live workers with free slots do not get. It stays ready if only a
- * part of a Redis Cluster is away. A process that answers is alive (/healthz):
- * restarting it would not bring Redis back. */
+/* GET /readyz. The broker is ready if Redis takes calls. It stays ready if only
+ * a part of a Redis Cluster is away, or if a group is stuck: people need the
+ * dashboard then, and another broker would be no better. A process that answers
+ * is alive (/healthz): restarting it would not bring Redis back. */
 #include <stdio.h>
 #include <string.h>
 
@@ -57,7 +57,7 @@ int health_ready(stint *s, struct http_call *c, struct stint_err *err)
 {
     struct snapshot snap = {0};
     struct stint_err why = {0};
-    json_t *reasons = json_array();
+    json_t *reasons = json_array(), *warnings = json_array();
     size_t n_faults;
     (void)err;
     int rc = snapshot_take(&snap, s, SNAPSHOT_RATES | SNAPSHOT_WORKERS, &why);
@@ -67,15 +67,15 @@ int health_ready(stint *s, struct http_call *c, struct stint_err *err)
         reason_add(reasons, "Redis: %s", why.text, 0);
     for (size_t i = 0; i < snap.n_groups && rc == 0; i++)
         if (health_is_stuck(&snap, &snap.groups[i]))
-            reason_add(reasons,
+            reason_add(warnings,
                        "group %s: due tasks and free workers, but none has "
                        "been assigned for %.0f s",
                        snap.groups[i].name,
                        (double)snap.groups[i].stats.oldest_due_ms / 1000);
     int is_ready = json_array_size(reasons) == 0;
     json_t *answer =
-        json_pack("{s:s, s:o}", "status", is_ready ? "ready" : "unready",
-                  "reasons", reasons);
+        json_pack("{s:s, s:o, s:o}", "status", is_ready ? "ready" : "unready",
+                  "reasons", reasons, "warnings", warnings);
     if (snap.missing.code != STINT_OK)
         json_object_set_new(answer, "missing", json_string(snap.missing.text));
     snapshot_close(&snap);
