@@ -308,6 +308,7 @@ add_library(stintworker OBJECT
   worker/held/outcome.c
   worker/held/sealed.c
   worker/held/step.c
+  worker/held/zones.c
   worker/loop.c
   worker/reload.c
   worker/run/account.c

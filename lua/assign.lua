@@ -10,7 +10,7 @@
 -- are; behind another blank, for how many parts it has room (absent: for all)
 -- ARGV[6] to prefetch
 -- ARGV[7...] functions the worker knows; and FUNCTION@KEY for each with each of
--- its keys
+-- its keys; !zone: it takes no task that a worker has released for its time zone
 -- Returns now_us, when the next is due (ms, 0: none), 1 if more is due now,
 -- then three a task: id, state record, task
 -- Refuses: LEASE
@@ -65,11 +65,21 @@ end
 
 -- Where to look, in order.
 local sources, levels = {}, {}
+local passed_on = {} -- marker -> score, of tasks that it leaves to others for their zone
 if not is_plain then
     if has_suspect == '' and n_run > 0 then
         sources[1] = suspects
     end
     levels = levels_of(base, ARGV, 7)
+    for i = known['!zone'] and #levels - 1 or 0, 1, -2 do
+        local fn = match(levels[i], '^[^:]*z:(.+)$')
+        if fn then
+            passed_on[base .. ':wake:' .. fn] = known[fn]
+                and first_score(base .. ':queued:' .. levels[i]) or nil
+            table.remove(levels, i)
+            table.remove(levels, i)
+        end
+    end
 end
 local breakers = has_settings and not is_plain and breaker.begin(w, now, levels, known)
 local plain = base .. ':queued'
@@ -108,7 +118,7 @@ local function take(id, r, text, t, part)
             put(w, 'ZREM', base .. ':expiry', id)
         end
         r.status, r.fence, r.token, r.worker = status, fence, token, worker
-        r.parked, r.awaits = nil, nil
+        r.parked, r.awaits, r.zoned = nil, nil, nil
         if status == 'RUNNING' then
             tally(t, r.next, now)
             r.start, r.stop = now, 0
@@ -141,9 +151,10 @@ end
 
 local last_known, last_mark -- most tasks are of the function of the one before
 
--- Where its runs are counted, or nil: the worker does not know it, or lacks its key.
+-- Where its runs are counted, or nil: the worker does not know it, or lacks its key
+-- or time zone.
 local function is_known(task, r)
-    if r and r.seal and not known[asked_as(r, task)] then
+    if r and (r.seal and not known[asked_as(r, task)] or r.zoned and known['!zone']) then
         return nil
     elseif not last_mark or find(task, last_mark, 1, true) ~= 1 then
         local fn = function_of(task)
@@ -376,6 +387,9 @@ end
 w.demands[base .. ':wake'] = 'zset' -- written to behind the flush
 if not is_plain then
     w.demands[base .. ':wake:' .. SUSPECTS] = 'zset'
+    for key in pairs(passed_on) do
+        w.demands[key] = 'zset'
+    end
     for _, key in ipairs(sources) do
         local fn = sources[key] and match(sources[key], ':(.+)$')
         if fn then
@@ -386,6 +400,9 @@ end
 flush(w, now)
 
 -- Pass the wake-up on while work remains, and keep the time of the next.
+for key, score in pairs(passed_on) do
+    redis.call('ZADD', key, 'LT', score, 'w')
+end
 local due
 local left = not is_plain and first_score(suspects)
 if left then

@@ -33,6 +33,9 @@ end
 
 -- The last part has ended: what becomes of the broadcast, and when it is due again.
 local function judge_cast(r, now)
+    if r.zoned and r.ran == '0' and not r.stopping then
+        return nil, now + 60000 -- no worker has its time zone, which costs no attempt
+    end
     local status, payload = sum_up(r)
     -- Parts that failed were tried again. That nobody knew the function is a failure
     -- of the whole, and is tried again like those of others. renew: it was declared anew.
@@ -68,6 +71,7 @@ parts_ended = function(w, id, part, now)
     end
     -- The last part may be one that was skipped, and knows no match.
     r.match = part.cron and num(part.cron) or r.match
+    r.zoned = part.zoned or r.zoned
     if tonumber(r.open) > 0 then
         save(w, id, r)
         return
@@ -75,11 +79,14 @@ parts_ended = function(w, id, part, now)
     local status, due, payload = judge_cast(r, now)
     put(w, 'ZREM', w.base .. ':casting', id)
     r.ran, r.bad, r.gone, r.open, r.parts = nil, nil, nil, nil, nil
-    r.match, r.stopping, r.blame = nil, nil, nil
+    local is_tried = payload or not r.zoned
+    r.match, r.stopping, r.blame, r.zoned = nil, nil, nil, nil
     if status then
         finish(w, id, r, status, now, payload)
     else
-        tell_failed(w, id, r, 'FAILED')
+        if is_tried then
+            tell_failed(w, id, r, 'FAILED')
+        end
         r.stop = now
         requeue(w, id, r, due)
     end

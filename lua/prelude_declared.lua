@@ -82,9 +82,10 @@ function declared.change_waiting(w, id, r, task, new, now)
     end
     if due ~= r.next then
         r.parked, r.planned, r.renew = nil, nil, r.renew and num(due)
-    elseif name ~= asked_as(r, new.task) then
+    elseif r.zoned or name ~= asked_as(r, new.task) then
         r.parked = nil
     end
+    r.zoned = nil -- it may have another zone
     requeue(w, id, r, due, new.task, turn)
 end
 

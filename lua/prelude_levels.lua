@@ -53,10 +53,15 @@ levels_of = function(base, known, first)
             rank = rank + 1
         end
         local next_rank = redis.call('ZCOUNT', key, '-inf', at[2])
+        -- By name those that are parked for their zone come last.
+        local has_zoned = known and next_rank > rank and find(redis.call(
+            'ZRANGE', key, num(next_rank - 1), num(next_rank - 1))[1], '^[^:]*z:')
         for i = first or 1, known and next_rank > rank and #known or 0 do
-            local parked = at[2] .. ':' .. known[i]
-            if redis.call('ZCARD', base .. ':queued:' .. parked) > 0 then
-                out[#out + 1], out[#out + 2] = parked, at[2]
+            for _, mark in ipairs(has_zoned and {':', 'z:'} or {':'}) do
+                local parked = at[2] .. mark .. known[i]
+                if redis.call('ZCARD', base .. ':queued:' .. parked) > 0 then
+                    out[#out + 1], out[#out + 2] = parked, at[2]
+                end
             end
         end
         rank = next_rank

@@ -169,7 +169,7 @@ local function finish(w, id, r, status, now, payload, cron)
     if r.renew then -- the state is of what was replaced
         steps.restart(w, id, r)
     end
-    r.born, r.renew, r.awaits, r.moved = nil, nil, nil, nil
+    r.born, r.renew, r.awaits, r.moved, r.zoned = nil, nil, nil, nil, nil
     if r.unique and not r.hold then
         unique.drop_key(w, id, r)
     end

@@ -26,6 +26,7 @@
 -- saved, sent, heard, woken, awaits: see prelude_steps.lua.
 -- from, till, off, moved, edited: see prelude_declared.lua.
 -- away, calm, and a broadcast's blame: see lose_run in prelude_series.lua.
+-- zoned: a worker lacked the time zone of its cronline, see release.lua.
 -- watch: who waits for it, see prelude_watch.lua.
 -- batch, counted: of members of batches, see prelude_batches.lua.
 -- A task without a record is QUEUED as it was queued, all rules default, and
@@ -40,7 +41,7 @@ local FIELDS = {'begin', 'expire', 'repeats', 'period', 'drift', 'retry',
                 'saved', 'sent', 'heard', 'woken', 'awaits',
                 'gone', 'blame', 'match', 'of', 'again', 'born', 'onward',
                 'past', 'late', 'limits', 'slot', 'keeps', 'unique', 'hold', 'since',
-                'dup', 'renew', 'batch', 'counted', 'watch'}
+                'dup', 'renew', 'batch', 'counted', 'watch', 'zoned'}
 local KNOWN = {} -- the index of each
 for i = 1, #FIELDS do
     KNOWN[FIELDS[i]] = i
@@ -141,7 +142,8 @@ local function shelf(base, r, task)
     end
     local level = r.level or '0'
     if r.parked then
-        level = format('%s:%s', level, asked_as(r, task))
+        level = format('%s%s:%s', level, r.zoned and r.parked == '1' and 'z' or '',
+                       asked_as(r, task))
     elseif r.lost then
         return base .. ':suspects'
     elseif level == '0' then

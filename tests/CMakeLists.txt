@@ -514,7 +514,8 @@ set(system_tests
   test_versions
   test_errors
   test_webhooks
-  test_why)
+  test_why
+  test_zoneless)
 foreach(name IN LISTS system_tests)
   add_test(NAME system/${name} COMMAND ${guard} ${BASH_PROGRAM}
            ${CMAKE_CURRENT_SOURCE_DIR}/system/${name}.sh)

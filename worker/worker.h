@@ -21,6 +21,7 @@
 #include "task/task.h"
 #include "text/buf.h"
 #include "text/log.h"
+#include "time/zone.h"
 #include "trouble.h"
 
 #define WORKER_NAME_LEN STINT_NAME_LEN
@@ -104,6 +105,7 @@ struct held {
     int64_t live_ms;      /* publish its output so often; 0: at its end */
     int64_t live_mono_ms; /* when next */
     /* HELD_DONE: */
+    int lacks_zone;          /* it is released for a worker that has its zone */
     int is_missed;           /* its cron run is too late, and is left out */
     char status[STATUS_LEN]; /* the words for report; "": release it */
     char *payload;           /* JSON for report; owned, or NULL */
@@ -135,6 +137,14 @@ struct held_tasks {
     int n_gatherings;             /* each takes a slot */
     int n_uncalled;               /* of these, whose call has not begun */
     int n_gathered;               /* their tasks, which take none */
+};
+
+/* The time zone that the worker has last found missing: held/zones.c. */
+struct missing_zone {
+    char name[ZONE_NAME_LEN + 1];
+    int64_t look_mono_ms;  /* when to look for it again; 0: none is missing */
+    int64_t avoid_mono_ms; /* until then it takes no task that is parked for its
+                              zone; 0: it takes them */
 };
 
 /* ---- Groups: calls/groups.c ---------------------------------------------- */
@@ -242,6 +252,7 @@ struct worker_wait {
     int is_connected;
     int is_waiting;        /* BZPOPMIN is under way */
     int no_suspects;       /* it does not wait for suspects */
+    int no_parked;         /* nor for parked tasks: held/zones.c */
     int is_dropped;        /* we have ended it ourselves */
     int64_t sent_mono_ms;  /* when it was sent */
     int64_t block_ms;      /* and for how long it may block */
@@ -387,6 +398,7 @@ struct worker {
     struct worker_record record;
     struct troubles troubles;
     struct held_tasks held;
+    struct missing_zone missing_zone;
     struct worker_slots slots;
     struct worker_empty empty;
     struct drain drain;

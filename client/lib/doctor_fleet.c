@@ -183,7 +183,8 @@ static int look_groups(struct doctor *d, struct finding *f)
     else if (seen.unknown_n > 0)
         finding_say(f, WARNING,
                     "add the function to a worker's configuration; "
-                    "stint why ID names it",
+                    "stint why ID names it, or a key or time zone that "
+                    "workers lack",
                     "group %s has %" PRId64 " tasks of functions no worker "
                     "knows",
                     seen.unknown, seen.unknown_n);

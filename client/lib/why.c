@@ -44,6 +44,7 @@ struct explaining {
     int64_t troubled;                      /* that have trouble */
     char troubled_one[STINT_NAME_LEN + 1]; /* the first of these by name */
     char trouble[sizeof(((struct stint_why *)0)->reason)]; /* and what it is */
+    int lacks_zone; /* a worker has released it for its time zone */
     int holder_is_dead;
     int is_blind; /* there are none: that part of the cluster is missing */
     struct stint_why *why;
@@ -375,12 +376,15 @@ static void why_queued(struct explaining *e)
     if (due && *e->limit != '\0')
         why_limit(e);
     int lacks_key = e->st.parked == PARKED_UNKNOWN && e->st.seal != 0;
-    if (lacks_key)
+    if (e->lacks_zone)
+        say(e, "It waits for a worker that has its time zone.");
+    else if (lacks_key)
         say(e,
             "It is encrypted, and waits for a worker with key %" PRId64
             " in its STINT_KEY_FILE.",
             e->st.seal);
-    if (why_workers(e) && !lacks_key && due && *e->limit == '\0')
+    if (why_workers(e) && !lacks_key && !e->lacks_zone && due &&
+        *e->limit == '\0')
         why_turn(e);
     why_troubles(e);
 }
@@ -466,6 +470,8 @@ static int why_read(struct explaining *e, const struct redisReply *r,
     if (task_state_decode(&e->st, record, len))
         snprintf(e->st.status, sizeof(e->st.status), "BROKEN");
     e->retry = record_retry(record);
+    e->lacks_zone =
+        e->st.parked == PARKED_UNKNOWN && strstr(record, " zoned=") != NULL;
     e->now_ms = reply_i64(r, 0) / 1000;
     e->due_ms = reply_i64(r, 3);
     e->why->ahead = reply_i64(r, 4);

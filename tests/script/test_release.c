@@ -48,6 +48,47 @@ TEST(test_stale_beside_a_good_one)
     REDIS("2", "LLEN {stint:main}:run:a");
 }
 
+/* Releases the task for its zone, and has w1 ask again as such a worker does. */
+static void release_for_zone(const char *id)
+{
+    EXPECT("OK", "release", "w1", id, rules_text("%s !zone", rules_ticket(id)));
+    assert_string_equal(rules_status(id), "QUEUED");
+    EXPECT("0 0", "assign", "w1", "t", "5", "0", "f", "!zone");
+}
+
+TEST(test_for_its_zone)
+{
+    for (int prefetched = 0; prefetched < 2; prefetched++) {
+        rules_clean(NULL);
+        rules_bring("a", prefetched ? "ASSIGNED" : "RUNNING",
+                    "cron=1 missed=2");
+        release_for_zone("a");
+        assert_int_equal(rules_number("a", "next"), RULES_START);
+        assert_string_equal(rules_field("a", "failed"), "");
+        assert_string_equal(rules_field("a", "planned"), "");
+        REDIS("0", "LLEN {stint:main}:run:a");
+        REDIS("1", "DEL {stint:main}:wake:f");
+        rules_queue("plain", "");
+        EXPECT_START("0 0 plain ", "assign", "w1", "t", "5", "0", "f", "!zone");
+        REDIS("1", "ZCARD {stint:main}:wake:f"); /* it is passed on */
+        assert_string_equal(rules_assign("w1", 5, 0, "f"), "a");
+        assert_string_equal(rules_field("a", "zoned"), "");
+    }
+}
+
+/* With so many sets, assign looks up only those of the worker's functions. */
+TEST(test_for_its_zone_among_many_parked_tasks)
+{
+    rules_bring("a", "RUNNING", "cron=1");
+    for (int i = 0; i < 70; i++)
+        ASK("queue_task", "1", rules_text("u%d", i), rules_text("g%d", i), "+0",
+            "", "", "{}");
+    ASK("assign", "w1", "t", "100", "0", "f");
+    REDIS("70", "ZCARD {stint:main}:levels");
+    release_for_zone("a");
+    assert_string_equal(rules_assign("w1", 5, 0, "f"), "a");
+}
+
 TEST(test_burns_nothing)
 {
     rules_queue("a", "retry=1 period=0");

@@ -46,10 +46,11 @@ int assigned_take(struct worker_group *g, struct config *config,
         return 0;
     }
     int is_cast = h->is_cast; /* it may have ended when held_begin returns */
-    if (h->state == HELD_STARTING)
-        held_begin(w, h);
-    else if (w->is_disabled)
+    h->lacks_zone = zones_lack(w, h);
+    if (h->lacks_zone || (h->state == HELD_ASSIGNED && w->is_disabled))
         held_move(&w->held, h, HELD_DONE); /* without a status: released */
+    else if (h->state == HELD_STARTING)
+        held_begin(w, h);
     return is_cast;
 }
 
@@ -120,6 +121,8 @@ static void assign_send(struct worker_group *g, const char *slots,
     char *sealed = sealed_names(w, types, n_types);
     for (char *name = sealed; name && *name; name += strlen(name) + 1)
         args_add_str(&a, name);
+    if (zones_are_avoided(w))
+        args_add_str(&a, "!zone");
     script_call(w->redis.caller, SCRIPT_ASSIGN, g->name, &a, on_assign, g);
     args_close(&a);
     free(sealed);

@@ -13,6 +13,7 @@
 
 #define CONTINUED_MAX 100 /* runs in a report: each takes Redis 22 us */
 #define MEMBERS_MAX   150 /* of batches in a report: each may end its own */
+#define ZONE_LABEL    " !zone"
 
 struct batch {
     struct worker *worker;
@@ -78,7 +79,7 @@ struct labels {
     size_t word_len;              /* in the last */
 };
 
-/* What a task's label says: its ticket for start, its status for report. */
+/* What a task's label says: its status for report, else its ticket. */
 static const char *batch_word(const struct batch *b, const struct held *h)
 {
     return b->script == SCRIPT_REPORT ? h->status : h->record.ticket;
@@ -89,7 +90,7 @@ static void labels_init(struct labels *l, const struct batch *b)
     size_t cap = 1;
     for (int i = 0; i < b->n; i++)
         cap += strlen(batch_word(b, b->held[i])) +
-               strlen(b->held[i]->type->name) + sizeof(" @");
+               strlen(b->held[i]->type->name) + sizeof(ZONE_LABEL);
     *l = (struct labels){.room = malloc(cap)};
     check(l->room != NULL);
     l->at = l->room;
@@ -112,6 +113,25 @@ static const char *labels_add(struct labels *l, const char *word,
     return l->last;
 }
 
+/* Tells release why: "TICKET !zone". */
+static const char *labels_add_zone(struct labels *l, const struct held *h)
+{
+    const char *text = l->at;
+    size_t len = strlen(h->record.ticket);
+    memcpy(l->at, h->record.ticket, len);
+    memcpy(l->at + len, ZONE_LABEL, sizeof(ZONE_LABEL));
+    l->at += len + sizeof(ZONE_LABEL);
+    return text;
+}
+
+static const char *labels_add_ticket(struct labels *l, const struct batch *b,
+                                     const struct held *h)
+{
+    if (b->script == SCRIPT_START)
+        return labels_add(l, h->record.ticket, h->type);
+    return h->lacks_zone ? labels_add_zone(l, h) : h->record.ticket;
+}
+
 static void batch_call(struct batch *b)
 {
     struct worker *w = b->worker;
@@ -123,14 +143,11 @@ static void batch_call(struct batch *b)
                  offer_begin(w, b->group));
     args_init(&a);
     args_add_str(&a, b->with_offer ? offer : w->name);
-    if (b->script != SCRIPT_RELEASE)
-        labels_init(&l, b);
+    labels_init(&l, b);
     for (int i = 0; i < b->n; i++) {
         struct held *h = b->held[i];
         args_add_str(&a, h->run.id);
-        args_add_str(&a, b->script == SCRIPT_START
-                             ? labels_add(&l, h->record.ticket, h->type)
-                             : h->record.ticket);
+        args_add_str(&a, labels_add_ticket(&l, b, h));
         if (b->script == SCRIPT_REPORT) {
             args_add_str(&a, labels_add(&l, h->status, h->type));
             args_add(&a, h->payload != NULL ? h->payload : "", h->payload_len);

@@ -293,6 +293,8 @@ static void keys_add_work(struct keys *k, const struct worker_wait *wait)
         if (w->held.suspects == 0)
             keys_add_wake(k, wait, g->name, "!lost");
         keys_add_wake(k, wait, g->name, NULL);
+        if (zones_are_avoided(w))
+            continue;
         for (int f = 0; f < w->config->n_types; f++)
             keys_add_wake(k, wait, g->name, w->config->types[f].name);
         for (char *name = sealed; name && *name; name += strlen(name) + 1)
@@ -338,6 +340,7 @@ static void wait_send(struct worker_wait *wait)
     wait->sent_mono_ms = wait->worker->clock.mono_ms();
     wait->missed_mono_ms = wait->is_dropped = 0;
     wait->no_suspects = wait->worker->held.suspects > 0;
+    wait->no_parked = zones_are_avoided(wait->worker);
     wait->is_waiting = 1;
     script_command(wait->caller, &k.args, wait_on_reply, wait);
     args_close(&k.args);
@@ -401,9 +404,10 @@ int64_t wakeups_tick_work(struct worker *w, int64_t now_ms, int has_room)
 {
     for (int i = 0; i < w->wakeups.n; i++) {
         struct worker_wait *wait = &w->wakeups.at[i];
-        if (wait->for_work && wait->is_waiting && wait->no_suspects &&
-            w->held.suspects == 0) {
-            wait->no_suspects = 0; /* it may wait for one now */
+        if (wait->for_work && wait->is_waiting &&
+            ((wait->no_suspects && w->held.suspects == 0) ||
+             (wait->no_parked && !zones_are_avoided(w)))) {
+            wait->no_suspects = wait->no_parked = 0; /* it may wait for more */
             wait_stop(wait);
         }
     }

@@ -284,6 +284,7 @@ int64_t worker_tick(struct worker *w, int64_t now_ms)
     tick_rate(w, now_ms);
     spent_tick(w);
     next = sooner(next, held_tick_undated(w, now_ms, 0));
+    next = sooner(next, zones_tick(w, now_ms));
     next = sooner(next, common_signal_tick(w, now_ms));
     next = sooner(next, collect_tick(w, now_ms));
     if (w->redis.is_connected && w->stop.phase != WORKER_LEAVING)

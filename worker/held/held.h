@@ -96,6 +96,16 @@ void held_forget_unsaved(struct worker *w, struct held *h);
 void held_add_state(const struct worker *w, struct held *h,
                     const struct run_again *again);
 
+/* ---- zones.c: time zones that the host lacks ----------------------------- */
+
+/* Returns whether the task's cronline needs such a zone. If so, the worker has
+ * the trouble "zone". */
+int zones_lack(struct worker *w, const struct held *h);
+/* Does the worker leave tasks that are parked for their zone to others now? */
+int zones_are_avoided(const struct worker *w);
+/* Looks whether the zone has come. Returns the next deadline. */
+int64_t zones_tick(struct worker *w, int64_t now_ms);
+
 /* ---- common_signal.c ----------------------------------------------------- */
 
 /* 1: a signal ended the run together with the worker, so release its task. 0:

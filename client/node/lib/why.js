@@ -131,7 +131,10 @@ async function* queued(e) {
             yield `${aheadText(e.ahead)}.`;
     }
     const key = e.st.rules.parked === 1 && e.st.rules.seal;
-    if (key)
+    const zone = e.st.rules.parked === 1 && e.st.rules.zoned;
+    if (zone)
+        yield 'It waits for a worker that has its time zone.';
+    else if (key)
         yield `It is encrypted, and waits for a worker with key ${
             key} in its STINT_KEY_FILE.`;
     const serving = (await e.client.workers()).filter((w) => w.status !== 'DEAD' &&
@@ -141,7 +144,7 @@ async function* queued(e) {
     const missing = workersMissing(e, knowing, active);
     if (missing)
         yield missing;
-    else if (isDue && !key && !e.limit)
+    else if (isDue && !key && !zone && !e.limit)
         yield* turn(e, active);
     yield* troubles(e.group, serving.filter((w) => w.troubles.length > 0));
 }

@@ -170,10 +170,13 @@ class Why:
             if self.place:
                 yield self._line() + "."
         key = self.st.rule("parked") == 1 and self.st.rule("seal")
-        if key:
+        zone = self.st.rule("parked") == 1 and self.st.rule("zoned")
+        if zone:
+            yield "It waits for a worker that has its time zone."
+        elif key:
             yield ("It is encrypted, and waits for a worker with key %d in its "
                    "STINT_KEY_FILE." % key)
-        yield from self._workers(not (holds or key or self.limit))
+        yield from self._workers(not (holds or key or zone or self.limit))
 
     def _held(self) -> Iterator[str]:
         st, rule = self.st, self.st.rule
