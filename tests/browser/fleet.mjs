@@ -148,6 +148,13 @@ export async function workers() {
     ok('and resumed');
     await use(row.locator('summary'));
     contains('what it can run', 'echo', await row.locator('details').innerText());
+    const {workers: all} = await api('GET', '/workers');
+    await page.route(/\/workers$/, (route) => route.fulfill({json: {
+        workers: all.map((w) => ({...w, troubles: ['it cannot be woken']}))}}));
+    await row.getByText('Trouble: it cannot be woken.').waitFor();
+    ok('its trouble is shown');
+    await page.unroute(/\/workers$/);
+    await row.getByText('Trouble:').waitFor({state: 'detached'});
     await use(row.getByRole('button', {name: 'Kill'}));
     await dialog(page).waitFor();
     for (let i = 0; i < 2; i++) await page.waitForResponse(/\/workers$/);

@@ -143,3 +143,21 @@ test('dependents', {skip}, async () => {
     assert.equal((await client.act('requeue', {function: 'dep'})).failed, 1);
     assert.equal((await client.taskStatus('dep2')).status, 'FAILED');
 });
+
+test('why names troubles', {skip}, async () => {
+    const call = (verb, key, ...args) =>
+        server.cli('FCALL', `stint_${verb}`, '1', key, '1', '0', ...args);
+    await client.queueTask('f', [], {id: 'z', group: 'ill'});
+    for (const name of ['y', 'x'])
+        await call('fleet_heartbeat', '{stint}', name, JSON.stringify({
+            status: 'ACTIVE', groups: ['ill'], functions: ['f'],
+            troubles: [`it is ${name}`, 'it is ill']}), '600000');
+    await call('heartbeat', '{stint:ill}', 'x', '600000', '0');
+    const [, ticket] = /RUNNING (\d+ t)/.exec(
+        await call('assign', '{stint:ill}', 'x', 't', '1', '0', 'f'));
+    await call('release', '{stint:ill}', 'x', 'z', `${ticket} !zone`);
+    assert.equal((await client.why('z')).reason,
+        'It waits for a worker that has its time zone. Worker x has trouble: it is x; ' +
+        'it is ill. In all, 2 workers of group ill have trouble.');
+    await sameWhy('z');
+});

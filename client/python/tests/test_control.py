@@ -98,6 +98,27 @@ class Control(WithServer):
                              {"matched": 3, "done": 3, "failed": 0})
         self.assertEqual([t["id"] for t in c.search()], ["o"])
 
+    def test_why_names_troubles(self):
+        def call(verb, key, *args):
+            return self.server.redis.execute_command(
+                "FCALL", "stint_" + verb, 1, key, 1, 0, *args)
+
+        c = self.client
+        c.queue_task("f", id="z", group="ill")
+        for name in "y", "x":
+            call("fleet_heartbeat", "{stint}", name, json.dumps({
+                "status": "ACTIVE", "groups": ["ill"], "functions": ["f"],
+                "troubles": ["it is " + name, "it is ill"]}), 600000)
+            self.addCleanup(call, "fleet_heartbeat", "{stint}", name, "", 0)
+        call("heartbeat", "{stint:ill}", "x", 600000, 0)
+        fence = call("assign", "{stint:ill}", "x", "t", 1, 0, "f")[4].split()[1]
+        call("release", "{stint:ill}", "x", "z", fence + b" t !zone")
+        self.assertEqual(c.why("z")["reason"], (
+            "It waits for a worker that has its time zone. "
+            "Worker x has trouble: it is x; it is ill. "
+            "In all, 2 workers of group ill have trouble."))
+        self.alike([c.why("z")], "why", "z")
+
     def test_changes(self):
         c = self.client
         worker = worker_start(self.addCleanup, self.server)
