@@ -220,6 +220,7 @@ add_library(stintcore OBJECT
   core/redis/store_sync.c
   core/redis/tls_trust.c
   core/sized.c
+  core/system_trust.c
   core/task/changes.c
   core/task/durability.c
   core/task/keyring.c
@@ -623,6 +624,7 @@ add_executable(stint-cli
   client/cli/top_panes.c
   client/cli/top_view.c
   core/err.c
+  core/system_trust.c
   core/task/changes.c
   core/task/keyring.c
   core/task/seal.c
@@ -636,7 +638,8 @@ add_executable(stint-cli
   core/text/utf8.c
   core/time/clock.c)
 target_link_libraries(stint-cli PRIVATE
-  stint stinthttp PkgConfig::jansson PkgConfig::seal stint_build m)
+  stint stinthttp PkgConfig::jansson PkgConfig::seal PkgConfig::openssl
+  stint_build m)
 if(ncursesw_FOUND)
   target_sources(stint-cli PRIVATE
     client/cli/top_screen.c client/cli/top_curses.c)

@@ -14,6 +14,8 @@
 #include <event2/bufferevent_ssl.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
+
+#include "system_trust.h"
 #endif
 
 #ifdef STINT_HAVE_HTTPS
@@ -80,7 +82,7 @@ struct webhook_tls *webhook_tls_open(void)
     t->context = SSL_CTX_new(TLS_client_method());
     if (t->context == NULL ||
         SSL_CTX_set_min_proto_version(t->context, TLS1_2_VERSION) != 1 ||
-        SSL_CTX_set_default_verify_paths(t->context) != 1) {
+        system_trust_load(t->context) < 0) {
         webhook_tls_close(t);
         return NULL;
     }

@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 
 #include "err.h"
+#include "system_trust.h"
 
 /* OpenSSL's first complaint since the queue was cleared. */
 static const char *tls_complaint(void)
@@ -137,7 +138,7 @@ static int context_trust(SSL_CTX *ctx, const struct conf *conf,
     if (*conf->tls_fingerprint || conf_verifies(conf) == CONF_VERIFY_NONE)
         return 0;
     if (*conf->tls_ca == '\0')
-        return SSL_CTX_set_default_verify_paths(ctx) == 1
+        return system_trust_load(ctx) == 0
                    ? 0
                    : err_set(err, STINT_INVALID,
                              "the system's certificates "
