@@ -603,6 +603,7 @@ add_executable(stint-cli
   client/cli/filter.c
   client/cli/follow.c
   client/cli/histogram.c
+  client/cli/launcher.c
   client/cli/lines.c
   client/cli/log_print.c
   client/cli/main.c
@@ -674,6 +675,7 @@ add_subdirectory(bench)
 include(cmake/install.cmake)
 include(cmake/packages.cmake)
 include(cmake/clients.cmake)
+include(cmake/bundle.cmake)
 
 if(BUILD_TESTING)
   add_subdirectory(tests)

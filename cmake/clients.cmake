@@ -5,7 +5,8 @@
 
 # stint_python(FOLDER [for install(…)]): the modules
 function(stint_python folder)
-  install(DIRECTORY client/python/stint DESTINATION ${folder} ${ARGN}
+  install(DIRECTORY client/python/stint client/python/stint_program
+          DESTINATION ${folder} ${ARGN}
           FILES_MATCHING PATTERN "*.py" PATTERN "py.typed"
           PATTERN __pycache__ EXCLUDE)
   install(FILES ${PROJECT_BINARY_DIR}/lua/library.lua
@@ -23,13 +24,20 @@ stint_python(${stint_dist} COMPONENT python3 EXCLUDE_FROM_ALL)
 # For pip list, and for packages that need this one.
 file(WRITE ${PROJECT_BINARY_DIR}/python/METADATA
 "Metadata-Version: 2.1
-Name: stint
+Name: stint-queue
 Version: ${PROJECT_VERSION}
 Summary: ${PROJECT_DESCRIPTION}
 ")
 install(FILES ${PROJECT_BINARY_DIR}/python/METADATA
-        DESTINATION ${stint_dist}/stint-${PROJECT_VERSION}.dist-info
+        DESTINATION ${stint_dist}/stint_queue-${PROJECT_VERSION}.dist-info
         COMPONENT python3 EXCLUDE_FROM_ALL)
+
+add_custom_command(OUTPUT ${PROJECT_BINARY_DIR}/lua/lua.cjs
+  COMMAND sh ${PROJECT_SOURCE_DIR}/lua/join node > ${PROJECT_BINARY_DIR}/lua/lua.cjs
+  DEPENDS stintcore ${lua_files} ${PROJECT_SOURCE_DIR}/lua/join
+  COMMENT "Joining lua/ for Node.js"
+  VERBATIM)
+add_custom_target(node-lua ALL DEPENDS ${PROJECT_BINARY_DIR}/lua/lua.cjs)
 
 # stint_node(FOLDER [for install(…)])
 function(stint_node folder)
@@ -38,7 +46,9 @@ function(stint_node folder)
                 client/node/index.d.mts client/node/README.md
                 ${PROJECT_BINARY_DIR}/lua/library.lua
                 ${PROJECT_BINARY_DIR}/lua/testing.lua
+                ${PROJECT_BINARY_DIR}/lua/lua.cjs
           DESTINATION ${folder} ${ARGN})
+  install(PROGRAMS client/node/bin/stint DESTINATION ${folder}/bin ${ARGN})
   install(DIRECTORY client/node/lib DESTINATION ${folder} ${ARGN})
 endfunction()
 stint_node(${CMAKE_INSTALL_DATADIR}/stint/node COMPONENT node)

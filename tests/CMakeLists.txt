@@ -687,6 +687,18 @@ if(PYTHON_PROGRAM AND NODE_PROGRAM)
     ENVIRONMENT "PYTHONPATH=${PROJECT_SOURCE_DIR}/client/python;NODE_PATH=/usr/share/nodejs;STINT_LIBRARY=${PROJECT_BINARY_DIR}/lua/library.lua")
 endif()
 
+# ---- install: the packages of pip and npm --------------------------------------
+
+foreach(name test_packages test_bare_root)
+  add_test(NAME install/${name} COMMAND ${guard} ${BASH_PROGRAM}
+           ${CMAKE_CURRENT_SOURCE_DIR}/install/${name}.sh)
+  set_tests_properties(install/${name} PROPERTIES
+    LABELS "install;plain" COST 200 TIMEOUT 2400
+    ENVIRONMENT "STINT=$<TARGET_FILE:stint-cli>")
+endforeach()
+set_tests_properties(install/test_bare_root PROPERTIES
+  LABELS "install;plain;long" SKIP_RETURN_CODE 77) # it needs root
+
 # ---- lint: habits of the sources ----------------------------------------------
 
 foreach(name format tidy shell)

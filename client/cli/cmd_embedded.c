@@ -3,12 +3,14 @@
 #include "cli.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 const char cmd_embedded_usage[] =
-    "usage: stint embedded status|url|stop [options]\n\n"
+    "usage: stint embedded status|url|start|stop [options]\n\n"
     "  status            does it run, and where; exit status 1 if not\n"
     "  url               only its URL, for STINT_URL of another program\n"
+    "  start             start it unless it runs, and print its URL\n"
     "  stop              stop it, after its data is on disk\n";
 
 static int embedded_status(bool json, bool only_url)
@@ -42,6 +44,17 @@ static int embedded_status(bool json, bool only_url)
     return st.running ? EXIT_DONE : EXIT_FAILED;
 }
 
+static int embedded_start(bool json)
+{
+    struct stint_err err = {0};
+    unsetenv("STINT_URL");
+    stint *s = stint_open(NULL, &err);
+    if (!s)
+        return error_print(&err);
+    stint_close(s);
+    return embedded_status(json, true);
+}
+
 static int embedded_stop(bool json)
 {
     struct stint_err err = {0};
@@ -62,11 +75,13 @@ int cmd_embedded_run(const struct command *c, int argc, char **argv)
             status = embedded_status(common.json, false);
         else if (!strcmp(verb, "url"))
             status = embedded_status(common.json, true);
+        else if (!strcmp(verb, "start"))
+            status = embedded_start(common.json);
         else if (!strcmp(verb, "stop"))
             status = embedded_stop(common.json);
         else
-            status =
-                usage_fail(c, "embedded needs one word: status, url or stop");
+            status = usage_fail(
+                c, "embedded needs one word: status, url, start or stop");
     }
     words_free(&common.words);
     return status;

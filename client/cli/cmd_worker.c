@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "bounds.h"
+#include "launcher.h"
 #include "log_print.h"
 
 const char cmd_worker_usage[] =
@@ -47,6 +48,7 @@ static void signal_stop(int number)
 {
     (void)number;
     int e = errno;
+    launcher_forget();
     stint_worker *w = signalled_worker;
     if (w)
         stint_worker_stop(w);
@@ -126,9 +128,13 @@ struct given {
     int64_t processes;
 };
 
-/* The Python of the active virtualenv, or of one in this directory. */
+/* The Python that pip's launcher or the user names, or that of the active
+ * virtualenv, or of one in this directory. */
 static json_t *python_find(void)
 {
+    const char *named = getenv("STINT_PYTHON");
+    if (named != NULL && named[0] != '\0')
+        return json_string(named);
     const char *active = getenv("VIRTUAL_ENV");
     if (active != NULL && active[0] != '\0')
         return json_sprintf("%s/bin/python", active);
@@ -251,6 +257,7 @@ int cmd_worker_run(const struct command *c, int argc, char **argv)
         if (tasks == NULL)
             status = usage_fail(c, "--python, --node: names must be UTF-8");
     }
+    unsetenv("STINT_PYTHON"); /* a task may run another environment's stint */
     if (status < 0) {
         struct log_print how = {.most = log_level_find(g.level)};
         log_form_find(g.log, &how.is_json);

@@ -7,6 +7,8 @@
 #include <signal.h>
 #include <string.h>
 
+#include "launcher.h"
+
 #define COMMAND(word, name, help)                                              \
     {word, cmd_##name##_run, help, cmd_##name##_usage, NULL, 0}
 #define CHANGE(word, name, id, help)                                           \
@@ -240,6 +242,7 @@ int main(int argc, char **argv)
     setlocale(LC_CTYPE,
               "C.UTF-8"); /* for safe_text.c; where there is none, "C" */
     setvbuf(stderr, NULL, _IOLBF, 0);
+    launcher_watch();
     int status = command_run(argc, argv);
     errno = 0;
     int flushed = fflush(stdout);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Stint for Node.js: `task` and `serve` run tasks for a worker, `Client` queues
 // them.
+import './lib/bundled.js';
+
 export {serve} from './lib/child.js';
 export {Client} from './lib/client.js';
 export {logFields} from './lib/current.cjs';

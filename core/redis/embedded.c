@@ -322,8 +322,9 @@ static int server_find(char *path, size_t cap, struct stint_err *err)
     if (program_find(path, cap, "redis-server") &&
         program_find(path, cap, "valkey-server"))
         return err_set(err, STINT_SYSTEM,
-                       "no redis-server in PATH: install it "
-                       "(apt-get install redis-server), or set STINT_URL");
+                       "no redis-server in PATH: install one (apt install "
+                       "redis-server, dnf install valkey, apk add redis), or "
+                       "set STINT_URL=redis://HOST:6379");
     return 0;
 }
 

@@ -19,7 +19,7 @@ archives_install() {
             python3 -m build client/python --outdir dist &&
             npm pack ./client/node &&
             mv dist/* ./*.tgz "$tmp" && cd "$tmp" && rm -r checkout &&
-            pip install --no-compile "$(echo stint-*.whl)[redis,testing]" $1 &&
+            pip install --no-compile "$(echo stint_queue-*.whl)[redis,testing]" $1 &&
             echo '{"private": true}' >package.json &&
             npm install --no-audit --no-fund --ignore-scripts ./stint-*.tgz $2
     } >"$tmp/install.log" 2>&1 || fail "building and installing the archives"

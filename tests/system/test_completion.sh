@@ -58,7 +58,7 @@ $(diff "$tmp/options.$command" "$tmp/offered")"
     equal "$shell: what takes any text" "" \
         "$(offers stint list --function '' | xargs)"
     equal "$shell: kinds of bench" "$kinds" "$(offers stint bench '' | xargs)"
-    equal "$shell: of embedded" "status stop" \
+    equal "$shell: of embedded" "start status stop" \
         "$(offers stint embedded s | xargs)"
     equal "$shell: of cron" next "$(offers stint cron n)"
     equal "$shell: of completion" "bash fish zsh" \

@@ -15,7 +15,7 @@ for component in python node; do
 done
 # A checkout: a repository with the files that there are now.
 mkdir "$tmp/checkout"
-tar c -C "$root" --exclude=__pycache__ --exclude=library.lua \
+tar c -C "$root" --exclude=__pycache__ --exclude=library.lua --exclude=lua.cjs \
     --exclude='*.egg-info' client lua package.json pyproject.toml \
     README.md LICENSE | tar x -C "$tmp/checkout"
 G() {
@@ -65,12 +65,12 @@ if "$python" -c 'import redis, setuptools, wheel, pip' \
     chmod -R u+w "$tmp/prefix/share/stint/python"
     P wheel --no-build-isolation --no-deps -w "$tmp/archives" \
         "$tmp/checkout" || fail "pip wheel"
-    by_pip "a wheel" "$(echo "$tmp"/archives/stint-*.whl)"
+    by_pip "a wheel" "$(echo "$tmp"/archives/stint_queue-*.whl)"
     PYTHONPATH=$tmp/checkout/client/python "$python" -B -c \
         "import stint_build; stint_build.build_sdist('$tmp/archives')" \
         >>"$tmp/pip.log" 2>&1 || fail "an archive of the sources"
     by_pip "an archive of the sources" \
-        "$(echo "$tmp"/archives/stint-*.tar.gz)"
+        "$(echo "$tmp"/archives/stint?queue-*.tar.gz)"
 else
     echo "# no pip, setuptools, wheel or redis-py: Python is skipped"
 fi
@@ -99,7 +99,7 @@ client.queueTask('', []).then(() => process.exit(1), async (err) => {
 });
 END
 N() {
-    npm --offline --no-audit --no-fund "$@" 2>>"$tmp/npm.log"
+    npm --prefer-offline --no-audit --no-fund "$@" 2>>"$tmp/npm.log"
 }
 # by_npm WHAT SOURCE
 by_npm() {

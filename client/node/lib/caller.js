@@ -3,11 +3,11 @@
 // with them is loaded if it is missing or older than this package. Every call
 // may be repeated: so calls without a reply, and those that Redis cannot serve
 // yet, are repeated until the deadline.
-import {readFileSync} from 'node:fs';
 
 import {isReplyError} from './connection.js';
 import {Deadline} from './deadline.js';
 import {StintError} from './errors.js';
+import {luaText} from './files.cjs';
 import {CALL_DEADLINE_MS, SCRIPT_LIBRARY} from './generated.js';
 import {memory} from './memory.js';
 import {reasonOf} from './reason.js';
@@ -50,17 +50,7 @@ function errorFromReply(text, cause, isCluster) {
 // The text of the functions; null: the package came without it.
 let library;
 function libraryText() {
-    if (library !== undefined)
-        return library;
-    try {
-        library = readFileSync(process.env.STINT_LIBRARY ??
-            new URL('../library.lua', import.meta.url), 'utf8');
-    } catch (err) {
-        if (err.code !== 'ENOENT')
-            throw err;
-        library = null;
-    }
-    return library;
+    return library ??= luaText('library');
 }
 
 // ---- Calls ------------------------------------------------------------------

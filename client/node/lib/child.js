@@ -45,7 +45,7 @@ function serveWhenLoaded() {
     delete process.env.STINT_CHILD_SERVE;
     setImmediate(async () => {
         if (!isServing && process.argv[1] !== undefined) {
-            const main = createRequire(import.meta.url).resolve(process.argv[1]);
+            const main = createRequire(process.argv[1]).resolve(process.argv[1]);
             await import(pathToFileURL(main).href);
             await new Promise(setImmediate); // index.cjs registers a turn later
         }

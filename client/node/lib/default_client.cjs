@@ -2,20 +2,39 @@
 // The client that delay() uses. It is CommonJS, so that import and require
 // share it.
 'use strict';
+const {spawnSync} = require('node:child_process');
 const {existsSync} = require('node:fs');
 const path = require('node:path');
+
+const {StintError} = require('./errors.cjs');
+const {ownProgram} = require('./program.cjs');
 
 let current = null;
 
 // Returns the URL of the user's embedded Redis (core/redis/embedded.c), or
-// undefined. A run gets only the Redis that its worker names.
+// undefined. If the package has the program, that starts it. A run gets only the
+// Redis that its worker names.
 function embeddedUrl() {
-    const {STINT_HOME, STINT_WORKER, XDG_STATE_HOME = '', HOME = '.'} = process.env;
+    if (process.env.STINT_WORKER)
+        return undefined;
+    const program = ownProgram();
+    if (program === undefined)
+        return runningUrl();
+    const started = spawnSync(program, ['embedded', 'start'], {encoding: 'utf8'});
+    const url = started.stdout?.trim() || runningUrl();
+    if (url === undefined)
+        throw new StintError('INVALID', started.error?.message ??
+                             started.stderr.trim().replace(/^stint: /, ''));
+    return url;
+}
+
+function runningUrl() {
+    const {STINT_HOME, XDG_STATE_HOME = '', HOME = '.'} = process.env;
     const state = path.isAbsolute(XDG_STATE_HOME) ? XDG_STATE_HOME
                                                   : path.join(HOME, '.local/state');
     const socket = path.join(STINT_HOME || path.join(state, 'stint'),
                              'redis/redis.sock');
-    return !STINT_WORKER && path.isAbsolute(socket) && existsSync(socket)
+    return path.isAbsolute(socket) && existsSync(socket)
         ? `unix://${socket.replace(/[%?#]/g, encodeURIComponent)}` : undefined;
 }
 

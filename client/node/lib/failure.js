@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Makes the frame "failed" of what a handler threw.
-import {fileURLToPath} from 'node:url';
 import {inspect} from 'node:util';
 
 import {NoRetry, Retry} from './errors.js';
+import {OWN_FOLDER} from './files.cjs';
 import {textClean} from './frames.js';
 import {ERROR_BYTES_MAX, OUTPUT_BYTES_MAX} from './generated.js';
-
-const OWN = fileURLToPath(new URL('.', import.meta.url));
 
 // Returns at most so many bytes of UTF-8, without a broken character.
 function cut(text, bytes) {
@@ -42,7 +40,8 @@ export function traceback(thrown) {
                                   maxStringLength: 10000});
     return text.split('\n').filter((line) =>
         !/^\s+at /.test(line) ||
-        !(line.includes(OWN) || line.includes('node:internal/'))).join('\n');
+        !((OWN_FOLDER !== null && line.includes(OWN_FOLDER)) ||
+          line.includes('node:internal/'))).join('\n');
 }
 
 // Returns the frame without its run.

@@ -2,11 +2,10 @@
 // The server of testing(): the rules and lua/testing/, run by Lua 5.1 in
 // WebAssembly. While a test is active, all clients call it instead of Redis.
 import {createHash} from 'node:crypto';
-import {readFileSync} from 'node:fs';
-import {pathToFileURL} from 'node:url';
 
 import {cronNextMs, cronParse} from './cron.js';
 import {StintError} from './errors.js';
+import {luaText} from './files.cjs';
 import {moduleOf} from './open.js';
 
 /** @type {{active: import('./testing.js').Worker | null}} */
@@ -40,13 +39,12 @@ export async function serverMake() {
     if (wasmoon === null)
         throw new StintError('INVALID', 'testing() needs a package: ' +
                              'npm install --save-dev wasmoon-lua5.1');
-    const library = process.env.STINT_LIBRARY
-        ? pathToFileURL(process.env.STINT_LIBRARY)
-        : new URL('../library.lua', import.meta.url);
+    const text = luaText('testing'), rules = luaText('library');
+    if (text === null || rules === null)
+        throw new StintError('INVALID', 'this package has come without its Lua ' +
+                             'files: let npm run its script `prepare`');
     const lua = await wasmoon.Lua.create();
-    for (const [name, value] of Object.entries({
-        text: readFileSync(new URL('testing.lua', library), 'utf8'),
-        rules: readFileSync(library, 'utf8'), sha1hex, cronNext}))
+    for (const [name, value] of Object.entries({text, rules, sha1hex, cronNext}))
         lua.global.set(name, value);
     lua.doStringSync('serve = assert(loadstring(text))(rules, sha1hex, cronNext)');
     const serve = lua.global.get('serve');

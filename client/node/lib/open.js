@@ -4,6 +4,7 @@ import {createRequire} from 'node:module';
 import path from 'node:path';
 
 import {StintError} from './errors.js';
+import {OWN_FOLDER, ownRedis} from './files.cjs';
 import {Primary} from './primary.js';
 import {credentials, tlsOptions} from './secrets.js';
 import {urlRead} from './url.js';
@@ -11,7 +12,7 @@ import {urlRead} from './url.js';
 // Returns a module that the program or this package can load, or null.
 export function moduleOf(name) {
     const program = process.argv[1] ?? path.join(process.cwd(), 'program');
-    for (const from of [program, import.meta.url]) {
+    for (const from of [program, OWN_FOLDER ?? program]) {
         try {
             return createRequire(from)(name);
         } catch (err) {
@@ -97,6 +98,8 @@ function library() {
     const ioredis = moduleOf('ioredis');
     if (ioredis !== null)
         return [IOREDIS, ioredis.default ?? ioredis];
+    if (ownRedis() !== null) // in a bundle
+        return [REDIS, ownRedis()];
     throw new StintError('INVALID', 'neither redis nor ioredis is installed: ' +
                          'npm install redis');
 }

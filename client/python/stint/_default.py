@@ -3,25 +3,40 @@
 from __future__ import annotations
 
 import os
+import subprocess
 from functools import cache
+from pathlib import Path
 from urllib.parse import quote
 
 from ._client import Client
+from ._errors import Error
 
+_PROGRAM = Path(__file__).parent.with_name("stint_program") / "bin" / "stint"
 _chosen: Client | None = None
 
 
 def _embedded_url() -> str | None:
-    """Returns the URL of the user's embedded Redis, if it runs. A run gets only
-    the Redis that its worker names."""
+    """Returns the URL of the user's embedded Redis. If the package has the
+    program, that starts it. A run gets only the Redis that its worker names."""
+    if os.environ.get("STINT_WORKER"):
+        return None
+    if not _PROGRAM.exists():
+        return _running_url()
+    started = subprocess.run([_PROGRAM, "embedded", "start"], text=True,
+                             stdin=subprocess.DEVNULL, capture_output=True)
+    url = started.stdout.strip() or _running_url()
+    if url is None:
+        raise Error(started.stderr.strip().removeprefix("stint: "), "INVALID")
+    return url
+
+
+def _running_url() -> str | None:
     state = os.environ.get("XDG_STATE_HOME", "")
     if not os.path.isabs(state):
         state = os.path.expanduser("~/.local/state")
     home = os.environ.get("STINT_HOME") or os.path.join(state, "stint")
     socket = os.path.abspath(os.path.join(home, "redis/redis.sock"))
-    if os.environ.get("STINT_WORKER") or not os.path.exists(socket):
-        return None
-    return "unix://" + quote(socket)
+    return "unix://" + quote(socket) if os.path.exists(socket) else None
 
 
 @cache
@@ -29,7 +44,8 @@ def _own() -> Client:
     return Client(None if os.environ.get("STINT_URL") else _embedded_url())
 
 
-os.register_at_fork(after_in_child=_own.cache_clear)
+if hasattr(os, "register_at_fork"):  # Windows has no fork
+    os.register_at_fork(after_in_child=_own.cache_clear)
 
 
 def default_client() -> Client:

@@ -18,7 +18,7 @@ class Package(unittest.TestCase):
                        stdout=subprocess.DEVNULL)
         package = os.path.join(prefix, "share", "stint", "python")
         with open(os.path.join(package, "pyproject.toml")) as f:
-            self.assertIn('name = "stint"', f.read())
+            self.assertIn('name = "stint-queue"', f.read())
         self.assertTrue(os.path.exists(
             os.path.join(package, "stint", "py.typed")))
         env = {k: v for k, v in os.environ.items() if k != "STINT_LIBRARY"}

@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: MIT
+// Finds the program that came with this package, as bin/stint does.
+'use strict';
+const {existsSync} = require('node:fs');
+const {machine} = require('node:os');
+const path = require('node:path');
+
+const {OWN_FOLDER} = require('./files.cjs');
+
+/** @returns {string} such as linux-x64 */
+function platformName() {
+    const cpu = {x86_64: 'x64', aarch64: 'arm64'}[machine()] ?? machine();
+    return `${process.platform}-${cpu}${existsSync('/etc/alpine-release') ? '-musl' : ''}`;
+}
+
+/** @returns {string | undefined} */
+function ownProgram() {
+    if (OWN_FOLDER === null)
+        return undefined;
+    return [`../program/${platformName()}`, `../../stint-${platformName()}`]
+        .map((folder) => path.join(OWN_FOLDER, folder, 'bin/stint')).find(existsSync);
+}
+
+module.exports = {ownProgram, platformName};

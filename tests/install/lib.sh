@@ -1,0 +1,71 @@
+# SPDX-License-Identifier: MIT
+# shellcheck shell=bash
+# What the tests of installing share: a checkout, and the packages built from it.
+. "$(dirname "$0")/../system/lib.sh"
+root=$(cd "$here/../.." && pwd)
+app=$root/tests/install/app
+unset STINT_LIBRARY PYTHONPATH NODE_PATH VIRTUAL_ENV STINT_EMBEDDED
+export npm_config_update_notifier=false npm_config_audit=false \
+    npm_config_fund=false PIP_DISABLE_PIP_VERSION_CHECK=1
+
+# quietly COMMAND...: shows its output only if it fails
+quietly() {
+    "$@" >"$tmp/command.log" 2>&1 </dev/null || fail "$*"
+}
+
+service=$tmp/service
+# service_start TRAIT...: imitates a hosted Redis; its URL to $url
+service_start() {
+    # shellcheck disable=SC2034
+    url=$("$root/tests/hosted/imitate" start "$service" "$@") || fail "no Redis"
+}
+service_stop() {
+    [ ! -d "$service" ] || "$root/tests/hosted/imitate" stop "$service"
+    rm -rf "$service"
+}
+trap 'status=$?; service_stop; (exit $status); cleanup' EXIT
+
+# packages_build: makes the repository $checkout of the files that there are now,
+# and builds its packages into $dist
+packages_build() {
+    checkout=$tmp/checkout dist=$tmp/dist
+    mkdir "$checkout"
+    tar c -C "$root" --exclude=./.git --exclude='./build*' --exclude=./dist \
+        --exclude=./.venv --exclude=./tests --exclude=node_modules . |
+        tar x -C "$checkout"
+    quietly git -C "$checkout" init
+    quietly git -C "$checkout" add .
+    quietly git -C "$checkout" -c user.name=test -c user.email=test@localhost \
+        commit -m all
+    quietly "$checkout/deploy/dist" all "$dist"
+    quietly git -C "$checkout" clean -fdxq
+    wheel=$(echo "$dist"/stint_queue-*-py3-none-manylinux*.whl)
+    archive=$(echo "$dist"/stint-[0-9]*.tgz)
+    [ -f "$wheel" ] && [ -f "$archive" ] || fail "deploy/dist made $(ls "$dist")"
+    ok "deploy/dist builds the packages"
+}
+
+# failover_survive WHAT FOLDER: runs "${serve[@]}" and "${stream[@]}", which work in
+# FOLDER, against the service at $STINT_URL, and lets that fail over meanwhile.
+# shellcheck disable=SC2154
+failover_survive() {
+    local worker streamer
+    rm -f "$2/streaming" "$2/failed-over"
+    "${serve[@]}" >"$tmp/worker.log" 2>&1 </dev/null &
+    worker=$!
+    "${stream[@]}" >"$tmp/stream.log" 2>&1 </dev/null &
+    streamer=$!
+    pids+=("$worker" "$streamer")
+    until_true 30 "$1: tasks run over TLS, without CONFIG and FUNCTION" \
+        test -e "$2/streaming"
+    quietly "$root/tests/hosted/imitate" failover "$service"
+    touch "$2/failed-over"
+    ended "$streamer" 120
+    equal "$1: every task has its result after a failover" 0 "$ended_status"
+    equal "$1: Redis has each of them once" "$(<"$tmp/stream.log")" \
+        "$("$STINT" list --function add --limit 0 --json | grep -c COMPLETED)"
+    fsck_clean
+    kill -TERM "$worker"
+    ended "$worker" 30
+    equal "$1: the worker ends in good order" 0 "$ended_status"
+}

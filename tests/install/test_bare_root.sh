@@ -1,0 +1,81 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: MIT
+# Installs the wheel and the npm archive in a bare Debian 12, and runs the first
+# tasks of README.md there. Their Redis accepts only TLS, has neither CONFIG nor
+# FUNCTION, and fails over behind one name. Exit 77: it needs root and debootstrap.
+# STINT_BARE_ROOT may name a tar file of such a root, which saves making one.
+if [ "$(id -u)" -ne 0 ] || ! command -v debootstrap >/dev/null; then
+    echo "# this needs root and debootstrap"
+    exit 77
+fi
+. "$(dirname "$0")/lib.sh"
+packages_build
+
+bare=$tmp/root
+mkdir "$bare"
+# Each command has a /proc of its own, so that no mount outlives it.
+# shellcheck disable=SC2016
+enter=(unshare -m sh -c 'mount -t proc proc "$0/proc" && exec chroot "$@"' "$bare")
+if [ -n "${STINT_BARE_ROOT:-}" ]; then
+    quietly tar xf "$STINT_BARE_ROOT" -C "$bare"
+else
+    quietly debootstrap --variant=minbase bookworm "$bare"
+    cp /etc/hosts /etc/resolv.conf "$bare/etc"
+    quietly "${enter[@]}" "$bare" env DEBIAN_FRONTEND=noninteractive sh -c \
+        'apt-get update && apt-get install -y --no-install-recommends \
+            -o Dpkg::Options::=--force-unsafe-io python3-venv nodejs npm ca-certificates'
+fi
+equal "the root has no compiler, Redis, hiredis, libevent or jansson" "" \
+    "$(find "$bare/usr/bin" "$bare/usr/lib" -name cc -o -name gcc -o -name cmake \
+        -o -name redis-server -o -name 'libhiredis*' -o -name 'libevent*' \
+        -o -name 'libjansson*')"
+
+# A user without rights, who reaches the registries as this host does.
+home=$bare/home/user
+mkdir -p "$home"
+cp -r "$app"/. "$dist" "$checkout" "$home"
+cp /etc/ssl/certs/ca-certificates.crt "$home/registries.crt"
+sed -n '/^# tasks.py/,/^```/p' "$root/README.md" | sed '$d' >"$home/tasks.py"
+sed -n '/^\/\/ tasks.mjs/,/^```/{/^```/q;p}' "$root/client/node/README.md" >"$home/tasks.mjs"
+echo '{"private": true}' >"$home/package.json"
+chown -R 1000:1000 "$home"
+user=("${enter[@]}" --userspec=1000:1000 "$bare" env -i -C /home/user
+    HOME=/home/user PATH=/usr/bin:/bin LC_ALL=C.UTF-8)
+install=("${user[@]}" PIP_CERT=/home/user/registries.crt
+    NODE_EXTRA_CA_CERTS=/home/user/registries.crt)
+quietly "${user[@]}" python3 -m venv venv
+
+# client_alone COMMAND
+client_alone() {
+    exits "$1 of a checkout has no program" 127 "${user[@]}" "$1" --version
+    contains "it says what is missing" "a C compiler, make, cmake" "$errout"
+}
+quietly "${install[@]}" venv/bin/pip install ./checkout
+client_alone venv/bin/stint
+quietly "${install[@]}" npm install --install-links ./checkout
+client_alone node_modules/.bin/stint
+quietly "${user[@]}" venv/bin/pip uninstall -y stint-queue redis
+quietly "${user[@]}" npm uninstall stint
+
+# first_tasks WHAT BIN OPTION FILE INTERPRETER...
+first_tasks() {
+    local inside
+    service_start tls no-config no-function failover
+    install -D -m 644 "$service/ca.crt" "$bare$service/ca.crt"
+    export STINT_URL=$url
+    inside=("${user[@]}" "STINT_URL=$url")
+    exits "$1: the first task of README.md" 0 "${inside[@]}" "PATH=$2:/usr/bin:/bin" \
+        sh -ec "$(sed -n '/^    echo .{"tasks"/,/^$/p' "$root/README.md"); kill \$!; wait \$!"
+    contains "$1: its output" "Hello world" "$out"
+    serve=("${inside[@]}" "$2/stint" worker "$3" "$4")
+    stream=("${inside[@]}" "${@:5}")
+    failover_survive "$1" "$home"
+    unset STINT_URL
+    service_stop
+}
+quietly "${install[@]}" venv/bin/pip install "dist/${wheel##*/}"
+first_tasks "the wheel" venv/bin --python tasks venv/bin/python stream.py
+quietly "${install[@]}" npm install "./dist/${archive##*/}"
+exits "npx finds the program" 0 "${user[@]}" npx --no -- stint --version
+first_tasks "the archive" node_modules/.bin --node tasks.mjs node stream.mjs
+passed
