@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "bounds.h"
+#include "launcher.h"
 #include "log_print.h"
 #include "worker_child.h"
 
@@ -24,7 +25,7 @@ const char cmd_worker_usage[] =
     "  --concurrency N   run so many tasks at once (cores it may use)\n"
     "  --prefetch N      hold so many more (0)\n"
     "  --name NAME       the worker's name (HOST.PID)\n"
-    "  --heartbeat S     seconds between signs of life (3)\n"
+    "  --heartbeat S     seconds between signs of life ($STINT_HEARTBEAT, 3)\n"
     "  --grace S         from SIGTERM to SIGKILL for a run (5)\n"
     "  --shutdown S      when stopping, wait so long for runs (30)\n"
     "  --max-empty-runs N  end after N looks in a row, a heartbeat apart,\n"
@@ -47,6 +48,7 @@ static void signal_stop(int number)
 {
     (void)number;
     int e = errno;
+    launcher_forget();
     stint_worker *w = signalled_worker;
     if (w)
         stint_worker_stop(w);
@@ -197,6 +199,7 @@ int cmd_worker_run(const struct command *c, int argc, char **argv)
         if (tasks == NULL)
             status = usage_fail(c, "--python, --node: names must be UTF-8");
     }
+    unsetenv("STINT_PYTHON"); /* a task may run another environment's stint */
     if (status < 0) {
         struct log_print how = {.most = log_level_find(g.level)};
         log_form_find(g.log, &how.is_json);

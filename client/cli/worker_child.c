@@ -11,9 +11,13 @@
 
 /* ---- The command of the child -------------------------------------------- */
 
-/* The Python of the active virtualenv, or of one in this directory. */
+/* The Python that pip's launcher or the user names, or that of the active
+ * virtualenv, or of one in this directory. */
 static json_t *python_find(void)
 {
+    const char *named = getenv("STINT_PYTHON");
+    if (named != NULL && named[0] != '\0')
+        return json_string(named);
     const char *active = getenv("VIRTUAL_ENV");
     if (active != NULL && active[0] != '\0')
         return json_sprintf("%s/bin/python", active);

@@ -254,6 +254,7 @@ static int64_t tick_executors(struct worker *w, int64_t now_ms)
 static int64_t tick_connected(struct worker *w, int64_t now_ms)
 {
     int64_t next = groups_look(w, now_ms);
+    next = sooner(next, unwoken_tick(w, now_ms));
     offers_tick_close(w, now_ms); /* before a heartbeat lists what we hold */
     next = sooner(next, tick_heartbeats(w, now_ms));
     tick_reports(w);
@@ -283,6 +284,7 @@ int64_t worker_tick(struct worker *w, int64_t now_ms)
     tick_rate(w, now_ms);
     spent_tick(w);
     next = sooner(next, held_tick_undated(w, now_ms, 0));
+    next = sooner(next, zones_tick(w, now_ms));
     next = sooner(next, common_signal_tick(w, now_ms));
     next = sooner(next, collect_tick(w, now_ms));
     if (w->redis.is_connected && w->stop.phase != WORKER_LEAVING)

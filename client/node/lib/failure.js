@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Makes the frame "failed" of what a handler threw.
-import {fileURLToPath} from 'node:url';
 import {inspect} from 'node:util';
 
+import {OWN_FOLDER} from './files.cjs';
 import {textClean} from './frames.js';
 import {ERROR_BYTES_MAX, OUTPUT_BYTES_MAX} from './generated.js';
 
-const OWN = fileURLToPath(new URL('.', import.meta.url));
 const ADVICE = Symbol.for('stint.retry'); // see errors.cjs
 
 // Returns at most so many bytes of UTF-8, without a broken character.
@@ -65,7 +64,8 @@ export function traceback(thrown) {
                                   maxStringLength: 10000});
     return text.split('\n').filter((line) =>
         !/^\s+at /.test(line) ||
-        !(line.includes(OWN) || line.includes('node:internal/'))).join('\n');
+        !((OWN_FOLDER !== null && line.includes(OWN_FOLDER)) ||
+          line.includes('node:internal/'))).join('\n');
 }
 
 // Returns the frame without its run.
