@@ -296,6 +296,7 @@ add_library(stintworker OBJECT
   worker/decide/drain.c
   worker/decide/leave.c
   worker/decide/offers.c
+  worker/decide/rooms.c
   worker/decide/share.c
   worker/decide/stop.c
   worker/decide/tick.c
@@ -320,6 +321,7 @@ add_library(stintworker OBJECT
   worker/run/children.c
   worker/run/collection.c
   worker/run/confine.c
+  worker/run/echo.c
   worker/run/ending.c
   worker/run/environment.c
   worker/run/frame.c
@@ -327,19 +329,26 @@ add_library(stintworker OBJECT
   worker/run/guard.c
   worker/run/inline.c
   worker/run/nursery.c
+  worker/run/offspring.c
   worker/run/orphan.c
   worker/run/placeholder.c
+  worker/run/pool_end.c
+  worker/run/pool_fork.c
   worker/run/pool_place.c
+  worker/run/pool_room.c
   worker/run/pool_run.c
   worker/run/pool_sharing.c
+  worker/run/pool_start.c
   worker/run/pools.c
   worker/run/proc_file.c
   worker/run/process.c
   worker/run/program.c
   worker/run/program_steps.c
   worker/run/quantity.c
+  worker/run/quiet_write.c
   worker/run/reap.c
   worker/run/resident.c
+  worker/run/resident_start.c
   worker/run/result.c
   worker/run/run_progress.c
   worker/run/serve.c

@@ -78,6 +78,12 @@
                                              slot */
 #define TROUBLES_MAX        8             /* troubles that it shows at once */
 #define TROUBLE_BYTES_MAX   240           /* text of a trouble */
+#define ECHO_LINE_BYTES_MAX (1024 * 1024) /* a line that it copies to its
+                                             output: a longer one is split */
+#define ECHO_BYTES_MAX      (16 * 1024 * 1024) /* such lines that wait for
+                                             their reader: more are dropped */
+#define MODULE_BYTES_MAX    200           /* the module that a child names for
+                                             a function */
 
 /* ---- Manual: groups ------------------------------------------------------- */
 

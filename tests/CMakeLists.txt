@@ -514,6 +514,13 @@ set(system_tests
   test_versions
   test_errors
   test_webhooks
+  test_attach
+  test_log_output
+  test_pool_end
+  test_pool_room
+  test_pool_start
+  test_preload
+  test_shutdown
   test_why
   test_zoneless)
 foreach(name IN LISTS system_tests)

@@ -32,6 +32,8 @@ void announce_begin(stint_worker *sw)
 
 void announce_ready(stint_worker *sw)
 {
+    if (executors_are_attached(sw) && !sw->config->awaits_functions)
+        children_executor_ready(sw->config->executors[EXECUTOR_CHILDREN]);
     if (!sw->announces || sw->is_ready || sw->config->awaits_functions)
         return;
     sw->is_ready = 1;

@@ -161,7 +161,7 @@ int config_count(const struct config *c, enum executor_kind kind)
 }
 
 int config_add_reported(struct config *c, const char *name,
-                        struct stint_err *err)
+                        const json_t *settings, struct stint_err *err)
 {
     if (config_find(c, name, strlen(name)) != NULL)
         return 0;
@@ -170,7 +170,9 @@ int config_add_reported(struct config *c, const char *name,
         return -1;
     *t = c->any;
     memcpy(t->name, name, strlen(name) + 1);
-    return 0;
+    return config_read_reported(t, settings, err) < 0
+               ? err_wrap(err, "%s", name)
+               : 0;
 }
 
 static int config_read_any(struct config *c, const json_t *spec,
@@ -178,7 +180,8 @@ static int config_read_any(struct config *c, const json_t *spec,
 {
     if (c->any.pool != NULL)
         return err_set(err, STINT_INVALID, "tasks: * is there twice");
-    if (json_object_get(spec, "child") == NULL ||
+    if ((json_object_get(spec, "child") == NULL &&
+         json_object_get(spec, "attach") == NULL) ||
         json_object_get(spec, "module") != NULL)
         return err_set(err, STINT_INVALID, "tasks: * must be a child");
     if (config_read_task(c, &c->any, spec, err) < 0)
@@ -205,6 +208,9 @@ static int config_read_types(struct config *c, const json_t *tasks,
             return -1;
         if (config_read_task(c, t, spec, err) < 0)
             return err_wrap(err, "tasks: %s", t->name);
+        if (t->pool != NULL && t->pool->attach_fd > 0)
+            return err_set(err, STINT_INVALID,
+                           "tasks: %s: attach is only for *", t->name);
     }
     return 0;
 }

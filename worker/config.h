@@ -25,6 +25,12 @@ struct task_type {
         int tasks;       /* in one call, at most; 0: it does not collect */
         int64_t wait_ms; /* for more, from the first one on */
     } collect;
+    struct run_settings settings;
+    enum echo_mode log_output;
+    char module[MODULE_BYTES_MAX + 1]; /* that defines it; "": not known */
+    /* -- decide/rooms.c -- */
+    int room;       /* runs that can start now; or ROOM_DOWN */
+    int is_omitted; /* an assign has left it out: its tasks may wait */
 };
 
 struct config {
@@ -53,10 +59,10 @@ void config_init(struct config *c);
 int config_load(struct config *c, const char *path, struct stint_err *err);
 /* Adds entries of "tasks" from JSON text. Errors: INVALID, EXISTS, NOMEM. */
 int config_add_tasks(struct config *c, const char *json, struct stint_err *err);
-/* Adds a function that the child of "*" has, unless an entry names it. Errors:
- * INVALID, NOMEM. */
+/* Adds a function that the child of "*" has, unless an entry names it. settings:
+ * what its hello says of the function, or NULL. Errors: INVALID, NOMEM. */
 int config_add_reported(struct config *c, const char *name,
-                        struct stint_err *err);
+                        const struct json_t *settings, struct stint_err *err);
 int config_add_group(struct config *c, const char *name, struct stint_err *err);
 /* Adds a C function. `o` NULL: all defaults. Errors: INVALID, EXISTS, NOMEM. */
 int config_add_function(struct config *c, const char *name, stint_handler_fn fn,
@@ -80,5 +86,9 @@ void config_free(struct config *c);
  * config_close frees what t has got. */
 int config_read_task(struct config *c, struct task_type *t,
                      const struct json_t *spec, struct stint_err *err);
+/* Changes t by what a child's hello says of its function. Ignores unknown keys.
+ * Errors: INVALID. */
+int config_read_reported(struct task_type *t, const struct json_t *settings,
+                         struct stint_err *err);
 
 #endif

@@ -9,11 +9,14 @@
 
 #define DEFAULT_SLOTS_MAX 64 /* one a core, up to this */
 
-/* A run for each core, or as many as a pool asks for. */
+/* A run for each core, or as many as a pool asks for. Threads that serve all
+ * functions replace the cores. */
 static int concurrency_default(const struct config *c)
 {
     int cores = cores_count();
     int most = cores > DEFAULT_SLOTS_MAX ? DEFAULT_SLOTS_MAX : cores;
+    if (c->any.pool != NULL && c->any.pool->threads > 0)
+        most = 1;
     for (int i = 0; i < c->n_pools; i++) {
         const struct child_pool *p = c->pools[i];
         int each = p->concurrency > 0 ? p->concurrency : p->reports;

@@ -3,9 +3,12 @@
  * PATH}, with settings. The table `keys` has all keys but those of
  * run/confine.h, which limit a process. */
 #include <dlfcn.h>
+#include <fcntl.h>
 #include <jansson.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "again.h"
@@ -37,7 +40,8 @@ enum {
     KIND_EXEC = 1,
     KIND_CHILD = 2,
     KIND_FUNCTION = 4,
-    KIND_ANY = KIND_EXEC | KIND_CHILD | KIND_FUNCTION
+    KIND_ATTACH = 8,
+    KIND_ANY = KIND_EXEC | KIND_CHILD | KIND_FUNCTION | KIND_ATTACH
 };
 
 struct entry_key {
@@ -114,12 +118,62 @@ static int read_isolation(struct entry *e, const json_t *v,
     return 0;
 }
 
-static int read_timeout(struct entry *e, const json_t *v, struct stint_err *err)
+static int seconds_take(int64_t *ms, const json_t *v, struct stint_err *err)
 {
     double s = json_number_value(v);
     if (!(s > 0 && s <= 315360000))
         return err_set(err, STINT_INVALID, "must be a number of seconds > 0");
-    e->type->timeout_ms = (int64_t)(s * 1000);
+    *ms = (int64_t)(s * 1000);
+    return 0;
+}
+
+static int read_timeout(struct entry *e, const json_t *v, struct stint_err *err)
+{
+    return seconds_take(&e->type->timeout_ms, v, err);
+}
+
+static int read_grace(struct entry *e, const json_t *v, struct stint_err *err)
+{
+    return seconds_take(&e->type->settings.grace_ms, v, err);
+}
+
+static int read_start_timeout(struct entry *e, const json_t *v,
+                              struct stint_err *err)
+{
+    return seconds_take(&e->pool.start_timeout_ms, v, err);
+}
+
+static int read_log_output(struct entry *e, const json_t *v,
+                           struct stint_err *err)
+{
+    const char *word = json_string_value(v);
+    if (!json_is_boolean(v) && (word == NULL || strcmp(word, "all") != 0))
+        return err_set(err, STINT_INVALID, "must be true, false or \"all\"");
+    e->type->log_output = e->pool.log_output = word != NULL      ? ECHO_ALL
+                                               : json_is_true(v) ? ECHO_ON
+                                                                 : ECHO_OFF;
+    return 0;
+}
+
+static int read_preload(struct entry *e, const json_t *v, struct stint_err *err)
+{
+    e->pool.preloads = json_is_true(v);
+    return json_is_boolean(v)
+               ? 0
+               : err_set(err, STINT_INVALID, "must be true or false");
+}
+
+/* Programs that the worker starts must not inherit the socket. */
+static int read_attach(struct entry *e, const json_t *v, struct stint_err *err)
+{
+    json_int_t fd = json_integer_value(v);
+    struct stat st;
+    if (fd < 3 || fd > INT_MAX || fstat((int)fd, &st) < 0 ||
+        !S_ISSOCK(st.st_mode) || fcntl((int)fd, F_SETFD, FD_CLOEXEC) < 0)
+        return err_set(err, STINT_INVALID,
+                       "must be the descriptor of a socket, 3 or more");
+    e->pool.attach_fd = (int)fd;
+    e->pool.processes = 1;
     return 0;
 }
 
@@ -143,6 +197,13 @@ static int read_concurrency(struct entry *e, const json_t *v,
                        CONCURRENCY_MAX);
     e->pool.concurrency = (int)n;
     return 0;
+}
+
+static int read_threads(struct entry *e, const json_t *v, struct stint_err *err)
+{
+    int rc = read_concurrency(e, v, err);
+    e->pool.threads = e->pool.concurrency;
+    return rc;
 }
 
 static int read_max_tasks(struct entry *e, const json_t *v,
@@ -207,13 +268,19 @@ static const struct entry_key keys[] = {
     {"exec", KIND_EXEC, KIND_EXEC, read_argv},
     {"child", KIND_CHILD, KIND_CHILD, read_argv},
     {"module", KIND_FUNCTION, KIND_FUNCTION, read_module},
+    {"attach", KIND_ATTACH, KIND_ATTACH, read_attach},
     {"isolation", KIND_FUNCTION, 0, read_isolation},
     {"timeout", KIND_ANY, 0, read_timeout},
+    {"grace", KIND_ANY, 0, read_grace},
+    {"log_output", KIND_ANY, 0, read_log_output},
     {"collect", KIND_ANY, 0, read_collect},
     {"keep_background", KIND_EXEC, 0, read_background},
     {"steps", KIND_EXEC, 0, read_steps},
     {"processes", KIND_POOL, 0, read_processes},
     {"concurrency", KIND_CHILD, 0, read_concurrency},
+    {"threads", KIND_CHILD, 0, read_threads},
+    {"preload", KIND_CHILD, 0, read_preload},
+    {"start_timeout", KIND_POOL, 0, read_start_timeout},
     {"max_tasks", KIND_POOL, 0, read_max_tasks},
     {"max_rss", KIND_POOL, 0, read_max_rss},
 };
@@ -271,10 +338,18 @@ static int entry_judge(const struct entry *e, const json_t *spec,
         const struct entry_key *key = key_find(name);
         if (key != NULL && !(key->kinds & e->kind))
             return err_set(err, STINT_INVALID, "%.60s is not for %s", name,
-                           e->kind == KIND_EXEC    ? "exec"
-                           : e->kind == KIND_CHILD ? "child"
-                                                   : "C functions");
+                           e->kind == KIND_EXEC     ? "exec"
+                           : e->kind == KIND_CHILD  ? "child"
+                           : e->kind == KIND_ATTACH ? "attach"
+                                                    : "C functions");
     }
+    if (e->kind == KIND_ATTACH && e->is_confined)
+        return err_set(err, STINT_INVALID,
+                       "nice, user, rlimits and the like are not for attach");
+    if (e->pool.threads > 0 && json_object_get(spec, "concurrency") != NULL)
+        return err_set(
+            err, STINT_INVALID,
+            "threads sets the concurrency of a process: give only one of them");
     if (e->kind == KIND_FUNCTION && !e->isolated && e->is_confined)
         return err_set(err, STINT_INVALID,
                        "nice, user, rlimits and the like "
@@ -306,6 +381,7 @@ static struct child_pool *pool_take(struct entry *e, const json_t *spec)
     struct child_pool *pool = NULL;
     json_t *own = json_copy((json_t *)(uintptr_t)spec);
     json_object_del(own, "timeout");
+    json_object_del(own, "grace");
     json_object_del(own, "collect");
     json_object_del(own, "module");
     char *settings = json_write(own, JSON_COMPACT | JSON_SORT_KEYS);
@@ -348,9 +424,12 @@ static int entry_take(struct entry *e, const json_t *spec,
             return err_set(err, STINT_INVALID,
                            "processes, max_tasks and "
                            "max_rss need \"isolation\": \"process\"");
+        if (p->start_timeout_ms)
+            return err_set(err, STINT_INVALID,
+                           "start_timeout needs \"isolation\": \"process\"");
         return 0;
     }
-    t->runs_on = e->kind == KIND_CHILD ? EXECUTOR_CHILDREN : EXECUTOR_FORKS;
+    t->runs_on = e->kind == KIND_FUNCTION ? EXECUTOR_FORKS : EXECUTOR_CHILDREN;
     t->pool = pool_take(e, spec);
     return t->pool != NULL ? 0 : err_set(err, STINT_NOMEM, "out of memory");
 }
@@ -378,4 +457,33 @@ int config_read_task(struct config *c, struct task_type *t,
     string_list_free(e.argv);
     confine_close(&e.confine);
     return rc;
+}
+
+static int module_take(struct task_type *t, const json_t *v,
+                       struct stint_err *err)
+{
+    const char *name = json_string_value(v);
+    if (name == NULL || strlen(name) > MODULE_BYTES_MAX)
+        return err_set(err, STINT_INVALID,
+                       "module: must be a text of at most %d bytes",
+                       MODULE_BYTES_MAX);
+    memcpy(t->module, name, strlen(name) + 1);
+    return 0;
+}
+
+int config_read_reported(struct task_type *t, const struct json_t *settings,
+                         struct stint_err *err)
+{
+    static const char *const names[] = {"timeout", "grace", "collect",
+                                        "max_tasks", "max_rss"};
+    struct entry e = {.type = t};
+    for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++) {
+        const json_t *v = json_object_get(settings, names[i]);
+        if (v != NULL && entry_read(&e, names[i], v, err) < 0)
+            return -1;
+    }
+    t->settings.max_tasks = e.pool.max_tasks;
+    t->settings.max_rss_bytes = e.pool.max_rss_bytes;
+    const json_t *module = json_object_get(settings, "module");
+    return module != NULL ? module_take(t, module, err) : 0;
 }

@@ -22,15 +22,17 @@ static void stderr_log(const stint_worker *sw, const char *text)
     }
 }
 
-static int functions_add(struct config *c, json_t *functions,
+static int functions_add(struct config *c, const struct child_news *news,
                          struct stint_err *err)
 {
+    json_t *functions = news->functions;
     const char *name;
     json_t *v;
     if (json_object_size(functions) == 0)
         return err_set(err, STINT_INVALID, "the child has no tasks");
     json_object_foreach (functions, name, v)
-        if (config_add_reported(c, name, err) < 0)
+        if (config_add_reported(c, name, json_object_get(news->settings, name),
+                                err) < 0)
             return -1;
     return 0;
 }
@@ -47,7 +49,7 @@ int discover_read(stint_worker *sw, struct config *c, struct stint_err *err)
         return err_set(err, STINT_INVALID, "cannot load the tasks: %s",
                        news.error);
     }
-    if (functions_add(c, news.functions, err) < 0) {
+    if (functions_add(c, &news, err) < 0) {
         c->n_types = before;
         return -1;
     }

@@ -53,7 +53,7 @@ struct executor *executor_make(stint_worker *sw, struct config *c,
                                   [EXECUTOR_THREAD] = thread_executor_new};
     struct child_pool *pools[FUNCTIONS_MAX + 1];
     struct executor_options o = {.base = sw->base,
-                                 .grace_ms = sw->grace_ms,
+                                 .grace_ms = sw->w.times.grace_ms,
                                  .worker = sw->w.name,
                                  .children = sw->children,
                                  .on_done = held_on_done,
@@ -65,11 +65,14 @@ struct executor *executor_make(stint_worker *sw, struct config *c,
                                  .n_threads = c->concurrency,
                                  .conf = &sw->conf,
                                  .log = &sw->log,
+                                 .echo = sw->echo,
+                                 .log_output = sw->w.log_output,
+                                 .start_timeout_ms = sw->start_timeout_ms,
                                  .pools = pools,
                                  .find = config_find_function,
                                  .find_arg = c};
     for (int i = 0; i < c->n_pools; i++)
-        if ((c->pools[i]->argv == NULL) == (kind == EXECUTOR_FORKS))
+        if (child_pool_is_of_functions(c->pools[i]) == (kind == EXECUTOR_FORKS))
             pools[o.n_pools++] = c->pools[i];
     return make[kind](&o, err);
 }
@@ -109,6 +112,9 @@ int executors_open(stint_worker *sw, struct stint_err *err)
     int n_processes = config_count(c, EXECUTOR_PROGRAM) +
                       config_count(c, EXECUTOR_CHILDREN) +
                       config_count(c, EXECUTOR_FORKS);
+    sw->echo = echo_new(sw->base, STDOUT_FILENO, &sw->log);
+    if (sw->echo == NULL)
+        return err_set(err, STINT_NOMEM, "out of memory");
     if ((n_processes > 0 || sw->config_path != NULL) &&
         watchers_start(sw, err) < 0)
         return -1;
@@ -125,6 +131,27 @@ int executors_open(stint_worker *sw, struct stint_err *err)
 }
 
 /* ---- The end ------------------------------------------------------------- */
+
+int executors_are_attached(const stint_worker *sw)
+{
+    const struct child_pool *pool = sw->config->any.pool;
+    return pool != NULL && pool->attach_fd > 0;
+}
+
+int executors_dismiss(stint_worker *sw)
+{
+    struct executor *e = sw->config->executors[EXECUTOR_CHILDREN];
+    if (executors_are_attached(sw))
+        return 1;
+    if (e != NULL)
+        children_executor_retire(e);
+    int are_gone = e == NULL || children_executor_is_gone(e);
+    for (const struct config *c = sw->older; c != NULL; c = c->older) {
+        e = c->executors[EXECUTOR_CHILDREN];
+        are_gone &= e == NULL || children_executor_is_gone(e);
+    }
+    return are_gone;
+}
 
 /* A function that does not return keeps its thread and its task. */
 static int is_stuck(const struct worker *w)
@@ -152,6 +179,8 @@ void watchers_close(stint_worker *sw)
 {
     children_free(sw->children);
     sw->children = NULL;
+    echo_free(sw->echo);
+    sw->echo = NULL;
     if (sw->guard_fd >= 0)
         close(sw->guard_fd); /* the guard cleans up and exits */
     if (sw->guard > 0)

@@ -62,15 +62,27 @@ static void timer_set(stint_worker *sw, int64_t next_ms)
     evtimer_add(sw->timer, &tv);
 }
 
+/* The worker has left Redis. Its children get the time to run their stop hooks,
+ * unless it is in a hurry. Their ends ask for ticks. */
+static void end_tick(stint_worker *sw)
+{
+    if (sw->w.stop.n_asked > 1 || sw->w.held.n > 0 || executors_dismiss(sw))
+        event_active(sw->end, EV_TIMEOUT, 0);
+}
+
 static void loop_tick(stint_worker *sw)
 {
     int64_t now_ms = clock_mono_ms();
+    if (sw->w.stop.phase == WORKER_GONE) {
+        end_tick(sw);
+        return;
+    }
     keys_tick(sw, now_ms);
     int64_t next = reload_tick(sw, now_ms);
     next = sooner(next, worker_tick(&sw->w, now_ms));
     next = sooner(next, announce_tick(sw, clock_mono_ms()));
     if (sw->w.stop.phase == WORKER_GONE) {
-        event_active(sw->end, EV_TIMEOUT, 0);
+        end_tick(sw);
         return;
     }
     next = sooner(next, access_tick(sw));
@@ -116,6 +128,11 @@ static void stop_count(stint_worker *sw, char word)
     else if (word - WORD_STOPS(0) > sw->stops_told)
         sw->stops_told = word - WORD_STOPS(0);
     int n = sw->stops_heard > sw->stops_told ? sw->stops_heard : sw->stops_told;
+    if (n > sw->stops_counted && sw->w.stop.is_patient) {
+        sw->w.stop.is_patient = 0; /* the first one sets the limit */
+        sw->w.stop.mono_ms = clock_mono_ms();
+        sw->stops_counted++;
+    }
     sw->w.stop.n_asked += n - sw->stops_counted;
     sw->stops_counted = n;
 }

@@ -8,13 +8,40 @@
  * threads. Resident processes belong to one configuration, and exit when they
  * have no run left. C functions in processes are forks of the worker as it was
  * at its start, so they stay with the first configuration. */
+#define _GNU_SOURCE /* O_PATH */
+#include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "err.h"
 #include "stint_worker.h"
 #include "time/clock.h"
+
+/* ---- The directory ------------------------------------------------------- */
+
+int directory_enter(const stint_worker *sw, struct stint_err *err)
+{
+    if (sw->directory == NULL || chdir(sw->directory) == 0)
+        return 0;
+    return err_set(err, STINT_INVALID, "directory: %.120s: %s", sw->directory,
+                   strerror(errno));
+}
+
+/* After a refused reload, new processes must load the code of the others. */
+static void directory_settle(stint_worker *sw, int goes_back)
+{
+    if (sw->old_directory_fd < 0)
+        return;
+    if (goes_back && fchdir(sw->old_directory_fd) < 0)
+        log_warn(&sw->log, log_event("reload"),
+                 log_text("error", strerror(errno)),
+                 log_text("text", "cannot go back to the old directory"));
+    close(sw->old_directory_fd);
+    sw->old_directory_fd = -1;
+}
 
 /* ---- What can fail ------------------------------------------------------- */
 
@@ -86,7 +113,15 @@ static struct config *config_make(stint_worker *sw, struct stint_err *err)
         err_set(err, STINT_INVALID, "there is no configuration file");
         return NULL;
     }
-    struct config *c = config_build(sw, err);
+    if (executors_are_attached(sw)) {
+        err_set(err, STINT_INVALID,
+                "its tasks are those of a running application");
+        return NULL;
+    }
+    if (sw->directory != NULL)
+        sw->old_directory_fd = open(".", O_PATH | O_CLOEXEC);
+    struct config *c =
+        directory_enter(sw, err) == 0 ? config_build(sw, err) : NULL;
     if (c == NULL)
         return NULL;
     int rc = c->n_types > 0 || c->awaits_functions
@@ -168,6 +203,7 @@ static void next_drop(stint_worker *sw)
         executors_undo(sw, sw->next);
     config_free(sw->next);
     sw->next = NULL;
+    directory_settle(sw, 1);
 }
 
 /* Takes the next configuration, or refuses it with an error. */
@@ -176,6 +212,7 @@ static void reload_end(stint_worker *sw, const struct stint_err *err)
     if (err == NULL) {
         config_replace(sw, sw->next);
         sw->next = NULL;
+        directory_settle(sw, 0);
     } else {
         log_error(&sw->log, log_event("reload"),
                   log_text("config", sw->config_path),
@@ -233,6 +270,11 @@ static void next_tick(stint_worker *sw)
 
 int64_t reload_tick(stint_worker *sw, int64_t now_ms)
 {
+    const struct executor *e = sw->config->executors[EXECUTOR_CHILDREN];
+    if (e != NULL && children_executor_is_deserted(e)) {
+        sw->w.stop.is_deserted = 1;
+        sw->w.stop.n_asked = 2;
+    }
     if (sw->w.stop.n_asked > 0) {
         next_drop(sw);
         return INT64_MAX;

@@ -59,6 +59,8 @@ static int options_keep(stint_worker *sw, const struct stint_worker_options *o,
         (o->config_path != NULL &&
          (sw->config_path = strdup(o->config_path)) == NULL) ||
         (o->tasks != NULL && (sw->tasks = strdup(o->tasks)) == NULL) ||
+        (o->directory != NULL &&
+         (sw->directory = strdup(o->directory)) == NULL) ||
         (o->watch != NULL && (sw->watch = strdup(o->watch)) == NULL) ||
         (n > 0 && (sw->groups = calloc(n + 1, sizeof(*sw->groups))) == NULL);
     for (size_t i = 0; i < n && !failed; i++)
@@ -87,14 +89,26 @@ static int options_read(stint_worker *sw, const struct stint_worker_options *o,
     w->times.lease_ms = LEASE_MS(w->times.heartbeat_ms);
     if (seconds_read(&w->times.shutdown_ms, "shutdown_s", o->shutdown_s, 30,
                      err) ||
-        seconds_read(&sw->grace_ms, "grace_s", o->grace_s, 5, err))
+        seconds_read(&w->times.grace_ms, "grace_s", o->grace_s, 5, err))
         return -1;
+    if (seconds_read(&sw->start_timeout_ms, "start_timeout_s",
+                     o->start_timeout_s, 0, err))
+        return -1;
+    if (o->log_output < STINT_OUTPUT_OFF || o->log_output > STINT_OUTPUT_ALL)
+        return err_set(err, STINT_INVALID, "log_output: no such one");
+    w->log_output = o->log_output == STINT_OUTPUT_ALL  ? ECHO_ALL
+                    : o->log_output == STINT_OUTPUT_ON ? ECHO_ON
+                                                       : ECHO_OFF;
+    if (o->directory != NULL && o->directory[0] != '/')
+        return err_set(err, STINT_INVALID,
+                       "directory must be an absolute path");
     w->drain.is_wanted = o->drain;
     if (o->max_empty_runs < 0)
         return err_set(err, STINT_INVALID, "max_empty_runs must be >= 0");
     w->empty.max = o->max_empty_runs;
     name_make(sw, o->name);
-    if (options_keep(sw, o, err) < 0 || task_keys_load(&w->keys, err) < 0)
+    if (options_keep(sw, o, err) < 0 || directory_enter(sw, err) < 0 ||
+        task_keys_load(&w->keys, err) < 0)
         return -1;
     w->config = sw->config = config_build(sw, err);
     return w->config != NULL ? groups_make(w, err) : -1;
@@ -112,7 +126,7 @@ stint_worker *stint_worker_new(const struct stint_worker_options *options,
         err_set(err, STINT_NOMEM, "out of memory");
         return NULL;
     }
-    sw->hello_fd = -1;
+    sw->hello_fd = sw->old_directory_fd = -1;
     sw->news_fd = -1;
     sw->stop_fd[0] = sw->stop_fd[1] = sw->guard_fd = -1;
     sw->guard = -1;
@@ -256,6 +270,7 @@ void stint_worker_free(stint_worker *sw)
     free(sw->config_path);
     free(sw->tasks);
     free(sw->watch);
+    free(sw->directory);
     free(sw->w.groups.at);
     awaited_close(&sw->w.drain);
     keyring_close(&sw->w.keys);

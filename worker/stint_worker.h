@@ -60,14 +60,16 @@ struct stint_worker {
     char *watch;
     char **groups;   /* NULL: the file's */
     int concurrency; /* 0: the file's */
-    int64_t grace_ms;
+    char *directory;
+    int64_t start_timeout_ms;      /* 0: none */
     struct registered *registered; /* a list, the last first */
 
     /* Configurations: reload.c */
     struct config *config;     /* owned; new runs go by it */
     struct config *next;       /* owned; it waits for the functions of "*" */
     struct stint_err unloaded; /* why the first one never got them */
-    struct config *older;      /* owned, a list: some runs still go by these */
+    int old_directory_fd; /* to go back to if `next` is refused; -1: none */
+    struct config *older; /* owned, a list: some runs still go by these */
     struct config *first; /* the one that C functions in processes were forked
                                with; it stays */
     int64_t files_open;   /* open files at the start; 0: not counted yet */
@@ -103,6 +105,7 @@ struct stint_worker {
     int64_t keys_mono_ms;      /* when to read the key file again */
     struct grant access;       /* of runs to Redis */
     struct children *children; /* NULL: none */
+    struct echo *echo;
     int guard_fd;
     pid_t guard;
 
@@ -132,6 +135,11 @@ void connections_close(stint_worker *sw);
 int executors_open(stint_worker *sw, struct stint_err *err);
 void executors_close(stint_worker *sw);
 void watchers_close(stint_worker *sw);
+/* Does it serve a process that it has not started? */
+int executors_are_attached(const stint_worker *sw);
+/* At the end: tells children to exit. Returns 1 when none is left to wait
+ * for. */
+int executors_dismiss(stint_worker *sw);
 /* What runs a configuration's tasks of that kind. NULL: err is set. */
 struct executor *executor_make(stint_worker *sw, struct config *c,
                                enum executor_kind kind, struct stint_err *err);
@@ -153,7 +161,9 @@ int discover_read(stint_worker *sw, struct config *c, struct stint_err *err);
 /* sources.c. Looks at the watched files, if that is due. */
 int sources_have_changed(stint_worker *sw, int64_t now_ms);
 
-/* reload.c. Reads the configuration file again. If it cannot be used, the old
+/* reload.c. Changes to sw->directory, if there is one. Errors: INVALID. */
+int directory_enter(const stint_worker *sw, struct stint_err *err);
+/* Reads the configuration file again. If it cannot be used, the old
  * configuration stays, and the log says why. */
 void reload_now(stint_worker *sw);
 /* Follows watched files and the functions of "*". Returns the next deadline. */

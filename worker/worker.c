@@ -44,13 +44,18 @@ int worker_free_slots(const struct worker *w)
     int n = w->config->concurrency + w->slots.ahead;
     if (n > HELD_MAX - w->held.n)
         n = HELD_MAX - w->held.n;
-    n -= worker_used_slots(w) + worker_asked_slots(w);
+    n -= worker_used_slots(w);
+    if (w->rooms.is_tight && n > w->rooms.widest)
+        n = w->rooms.widest;
+    n -= worker_asked_slots(w);
     return n > 0 ? n : 0;
 }
 
 int worker_free_casts(const struct worker *w)
 {
     int n = w->config->casts - w->held.casts;
+    if (w->rooms.is_tight && w->rooms.widest == ROOM_DOWN)
+        return 0;
     return n > 0 ? n : 0;
 }
 

@@ -102,6 +102,7 @@ struct held {
     int is_stopping;      /* stop_task was called for it */
     int is_lost;          /* not ours any more: free it when its run ends */
     int is_released;      /* the worker leaves: release it when its run ends */
+    int is_killed;        /* and it was told to end at once */
     int64_t live_ms;      /* publish its output so often; 0: at its end */
     int64_t live_mono_ms; /* when next */
     /* HELD_DONE: */
@@ -326,6 +327,21 @@ struct worker_slots {
     int n_ended;
 };
 
+/* What executors can start, where that is less than the free slots:
+ * decide/rooms.c. */
+struct worker_rooms {
+    int is_tight; /* 0: every function can fill the slots; the rest is unused */
+    int widest;   /* the most room of a function; ROOM_DOWN: all are down */
+    int narrowest; /* the least room above 0; 0: none has room */
+    int n_full;    /* functions with no room, but not down */
+    int n_down;
+    int least;     /* the next assign names functions with so much room */
+    int was_wide;  /* the last one left out functions that have room */
+    int took_wide; /* the last task was of a function with the most room */
+    int64_t look;
+    int64_t rest_mono_ms; /* no wait for work before */
+};
+
 /* max_empty_runs: end after so many looks that found nothing. */
 struct worker_empty {
     int max; /* 0: never */
@@ -346,6 +362,9 @@ struct worker_stop {
     int n_asked; /* how often stop was asked for; 2: at once */
     enum worker_phase phase;
     int64_t mono_ms;   /* when the first came */
+    int is_patient;    /* its runs may take as long as they need */
+    int64_t grace_ms;  /* the longest of the runs that it has cancelled */
+    int is_deserted;   /* the application that it serves is gone */
     int has_passed_on; /* our markers went to others */
     int is_spent;      /* it ends as all slots are lost to functions that do
                            not return */
@@ -357,7 +376,8 @@ struct worker_stop {
 struct worker_times {
     int64_t heartbeat_ms;
     int64_t lease_ms;
-    int64_t shutdown_ms; /* for runs, from stop to their end */
+    int64_t shutdown_ms; /* for runs, from stop to their cancel */
+    int64_t grace_ms;    /* from a cancel to the kill */
 };
 
 struct worker_clock {
@@ -384,6 +404,7 @@ struct worker {
     struct config *config;          /* borrowed; new runs go by it */
     const struct log *log;          /* borrowed */
     int log_runs;                   /* log the start and the end of each */
+    enum echo_mode log_output;      /* of functions that do not say */
     int is_disabled;                /* it takes nothing new */
     int64_t reload_mono_ms;         /* when SIGHUP last came; 0: never */
     struct keyring keys;            /* of STINT_KEY_FILE, as last read */
@@ -400,6 +421,7 @@ struct worker {
     struct held_tasks held;
     struct missing_zone missing_zone;
     struct worker_slots slots;
+    struct worker_rooms rooms;
     struct worker_empty empty;
     struct drain drain;
     struct worker_stop stop;

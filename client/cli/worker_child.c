@@ -34,6 +34,8 @@ static json_t *python_child(const struct child_flags *f)
     json_t *argv =
         json_pack("[o,s,s]", python_find(), f->reload ? "-Bm" : "-m", "stint");
     struct words modules = {0};
+    if (f->django)
+        json_array_append_new(argv, json_string("--django"));
     words_split(&f->python, &modules);
     for (size_t i = 0; i < modules.n; i++)
         if (json_array_append_new(argv, json_string(modules.at[i])) < 0) {
@@ -80,33 +82,106 @@ static json_t *node_child(const char *file)
 
 /* ---- The entry ----------------------------------------------------------- */
 
+static int is_python(const struct child_flags *f)
+{
+    return f->python.n > 0 || f->django;
+}
+
+static int is_given(int64_t number)
+{
+    return number != INT64_MIN;
+}
+
 int child_flags_are_given(const struct child_flags *f)
 {
-    return f->python.n > 0 || f->node != NULL;
+    return is_python(f) || f->node != NULL || is_given(f->attach);
+}
+
+/* Flags that need others. */
+static int needs_check(const struct command *c, const struct child_flags *f)
+{
+    const char *of_python = is_given(f->threads) ? "--threads"
+                            : f->preload         ? "--preload"
+                                                 : NULL;
+    const char *of_process = is_given(f->processes)   ? "--processes"
+                             : is_given(f->max_tasks) ? "--max-tasks"
+                             : f->max_rss != NULL     ? "--max-rss"
+                                                      : NULL;
+    if (is_python(f) && f->node)
+        return usage_fail(c, "--python, --node: start a worker for each");
+    if (is_given(f->attach) && (is_python(f) || f->node || f->reload))
+        return usage_fail(c, "--attach: does not go with --python, --node, "
+                             "--django or --reload");
+    if (of_python != NULL && !is_python(f))
+        return usage_fail(c, "%s: needs --python or --django", of_python);
+    if (of_process != NULL && !is_python(f) && !f->node)
+        return usage_fail(c, "%s: needs --python or --node", of_process);
+    if (f->set.n > 0 && !child_flags_are_given(f))
+        return usage_fail(c, "--set: needs --python or --node");
+    return -1;
 }
 
 int child_flags_check(const struct command *c, const struct child_flags *f)
 {
-    if (f->python.n && f->node)
-        return usage_fail(c, "--python, --node: start a worker for each");
+    int status = needs_check(c, f);
+    if (status >= 0)
+        return status;
     if (f->node && access(f->node, R_OK) < 0)
         return usage_fail(c, "--node: %s: %s", f->node, strerror(errno));
-    if (f->processes != INT64_MIN && !child_flags_are_given(f))
-        return usage_fail(c, "--processes: needs --python or --node");
-    if (f->processes != INT64_MIN &&
+    if (is_given(f->processes) &&
         (f->processes < 1 || f->processes > CONCURRENCY_MAX))
         return usage_fail(c, "--processes: must be from 1 to %d",
                           CONCURRENCY_MAX);
+    if (is_given(f->threads) &&
+        (f->threads < 1 || f->threads > CONCURRENCY_MAX))
+        return usage_fail(c, "--threads: must be from 1 to %d",
+                          CONCURRENCY_MAX);
+    for (size_t i = 0; i < f->set.n; i++)
+        if (f->set.at[i][0] == '=' || strchr(f->set.at[i], '=') == NULL)
+            return usage_fail(c, "--set: must be KEY=VALUE, such as nice=5");
     return -1;
 }
 
+/* JSON, or else a text: 512M needs no quotes. */
+static json_t *value_read(const char *text)
+{
+    json_t *value = json_loads(text, JSON_DECODE_ANY, NULL);
+    return value != NULL ? value : json_string(text);
+}
+
+static json_t *count_write(int64_t number)
+{
+    return is_given(number) ? json_integer(number) : NULL;
+}
+
+static json_t *entry_make(const struct child_flags *f)
+{
+    if (is_given(f->attach))
+        return json_pack("{s:I}", "attach", (json_int_t)f->attach);
+    return json_pack("{s:o, s:o*, s:o*, s:o*, s:o*, s:o*}", "child",
+                     f->node ? node_child(f->node) : python_child(f),
+                     "processes", count_write(f->processes), "threads",
+                     count_write(f->threads), "max_tasks",
+                     count_write(f->max_tasks), "preload",
+                     f->preload ? json_true() : NULL, "log_output",
+                     f->logs_output ? json_true() : NULL);
+}
+
+/* The worker judges the keys and values, as those of a file. */
 char *child_flags_write(const struct child_flags *f)
 {
-    json_t *tasks =
-        json_pack("{s:{s:o,s:o*}}", "*", "child",
-                  f->node ? node_child(f->node) : python_child(f), "processes",
-                  f->processes > 0 ? json_integer(f->processes) : NULL);
-    char *text = json_dumps(tasks, JSON_COMPACT);
+    json_t *entry = entry_make(f);
+    int rc = f->max_rss == NULL ? 0
+                                : json_object_set_new(entry, "max_rss",
+                                                      value_read(f->max_rss));
+    for (size_t i = 0; i < f->set.n && rc == 0; i++) {
+        const char *key = f->set.at[i], *value = strchr(key, '=') + 1;
+        char *name = text_copy(key, (size_t)(value - key) - 1);
+        rc = json_object_set_new(entry, name, value_read(value));
+        free(name);
+    }
+    json_t *tasks = json_pack("{s:o}", "*", entry);
+    char *text = rc == 0 ? json_dumps(tasks, JSON_COMPACT) : NULL;
     json_decref(tasks);
     return text;
 }

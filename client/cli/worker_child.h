@@ -10,9 +10,17 @@
 struct child_flags {
     struct words python;
     const char *node;
-    int64_t processes;
-    int reload;
+    int django, preload, reload;
+    int64_t attach, processes, threads, max_tasks;
+    const char *max_rss;
+    struct words set; /* KEY=VALUE */
+    int logs_output;  /* --log-output is not given: then it is on */
 };
+#define CHILD_FLAGS_INIT                                                       \
+    {.attach = INT64_MIN,                                                      \
+     .processes = INT64_MIN,                                                   \
+     .threads = INT64_MIN,                                                     \
+     .max_tasks = INT64_MIN}
 
 /* Do the flags name an application? */
 int child_flags_are_given(const struct child_flags *f);

@@ -211,6 +211,7 @@ TEST(result_that_is_none_fails_the_run_only)
         job_run(&f, &j, cases[i].function, cases[i].args);
         assert_int_equal(j.r.outcome, RUN_FAILED);
         assert_string_equal(j.error, cases[i].error);
+        assert_int_equal(j.r.retry, RETRY_NEVER);
         assert_null(j.result);
         job_free(&j);
     }
@@ -416,7 +417,7 @@ TEST(what_it_started_dies_with_it)
 
 /* ---- Starts -------------------------------------------------------------- */
 
-TEST(start_that_fails_costs_a_waiting_run)
+TEST(start_that_fails_gives_waiting_runs_back)
 {
     static const struct {
         const char *mode, *error;
@@ -429,18 +430,16 @@ TEST(start_that_fails_costs_a_waiting_run)
     };
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct fixture f;
-        struct job j, stopped;
+        struct job j, second;
         setup(&f, cases[i].mode, 1);
         job_start(&f, &j, 0, "pid", "[]", 60000);
-        job_start(&f, &stopped, 0, "pid", "[]", 60000);
-        loop_until(&f, &j.is_done);
-        assert_int_equal(j.r.outcome, RUN_FAILED);
-        assert_string_equal(j.error, cases[i].error);
-        f.e->ops->stop(f.e, &stopped.run, 0);
+        job_start(&f, &second, 0, "pid", "[]", 60000);
         loop_all(&f);
+        assert_true(j.r.is_unrun && second.r.is_unrun);
+        assert_string_equal(j.error, cases[i].error);
         assert_non_null(strstr(f.log.data, "again_s=0.100"));
         job_free(&j);
-        job_free(&stopped);
+        job_free(&second);
         teardown(&f);
     }
 }
@@ -500,7 +499,7 @@ TEST(hello_and_pong_have_their_time)
     struct job j;
     begin(&f);
     pool_add(&f, "good", NULL, 1);
-    pool_add(&f, "mute", NULL, 1);
+    pool_add(&f, "mute", NULL, 1)->start_timeout_ms = 30000;
     pool_add(&f, "nopong", NULL, 1);
     go(&f);
     works(&f, 0);
@@ -535,7 +534,7 @@ TEST(functions_of_hello_are_all_it_knows)
     assert_int_equal(j.r.outcome, RUN_COMPLETED);
     job_free(&j);
     job_run(&f, &j, "pid", "[]");
-    assert_int_equal(j.r.outcome, RUN_FAILED);
+    assert_true(j.r.is_unrun);
     assert_string_equal(j.error, "the child does not know pid");
     job_free(&j);
     teardown(&f);

@@ -102,10 +102,11 @@ static void token_write(const struct worker *w, char *text, size_t cap)
     snprintf(text, cap, "%012" PRIx64, token & 0xffffffffffff);
 }
 
-/* Sends the assign that the last of g->asks describes. */
+/* Sends the assign that the last of g->asks describes. It leaves out functions
+ * with less room than `least`. */
 static void assign_send(struct worker_group *g, const char *slots,
                         int n_prefetch, const struct task_type *types,
-                        int n_types)
+                        int n_types, int least)
 {
     struct worker *w = g->worker;
     struct args a;
@@ -117,10 +118,13 @@ static void assign_send(struct worker_group *g, const char *slots,
     args_add_str(&a, slots);
     args_add_i64(&a, n_prefetch);
     for (int i = 0; i < n_types; i++)
-        args_add_str(&a, types[i].name);
+        if (types[i].room >= least)
+            args_add_str(&a, types[i].name);
     char *sealed = sealed_names(w, types, n_types);
+    int at = 0; /* the names go through all functions for each key */
     for (char *name = sealed; name && *name; name += strlen(name) + 1)
-        args_add_str(&a, name);
+        if (types[at++ % n_types].room >= least)
+            args_add_str(&a, name);
     if (zones_are_avoided(w))
         args_add_str(&a, "!zone");
     script_call(w->redis.caller, SCRIPT_ASSIGN, g->name, &a, on_assign, g);
@@ -133,7 +137,11 @@ void call_assign(struct worker *w, struct worker_group *g, int n_run,
 {
     char slots[32];
     int rests = worker_rests(w); /* it only passes its marker on */
-    int casts = rests || !g->has_casts ? 0 : worker_free_casts(w);
+    int least = w->rooms.is_tight && !rests ? w->rooms.least : ROOM_DOWN;
+    /* Redis skips a broadcast whose function is left out. That is right only
+     * for a function that is down. */
+    int may_cast = least == 0 || (least == ROOM_DOWN && w->rooms.n_down == 0);
+    int casts = rests || !g->has_casts || !may_cast ? 0 : worker_free_casts(w);
     /* One suspect at a time: if it ends the worker, others are not blamed. */
     int may_be_suspect = w->held.suspects == 0 &&
                          !(g->assigning > 0 && g->asks[0].may_be_suspect);
@@ -151,7 +159,8 @@ void call_assign(struct worker *w, struct worker_group *g, int n_run,
     g->has_marker = 0;
     g->has_casts &= casts == 0;
     g->is_hungry = 0;
-    assign_send(g, slots, n_prefetch, w->config->types, w->config->n_types);
+    assign_send(g, slots, n_prefetch, w->config->types, w->config->n_types,
+                least);
 }
 
 /* It takes no slot, no suspect and no broadcast, and we keep our marker. */
@@ -168,5 +177,5 @@ void call_assign_more(struct worker_group *g, struct gathering *gathering)
     g->assigning++;
     gathering->config->n_uses++;
     gathering->is_asking = 1;
-    assign_send(g, slots, 0, gathering->type, 1);
+    assign_send(g, slots, 0, gathering->type, 1, ROOM_DOWN);
 }

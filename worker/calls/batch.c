@@ -185,7 +185,8 @@ void call_start(struct worker *w, struct worker_group *g, int n)
          bytes < BATCH_BYTES_MAX;
          h = next) {
         next = h->next;
-        if (h->group != g)
+        if (h->group != g ||
+            (w->rooms.is_tight && h->config == w->config && h->type->room <= 0))
             continue;
         bytes += limits_bytes(h);
         held_move(&w->held, h, HELD_STARTING);

@@ -37,7 +37,7 @@ static void worker_command(struct worker *w, const char *verb)
     else if (strcmp(verb, "resume") == 0)
         worker_disable(w, 0);
     else if (strcmp(verb, "terminate") == 0 && w->stop.n_asked == 0)
-        w->stop.n_asked = 1;
+        w->stop.n_asked = w->stop.is_patient = 1;
     else if (strcmp(verb, "kill") == 0)
         w->stop.n_asked = 2;
     worker_wake(w);

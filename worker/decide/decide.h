@@ -17,6 +17,24 @@ int share_wants(const struct worker_group *g, int slots);
 /* Shares out free slots to the groups that want some: g->share.slots. */
 void share_slots(struct worker *w, int slots);
 
+/* rooms.c. Asks the executors what they can start: w->rooms, and the room of
+ * each function. */
+void rooms_look(struct worker *w);
+/* How many tasks could start, whatever their functions are. */
+int rooms_for_any(const struct worker *w);
+/* May offers and assigns under way fill the room of a function? */
+int rooms_are_asked_for(const struct worker *w);
+/* How many more tasks to prefetch. */
+int rooms_prefetch(const struct worker *w);
+/* How many of so many free slots the next assigns ask for together. */
+int rooms_choose(struct worker *w, int slots);
+/* call_assign, for the functions with room for `least` tasks. It may first pass
+ * a marker on, or ask for broadcasts; the group stays hungry then. */
+void rooms_assign(struct worker *w, struct worker_group *g, int least, int n,
+                  int n_prefetch);
+/* May tasks have been set aside that it will take when it has room? */
+int rooms_keep_tasks_waiting(const struct worker *w);
+
 /* offers.c. Is the group's next report to offer a slot? */
 int offer_fits_report(const struct worker_group *g);
 int64_t offers_tick_open(struct worker *w, int64_t now_ms);

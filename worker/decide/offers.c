@@ -10,7 +10,7 @@ static int worker_may_offer(const struct worker *w)
 {
     return !worker_rests(w) && !w->slots.never_offers &&
            w->slots.prefetch == 0 && w->held.n_uncalled == 0 &&
-           w->held.n <= OFFER_HELD_MAX;
+           w->held.n <= OFFER_HELD_MAX && rooms_for_any(w) > 0;
 }
 
 static int group_may_offer(const struct worker_group *g)
@@ -35,7 +35,8 @@ static int offers_room(const struct worker *w)
 {
     if (!worker_may_offer(w) || has_waiting(w, 0) || has_waiting(w, 1))
         return 0;
-    return w->config->concurrency - worker_used_slots(w) -
+    int n = w->config->concurrency - worker_used_slots(w);
+    return (n < rooms_for_any(w) ? n : rooms_for_any(w)) -
            worker_asked_slots(w) - (w->groups.n > 1);
 }
 
@@ -70,7 +71,8 @@ void offers_tick_close(struct worker *w, int64_t now_ms)
     if (worker_offered_slots(w) == 0)
         return;
     int all = !worker_may_offer(w) || has_waiting(w, 1) ||
-              (has_waiting(w, 0) && worker_free_slots(w) == 0);
+              (has_waiting(w, 0) &&
+               (worker_free_slots(w) == 0 || rooms_are_asked_for(w)));
     for (int i = 0; i < w->groups.n; i++) {
         struct worker_group *g = &w->groups.at[i];
         /* Tasks go past an old offer: Redis may have lost it. */

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 /* How a worker ends. Asked once, it takes nothing new, and has shutdown_ms to
- * finish its runs; then, or asked twice, it kills them and releases their
- * tasks. It leaves when all is reported. */
+ * finish its runs, or any time after the command "terminate". Then it cancels
+ * them, kills them after their grace period, and releases their tasks. Asked
+ * twice, it kills them at once. It leaves when all is reported. */
 #include "decide/decide.h"
 
 /* At the end, for C functions, which cannot be killed. */
 #define THREADS_WAIT_MS 5000
-#define AGAIN_MS        50 /* while replies are awaited */
+#define NEVER_MS        (INT64_MAX / 2) /* times can be added to it */
+#define AGAIN_MS        50              /* while replies are awaited */
 
 /* ---- Reasons to end ------------------------------------------------------ */
 
@@ -114,10 +116,13 @@ static void worker_gone(struct worker *w)
 static int is_busy(const struct worker *w, int64_t now_ms, int64_t limit_ms,
                    int at_once)
 {
-    int busy = w->held.n > 0 || w->redis.sending > 0;
-    if (now_ms >= limit_ms + THREADS_WAIT_MS)
+    /* Runs that never end are left to Redis, as those of a lost worker. */
+    int n_left = w->stop.is_deserted ? w->held.in[HELD_RUNNING].n : 0;
+    int busy = w->held.n > n_left || w->redis.sending > 0;
+    if (now_ms >= limit_ms + w->stop.grace_ms + THREADS_WAIT_MS)
         busy = 0;
-    if (at_once && !w->redis.is_connected && w->held.in[HELD_RUNNING].n == 0)
+    if (at_once && !w->redis.is_connected &&
+        w->held.in[HELD_RUNNING].n == n_left)
         busy = 0; /* Redis is away: the lease will end */
     for (int i = 0; i < w->groups.n; i++)
         busy |= w->groups.at[i].assigning ||
@@ -133,6 +138,19 @@ static int is_beating(const struct worker *w)
     return beating;
 }
 
+/* Its time for runs is over. */
+static void runs_end(struct worker *w, int64_t now_ms, int64_t limit_ms)
+{
+    if (w->stop.n_asked == 1) {
+        int64_t grace_ms = held_recall_all(w);
+        if (grace_ms > w->stop.grace_ms)
+            w->stop.grace_ms = grace_ms;
+    }
+    if (w->stop.n_asked > 1 || now_ms >= limit_ms + w->stop.grace_ms)
+        held_kill_all(w);
+    (void)held_tick_undated(w, now_ms, 1); /* the next tick reports them */
+}
+
 int64_t stop_tick(struct worker *w, int64_t now_ms)
 {
     if (w->stop.n_asked == 0)
@@ -140,12 +158,15 @@ int64_t stop_tick(struct worker *w, int64_t now_ms)
     if (w->stop.phase == WORKER_ACTIVE)
         stop_begin(w, now_ms);
     waiting_release(&w->held);
-    int64_t limit_ms = w->stop.mono_ms + w->times.shutdown_ms;
-    int at_once = w->stop.n_asked > 1 || now_ms >= limit_ms;
-    if (at_once) {
-        held_kill_all(w);
-        (void)held_tick_undated(w, now_ms, 1); /* the next tick reports them */
+    if (w->stop.is_patient && w->stop.n_asked > 1) {
+        w->stop.is_patient = 0;
+        w->stop.mono_ms = now_ms;
     }
+    int64_t limit_ms =
+        w->stop.is_patient ? NEVER_MS : w->stop.mono_ms + w->times.shutdown_ms;
+    int at_once = w->stop.n_asked > 1 || now_ms >= limit_ms;
+    if (at_once)
+        runs_end(w, now_ms, limit_ms);
     int64_t pass_ms = markers_pass_on(w, now_ms);
     if (is_busy(w, now_ms, limit_ms, at_once))
         return sooner(pass_ms, at_once ? now_ms + AGAIN_MS

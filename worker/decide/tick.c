@@ -121,6 +121,9 @@ static int64_t tick_saves(struct worker *w, int64_t now_ms)
 static void tick_starts(struct worker *w)
 {
     int slots = w->config->concurrency - worker_used_slots(w);
+    int n_starting = w->held.in[HELD_STARTING].n;
+    if (w->rooms.is_tight && slots > w->rooms.narrowest)
+        slots = w->rooms.narrowest;
     for (int i = 0; i < w->groups.n && slots > 0; i++) {
         struct worker_group *g = &w->groups.at[i];
         if (w->held.in[HELD_ASSIGNED].n > 0 && !g->must_list &&
@@ -130,6 +133,8 @@ static void tick_starts(struct worker *w)
             slots -= w->held.in[HELD_STARTING].n - before;
         }
     }
+    if (w->held.in[HELD_STARTING].n > n_starting)
+        rooms_look(w);
 }
 
 /* Tasks start with their state, and with the results of their parents. */
@@ -197,13 +202,15 @@ static int groups_want(const struct worker *w, int slots)
 static void tick_assigns(struct worker *w)
 {
     int free_slots = w->is_disabled ? 0 : worker_free_slots(w);
-    const int all = free_slots, first = w->groups.cast_turn;
-    int prefetch =
-        w->is_disabled ? 0 : w->slots.prefetch - w->held.in[HELD_ASSIGNED].n;
-    if (!groups_want(w, all))
+    int prefetch = rooms_prefetch(w);
+    if (!groups_want(w, free_slots))
         return;
-    if (all == 0 && worker_offered_slots(w) > 0)
-        return; /* the offers are being closed */
+    if ((free_slots == 0 && worker_offered_slots(w) > 0) ||
+        rooms_are_asked_for(w))
+        return; /* the offers are being closed, or a reply will come */
+    free_slots = rooms_choose(w, free_slots);
+    const int all = free_slots, first = w->groups.cast_turn;
+    const int least = all + worker_asked_slots(w);
     share_slots(w, free_slots);
     for (int i = 0; i < w->groups.n; i++) {
         int at = (first + i) % w->groups.n;
@@ -220,7 +227,7 @@ static void tick_assigns(struct worker *w)
         /* Without a free slot it still calls to pass our marker on, and for
          * broadcasts, which need none. */
         if (n + p > 0 || g->has_marker || casts) {
-            call_assign(w, g, n, p);
+            rooms_assign(w, g, least, n, p);
             if (n + p == 0)
                 g->is_hungry = 1;
         }
@@ -233,7 +240,9 @@ static int64_t tick_wait(struct worker *w, int64_t now_ms)
 {
     int has_room = !w->is_disabled &&
                    (worker_free_slots(w) + worker_offered_slots(w) > 0 ||
-                    w->held.in[HELD_ASSIGNED].n < w->slots.prefetch);
+                    rooms_prefetch(w) > 0);
+    if (now_ms < w->rooms.rest_mono_ms)
+        return w->rooms.rest_mono_ms;
     return wakeups_tick_work(w, now_ms, has_room);
 }
 
@@ -255,6 +264,7 @@ static int64_t tick_connected(struct worker *w, int64_t now_ms)
 {
     int64_t next = groups_look(w, now_ms);
     next = sooner(next, unwoken_tick(w, now_ms));
+    rooms_look(w);
     offers_tick_close(w, now_ms); /* before a heartbeat lists what we hold */
     next = sooner(next, tick_heartbeats(w, now_ms));
     tick_reports(w);

@@ -14,6 +14,7 @@
  * one, the report of a run with such a sign waits for TOGETHER_MS. SIGHUP,
  * which makes the worker reload, is treated alike. */
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "err.h"
@@ -25,7 +26,8 @@
 
 struct doubt {
     int64_t until_ms;
-    struct run_result end; /* how it ended, without texts */
+    struct run_result end; /* how it ended; of its texts only the next */
+    char error[LOG_VALUE_MAX + 8];
 };
 
 /* The signal that a run died by, as far as it says so; 0: none. */
@@ -64,6 +66,10 @@ static void doubt_begin(struct worker *w, struct held *h,
     h->doubt->end.has_exit = r->has_exit;
     h->doubt->end.exit_status = r->exit_status;
     h->doubt->end.signal = r->signal;
+    if (r->error != NULL) {
+        snprintf(h->doubt->error, sizeof(h->doubt->error), "%s", r->error);
+        h->doubt->end.error = h->doubt->error;
+    }
     w->held.n_doubted++;
 }
 

@@ -136,13 +136,31 @@ void held_stop(struct worker *w, struct held *h)
     }
 }
 
+int64_t held_recall_all(struct worker *w)
+{
+    int64_t longest_ms = 0;
+    struct held *next;
+    for (struct held *h = w->held.in[HELD_RUNNING].first; h; h = next) {
+        int64_t grace_ms = h->run.settings.grace_ms > 0
+                               ? h->run.settings.grace_ms
+                               : w->times.grace_ms;
+        next = h->next;
+        if (h->is_released)
+            continue;
+        longest_ms = grace_ms > longest_ms ? grace_ms : longest_ms;
+        h->is_released = h->run.is_recalled = 1;
+        held_halt(w, h, 0);
+    }
+    return longest_ms;
+}
+
 void held_kill_all(struct worker *w)
 {
     struct held *next;
     for (struct held *h = w->held.in[HELD_RUNNING].first; h; h = next) {
         next = h->next;
-        if (!h->is_released) {
-            h->is_released = 1;
+        if (!h->is_killed) {
+            h->is_killed = h->is_released = h->run.is_recalled = 1;
             held_halt(w, h, 1);
         }
     }
@@ -172,7 +190,7 @@ void held_on_done(struct run *run, const struct run_result *result, void *arg)
                  log_text("text", "its function does not return"));
     }
     w->slots.n_ended++;
-    w->record.n_runs++;
+    w->record.n_runs += !result->is_unrun;
     w->held.n_live -= h->live_ms > 0;
     h->live_ms = 0;
     if (h->is_lost) {
@@ -182,7 +200,12 @@ void held_on_done(struct run *run, const struct run_result *result, void *arg)
             log_warn(w->log, log_event("release"), log_text("id", h->run.id),
                      log_text("function", h->run.function),
                      log_text("text", "the process that it shared has ended"));
-        h->is_released |= result->is_displaced;
+        if (result->is_unrun && !h->is_released)
+            log_warn(w->log, log_event("release"), log_text("id", h->run.id),
+                     log_text("function", h->run.function),
+                     log_text("error", h->run.is_secret ? NULL : result->error),
+                     log_text("text", "it did not reach its function"));
+        h->is_released |= result->is_displaced || result->is_unrun;
         if (!h->is_released)
             h->is_released = common_signal_judge(w, h, result);
         if (!h->is_released)

@@ -133,6 +133,15 @@ static void held_read_options(struct held *h)
     json_decref(task);
 }
 
+static void held_read_settings(const struct worker *w, struct held *h)
+{
+    enum echo_mode mode =
+        h->type->log_output != ECHO_UNSET ? h->type->log_output : w->log_output;
+    h->run.settings = h->type->settings;
+    h->run.is_echoed =
+        mode == ECHO_ALL || (mode == ECHO_ON && !h->run.is_secret);
+}
+
 /* ---- Memory -------------------------------------------------------------- */
 
 /* A spare one, or a new one, with room for that much text. */
@@ -195,6 +204,8 @@ struct held *held_new(struct worker *w, struct worker_group *g,
     h->run.how = config_how(h->type);
     held_unseal(w, h);
     held_read_options(h);
+    held_read_settings(w, h);
+    w->rooms.took_wide = h->type->room >= w->rooms.widest;
     h->is_cast = strchr(h->run.id, '@') != NULL;
     w->held.casts += h->is_cast;
     held_link(&w->held, h,

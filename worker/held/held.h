@@ -49,6 +49,9 @@ void held_run(struct worker *w, struct held *h);
 void held_stop(struct worker *w, struct held *h);
 /* The task is not ours any more: ends its run, and reports nothing. */
 void held_drop(struct worker *w, struct held *h);
+/* The worker leaves: cancels all runs, and releases their tasks when they have
+ * ended. Returns the longest grace period of those that it cancels now. */
+int64_t held_recall_all(struct worker *w);
 /* The worker leaves: ends all runs at once, and releases their tasks. */
 void held_kill_all(struct worker *w);
 /* For executors; arg is the worker. */

@@ -56,6 +56,7 @@ void held_unseal(const struct worker *w, struct held *h)
     /* Not by the record alone: that may have been lost, and made anew. */
     if (h->record.seal == 0 && strncmp(h->run.json, head, strlen(head)) != 0)
         return;
+    h->run.is_secret = 1;
     json_t *task = json_read(h->run.json, h->run.json_len, 0, NULL);
     if (task != NULL && seal_open(&w->keys, h->type->name, task, why) == 0) {
         char *json = json_write(task, JSON_COMPACT);

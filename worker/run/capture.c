@@ -363,10 +363,12 @@ void capture_judge(const struct capture *c, int status, struct run_result *r,
 
     r->outcome = RUN_FAILED;
     if (WIFEXITED(status) && WEXITSTATUS(status) == 0) {
-        if (why)
+        if (why) {
             snprintf(error, ERROR_BYTES_MAX + 1, "the result %s", why);
-        else
+            r->retry = RETRY_NEVER; /* its work is done */
+        } else {
             r->outcome = RUN_COMPLETED;
+        }
         return;
     }
     if (WIFEXITED(status)) {

@@ -96,6 +96,11 @@ int children_has(const struct children *c, const struct kid *kid)
     return kid->pid > 0 && kid_by_pid(c, kid->pid) == kid;
 }
 
+int children_has_pid(const struct children *c, pid_t pid)
+{
+    return kid_by_pid(c, pid) != NULL;
+}
+
 /* ---- What children left behind ------------------------------------------- */
 
 /* The ended child that this orphan belongs to, by its environment. */

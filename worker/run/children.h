@@ -77,6 +77,8 @@ int children_prepare(struct children *c, struct kid *kid,
 void children_add(struct children *c, struct kid *kid);
 /* Does it run? */
 int children_has(const struct children *c, const struct kid *kid);
+/* Does one with that pid run? */
+int children_has_pid(const struct children *c, pid_t pid);
 /* It was prepared, but not started: on_gone comes from the loop. */
 void children_forgo(struct children *c, struct kid *kid);
 /* SIGKILL for it and its group; on_exit comes from the loop. */

@@ -39,6 +39,7 @@ static void member_init(struct member *m, struct collection *c, struct run *run)
 struct collection *collection_new(struct run *const *runs, int n)
 {
     const struct run *longest = runs[0];
+    int is_echoed = 1, is_secret = 0;
     struct collection *c = calloc(1, sizeof(*c));
     check(c != NULL);
     c->members = calloc((size_t)n, sizeof(*c->members));
@@ -52,6 +53,8 @@ struct collection *collection_new(struct run *const *runs, int n)
     buf_init(&c->lines, bytes);
     for (int i = 0; i < n; i++) {
         member_init(&c->members[i], c, runs[i]);
+        is_echoed &= runs[i]->is_echoed;
+        is_secret |= runs[i]->is_secret;
         if (runs[i]->timeout_ms > longest->timeout_ms)
             longest = runs[i];
     }
@@ -65,6 +68,9 @@ struct collection *collection_new(struct run *const *runs, int n)
                           .json_len = c->lines.len,
                           .task = json_object(),
                           .how = runs[0]->how,
+                          .settings = runs[0]->settings,
+                          .is_secret = is_secret,
+                          .is_echoed = is_echoed,
                           .collection = c};
     return c;
 }

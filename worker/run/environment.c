@@ -28,7 +28,8 @@ static int env_is_hidden(const char *entry)
         "STINT_TASK_ID=",  "STINT_FENCE=",    "STINT_ATTEMPT=",
         "STINT_FUNCTION=", "STINT_DEADLINE=", "STINT_RESULT_FD=",
         "NOTIFY_SOCKET=",  "WATCHDOG_USEC=",  "WATCHDOG_PID=",
-        "TRACEPARENT=",    "TRACESTATE=",     "STINT_KEY_FILE="};
+        "TRACEPARENT=",    "TRACESTATE=",     "STINT_KEY_FILE=",
+        "STINT_RUN="};
 
     for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
         if (strncmp(entry, names[i], strlen(names[i])) == 0)

@@ -11,6 +11,7 @@
 
 #include "bounds.h"
 #include "confine.h"
+#include "echo.h"
 
 struct buf;
 struct collection;
@@ -63,6 +64,7 @@ struct run_result {
     int overstays;           /* 1: its function goes on, and uses the run until
                            on_return */
     int is_displaced; /* it ended with a process that it shared: release it */
+    int is_unrun;     /* FAILED before it reached its function: release it */
     struct run_again again;
     /* Of processes that failed: */
     int has_exit; /* 1: exit_status, 2: signal */
@@ -88,6 +90,13 @@ struct run_news {
     char text[PROGRESS_BYTES_MAX + 1];
 };
 
+/* What the settings of its function say about a run. 0: nothing. */
+struct run_settings {
+    int64_t grace_ms;
+    int64_t max_tasks;     /* runs of the function in one process */
+    int64_t max_rss_bytes; /* of its process, after the run */
+};
+
 /* A run. Owned by the worker, valid until on_done returns. */
 struct run {
     const char *id; /* task id */
@@ -110,6 +119,27 @@ struct run {
                              function */
     void *slot;             /* the executor's; NULL: not running */
     struct collection *collection; /* it is a call for many tasks; or NULL */
+    struct run_settings settings;
+    int is_secret;   /* its task is encrypted */
+    int is_echoed;   /* its output goes to the worker's, too */
+    int is_recalled; /* it is stopped because the worker shuts down */
+};
+
+#define ROOM_DOWN (-1) /* the function cannot run here at present */
+
+/* A question to an executor: how many runs of a function can it start now? */
+struct room_query {
+    const void *how; /* as in struct run */
+    const char *function;
+    int collects;
+    int64_t look; /* the same number: nothing has changed since */
+    /* The answer: */
+    int n;             /* less those that wait; so it may be below 0 */
+    int n_taken;       /* runs that its processes have, or that wait */
+    int is_down;       /* none, and no end of a run changes that */
+    int is_brisk;      /* its processes have just ended runs */
+    const char *fault; /* why its processes do not start; borrowed, or NULL */
+    const char *lack;  /* why they cannot run this function; the same */
 };
 
 struct executor_ops {
@@ -131,6 +161,8 @@ struct executor_ops {
     int (*news)(struct executor *e, struct run *run, struct run_news *news);
     /* Redis has the run's n-th state. NULL: runs do not wait for that. */
     void (*saved)(struct executor *e, struct run *run, int64_t n);
+    /* NULL: it can start as many runs as the worker has slots. */
+    void (*room)(struct executor *e, struct room_query *q);
 };
 
 /* The first member of each implementation. */
@@ -148,12 +180,16 @@ struct executor_options {
     executor_run_fn on_progress; /* the run has progress; may come often */
     executor_run_fn on_return;   /* a function that overstayed has returned: the
                                     run is the worker's again */
-    void (*on_child)(void *arg); /* children_executor_news has news */
+    void (*on_child)(void *arg); /* a pool has news, or more room */
     void *arg;
     const struct conf *conf; /* thread.c: the worker's Redis, for clients in C
                                  functions; NULL: none */
     int n_threads;           /* and processes of a pool that sets no number */
     const struct log *log;   /* NULL: none */
+    struct echo *echo;       /* NULL: none */
+    /* pools.c: for pools that do not say. A timeout of 0 is none. */
+    enum echo_mode log_output;
+    int64_t start_timeout_ms;
     /* pools.c: the pools, valid as long as the executor; and the C function of
      * a name, or NULL. Children see find_arg as it was when the executor was
      * made. */
@@ -162,6 +198,12 @@ struct executor_options {
     const struct function *(*find)(const char *name, void *find_arg);
     void *find_arg;
 };
+
+static inline int64_t run_grace_ms(const struct run *run,
+                                   const struct executor_options *o)
+{
+    return run->settings.grace_ms > 0 ? run->settings.grace_ms : o->grace_ms;
+}
 
 /* A program of the configuration: "exec": ["a", "{args.0}", …]. */
 struct program {
@@ -194,13 +236,22 @@ struct child_pool {
     int processes;   /* 0: as many as the worker's concurrency */
     int at_first;    /* start so many, and the rest when runs wait; 0: all */
     int concurrency; /* runs at once in a process that can; 0: one */
-    int reports; /* the worker serves the functions that its children name */
+    int reports;  /* the worker serves the functions that its children name */
+    int threads;  /* the child is asked to run plain functions on so many */
+    int preloads; /* its processes are forks of one that has loaded the tasks */
+    int attach_fd; /* the socket of a process that is not ours; 0: none */
+    int64_t start_timeout_ms; /* 0: the executor's */
+    enum echo_mode log_output;
     int64_t max_tasks;      /* runs of a child, then a new one; 0: any */
     int64_t max_rss_bytes;  /* memory after a run, then a new one; 0: any */
     struct confine confine; /* of each process; owned */
     char *settings; /* all of it as JSON: functions with the same share the
                               pool; owned */
 };
+static inline int child_pool_is_of_functions(const struct child_pool *p)
+{
+    return p->argv == NULL && p->attach_fd == 0;
+}
 /* Starts the processes. With C functions, make it before there are threads
  * (nursery.h). Errors: NOMEM, SYSTEM. */
 struct executor *children_executor_new(const struct executor_options *o,
@@ -212,12 +263,17 @@ void children_executor_retire(struct executor *e);
  * loop goes on. */
 struct child_news {
     struct json_t *functions; /* their names are its keys */
+    struct json_t *settings;  /* of its hello, or NULL */
     const char *error;        /* NULL: it has said hello */
     const char *stderr_tail;  /* with an error */
 };
 /* Returns 1 and fills news if there is any since the last call. Of failures in
  * a row only the first is news. */
 int children_executor_news(struct executor *e, struct child_news *news);
+/* Tells an attached process, once, that the worker serves. */
+void children_executor_ready(struct executor *e);
+/* Has an attached process closed its socket unasked? Its runs never end. */
+int children_executor_is_deserted(const struct executor *e);
 /* Are all its processes gone? Then close does not wait. */
 int children_executor_is_gone(const struct executor *e);
 

@@ -70,6 +70,16 @@ void orphan_mark_set(uint64_t mark)
     (void)setrlimit(RLIMIT_LOCKS, &limit); /* the environment has a sign, too */
 }
 
+void orphan_mark_give(pid_t pid, uint64_t mark)
+{
+    struct rlimit limit;
+
+    if (prlimit(pid, RLIMIT_LOCKS, NULL, &limit) < 0)
+        return;
+    limit.rlim_cur = (rlim_t)mark;
+    (void)prlimit(pid, RLIMIT_LOCKS, &limit, NULL);
+}
+
 /* Reads it from /proc: slower, but allowed for all processes. */
 static uint64_t mark_read(pid_t pid)
 {

@@ -34,6 +34,9 @@ uint64_t orphan_mark_of(const char *worker);
 /* Marks the calling process. Async-signal-safe. If the hard limit is lower,
  * only the environment is left as a sign. */
 void orphan_mark_set(uint64_t mark);
+/* The same for another process. For one of another user this needs
+ * CAP_SYS_RESOURCE; without, the process keeps its mark. */
+void orphan_mark_give(pid_t pid, uint64_t mark);
 /* The mark of a process or zombie; 0: none, or unknown. */
 uint64_t orphan_mark(pid_t pid);
 /* Spares all processes with that mark, and those that they will start. For

@@ -5,8 +5,8 @@
 #include <event2/event.h>
 #include <jansson.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 
 #include "again.h"
 #include "collection.h"
@@ -16,14 +16,8 @@
 #include "text/log.h"
 #include "time/clock.h"
 
-#define HELLO_MS        30000
-#define PING_MS         10000
-#define PONG_MS         10000
-#define BACK_OFF_MS     100
-#define BACK_OFF_MAX_MS 30000
-#define TAIL_BYTES      300
-/* From exit, or the end of its socket, to SIGKILL. */
-#define EXIT_MS 5000
+#define PING_MS 10000
+#define PONG_MS 10000
 
 /* ---- The timer ----------------------------------------------------------- */
 
@@ -38,8 +32,7 @@ void pools_set_timer(struct pools *ps, int64_t now_ms)
     evtimer_add(ps->timer, &tv);
 }
 
-/* Has the timer look at the places then. */
-static void pools_look_at(struct pools *ps, int64_t due_ms)
+void pools_look_at(struct pools *ps, int64_t due_ms)
 {
     if (due_ms >= ps->next_ms)
         return;
@@ -47,16 +40,29 @@ static void pools_look_at(struct pools *ps, int64_t due_ms)
     pools_set_timer(ps, clock_mono_ms());
 }
 
-static void place_set_due(struct place *p, int64_t due_ms)
+void place_set_due(struct place *p, int64_t due_ms)
 {
     p->due_ms = due_ms;
     pools_look_at(p->pool->pools, due_ms);
 }
 
+void pools_wake(const struct pools *ps)
+{
+    if (ps->o.on_child != NULL)
+        ps->o.on_child(ps->o.arg);
+}
+
 /* ---- Places -------------------------------------------------------------- */
 
-static const char *pool_name(const struct pool *pool)
+int place_is_unused(const struct place *p)
 {
+    return p->state == PLACE_EMPTY && p->due_ms == INT64_MAX;
+}
+
+const char *pool_name(const struct pool *pool)
+{
+    if (pool->how->attach_fd > 0)
+        return "the application";
     return pool->how->argv != NULL ? pool->how->argv[0] : "C functions";
 }
 
@@ -74,11 +80,25 @@ static void idle_add(struct place *p)
     p->is_pinged = 0;
     p->next_idle = p->pool->idle;
     p->pool->idle = p;
-    place_set_due(p, clock_mono_ms() + PING_MS);
+    place_set_due(p, resident_is_attached(&p->resident)
+                         ? INT64_MAX
+                         : clock_mono_ms() + PING_MS);
+}
+
+/* What is in its pipes was written under the runs that it has so far. So this
+ * comes before a run that changes where the output goes. */
+static void output_settle(struct place *p, const struct pool_run *e)
+{
+    struct resident *r = &p->resident;
+    if (r->also != NULL || (r->is_echoed && !e->run->is_echoed))
+        resident_drain(r);
 }
 
 static void place_hold(struct place *p, struct pool_run *e)
 {
+    output_settle(p, e);
+    p->resident.also = NULL;
+    p->resident.n_unechoed += !e->run->is_echoed;
     e->next = p->run;
     p->run = e;
     p->n_held++;
@@ -93,15 +113,25 @@ static void place_let_go(struct place *p, struct pool_run *e)
     while (*at != e)
         at = &(*at)->next;
     *at = e->next;
+    if (p->resident.is_echoed && !e->run->is_echoed)
+        resident_drain(&p->resident);
+    p->resident.n_unechoed -= !e->run->is_echoed;
     p->n_held--;
     p->pool->n_held--;
 }
 
-static void run_set_due(struct place *p, struct pool_run *e, int64_t due_ms)
+/* For max_tasks of the run's function. */
+static void place_count(struct place *p, const struct run *run)
 {
-    e->due_ms = due_ms;
-    if (p->state == PLACE_BUSY && (p->n_held == 1 || due_ms < p->due_ms))
-        place_set_due(p, due_ms);
+    if (run->settings.max_tasks == 0)
+        return;
+    if (p->counts == NULL)
+        p->counts = json_object();
+    json_int_t n =
+        json_integer_value(json_object_get(p->counts, run->function)) + 1;
+    json_object_set_new(p->counts, run->function, json_integer(n));
+    if (n >= run->settings.max_tasks)
+        place_retire(p, NULL);
 }
 
 /* The place is BUSY before the run is sent, as sending may break the
@@ -115,9 +145,11 @@ static void place_take(struct place *p, struct pool_run *e)
     e->is_concurrent = sharing_is_concurrent(p, e);
     p->takes_more = e->is_concurrent && !sharing_is_alone(e);
     place_hold(p, e);
-    run_set_due(p, e, now_ms + e->run->timeout_ms);
-    if (pool_run_begin(e, p, now_ms) == 0)
+    pool_run_set_due(e, p, now_ms + e->run->timeout_ms);
+    if (pool_run_begin(e, p, now_ms) == 0) {
+        place_count(p, e->run);
         return;
+    }
     place_let_go(p, e);
     pool_run_is_over(e, RUN_FAILED);
     if (p->run == NULL)
@@ -146,18 +178,18 @@ void pool_feed(struct pool *pool)
     }
 }
 
-static int place_is_needed(const struct place *p)
+int pool_is_needed(const struct pool *pool)
 {
-    return !p->pool->pools->is_retiring || p->pool->first != NULL;
+    return !pool->pools->is_retiring || pool->first != NULL;
 }
 
-static void place_rest(struct place *p)
+void place_rest(struct place *p)
 {
     idle_add(p);
-    if (place_is_needed(p))
+    if (pool_is_needed(p->pool))
         pool_feed(p->pool);
     else
-        place_retire(p);
+        place_vacate(p);
 }
 
 void place_tell(struct place *p, const char *type, int64_t n)
@@ -170,160 +202,93 @@ void place_tell(struct place *p, const char *type, int64_t n)
     resident_send(&p->resident, frame);
 }
 
-/* Ends a process without a run. */
-static void place_dismiss(struct place *p)
+void place_dismiss(struct place *p)
 {
+    int64_t grace_ms = p->pool->pools->o.grace_ms;
+    if (p->state == PLACE_IDLE)
+        idle_remove(p);
     p->state = PLACE_LEAVING;
     p->was_told = 1;
     place_tell(p, "exit", 0);
-    place_set_due(p, clock_mono_ms() + EXIT_MS);
+    place_set_due(p,
+                  clock_mono_ms() + (grace_ms > EXIT_MS ? grace_ms : EXIT_MS));
 }
 
-void place_retire(struct place *p)
+void place_kill(struct place *p)
 {
-    if (p->state != PLACE_IDLE)
-        return;
-    idle_remove(p);
-    place_dismiss(p);
+    p->state = PLACE_LEAVING;
+    p->due_ms = INT64_MAX;
+    resident_kill(&p->resident);
 }
 
-static int place_is_spent(const struct place *p)
+void place_vacate(struct place *p)
+{
+    struct pool *pool = p->pool;
+    if (p->state == PLACE_IDLE) {
+        place_dismiss(p);
+    } else if (p->state == PLACE_STARTING && !pool_is_needed(pool)) {
+        p->was_told = 1;
+        place_kill(p);
+    } else if (p->state == PLACE_EMPTY && !pool_is_needed(pool)) {
+        p->due_ms = INT64_MAX;
+    }
+    if (pool->template != NULL)
+        template_feed(pool);
+}
+
+void place_retire(struct place *p, const char *why)
+{
+    if (p->is_retired || resident_is_attached(&p->resident) ||
+        (p->state != PLACE_IDLE && p->state != PLACE_BUSY))
+        return;
+    if (why != NULL)
+        log_info(p->pool->pools->o.log, log_event("retire"),
+                 log_n("pid", p->resident.kid.pid), log_text("text", why));
+    p->is_retired = 1;
+    p->takes_more = 0;
+    if (p->state == PLACE_IDLE)
+        place_dismiss(p);
+}
+
+/* max_rss_bytes: of the function that it has just run; 0: none. */
+static int place_is_spent(const struct place *p, int64_t max_rss_bytes)
 {
     const struct child_pool *how = p->pool->how;
+    if (resident_has_ended(&p->resident) || resident_is_attached(&p->resident))
+        return 0;
     if (how->max_tasks > 0 && p->n_runs >= how->max_tasks)
         return 1;
-    return how->max_rss_bytes > 0 &&
-           proc_file_rss(p->resident.kid.pid) > how->max_rss_bytes;
+    if (max_rss_bytes == 0)
+        max_rss_bytes = how->max_rss_bytes;
+    return max_rss_bytes > 0 &&
+           proc_file_rss(p->resident.kid.pid) > max_rss_bytes;
 }
 
 /* One of its runs was answered. */
-static void place_take_back(struct place *p)
+static void place_take_back(struct place *p, int64_t max_rss_bytes)
 {
     p->n_runs++;
     p->n_failures = 0;
+    p->pool->answered_ms = clock_mono_ms();
     if (p->state != PLACE_BUSY)
         return;
+    if (place_is_spent(p, max_rss_bytes))
+        place_retire(p, NULL);
     if (p->run != NULL) {
-        p->takes_more &= !place_is_spent(p);
+        place_review(p);
         pool_feed(p->pool);
         return;
     }
     resident_ignore(&p->resident);
-    if (p->resident.kid.pid == 0) /* the answer was read after its end */
+    if (resident_has_ended(&p->resident)) /* the answer was read after that */
         p->state = PLACE_LEAVING;
-    else if (place_is_spent(p))
+    else if (p->is_retired)
         place_dismiss(p);
     else
         place_rest(p);
 }
 
-static void place_wait(struct place *p, const char *what)
-{
-    const struct log *log = p->pool->pools->o.log;
-    int64_t wait_ms = BACK_OFF_MS;
-    for (int i = 0; i < p->n_failures && wait_ms < BACK_OFF_MAX_MS; i++)
-        wait_ms *= 2;
-    if (wait_ms > BACK_OFF_MAX_MS)
-        wait_ms = BACK_OFF_MAX_MS;
-    p->n_failures++;
-    int is_first = p->n_failures > p->pool->n_warned;
-    if (is_first)
-        p->pool->n_warned = p->n_failures;
-    log_at(log, is_first ? STINT_LOG_WARN : STINT_LOG_DEBUG, log_event("child"),
-           log_text("program", pool_name(p->pool)), log_text("error", what),
-           log_s("again_s", wait_ms));
-    place_set_due(p, clock_mono_ms() + wait_ms);
-}
-
-/* Adds its last lines on stderr, which may say why. */
-static void tail_add(struct resident *r, char *text, size_t cap)
-{
-    struct buf tail;
-    size_t len = strlen(text);
-    buf_init(&tail, cap);
-    if (r->has_capture)
-        capture_stderr(&r->capture, TAIL_BYTES, &tail);
-    if (tail.len > 0)
-        snprintf(text + len, cap - len, ": %.*s", (int)tail.len, tail.data);
-    buf_close(&tail);
-}
-
-static void end_describe(const struct resident *r, char *text, size_t cap)
-{
-    if (r->fault[0] != '\0')
-        snprintf(text, cap, "a child is killed: %s", r->fault);
-    else if (r->status == -1)
-        snprintf(text, cap, "a child ended");
-    else if (WIFEXITED(r->status))
-        snprintf(text, cap, "a child ended with exit status %d",
-                 WEXITSTATUS(r->status));
-    else
-        snprintf(text, cap, "a child was killed by signal %d",
-                 WTERMSIG(r->status));
-}
-
-/* Keeps how its process started for children_executor_news. error NULL: it has
- * said hello. */
-static void place_report(struct place *p, const char *error)
-{
-    struct pools *ps = p->pool->pools;
-    if (!p->pool->how->reports || (error != NULL && ps->news.error[0] != '\0'))
-        return;
-    snprintf(ps->news.error, sizeof(ps->news.error), "%.299s",
-             error != NULL ? error : "");
-    buf_clear(&ps->news.stderr_tail);
-    if (error != NULL && p->resident.has_capture)
-        capture_stderr(&p->resident.capture, NEWS_BYTES, &ps->news.stderr_tail);
-    json_decref(ps->news.functions);
-    ps->news.functions = json_incref(p->functions);
-    ps->news.is_new = 1;
-    ps->o.on_child(ps->o.arg);
-}
-
-/* Its process ended before hello. That fails one waiting run, so that people
- * see why; or all of them, if no process can be started any more. */
-static void place_fail_start(struct place *p)
-{
-    struct pool *pool = p->pool;
-    char text[300 + TAIL_BYTES];
-    p->state = PLACE_EMPTY;
-    end_describe(&p->resident, text, sizeof(text));
-    if (p->resident.fault[0] != '\0')
-        snprintf(text, sizeof(text), "%s", p->resident.fault);
-    place_report(p, p->resident.status == 0
-                        ? "the child ended without naming a task"
-                        : text);
-    if (!pool->how->reports) /* else the log gets all of it */
-        tail_add(&p->resident, text, sizeof(text));
-    place_wait(p, text);
-    do {
-        struct pool_run *e = pool->first;
-        if (e == NULL)
-            return;
-        queue_remove(pool, e);
-        pool_run_lose(e, &p->resident, "the child did not start: ");
-    } while (pool->pools->nursery.is_lost && pool->how->argv == NULL);
-}
-
-void place_start(struct place *p)
-{
-    p->n_runs = 0;
-    p->was_told = 0;
-    if (!place_is_needed(p)) {
-        p->state = PLACE_EMPTY;
-        p->due_ms = INT64_MAX;
-        return;
-    }
-    if (resident_start(&p->resident) < 0) {
-        place_fail_start(p);
-        return;
-    }
-    log_debug(p->pool->pools->o.log, log_event("child"),
-              log_text("program", pool_name(p->pool)),
-              log_n("pid", p->resident.kid.pid));
-    p->state = PLACE_STARTING;
-    place_set_due(p, clock_mono_ms() + HELLO_MS);
-}
+/* ---- The end of a process ------------------------------------------------ */
 
 /* Did the process end before it can have read its run? Then the run goes to
  * another one. But a process that never answered a run may be the fault of the
@@ -338,9 +303,20 @@ static int run_is_untouched(const struct place *p)
 
 void place_lose_runs(struct place *p)
 {
-    struct pool_run *e = p->run;
+    struct pool_run *e, *next;
+    for (e = p->run; e != NULL; e = next) {
+        next = e->next;
+        if (e->answer != NULL) {
+            place_hear_kept(p, e);
+        } else if (e->is_given_up) {
+            place_let_go(p, e);
+            pool_run_return(e);
+        }
+    }
+    e = p->run;
     if (e != NULL && run_is_untouched(p)) {
         place_let_go(p, e);
+        p->resident.also = NULL;
         e->place = NULL;
         e->is_concurrent = 0;
         queue_put_back(p->pool, e);
@@ -365,10 +341,13 @@ void place_on_gone(struct resident *r)
     char text[300];
     json_decref(p->functions);
     json_decref(p->concurrent);
-    p->functions = p->concurrent = NULL;
+    json_decref(p->counts);
+    p->functions = p->concurrent = p->counts = NULL;
+    if (p == p->pool->template)
+        template_forget_ask(p->pool);
+    pools_wake(p->pool->pools);
     if (state == PLACE_STARTING) {
         place_fail_start(p);
-        resident_ignore(r);
         return;
     }
     if (state == PLACE_IDLE)
@@ -376,8 +355,9 @@ void place_on_gone(struct resident *r)
     p->state = PLACE_EMPTY;
     place_lose_runs(p);
     resident_ignore(r);
-    end_describe(r, text, sizeof(text));
-    if (had_run || p->was_told) {
+    echo_end(r->home->echo, &r->lines[PIPE_ERR]);
+    place_describe_end(p, text, sizeof(text));
+    if (had_run || (p->was_told && !p->is_retired)) {
         if (!p->was_told)
             log_info(p->pool->pools->o.log, log_event("child"),
                      log_text("program", pool_name(p->pool)),
@@ -386,8 +366,26 @@ void place_on_gone(struct resident *r)
         place_start(p);
         pool_feed(p->pool);
     } else {
-        place_wait(p, text);
+        place_back_off(p, text);
     }
+}
+
+/* The attached process has closed its socket or broken the protocol. Its runs
+ * may go on, or may have ended it: they stay RUNNING, and Redis recovers them as
+ * those of a lost worker. */
+static void place_desert(struct place *p)
+{
+    struct pools *ps = p->pool->pools;
+    int is_well = p->run == NULL && p->resident.fault[0] == '\0';
+    log_at(ps->o.log, is_well ? STINT_LOG_INFO : STINT_LOG_ERROR,
+           log_event("child"), log_text("program", pool_name(p->pool)),
+           log_text("error", p->resident.fault[0] != '\0'
+                                 ? p->resident.fault
+                                 : "it has closed its socket"));
+    (void)resident_close(&p->resident, 1);
+    p->state = PLACE_EMPTY;
+    ps->is_deserted = 1;
+    pools_wake(ps);
 }
 
 /* ---- Deadlines ----------------------------------------------------------- */
@@ -399,55 +397,26 @@ static void place_ping(struct place *p, int64_t now_ms)
     place_tell(p, "ping", ++p->n_pings);
 }
 
-void place_cancel(struct pool_run *e, enum run_outcome why, int64_t now_ms)
-{
-    struct place *p = e->place;
-    run_set_due(p, e, now_ms + p->pool->pools->o.grace_ms);
-    if (e->is_concurrent) { /* to learn whether another run blocks it */
-        e->cancel_ping = ++p->n_pings;
-        place_tell(p, "ping", e->cancel_ping);
-    }
-    pool_run_cancel(e, why);
-}
-
-void place_kill(struct place *p)
-{
-    p->state = PLACE_LEAVING;
-    p->due_ms = INT64_MAX;
-    resident_kill(&p->resident);
-}
-
-/* Timeouts, and ends of grace periods. */
-static void place_end_runs(struct place *p, int64_t now_ms)
-{
-    for (struct pool_run *e = p->run; e && p->state == PLACE_BUSY; e = e->next)
-        if (e->due_ms > now_ms)
-            run_set_due(p, e, e->due_ms);
-        else if (e->ending == RUN_COMPLETED)
-            place_cancel(e, RUN_TIMEOUT, now_ms);
-        else
-            place_kill(p);
-}
-
 void place_due(struct place *p, int64_t now_ms)
 {
     struct resident *r = &p->resident;
     p->due_ms = INT64_MAX;
     switch (p->state) {
     case PLACE_EMPTY: place_start(p); break;
-    case PLACE_STARTING:
-        resident_break(r, r->at_eof ? "it closed its socket"
-                                    : "no hello within 30 s");
-        break;
+    case PLACE_FORKING: break;
+    case PLACE_STARTING: place_starting_due(p, now_ms); break;
+    case PLACE_TEMPLATE: resident_break(r, "it does not fork"); break;
     case PLACE_IDLE:
         if (p->is_pinged)
             resident_break(r, "no answer to a ping within 10 s");
         else
             place_ping(p, now_ms);
         break;
-    case PLACE_BUSY: place_end_runs(p, now_ms); break;
+    case PLACE_BUSY: place_runs_due(p, now_ms); break;
     case PLACE_LEAVING:
-        if (r->at_eof && !p->was_told)
+        if (resident_is_attached(r))
+            place_desert(p);
+        else if (r->at_eof && !p->was_told)
             resident_break(r, "it closed its socket");
         else
             resident_kill(r);
@@ -462,50 +431,14 @@ void place_on_silent(struct resident *r)
     struct place *p = (struct place *)r;
     if (p->state == PLACE_IDLE)
         idle_remove(p);
-    if (p->state == PLACE_IDLE || p->state == PLACE_BUSY)
+    if (p->state != PLACE_STARTING || resident_is_attached(r))
         p->state = PLACE_LEAVING;
-    place_set_due(p, clock_mono_ms() + EXIT_MS);
+    place_set_due(p, clock_mono_ms() + (resident_is_attached(r) ? 0 : EXIT_MS));
 }
 
 void place_on_caught_up(struct resident *r)
 {
     pool_feed(((struct place *)r)->pool);
-}
-
-/* An object with the strings of a list as its keys; NULL: it is no list. */
-static json_t *names_read(const json_t *list)
-{
-    json_t *names = json_is_array(list) ? json_object() : NULL, *v;
-    size_t i;
-    json_array_foreach (list, i, v)
-        if (json_is_string(v))
-            json_object_set_new(names, json_string_value(v), json_true());
-    return names;
-}
-
-static void place_on_hello(struct place *p, const json_t *frame)
-{
-    const json_t *concurrent = json_object_get(frame, "concurrent");
-    const char *name = json_string_value(json_object_get(frame, "name"));
-    if (p->state != PLACE_STARTING)
-        return;
-    if (json_number_value(json_object_get(frame, "protocol")) != 1) {
-        resident_break(&p->resident, "it does not speak version 1 of the "
-                                     "protocol");
-        return;
-    }
-    p->collects = json_is_true(json_object_get(frame, "collect"));
-    p->functions = names_read(json_object_get(frame, "functions"));
-    p->concurrent =
-        json_is_true(concurrent) ? json_true() : names_read(concurrent);
-    p->n_pings = p->n_pongs = 0;
-    place_report(p, NULL);
-    if (name != NULL)
-        log_debug(p->pool->pools->o.log, log_event("child"),
-                  log_n("pid", p->resident.kid.pid), log_text("hello", name));
-    p->pool->n_warned = 0;
-    resident_ignore(&p->resident);
-    place_rest(p);
 }
 
 static void place_on_pong(struct place *p)
@@ -532,6 +465,52 @@ static const struct heard {
     {"output", 0, 0, pool_run_on_output},
 };
 
+static const struct heard *heard_find(const char *type)
+{
+    for (size_t i = 0; i < sizeof(heards) / sizeof(*heards); i++)
+        if (strcmp(type, heards[i].type) == 0)
+            return &heards[i];
+    return NULL;
+}
+
+static void place_hear_answer(struct place *p, struct pool_run *e,
+                              const struct heard *h, const json_t *frame,
+                              const char *json)
+{
+    int64_t max_rss_bytes = e->run->settings.max_rss_bytes;
+    json_object_del(p->pool->displaced, e->run->id);
+    place_let_go(p, e);
+    if (e->is_given_up)
+        pool_run_return(e);
+    else
+        h->hear(e, frame, json);
+    place_take_back(p, max_rss_bytes);
+}
+
+void place_hear_kept(struct place *p, struct pool_run *e)
+{
+    struct stint_err err = {0};
+    const char *type;
+    char *json = e->answer;
+    json_t *frame = frame_parse(json, strlen(json), &type, &err);
+    check(frame != NULL); /* it was parsed before */
+    e->answer = NULL;
+    place_hear_answer(p, e, heard_find(type), frame, json);
+    json_decref(frame);
+    free(json);
+}
+
+/* The next process may do better, but the next run must not come at once. */
+static void place_hear_unrun(struct place *p, const struct pool_run *e,
+                             const json_t *frame)
+{
+    const char *why = json_string_value(json_object_get(frame, "error"));
+    if (why == NULL || e->run->is_secret)
+        why = "a run did not reach it";
+    pool_pause(p->pool, e->run->function, why);
+    place_retire(p, NULL);
+}
+
 static void place_hear(struct place *p, const struct heard *h,
                        const json_t *frame, const char *json)
 {
@@ -544,37 +523,55 @@ static void place_hear(struct place *p, const struct heard *h,
         e == NULL && call != NULL ? collection_find(call, name) : NULL;
     if (m != NULL)
         e = p->run; /* a call has its process to itself */
-    if (e == NULL) {
+    if (e == NULL || e->answer != NULL) {
         resident_break(&p->resident,
                        "it speaks of a run that it does not have");
         return;
     }
     e->is_heard = 1;
-    if (h->is_step && call != NULL) {
-        resident_break(&p->resident, AGAIN_COLLECTS);
-    } else if (m != NULL) {
-        pool_run_on_member(e, m, h->type, frame, json);
-    } else if (h->is_answer) {
-        json_object_del(p->pool->displaced, e->run->id);
-        place_let_go(p, e);
-        h->hear(e, frame, json);
-        place_take_back(p);
-    } else {
-        h->hear(e, frame, json);
+    if (e->is_given_up) {
+        if (h->is_answer && m == NULL)
+            place_hear_answer(p, e, h, frame, json);
+        return;
     }
+    if (h->hear == pool_run_on_failed &&
+        json_is_true(json_object_get(frame, "unrun")))
+        place_hear_unrun(p, e, frame);
+    if (h->is_step && call != NULL)
+        resident_break(&p->resident, AGAIN_COLLECTS);
+    else if (m != NULL)
+        pool_run_on_member(e, m, h->type, frame, json);
+    else if (!h->is_answer)
+        h->hear(e, frame, json);
+    else if (!place_keeps_answer(e, frame, json))
+        place_hear_answer(p, e, h, frame, json);
+}
+
+/* Then its words may quote what is encrypted. */
+static int place_has_secret(const struct place *p)
+{
+    const struct pool_run *e = p->run;
+    while (e != NULL && !e->run->is_secret)
+        e = e->next;
+    return e != NULL;
 }
 
 void place_on_frame(struct resident *r, const char *type, struct json_t *frame,
                     const char *json)
 {
     struct place *p = (struct place *)r;
-    for (size_t i = 0; i < sizeof(heards) / sizeof(*heards); i++)
-        if (strcmp(type, heards[i].type) == 0) {
-            place_hear(p, &heards[i], frame, json);
-            return;
-        }
-    if (strcmp(type, "hello") == 0)
-        place_on_hello(p, frame);
-    else if (strcmp(type, "pong") == 0)
+    const struct heard *h = heard_find(type);
+    if (h != NULL) {
+        place_hear(p, h, frame, json);
+    } else if (strcmp(type, "hello") == 0) {
+        place_on_hello(p, frame, json);
+    } else if (strcmp(type, "pong") == 0) {
         place_on_pong(p);
+    } else if (strcmp(type, "retire") == 0) {
+        const char *why = json_string_value(json_object_get(frame, "reason"));
+        place_retire(
+            p, why != NULL && !place_has_secret(p) ? why : "it asks for that");
+    } else if (strcmp(type, "forked") == 0 && p == p->pool->template) {
+        template_on_forked(p->pool, frame);
+    }
 }

@@ -39,7 +39,10 @@ struct pool_run *pool_run_new(struct pool *pool, struct run *run,
     e->came_ms = now_ms;
     e->ending = RUN_COMPLETED;
     e->is_heard = e->is_concurrent = e->had_company = e->is_displaced = 0;
-    e->cancel_ping = 0;
+    e->is_unrun = e->lingers = e->has_programs = e->is_given_up = 0;
+    e->cancel_ping = e->n_looks = 0;
+    e->answer = NULL;
+    e->line = (struct echo_line){0};
     capture_init(&e->output);
     e->progress = (struct run_progress){0};
     e->error[0] = '\0';
@@ -53,6 +56,7 @@ struct pool_run *pool_run_new(struct pool *pool, struct run *run,
 
 static void queue_note(const struct pool_run *e, int is_waiting)
 {
+    e->pool->n_waiting += is_waiting ? 1 : -1;
     if (e->run->collection != NULL)
         e->run->collection->is_waiting = is_waiting;
 }
@@ -157,13 +161,16 @@ static int run_write(const struct pool_run *e, struct buf *frame)
 }
 
 static void cancel_send(struct pool_run *e, const char *name,
-                        enum run_outcome why)
+                        const struct run *run, enum run_outcome why)
 {
+    const char *reason = why == RUN_TIMEOUT ? "timeout"
+                         : run->is_recalled ? "shutdown"
+                                            : "stopped";
     struct buf *frame = &e->pool->pools->frame;
     check(frame_begin(frame) == 0 &&
           buf_printf(frame,
                      "{\"type\":\"cancel\",\"run\":\"%s\",\"reason\":\"%s\"}",
-                     name, why == RUN_TIMEOUT ? "timeout" : "stopped") == 0 &&
+                     name, reason) == 0 &&
           frame_end(frame) == 0);
     resident_send(&e->place->resident, frame);
 }
@@ -172,7 +179,7 @@ static void member_on_cancel(struct member *m)
 {
     struct pool_run *e = m->collection->run.slot;
     if (e->place != NULL)
-        cancel_send(e, m->name, m->end.outcome);
+        cancel_send(e, m->name, m->run, m->end.outcome);
 }
 
 /* Its timeout counts from now on. May come twice, see run_is_untouched. */
@@ -190,12 +197,14 @@ int pool_run_begin(struct pool_run *e, struct place *place, int64_t now_ms)
         json_object_get(place->functions, e->run->function) == NULL) {
         snprintf(e->error, sizeof(e->error), "the child does not know %s",
                  e->run->function);
+        e->is_unrun = 1;
         return -1;
     }
     if (e->run->collection != NULL && !place->collects) {
         snprintf(e->error, sizeof(e->error),
                  "the child cannot take many tasks in one call: upgrade it, or "
                  "remove \"collect\"");
+        e->is_unrun = 1;
         return -1;
     }
     if (e->run->collection != NULL)
@@ -211,14 +220,17 @@ int pool_run_begin(struct pool_run *e, struct place *place, int64_t now_ms)
     e->place = place;
     if (!e->had_company)
         resident_listen(&place->resident);
+    if (!e->had_company && e->is_concurrent)
+        place->resident.also = &e->output;
     resident_send(&place->resident, frame);
     return 0;
 }
 
 void pool_run_cancel(struct pool_run *e, enum run_outcome why)
 {
+    const struct collection *c = e->run->collection;
     e->ending = why;
-    cancel_send(e, e->name, why);
+    cancel_send(e, e->name, c != NULL ? c->members[0].run : e->run, why);
 }
 
 /* ---- Frames about it ----------------------------------------------------- */
@@ -237,8 +249,17 @@ void pool_run_on_progress(struct pool_run *e, const struct json_t *frame,
         o->on_progress(e->run, o->arg);
 }
 
+static void output_echo(struct pool_run *e, const struct run *run,
+                        const json_t *text)
+{
+    if (json_is_string(text) && run->is_echoed)
+        echo_add(e->pool->pools->o.echo, &e->line, json_string_value(text),
+                 json_string_length(text));
+}
+
 static void output_add(struct pool_run *e, const json_t *text)
 {
+    output_echo(e, e->run, text);
     if (json_is_string(text))
         capture_add(e->is_concurrent ? &e->output
                                      : resident_capture(&e->place->resident),
@@ -264,6 +285,7 @@ void pool_run_on_member(struct pool_run *e, struct member *m, const char *type,
     }
     const json_t *text =
         json_object_get(frame, is_failed ? "traceback" : "text");
+    output_echo(e, m->run, text);
     if (json_is_string(text))
         member_log(m, json_string_value(text), json_string_length(text));
     if (e->ending != RUN_COMPLETED || !(is_failed || strcmp(type, "done") == 0))
@@ -314,6 +336,13 @@ int pool_run_news(struct pool_run *e, struct run_news *news)
 
 /* ---- Its end ------------------------------------------------------------- */
 
+static void pool_run_free(struct pool_run *e)
+{
+    struct pools *ps = e->pool->pools;
+    e->next = ps->spare;
+    ps->spare = e;
+}
+
 /* Calls on_done. r has its output; NULL: there is none. */
 static void pool_run_deliver(struct pool_run *e, struct resident *r,
                              struct run_result *result)
@@ -321,17 +350,16 @@ static void pool_run_deliver(struct pool_run *e, struct resident *r,
     struct pools *ps = e->pool->pools;
     struct run *run = e->run;
     struct buf output;
+    result->is_unrun |= e->is_unrun;
     if (e->ending != RUN_COMPLETED) { /* whatever the process answered */
         result->outcome = e->ending;
+        result->is_unrun = 0;
         ending_describe(run, e->ending, e->error);
     }
     buf_init(&output, OUTPUT_BYTES_MAX);
-    if (e->is_concurrent && !e->had_company && r != NULL && r->has_capture) {
-        capture_output(&r->capture, &output); /* nobody else wrote this */
-        if (output.len > 0)
-            capture_add(&e->output, PIPE_OUT, output.data, output.len);
-        buf_clear(&output);
-    }
+    if (r != NULL && r->also == &e->output)
+        r->also = NULL;
+    echo_end(ps->o.echo, &e->line);
     struct capture *capture = output_get(e, r);
     if (capture != NULL) {
         capture_end(capture);
@@ -347,8 +375,22 @@ static void pool_run_deliver(struct pool_run *e, struct resident *r,
     buf_close(&output);
     if (r != NULL && !e->is_concurrent)
         resident_ignore(r);
-    e->next = ps->spare;
-    ps->spare = e;
+    if (!e->is_given_up)
+        pool_run_free(e);
+}
+
+void pool_run_give_up(struct pool_run *e)
+{
+    struct run_result result = {.overstays = 1};
+    e->is_given_up = 1;
+    pool_run_deliver(e, &e->place->resident, &result);
+}
+
+void pool_run_return(struct pool_run *e)
+{
+    const struct executor_options *o = &e->pool->pools->o;
+    o->on_return(e->run, o->arg);
+    pool_run_free(e);
 }
 
 void pool_run_on_done(struct pool_run *e, const struct json_t *frame,
@@ -391,10 +433,11 @@ void pool_run_on_failed(struct pool_run *e, const struct json_t *frame,
     buf_close(&tail);
 }
 
-/* How its process ended. text: ERROR_BYTES_MAX + 1 bytes. */
-static void loss_describe(struct resident *r, struct run_result *result,
-                          char *text)
+/* How its process ended. */
+static void loss_describe(struct resident *r,
+                          char text[static ERROR_BYTES_MAX + 1])
 {
+    struct run_result result = {0};
     if (r->fault[0] != '\0')
         snprintf(text, ERROR_BYTES_MAX + 1, "%s", r->fault);
     else if (r->status == -1)
@@ -402,23 +445,34 @@ static void loss_describe(struct resident *r, struct run_result *result,
     else if (r->status == 0)
         snprintf(text, ERROR_BYTES_MAX + 1, "exit status 0, without an answer");
     else
-        capture_judge(resident_capture(r), r->status, result, text);
+        capture_judge(resident_capture(r), r->status, &result, text);
+}
+
+static void loss_note(struct pool_run *e, struct resident *r,
+                      const char *prefix)
+{
+    char text[ERROR_BYTES_MAX + 1];
+    loss_describe(r, text);
+    size_t len = utf8_cut(text, strlen(text), ERROR_BYTES_MAX - strlen(prefix));
+    snprintf(e->error, sizeof(e->error), "%s%.*s", prefix, (int)len, text);
 }
 
 void pool_run_lose(struct pool_run *e, struct resident *r, const char *prefix)
 {
-    struct run_result result = {0};
-    char text[ERROR_BYTES_MAX + 1];
-    loss_describe(r, &result, text);
-    result = (struct run_result){.outcome = RUN_FAILED};
+    struct run_result result = {.outcome = RUN_FAILED};
+    loss_note(e, r, prefix);
     if (r->status != -1) {
         capture_add_evidence(resident_capture(r), r->status, &result);
         result.max_rss_kb = r->usage.ru_maxrss;
     }
-    size_t n = strlen(prefix);
-    size_t len = utf8_cut(text, strlen(text), ERROR_BYTES_MAX - n);
-    snprintf(e->error, sizeof(e->error), "%s%.*s", prefix, (int)len, text);
     pool_run_deliver(e, r, &result);
+}
+
+void pool_run_give_back(struct pool_run *e, struct resident *r)
+{
+    loss_note(e, r, "the child did not start: ");
+    e->is_unrun = 1;
+    pool_run_is_over(e, RUN_FAILED);
 }
 
 void pool_run_end(struct pool_run *e, enum run_outcome outcome)

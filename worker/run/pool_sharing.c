@@ -25,18 +25,40 @@ int sharing_is_alone(const struct pool_run *e)
 
 int sharing_is_concurrent(const struct place *p, const struct pool_run *e)
 {
-    return p->pool->how->concurrency > 1 && e->run->collection == NULL &&
+    const struct child_pool *how = p->pool->how;
+    /* The concurrency of "*" follows the cores, and its frames must not. */
+    return (how->concurrency > 1 || how->reports) &&
+           e->run->collection == NULL &&
            (json_is_true(p->concurrent) ||
             json_object_get(p->concurrent, e->run->function) != NULL);
 }
 
-static int place_has_room(const struct place *p)
+int sharing_room(const struct place *p)
 {
     const struct child_pool *how = p->pool->how;
-    return p->state == PLACE_BUSY && p->takes_more &&
-           p->n_held < how->concurrency && p->resident.kid.pid > 0 &&
-           !resident_is_behind(&p->resident) &&
-           (how->max_tasks == 0 || p->n_runs + p->n_held < how->max_tasks);
+    int64_t n = how->concurrency;
+    if (p->state != PLACE_BUSY || !p->takes_more ||
+        resident_has_ended(&p->resident))
+        return 0;
+    if (how->max_tasks > 0 && how->max_tasks - p->n_runs < n)
+        n = how->max_tasks - p->n_runs;
+    return n > p->n_held ? (int)n - p->n_held : 0;
+}
+
+static int place_has_room(const struct place *p)
+{
+    return sharing_room(p) > 0 && !resident_is_behind(&p->resident);
+}
+
+/* Runs that can share need more processes only for a while. Processes that take
+ * no more runs do not count. */
+int sharing_spare(const struct pool *pool)
+{
+    int n = 2 * pool->how->at_first;
+    for (const struct place *p = pool->places;
+         n > 0 && p < pool->places + pool->n_places; p++)
+        n -= !place_is_unused(p) && (p->state != PLACE_BUSY || p->takes_more);
+    return n;
 }
 
 struct place *sharing_find_place(struct pool *pool, const struct pool_run *e)
@@ -59,16 +81,15 @@ struct place *sharing_find_unused(struct pool *pool)
 {
     const struct pool_run *e = pool->first;
     struct place *unused = NULL, *busy = NULL;
-    int n_used = 0, room = pool->pools->o.n_threads - pool->n_held;
-    if (pool->how->at_first == 0)
+    int room = pool->pools->o.n_threads - pool->n_held;
+    if (pool->how->at_first == 0 || pool->fault[0] != '\0')
         return NULL;
     for (int i = 0; i < pool->n_places && e != NULL && room > 0; i++) {
         struct place *p = &pool->places[i];
-        if (p->state == PLACE_EMPTY && p->due_ms == INT64_MAX) {
+        if (place_is_unused(p)) {
             unused = p;
             continue;
         }
-        n_used++;
         if (p->state == PLACE_BUSY) {
             busy = p;
         } else { /* its next process takes a waiting run */
@@ -78,10 +99,8 @@ struct place *sharing_find_unused(struct pool *pool)
     }
     if (e == NULL || room <= 0 || busy == NULL)
         return NULL;
-    /* Runs that can share need more processes only for a while. */
-    return sharing_is_concurrent(busy, e) && n_used >= 2 * pool->how->at_first
-               ? NULL
-               : unused;
+    return sharing_is_concurrent(busy, e) && sharing_spare(pool) == 0 ? NULL
+                                                                      : unused;
 }
 
 /* Was it told to end while its process still answered? */

@@ -42,15 +42,20 @@ static int64_t pools_tick(struct executor *e, int64_t now_mono_ms)
     if (now_mono_ms < ps->next_ms)
         return ps->next_ms;
     for (int i = 0; i < ps->n_pools; i++)
-        for (int k = 0; k < ps->pools[i].n_places; k++) {
+        for (int k = 0; k < ps->pools[i].n_all; k++) {
             struct place *p = &ps->pools[i].places[k];
             if (p->due_ms <= now_mono_ms)
                 place_due(p, now_mono_ms);
         }
     for (int i = 0; i < ps->n_pools; i++)
-        for (int k = 0; k < ps->pools[i].n_places; k++)
+        for (int k = 0; k < ps->pools[i].n_all; k++)
             if (ps->pools[i].places[k].due_ms < next_ms)
                 next_ms = ps->pools[i].places[k].due_ms;
+    for (int i = 0; i < ps->n_pools; i++) {
+        int64_t until_ms = pool_pause_tick(&ps->pools[i], now_mono_ms);
+        if (until_ms < next_ms)
+            next_ms = until_ms;
+    }
     ps->next_ms = next_ms;
     pools_set_timer(ps, now_mono_ms);
     return next_ms;
@@ -70,19 +75,29 @@ static void pools_on_timer(evutil_socket_t fd, short what, void *arg)
 static void pool_recall(struct pool *pool)
 {
     for (int k = 0; k < pool->n_places && pool->first != NULL; k++)
-        if (pool->places[k].state == PLACE_EMPTY &&
-            pool->places[k].due_ms == INT64_MAX) {
+        if (place_is_unused(&pool->places[k])) {
             place_start(&pool->places[k]);
             break;
         }
 }
 
+static struct pool *pool_find(const struct pools *ps, const void *how)
+{
+    struct pool *pool = ps->pools;
+    while (pool->how != how)
+        pool++;
+    return pool;
+}
+
+static void pools_room(struct executor *e, struct room_query *q)
+{
+    pool_room(pool_find((struct pools *)e, q->how), q);
+}
+
 static void pools_start(struct executor *e, struct run *run)
 {
     struct pools *ps = (struct pools *)e;
-    struct pool *pool = ps->pools;
-    while (pool->how != run->how)
-        pool++;
+    struct pool *pool = pool_find(ps, run->how);
     queue_add(pool, pool_run_new(pool, run, clock_mono_ms()));
     pool_feed(pool);
     if (ps->is_retiring)
@@ -103,12 +118,12 @@ static void pools_stop(struct executor *e, struct run *run, int at_once)
         pool_run_is_over(r, RUN_STOPPED);
         return;
     }
-    if (r->ending == RUN_COMPLETED && !at_once)
-        place_cancel(r, RUN_STOPPED, clock_mono_ms());
-    if (r->ending == RUN_COMPLETED)
-        r->ending = RUN_STOPPED;
+    if (p->state == PLACE_EMPTY)
+        return; /* its attached process is gone */
     if (at_once)
-        place_kill(p);
+        place_cut(r, clock_mono_ms());
+    else if (r->ending == RUN_COMPLETED && r->answer == NULL)
+        place_cancel(r, RUN_STOPPED, clock_mono_ms());
 }
 
 static int pools_news(struct executor *e, struct run *run,
@@ -128,11 +143,15 @@ static void pools_free(struct pools *ps)
 {
     for (int i = 0; i < ps->n_pools; i++) {
         struct pool *pool = &ps->pools[i];
-        for (int k = 0; k < pool->n_places; k++) {
+        for (int k = 0; k < pool->n_all; k++) {
             resident_ignore(&pool->places[k].resident);
             json_decref(pool->places[k].functions);
             json_decref(pool->places[k].concurrent);
+            json_decref(pool->places[k].counts);
         }
+        json_decref(pool->hello.functions);
+        json_decref(pool->hello.concurrent);
+        json_decref(pool->pause.functions);
         free(pool->places);
         json_decref(pool->displaced);
     }
@@ -148,6 +167,7 @@ static void pools_free(struct pools *ps)
     buf_close(&ps->frame);
     buf_close(&ps->news.stderr_tail);
     json_decref(ps->news.functions);
+    json_decref(ps->news.settings);
     free(ps->pools);
     free(ps);
 }
@@ -157,7 +177,7 @@ static int places_close(struct pools *ps, int must)
 {
     int gone = 1;
     for (int i = 0; i < ps->n_pools; i++)
-        for (int k = 0; k < ps->pools[i].n_places; k++)
+        for (int k = 0; k < ps->pools[i].n_all; k++)
             gone &= resident_close(&ps->pools[i].places[k].resident, must);
     return gone;
 }
@@ -165,12 +185,15 @@ static int places_close(struct pools *ps, int must)
 static void places_dismiss(struct pools *ps)
 {
     for (int i = 0; i < ps->n_pools; i++)
-        for (int k = 0; k < ps->pools[i].n_places; k++) {
+        for (int k = 0; k < ps->pools[i].n_all; k++) {
             struct place *p = &ps->pools[i].places[k];
-            if (p->run != NULL || p->state == PLACE_STARTING)
-                resident_kill(&p->resident);
-            else if (p->state == PLACE_IDLE)
+            if (p == ps->pools[i].template)
+                template_forget_ask(&ps->pools[i]);
+            if (p->state == PLACE_IDLE || p->state == PLACE_TEMPLATE ||
+                resident_is_attached(&p->resident))
                 place_tell(p, "exit", 0);
+            else if (p->run != NULL || p->state == PLACE_STARTING)
+                resident_kill(&p->resident);
         }
 }
 
@@ -180,9 +203,10 @@ static void runs_end(struct pools *ps)
     over_deliver(ps);
     for (int i = 0; i < ps->n_pools; i++) {
         struct pool *pool = &ps->pools[i];
-        for (int k = 0; k < pool->n_places; k++) {
+        for (int k = 0; k < pool->n_all; k++) {
             for (struct pool_run *e = pool->places[k].run; e; e = e->next)
                 e->ending = RUN_STOPPED;
+            pool->places[k].state = PLACE_EMPTY;
             place_lose_runs(&pool->places[k]);
         }
         while (pool->first != NULL) {
@@ -211,8 +235,22 @@ void children_executor_retire(struct executor *e)
     struct pools *ps = (struct pools *)e;
     ps->is_retiring = 1;
     for (int i = 0; i < ps->n_pools; i++)
-        for (int k = 0; k < ps->pools[i].n_places; k++)
-            place_retire(&ps->pools[i].places[k]);
+        for (int k = 0; k < ps->pools[i].n_all; k++)
+            place_vacate(&ps->pools[i].places[k]);
+}
+
+void children_executor_ready(struct executor *e)
+{
+    struct pools *ps = (struct pools *)e;
+    for (int i = 0; i < ps->n_pools && !ps->is_ready; i++)
+        if (ps->pools[i].how->attach_fd > 0)
+            place_tell(ps->pools[i].places, "ready", 0);
+    ps->is_ready = 1;
+}
+
+int children_executor_is_deserted(const struct executor *e)
+{
+    return ((const struct pools *)e)->is_deserted;
 }
 
 int children_executor_news(struct executor *e, struct child_news *news)
@@ -223,6 +261,7 @@ int children_executor_news(struct executor *e, struct child_news *news)
         return 0;
     ps->news.is_new = 0;
     news->functions = ps->news.functions;
+    news->settings = ps->news.settings;
     news->error = ps->news.error[0] != '\0' ? ps->news.error : NULL;
     news->stderr_tail = tail->len > 0 ? tail->data : "";
     return 1;
@@ -235,7 +274,7 @@ int children_executor_is_gone(const struct executor *e)
     for (int i = 0; i < ps->n_pools; i++) {
         const struct pool *pool = &ps->pools[i];
         gone &= pool->first == NULL;
-        for (int k = 0; k < pool->n_places; k++)
+        for (int k = 0; k < pool->n_all; k++)
             gone &= pool->places[k].state == PLACE_EMPTY;
     }
     return gone;
@@ -247,21 +286,26 @@ static int pool_init(struct pools *ps, struct pool *pool,
                      const struct child_pool *how, struct stint_err *err)
 {
     int n = how->processes > 0 ? how->processes : ps->o.n_threads;
+    enum echo_mode mode =
+        how->log_output != ECHO_UNSET ? how->log_output : ps->o.log_output;
     pool->pools = ps;
     pool->how = how;
-    pool->places = calloc((size_t)n, sizeof(*pool->places));
+    pool->places = calloc((size_t)n + 1, sizeof(*pool->places));
     pool->displaced = pool->places != NULL ? json_object() : NULL;
     if (pool->displaced == NULL) {
         free(pool->places);
         return err_set(err, STINT_NOMEM, "out of memory");
     }
     pool->n_places = n;
-    for (int i = 0; i < n; i++) {
+    pool->n_all = n + how->preloads;
+    pool->template = how->preloads ? &pool->places[n] : NULL;
+    for (int i = 0; i < pool->n_all; i++) {
         struct place *p = &pool->places[i];
         p->pool = pool;
         p->due_ms = INT64_MAX;
         p->resident.home = &ps->home;
         p->resident.how = how;
+        p->resident.is_echoed = mode >= ECHO_ON;
     }
     return 0;
 }
@@ -274,6 +318,8 @@ static int pools_init(struct pools *ps, struct stint_err *err)
     *home = (struct resident_home){.base = o->base,
                                    .children = o->children,
                                    .log = o->log,
+                                   .echo = o->echo,
+                                   .grace_ms = o->grace_ms,
                                    .nursery = &ps->nursery,
                                    .env = env_child(o->worker),
                                    .on_frame = place_on_frame,
@@ -286,7 +332,7 @@ static int pools_init(struct pools *ps, struct stint_err *err)
     if (home->env == NULL || ps->timer == NULL || ps->pools == NULL)
         return err_set(err, STINT_NOMEM, "out of memory");
     for (int i = 0; i < o->n_pools; i++, ps->n_pools++) {
-        n_functions += o->pools[i]->argv == NULL;
+        n_functions += child_pool_is_of_functions(o->pools[i]);
         if (pool_init(ps, &ps->pools[i], o->pools[i], err) < 0)
             return -1;
     }
@@ -298,9 +344,9 @@ static int pools_init(struct pools *ps, struct stint_err *err)
 struct executor *children_executor_new(const struct executor_options *o,
                                        struct stint_err *err)
 {
-    static const struct executor_ops ops = {"children", pools_start, pools_stop,
-                                            pools_tick, pools_close, pools_news,
-                                            pools_saved};
+    static const struct executor_ops ops = {
+        "children",  pools_start, pools_stop,  pools_tick,
+        pools_close, pools_news,  pools_saved, pools_room};
     struct pools *ps = calloc(1, sizeof(*ps));
     if (ps == NULL) {
         err_set(err, STINT_NOMEM, "out of memory");

@@ -36,6 +36,7 @@
 #include "err.h"
 #include "executor.h"
 #include "program_steps.h"
+#include "quiet_write.h"
 #include "reap.h"
 #include "string_list.h"
 #include "template.h"
@@ -70,6 +71,7 @@ struct slot {
                        -1: that does not matter */
     int has_read;   /* it was */
     struct capture capture;
+    struct echo_line lines[PIPE_ERR + 1];
     int has_steps;
     struct program_steps steps;
     char run_entry[STINT_ID_LEN + 40]; /* STINT_RUN_ID=… */
@@ -188,6 +190,8 @@ static int pipe_read(struct slot *s, int which)
         program_steps_add(&s->steps, data, (size_t)n, s->run, &s->programs->o);
     else
         capture_add(&s->capture, which, data, (size_t)n);
+    if (which != PIPE_RESULT && s->run->is_echoed)
+        echo_add(s->programs->o.echo, &s->lines[which], data, (size_t)n);
     return 1;
 }
 
@@ -200,33 +204,11 @@ static void on_readable(evutil_socket_t fd, short what, void *arg)
     pipe_read(p->slot, (int)(p - p->slot->pipes));
 }
 
-/* write without SIGPIPE, which a child that reads nothing would cause; the
- * program around us may have a handler for it. */
-static ssize_t write_quietly(int fd, const char *data, size_t len)
-{
-    const struct timespec now = {0, 0};
-    sigset_t sigpipe, old;
-    ssize_t n;
-    int code;
-
-    sigemptyset(&sigpipe);
-    sigaddset(&sigpipe, SIGPIPE);
-    pthread_sigmask(SIG_BLOCK, &sigpipe, &old);
-    n = write(fd, data, len);
-    code = errno;
-    if (n < 0 && code == EPIPE)
-        sigtimedwait(&sigpipe, NULL, &now);
-    pthread_sigmask(SIG_SETMASK, &old, NULL);
-    errno = code;
-    return n;
-}
-
 static void stdin_feed(struct slot *s)
 {
     struct pipe *p = &s->pipes[PIPE_IN];
     size_t left = s->run->json_len - s->written;
-    ssize_t n =
-        left ? write_quietly(p->fd, s->run->json + s->written, left) : 0;
+    ssize_t n = left ? quiet_write(p->fd, s->run->json + s->written, left) : 0;
 
     if (n < 0 && (errno == EAGAIN || errno == EINTR))
         return;
@@ -354,6 +336,8 @@ static void slot_on_exit(struct kid *kid)
             continue;
         pipe_close(&s->pipes[i]);
     }
+    for (int i = 0; i <= PIPE_ERR; i++)
+        echo_end(s->programs->o.echo, &s->lines[i]);
     pipe_close(&s->pipes[PIPE_IN]);
     stdin_judge(s);
     if (s->run->collection)
@@ -529,7 +513,7 @@ static void slot_end(struct slot *s, enum run_outcome why, int64_t now_ms,
         s->ending = why;
         s->kid.keeps = 0;
         s->timeout_ms = INT64_MAX;
-        s->kill_ms = now_ms + p->o.grace_ms;
+        s->kill_ms = now_ms + run_grace_ms(s->run, &p->o);
         if (s->kill_ms < p->next_ms)
             p->next_ms = s->kill_ms;
         if (!at_once)
@@ -606,7 +590,7 @@ struct executor *program_executor_new(const struct executor_options *o,
 {
     static const struct executor_ops ops = {
         "program",      programs_start, programs_stop, programs_tick,
-        programs_close, programs_news,  NULL};
+        programs_close, programs_news,  NULL,          NULL};
     struct programs *p = calloc(1, sizeof(*p));
 
     if (!p) {

@@ -1,24 +1,18 @@
 /* SPDX-License-Identifier: MIT */
-#define _GNU_SOURCE /* pipe2, SOCK_CLOEXEC */
 #include "resident.h"
 
 #include <errno.h>
 #include <event2/event.h>
-#include <fcntl.h>
 #include <jansson.h>
-#include <signal.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "child.h"
-#include "environment.h"
 #include "err.h"
 #include "executor.h"
-#include "nursery.h"
 #include "reap.h"
 #include "text/log.h"
 #include "text/utf8.h"
@@ -86,9 +80,13 @@ static int output_read(struct resident *r, int which)
         fd_close(&r->out_fd[which]);
         return 0;
     }
+    if (r->is_echoed && r->n_unechoed == 0)
+        echo_add(r->home->echo, &r->lines[which], data, (size_t)n);
+    if (r->also != NULL)
+        capture_add(r->also, which, data, (size_t)n);
     if (r->listens)
         capture_add(resident_capture(r), which, data, (size_t)n);
-    else
+    else if (!r->is_echoed)
         output_log(r, data, (size_t)n);
     return n == FRAME_READ;
 }
@@ -126,6 +124,7 @@ static void frames_take(struct resident *r)
             rc > 0 ? frame_parse(text, len, &type, &err) : NULL;
         if (frame == NULL)
             break;
+        r->frame_len = len;
         r->home->on_frame(r, type, frame, text);
         json_decref(frame);
     }
@@ -215,6 +214,16 @@ void resident_send(struct resident *r, const struct buf *frame)
 
 /* ---- The end ------------------------------------------------------------- */
 
+int resident_is_attached(const struct resident *r)
+{
+    return r->how->attach_fd > 0;
+}
+
+int resident_has_ended(const struct resident *r)
+{
+    return resident_is_attached(r) ? r->at_eof : r->kid.pid == 0;
+}
+
 void resident_kill(struct resident *r)
 {
     children_kill(r->home->children, &r->kid);
@@ -248,7 +257,7 @@ static void resident_on_exit(struct kid *kid)
         capture_end(&r->capture);
 }
 
-static void resident_release(struct resident *r)
+void resident_release(struct resident *r)
 {
     if (r->has_events) {
         event_del(&r->on_socket);
@@ -261,6 +270,9 @@ static void resident_release(struct resident *r)
     fd_close(&r->fd);
     for (int i = 0; i <= PIPE_ERR; i++)
         fd_close(&r->out_fd[i]);
+    for (int i = 0; i <= PIPE_ERR; i++)
+        if (!r->lines[i].is_held) /* else its owner decides */
+            echo_end(r->home->echo, &r->lines[i]);
     frames_close(&r->frames);
     buf_close(&r->unsent);
 }
@@ -280,7 +292,9 @@ int resident_close(struct resident *r, int must)
     resident_drain(r);
     if (r->kid.pid > 0 && !must && !reap_is_due(r->kid.pid))
         return 0;
-    children_finish(r->home->children, &r->kid);
+    if (!resident_is_attached(r))
+        children_finish(r->home->children, &r->kid);
+    echo_release(r->home->echo, &r->lines[PIPE_ERR]);
     resident_release(r);
     r->is_up = 0;
     return 1;
@@ -288,148 +302,23 @@ int resident_close(struct resident *r, int must)
 
 /* ---- The start ----------------------------------------------------------- */
 
-static void events_add(struct resident *r)
+void resident_open(struct resident *r)
 {
     struct event_base *base = r->home->base;
+    r->kid.on_exit = resident_on_exit;
+    r->kid.on_gone = resident_on_gone;
     event_assign(&r->on_socket, base, r->fd, EV_READ | EV_PERSIST,
                  resident_on_socket, r);
     event_assign(&r->on_room, base, r->fd, EV_WRITE | EV_PERSIST,
                  resident_on_room, r);
-    for (int i = 0; i <= PIPE_ERR; i++) {
+    for (int i = 0; i <= PIPE_ERR && r->out_fd[i] >= 0; i++) {
         event_assign(&r->on_out[i], base, r->out_fd[i], EV_READ | EV_PERSIST,
                      resident_on_out, r);
         watch_add(&r->on_out[i]);
     }
     watch_add(&r->on_socket);
-    r->has_events = 1;
-}
-
-/* Makes the socket and the pipes. Keeps our ends in r; the caller closes
- * theirs. */
-static int ends_make(struct resident *r, int theirs[N_PIPES])
-{
-    int ends[2];
-    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0)
-        return -1;
-    r->fd = ends[0];
-    theirs[PIPE_RESULT] = ends[1];
-    for (int i = 0; i <= PIPE_ERR; i++) {
-        if (pipe2(ends, O_CLOEXEC) < 0)
-            return -1;
-        r->out_fd[i] = ends[0];
-        theirs[i] = ends[1];
-        if (fcntl(ends[0], F_SETFL, O_NONBLOCK) < 0)
-            return -1;
-    }
-    if (r->how->argv == NULL)
-        return 0;
-    theirs[PIPE_IN] = open("/dev/null", O_RDONLY | O_CLOEXEC);
-    return theirs[PIPE_IN] < 0 ? -1 : 0;
-}
-
-/* Its socket becomes descriptor 3, as PIPE_RESULT does for other programs. */
-static pid_t program_start(struct resident *r, const int theirs[N_PIPES],
-                           const char **step)
-{
-    const struct confine *confine = &r->how->confine;
-    char *const *home = r->home->env;
-    char serve[] = "STINT_CHILD_SERVE=1";
-    char **env = calloc(confine_env_max(confine, home) + ENV_CHILD_OWN + 2,
-                        sizeof(*env));
-    char *path = child_path_find(r->how->argv[0], confine_path(confine));
-    struct child c = {.argv = r->how->argv,
-                      .env = env,
-                      .path = path,
-                      .cgroup_fd = r->kid.cgroup.procs_fd,
-                      .mark = r->kid.mark,
-                      .confine = confine,
-                      .pid_fd = &r->kid.pid_fd};
-    pid_t pid = -1;
-    memcpy(c.fds, theirs, sizeof(c.fds));
-    if (env != NULL) { /* its own variables, and those it may inherit */
-        env[0] = r->entry;
-        memcpy(env + 1, home + 1, (ENV_CHILD_OWN - 1) * sizeof(*env));
-        char **rest = env + ENV_CHILD_OWN;
-        if (r->how->reports)
-            *rest++ = serve;
-        confine_env(confine, home + ENV_CHILD_OWN, rest);
-    }
-    if (env != NULL && path != NULL)
-        pid = child_start(&c, step);
-    int code = errno;
-    free(env);
-    free(path);
-    errno = code;
-    return pid;
-}
-
-static pid_t resident_fork(struct resident *r, const char **step)
-{
-    int theirs[N_PIPES] = {-1, -1, -1, -1}, code;
-    pid_t pid = -1;
-    if (ends_make(r, theirs) == 0)
-        pid = r->how->argv != NULL
-                  ? program_start(r, theirs, step)
-                  : nursery_fork(r->home->nursery, &r->kid, r->entry,
-                                 &r->how->confine, theirs);
-    code = errno;
-    for (int i = 0; i < N_PIPES; i++)
-        fd_close(&theirs[i]);
-    errno = code;
-    return pid;
-}
-
-static void start_explain(struct resident *r, const char *step, const char *why)
-{
-    const char *name = r->how->argv != NULL ? r->how->argv[0] : "C functions";
-    if (r->how->argv == NULL && r->home->nursery->is_lost)
-        snprintf(r->fault, sizeof(r->fault),
-                 "the process that forks for C "
-                 "functions is gone: the worker is to be restarted");
-    else
-        snprintf(r->fault, sizeof(r->fault), "cannot run %.64s: %.60s%s%.60s",
-                 name, step != NULL ? step : "", step != NULL ? ": " : "", why);
-}
-
-static void resident_init(struct resident *r)
-{
-    struct resident_home *home = r->home;
-    r->kid.entry = r->entry;
-    r->kid.on_exit = resident_on_exit;
-    r->kid.on_gone = resident_on_gone;
-    r->fd = -1;
-    r->out_fd[PIPE_OUT] = r->out_fd[PIPE_ERR] = -1;
-    r->fault[0] = '\0';
-    r->status = -1;
-    r->at_eof = r->unread = 0;
-    frames_init(&r->frames);
-    buf_init(&r->unsent, 2 * (FRAME_HEAD + FRAME_BYTES_MAX));
-    snprintf(r->entry, sizeof(r->entry), "STINT_CHILD_ID=%s.%ju", home->worker,
-             (uintmax_t)++home->n_started);
-}
-
-int resident_start(struct resident *r)
-{
-    struct children *children = r->home->children;
-    struct stint_err err = {STINT_OK, ""};
-    const char *step = NULL;
-    pid_t pid = -1;
-    resident_init(r);
-    if (children_prepare(children, &r->kid, &r->how->confine.cgroup, &err) < 0)
-        snprintf(r->fault, sizeof(r->fault), "%.190s", err.text);
-    else
-        pid = resident_fork(r, &step);
-    if (pid < 0) {
-        if (r->fault[0] == '\0')
-            start_explain(r, step, strerror(errno));
-        children_finish(children, &r->kid);
-        resident_release(r);
-        return -1;
-    }
-    r->kid.pid = pid;
-    r->is_up = 1;
+    r->has_events = r->is_up = 1;
     resident_listen(r);
-    events_add(r);
-    children_add(children, &r->kid);
-    return 0;
+    if (!resident_is_attached(r))
+        children_add(r->home->children, &r->kid);
 }

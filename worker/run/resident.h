@@ -12,6 +12,7 @@
 
 #include "capture.h"
 #include "children.h"
+#include "echo.h"
 #include "frame.h"
 
 struct child_pool;
@@ -25,6 +26,8 @@ struct resident_home {
     struct event_base *base;
     struct children *children;
     const struct log *log;
+    struct echo *echo;                   /* NULL: none */
+    int64_t grace_ms;                    /* for STINT_CHILD_OPTIONS */
     struct nursery *nursery;             /* starts those without argv */
     char worker[STINT_NAME_LEN * 2 + 1]; /* as in STINT_WORKER */
     char **env;                          /* see env_child; owned */
@@ -61,6 +64,12 @@ struct resident {
                                 to the log */
     int has_capture; /* something was */
     struct capture capture;
+    size_t frame_len;     /* of the text that on_frame is given */
+    struct capture *also; /* gets what it writes, too; NULL: nothing does */
+    int is_echoed;        /* what it writes goes to the worker's output */
+    int n_unechoed;       /* but not while it has runs that must stay out */
+    struct echo_line lines[PIPE_ERR + 1];
+    pid_t peer; /* an attached process; 0: none, or not known */
     /* -- its own -- */
     int fd; /* -1: closed, or there is none */
     int out_fd[PIPE_ERR + 1];
@@ -72,6 +81,22 @@ struct resident {
 
 /* home and how must be set. -1: fault says why it could not be started. */
 int resident_start(struct resident *r);
+/* Instead of resident_start: asks a template to fork. -1: as there. Otherwise
+ * resident_adopt must follow. */
+int resident_ask(struct resident *r, struct resident *template);
+/* Takes the process that the template has named. -1: it is none of the
+ * template's, or pid is 0; fault says so, or has `why`. */
+int resident_adopt(struct resident *r, const struct resident *template,
+                   pid_t pid, const char *why);
+/* Was it started by somebody else? Then nothing here kills it, and on_gone
+ * never comes. */
+int resident_is_attached(const struct resident *r);
+/* Has it ended? Frames that it sent before may still come. */
+int resident_has_ended(const struct resident *r);
+/* For resident_start.c: reads from its descriptors from now on; and closes
+ * them. */
+void resident_open(struct resident *r);
+void resident_release(struct resident *r);
 /* Captures its output from now on. */
 void resident_listen(struct resident *r);
 /* The capture, which is empty if nothing came. */

@@ -40,7 +40,8 @@ struct run_result result_of_done(const char *json,
     if (why == NULL)
         return result;
     snprintf(error, ERROR_BYTES_MAX + 1, "the result %s", why);
-    return (struct run_result){.outcome = RUN_FAILED, .error = error};
+    return (struct run_result){
+        .outcome = RUN_FAILED, .error = error, .retry = RETRY_NEVER};
 }
 
 static void retry_read(const json_t *advice, struct run_result *result)
@@ -69,6 +70,7 @@ struct run_result result_of_failed(const struct json_t *frame,
     error[len] = '\0';
     last_line_keep(error, ERROR_BYTES_MAX, text);
     retry_read(json_object_get(frame, "retry"), &result);
+    result.is_unrun = json_is_true(json_object_get(frame, "unrun"));
     double number = json_number_value(json_object_get(frame, "signal"));
     result.signal = number > 0 && number < NSIG ? (int)number : 0;
     return result;

@@ -138,6 +138,7 @@ int stint_run_set_result(stint_run *r, const char *json)
         return -1;
     size_t len = json != NULL ? strlen(json) : 0; /* "" is not JSON either */
     const char *why = result_fault(json != NULL ? json : "", len);
+    r->has_bad_result |= why != NULL;
     if (why != NULL)
         return refuse(r, "the result %s", why);
     char *copy = malloc(len + 1);
@@ -155,6 +156,7 @@ int stint_run_set_result_json(stint_run *r, const struct json_t *value)
     if (r == NULL)
         return -1;
     char *text = json_write(value, JSON_COMPACT | JSON_ENCODE_ANY);
+    r->has_bad_result |= text == NULL;
     if (text == NULL)
         return refuse(r, "the result is not JSON, or out of memory");
     int rc = stint_run_set_result(r, text);
@@ -373,7 +375,7 @@ void stint_run_clear(struct stint_run *r)
     free(r->signal);
     free(r->next_state);
     r->state = r->signal = r->next_state = NULL;
-    r->n_saves = r->goes_on = 0;
+    r->n_saves = r->goes_on = r->has_bad_result = 0;
     free(r->result);
     r->error[0] = '\0';
     r->id = r->function = r->json = NULL;
@@ -408,6 +410,8 @@ void stint_run_judge(struct stint_run *r, int status, struct run_result *result)
     if (result->outcome != RUN_FAILED)
         return;
     result->error = r->error;
-    result->retry = r->retry;
+    result->retry = r->has_bad_result && r->retry == RETRY_AS_ASKED
+                        ? RETRY_NEVER
+                        : r->retry;
     result->retry_ms = r->retry_ms;
 }

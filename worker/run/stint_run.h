@@ -39,7 +39,8 @@ struct stint_run {
     /* What the handler says: */
     char *result; /* JSON, owned, or NULL */
     size_t result_len;
-    char refused[64]; /* why it fails whatever it returns; "": it does not */
+    int has_bad_result; /* it cannot be stored: a retry would not help */
+    char refused[64];   /* why it fails whatever it returns; "": it does not */
     enum retry_advice retry;
     int64_t retry_ms;
     int64_t n_saves;

@@ -325,7 +325,7 @@ static void run_cancel(struct thread_pool *p, struct slot *r,
     if (r->ending != RUN_COMPLETED || atomic_load(&r->returned))
         return;
     r->ending = why;
-    r->give_up_ms = now_ms + p->o.grace_ms;
+    r->give_up_ms = now_ms + run_grace_ms(r->run, &p->o);
     if (r->give_up_ms < p->next_ms)
         p->next_ms = r->give_up_ms;
     atomic_store(&r->cancelled, 1);
@@ -358,6 +358,25 @@ static void slot_describe(const struct slot *r, struct run_result *result,
                  "; the function goes on");
 }
 
+/* Only the loop's thread may write lines, so they come at the run's end. */
+static void output_echo(struct thread_pool *p, const struct run *run,
+                        const struct run_result *result)
+{
+    struct echo_line line = {0};
+    struct collection *c = run->collection;
+    if (!run->is_echoed)
+        return;
+    echo_add(p->o.echo, &line, result->output, result->output_len);
+    for (int i = 0; c != NULL && i < c->n; i++) {
+        struct buf own;
+        buf_init(&own, OUTPUT_BYTES_MAX);
+        (void)member_output(&c->members[i], NULL, 0, &own);
+        echo_add(p->o.echo, &line, own.data, own.len);
+        buf_close(&own);
+    }
+    echo_end(p->o.echo, &line);
+}
+
 /* Adds the output to the result; output holds it. */
 static void notes_output(struct slot *r, struct run_result *result,
                          struct buf *output)
@@ -387,6 +406,7 @@ static void run_give_up(struct thread_pool *p, struct slot *r)
     r->given_up = 1;
     slot_describe(r, &result, error);
     notes_output(r, &result, &output);
+    output_echo(p, r->run, &result);
     r->run->slot = NULL;
     p->o.on_done(r->run, &result, p->o.arg);
     buf_close(&output);
@@ -494,6 +514,7 @@ static void run_deliver(struct thread_pool *p, struct slot *r)
         if (r->ending != RUN_COMPLETED)
             slot_describe(r, &result, r->pub.error);
         notes_output(r, &result, &output);
+        output_echo(p, run, &result);
         p->o.on_done(run, &result, p->o.arg);
         buf_close(&output);
     }
@@ -618,9 +639,9 @@ int thread_executor_grow(struct executor *e, int n, struct stint_err *err)
 struct executor *thread_executor_new(const struct executor_options *o,
                                      struct stint_err *err)
 {
-    static const struct executor_ops ops = {"thread",  pool_start, pool_stop,
-                                            pool_tick, pool_close, pool_news,
-                                            pool_saved};
+    static const struct executor_ops ops = {"thread",   pool_start, pool_stop,
+                                            pool_tick,  pool_close, pool_news,
+                                            pool_saved, NULL};
     struct thread_pool *p = calloc(1, sizeof(*p));
     int rc = 0;
 

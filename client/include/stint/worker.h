@@ -139,8 +139,8 @@ struct stint_module {
  * quotes, exactly as a JSON string would; one that is bare and looks like a
  * number is one. Of an event and level at most 20 lines a second come (500 at
  * STINT_LOG_DEBUG); of the rest `event=suppressed of=WORD lines=N` tells.
- * Arguments, results and output of tasks are never in it. Called on the
- * worker's thread. */
+ * Arguments, results and output of tasks are never in it, except as the error of
+ * a run quotes them (see log_runs). Called on the worker's thread. */
 enum stint_log_level {
     STINT_LOG_ERROR,
     STINT_LOG_WARN,
@@ -149,6 +149,13 @@ enum stint_log_level {
 };
 typedef void (*stint_log_fn)(enum stint_log_level level, const char *line,
                              void *arg);
+
+/* What of the output of tasks is copied to the standard output, line by line. */
+enum stint_log_output {
+    STINT_OUTPUT_OFF,
+    STINT_OUTPUT_ON, /* but not that of encrypted tasks */
+    STINT_OUTPUT_ALL
+};
 
 struct stint_worker_options {
     size_t size;
@@ -166,20 +173,27 @@ struct stint_worker_options {
     int drain;                 /* 1: return when nothing is left to do */
     stint_log_fn log;          /* NULL: no log */
     void *log_arg;
-    int max_empty_runs; /* return after so many looks in a row, a
+    int max_empty_runs;     /* return after so many looks in a row, a
                                 heartbeat apart, found nothing to do; 0:
                                 never */
-    int log_runs;       /* 1: a line (STINT_LOG_DEBUG) at the start and
+    int log_runs;           /* 1: a line (STINT_LOG_DEBUG) at the start and
                                 end of each run, and why it failed in its own
                                 words; 0: only one of those that did not
-                                complete, without these */
-    int announce;       /* 1: tells the service manager how it is, see
+                                complete, without the error if the task is
+                                encrypted, or if the error quotes output that
+                                log_output keeps out */
+    int announce;           /* 1: tells the service manager how it is, see
                                 <stint/notify.h>: READY, STATUS, RELOADING,
                                 STOPPING, WATCHDOG; for programs that are
                                 nothing but this worker */
-    const char *tasks;  /* JSON: more entries of "tasks"; NULL: none */
-    const char *watch;  /* reload when Python or JavaScript files in this
+    const char *tasks;      /* JSON: more entries of "tasks"; NULL: none */
+    const char *watch;      /* reload when Python or JavaScript files in this
                           directory change; NULL: never */
+    const char *directory;  /* an absolute path that the process changes to at
+                              the start and at each reload, so that it follows
+                              a link; NULL: it stays where it is */
+    double start_timeout_s; /* for a child to become ready; 0: no bound */
+    enum stint_log_output log_output; /* of functions that do not say */
 };
 #define STINT_WORKER_OPTIONS_INIT                                              \
     {sizeof(struct stint_worker_options),                                      \
@@ -200,7 +214,10 @@ struct stint_worker_options {
      0,                                                                        \
      0,                                                                        \
      NULL,                                                                     \
-     NULL}
+     NULL,                                                                     \
+     NULL,                                                                     \
+     0,                                                                        \
+     STINT_OUTPUT_OFF}
 
 typedef struct stint_worker stint_worker;
 /* Reads the configuration; does not connect. Errors: INVALID. */
@@ -241,7 +258,8 @@ STINT_API STINT_CHECKED int stint_worker_start(stint_worker *w,
                                                struct stint_err *err);
 
 /* Async-signal-safe. First call: takes nothing new, finishes what runs (up to
- * shutdown_s), releases the rest. Second call: releases all at once. */
+ * shutdown_s), cancels the rest and releases it after grace_s at the latest.
+ * Second call: releases all at once. */
 STINT_API void stint_worker_stop(stint_worker *w);
 /* Async-signal-safe. Reads the configuration file again, as the worker's loop
  * comes to it: groups, concurrency, functions and all of their settings. What

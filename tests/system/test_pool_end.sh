@@ -1,0 +1,92 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: MIT
+# Nothing of a run goes on when it is reported, and its neighbours do not pay
+# for that. A result that cannot be stored fails once.
+. "$(dirname "$0")/pool_lib.sh"
+
+serve one --python x --concurrency 101 --processes 1 --grace 3
+
+# programs_are_gone ID
+programs_are_gone() {
+    local pid
+    noted "program $1 " || fail "$1 has started no program"
+    while read -r _ _ pid; do
+        gone "$pid" || fail "program $pid of $1 is left"
+    done < <(grep "^program $1 " "$NOTES")
+    equal "the programs of $1 are gone, and never overlapped" 0 \
+        "$(count_notes overlap)"
+}
+
+queue late alone '["spawn", "plain", "never"]' --timeout 1 --retry-failed 1 \
+    --retry-delay 0.01
+ends TIMEOUT late
+equal "it ran twice" 2 "$(count_notes "run late")"
+programs_are_gone late
+queue fails alone '["spawn", "plain", "fail"]' --retry-failed 1 \
+    --retry-delay 0.01
+ends FAILED fails
+contains "with its own error" "it gives up" "$(field reason fails)"
+programs_are_gone fails
+
+# A program with the name of its run is ended beside a neighbour's.
+queue neighbour shared '["spawn", "named", "go1"]' --timeout 900
+until_true 10 "a neighbour has a program" noted "program neighbour"
+queue named shared '["spawn", "named", "never"]' --timeout 900
+until_true 10 "the run, too" noted "program named"
+"$STINT" stop-task named >/dev/null
+ends STOPPED named
+programs_are_gone named
+gone "$(last_note "program neighbour")" && fail "the neighbour's was killed"
+touch go1
+ends COMPLETED neighbour
+
+# Without the name, the report waits for the end of the process.
+queue beside shared '["wait", "go2"]' --timeout 900
+until_true 10 "a neighbour runs" noted "run beside"
+queue unnamed shared '["spawn", "plain", "never"]' --timeout 900
+until_true 10 "a run has a program" noted "program unnamed"
+"$STINT" stop-task unnamed >/dev/null
+until_true 10 "its process is retired" \
+    logged one "event=retire pid=$(last_note "run unnamed") "
+equal "it is not reported" RUNNING "$(field status unnamed)"
+touch go2
+ends STOPPED unnamed
+programs_are_gone unnamed
+ends COMPLETED beside
+
+# One of 100 ignores its timeout.
+queue_many 99 n shared '["wait", "go3"]'
+until_true 10 "99 runs overlap" noted "run n[0-9]" 99
+queue deaf shared '["deaf", "never"]' --timeout 0.2
+until_true 10 "the process takes no more" logged one "does not end within"
+queue next shared '["pid"]'
+equal "all wait" "100 QUEUED" "$(count_status RUNNING) $(field status next)"
+touch go3
+ends TIMEOUT deaf
+gone "$(last_note "run deaf")" || fail "its process lives"
+ends COMPLETED next
+until_true 10 "its neighbours end" completed 102
+equal "and ran once" 99 "$(count_notes "run n[0-9]")"
+
+queue lingers shared '["linger"]'
+ends FAILED lingers
+gone "$(last_note "run lingers")" || fail "the process of a thread lives"
+queue retires shared '["retire"]'
+ends COMPLETED retires
+until_true 10 "a process that retires is told to exit" \
+    noted "exit $(last_note "run retires")"
+
+queue large alone '["large"]' --retry-failed 2 --retry-delay 0.01
+ends FAILED large
+equal "a child's result that is too large fails once" 1 \
+    "$(field times_failed large)"
+leave
+
+echo '{"tasks": {"bad": {"exec": ["sh", "-c", "echo NaN >&3"]}}}' >worker.json
+queue bad bad '[]' --retry-failed 2 --retry-delay 0.01
+serve programs --config worker.json --drain
+ends FAILED bad
+equal "a program's, too" 1 "$(field times_failed bad)"
+ended "$worker_pid" 20
+fsck_clean
+passed

@@ -1,0 +1,74 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: MIT
+# A worker takes only the tasks that it can start, for each function by itself.
+. "$(dirname "$0")/pool_lib.sh"
+
+serve one --python x --concurrency 64 --processes 2
+one=$worker_pid
+queue_many 60 a alone '["wait", "go"]'
+until_true 10 "two runs begin" noted "run a" 2
+serve two --python x --concurrency 64 --processes 1
+until_true 10 "a second worker gets its share" noted "run a" 3
+equal "only these are RUNNING" 3 "$(count_status RUNNING)"
+leave_two=$worker_pid
+touch go
+until_true 30 "all end" completed 60
+leave "$leave_two"
+
+queue_many 64 s shared '["wait", "go2"]'
+until_true 10 "runs that can share fill all slots" noted "run s" 64
+touch go2
+until_true 30 "and end" completed 124
+
+# Runs that share must not keep the others out for ever.
+queue_many 2 long shared '["wait", "go3"]'
+until_true 10 "both processes are busy" noted "run long" 2
+queue_many 5 b alone '["pid"]'
+until_true 10 "one task waits for a process" has_status RUNNING b1
+queue_many 5 t shared '["pid"]'
+equal "and only one" 3 "$(count_status RUNNING)"
+touch go3
+until_true 30 "all end" completed 136
+leave "$one"
+
+# A full pool does not hold up other functions, and they do not hide its tasks.
+cat >worker.json <<END
+{"concurrency": 8,
+ "tasks": {"alone": {"child": ["python3", "stint.py"], "processes": 1},
+           "noop": {"module": "$NOOP_MODULE"}}}
+END
+total=136
+for prefetch in 0 4; do
+    queue_many 20 "c$prefetch-" alone "[\"wait\", \"gate$prefetch\"]"
+    queue_many 500 "n$prefetch-" noop '[]'
+    serve mixed --config worker.json --drain --prefetch $prefetch
+    until_true 10 "the pool is full" noted "run c$prefetch-"
+    [ $prefetch -gt 0 ] ||
+        until_true 30 "the other function goes on" completed $((total + 500))
+    [ $prefetch -gt 0 ] || equal "one is RUNNING" 1 "$(count_status RUNNING)"
+    touch gate$prefetch
+    ended "$worker_pid" 60
+    total=$((total + 520))
+    equal "--drain waits for all, with --prefetch $prefetch" $total \
+        "$(count_status COMPLETED)"
+done
+
+# A run that had to wait for its process keeps its start_time.
+echo '{"tasks": {"alone": {"child": ["python3", "stint.py"], "concurrency": 2}}}' \
+    >worker.json
+serve late --config worker.json --concurrency 2
+queue first alone '["wait", "go4"]' --timeout 900
+until_true 10 "one process is busy" noted "run first"
+touch loading
+loads=$(count_notes load)
+queue waits alone '["pid"]'
+until_true 10 "another starts" noted load $((loads + 1))
+before=$(field start_time waits)
+sleep 0.1
+rm loading
+ends COMPLETED waits
+equal "its start_time stays" "$before" "$(field start_time waits)"
+touch go4
+leave
+fsck_clean
+passed

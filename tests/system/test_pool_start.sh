@@ -1,0 +1,129 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: MIT
+# Children that start slowly or not at all cost no task an attempt. The flags
+# and the hello reach their settings, and SIGHUP follows a link.
+. "$(dirname "$0")/pool_lib.sh"
+
+# ---- A slow start ------------------------------------------------------------
+
+touch loading
+exits "--start-timeout sets a bound" 2 "$STINT" worker --python x \
+    --start-timeout 0.3
+contains "and says so" "no hello within 0.3 s" "$errout"
+queue early alone '["pid"]'
+serve one --python x --processes 1 --max-tasks 1
+until_true 10 "without it the worker waits" logged one "it is still starting"
+equal "and takes nothing" QUEUED "$(field status early)"
+rm loading
+ends COMPLETED early
+
+# ---- A module that does not load for a while -----------------------------------
+
+queue last alone '["wait", "go"]' --timeout 900
+until_true 10 "a task runs" noted "run last"
+touch broken go
+queue_many 5 b alone '["pid"]'
+until_true 10 "its process is not replaced" logged one "again_s=0.400"
+equal "no task fails" "5 0" "$(count_status QUEUED) $(count_status FAILED)"
+rm broken
+ends COMPLETED b{1..5}
+equal "none has lost an attempt" 0 "$(field times_failed b1)"
+
+# ---- A run that does not reach its function -------------------------------------
+
+queue lazy other '["unrun", "driver"]'
+until_true 10 "it goes back" logged one "it did not reach its function"
+queue beside alone '["pid"]'
+ends COMPLETED beside
+touch driver
+ends COMPLETED lazy
+equal "and has lost no attempt" 0 "$(field times_failed lazy)"
+leave
+
+# ---- More processes fail to start, and one works --------------------------------
+
+echo '{"tasks": {"alone": {"child": ["python3", "stint.py"], "concurrency": 4},
+                 "typo": {"child": ["python3", "stint.py"], "concurrency": 4}}}' \
+    >worker.json
+serve grows --config worker.json --concurrency 4
+queue holds alone '["wait", "go2"]' --timeout 900
+queue unknown typo '["pid"]'
+until_true 10 "the first process works" noted "run holds"
+touch broken
+queue_many 3 g alone '["pid"]'
+until_true 10 "the others give their tasks back" \
+    logged grows "it did not reach its function"
+touch go2
+ends COMPLETED holds g{1..3}
+equal "a function that the child lacks waits" QUEUED "$(field status unknown)"
+rm broken
+leave
+
+# ---- Settings -------------------------------------------------------------------
+
+exits "--threads needs Python" 2 "$STINT" worker --node stint.py --threads 2
+exits "--set needs a value" 2 "$STINT" worker --python x --set nice
+exits "and a known key" 2 "$STINT" worker --python x --set nicer=1
+contains "which is named" 'unknown key "nicer"' "$errout"
+echo '{"settings": {"other": {"max_rss": "much"}}}' >hello.json
+exits "a wrong setting in hello" 2 "$STINT" worker --python x
+contains "is named" "other: max_rss: must be" "$errout"
+
+echo '{"settings": {"other": {"collect": {"tasks": 3, "wait": 60}, "new": 1},
+                    "alone": {"max_tasks": 2}, "shared": {"max_rss": 1}}}' \
+    >hello.json
+serve flags --django --python x --threads 7 --grace 2 --set nice=1
+queue_many 3 c other '["tell"]'
+ends COMPLETED c{1..3}
+contains "--threads is the concurrency" concurrency=7 "$(cat flags.log)"
+contains "the child is told" \
+    '"options":{"grace":2.0,"threads":7},"argv":["--django","x"]' "$(result c1)"
+contains "--set" "\"nice\":$(($(nice) < 19 ? $(nice) + 1 : 19))" "$(result c1)"
+contains "collect" '"runs":3' "$(result c1)"
+for id in alone1 alone2 alone3 shared1 shared2; do
+    queue $id "${id%?}" '["pid"]'
+    ends COMPLETED $id
+done
+equal "max_tasks keeps a process" "$(result alone1)" "$(result alone2)"
+[ "$(result alone2)" != "$(result alone3)" ] || fail "max_tasks is not kept"
+[ "$(result shared1)" != "$(result shared2)" ] || fail "max_rss is not kept"
+leave
+rm hello.json
+
+# ---- The link `current` -----------------------------------------------------------
+
+for release in r1 r2 r3; do
+    mkdir $release
+    cp stint.py $release
+done
+touch r3/broken
+# runs_in ID RELEASE
+runs_in() {
+    queue "$1" shared '["tell"]'
+    ends COMPLETED "$1"
+    contains "it runs $2, and may share with any concurrency" \
+        "/$2\",\"nice\":$(nice),\"concurrent\":true" "$(result "$1")"
+}
+for how in shell flag; do
+    ln -sfn r1 current
+    if [ $how = shell ]; then
+        cd current || fail "no link"
+        serve $how --python x --concurrency 1 --max-tasks 1
+        cd ..
+    else
+        serve $how --python x --concurrency 1 --max-tasks 1 --directory current
+    fi
+    runs_in ${how}1 r1
+    ln -sfn r2 current
+    kill -HUP "$worker_pid"
+    until_true 10 "it reloads" logged $how "level=info event=reload"
+    runs_in ${how}2 r2
+    ln -sfn r3 current
+    kill -HUP "$worker_pid"
+    until_true 10 "a broken release is refused" logged $how refused
+    runs_in ${how}3 r2
+    runs_in ${how}4 r2 # in a process that began after that
+    leave
+done
+fsck_clean
+passed

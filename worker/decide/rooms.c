@@ -1,0 +1,180 @@
+/* SPDX-License-Identifier: MIT */
+/* A worker takes only what it can start. Processes that stay may have less room
+ * than the worker has slots, and each function has its own room. An assign has
+ * one number for all its functions, so it names only those with room for all
+ * that it asks for. Redis sets the tasks of the others aside, for any worker.
+ *
+ * - A narrow assign asks for as many as the function with the least room can
+ *   start. This is the usual one.
+ * - A wide assign asks for all free slots. It follows a narrow one that brought
+ *   tasks of a function with much room, if more are due. */
+#include <limits.h>
+
+#include "decide/decide.h"
+#include "held/gathering.h"
+
+/* After a marker that may be for a function without room: the worker would take
+ * it again at once. */
+#define REST_MS 50
+
+/* ---- Looking ------------------------------------------------------------- */
+
+/* Tasks in hand that will need one of the pool's processes. */
+static int pool_claims(const struct worker *w, const struct child_pool *pool)
+{
+    int n = 0;
+    for (const struct held *h = w->held.in[HELD_STARTING].first; h; h = h->next)
+        n += h->type->pool == pool;
+    for (const struct gathering *g = w->held.gatherings; g; g = g->next)
+        n += g->call == NULL && g->type->pool == pool;
+    return n;
+}
+
+static int room_of(const struct worker *w, const struct room_query *q,
+                   int claims)
+{
+    int n = q->n - claims;
+    if (q->is_down)
+        return ROOM_DOWN;
+    if (q->n + q->n_taken >= w->config->concurrency)
+        return INT_MAX; /* the slots are the tighter bound */
+    n += q->is_brisk ? w->slots.ahead : 0;
+    return n > 0 ? n : 0;
+}
+
+static void room_note(struct worker *w, struct task_type *t)
+{
+    struct worker_rooms *r = &w->rooms;
+    r->is_tight |= t->room != INT_MAX;
+    r->n_full += t->room == 0;
+    r->n_down += t->room == ROOM_DOWN;
+    if (t->room > r->widest)
+        r->widest = t->room;
+    if (t->room > 0 && (r->narrowest == 0 || t->room < r->narrowest))
+        r->narrowest = t->room;
+    if (!t->is_omitted || t->room <= 0)
+        return;
+    t->is_omitted = 0;
+    for (int i = 0; i < w->groups.n; i++)
+        w->groups.at[i].is_hungry = 1;
+}
+
+/* Prefetched tasks would wait here until their function is back. */
+static void prefetched_release(struct worker *w)
+{
+    for (struct held *h = w->held.in[HELD_ASSIGNED].first, *next; h; h = next) {
+        next = h->next;
+        if (h->config == w->config && h->type->room == ROOM_DOWN)
+            held_move(&w->held, h, HELD_DONE);
+    }
+}
+
+void rooms_look(struct worker *w)
+{
+    struct worker_rooms *r = &w->rooms;
+    const struct config *c = w->config;
+    const struct child_pool *pool = NULL;
+    int claims = 0;
+    r->is_tight = r->narrowest = r->n_full = r->n_down = 0;
+    r->widest = r->least = ROOM_DOWN;
+    r->look++;
+    for (int i = 0; i < c->n_types && c->n_pools > 0; i++) {
+        struct task_type *t = &c->types[i];
+        struct executor *e = c->executors[t->runs_on];
+        struct room_query q = {.how = config_how(t),
+                               .function = t->name,
+                               .collects = t->collect.tasks > 0,
+                               .look = r->look};
+        t->room = INT_MAX;
+        if (e->ops->room != NULL) {
+            claims = t->pool == pool ? claims : pool_claims(w, t->pool);
+            pool = t->pool;
+            e->ops->room(e, &q);
+            t->room = room_of(w, &q, claims);
+        }
+        room_note(w, t);
+    }
+    if (r->n_down > 0)
+        prefetched_release(w);
+}
+
+/* ---- Choosing ------------------------------------------------------------ */
+
+int rooms_for_any(const struct worker *w)
+{
+    const struct worker_rooms *r = &w->rooms;
+    return !r->is_tight                ? INT_MAX
+           : r->n_full + r->n_down > 0 ? 0
+                                       : r->narrowest;
+}
+
+int rooms_are_asked_for(const struct worker *w)
+{
+    const struct worker_rooms *r = &w->rooms;
+    return r->is_tight && r->narrowest > 0 &&
+           r->narrowest <= worker_asked_slots(w);
+}
+
+int rooms_prefetch(const struct worker *w)
+{
+    if (w->is_disabled || (w->rooms.is_tight && w->rooms.widest == ROOM_DOWN))
+        return 0;
+    return w->slots.prefetch - w->held.in[HELD_ASSIGNED].n;
+}
+
+/* A marker may be for a function that a wide assign leaves out. */
+static int may_go_wide(const struct worker *w)
+{
+    int has_more = 0;
+    for (int i = 0; i < w->groups.n; i++) {
+        if (w->groups.at[i].has_marker)
+            return 0;
+        has_more |= w->groups.at[i].has_more;
+    }
+    return has_more && w->rooms.took_wide && !w->rooms.was_wide;
+}
+
+int rooms_choose(struct worker *w, int slots)
+{
+    struct worker_rooms *r = &w->rooms;
+    if (!r->is_tight || slots == 0)
+        return slots;
+    int narrow = r->narrowest - worker_asked_slots(w);
+    r->was_wide = narrow < slots && may_go_wide(w);
+    return r->was_wide || slots < narrow ? slots : narrow;
+}
+
+void rooms_assign(struct worker *w, struct worker_group *g, int least, int n,
+                  int n_prefetch)
+{
+    struct worker_rooms *r = &w->rooms;
+    int has_casts = g->has_casts && worker_free_casts(w) > 0;
+    if (!r->is_tight) {
+        call_assign(w, g, n, n_prefetch);
+        return;
+    }
+    if (n == 0)
+        least = 0;
+    if (g->has_marker && r->n_down + (least > 0 ? r->n_full : 0) > 0) {
+        /* Only an assign that names its function passes a marker on. */
+        least = ROOM_DOWN;
+        n = n_prefetch = 0;
+        r->rest_mono_ms = w->clock.mono_ms() + REST_MS;
+    } else if (has_casts && least > 0) {
+        least = n = n_prefetch = 0;
+    }
+    for (int i = 0; i < w->config->n_types; i++)
+        w->config->types[i].is_omitted |= w->config->types[i].room < least;
+    r->least = least;
+    call_assign(w, g, n, n_prefetch);
+    r->least = ROOM_DOWN;
+    g->is_hungry |= n + n_prefetch == 0;
+}
+
+int rooms_keep_tasks_waiting(const struct worker *w)
+{
+    for (int i = 0; w->rooms.n_full > 0 && i < w->config->n_types; i++)
+        if (w->config->types[i].is_omitted && w->config->types[i].room == 0)
+            return 1;
+    return 0;
+}

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: MIT */
+/* Finds, in /proc, the programs that one run has started in a process that
+ * stays, and signals them. A program is new if it is younger than the run. A
+ * new program is the run's if STINT_RUN in its environment, or in that of its
+ * parent, names the run; or if it has no such variable and the run has had its
+ * process to itself. */
+#ifndef STINT_WORKER_OFFSPRING_H
+#define STINT_WORKER_OFFSPRING_H
+
+#include <stdint.h>
+#include <sys/types.h>
+
+struct offspring {
+    pid_t root;      /* the process of the run; 0: look at all processes */
+    uint64_t mark;   /* orphans with it descend from root, too; 0: none do */
+    const char *run; /* its name in frames */
+    int64_t age_ms;  /* of the run */
+    int is_alone;
+    /* What was found: */
+    int n_own;     /* these got the signal */
+    int n_unclear; /* new programs that may be any run's */
+};
+
+/* Counts, and sends the signal; 0 sends none. Never signals root or the
+ * caller. */
+void offspring_signal(struct offspring *o, int signal_number);
+
+#endif

@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: MIT */
+/* With "preload" one process, the template, loads the tasks and runs none. The
+ * others are its forks, which become children of the worker: so they are
+ * watched, killed and replaced as any other. The template is asked for one fork
+ * at a time. */
+#include <jansson.h>
+
+#include "pools.h"
+#include "time/clock.h"
+
+#define FORK_MS 30000 /* for its answer */
+
+static void template_ask(struct pool *pool, struct place *p)
+{
+    if (resident_ask(&p->resident, &pool->template->resident) < 0) {
+        place_fail_start(p);
+        return;
+    }
+    pool->forking = p;
+    place_set_due(pool->template, clock_mono_ms() + FORK_MS);
+}
+
+void template_feed(struct pool *pool)
+{
+    struct place *template = pool->template;
+    for (struct place *p = pool->places; p < template; p++) {
+        if (p->state != PLACE_FORKING || p == pool->forking)
+            continue;
+        if (!pool_is_needed(pool))
+            p->state = PLACE_EMPTY;
+        else if (place_is_unused(template))
+            place_start(template);
+        else if (template->state == PLACE_TEMPLATE && pool->forking == NULL)
+            template_ask(pool, p);
+    }
+    if (!pool_is_needed(pool) && template->state == PLACE_TEMPLATE &&
+        pool->forking == NULL)
+        place_dismiss(template);
+}
+
+void template_on_forked(struct pool *pool, const json_t *frame)
+{
+    struct place *p = pool->forking, *template = pool->template;
+    const char *why = json_string_value(json_object_get(frame, "error"));
+    double pid = json_number_value(json_object_get(frame, "pid"));
+    if (p == NULL) {
+        resident_break(&template->resident, "it forks unasked");
+        return;
+    }
+    pool->forking = NULL;
+    template->n_failures = 0;
+    if (template->state == PLACE_TEMPLATE)
+        template->due_ms = INT64_MAX;
+    if (resident_adopt(&p->resident, &template->resident,
+                       pid > 0 && pid < INT32_MAX ? (pid_t)pid : 0,
+                       why != NULL ? why : "the process is not its fork") < 0)
+        place_fail_start(p);
+    else
+        place_await_hello(p);
+    template_feed(pool);
+}
+
+void template_forget_ask(struct pool *pool)
+{
+    if (pool->forking != NULL)
+        (void)resident_adopt(&pool->forking->resident,
+                             &pool->template->resident, 0, "no answer");
+    pool->forking = NULL;
+}

@@ -1,0 +1,131 @@
+/* SPDX-License-Identifier: MIT */
+/* How many more runs a pool can start, so that the worker takes no task which
+ * would only wait here while another worker is idle.
+ *
+ * A process that starts has no room until its hello: that may take minutes. But
+ * an unused place has, as only runs that wait make the pool grow. */
+#include <jansson.h>
+#include <stdio.h>
+
+#include "pools.h"
+#include "time/clock.h"
+
+#define BRISK_MS     20
+#define PAUSE_MS     1000
+#define PAUSE_MAX_MS 30000
+
+/* ---- Pauses -------------------------------------------------------------- */
+
+static void pause_begin(struct pool *pool)
+{
+    int64_t now_ms = clock_mono_ms(), length_ms = 2 * pool->pause.length_ms;
+    if (length_ms == 0 || now_ms > pool->pause.until_ms + PAUSE_MAX_MS)
+        length_ms = PAUSE_MS;
+    pool->pause.length_ms = length_ms < PAUSE_MAX_MS ? length_ms : PAUSE_MAX_MS;
+    pool->pause.until_ms = now_ms + pool->pause.length_ms;
+    pool->pause.functions = json_object();
+    pools_look_at(pool->pools, pool->pause.until_ms);
+}
+
+void pool_pause(struct pool *pool, const char *function, const char *why)
+{
+    if (pool->pause.functions == NULL)
+        pause_begin(pool);
+    json_object_set_new(pool->pause.functions, function, json_true());
+    snprintf(pool->pause.why, sizeof(pool->pause.why), "%s", why);
+}
+
+int64_t pool_pause_tick(struct pool *pool, int64_t now_ms)
+{
+    if (pool->pause.functions == NULL)
+        return INT64_MAX;
+    if (now_ms < pool->pause.until_ms)
+        return pool->pause.until_ms;
+    json_decref(pool->pause.functions);
+    pool->pause.functions = NULL;
+    pools_wake(pool->pools);
+    return INT64_MAX;
+}
+
+/* ---- Room ---------------------------------------------------------------- */
+
+/* The places of a pool. */
+struct census {
+    int n_idle, n_busy, n_unused, n_coming;
+    int n_sharing; /* of the busy ones, whose runs can share */
+    int shared;    /* room in these */
+};
+
+static struct census census_take(const struct pool *pool)
+{
+    struct census c = {0};
+    for (const struct place *p = pool->places;
+         p < pool->places + pool->n_places; p++) {
+        if (p->state == PLACE_IDLE) {
+            c.n_idle++;
+        } else if (p->state == PLACE_BUSY) {
+            c.n_busy++;
+            c.n_sharing += p->takes_more;
+            c.shared += sharing_room(p);
+        } else if (pool->fault[0] == '\0') {
+            c.n_unused += place_is_unused(p);
+            c.n_coming += !place_is_unused(p);
+        }
+    }
+    if (c.n_idle + c.n_busy == 0)
+        c.n_unused = 0;
+    return c;
+}
+
+/* Overlapping runs could keep all processes busy for ever. So one run that needs
+ * a process to itself may wait for them: the queue lets none pass it. */
+static void room_count(struct pool *pool)
+{
+    const struct census c = census_take(pool);
+    int each = pool->how->concurrency > 1 ? pool->how->concurrency : 1;
+    int spare = sharing_spare(pool), n_free = c.n_idle + c.n_unused;
+    int waiting =
+        pool->n_waiting > c.n_coming ? pool->n_waiting - c.n_coming : 0;
+    int more = spare < c.n_unused ? spare : c.n_unused;
+    pool->room.n_live = c.n_idle + c.n_busy;
+    pool->room.is_brisk = clock_mono_ms() - pool->answered_ms <= BRISK_MS;
+    pool->room.alone = n_free - waiting;
+    pool->room.shared = c.shared + (c.n_idle + more) * each - waiting;
+    if (n_free == 0 && pool->n_waiting == 0 && c.n_sharing > 0 && each > 1)
+        pool->room.alone = 1;
+    if (n_free == 0 && pool->n_waiting > 0)
+        pool->room.shared = -waiting;
+}
+
+/* Why the function cannot run, whatever processes there are; NULL: it can. */
+static const char *lack_find(const struct pool *pool,
+                             const struct room_query *q)
+{
+    if (pool->hello.functions != NULL &&
+        json_object_get(pool->hello.functions, q->function) == NULL)
+        return "the child does not know it";
+    if (pool->hello.has_come && q->collects && !pool->hello.collects)
+        return "the child cannot take many tasks in one call: upgrade it, or "
+               "remove \"collect\"";
+    if (json_object_get(pool->pause.functions, q->function) != NULL)
+        return pool->pause.why;
+    return NULL;
+}
+
+void pool_room(struct pool *pool, struct room_query *q)
+{
+    const json_t *concurrent = pool->hello.concurrent;
+    if (pool->room.look != q->look)
+        room_count(pool);
+    pool->room.look = q->look;
+    q->lack = lack_find(pool, q);
+    q->fault = pool->fault[0] != '\0' ? pool->fault : NULL;
+    q->is_down =
+        q->lack != NULL || (q->fault != NULL && pool->room.n_live == 0);
+    q->n_taken = pool->n_held + pool->n_waiting;
+    q->is_brisk = pool->room.is_brisk;
+    q->n = !q->collects && (json_is_true(concurrent) ||
+                            json_object_get(concurrent, q->function) != NULL)
+               ? pool->room.shared
+               : pool->room.alone;
+}

@@ -1,0 +1,306 @@
+/* SPDX-License-Identifier: MIT */
+/* From the start of a process to its hello. A start that fails is no task's
+ * fault: the runs that wait go back, the pool counts on no new process until one
+ * has said hello, and the place tries again after a pause that grows. */
+#include <jansson.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/wait.h>
+
+#include "pools.h"
+#include "text/log.h"
+#include "text/utf8.h"
+#include "time/clock.h"
+
+#define BACK_OFF_MS     100
+#define BACK_OFF_MAX_MS 30000
+#define SLOW_MS         5000 /* until the log says that a start takes time */
+#define SLOW_AGAIN_MS   30000
+
+/* ---- Starting ------------------------------------------------------------ */
+
+void place_start(struct place *p)
+{
+    struct pool *pool = p->pool;
+    p->n_runs = 0;
+    p->was_told = p->is_retired = 0;
+    p->state = PLACE_EMPTY;
+    p->due_ms = INT64_MAX;
+    if (!pool_is_needed(pool)) {
+        place_vacate(p);
+    } else if (pool->template != NULL && p != pool->template) {
+        p->state = PLACE_FORKING;
+        template_feed(pool);
+    } else if (resident_start(&p->resident) < 0) {
+        place_fail_start(p);
+    } else {
+        place_await_hello(p);
+    }
+}
+
+/* 0: there is none. */
+static int64_t timeout_of(const struct pool *pool)
+{
+    return pool->how->start_timeout_ms > 0 ? pool->how->start_timeout_ms
+                                           : pool->pools->o.start_timeout_ms;
+}
+
+static void starting_set_due(struct place *p, int64_t due_ms)
+{
+    int64_t timeout_ms = timeout_of(p->pool);
+    if (timeout_ms > 0 && p->began_ms + timeout_ms < due_ms)
+        due_ms = p->began_ms + timeout_ms;
+    place_set_due(p, due_ms);
+}
+
+/* Its stderr is held back at first: if the start fails, the log has the
+ * traceback, once for all processes. */
+void place_await_hello(struct place *p)
+{
+    log_debug(p->pool->pools->o.log, log_event("child"),
+              log_text("program", pool_name(p->pool)),
+              log_n("pid", p->resident.kid.pid));
+    p->state = PLACE_STARTING;
+    p->began_ms = clock_mono_ms();
+    p->resident.lines[PIPE_ERR].is_held = 1;
+    starting_set_due(p, resident_is_attached(&p->resident)
+                            ? INT64_MAX
+                            : p->began_ms + SLOW_MS);
+}
+
+void place_starting_due(struct place *p, int64_t now_ms)
+{
+    struct pool *pool = p->pool;
+    struct resident *r = &p->resident;
+    int64_t timeout_ms = timeout_of(pool);
+    char why[60];
+    if (r->at_eof) {
+        resident_break(r, "it closed its socket");
+        return;
+    }
+    if (timeout_ms > 0 && now_ms >= p->began_ms + timeout_ms) {
+        snprintf(why, sizeof(why), "no hello within %.12g s",
+                 (double)timeout_ms / 1000);
+        resident_break(r, why);
+        return;
+    }
+    echo_release(r->home->echo, &r->lines[PIPE_ERR]);
+    if (pool->noted_ms == 0 || now_ms >= pool->noted_ms + SLOW_AGAIN_MS) {
+        pool->noted_ms = now_ms;
+        log_info(pool->pools->o.log, log_event("child"),
+                 log_text("program", pool_name(pool)), log_n("pid", r->kid.pid),
+                 log_s("waited_s", now_ms - p->began_ms),
+                 log_text("text", "it is still starting: the worker waits"));
+    }
+    starting_set_due(p, now_ms + SLOW_AGAIN_MS);
+}
+
+/* Keeps how its process started for children_executor_news. error NULL: it has
+ * said hello. */
+static void place_report(struct place *p, const char *error, json_t *settings)
+{
+    struct pools *ps = p->pool->pools;
+    if (!p->pool->how->reports || (error != NULL && ps->news.error[0] != '\0'))
+        return;
+    snprintf(ps->news.error, sizeof(ps->news.error), "%.299s",
+             error != NULL ? error : "");
+    buf_clear(&ps->news.stderr_tail);
+    if (error != NULL && p->resident.has_capture)
+        capture_stderr(&p->resident.capture, NEWS_BYTES, &ps->news.stderr_tail);
+    json_decref(ps->news.functions);
+    json_decref(ps->news.settings);
+    ps->news.functions = json_incref(p->functions);
+    ps->news.settings = json_incref(settings);
+    ps->news.is_new = 1;
+}
+
+/* ---- Hello --------------------------------------------------------------- */
+
+/* An object with the strings of a list as its keys; NULL: it is no list. */
+static json_t *names_read(const json_t *list)
+{
+    json_t *names = json_is_array(list) ? json_object() : NULL, *v;
+    size_t i;
+    json_array_foreach (list, i, v)
+        if (json_is_string(v))
+            json_object_set_new(names, json_string_value(v), json_true());
+    return names;
+}
+
+static void abilities_read(struct place *p, const json_t *frame)
+{
+    struct pool *pool = p->pool;
+    const json_t *concurrent = json_object_get(frame, "concurrent");
+    p->collects = json_is_true(json_object_get(frame, "collect"));
+    p->functions = names_read(json_object_get(frame, "functions"));
+    p->concurrent =
+        json_is_true(concurrent) ? json_true() : names_read(concurrent);
+    json_decref(pool->hello.functions);
+    json_decref(pool->hello.concurrent);
+    pool->hello.has_come = 1;
+    pool->hello.collects = p->collects;
+    pool->hello.functions = json_incref(p->functions);
+    pool->hello.concurrent = json_incref(p->concurrent);
+}
+
+/* What is wrong with a hello; NULL: nothing. */
+static const char *hello_fault(const struct place *p, const json_t *frame)
+{
+    if (json_number_value(json_object_get(frame, "protocol")) != 1)
+        return "it does not speak version 1 of the protocol";
+    if (p == p->pool->template &&
+        !json_is_true(json_object_get(frame, "forks")))
+        return "it cannot fork: upgrade it, or do without preload";
+    return NULL;
+}
+
+/* From the text: in a parsed frame all numbers are reals. */
+static json_t *settings_read(const char *json)
+{
+    size_t len;
+    const char *text = frame_value(json, "settings", &len);
+    return text != NULL ? json_loadb(text, len, 0, NULL) : NULL;
+}
+
+void place_on_hello(struct place *p, const json_t *frame, const char *json)
+{
+    struct pool *pool = p->pool;
+    struct resident *r = &p->resident;
+    const char *name = json_string_value(json_object_get(frame, "name"));
+    if (p->state != PLACE_STARTING)
+        return;
+    if (hello_fault(p, frame) != NULL) {
+        resident_break(r, hello_fault(p, frame));
+        return;
+    }
+    if (name != NULL)
+        log_debug(pool->pools->o.log, log_event("child"),
+                  log_n("pid", r->kid.pid), log_text("hello", name));
+    resident_drain(r);
+    echo_release(r->home->echo, &r->lines[PIPE_ERR]);
+    resident_ignore(r);
+    pool->fault[0] = '\0';
+    pools_wake(pool->pools);
+    if (p == pool->template) {
+        p->state = PLACE_TEMPLATE;
+        p->due_ms = INT64_MAX;
+        template_feed(pool);
+        return;
+    }
+    abilities_read(p, frame);
+    p->n_pings = p->n_pongs = 0;
+    json_t *settings = settings_read(json);
+    place_report(p, NULL, settings);
+    json_decref(settings);
+    pool->n_warned = 0;
+    pool->noted_ms = 0;
+    place_rest(p);
+}
+
+/* ---- Starts that fail ---------------------------------------------------- */
+
+/* A place that was only added for runs that waited need not try again while
+ * another one does. */
+static int place_may_give_up(const struct place *p)
+{
+    const struct pool *pool = p->pool;
+    if (pool->how->at_first == 0 || p == pool->template ||
+        p < pool->places + pool->how->at_first)
+        return 0;
+    for (const struct place *o = pool->places;
+         o < pool->places + pool->n_places; o++)
+        if (o != p && !place_is_unused(o) && o->state <= PLACE_STARTING)
+            return 1;
+    return 0;
+}
+
+void place_back_off(struct place *p, const char *what)
+{
+    const struct log *log = p->pool->pools->o.log;
+    int64_t wait_ms = BACK_OFF_MS;
+    for (int i = 0; i < p->n_failures && wait_ms < BACK_OFF_MAX_MS; i++)
+        wait_ms *= 2;
+    if (wait_ms > BACK_OFF_MAX_MS)
+        wait_ms = BACK_OFF_MAX_MS;
+    p->n_failures++;
+    int is_first = p->n_failures > p->pool->n_warned;
+    if (is_first)
+        p->pool->n_warned = p->n_failures;
+    log_at(log, is_first ? STINT_LOG_WARN : STINT_LOG_DEBUG, log_event("child"),
+           log_text("program", pool_name(p->pool)), log_text("error", what),
+           log_s("again_s", wait_ms));
+    place_set_due(p,
+                  place_may_give_up(p) ? INT64_MAX : clock_mono_ms() + wait_ms);
+}
+
+void place_describe_end(const struct place *p, char *text, size_t cap)
+{
+    const struct resident *r = &p->resident;
+    if (r->fault[0] != '\0')
+        snprintf(text, cap, "a child is killed: %s", r->fault);
+    else if (r->status == -1)
+        snprintf(text, cap, "a child ended");
+    else if (WIFEXITED(r->status))
+        snprintf(text, cap, "a child ended with exit status %d",
+                 WEXITSTATUS(r->status));
+    else
+        snprintf(text, cap, "a child was killed by signal %d",
+                 WTERMSIG(r->status));
+}
+
+/* Python names the error in its last line. Node names it before the stack, and
+ * ends with its version. */
+static const char *cause_find(const char *tail)
+{
+    const char *last = tail, *named = NULL;
+    for (const char *at = tail; *at != '\0'; at += *at == '\n') {
+        const char *word = strstr(at, "Error");
+        last = at;
+        if (word != NULL && word < at + strcspn(at, " \n"))
+            named = at;
+        at += strcspn(at, "\n");
+    }
+    return named != NULL && strncmp(last, "Node.js v", 9) == 0 ? named : last;
+}
+
+/* Adds the line of its stderr that is likely to say why. */
+static void cause_add(const struct resident *r, char *text, size_t cap)
+{
+    struct buf tail;
+    size_t len = strlen(text);
+    buf_init(&tail, NEWS_BYTES);
+    if (r->has_capture)
+        capture_stderr(&r->capture, NEWS_BYTES, &tail);
+    if (tail.len > 0 && len + 3 < cap) {
+        const char *cause = cause_find(tail.data);
+        size_t n = utf8_cut(cause, strcspn(cause, "\n"), cap - len - 3);
+        snprintf(text + len, cap - len, ": %.*s", (int)n, cause);
+    }
+    buf_close(&tail);
+}
+
+void place_fail_start(struct place *p)
+{
+    struct pool *pool = p->pool;
+    struct resident *r = &p->resident;
+    p->state = PLACE_EMPTY;
+    place_describe_end(p, pool->fault, sizeof(pool->fault));
+    if (r->fault[0] != '\0')
+        snprintf(pool->fault, sizeof(pool->fault), "%s", r->fault);
+    place_report(p,
+                 r->status == 0 ? "the child ended without naming a task"
+                                : pool->fault,
+                 NULL);
+    if (pool->how->reports)
+        echo_drop(&r->lines[PIPE_ERR]);
+    else
+        echo_end(r->home->echo, &r->lines[PIPE_ERR]);
+    cause_add(r, pool->fault, sizeof(pool->fault));
+    place_back_off(p, pool->fault);
+    for (struct pool_run *e = pool->first; e != NULL; e = pool->first) {
+        queue_remove(pool, e);
+        pool_run_give_back(e, r);
+    }
+    resident_ignore(r);
+    pools_wake(pool->pools);
+}
