@@ -73,7 +73,7 @@ local function judge(r, status, now, cron, advice)
         forgive(r)
         local due, repeats = next_run(r, now, cron), tonumber(r.repeats or 1)
         if repeats ~= 0 and tonumber(r.run) >= repeats then
-            r.next = due
+            r.next = r.begin and due or r.next -- without `begin`, it is the start_time
             return status
         elseif r.stopping then
             return 'STOPPED'
