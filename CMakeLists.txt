@@ -281,6 +281,7 @@ add_library(stintworker OBJECT
   worker/calls/heartbeat.c
   worker/calls/left_tasks.c
   worker/calls/live_output.c
+  worker/calls/namesakes.c
   worker/calls/offer.c
   worker/calls/parent_results.c
   worker/calls/record.c

@@ -516,6 +516,7 @@ set(system_tests
   test_webhooks
   test_attach
   test_log_output
+  test_namesakes
   test_pool_end
   test_pool_room
   test_pool_start

@@ -177,6 +177,7 @@ static void config_follow(stint_worker *sw)
     }
     hello_groups(sw, n_groups);
     w->fleet.due_mono_ms = 0; /* let people see it */
+    w->namesakes.due_mono_ms = 0;
     if (w->redis.is_connected)
         announce_ready(sw);
 }

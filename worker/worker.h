@@ -283,6 +283,16 @@ struct worker_fleet {
     int64_t last_command; /* number of the last one that we obeyed */
 };
 
+/* A look for workers with our function names in other modules:
+ * calls/namesakes.c. */
+struct namesakes {
+    int64_t due_mono_ms; /* the next page */
+    int is_asking;
+    int has_found;
+    char cursor[64];          /* of fleet_list; "": the first page */
+    int64_t n_workers, bytes; /* of their records, so far */
+};
+
 /* What people see of a worker: calls/record.c. */
 struct worker_record {
     char shown[STINT_NAME_LEN + 1]; /* its name without the incarnation */
@@ -415,6 +425,7 @@ struct worker {
     struct wakeups wakeups;
     struct served_groups groups;
     struct worker_fleet fleet;
+    struct namesakes namesakes;
     struct reaper reaper;
     struct worker_record record;
     struct troubles troubles;

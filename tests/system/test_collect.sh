@@ -184,13 +184,15 @@ configure thread 100 60 ", \"echo\": {${how[old]}, \"collect\": {\"tasks\": 2}}"
 worker waits --grace 0.1 --concurrency 2
 queue echo ok
 unfit=${ids[0]}
+until_true 10 "a child that does not know of it is named" \
+    grep -q "cannot take many tasks" "$tmp/waits.log"
 queue many ok ok ok
 until_true 10 "tasks wait for more" has_status RUNNING "${ids[2]}"
 exits "one is stopped" 0 "$STINT" stop-task "${ids[1]}"
 until_true 10 "before the call" has_status STOPPED "${ids[1]}"
 configure thread 2 60
 kill -HUP "$worker_pid"
-equal "a child that does not know of it leaves its task" QUEUED \
+equal "the task of that child waits" QUEUED \
     "$(field status "$unfit")"
 equal "a reload ends the wait" "COMPLETED 2 STOPPED COMPLETED 2" "$(ends)"
 queue many ok 'hang,"timeout":0.1'

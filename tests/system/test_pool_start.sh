@@ -25,14 +25,18 @@ touch broken go
 queue_many 5 b alone '["pid"]'
 until_true 10 "its process is not replaced" logged one "again_s=0.400"
 equal "no task fails" "5 0" "$(count_status QUEUED) $(count_status FAILED)"
+until_true 10 "why says so" why_says b1 \
+    "cannot load its tasks: a child ended with exit status 1: ImportError: no module named billing"
 rm broken
 ends COMPLETED b{1..5}
+until_true 10 "the trouble ends" logged one 'of=tasks text="it is over"'
 equal "none has lost an attempt" 0 "$(field times_failed b1)"
 
 # ---- A run that does not reach its function -------------------------------------
 
 queue lazy other '["unrun", "driver"]'
 until_true 10 "it goes back" logged one "it did not reach its function"
+until_true 10 "with its error" logged one "it cannot run other: no driver yet"
 queue beside alone '["pid"]'
 ends COMPLETED beside
 touch driver
@@ -57,6 +61,8 @@ touch go2
 ends COMPLETED holds g{1..3}
 equal "a function that the child lacks waits" QUEUED "$(field status unknown)"
 rm broken
+until_true 30 "and why says so" \
+    why_says unknown "it cannot run typo: the child does not know it"
 leave
 
 # ---- Settings -------------------------------------------------------------------

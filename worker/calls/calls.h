@@ -81,6 +81,10 @@ char *record_write(const struct worker *w);
 /* Memory of this process; 0: unknown. */
 int64_t record_rss_kb(void);
 
+/* namesakes.c. Looks at the fleet's modules, where that is due, and sets or
+ * clears the trouble. Returns the next deadline. */
+int64_t namesakes_tick(struct worker *w, int64_t now_ms);
+
 /* ---- Calls for drain: left_tasks.c --------------------------------------- */
 
 /* Counts the group's tasks: g->count. */

@@ -47,6 +47,21 @@ static json_t *record_runs(const struct worker *w, size_t room)
     return runs;
 }
 
+/* NULL: no function has one. */
+static json_t *record_modules(const struct config *c)
+{
+    json_t *modules = NULL;
+    for (int i = 0; i < c->n_types; i++) {
+        if (c->types[i].module[0] == '\0')
+            continue;
+        if (modules == NULL)
+            modules = json_object();
+        json_object_set_new(modules, c->types[i].name,
+                            json_string(c->types[i].module));
+    }
+    return modules;
+}
+
 static json_t *record_names(const struct worker *w)
 {
     json_t *groups = json_array(), *functions = json_array();
@@ -107,6 +122,9 @@ char *record_write(const struct worker *w)
     json_object_set_new(
         o, "runs",
         record_runs(w, len < RECORD_BYTES_MAX ? RECORD_BYTES_MAX - len : 0));
+    json_t *modules = record_modules(w->config); /* they push out no runs */
+    if (modules != NULL)
+        json_object_set_new(o, "modules", modules);
     char *text = json_write(o, JSON_COMPACT);
     check(text != NULL);
     json_decref(o);

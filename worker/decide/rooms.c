@@ -69,31 +69,56 @@ static void prefetched_release(struct worker *w)
     }
 }
 
+/* Returns whether the answer names a trouble; then the worker has it. */
+static int trouble_note(struct worker *w, const struct room_query *q)
+{
+    if (q->fault != NULL)
+        trouble_set(w, "tasks", "it cannot load its tasks: %s", q->fault);
+    else if (q->lack != NULL)
+        trouble_set(w, "tasks", "it cannot run %s: %s", q->function, q->lack);
+    return q->fault != NULL || q->lack != NULL;
+}
+
+/* 0: its executor has no bound but the slots. */
+static int room_ask(const struct worker *w, const struct task_type *t,
+                    struct room_query *q)
+{
+    struct executor *e = w->config->executors[t->runs_on];
+    if (e->ops->room == NULL)
+        return 0;
+    *q = (struct room_query){.how = config_how(t),
+                             .function = t->name,
+                             .collects = t->collect.tasks > 0,
+                             .look = w->rooms.look};
+    e->ops->room(e, q);
+    return 1;
+}
+
 void rooms_look(struct worker *w)
 {
     struct worker_rooms *r = &w->rooms;
     const struct config *c = w->config;
     const struct child_pool *pool = NULL;
-    int claims = 0;
+    struct room_query q;
+    int claims = 0, has_trouble = 0;
     r->is_tight = r->narrowest = r->n_full = r->n_down = 0;
     r->widest = r->least = ROOM_DOWN;
     r->look++;
+    if (c->awaits_functions && room_ask(w, &c->any, &q) && q.fault != NULL)
+        has_trouble = trouble_note(w, &q);
     for (int i = 0; i < c->n_types && c->n_pools > 0; i++) {
         struct task_type *t = &c->types[i];
-        struct executor *e = c->executors[t->runs_on];
-        struct room_query q = {.how = config_how(t),
-                               .function = t->name,
-                               .collects = t->collect.tasks > 0,
-                               .look = r->look};
         t->room = INT_MAX;
-        if (e->ops->room != NULL) {
+        if (room_ask(w, t, &q)) {
             claims = t->pool == pool ? claims : pool_claims(w, t->pool);
             pool = t->pool;
-            e->ops->room(e, &q);
             t->room = room_of(w, &q, claims);
+            has_trouble = has_trouble || trouble_note(w, &q);
         }
         room_note(w, t);
     }
+    if (!has_trouble)
+        trouble_clear(w, "tasks");
     if (r->n_down > 0)
         prefetched_release(w);
 }

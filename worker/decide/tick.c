@@ -279,6 +279,7 @@ static int64_t tick_connected(struct worker *w, int64_t now_ms)
         tick_assigns(w);
         next = sooner(next, offers_tick_open(w, now_ms));
         next = sooner(next, tick_wait(w, now_ms));
+        next = sooner(next, namesakes_tick(w, now_ms));
         next = sooner(next, drain_tick(w, now_ms));
         next = sooner(next, empty_tick(w, now_ms));
     }

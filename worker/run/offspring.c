@@ -127,8 +127,12 @@ static void all_visit(const struct search *s)
         return;
     for (struct dirent *d; (d = readdir(all)) != NULL;) {
         pid_t pid = (pid_t)strtol(d->d_name, NULL, 10);
-        if (pid > 1 && began_read(pid) >= s->began &&
-            owner_read(pid, s->o->run) == OWNER_RUN)
+        if (pid <= 1 || pid == s->o->root)
+            continue;
+        if (s->o->mark != 0 && orphan_mark(pid) == s->o->mark)
+            process_visit(s, pid, OWNER_UNKNOWN, DEPTH_MAX);
+        else if (s->o->mark == 0 && began_read(pid) >= s->began &&
+                 owner_read(pid, s->o->run) == OWNER_RUN)
             process_visit(s, pid, OWNER_RUN, 0);
     }
     closedir(all);
@@ -144,7 +148,8 @@ void offspring_signal(struct offspring *o, int signal_number)
     const struct search s = {o, signal_number,
                              began_ms * sysconf(_SC_CLK_TCK) / 1000};
     o->n_own = o->n_unclear = 0;
-    if (o->root == 0) {
+    if (o->root == 0 || (o->mark != 0 && !o->is_adopted) ||
+        access("/proc/thread-self/children", R_OK) < 0) {
         all_visit(&s);
         return;
     }

@@ -41,6 +41,8 @@ static struct offspring programs_signal(struct pool_run *e, int signal_number)
     struct resident *r = &e->place->resident;
     struct offspring found = {.root = r->kid.pid,
                               .mark = r->kid.mark,
+                              .is_adopted =
+                                  children_are_adopted(r->home->children),
                               .run = e->name,
                               .age_ms = clock_mono_ms() - e->came_ms,
                               .is_alone = !e->had_company && !is_attached(e)};

@@ -151,6 +151,9 @@ static const char *hello_fault(const struct place *p, const json_t *frame)
     if (p == p->pool->template &&
         !json_is_true(json_object_get(frame, "forks")))
         return "it cannot fork: upgrade it, or do without preload";
+    if (p == p->pool->template &&
+        !children_are_adopted(p->pool->pools->o.children))
+        return "preload needs PR_SET_CHILD_SUBREAPER, which this host refuses";
     return NULL;
 }
 
