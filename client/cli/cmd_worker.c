@@ -3,6 +3,7 @@
 #include "cli.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -191,6 +192,17 @@ static int directory_take(const struct command *c, const char *given,
     return -1;
 }
 
+/* A socket or pipe of the worker must not get the number of a closed stdout: the
+ * output of tasks would be written to it. */
+static void closed_streams_fill(void)
+{
+    int fd = open("/dev/null", O_RDWR);
+    while (fd >= 0 && fd <= STDERR_FILENO)
+        fd = open("/dev/null", O_RDWR);
+    if (fd >= 0)
+        close(fd);
+}
+
 static int given_check(const struct command *c, const struct common *common,
                        const struct given *g,
                        const struct stint_worker_options *o)
@@ -262,6 +274,7 @@ int cmd_worker_run(const struct command *c, int argc, char **argv)
     struct words groups = {0};
     char *tasks = NULL, dir[PATH_MAX], directory[PATH_MAX];
     signal(SIGHUP, SIG_IGN);
+    closed_streams_fill();
     int status =
         options_parse(c, rows, sizeof rows / sizeof *rows, &common, argc, argv);
     g.child.logs_output = g.log_output == NULL;

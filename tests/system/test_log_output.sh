@@ -60,6 +60,12 @@ ended "$worker_pid" 20
 once kinds "of a program" "seen i"
 lacks kinds muted
 
+queue closed echo '["xxxx"]'
+queue after echo '["rrrr"]' --depends-on closed
+exits "a closed standard output does no harm" 0 bash -c 'exec "$@" <&- >&-' - \
+    "$STINT" worker --config worker.json --log-output on --drain
+ends COMPLETED closed after
+
 # A reader that stalls costs lines, but no task.
 mkfifo stalled.out
 exec 7<>stalled.out

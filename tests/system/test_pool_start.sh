@@ -13,6 +13,7 @@ contains "and says so" "no hello within 0.3 s" "$errout"
 queue early alone '["pid"]'
 serve one --python x --processes 1 --max-tasks 1
 until_true 10 "without it the worker waits" logged one "it is still starting"
+until_true 10 "why says so" why_says early "it is still loading its tasks"
 equal "and takes nothing" QUEUED "$(field status early)"
 rm loading
 ends COMPLETED early

@@ -76,7 +76,9 @@ static int trouble_note(struct worker *w, const struct room_query *q)
         trouble_set(w, "tasks", "it cannot load its tasks: %s", q->fault);
     else if (q->lack != NULL)
         trouble_set(w, "tasks", "it cannot run %s: %s", q->function, q->lack);
-    return q->fault != NULL || q->lack != NULL;
+    else if (q->is_loading)
+        trouble_set(w, "tasks", "it is still loading its tasks");
+    return q->fault != NULL || q->lack != NULL || q->is_loading;
 }
 
 /* 0: its executor has no bound but the slots. */
@@ -104,7 +106,7 @@ void rooms_look(struct worker *w)
     r->is_tight = r->narrowest = r->n_full = r->n_down = 0;
     r->widest = r->least = ROOM_DOWN;
     r->look++;
-    if (c->awaits_functions && room_ask(w, &c->any, &q) && q.fault != NULL)
+    if (c->awaits_functions && room_ask(w, &c->any, &q))
         has_trouble = trouble_note(w, &q);
     for (int i = 0; i < c->n_types && c->n_pools > 0; i++) {
         struct task_type *t = &c->types[i];

@@ -137,6 +137,7 @@ struct room_query {
     int n;             /* less those that wait; so it may be below 0 */
     int n_taken;       /* runs that its processes have, or that wait */
     int is_down;       /* none, and no end of a run changes that */
+    int is_loading;    /* no process is ready, and their start takes long */
     int is_brisk;      /* its processes have just ended runs */
     const char *fault; /* why its processes do not start; borrowed, or NULL */
     const char *lack;  /* why they cannot run this function; the same */

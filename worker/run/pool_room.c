@@ -123,6 +123,7 @@ void pool_room(struct pool *pool, struct room_query *q)
     q->is_down =
         q->lack != NULL || (q->fault != NULL && pool->room.n_live == 0);
     q->n_taken = pool->n_held + pool->n_waiting;
+    q->is_loading = pool->noted_ms != 0 && pool->room.n_live == 0;
     q->is_brisk = pool->room.is_brisk;
     q->n = !q->collects && (json_is_true(concurrent) ||
                             json_object_get(concurrent, q->function) != NULL)

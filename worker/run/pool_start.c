@@ -91,6 +91,7 @@ void place_starting_due(struct place *p, int64_t now_ms)
                  log_text("program", pool_name(pool)), log_n("pid", r->kid.pid),
                  log_s("waited_s", now_ms - p->began_ms),
                  log_text("text", "it is still starting: the worker waits"));
+        pools_wake(pool->pools);
     }
     starting_set_due(p, now_ms + SLOW_AGAIN_MS);
 }

@@ -195,17 +195,21 @@ class Serving:
         self.assertEqual(len(self.ends("stays")["runs"]), 1)
 
     def test_a_bad_run_costs_others_no_attempt(self):
-        self.share("--grace", "0.2")
+        self.share("--grace", "2")
         for bad, timeout, status in (("deaf", 0.05, "TIMEOUT"),
                                      ("block", 0.05, "TIMEOUT"),
                                      ("crash", 60, "FAILED")):
             good = "beside-" + bad
             self.hold(good)
             self.queue(bad, [bad], timeout=timeout)
-            self.until(lambda one=good: "event=release id=" + one in self.log())
+            sign = ("does not end within its grace period" if bad == "deaf"
+                    else "event=release id=" + good)
+            self.until(lambda sign=sign: sign in self.log())
             self.write("go", "")
             self.ends(bad, status)
             self.assertEqual(self.ends(good)["times_failed"], 0)
+            if bad == "deaf":  # its neighbour may finish
+                self.assertEqual(len(self.status(good)["runs"]), 1)
             (self.dir / "go").unlink()
 
     def test_an_import_error_ends_the_worker(self):
