@@ -96,19 +96,20 @@ answers() {
     echo "$2" >&7
     grep -q "$1" "$tmp/answers"
 }
+runs() { # ID
+    local state="redis.call('HGET', '{stint:main}:state', '$1')"
+    echo "FCALL stint_queue_task 1 {stint:main} 1 0 1 $1 noop +0 '' '' {}" >&7
+    until_true 20 "crowded: task $1 runs" answers "^$1 COMPLETED" \
+        "EVAL \"return '$1 ' .. $state\" 0"
+}
 until_true 10 "the limit is set" answers OK "CONFIG SET maxclients 2"
 worker crowded --heartbeat 600 7>&-
 until_true 20 "crowded: it warns" grep -q \
     "it polls for tasks: .*max number of clients" "$tmp/crowded.log"
-echo "FCALL stint_queue_task 1 {stint:main} 1 0 1 lone noop +0 '' '' {}" >&7
-until_true 20 "crowded: a task runs" answers '^COMPLETED ' \
-    "HGET {stint:main}:state lone"
+runs lone
 # The one free place goes to the connection for calls again.
 echo "CLIENT KILL TYPE normal" >&7
-echo "FCALL stint_queue_task 1 {stint:main} 1 0 1 next noop +0 '' '' {}" >&7
-: >"$tmp/answers"
-until_true 20 "crowded: also after a reconnection" answers 'COMPLETED ' \
-    "HGET {stint:main}:state next"
+runs next
 echo "CONFIG SET maxclients 100" >&7
 exec 7>&-
 recovers crowded

@@ -160,7 +160,7 @@ void wait_on_state(struct worker_wait *wait, int connected)
         else
             w->groups.at[i].is_nudged = 1;
     }
-    if (connected && wait->for_fleet)
+    if (connected && wait->for_fleet && wait->block_ms > 0) /* it has waited */
         w->fleet.due_mono_ms = 0;
     worker_wake(w);
 }
