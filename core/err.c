@@ -91,9 +91,29 @@ void err_own_end(struct err_own *e)
         *e->callers = e->own;
 }
 
+static int text_starts(const char *text, size_t len, const char *start)
+{
+    return len >= strlen(start) && memcmp(text, start, strlen(start)) == 0;
+}
+
+size_t err_script_prefix(const char *text, size_t len)
+{
+    static const char *const causes[] = {" -READONLY ", " -OOM ", " -MISCONF ",
+                                         " -NOREPLICAS "};
+    if (!text_starts(text, len, "ERR Error running script "))
+        return 0;
+    for (size_t at = 0; at < len; at++)
+        for (size_t i = 0; i < sizeof(causes) / sizeof(*causes); i++)
+            if (text_starts(text + at, len - at, causes[i]))
+                return at + 2;
+    return 0;
+}
+
 int err_from_reply(struct stint_err *err, const char *text, size_t len)
 {
-    size_t word = 0;
+    size_t word = 0, prefix = err_script_prefix(text, len);
+    text += prefix;
+    len -= prefix;
     while (word < len && text[word] != ' ')
         word++;
     enum stint_code code = STINT_REDIS;

@@ -22,6 +22,9 @@ int has_null(const void *pointers, size_t n);
  * (WRONGPASS and NOPERM are AUTH, MASTERDOWN and NOREPLICAS are READONLY).
  * Returns -1. */
 int err_from_reply(struct stint_err *err, const char *text, size_t len);
+/* Redis 6 puts words of its own before the error of a command in a script.
+ * Returns the length of these, if the error is one that callers act on. */
+size_t err_script_prefix(const char *text, size_t len);
 /* A public function begins with ERR_OWN(err): `err` is an empty one of its own
  * from there on, so that nothing depends on what the caller's holds. When the
  * function returns, an error goes to the caller's, unless that is NULL. */

@@ -248,8 +248,8 @@ int hello_argv(const struct conf *conf, enum hello step, struct hello_words *w,
 
 static int reply_starts(const struct redisReply *r, const char *word)
 {
-    size_t n = strlen(word);
-    return r->len >= n && !memcmp(r->str, word, n);
+    size_t n = strlen(word), at = err_script_prefix(r->str, r->len);
+    return r->len - at >= n && !memcmp(r->str + at, word, n);
 }
 
 /* A replica is behind: who asks it may see a task go backwards, and what it is
