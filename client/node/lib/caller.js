@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
-// Calls the scripts in Redis (docs/keys.md, Calling the functions). The library
-// with them is loaded if it is missing or older than this package. Every call
-// may be repeated: so calls without a reply, and those that Redis cannot serve
-// yet, are repeated until the deadline.
-
-import {isReplyError} from './connection.js';
+// Calls the scripts in Redis (docs/keys.md, Calling the functions), by EVALSHA
+// if Redis has no functions. The library with them is loaded if it is missing
+// or older than this package. Every call may be repeated: so calls without a
+// reply, and those that Redis cannot serve yet, are repeated until the deadline.
+import {isReplyError, replyText} from './connection.js';
 import {Deadline} from './deadline.js';
 import {StintError} from './errors.js';
+import {Scripts} from './evalsha.js';
 import {luaText} from './files.cjs';
 import {CALL_DEADLINE_MS, SCRIPT_LIBRARY} from './generated.js';
 import {memory} from './memory.js';
@@ -21,6 +21,9 @@ const WORDS = [...OWN_WORDS, 'LOADING', 'READONLY', 'OOM', 'MISCONF', 'BUSY',
                'NOAUTH', 'NOSCRIPT', 'PARTS'];
 // Redis did nothing, but may do it a little later.
 const NOT_NOW = ['TRYAGAIN', 'CLUSTERDOWN', 'NOREPLICAS'];
+
+const UNKNOWN_COMMAND =
+    /^ERR ((unknown|unsupported) (sub)?command|command is not available)/i;
 
 export function mayRetry(err) {
     return err instanceof StintError && RETRIED.includes(err.code);
@@ -53,12 +56,23 @@ function libraryText() {
     return library ??= luaText('library');
 }
 
+function libraryNeeded() {
+    const text = libraryText();
+    if (text === null)
+        throw new StintError('ERR', 'Redis does not have Stint\'s ' +
+            'functions, and this package has come without library.lua: ' +
+            'let `stint stats` load them, or install Stint');
+    return text;
+}
+
 // ---- Calls ------------------------------------------------------------------
 
 export class Caller {
     #connection;
     #namespace;
     #loaded = null; // a promise
+    #scripts = null; // if Redis has no functions
+    #loading = new Map(); // a promise for each script on its way
 
     constructor(connection, namespace, timeoutMs) {
         this.#connection = connection;
@@ -114,7 +128,7 @@ export class Caller {
             return err;
         const {denial, isCluster, isClosed, shown} = this.#connection;
         if (isReplyError(err) || denial)
-            return errorFromReply(denial || err.message, err, isCluster);
+            return errorFromReply(denial || replyText(err), err, isCluster);
         return new StintError(isClosed ? 'CLOSED' : 'UNKNOWN',
             `${shown}: ${reasonOf(err)}: outcome unknown`, {cause: err});
     }
@@ -163,10 +177,50 @@ export class Caller {
         return replyMs(await this.call('fleet_list', null, ['none']));
     }
 
+    // Goes over to scripts if the error says that Redis has no functions.
+    #lacksFunctions(err) {
+        if (memory.active || !UNKNOWN_COMMAND.test(err.message))
+            return false;
+        this.#scripts ??= new Scripts(libraryNeeded());
+        return true;
+    }
+
+    // Loads a script, once for calls that miss it together.
+    #scriptLoad(verb, key) {
+        const name = `${verb} ${key}`;
+        if (!this.#loading.has(name))
+            this.#loading.set(name, this.command(
+                key, ['SCRIPT', 'LOAD', this.#scripts.text(verb)])
+                .finally(() => this.#loading.delete(name)));
+        return this.#loading.get(name);
+    }
+
+    async #send(verb, key, args) {
+        const words = ['1', key, PROTOCOL, '0', ...args];
+        if (this.#scripts === null || memory.active) {
+            try {
+                return await this.command(key, ['FCALL', `stint_${verb}`,
+                                                ...words]);
+            } catch (err) {
+                if (!this.#lacksFunctions(err))
+                    throw err;
+            }
+        }
+        const argv = ['EVALSHA', this.#scripts.sha1(verb), ...words];
+        try {
+            return await this.command(key, argv);
+        } catch (err) {
+            if (err.code !== 'NOSCRIPT')
+                throw err;
+            await this.#scriptLoad(verb, key);
+            if (verb === 'queue_task') // flight.js repeats batches in order
+                throw err;
+            return this.command(key, argv);
+        }
+    }
+
     async #fcall(verb, group, args) {
-        const key = this.base(group);
-        const reply = await this.command(key, [
-            'FCALL', `stint_${verb}`, '1', key, PROTOCOL, '0', ...args]);
+        const reply = await this.#send(verb, this.base(group), args);
         if (!Array.isArray(reply) || reply.length === 0)
             throw new StintError('PROTOCOL', 'a reply that makes no sense');
         return reply;
@@ -184,15 +238,13 @@ export class Caller {
             if (err.code !== 'NOSCRIPT')
                 throw err;
         }
-        const text = libraryText();
-        if (text === null)
-            throw new StintError('ERR', 'Redis does not have Stint\'s ' +
-                'functions, and this package has come without library.lua: ' +
-                'let `stint stats` load them, or install Stint');
+        const text = libraryNeeded();
         try {
             await this.command(this.base(group),
                                ['FUNCTION', 'LOAD', 'REPLACE', text]);
         } catch (err) {
+            if (this.#lacksFunctions(err))
+                return;
             if (err instanceof StintError)
                 err.message = 'cannot load Stint\'s functions into Redis: ' +
                     err.message;

@@ -6,7 +6,7 @@ import net from 'node:net';
 
 import {StintError} from './errors.js';
 import {memory, NOWHERE} from './memory.js';
-import {end, open} from './open.js';
+import {copyOf, end, open} from './open.js';
 import {reasonOf} from './reason.js';
 import {urlRead} from './url.js';
 
@@ -18,6 +18,15 @@ export function isReplyError(err) {
         REPLY_ERRORS.includes(err?.name);
 }
 
+// Returns the text of an error reply. Redis 6 puts words of its own before the
+// error of a command in a script.
+export function replyText(err) {
+    return err.message.replace(
+        /^ERR Error running script .*?: -?(?=(READONLY|OOM|MISCONF|NOREPLICAS) )/,
+        '');
+}
+
+const WITH_KEY = ['FCALL', 'EVALSHA', 'BZPOPMIN'];
 const LATE_MS = 1000;   // an answer that may come from a primary that hung
 const IDLE_MS = 100;    // `unref` keeps a program alive so long
 const TRUST_MS = 30000; // that the library looks for the primary after one
@@ -64,11 +73,13 @@ export class Connection {
     #node; // that may be in protected mode; null: has been asked
     #lateMs = -Infinity; // when an answer came late
     #url;
+    #given; // the program's connection, if we have left it for a copy
     #calls = 0; // that are on their way
     #idle; // the timer of `unref`
     #isDropped = false; // until the next call
     onLoss; // called if a connection of our own is lost
     namespace; // that the URL says; undefined: none
+    serverDurability = process.env.STINT_SERVER_DURABILITY; // or the URL's
     shown = 'Redis'; // where it is, for messages
 
     // given: a connected client of redis or ioredis, or a URL. unref: an idle
@@ -90,15 +101,18 @@ export class Connection {
     }
 
     #open() {
-        const {conn, connect, leave, primary, node, namespace, shown} =
-            open(this.#url);
+        const {conn, connect, leave, primary, node, url} =
+            this.#url === undefined ? copyOf(this.#given) : open(this.#url);
         this.#leave = leave;
         this.#node = node;
         this.#connect = connect;
         this.#connected = null;
         this.#primary = primary;
-        this.namespace = namespace;
-        this.shown = `Redis at ${shown}`;
+        if (url !== undefined) {
+            this.namespace = url.own.namespace;
+            this.serverDurability = url.own.server_durability;
+            this.shown = `Redis at ${url.shown}`;
+        }
         if (conn !== undefined)
             this.#take(conn);
         this.#isDropped = false;
@@ -132,14 +146,13 @@ export class Connection {
     another() {
         if (this.#url !== undefined)
             return new Connection(this.#url);
-        const conn = this.#conn.duplicate?.();
-        if (conn === undefined)
+        if (this.#conn.duplicate === undefined)
             return null;
+        const {conn, connect} = copyOf(this.#conn);
         const other = new Connection(conn);
         other.#isOwn = true;
         other.#take(conn);
-        if (typeof conn.call !== 'function') // ioredis connects by itself
-            other.#connect = () => conn.connect();
+        other.#connect = connect;
         return other;
     }
 
@@ -209,8 +222,8 @@ export class Connection {
 
     // The text for a Redis that cannot be reached.
     get why() {
-        return `${this.shown} cannot be reached${this.#why &&
-                                                 `: ${this.#why}`}`;
+        const why = this.#primary?.why || this.#why;
+        return `${this.shown} cannot be reached${why && `: ${why}`}`;
     }
 
     // Sends a command. key: tells in a cluster where it goes.
@@ -219,7 +232,12 @@ export class Connection {
         if (conn !== this.#conn)
             this.#take(conn);
         const sent = performance.now();
-        const reply = await this.#send(conn, key, argv);
+        const reply = await this.#send(conn, key, argv).catch((err) => {
+            if (conn === this.#conn && isReplyError(err) &&
+                /^(READONLY|MASTERDOWN) /.test(replyText(err)))
+                this.#leaveReplica();
+            throw err;
+        });
         if (!(this.#primary === undefined ? this.#isTimely(sent)
                                           : await this.#primary.isStill(conn,
                                                                         sent)))
@@ -228,14 +246,33 @@ export class Connection {
         return reply;
     }
 
+    // A failover has moved the host name, and the old primary has kept our
+    // connection. The next call opens a new one, which resolves the name again.
+    // The program's own connection is not ours to close, so we take a copy.
+    #leaveReplica() {
+        if (this.#isDropped || this.#primary !== undefined || this.isCluster ||
+            this.#isBySentinel)
+            return;
+        if (this.#isOwn) {
+            this.#drop();
+        } else if (this.#conn.duplicate !== undefined) {
+            this.#given = this.#conn;
+            this.#isOwn = this.#isDropped = true;
+            this.#idle = setTimeout(() => this.#rest(), IDLE_MS).unref();
+        }
+    }
+
+    get #isBySentinel() {
+        return this.#conn.options?.sentinels?.length > 0 ||
+            typeof this.#conn.getSentinelNode === 'function';
+    }
+
     // Is the reply from the primary? A client that was passed in asks the
     // sentinels by itself, but may hear late that a primary hung: so a late
     // reply does not count.
     #isTimely(sentMs) {
         const now = performance.now();
-        const isBySentinel = this.#conn.options?.sentinels?.length > 0 ||
-            typeof this.#conn.getSentinelNode === 'function';
-        if (!isBySentinel || now - sentMs < LATE_MS ||
+        if (!this.#isBySentinel || now - sentMs < LATE_MS ||
             (sentMs > this.#lateMs && now - this.#lateMs < TRUST_MS))
             return true;
         this.#lateMs = Math.max(this.#lateMs, now);
@@ -254,7 +291,7 @@ export class Connection {
                 throw err;
             }));
         if (typeof conn.call === 'function') // ioredis
-            return conn.isCluster && !['FCALL', 'BZPOPMIN'].includes(argv[0])
+            return conn.isCluster && !WITH_KEY.includes(argv[0])
                 ? this.#toAll(argv) : conn.call(...argv);
         if (this.isCluster)
             return conn.sendCommand(key, false, argv);
@@ -280,7 +317,7 @@ export class Connection {
         this.#leave?.();
         if (this.#primary !== undefined)
             this.#primary.close();
-        else if (this.#isOwn)
+        else if (this.#isOwn && this.#conn !== this.#given)
             await end(this.#conn);
     }
 }

@@ -15,23 +15,44 @@ function refuse(text) {
     return new Refused('INVALID', {durability: text});
 }
 
-async function settingGet(caller, name) {
-    let reply;
+// Returns undefined if Redis lacks the command, or the user the right to it.
+async function ask(caller, ...argv) {
     try {
-        reply = await caller.command(caller.base(null), ['CONFIG', 'GET',
-                                                         name]);
+        return await caller.command(caller.base(null), argv);
     } catch (err) {
         if (mayRetry(err))
             throw err;
-        throw refuse(`Redis does not let us see its setting ${name} (CONFIG ` +
-                     `GET): ${err.message}`);
+        return undefined;
     }
+}
+
+// Refuses what INFO shows to be wrong, as core/redis/info.c reads it.
+async function fileCheck(caller) {
+    const info = String(await ask(caller, 'INFO', 'persistence'));
+    if (/^aof_enabled:0/m.test(info))
+        throw refuse('Redis has no append-only file (appendonly no)');
+    if (/^aof_last_bgrewrite_status:err/m.test(info) &&
+        /^aof_rewrite_(in_progress|scheduled):1/m.test(info))
+        throw refuse('Redis\'s append-only file waits for a rewrite that has ' +
+                     'failed');
+}
+
+// Reads a setting that the level needs. Returns null if Redis hides it and
+// server_durability states that level.
+async function settingGet(caller, level, name) {
+    const reply = await ask(caller, 'CONFIG', 'GET', name);
     const value = Array.isArray(reply) ? reply[1]
         : reply instanceof Map ? reply.get(name) : reply?.[name];
-    if (value === undefined)
+    if (value !== undefined)
+        return String(value);
+    const stated = caller.connection.serverDurability;
+    if (!/^[0-3]$/.test(stated))
         throw refuse(`Redis does not let us see its setting ${name} (CONFIG ` +
-                     'GET)');
-    return value;
+                     'GET); state its level by server_durability in the URL');
+    if (Number(stated) < level)
+        throw refuse('server_durability states that Redis keeps only level ' +
+                     stated);
+    return null;
 }
 
 export async function durabilityCheck(caller, {level, replicas}) {
@@ -42,16 +63,17 @@ export async function durabilityCheck(caller, {level, replicas}) {
                      'can do it');
     if (level < 2)
         return;
-    const appendonly = await settingGet(caller, 'appendonly');
-    if (appendonly !== 'yes')
+    await fileCheck(caller);
+    const appendonly = await settingGet(caller, 2, 'appendonly');
+    if (appendonly !== null && appendonly !== 'yes')
         throw refuse('Redis has no append-only file ' +
                      `(appendonly ${appendonly})`);
-    const fsync = await settingGet(caller, 'appendfsync');
-    if (fsync !== 'always')
+    const fsync = await settingGet(caller, 2, 'appendfsync');
+    if (fsync !== null && fsync !== 'always')
         throw refuse('Redis does not sync each write (appendfsync is ' +
                      `${fsync}, not always)`);
     if (level === 3 &&
-        !(await settingGet(caller, 'min-replicas-to-write') >= 1))
+        await settingGet(caller, 3, 'min-replicas-to-write') === '0')
         throw refuse('Redis takes writes without replicas ' +
                      '(min-replicas-to-write is 0)');
 }

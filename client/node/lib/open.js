@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: MIT
 // Opens a URL of stint(1) with node-redis, or else with ioredis.
+import {setMaxListeners} from 'node:events';
 import {createRequire} from 'node:module';
 import path from 'node:path';
 
 import {StintError} from './errors.js';
 import {OWN_FOLDER, ownRedis} from './files.cjs';
 import {Primary} from './primary.js';
-import {credentials, tlsOptions} from './secrets.js';
+import {reasonOf} from './reason.js';
+import {credentials} from './secrets.js';
+import {tlsOptions} from './tls.js';
 import {urlRead} from './url.js';
 
 // Returns a module that the program or this package can load, or null.
@@ -32,13 +35,53 @@ function sentinelUserOf({own}) {
                        own.sentinel_password_file);
 }
 
+function isFromFile(user) {
+    return Object.getOwnPropertyDescriptor(user, 'password')?.get !== undefined;
+}
+
 // Reads the password again for each connection: libraries look at their copy of
 // the options then.
 function passwordFollow(conn, user) {
-    if (Object.getOwnPropertyDescriptor(user, 'password')?.get !== undefined)
+    if (isFromFile(user) && conn?.options !== undefined)
         Object.defineProperty(conn.options, 'password', {
-            enumerable: true, get: () => user.password, set() {}});
+            enumerable: true, configurable: true, get: () => user.password,
+            set() {}});
     return conn;
+}
+
+// Returns the options of node-redis for a socket.
+function socketAt(place, tlsAt) {
+    const tls = tlsAt(place.host);
+    return {...place, ...tls && {tls: true, ...tls}};
+}
+
+// node-redis 4 does not close a socket that is still connecting, and that keeps
+// the program alive. So its sockets get a signal, which end() aborts.
+const aborts = new WeakMap();
+
+function abortable(make) {
+    const abort = new AbortController();
+    setMaxListeners(0, abort.signal); // one for each node of a cluster
+    const conn = make(abort.signal);
+    aborts.set(conn, abort);
+    return conn;
+}
+
+// If ioredis disconnects during the handshake of TLS, the socket may report two
+// errors. ioredis listens for one, and the second would end the program.
+function disconnectGuard(conn) {
+    const disconnect = conn.disconnect.bind(conn);
+    conn.disconnect = (...args) => {
+        conn.stream?.on('error', () => {});
+        disconnect(...args);
+    };
+    return conn;
+}
+
+// Reads the HOST:PORT of a node of a cluster.
+function nodeAt(address) {
+    const at = address.lastIndexOf(':');
+    return {host: address.slice(0, at), port: Number(address.slice(at + 1))};
 }
 
 // ---- The libraries ----------------------------------------------------------
@@ -48,10 +91,9 @@ function passwordFollow(conn, user) {
 // more rights.
 const REDIS = {
     one(redis, url, place, user, db) {
-        const tls = tlsOptions(url);
-        const conn = passwordFollow(redis.createClient({
+        const conn = passwordFollow(abortable((signal) => redis.createClient({
             ...user, database: db, RESP: 2,
-            socket: {...place, ...tls && {tls: true, ...tls}}}), user);
+            socket: {...socketAt(place, tlsOptions(url)), signal}})), user);
         conn.on('error', () => {}); // calls tell
         conn.connect().catch(() => {});
         return conn;
@@ -59,17 +101,30 @@ const REDIS = {
     // Waits for a node that is away only after the first connection; before, it
     // tries the next node. Version 4 would wait for ever.
     cluster(redis, url) {
-        const tls = tlsOptions(url);
-        let isThere = false;
+        const tlsAt = tlsOptions(url), user = userOf(url);
+        let isThere = false, cause;
         const reconnectStrategy = (tries) => isThere
             ? Math.min(1000, 50 * (tries + 1)) : new Error('it is away');
-        const conn = redis.createCluster({
-            rootNodes: url.nodes.map((node) => ({socket: node})), RESP: 2,
-            defaults: {...userOf(url), socket: {
-                reconnectStrategy, ...tls && {tls: true, ...tls}}}});
-        conn.on('error', () => {});
+        const credentialsProvider = isFromFile(user) ? { // from version 5 on
+            type: 'async-credentials-provider',
+            credentials: async () => ({...user})} : undefined;
+        const conn = abortable((signal) => redis.createCluster({
+            rootNodes: url.nodes.map((node) => ({socket: socketAt(node, tlsAt)})),
+            nodeAddressMap: (address) => socketAt(nodeAt(address), tlsAt),
+            RESP: 2, defaults: Object.defineProperties(
+                {credentialsProvider, socket: {reconnectStrategy, signal}},
+                Object.getOwnPropertyDescriptors(user))}));
+        conn.on('error', (err) => {
+            cause = err;
+            // Version 4 tells the error before the node connects again.
+            for (const node of conn.masters ?? conn.getMasters())
+                passwordFollow(node.client, user);
+        });
         return {conn, leave: () => { isThere = false; }, async connect() {
-            await conn.connect();
+            cause = undefined;
+            await conn.connect().catch((err) => {
+                throw cause ?? err; // err says only that no node answers
+            });
             isThere = true;
         }};
     },
@@ -79,14 +134,31 @@ const IOREDIS = {
     one(Redis, url, place, user, db) {
         const conn = passwordFollow(new Redis({
             autoResendUnfulfilledCommands: false, maxRetriesPerRequest: null,
-            ...place, ...user, db, tls: tlsOptions(url)}), user);
+            ...place, ...user, db, protocol: 2,
+            tls: tlsOptions(url)(place.host)}), user);
         conn.on('error', () => {});
-        return conn;
+        return disconnectGuard(conn);
     },
     cluster(Redis, url) {
+        const tlsAt = tlsOptions(url), user = userOf(url);
+        // By default it resolves the names itself, and TLS sees only addresses.
         const conn = new Redis.Cluster(url.nodes, {
-            redisOptions: {...userOf(url), tls: tlsOptions(url)}});
-        conn.on('error', () => {});
+            dnsLookup: (host, done) => done(null, host),
+            redisOptions: {...user, protocol: 2, tls: tlsAt()}});
+        let cause;
+        conn.on('+node', (node) => { // it has not connected yet
+            node.options.tls = tlsAt(node.options.host);
+            passwordFollow(disconnectGuard(node), user);
+            // ioredis reads the slots over a copy, and drops that one's errors.
+            const duplicate = node.duplicate.bind(node);
+            node.duplicate = (options) => disconnectGuard(duplicate(options))
+                .on('error', (err) => { cause = err; });
+        });
+        conn.on('error', (err) => {
+            if (cause !== undefined)
+                err.message += ` ${reasonOf(cause)}`;
+            cause = undefined;
+        });
         return {conn};
     },
     ask: (conn, argv) => conn.call(...argv)};
@@ -113,6 +185,17 @@ export async function end(conn) {
             await (conn.destroy !== undefined ? conn.destroy()
                                               : conn.disconnect());
     } catch {} // it was over
+    aborts.get(conn)?.abort();
+}
+
+// Returns a new connection like one that was passed in, in the form of open().
+/** @returns {any} */
+export function copyOf(given) {
+    if (typeof given.call === 'function') // ioredis connects by itself
+        return {conn: given.duplicate()};
+    const conn = abortable((signal) => given.duplicate(
+        given.options && {socket: {signal, ...given.options.socket}}));
+    return {conn, connect: () => conn.connect()};
 }
 
 // Returns, for a URL:
@@ -120,11 +203,11 @@ export async function end(conn) {
 // - connect: to be called before the first command
 // - leave: to be called before the end
 // - node: the address of a single server without TLS
-// - namespace, or undefined, and shown: the URL for messages
+// - url: as urlRead returns it
 export function open(text) {
     const url = urlRead(text);
     const [how, module] = library();
-    const said = {namespace: url.own.namespace, shown: url.shown};
+    const said = {url};
     if (url.kind === 'cluster')
         return {...how.cluster(module, url), ...said};
     const user = userOf(url);

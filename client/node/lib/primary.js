@@ -12,6 +12,7 @@ const ASK_MS = 1000; // for each of them, too: there are others
 
 export class Primary {
     #url;
+    #nodes;  // the sentinels, in the order in which they are asked
     #openAt; // (node, isSentinel) => conn
     #ask;    // (conn, argv) => reply
     #end;    // (conn)
@@ -19,9 +20,11 @@ export class Primary {
     #asking = null; // a promise
     #address = null;
     conn = null;
+    why = ''; // no sentinel has named the primary
 
     constructor(url, {openAt, ask, end}) {
         this.#url = url;
+        this.#nodes = [...url.nodes];
         this.#openAt = openAt;
         this.#ask = ask;
         this.#end = end;
@@ -48,17 +51,19 @@ export class Primary {
 
     async #askAll() {
         let why = '';
-        for (const node of [...this.#url.nodes]) {
+        for (const node of [...this.#nodes]) {
             try {
                 const reply = await this.#askOne(node);
-                if (Array.isArray(reply))
+                if (Array.isArray(reply)) {
+                    this.why = '';
                     return {host: String(reply[0]), port: Number(reply[1])};
+                }
                 why = `knows no primary ${this.#url.master}`;
             } catch (err) {
                 why = reasonOf(err);
             }
-            why = `the sentinel at ${node.host}:${node.port}: ${why}`;
-            this.#url.nodes.push(this.#url.nodes.shift()); // last next time
+            why = this.why = `the sentinel at ${node.host}:${node.port}: ${why}`;
+            this.#nodes.push(this.#nodes.shift()); // last next time
         }
         throw new StintError('UNREACHABLE',
                              `Redis at ${this.#url.shown}: ${why}`);

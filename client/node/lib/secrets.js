@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: MIT
-// Reads the files that a URL names: passwords and certificates.
-import {readdirSync, readFileSync, statSync} from 'node:fs';
-import path from 'node:path';
+// Reads the files that a URL names, such as passwords.
+import {readFileSync} from 'node:fs';
 
 import {StintError} from './errors.js';
+
+export const PASSWORD_BYTES_MAX = 8191;
 
 // Reads a text, as core/text/text_file.c does. Some editors save a byte-order
 // mark, or UTF-16.
@@ -22,39 +23,27 @@ export function fileRead(file, what, code = 'NOAUTH') {
     return bytes.toString().replace(/^\ufeff/, '');
 }
 
+function passwordRead(file) {
+    const line = fileRead(file, 'password file').split(/\r?\n/, 1)[0];
+    if (Buffer.byteLength(line) > PASSWORD_BYTES_MAX)
+        throw new StintError('NOAUTH', 'the first line of the password file ' +
+                             `${file} is too long`);
+    return line;
+}
+
 // Returns {username, password} without empty ones. Each look at the password
 // reads its file; while that fails, the last one counts.
 export function credentials(user, password, file) {
     const named = user ? {username: user} : {};
     if (!file)
         return password ? {...named, password} : named;
-    const read = () => fileRead(file, 'password file').split(/\r?\n/, 1)[0];
-    let last = read();
+    let last = passwordRead(file);
     return Object.defineProperty(named, 'password', {
         enumerable: true,
         get() {
             try {
-                last = read();
+                last = passwordRead(file);
             } catch {}
             return last;
         }});
-}
-
-// Returns the options for tls.connect, or undefined without TLS.
-export function tlsOptions({tls, own}) {
-    if (!tls)
-        return undefined;
-    const to = {};
-    if (own.tls_ca !== undefined)
-        to.ca = statSync(own.tls_ca, {throwIfNoEntry: false})?.isDirectory()
-            ? readdirSync(own.tls_ca).map((name) =>
-                fileRead(path.join(own.tls_ca, name), 'authority'))
-            : fileRead(own.tls_ca, 'authority');
-    if (own.tls_cert !== undefined)
-        to.cert = fileRead(own.tls_cert, 'certificate');
-    if (own.tls_key !== undefined)
-        to.key = fileRead(own.tls_key, 'key');
-    if (own.tls_name !== undefined)
-        to.servername = own.tls_name;
-    return to;
 }

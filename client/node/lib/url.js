@@ -4,6 +4,7 @@
 // password.
 import {StintError} from './errors.js';
 import {isGroup} from './options.js';
+import {PASSWORD_BYTES_MAX} from './secrets.js';
 
 const SCHEMES = ['redis', 'rediss', 'unix', 'redis+cluster', 'rediss+cluster',
                  'redis+sentinel', 'rediss+sentinel'];
@@ -20,7 +21,27 @@ const QUERIES = {
     tls_ca: ['rediss://', 'STINT_TLS_CA'],
     tls_cert: ['rediss://', 'STINT_TLS_CERT'],
     tls_key: ['rediss://', 'STINT_TLS_KEY'],
-    tls_name: ['rediss://', 'STINT_TLS_NAME']};
+    tls_name: ['rediss://', 'STINT_TLS_NAME'],
+    tls_verify: ['rediss://', 'STINT_TLS_VERIFY'],
+    tls_fingerprint: ['rediss://', 'STINT_TLS_FINGERPRINT'],
+    server_durability: [null, 'STINT_SERVER_DURABILITY']};
+
+// What other clients call them.
+const SYNONYMS = new Map([
+    ['ssl_ca_certs', 'tls_ca'], ['ssl_ca_path', 'tls_ca'],
+    ['ssl_certfile', 'tls_cert'], ['ssl_keyfile', 'tls_key'],
+    ['ssl_cert_reqs', 'tls_verify'], ['ssl_check_hostname', 'tls_verify']]);
+
+// The ways to say tls_verify: the words for a message, and what each value means.
+const VERIFY = {
+    tls_verify: ['full, ca or none', {full: 'full', ca: 'ca', none: 'none'}],
+    ssl_cert_reqs: ['required or none', {
+        none: 'none', cert_none: 'none', optional: 'full',
+        cert_optional: 'full', required: 'full', cert_required: 'full'}],
+    ssl_check_hostname: ['true or false', {true: 'full', false: 'ca'}]};
+
+// A /, ? or # stands between a : and an @, which is not in a parameter's value.
+const PASSWORD_CUT = /^[^/?#:]*:[^/?#]*(?=[/?#])[^?]*(\?[^=]*)?@/;
 
 function refuse(text) {
     throw new StintError('INVALID', text);
@@ -99,6 +120,15 @@ function hasUse(to, name) {
                                                 : to.kind === 'sentinel');
 }
 
+// Of several ways to say tls_verify, the weakest holds.
+function weakest({own}, name, value) {
+    const [words, means] = VERIFY[name], word = value.toLowerCase();
+    if (!Object.hasOwn(means, word))
+        refuse(`${name} must be ${words}`);
+    return ['none', 'ca', 'full'].find((one) =>
+        one === own.tls_verify || one === means[word]);
+}
+
 function queryRead(to, text) {
     if (text !== '' && text[0] !== '?')
         refuse('the URL ends with something unknown');
@@ -110,17 +140,29 @@ function queryRead(to, text) {
             to.db = number(value ?? '', 0, 999999, 'db');
             continue;
         }
-        if (!Object.hasOwn(QUERIES, name))
+        const ours = SYNONYMS.get(name) ?? name;
+        if (!Object.hasOwn(QUERIES, ours))
             refuse(`the URL ends with something unknown (${
                 to.kind === 'cluster' ? '' : '?db=NUMBER is known, and ' +
                 'others: '}see stint(1))`);
-        if (!hasUse(to, name))
+        if (!hasUse(to, ours))
             refuse(`${name} is of no use in this URL (it is for ${
-                QUERIES[name][0]})`);
-        if (!value || to.own[name] !== undefined)
+                QUERIES[ours][0]})`);
+        if (!value || (to.own[ours] !== undefined && ours !== 'tls_verify'))
             refuse(`the URL has ${name} ${value ? 'twice'
                                                 : 'without a value'}`);
-        to.own[name] = decode(value, name);
+        to.own[ours] = ours === 'tls_verify' ? weakest(to, name, value)
+                                             : decode(value, name);
+    }
+}
+
+function environmentRead(to) {
+    for (const [name, [, variable]] of Object.entries(QUERIES)) {
+        const value = variable !== null && process.env[variable];
+        if (value && hasUse(to, name) &&
+            (name !== 'password_file' || to.password === ''))
+            to.own[name] ??= name === 'tls_verify' ? weakest(to, name, value)
+                                                   : value;
     }
 }
 
@@ -142,6 +184,12 @@ function check({user, password, own}) {
         [has('tls_cert') !== has('tls_key'),
          'a certificate and its key come together: tls_' +
          `${has('tls_cert') ? 'key' : 'cert'} is missing`],
+        [has('tls_fingerprint') &&
+         !/^[0-9a-f]{64}(,[0-9a-f]{64}){0,7}$/.test(own.tls_fingerprint),
+         'tls_fingerprint must be the 64 hex digits of a SHA-256, or up to 8 ' +
+         'of these with commas between them'],
+        [!/^[0-3]$/.test(own.server_durability ?? '0'),
+         'server_durability must be 0, 1, 2 or 3'],
     ].find(([isWrong]) => isWrong);
     if (wrong !== undefined)
         refuse(wrong[1]);
@@ -158,12 +206,7 @@ function show(scheme, user, {kind, password, path, db, nodes, master}) {
         cluster: list, sentinel: `${list}/${master}/${db}`}[kind]}`;
 }
 
-// kind: redis, unix, cluster or sentinel. own: the parameters.
-export function urlRead(url) {
-    const [scheme, rest] = split(url, '://');
-    if (rest === undefined || !SCHEMES.includes(scheme))
-        refuse('the URL of Redis must start with redis://, rediss://, ' +
-               'unix://, redis+sentinel:// or redis+cluster://');
+function restRead(scheme, rest) {
     const to = {kind: scheme.split('+')[1] ?? scheme.replace('ss', 's'),
                 tls: scheme.startsWith('rediss'), user: '', password: '',
                 nodes: [], path: '', master: '', db: 0, own: {}};
@@ -173,15 +216,33 @@ export function urlRead(url) {
     const [user, password] = split(authority.slice(0, Math.max(at, 0)), ':');
     to.user = decode(user, 'user');
     to.password = decode(password ?? '', 'password');
+    if (Buffer.byteLength(to.password) > PASSWORD_BYTES_MAX)
+        refuse('the password of the URL is too long (at most ' +
+               `${PASSWORD_BYTES_MAX} bytes)`);
     if (password === '' && to.user !== '')
         refuse('the URL has a user with an empty password');
     placeRead(to, authority.slice(at + 1), place, end);
     queryRead(to, end);
-    for (const [name, [use, variable]] of Object.entries(QUERIES))
-        if (variable !== null && process.env[variable] && hasUse(to, name) &&
-            (use !== null || to.password === ''))
-            to.own[name] ??= process.env[variable];
+    environmentRead(to);
+    to.own.tls_fingerprint &&=
+        to.own.tls_fingerprint.replaceAll(':', '').toLowerCase();
     check(to);
     to.shown = show(scheme, user, to);
     return to;
+}
+
+// kind: redis, unix, cluster or sentinel. own: the parameters.
+export function urlRead(url) {
+    const [scheme, rest] = split(url.replace(/^valkey/, 'redis'), '://');
+    if (rest === undefined || !SCHEMES.includes(scheme))
+        refuse('the URL of Redis must start with redis://, rediss://, ' +
+               'unix://, redis+sentinel:// or redis+cluster://');
+    try {
+        return restRead(scheme, rest);
+    } catch (err) {
+        if (PASSWORD_CUT.test(rest))
+            refuse('the password of the URL has a /, ? or # in it: write ' +
+                   'them as %2F, %3F and %23');
+        throw err;
+    }
 }

@@ -5,12 +5,12 @@ connection, whose reply then answers the next command."""
 from __future__ import annotations
 
 import asyncio
-import os
 import ssl
 from collections.abc import AsyncGenerator, Sequence
 from typing import Any
 
 from ._script import Failed
+from ._tls import tls_context, tls_names
 from ._url import Url, password_read
 
 CALLS_MAX = 32  # commands under way; more wait for their turn
@@ -25,31 +25,14 @@ def _version() -> tuple[int, ...]:
     return tuple(map(int, redis.__version__.split(".")[:2]))
 
 
-def _tls(own: dict[str, str]) -> ssl.SSLContext:
-    class Named(ssl.SSLContext):
-        def wrap_bio(self, *args: Any, **named: Any) -> Any:
-            if own.get("tls_name"):
-                named["server_hostname"] = own["tls_name"]
-            return super().wrap_bio(*args, **named)
-
-    context, ca = Named(ssl.PROTOCOL_TLS_CLIENT), own.get("tls_ca")
-    if not ca:
-        context.load_default_certs()
-    elif os.path.isdir(ca):
-        context.load_verify_locations(capath=ca)
-    else:
-        context.load_verify_locations(ca)
-    if own.get("tls_cert"):
-        context.load_cert_chain(own["tls_cert"], own.get("tls_key"))
-    return context
-
-
 def _pool(url: Url, address: Address) -> Any:
+    from redis import exceptions
     from redis.asyncio import connection
 
     own = {**url.own, "user": url.user, "password": url.password}
     who = "sentinel_" if url.kind == "sentinel" and address in url.nodes else ""
-    tls = _tls(own) if url.is_tls else None
+    tls = {name: tls_context(url, name)
+           for name in tls_names(url, address[0])} if url.is_tls else {}
     kind: Any = connection.SSLConnection if tls else connection.Connection
     options: dict[str, Any] = {"host": address[0], "port": address[1]}
     if url.kind == "unix":
@@ -62,9 +45,18 @@ def _pool(url: Url, address: Address) -> Any:
         async def _connect(self) -> None:
             if own.get(who + "password_file"):
                 self.password = password_read(own[who + "password_file"])
-            if tls:
-                self.ssl_context.context = tls
-            await super()._connect()
+            if not tls:
+                await super()._connect()
+                return
+            refusal = ""
+            for name, context in tls.items():
+                self.ssl_context.context = context
+                try:
+                    await super()._connect()
+                    return
+                except ssl.SSLError as why:  # redis-py would show only a number
+                    refusal = refusal or "TLS with %s: %s" % (name, why)
+            raise exceptions.ConnectionError(refusal)
 
         async def connect(self) -> None:
             try:
@@ -85,6 +77,10 @@ async def _exchange(pool: Any, commands: Commands) -> list[Any]:
 
     one = await pool.get_connection(*["FCALL"] if _version() < (5, 3) else [])
     try:
+        era = getattr(pool, "stint_era", 0)
+        if getattr(one, "stint_era", 0) < era:
+            one.stint_era = era
+            await one.disconnect()  # sending connects again
         await one.send_packed_command(one.pack_commands(commands))
         return [await one.read_response() for _ in commands]
     except BaseException as why:
@@ -112,6 +108,12 @@ class Pools:
         finally:
             for pool in list(self._pools.values()):
                 await pool.disconnect()
+
+    def reconnect(self) -> None:
+        """Lets each connection open anew before its next use."""
+        for pool in (list(self._pools.values()) if isinstance(self._source, Url)
+                     else [self._source]):
+            pool.stint_era = getattr(pool, "stint_era", 0) + 1
 
     async def send(self, address: Address, commands: Commands,
                    seconds: float) -> list[Any]:

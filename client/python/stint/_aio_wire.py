@@ -10,7 +10,7 @@ from typing import Any
 from . import _fiber
 from ._aio_pools import Address, Commands, Pools
 from ._deadline import REPLY_S, Deadline
-from ._open import SENTINEL_S
+from ._open import KEY_AT, SENTINEL_S
 from ._script import Failed, text_of
 from ._url import Url
 
@@ -80,6 +80,10 @@ class Wire:
     def execute_command(self, *args: Any) -> Any:
         return self.send(self.master_address, [args])[0]
 
+    def reconnect(self) -> None:
+        for pools in list(self._loops.values()):
+            pools.reconnect()
+
     def pipeline(self, transaction: bool) -> _Pipeline:
         return _Pipeline(self)
 
@@ -132,8 +136,8 @@ class ClusterWire(Wire):
                     self.nodes[0])
 
     def execute_command(self, *args: Any) -> Any:
-        at = {"FCALL": 3, "BZPOPMIN": 1}.get(args[0])  # its key
-        # FUNCTION LOAD is for the node that has just answered.
+        at = KEY_AT.get(args[0])
+        # FUNCTION LOAD and SCRIPT LOAD are for the node that has just answered.
         to = self.master_address if at is None else self._owner(args[at])
         try:
             return self.send(to, [args])[0]

@@ -21,6 +21,7 @@ class Deadline(threading.local):
         self.timeout_s = timeout_s
         self.tries = 0  # of the last call
         self.losses = 0  # of connections: the client of a cluster repeats calls
+        self.refusal = ""  # why a handshake of TLS failed in this try
         self.block_s = 0.0  # a reply may take so much longer
         self._until: float | None = None
 

@@ -9,9 +9,11 @@ from typing import Any, Callable, NamedTuple
 from . import _memory
 from ._deadline import REPLY_S, Deadline, timely
 from ._errors import Error
+from ._tls import tls_context, tls_names
 from ._url import Url, password_read
 
 SENTINEL_S = 1.0  # for each sentinel
+KEY_AT = {"FCALL": 3, "EVALSHA": 3, "BZPOPMIN": 1}  # in the command
 
 
 class Opened(NamedTuple):
@@ -24,70 +26,34 @@ class Opened(NamedTuple):
     deadline: Deadline | None = None  # its own, which the client has to use
 
 
-def _credentials(user: str, password: str, path: str) -> dict[str, Any]:
-    """Reads a password file for each new connection, from redis-py 4.5 on."""
-    if path:
-        password_read(path)  # raises what is wrong with it now
-        try:
-            from redis.credentials import CredentialProvider
-        except ImportError:
-            password = password_read(path)
-        else:
-            class FromFile(CredentialProvider):  # type: ignore[misc]
-                def get_credentials(self) -> tuple[str, ...]:
-                    now = password_read(path)
-                    return (user, now) if user else (now,)
+def _own(kind: Any, url: Url, password_file: str | None,
+         deadline: Deadline) -> Any:
+    """Makes a class of redis-py's connections that reads the password file at
+    each connect, and speaks TLS. redis-py's own class for TLS cannot check a
+    fingerprint, and its older clusters drop the check of the name."""
+    import redis
 
-            return {"credential_provider": FromFile()}
-    both = {"username": user, "password": password}
-    return {key: value for key, value in both.items() if value}
+    if password_file:
+        password_read(password_file)  # raises what is wrong with it now
 
-
-def _user(url: Url) -> dict[str, Any]:
-    return _credentials(url.user, url.password,
-                        url.own.get("password_file", ""))
-
-
-def _sentinel_user(url: Url) -> dict[str, Any]:
-    own = url.own
-    return _credentials(own.get("sentinel_user", ""),
-                        own.get("sentinel_password", ""),
-                        own.get("sentinel_password_file", ""))
-
-
-def _tls(own: dict[str, str]) -> dict[str, Any]:
-    ca = own.get("tls_ca")
-    is_dir = ca is not None and os.path.isdir(ca)
-    options = {"ssl_ca_path" if is_dir else "ssl_ca_certs": ca,
-               "ssl_certfile": own.get("tls_cert"),
-               "ssl_keyfile": own.get("tls_key")}
-    given: dict[str, Any] = {k: v for k, v in options.items() if v}
-    given["ssl_check_hostname"] = True
-    return given
-
-
-def _named(kind: Any, name: str | None) -> Any:
-    """Makes a connection that expects another name in the certificate than the
-    host's: the host has that name during the handshake."""
-    if not name:
-        return kind
-    from redis.connection import Connection
-
-    class Below(Connection):  # type: ignore[misc]
+    class Own(kind):  # type: ignore[misc]
         def _connect(self) -> Any:
-            sock = super()._connect()
-            self.host = name
-            return sock
-
-    class Named(kind, Below):  # type: ignore[misc]
-        def _connect(self) -> Any:
-            host = self.host
-            try:
+            if password_file:
+                self.password = password_read(password_file)
+            if not url.is_tls:
                 return super()._connect()
-            finally:
-                self.host = host
+            refusal = ""
+            for name in tls_names(url, self.host):
+                with super()._connect() as plain:  # wrap_socket detaches it
+                    try:
+                        return tls_context(url, name).wrap_socket(
+                            plain, server_hostname=name)
+                    except OSError as why:  # redis-py would show only a number
+                        refusal = refusal or "TLS with %s: %s" % (name, why)
+            deadline.refusal = refusal  # clusters and sentinels drop the error
+            raise redis.ConnectionError(refusal)
 
-    return Named
+    return Own
 
 
 class _Opener:
@@ -102,54 +68,53 @@ class _Opener:
         self.options: dict[str, Any] = {}
         if int(redis.__version__.partition(".")[0]) >= 5:
             self.options["protocol"] = 2  # 3 needs more rights
-        if url.is_tls:
-            self.options.update(_tls(url.own))
         self.retry = Retry(NoBackoff(), 0)
 
-    def _kind(self, kind: Any, most_s: float = REPLY_S) -> Any:
-        return timely(_named(kind, self.url.own.get("tls_name")),
-                      self.deadline, most_s)
-
-    def _plain_kind(self, most_s: float = REPLY_S) -> Any:
-        from redis.connection import Connection, SSLConnection
-        return self._kind(SSLConnection if self.url.is_tls else Connection,
-                          most_s)
+    def _options(self, kind: Any, who: str = "") -> dict[str, Any]:
+        """who: "sentinel_" for a connection to a sentinel."""
+        url = self.url
+        own = {**url.own, "user": url.user, "password": url.password}
+        return {"connection_class": timely(
+                    _own(kind, url, own.get(who + "password_file"),
+                         self.deadline),
+                    self.deadline, SENTINEL_S if who else REPLY_S),
+                "username": own.get(who + "user") or None,
+                "password": own.get(who + "password") or None, **self.options}
 
     def _one(self, **options: Any) -> Any:
         import redis
         return redis.Redis(connection_pool=redis.ConnectionPool(
-            retry=self.retry, **self.options, **options))
+            retry=self.retry, **options))
 
     def redis(self) -> Any:
+        from redis.connection import Connection
         host, port = self.url.nodes[0]
-        return self._one(connection_class=self._plain_kind(), host=host,
-                         port=port, db=self.url.db, **_user(self.url))
+        return self._one(host=host, port=port, db=self.url.db,
+                         **self._options(Connection))
 
     def unix(self) -> Any:
         from redis.connection import UnixDomainSocketConnection
-        return self._one(connection_class=self._kind(
-            UnixDomainSocketConnection), path=self.url.path, db=self.url.db,
-            **_user(self.url))
+        return self._one(path=self.url.path, db=self.url.db,
+                         **self._options(UnixDomainSocketConnection))
 
     def sentinel(self) -> Any:
-        from redis.sentinel import (Sentinel, SentinelManagedConnection,
-                                    SentinelManagedSSLConnection)
+        from redis.connection import Connection
+        from redis.sentinel import Sentinel, SentinelManagedConnection
         url = self.url
         sentinels = Sentinel([])
         sentinels.sentinels = [
-            self._one(connection_class=self._plain_kind(SENTINEL_S), host=host,
-                      port=port, **_sentinel_user(url))
+            self._one(host=host, port=port,
+                      **self._options(Connection, "sentinel_"))
             for host, port in url.nodes]
-        return sentinels.master_for(
-            url.master, retry=self.retry, connection_class=self._kind(
-                SentinelManagedSSLConnection if url.is_tls
-                else SentinelManagedConnection),
-            db=url.db, **self.options, **_user(url))
+        return sentinels.master_for(url.master, retry=self.retry, db=url.db,
+                                    **self._options(SentinelManagedConnection))
 
     def cluster(self) -> Cluster:
-        return Cluster(self._cluster)
+        from redis.connection import Connection
+        options = self._options(Connection)
+        return Cluster(lambda: self._cluster(options))
 
-    def _cluster(self) -> Any:
+    def _cluster(self, options: dict[str, Any]) -> Any:
         """Passes a URL: only then redis-py uses our connection class."""
         from redis.cluster import ClusterNode, RedisCluster
 
@@ -157,8 +122,7 @@ class _Opener:
         return RedisCluster(
             url=("redis://[%s]:%d" if ":" in host else "redis://%s:%d")
             % (host, port), startup_nodes=[ClusterNode(*one) for one in others],
-            connection_class=self._plain_kind(), **self.options,
-            **_user(self.url))
+            **options)
 
 
 class Cluster:
@@ -175,7 +139,7 @@ class Cluster:
         with self._lock:
             if self._redis is None:
                 self._redis = self._make()
-        at = {"FCALL": 3, "BZPOPMIN": 1}.get(args[0])  # its key
+        at = KEY_AT.get(args[0])
         if at is None:
             return self._redis.execute_command(*args)
         try:

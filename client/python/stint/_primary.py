@@ -1,8 +1,13 @@
 # SPDX-License-Identifier: MIT
-"""Checks with Sentinel that a reply came from the primary. A primary that hung
+"""Keeps the client with the primary.
+
+With Sentinel it checks that a reply came from the primary. A primary that hung
 does not know that another has replaced it, and what it acknowledges is lost. So
 the client asks Sentinel after a reply, at most once a second, and again after a
-failed call."""
+failed call.
+
+Without Sentinel, a failover moves the host name. The old primary keeps its
+connections and answers READONLY, so the client closes them."""
 from __future__ import annotations
 
 import time
@@ -16,6 +21,24 @@ class Primary:
         pool = getattr(redis, "connection_pool", None)
         self._pool = pool if hasattr(pool, "get_master_address") else None
         self._asked = float("-inf")
+        self._redis = redis
+
+    def leave(self) -> None:
+        """Closes the connections that nobody uses, after READONLY. New ones
+        resolve the name again."""
+        pool = getattr(self._redis, "connection_pool", None)
+        if hasattr(self._redis, "reconnect"):  # of stint.aio
+            self._redis.reconnect()
+        elif getattr(self._redis, "connection", None) is not None:
+            self._redis.connection.disconnect()  # it uses only this one
+        elif pool is None:
+            return
+        elif hasattr(pool, "pool"):  # BlockingConnectionPool would close all
+            with pool.pool.mutex:
+                for one in filter(None, pool.pool.queue):
+                    one.disconnect()
+        else:
+            pool.disconnect(inuse_connections=False)
 
     def doubt(self) -> None:
         """Asks Sentinel before the next call."""

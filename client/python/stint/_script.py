@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: MIT
-"""Calls the scripts in Redis by FCALL. The library with them is loaded if it is
-missing or older than this package. Every call may be repeated: so calls without
-a reply, and those that Redis cannot serve yet, are repeated until the
-deadline."""
+"""Calls the scripts in Redis by FCALL, or by EVALSHA if Redis has no functions.
+The library with them is loaded if it is missing or older than this package.
+Every call may be repeated: so calls without a reply, and those that Redis
+cannot serve yet, are repeated until the deadline."""
 from __future__ import annotations
 
 import hashlib
@@ -14,6 +14,7 @@ from typing import Any
 from . import _memory
 from ._deadline import Deadline
 from ._errors import Error, error
+from ._evalsha import Scripts
 from ._generated import SCRIPT_LIBRARY
 from ._primary import Primary
 
@@ -35,6 +36,11 @@ _CODES = {"BusyLoadingError": "LOADING", "ReadOnlyError": "READONLY",
           "MasterDownError": "READONLY", "NoScriptError": "NOSCRIPT",
           "OutOfMemoryError": "OOM", "AuthenticationError": "NOAUTH",
           "AuthorizationError": "NOAUTH", "NoPermissionError": "NOAUTH"}
+_UNKNOWN_COMMAND = re.compile("(ERR )?((unknown|unsupported) (sub)?command|"
+                              "command is not available)", re.IGNORECASE)
+# Redis 6 puts this before the error of a command in a script.
+_IN_SCRIPT = re.compile(r"^(ERR )?Error running script .*?: -?"
+                        r"(?=(READONLY|OOM|MISCONF|NOREPLICAS) )")
 _LIBRARY_NAME = re.compile(r"local LIBRARY = '(\d+) ([0-9a-f]{40})'")
 
 
@@ -57,7 +63,7 @@ def _classify(e: Exception) -> Failed:
     """Knows redis-py's errors by name, since their modules differ between
     versions. Raises all other errors again."""
     names = {c.__name__ for c in type(e).__mro__}
-    text = str(e)
+    text = _IN_SCRIPT.sub("", str(e))
     word, _, rest = text.partition(" ")
     for name in names & _CODES.keys():
         return Failed(_CODES[name], text)
@@ -74,9 +80,6 @@ def _classify(e: Exception) -> Failed:
     if "ResponseError" in names:
         if text.startswith(("Function not found", "ERR Function not found")):
             return Failed("NOSCRIPT", text)
-        if text.lower().startswith(("unknown command", "err unknown command")):
-            return Failed("PROTOCOL", "this server has no functions: Redis 7 "
-                                  "or Valkey 7.2 is needed")
         if word in _OWN:
             return Failed(word, rest)
         return Failed(word if word in _OTHERS else "ERR", text)
@@ -135,6 +138,8 @@ class Caller:
         self.deadline = deadline
         self.library = library
         self._is_loaded = False
+        self._reason = ""  # why Redis has not answered since its last reply
+        self._scripts: Scripts | None = None  # if Redis has no functions
 
     def key(self, group: str | None) -> str:
         """Returns the key that all keys of a group begin with. None: the
@@ -145,7 +150,7 @@ class Caller:
 
     def command(self, *args: Any) -> Any:
         """Sends a command. Raises Failed."""
-        losses = self.deadline.losses
+        losses, self.deadline.refusal = self.deadline.losses, ""
         try:
             if _memory.active:
                 return _memory.active._command(*args)
@@ -157,17 +162,60 @@ class Caller:
                 why.code = "UNKNOWN"  # it may have been sent before
             if why.code in ("UNKNOWN", "UNREACHABLE", "READONLY"):
                 self.primary.doubt()
+                if why.code == "READONLY":
+                    self.primary.leave()
+                if self.deadline.refusal not in why.text:
+                    why.text += " (%s)" % self.deadline.refusal
+                # The last try has little time, and would hide the reason.
+                if self.deadline.left() > 0.1:
+                    self._reason = why.text
+                elif self._reason not in why.text:
+                    why.text += " (before: %s)" % self._reason
                 if self.shown:
                     why.text = "Redis at %s: %s" % (self.shown, why.text)
             raise why from e
+        self._reason = ""
         if not self.primary.is_still(address, sent):
             raise Failed("UNKNOWN", "the answer came from a primary that "
                                     "another has taken the place of")
         return reply
 
+    def _library_text(self) -> str:
+        if not self.library.read() or self.library.text is None:
+            raise Error(
+                "Redis lacks Stint's functions, and this package does not have "
+                "them: it was not installed by Stint's build. Run any stint "
+                "command against that Redis, or give the build's "
+                "lua/library.lua as STINT_LIBRARY", "NOSCRIPT")
+        return self.library.text
+
+    def _lacks_functions(self, why: Failed) -> bool:
+        """Goes over to scripts if the error says that Redis has no
+        functions."""
+        if not _UNKNOWN_COMMAND.match(why.text):
+            return False
+        self._scripts = self._scripts or Scripts(self._library_text())
+        return True
+
+    def _send(self, verb: str, words: tuple[Any, ...]) -> Any:
+        if self._scripts is None or _memory.active:
+            try:
+                return self.command("FCALL", "stint_" + verb, *words)
+            except Failed as why:
+                if _memory.active or not self._lacks_functions(why):
+                    raise
+        assert self._scripts is not None
+        try:
+            return self.command("EVALSHA", self._scripts.sha1(verb), *words)
+        except Failed as why:
+            if why.code != "NOSCRIPT":
+                raise
+        self.command("SCRIPT LOAD", self._scripts.text(verb))
+        return self.command("EVALSHA", self._scripts.sha1(verb), *words)
+
     def _fcall(self, verb: str, group: str | None, args: Any) -> list[Any]:
-        reply = text_of(self.command("FCALL", "stint_" + verb, 1,
-                                     self.key(group), PROTOCOL, "0", *args))
+        reply = text_of(self._send(verb, (1, self.key(group), PROTOCOL, "0",
+                                          *args)))
         if not isinstance(reply, list) or not reply:
             raise Failed("PROTOCOL", "a reply that makes no sense")
         return reply
@@ -182,13 +230,11 @@ class Caller:
         except Failed as why:
             if why.code not in ("NOSCRIPT", "ERR"):
                 raise  # PROTOCOL: a newer major version is at work there
-        if not self.library.read():
-            raise Error(
-                "Redis lacks Stint's functions, and this package does not have "
-                "them: it was not installed by Stint's build. Run any stint "
-                "command against that Redis, or give the build's "
-                "lua/library.lua as STINT_LIBRARY", "NOSCRIPT")
-        self.command("FUNCTION LOAD", "REPLACE", self.library.text)
+        try:
+            self.command("FUNCTION LOAD", "REPLACE", self._library_text())
+        except Failed as why:
+            if not self._lacks_functions(why):
+                raise
 
     def once(self, verb: str, group: str | None, *args: Any) -> list[Any]:
         """Tries a call once. Raises Failed; after NOSCRIPT try again."""

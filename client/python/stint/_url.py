@@ -4,6 +4,7 @@
 password."""
 from __future__ import annotations
 
+import codecs
 import os
 import re
 from typing import NoReturn
@@ -12,7 +13,7 @@ from urllib.parse import unquote
 from ._errors import Error
 from ._task import GROUP
 
-_PASSWORD_BYTES_MAX = 4096
+_PASSWORD_BYTES_MAX = 8191
 _UTF_16 = re.compile(rb"\xff\xfe|\xfe\xff|[^\0]\0[^\0]\0|\0[^\0]\0[^\0]")
 
 # Parameters behind the ?: for which URLs, and the environment variable that
@@ -27,10 +28,29 @@ _QUERIES: dict[str, tuple[str, str | None]] = {
     "tls_cert": ("rediss://", "STINT_TLS_CERT"),
     "tls_key": ("rediss://", "STINT_TLS_KEY"),
     "tls_name": ("rediss://", "STINT_TLS_NAME"),
+    "tls_verify": ("rediss://", "STINT_TLS_VERIFY"),
+    "tls_fingerprint": ("rediss://", "STINT_TLS_FINGERPRINT"),
+    "server_durability": ("", "STINT_SERVER_DURABILITY"),
 }
+# What other clients call them.
+_SYNONYMS = {"ssl_ca_certs": "tls_ca", "ssl_ca_path": "tls_ca",
+             "ssl_certfile": "tls_cert", "ssl_keyfile": "tls_key",
+             "ssl_cert_reqs": "tls_verify", "ssl_check_hostname": "tls_verify"}
+# The ways to say tls_verify: words for a message, and what each value means.
+_VERIFY = {
+    "tls_verify": ("full, ca or none",
+                   {"full": "full", "ca": "ca", "none": "none"}),
+    "ssl_cert_reqs": ("required or none", {
+        "none": "none", "cert_none": "none", "optional": "full",
+        "cert_optional": "full", "required": "full", "cert_required": "full"}),
+    "ssl_check_hostname": ("true or false", {"true": "full", "false": "ca"}),
+}
+_FINGERPRINTS = re.compile("[0-9a-f]{64}(,[0-9a-f]{64}){0,7}")
 _SCHEMES = ("redis", "rediss", "unix", "redis+cluster", "rediss+cluster",
             "redis+sentinel", "rediss+sentinel")
 _NODES_MAX = 16
+# A /, ? or # stands between a : and an @, which is not in a parameter's value.
+_PASSWORD_CUT = re.compile("[^/?#:]*:[^/?#]*(?=[/?#])[^?]*([?][^=]*)?@")
 
 
 def _refuse(text: str) -> NoReturn:
@@ -77,6 +97,7 @@ class Url:
 
     def __init__(self, text: str) -> None:
         scheme, found, rest = text.partition("://")
+        scheme = re.sub("^valkey", "redis", scheme)
         if not found or scheme not in _SCHEMES:
             _refuse("the URL of Redis must start with redis://, rediss://, "
                     "unix://, redis+sentinel:// or redis+cluster://")
@@ -86,6 +107,23 @@ class Url:
         self.nodes: list[tuple[str, int]] = []
         self.db = 0
         self.own: dict[str, str] = {}
+        try:
+            self._read(scheme, rest)
+        except Error:
+            if not _PASSWORD_CUT.match(rest):
+                raise
+            raise Error("the password of the URL has a /, ? or # in it: write "
+                        "them as %2F, %3F and %23", "INVALID") from None
+
+    @property
+    def verify(self) -> str:
+        return self.own.get("tls_verify", "full")
+
+    @property
+    def fingerprints(self) -> list[str]:
+        return re.findall("[^,]+", self.own.get("tls_fingerprint", ""))
+
+    def _read(self, scheme: str, rest: str) -> None:
         authority = re.split("[/?#]", rest, maxsplit=1)[0]
         path = re.split("[?#]", rest[len(authority):], maxsplit=1)[0]
         end = rest[len(authority) + len(path):]
@@ -93,14 +131,22 @@ class Url:
         user, colon, password = user.partition(":")
         self.user = _decode(user, "user")
         self.password = _decode(password, "password")
+        if len(self.password.encode(errors="replace")) > _PASSWORD_BYTES_MAX:
+            _refuse("the password of the URL is too long (at most %d bytes)"
+                    % _PASSWORD_BYTES_MAX)
         if colon and self.user and not self.password:
             _refuse("the URL has a user with an empty password")
         self._read_place(hosts, path, end)
         self._read_query(end)
-        for name, (use, variable) in _QUERIES.items():
+        for name, (_, variable) in _QUERIES.items():
             value = os.environ.get(variable or "")
-            if value and self._has_use(name) and (use or not self.password):
-                self.own.setdefault(name, value)
+            if value and self._has_use(name) and name not in self.own and not (
+                    name == "password_file" and self.password):
+                self.own[name] = (self._weakest(name, value)
+                                  if name == "tls_verify" else value)
+        if "tls_fingerprint" in self.own:
+            self.own["tls_fingerprint"] = self.own["tls_fingerprint"].replace(
+                ":", "").lower()
         self._check()
         end = ":***@" if self.password else "@" if user else ""
         self.shown = "%s://%s%s%s" % (scheme, user[:60], end, self._place())
@@ -146,17 +192,27 @@ class Url:
             if name == "db" and self.kind != "cluster":
                 self.db = _number(value, 0, 999999, "db")
                 continue
-            if name not in _QUERIES:
+            ours = _SYNONYMS.get(name, name)
+            if ours not in _QUERIES:
                 _refuse("the URL ends with something unknown (%ssee stint(1))"
                         % ("" if self.kind == "cluster" else
                            "?db=NUMBER is known, and others: "))
-            if not self._has_use(name):
+            if not self._has_use(ours):
                 _refuse("%s is of no use in this URL (it is for %s)"
-                        % (name, _QUERIES[name][0]))
-            if not value or name in self.own:
+                        % (name, _QUERIES[ours][0]))
+            if not value or (ours in self.own and ours != "tls_verify"):
                 _refuse("the URL has %s %s"
                         % (name, "twice" if value else "without a value"))
-            self.own[name] = _decode(value, name)
+            self.own[ours] = (self._weakest(name, value) if ours == "tls_verify"
+                              else _decode(value, name))
+
+    def _weakest(self, name: str, value: str) -> str:
+        """Of several ways to say tls_verify, the weakest holds."""
+        words, means = _VERIFY[name]
+        if value.lower() not in means:
+            _refuse("%s must be %s" % (name, words))
+        return max(self.verify, means[value.lower()],
+                   key=["full", "ca", "none"].index)
 
     def _check(self) -> None:
         own = self.own
@@ -177,7 +233,13 @@ class Url:
                  "the namespace of the URL must be 1 to 128 of A-Za-z0-9_.-"),
                 (("tls_cert" in own) != ("tls_key" in own),
                  "a certificate and its key come together: tls_%s is missing"
-                 % ("key" if "tls_cert" in own else "cert"))):
+                 % ("key" if "tls_cert" in own else "cert")),
+                ("tls_fingerprint" in own and
+                 not _FINGERPRINTS.fullmatch(own["tls_fingerprint"]),
+                 "tls_fingerprint must be the 64 hex digits of a SHA-256, or "
+                 "up to 8 of these with commas between them"),
+                (own.get("server_durability", "0") not in ("0", "1", "2", "3"),
+                 "server_durability must be 0, 1, 2 or 3")):
             if is_wrong:
                 _refuse(text)
 
@@ -196,15 +258,19 @@ def password_read(path: str) -> str:
     byte-order mark, or UTF-16."""
     try:
         with open(path, "rb") as f:
-            line = f.readline(_PASSWORD_BYTES_MAX)
+            line = f.readline(2 * _PASSWORD_BYTES_MAX)
     except OSError as why:
         raise Error("cannot read the password file %s: %s"
                     % (path, why.strerror), "NOAUTH") from why
     if _UTF_16.match(line):
         raise Error("the password file %s is UTF-16: save it as UTF-8" % path,
                     "NOAUTH")
+    line = line.removeprefix(codecs.BOM_UTF8).rstrip(b"\r\n")
+    if len(line) > _PASSWORD_BYTES_MAX:
+        raise Error("the first line of the password file %s is too long"
+                    % path, "NOAUTH")
     try:
-        return line.decode("utf-8-sig").rstrip("\r\n")
+        return line.decode()
     except UnicodeDecodeError:
         raise Error("the password file %s is not UTF-8" % path,
                     "NOAUTH") from None
