@@ -761,6 +761,25 @@ set_tests_properties(versions/servers versions/clients PROPERTIES
   LABELS "versions;plain" SKIP_RETURN_CODE 77
   ENVIRONMENT BUILD=${PROJECT_BINARY_DIR})
 
+# ---- hosted: imitations of hosted Redis ----------------------------------------
+
+add_test(NAME hosted/install COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/hosted/install)
+set_tests_properties(hosted/install PROPERTIES
+  LABELS "hosted;plain" FIXTURES_SETUP hosted COST 100)
+# hosted_test(name what tests/hosted/run calls it)
+function(hosted_test name test)
+  add_test(NAME hosted/${name} COMMAND ${guard}
+           ${CMAKE_CURRENT_SOURCE_DIR}/hosted/run ${test})
+  set_tests_properties(hosted/${name} PROPERTIES
+    LABELS "hosted;plain" FIXTURES_REQUIRED hosted SKIP_RETURN_CODE 77
+    ENVIRONMENT "STINT=$<TARGET_FILE:stint-cli>")
+endfunction()
+hosted_test(urls test_urls)
+foreach(name aiven azure dragonfly elasticache elasticache_cluster
+        elasticache_serverless failover heroku redis_6 sentinel upstash)
+  hosted_test(${name} test_services.Services.test_${name})
+endforeach()
+
 # ---- sim ---------------------------------------------------------------------
 
 add_subdirectory(sim)

@@ -9,6 +9,7 @@ Each word is one of TRAITS or SERVICES. ./imitate does the same for a shell.
 The imitations follow the public documents of the services, not the services."""
 import hashlib
 import os
+import re
 import secrets
 import ssl
 
@@ -157,12 +158,13 @@ class Imitation:
         return [*self._listening(port), "sentinel resolve-hostnames yes",
                 "sentinel announce-hostnames yes",
                 "sentinel monitor main %s %d 1" % (host, self.servers[0].port),
-                "sentinel auth-user main staff", "sentinel auth-pass main staff"]
+                "sentinel auth-user main staff",
+                "sentinel auth-pass main staff"]
 
     def _slots_share(self):
         cluster = "STAFF-CLUSTER" if "shards" in self.traits else "CLUSTER"
         n, first = len(self.servers), self.servers[0]
-        bus = first.call(cluster, "NODES").split("@")[1].split()[0].split(",")[0]
+        bus = re.search("@([0-9]+)", first.call(cluster, "NODES"))[1]
         for i, server in enumerate(self.servers):
             server.call(cluster, "ADDSLOTSRANGE", 16384 * i // n,
                         16384 * (i + 1) // n - 1)

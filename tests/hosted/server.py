@@ -6,7 +6,8 @@ import socket
 import subprocess
 import time
 
-PATIENCE_S = 120  # only a test that fails waits so long
+# Only a test that fails waits so long.
+PATIENCE_S = float(os.environ.get("PATIENCE_S", 120))
 
 
 def until(what, look):

@@ -1,0 +1,104 @@
+# SPDX-License-Identifier: MIT
+"""What the parameters of a URL let in and keep out, in each client library.
+tests/system/test_tls.sh does the same for C."""
+import os
+import re
+
+from trial import Trial
+
+OTHER = "0" * 64  # the fingerprint of no certificate
+
+
+class Urls(Trial):
+    def setUp(self):
+        super().setUp()
+        self.apps_start()
+
+    def answers(self, url, **options):
+        return [(name, text) for name, texts in
+                self.order("attempt", url, options).items() for text in texts]
+
+    def accepted(self, url, **options):
+        for name, text in self.answers(url, **options):
+            self.assertEqual(text, "ok", name + ": " + url)
+
+    def refused(self, url, pattern, **options):
+        """Clients try until their time is up. On a busy machine that can be
+        before they have seen the reason, so they get more."""
+        for timeout in 1, 4, 16:
+            answers = self.answers(url, timeout=timeout, **options)
+            self.assertEqual([name for name, text in answers if text == "ok"],
+                             [], url)
+            wrong = [(name, text) for name, text in answers
+                     if not re.search(pattern, text)]
+            if not wrong:
+                return
+        self.fail("%s: no %r in %s" % (url, pattern, wrong))
+
+    def test_self_signed(self):
+        service = self.imitate("self-signed")
+        at = service.address + "?"
+        self.refused(service.address, "self.signed certificate")
+        self.refused(at + "ssl_cert_reqs=required", "self.signed certificate")
+        self.refused(at + "tls_ca=" + service.ca, "mismatch|does not match")
+        self.refused(at + "tls_verify=ca", "self.signed certificate")
+        for query in ["tls_verify=none", "ssl_cert_reqs=CERT_NONE",
+                      "tls_verify=ca&tls_ca=" + service.ca,
+                      "ssl_check_hostname=False&ssl_ca_certs=" + service.ca,
+                      "tls_name=elsewhere.invalid&tls_ca=" + service.ca,
+                      "tls_fingerprint=%s,%s" % (
+                          OTHER, bytes.fromhex(service.fingerprint).hex(":")
+                          .upper())]:
+            self.accepted(at + query)
+
+    def test_fingerprint(self):
+        """No password goes to a server with another certificate, even if an
+        authority has signed that."""
+        for mode in [], ["cluster"], ["sentinel"]:
+            service = self.imitate("tls", "token", *mode)
+            url = service.url + "&tls_fingerprint="
+            for server in service.servers:  # a password would be WRONGPASS
+                server.call("ACL", "SETUSER", "app", "off")
+            self.refused(url + OTHER + "&tls_verify=none",
+                         "has the fingerprint " + service.fingerprint)
+            self.assertEqual(service.errors("WRONGPASS"), 0)
+            service.rotate()
+            self.accepted(url + service.fingerprint)
+
+    def test_names_in_a_cluster(self):
+        """The nodes go by address. Their certificate has the host name."""
+        service = self.imitate("tls", "cluster", "addresses")
+        self.accepted(service.url)
+        url = service.url.replace("localhost", "127.0.0.1")
+        self.refused(url, "mismatch|does not match")
+        self.accepted(url + "&tls_name=localhost")
+
+    def test_names_by_sentinel(self):
+        self.accepted(self.imitate("tls", "sentinel", "addresses").url)
+
+    def test_durability_without_config(self):
+        url = self.imitate("no-config").url
+        self.refused(url + "?server_durability=3", "no append-only file",
+                     task={"durability": 2})
+        url = self.imitate("no-config", "durable").url
+        self.refused(url, "state its level by server_durability",
+                     task={"durability": 2})
+        self.refused(url + "?server_durability=1", "keeps only level 1",
+                     task={"durability": 2})
+        self.accepted(url + "?server_durability=2", task={"durability": 2})
+        self.refused(url + "?server_durability=2", "keeps only level 2",
+                     task={"durability": 3})
+        url = self.imitate("durable").url  # what CONFIG shows counts
+        self.refused(url + "?server_durability=3", "min-replicas-to-write is 0",
+                     task={"durability": 3})
+
+    def test_long_passwords(self):
+        service = self.imitate("token")
+        with open(service.password_file) as f:
+            token = f.read().strip()
+        self.accepted(service.address.replace("@", ":%s@" % token))
+        self.refused(service.address.replace("@", ":%sx@" % token), "too long")
+        path = os.path.join(self.folder, "long")
+        with open(path, "w") as f:
+            f.write(token + "x")
+        self.refused(service.address + "?password_file=" + path, "too long")
