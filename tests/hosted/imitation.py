@@ -26,7 +26,7 @@ TRAITS = {
     "sni": "accepts only TLS, and only from clients that send the host name",
     "no-config": "has no CONFIG",
     "no-function": "has neither FUNCTION nor FCALL",
-    "no-load": "has no FCALL, and FUNCTION LOAD is an unknown subcommand",
+    "no-load": "answers FUNCTION LOAD with \"unknown subcommand\"",
     "failover": "has a replica, and one name for whichever is the primary",
     "shards": "refuses commands that span slots, and has no CLUSTER",
     "cluster": "is a cluster of three nodes, which go by host name",
@@ -49,7 +49,7 @@ SERVICES = {
 }
 _HIDDEN = {"no-config": ["CONFIG"], "shards": ["CLUSTER"],
            "no-function": ["FUNCTION", "FCALL", "FCALL_RO"],
-           "no-load": ["FUNCTION", "FCALL", "FCALL_RO"]}
+           "no-load": ["FUNCTION"]}
 
 
 class Imitation:

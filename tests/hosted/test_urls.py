@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: MIT
 """What the parameters of a URL let in and keep out, in each client library.
 tests/system/test_tls.sh does the same for C."""
+import glob
+import hashlib
 import os
 import re
 
-from trial import Trial
+from trial import BUILD, Trial
 
 OTHER = "0" * 64  # the fingerprint of no certificate
 
@@ -91,6 +93,21 @@ class Urls(Trial):
         url = self.imitate("durable").url  # what CONFIG shows counts
         self.refused(url + "?server_durability=3", "min-replicas-to-write is 0",
                      task={"durability": 3})
+
+    def test_scripts_are_those_of_c(self):
+        """All but fleet_list, by which C tells that it has loaded its own."""
+        service = self.imitate("no-function")
+        self.accepted(service.url)
+        server, shared = service.servers[0], []
+        for path in glob.glob(os.path.join(BUILD, "lua", "*.lua")):
+            with open(path, "rb") as f:
+                sha1 = hashlib.sha1(f.read()).hexdigest()
+            if server.call("SCRIPT", "EXISTS", sha1) == [1]:
+                shared.append(os.path.basename(path))
+        self.assertIn("queue_task.lua", shared)
+        self.assertNotIn("fleet_list.lua", shared)
+        self.assertEqual(int(server.info("memory")["number_of_cached_scripts"]),
+                         len(shared) + 1)
 
     def test_long_passwords(self):
         service = self.imitate("token")

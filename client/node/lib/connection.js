@@ -148,7 +148,7 @@ export class Connection {
             return new Connection(this.#url);
         if (this.#conn.duplicate === undefined)
             return null;
-        const {conn, connect} = copyOf(this.#conn);
+        const {conn, connect} = copyOf(this.#given ?? this.#conn);
         const other = new Connection(conn);
         other.#isOwn = true;
         other.#take(conn);
