@@ -7,10 +7,11 @@ import socket
 import threading
 
 
-def _pump(source, sink):
+def _pump(source, sink, is_silent):
     with contextlib.suppress(OSError):
         while data := source.recv(65536):
-            sink.sendall(data)
+            if not is_silent():
+                sink.sendall(data)
     for one in source, sink:
         with contextlib.suppress(OSError):
             one.shutdown(socket.SHUT_RDWR)
@@ -29,6 +30,7 @@ class Forwarder:
 
     def __init__(self, port, target, name=None):
         self.target, self._name = target, name
+        self._silent = threading.Event()
         self._listeners = [socket.create_server(("127.0.0.1", port))]
         with contextlib.suppress(OSError):  # a machine without IPv6
             self._listeners.append(
@@ -43,7 +45,13 @@ class Forwarder:
                 threading.Thread(target=self._serve, daemon=True,
                                  args=[listener.accept()[0]]).start()
 
+    def silence(self):
+        """Lets the open connections swallow everything. New ones work."""
+        silent, self._silent = self._silent, threading.Event()
+        silent.set()
+
     def _serve(self, client):
+        is_silent = self._silent.is_set
         with client, contextlib.suppress(OSError):
             hello = _hello(client) if self._name else b""
             if self._name and (bytes([0, 0, len(self._name)])
@@ -53,10 +61,10 @@ class Forwarder:
                 for one in client, server:
                     one.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
                 server.sendall(hello)
-                back = threading.Thread(target=_pump, args=[server, client],
-                                        daemon=True)
+                back = threading.Thread(target=_pump, daemon=True,
+                                        args=[server, client, is_silent])
                 back.start()
-                _pump(client, server)
+                _pump(client, server, is_silent)
                 back.join()
 
     def close(self):

@@ -210,6 +210,11 @@ class Imitation:
         self.servers = [new, old]
         self._forwarder.target = new.port
 
+    def silence(self):
+        """Lets the open connections get no more answers, as those to a host
+        that is gone. It needs `failover` or `sni`."""
+        self._forwarder.silence()
+
     def rotate(self):
         """Writes a new token, lets the old one expire, and closes the
         connections that used it."""

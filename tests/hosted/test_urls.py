@@ -109,6 +109,14 @@ class Urls(Trial):
         self.assertEqual(int(server.info("memory")["number_of_cached_scripts"]),
                          len(shared) + 1)
 
+    def test_a_silent_connection_is_left(self):
+        service = self.imitate("failover")
+        self.order("open", service.url)
+        self.apps_queue("noop", 1)
+        service.silence()
+        self.apps_queue("noop", 1)
+        self.apps_end()
+
     def test_long_passwords(self):
         service = self.imitate("token")
         with open(service.password_file) as f:

@@ -101,13 +101,17 @@ export class Caller {
         }
         const connection = this.#connection;
         connection.hold();
+        const ms = Math.min(CALL_DEADLINE_MS, Math.max(10, this.deadline.leftMs));
         let timer;
         const late = new Promise((resolve, reject) => {
-            timer = setTimeout(() => reject(connection.isReady
-                ? new StintError('UNKNOWN', `the reply of ${
-                    connection.shown} did not come: outcome unknown`)
-                : new StintError('UNREACHABLE', connection.why)),
-                Math.min(CALL_DEADLINE_MS, Math.max(10, this.deadline.leftMs)));
+            timer = setTimeout(() => {
+                reject(connection.isReady
+                    ? new StintError('UNKNOWN', `the reply of ${
+                        connection.shown} did not come: outcome unknown`)
+                    : new StintError('UNREACHABLE', connection.why));
+                if (ms === CALL_DEADLINE_MS)
+                    connection.leaveSilent();
+            }, ms);
         });
         try {
             return await Promise.race([connection.command(key, argv), late]);

@@ -262,6 +262,15 @@ export class Connection {
         }
     }
 
+    // Lets the next call open a new connection, after a reply has not come. The
+    // name may point to another server by now. Also, node-redis 4.5 stops
+    // reading for good if a reply is split within the length of an empty array.
+    leaveSilent() {
+        if (this.#isOwn && this.isReady && !this.#isDropped &&
+            this.#primary === undefined && !this.isCluster)
+            this.#drop();
+    }
+
     get #isBySentinel() {
         return this.#conn.options?.sentinels?.length > 0 ||
             typeof this.#conn.getSentinelNode === 'function';
