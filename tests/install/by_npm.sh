@@ -28,6 +28,7 @@ application_run "the archive" own
 self_contained "the archive" "$(echo "$PWD"/node_modules/stint/program/*)"
 trust_check "the archive" "$stint"
 launcher_check "npm's stint" "$stint"
+hosted_check "the archive" node stream.mjs
 
 exits "npx passes the exit status on" 2 "${plainly[@]}" npx stint no-such-command
 npm pkg set scripts.worker='stint worker'

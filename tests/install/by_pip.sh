@@ -24,6 +24,7 @@ application_run "the wheel" own
 self_contained "the wheel" "$(echo "$venv"/lib/*/site-packages/stint_program)"
 trust_check "the wheel" "$venv/bin/stint"
 launcher_check "pip's stint" "$venv/bin/stint"
+hosted_check "the wheel" "$venv/bin/python" stream.py
 
 by_pip "git+file://$checkout"
 application_run "pip with a git URL" own

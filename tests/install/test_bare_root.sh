@@ -9,22 +9,29 @@ if [ "$(id -u)" -ne 0 ] || ! command -v debootstrap >/dev/null; then
     exit 77
 fi
 . "$(dirname "$0")/lib.sh"
-packages_build
 
 bare=$tmp/root
 mkdir "$bare"
 # Each command has a /proc of its own, so that no mount outlives it.
 # shellcheck disable=SC2016
 enter=(unshare -m sh -c 'mount -t proc proc "$0/proc" && exec chroot "$@"' "$bare")
-if [ -n "${STINT_BARE_ROOT:-}" ]; then
-    quietly tar xf "$STINT_BARE_ROOT" -C "$bare"
-else
-    quietly debootstrap --variant=minbase bookworm "$bare"
-    cp /etc/hosts /etc/resolv.conf "$bare/etc"
-    quietly "${enter[@]}" "$bare" env DEBIAN_FRONTEND=noninteractive sh -c \
-        'apt-get update && apt-get install -y --no-install-recommends \
+root_make() {
+    debootstrap --variant=minbase bookworm "$bare" &&
+        cp /etc/hosts /etc/resolv.conf "$bare/etc" &&
+        "${enter[@]}" "$bare" env DEBIAN_FRONTEND=noninteractive sh -c \
+            'apt-get update && apt-get install -y --no-install-recommends \
             -o Dpkg::Options::=--force-unsafe-io python3-venv nodejs npm ca-certificates'
-fi
+}
+if [ -n "${STINT_BARE_ROOT:-}" ]; then
+    tar xf "$STINT_BARE_ROOT" -C "$bare"
+else
+    root_make
+fi >"$tmp/root.log" 2>&1 </dev/null &
+maker=$!
+pids+=("$maker")
+packages_build
+ended "$maker" 1800
+equal "the root is made" 0 "$ended_status"
 equal "the root has no compiler, Redis, hiredis, libevent or jansson" "" \
     "$(find "$bare/usr/bin" "$bare/usr/lib" -name cc -o -name gcc -o -name cmake \
         -o -name redis-server -o -name 'libhiredis*' -o -name 'libevent*' \
