@@ -2,7 +2,6 @@
 """Makes this process the child of a worker (worker/PROTOCOL.md)."""
 from __future__ import annotations
 
-import asyncio
 import contextlib
 import importlib
 import json
@@ -14,8 +13,10 @@ import time
 import traceback
 from typing import NoReturn
 
-from . import _loop, _output, _preload
-from ._registry import handlers
+from . import _hooks, _output, _preload
+from ._frames import frame
+from ._loop import Loop
+from ._registry import Handler, handlers
 from ._session import GRACE_S, Session
 
 _HERE = os.path.dirname(os.path.abspath(__file__)) + os.sep
@@ -73,16 +74,45 @@ def _socket() -> socket.socket:
         sys.exit(2)
 
 
+def _rehearse() -> None:
+    """Serves an empty run. Python fills its caches at the first use of code,
+    and forks that did so themselves would each copy those pages."""
+    for handler in handlers.values():
+        handler.signature  # noqa: B018
+    with contextlib.ExitStack() as stack:
+        stack.callback(handlers.update, dict(handlers))
+        stack.callback(handlers.clear)
+        stack.enter_context(_hooks.starts.suspended())
+        stack.enter_context(_hooks.arounds.suspended())
+        handlers.clear()
+        handlers["f"] = Handler(lambda: 1, name="f", polls=False,
+                                collects=False, retry_on=None, settings={})
+        task = {"function": "f", "id": "a", "args": [], "vars": {}}
+        frames = b"".join(frame(json.dumps(o)) for o in (
+            {"type": "run", "run": "a@0", "task": task}, {"type": "exit"}))
+        for _ in range(10):
+            ours, theirs = map(stack.enter_context, socket.socketpair())
+            theirs.sendall(frames)
+            child = Child(ours, Loop(), threads=False, grace=GRACE_S)
+            child.start()
+            child.serve()
+            child.hang_up()
+
+
 def _serve() -> None:
     sock = _socket()
     options = json.loads(os.environ.pop("STINT_CHILD_OPTIONS", "{}"))
     if options.get("preload"):
-        sock = _preload.forked(sock)
-        asyncio.set_event_loop(asyncio.new_event_loop())  # none is shared
-    os.register_at_fork(after_in_child=sock.close)
+        _rehearse()
     grace = options.get("grace", GRACE_S)
-    child = Child(sock, _loop.Loop(_loop.of_the_import()), grace=grace,
+    loop = Loop()
+    child = Child(sock, loop, grace=grace,
                   threads=bool(options.get("threads")))
+    if options.get("preload"):
+        _preload.fork_children(sock)
+    elif any(handler.is_async for handler in handlers.values()):
+        loop.open()  # only this thread finds a loop that the import has used
+    os.register_at_fork(after_in_child=sock.close)
     try:
         child.start()
     except Exception as e:

@@ -11,10 +11,9 @@ How a run is interrupted depends on where it runs:
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import signal
 import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from typing import Optional
 
 from ._run import Cancelled, Run
@@ -42,6 +41,8 @@ class Gate:
 
     def close(self) -> Way:
         """Returns how it was open."""
+        if self.way is None:
+            return None
         with self._lock:
             way, self.way = self.way, None
         return way
@@ -60,16 +61,11 @@ class Gate:
                 way(self)
         return way is not None
 
-    @contextlib.contextmanager
-    def as_cancelled(self) -> Iterator[None]:
-        """Turns asyncio's exception for a cancelled run into ours."""
-        try:
-            yield
-        except asyncio.CancelledError as e:
-            if self.run.cancel_reason is None:
-                raise
-            raise Cancelled(self.run.cancel_reason).with_traceback(
-                e.__traceback__) from None
+    def own_error(self, e: asyncio.CancelledError) -> BaseException:
+        """Returns Cancelled in place of asyncio's error, if we caused that."""
+        reason = self.run.cancel_reason
+        return e if reason is None else Cancelled(reason).with_traceback(
+            e.__traceback__)
 
 
 def by_signal(_: Gate) -> None:

@@ -33,6 +33,14 @@ class Hooks:
     def __len__(self) -> int:
         return len(self._all)
 
+    @contextlib.contextmanager
+    def suspended(self) -> Iterator[None]:
+        kept, self._all = self._all, []
+        try:
+            yield
+        finally:
+            self._all = kept
+
     def add(self, fn: Callable[..., Any], *, first: bool = False) -> None:
         """A module that is loaded twice adds its hooks once."""
         try:

@@ -14,6 +14,8 @@ import warnings
 from collections.abc import Awaitable, Callable, Coroutine, Generator
 from typing import Any, TypeVar
 
+from ._leftovers import watch_tasks
+
 T = TypeVar("T")
 
 CLOSE_S = 1.0  # for the tasks that are left when the process ends
@@ -48,7 +50,7 @@ async def _caught(what: Awaitable[T]) -> tuple[Any, BaseException | None]:
         return None, e
 
 
-def of_the_import() -> asyncio.AbstractEventLoop:
+def _of_the_import() -> asyncio.AbstractEventLoop:
     """Returns the loop that a module has asked for, or else a new one."""
     with warnings.catch_warnings(), contextlib.suppress(RuntimeError):
         warnings.simplefilter("ignore", DeprecationWarning)
@@ -59,41 +61,59 @@ def of_the_import() -> asyncio.AbstractEventLoop:
 
 
 class Loop:
-    def __init__(self, loop: asyncio.AbstractEventLoop) -> None:
-        self.asyncio = loop
+    def __init__(self, loop: asyncio.AbstractEventLoop | None = None) -> None:
+        """Without a loop it gets one when something first needs it."""
         #: The thread that turns it. None: the application does that itself.
         self.owner: threading.Thread | None = (
-            None if loop.is_running() else threading.current_thread())
-        #: Something has run on it, and may have left work in the background.
-        self.is_used = False
+            None if loop and loop.is_running() else threading.current_thread())
+        #: Is called when it has got a loop, which the owner has to turn.
+        self.on_open: Callable[[], None] = lambda: None
+        self._opening = threading.Lock()
+        self._loop: asyncio.AbstractEventLoop | None = None
         self._is_turning = False
+        if loop is not None:
+            self._take(loop)
+
+    def _take(self, loop: asyncio.AbstractEventLoop) -> None:
+        self._unwatch = watch_tasks(loop)
+        self._loop = loop
+
+    def is_open(self) -> bool:
+        """A `def` run may have closed it."""
+        return self._loop is not None and not self._loop.is_closed()
+
+    def open(self) -> asyncio.AbstractEventLoop:
+        """Returns the loop. Any thread may call this."""
+        if not self.is_open():
+            with self._opening:
+                if not self.is_open():
+                    self._take(_of_the_import())
+                    self.on_open()
+        assert self._loop is not None
+        return self._loop
 
     def soon(self, fn: Callable[..., Any], *args: Any,
              context: contextvars.Context | None = None) -> None:
         """Has the loop call a function. Any thread may call this."""
-        self.asyncio.call_soon_threadsafe(fn, *args, context=context)
+        self.open().call_soon_threadsafe(fn, *args, context=context)
 
     def turn(self, until: Callable[[], bool]) -> None:
         """Runs the loop until the condition holds. `wake` has it checked."""
         self._is_turning = True
         try:
             while not until():
-                self.asyncio.run_forever()
+                self.open().run_forever()
         finally:
             self._is_turning = False
 
     def wake(self) -> None:
-        with contextlib.suppress(RuntimeError):  # the loop is closed
-            self.soon(self._stop)
+        if self._is_turning:
+            with contextlib.suppress(RuntimeError):  # it has been closed since
+                self.soon(self._stop)
 
     def _stop(self, *_: object) -> None:
         if self._is_turning:  # and not a run's own run_until_complete
-            self.asyncio.stop()
-
-    def renew(self) -> None:
-        """Replaces the loop if a `def` run has closed it."""
-        if self.asyncio.is_closed():
-            self.asyncio = asyncio.new_event_loop()
+            self.open().stop()
 
     def wait(self, what: Awaitable[T], context: contextvars.Context) -> T:
         """Awaits on the loop, in that context, for code that is not async."""
@@ -101,28 +121,32 @@ class Loop:
         async def perform() -> tuple[Any, BaseException | None]:
             return await _within(context, _caught(what))
 
-        self.is_used = True
         if threading.current_thread() is self.owner:
-            task = self.asyncio.create_task(perform())
+            task = self.open().create_task(perform())
             task.add_done_callback(self._stop)
             self.turn(task.done)
             value, error = task.result()
         else:
             value, error = asyncio.run_coroutine_threadsafe(
-                perform(), self.asyncio).result()
+                perform(), self.open()).result()
         if error is not None:
             raise error
         result: T = value
         return result
 
     def close(self) -> None:
-        """Cancels what is left, as asyncio.run does."""
-        if self.owner is None or self.asyncio.is_closed():
+        """Cancels what is left, as asyncio.run does. A loop of the application
+        stays as it was."""
+        if not self.is_open():
             return
-        left = asyncio.all_tasks(self.asyncio)
+        loop = self.open()
+        self._unwatch()
+        if self.owner is None:
+            return
+        left = asyncio.all_tasks(loop)
         for task in left:
             task.cancel()
         if left:
-            self.asyncio.run_until_complete(asyncio.wait(left, timeout=CLOSE_S))
-        self.asyncio.run_until_complete(self.asyncio.shutdown_asyncgens())
-        self.asyncio.close()
+            loop.run_until_complete(asyncio.wait(left, timeout=CLOSE_S))
+        loop.run_until_complete(loop.shutdown_asyncgens())
+        loop.close()

@@ -118,10 +118,10 @@ def done(value: Any, codec: Codec) -> Frame:
     if value is None:
         return {"type": "done"}
     try:
-        data = codec.encode(value)
+        data = value if codec.is_plain else codec.encode(value)
+        size = len(_json.dumps(data).encode("utf-8"))
     except _json.Unfit as why:
         raise _final(TypeError("the result %s" % why)) from None
-    size = len(_json.dumps(data).encode("utf-8"))
     if size > RESULT_BYTES_MAX:
         raise _final(ValueError("the result has %d bytes of JSON, more than %d"
                                 % (size, RESULT_BYTES_MAX)))

@@ -42,11 +42,13 @@ def _divert(stream: Any, copies: bool) -> Callable[[], None]:
     return lambda: setattr(stream, "write", plain)
 
 
-def divert(stack: contextlib.ExitStack, copies: bool) -> None:
-    """Diverts the standard streams until the stack is closed. With `copies`,
-    the streams get the text, too."""
+def divert(copies: bool) -> list[Callable[[], None]]:
+    """Diverts the standard streams, and returns what restores them. With
+    `copies`, the streams get the text, too."""
+    undo = []
     streams = ((sys.stdout, sys.stderr) if copies
                else (sys.__stdout__, sys.__stderr__))
     for stream in {id(one): one for one in streams}.values():
         with contextlib.suppress(AttributeError):  # None, or it takes no change
-            stack.callback(_divert(stream, copies))
+            undo.append(_divert(stream, copies))
+    return undo

@@ -4,11 +4,12 @@ Workers' children and testing() share this. Each run needs a context of its own,
 so that context variables do not leak into the next one."""
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import contextvars
 import inspect
 import traceback
-from collections.abc import Awaitable, Iterator
+from collections.abc import Awaitable
 from typing import Any
 
 from . import _hooks, _outcome, _run, _trace
@@ -29,41 +30,49 @@ def _invoke(run: Run, handler: Handler) -> Any:
     return handler.fn(*args, **vars)
 
 
-@contextlib.contextmanager
-def _function(gate: Gate) -> Iterator[None]:
-    """Surrounds the function itself, inside all hooks."""
+async def _call_async(gate: Gate, handler: Handler) -> Frame:
+    """Calls the function itself, inside all hooks."""
+    run = gate.run
     with _trace.running():
-        gate.run._is_in_function = True
         try:
-            with gate.as_cancelled():
-                yield
+            run._is_in_function = True
+            value = await _invoke(run, handler)
+            while inspect.iscoroutine(value):  # of a decorator
+                value = await value
+        except asyncio.CancelledError as e:
+            raise gate.own_error(e) from None
         finally:
-            gate.run._is_in_function = False
+            run._is_in_function = False
             gate.close()
+    return _outcome.returned(value, run, handler)
+
+
+async def _around_async(gate: Gate, handler: Handler) -> Frame:
+    async with contextlib.AsyncExitStack() as stack:
+        try:
+            for hook in _hooks.arounds:
+                manager = _hooks.manager_of(hook, gate.run)
+                if hasattr(manager, "__aenter__"):
+                    await stack.enter_async_context(manager)
+                else:
+                    stack.enter_context(manager)
+            return await _call_async(gate, handler)
+        except asyncio.CancelledError as e:
+            raise gate.own_error(e) from None
+        finally:
+            gate.close()
+    return {"type": "done"}  # a hook has swallowed the exception
 
 
 async def perform_async(gate: Gate, handler: Handler) -> Frame:
     """Does a run of an `async def` in the current asyncio task."""
-    run, out = gate.run, {"type": "done"}
-    _run.own.set(run)
-    with gate.as_cancelled():
-        async with contextlib.AsyncExitStack() as stack:
-            try:
-                gate.open(in_this_task())
-                for hook in _hooks.arounds:
-                    manager = _hooks.manager_of(hook, run)
-                    if hasattr(manager, "__aenter__"):
-                        await stack.enter_async_context(manager)
-                    else:
-                        stack.enter_context(manager)
-                with _function(gate):
-                    value = await _invoke(run, handler)
-                    while inspect.iscoroutine(value):  # of a decorator
-                        value = await value
-            finally:
-                gate.close()
-            out = _outcome.returned(value, run, handler)
-    return out
+    _run.own.set(gate.run)
+    try:
+        gate.open(in_this_task())
+        return await (_around_async if _hooks.arounds else _call_async)(
+            gate, handler)
+    finally:
+        gate.close()
 
 
 def _await(what: Awaitable[Any], gate: Gate, loop: Loop,
@@ -72,9 +81,10 @@ def _await(what: Awaitable[Any], gate: Gate, loop: Loop,
 
     async def interruptible() -> Any:
         try:
-            with gate.as_cancelled():
-                gate.open(way and in_this_task())
-                return await what
+            gate.open(way and in_this_task())
+            return await what
+        except asyncio.CancelledError as e:
+            raise gate.own_error(e) from None
         finally:
             gate.close()
             if inspect.iscoroutine(what):
@@ -101,31 +111,49 @@ def _enter_async(manager: Any, stack: contextlib.ExitStack, gate: Gate,
         variable.set(value)
 
 
-def perform(gate: Gate, handler: Handler, way: Way, loop: Loop) -> Frame:
-    """Does a run of a `def` in this thread."""
-    run, out = gate.run, {"type": "done"}
-    _run.own.set(run)
+def _call(gate: Gate, handler: Handler, loop: Loop) -> Frame:
+    """Calls the function itself, inside all hooks."""
+    run = gate.run
+    with _trace.running():
+        try:
+            run._is_in_function = True
+            value = _invoke(run, handler)
+            while hasattr(type(value), "__await__"):
+                value = _await(value, gate, loop, contextvars.copy_context())
+        finally:
+            run._is_in_function = False
+            gate.close()
+    return _outcome.returned(value, run, handler)
+
+
+def _around(gate: Gate, handler: Handler, loop: Loop) -> Frame:
     with contextlib.ExitStack() as stack:
         try:
-            gate.open(way)
             for hook in _hooks.arounds:
-                manager = _hooks.manager_of(hook, run)
+                manager = _hooks.manager_of(hook, gate.run)
                 if hasattr(manager, "__enter__"):
                     stack.enter_context(manager)
                 else:
                     _enter_async(manager, stack, gate, loop)
-            with _function(gate):
-                value = _invoke(run, handler)
-                while inspect.isawaitable(value):  # of a decorator
-                    value = _await(value, gate, loop,
-                                   contextvars.copy_context())
+            return _call(gate, handler, loop)
         finally:
             gate.close()
-        out = _outcome.returned(value, run, handler)
-    return out
+    return {"type": "done"}  # a hook has swallowed the exception
 
 
-def _call(hook: Any, loop: Loop, context: contextvars.Context) -> None:
+def perform(gate: Gate, handler: Handler, way: Way, loop: Loop) -> Frame:
+    """Does a run of a `def` in this thread. If the function returns a
+    coroutine, as a plain decorator around `async def` does, the loop runs it.
+    """
+    _run.own.set(gate.run)
+    try:
+        gate.open(way)
+        return (_around if _hooks.arounds else _call)(gate, handler, loop)
+    finally:
+        gate.close()
+
+
+def _call_hook(hook: Any, loop: Loop, context: contextvars.Context) -> None:
     value = context.run(hook)
     if inspect.isawaitable(value):
         loop.wait(value, context)
@@ -134,13 +162,13 @@ def _call(hook: Any, loop: Loop, context: contextvars.Context) -> None:
 def start(loop: Loop, context: contextvars.Context) -> None:
     """Calls the start hooks. Raises what one of them raises."""
     for hook in _hooks.starts:
-        _call(hook, loop, context)
+        _call_hook(hook, loop, context)
 
 
 def stop(loop: Loop, context: contextvars.Context) -> None:
     """Calls all stop hooks, also if one of them fails."""
     for hook in reversed(list(_hooks.stops)):
         try:
-            _call(hook, loop, context)
+            _call_hook(hook, loop, context)
         except Exception:
             traceback.print_exc()

@@ -3,6 +3,7 @@
 children, which share its memory (worker/PROTOCOL.md)."""
 from __future__ import annotations
 
+import asyncio
 import gc
 import json
 import os
@@ -30,35 +31,36 @@ def _fork() -> int:
     and 0 in it. Raises OSError."""
     _output.flush()
     read, write = os.pipe()
-    with open(read, "rb") as up, open(write, "wb", buffering=0) as down:
+    try:
         middle = os.fork()
         if middle == 0:
             try:
                 pid = os.fork()
             except OSError:
-                os._exit(1)
+                pid = -1
             if pid == 0:
                 return 0
-            down.write(b"%d" % pid)
+            os.write(write, b"%d" % pid)
             os._exit(0)
-        down.close()
-        os.waitpid(middle, 0)
-        told = up.read()
-    if not told:
-        raise OSError("the second fork has failed")
-    return int(told)
+        if os.waitpid(middle, 0)[1] != 0 or (pid := int(os.read(read, 32))) < 0:
+            raise OSError("the second fork has failed")
+        return pid
+    finally:
+        os.close(read)
+        os.close(write)
 
 
-def _become_child(fds: list[int], env: dict[str, str]) -> socket.socket:
+def _become_child(sock: socket.socket, fds: list[int],
+                  env: dict[str, str]) -> None:
     os.setpgid(0, 0)
-    for fd, to in zip(fds[1:], (1, 2)):
-        os.dup2(fd, to)
+    for fd, to in zip(fds, (sock.fileno(), 1, 2)):
+        os.dup2(fd, to, inheritable=to <= 2)
         os.close(fd)
-    os.environ.update(env)
+    sock.setblocking(True)
+    for name, value in env.items():
+        os.environ[name] = value
     if "numpy.random" in sys.modules:  # Python seeds only its own anew
         sys.modules["numpy.random"].seed()
-    os.set_inheritable(fds[0], False)
-    return socket.socket(fileno=fds[0])
 
 
 def _prepare() -> None:
@@ -70,15 +72,16 @@ def _prepare() -> None:
         print("stint: with --preload, runs lack the threads that the import "
               "has started (%s). Start them in an on_start hook."
               % ", ".join(others), file=sys.stderr)
-    gc.collect()
+    if sys.version_info < (3, 12):  # a fork would inherit the import's loop
+        asyncio.set_event_loop_policy(type(asyncio.get_event_loop_policy())())
     gc.freeze()  # a collection would copy every page that holds objects
 
 
-def forked(sock: socket.socket) -> socket.socket:
-    """Forks children for the worker. It returns only in those, with their own
-    socket."""
+def fork_children(sock: socket.socket) -> None:
+    """Forks children for the worker. It returns only in those, where `sock` has
+    become their own socket. Each object that they touch costs them a page, so
+    prepare all that can be prepared before."""
     _prepare()
-    sock.setblocking(True)
     _send(sock, type="hello", protocol=1, forks=True)
     frames = Frames()
     fds: list[int] = []
@@ -100,8 +103,8 @@ def forked(sock: socket.socket) -> socket.socket:
             except OSError as why:
                 answer = {"error": str(why)}
             if answer.get("pid") == 0:
-                sock.close()
-                return _become_child(fds, o.get("env", {}))
+                _become_child(sock, fds, o.get("env", {}))
+                return
             while fds:
                 os.close(fds.pop())
             _send(sock, type="forked", **answer)

@@ -7,6 +7,7 @@ and turns the event loop in between. Runs that overlap are tasks on that loop,
 or have a thread each."""
 from __future__ import annotations
 
+import _thread
 import contextlib
 import contextvars
 import os
@@ -69,12 +70,18 @@ class Session:
         self._active: dict[str, _Active] = {}  # by run_id
         self._members: dict[str, Run] = {}  # of a call that collects
         self._alone: _Active | None = None  # it has the process to itself
-        self._queue: queue.SimpleQueue[_Active | None] = queue.SimpleQueue()
+        # For the serving thread. True: look at the loop. False: end.
+        self._queue: queue.SimpleQueue[_Active | bool] = queue.SimpleQueue()
+        loop.on_open = partial(self._queue.put, True)
         self._frames = Frames()
-        self._reader = threading.Thread(target=self._read, name="stint",
-                                        daemon=True)
+        self._reading = threading.Lock()  # held while the reader runs
+        self._main = threading.main_thread().ident
         self._sending = 0  # frames that the main thread is sending
         self._quits = False  # Ctrl-C was pressed
+        self._prepare_hello()
+        _leftovers.install()
+        if not self.is_guest:
+            signal.signal(signal.SIGURG, self._raise_if_due)
 
     def _lost(self, text: str) -> None:
         """Is told that the socket cannot be used any more."""
@@ -108,7 +115,7 @@ class Session:
         if run is not None:
             o = dict(o, run=run.run_id)
         data = frame(_json.dumps(o, JSON_DEPTH_MAX + 1))
-        in_main = threading.current_thread() is threading.main_thread()
+        in_main = threading.get_ident() == self._main
         self._sending += in_main
         try:
             with self._lock:
@@ -182,7 +189,9 @@ class Session:
             self._lost("the worker sent a frame that lacks something: %r" % why)
         except OSError as why:
             self._lost("the connection to the worker is lost: %s" % why)
-        self._on_end()
+        finally:
+            self._on_end()
+            self._reading.release()
 
     def _read_some(self) -> bool:
         poll = select.poll()
@@ -195,14 +204,14 @@ class Session:
         if not data and self._frames.rest:
             raise Lost("the worker is gone in the middle of a frame")
         for one in self._frames.feed(data):
-            _FRAMES.get(one["type"], lambda *_: None)(self, one)
+            if one["type"] in _FRAMES:
+                _FRAMES[one["type"]](self, one)
         return bool(data)
 
-    def _hand_over(self, active: _Active | None) -> None:
+    def _hand_over(self, active: _Active | bool) -> None:
         """Has the serving thread do a run by itself, or end."""
         self._queue.put(active)
-        if self._loop.is_used:
-            self._loop.wake()
+        self._loop.wake()
 
     def _on_ping(self, o: Frame) -> None:
         pong = {"type": "pong", "n": o["n"]}
@@ -262,7 +271,7 @@ class Session:
             time.sleep(NAG_S)
         if self._active:
             self._abandon()
-        self._hand_over(None)
+        self._hand_over(False)
 
     # ---- Running ------------------------------------------------------------
 
@@ -311,7 +320,6 @@ class Session:
         except BaseException as e:
             out = self._raised(active, e)
         active.gate.close()
-        self._loop.renew()
         if self._has_left_some(active, out):
             out = self._loop.wait(self._clear_up(active, out), context)
         return out
@@ -322,7 +330,7 @@ class Session:
             if self._quits:
                 raise KeyboardInterrupt
 
-        active.task = self._loop.asyncio.create_task(do())
+        active.task = self._loop.open().create_task(do())
 
     def _do_in_thread(self, active: _Active) -> Callable[[], None]:
         return partial(self._answer, active,
@@ -339,44 +347,59 @@ class Session:
         if self._quits:
             raise KeyboardInterrupt
 
-    def _next(self) -> _Active | None:
-        if self._loop.is_used and self._loop.owner is not None:
+    def _next(self) -> _Active | bool:
+        if self._loop.is_open() and self._loop.owner and self._queue.empty():
             self._loop.turn(lambda: not self._queue.empty())
         return self._queue.get()
 
-    def _hello(self) -> Frame:
-        overlapping = [name for name, h in handlers.items() if not h.collects
-                       and (h.is_async or self._threads is not None)]
-        return {"type": "hello", "protocol": 1,
-                "name": "python %d.%d.%d" % sys.version_info[:3],
-                "functions": list(handlers), "collect": True,
-                "concurrent": overlapping,
-                "settings": {name: h.settings for name, h in handlers.items()}}
+    def _prepare_hello(self) -> None:
+        self._told = len(handlers), registry.names
+        self._overlapping = [
+            name for name, h in handlers.items()
+            if not h.collects and (h.is_async or self._threads is not None)]
+        self._hello = frame(_json.dumps({
+            "type": "hello", "protocol": 1,
+            "name": "python %d.%d.%d" % sys.version_info[:3],
+            "functions": list(handlers), "collect": True,
+            "concurrent": self._overlapping,
+            "settings": {name: h.settings for name, h in handlers.items()}}))
 
     def start(self) -> None:
-        """Calls the start hooks, and raises what they raise."""
+        """Calls the start hooks, and raises what they raise. The process may
+        have forked, and the socket's number may have got another socket."""
+        self._pid, self._id = os.getpid(), self._identity()
         _perform.start(self._loop, self._context)
+        if self._told != (len(handlers), registry.names):
+            self._prepare_hello()
 
     def serve(self) -> None:
         """Runs tasks until the worker says exit or is gone."""
-        if not self.is_guest:
-            signal.signal(signal.SIGURG, self._raise_if_due)
-        _leftovers.install()
-        hello = self._hello()
-        with contextlib.ExitStack() as stack:
-            registry.is_served = True
-            stack.callback(setattr, registry, "is_served", False)
-            stack.callback(_leftovers.watch_tasks(self._loop.asyncio))
-            if self._threads is not None:
-                stack.callback(self._threads.close)
-            if hello["concurrent"] or self.is_guest:
-                self._loop.is_used = True
-                _output.divert(stack, copies=self.is_guest)
+        undo = []
+        registry.is_served = True
+        try:
+            if self._overlapping or self.is_guest:
+                undo = _output.divert(copies=self.is_guest)
             _output.flush()
-            self._send(hello)
-            self._reader.start()
+            self._write(self._hello)
+            self._reading.acquire()
+            # A threading.Thread would cost each fork 150 KiB of copied pages.
+            _thread.start_new_thread(self._read, ())
             while active := self._next():
-                self._do_alone(active)
+                if active is not True:
+                    self._do_alone(active)
+        finally:
+            registry.is_served = False
+            for restore in undo:
+                restore()
+            if self._threads is not None:
+                self._threads.close()
+
+    def hang_up(self) -> None:
+        """Waits until the socket is no longer read."""
+        with contextlib.suppress(OSError):
+            self._sock.shutdown(socket.SHUT_RDWR)
+        with self._reading:
+            pass
 
     def stop(self) -> None:
         """Calls the stop hooks, and closes the loop."""
@@ -388,7 +411,7 @@ _FRAMES: dict[str, Callable[[Session, Frame], None]] = {
     "ping": Session._on_ping, "run": Session._on_run,
     "cancel": Session._on_cancel, "saved": Session._on_saved,
     "ready": lambda session, _: session._ready(),
-    "exit": lambda session, _: session._hand_over(None),
+    "exit": lambda session, _: session._hand_over(False),
 }
 
 

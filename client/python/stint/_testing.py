@@ -41,10 +41,10 @@ _within: contextvars.ContextVar[Held | None] = contextvars.ContextVar(
 
 
 @functools.cache
-def _lasting_loop() -> asyncio.AbstractEventLoop:
+def _lasting_loop() -> Loop:
     """Returns the loop of all tests: a module's pool outlives a test."""
-    loop = asyncio.new_event_loop()
-    atexit.register(lambda: Loop(loop).close())
+    loop = Loop(asyncio.new_event_loop())
+    atexit.register(loop.close)
     return loop
 
 
@@ -52,8 +52,13 @@ def _with_loop(fn: Callable[[Loop], T]) -> T:
     """Calls fn in a copy of this context, where it can turn a loop."""
 
     def call() -> T:
-        if not _lasting_loop().is_running():
-            return fn(Loop(_lasting_loop()))
+        lasting = _lasting_loop()
+        if not lasting.open().is_running():
+            before, lasting.owner = lasting.owner, threading.current_thread()
+            try:
+                return fn(lasting)
+            finally:
+                lasting.owner = before
         # An async task waits for this one.
         with contextlib.closing(Loop(asyncio.new_event_loop())) as loop:
             return fn(loop)

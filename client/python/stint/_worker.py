@@ -6,7 +6,6 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import contextvars
-import importlib
 import os
 import shutil
 import socket
@@ -17,6 +16,7 @@ from collections.abc import Sequence
 from concurrent.futures import Future
 
 from . import _memory
+from ._default import _PROGRAM
 from ._errors import Error
 from ._loop import Loop
 from ._registry import handlers
@@ -26,10 +26,7 @@ _one = threading.Lock()  # the hooks of a process are for one worker at a time
 
 
 def _program() -> str:
-    own = None
-    with contextlib.suppress(ImportError):
-        own = importlib.import_module("stint_program").own_program()
-    found: str | None = own or shutil.which("stint")
+    found = str(_PROGRAM) if _PROGRAM.exists() else shutil.which("stint")
     if found is None:
         raise Error("stint.Worker needs the program stint: put it on PATH, or "
                     "pass program=", "SYSTEM")
@@ -53,11 +50,6 @@ class _Guest(Session):
 
     def _abandon(self) -> None:
         pass
-
-    def join(self) -> None:
-        """Hangs up, and waits until the socket is no longer read."""
-        self._lost("")
-        self._reader.join()
 
 
 class Worker:
@@ -115,7 +107,7 @@ class Worker:
             if self._closing.is_set():
                 process.terminate()
             guest.serve()
-            guest.join()
+            guest.hang_up()
             status = process.wait()
         if not started.done():
             raise Error("the worker has ended with status %d at its start. It "

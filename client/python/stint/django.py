@@ -8,11 +8,19 @@ from collections.abc import AsyncIterator, Iterator
 from typing import Any
 
 from asgiref.sync import ThreadSensitiveContext, sync_to_async
+from django.apps import AppConfig
 from django.db import connections, reset_queries
 
 from . import _hooks, _memory, _preload
 from ._registry import handlers, registry
-from ._run import Run
+from ._run import Run, tag_log_records
+
+
+class StintConfig(AppConfig):  # type: ignore[misc]
+    """For INSTALLED_APPS, if another app's name ends with "django", too."""
+
+    name = "stint.django"
+    label = "stint"
 
 
 def _open() -> list[Any]:
@@ -76,14 +84,41 @@ async def _around_async() -> AsyncIterator[None]:
             await sync_to_async(_close_all)()
 
 
+# ---- Within testing(), runs share the connections of the test ---------------
+
+_of_the_test: list[Any] = []
+
+
+def _note_test() -> None:
+    _of_the_test[:] = connections.all() if _memory.active else []
+
+
+def _adopt(lent: list[Any]) -> None:
+    for connection in lent:
+        connections[connection.alias] = connection
+
+
+@contextlib.asynccontextmanager
+async def _around_async_in_test() -> AsyncIterator[None]:
+    """Lets the ORM's thread see the transaction of the test."""
+    async with ThreadSensitiveContext():
+        with contextlib.ExitStack() as stack:
+            for connection in _of_the_test:
+                connection.inc_thread_sharing()
+                stack.callback(connection.dec_thread_sharing)
+            await sync_to_async(_adopt)(_of_the_test)
+            yield
+
+
 def _around(run: Run) -> Any:
-    if _memory.active:  # the test owns the connection and its transaction
-        return contextlib.nullcontext()
-    if handlers[run.function].is_async:
-        return _around_async()
-    return _around_def(run)
+    is_async = handlers[run.function].is_async
+    if _memory.active:
+        return _around_async_in_test() if is_async else contextlib.nullcontext()
+    return _around_async() if is_async else _around_def(run)
 
 
+tag_log_records()  # LOGGING may name the fields before a task is imported
+_hooks.starts.add(_note_test, first=True)
 _hooks.arounds.add(_around, first=True)
 _preload.before_forks += [_close_all, _close_pools]
 if registry.names is None:

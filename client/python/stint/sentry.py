@@ -4,13 +4,11 @@
     sentry_sdk.init(dsn, integrations=[stint.sentry.StintIntegration()])"""
 from __future__ import annotations
 
-import sys
 from collections.abc import Iterator, Mapping
 from typing import Any
 
 import sentry_sdk
 from sentry_sdk.integrations import Integration
-from sentry_sdk.utils import event_from_exception
 
 from . import _hooks
 from ._run import Again, Cancelled, Run
@@ -67,13 +65,19 @@ def _describe(run: Run) -> None:
                                      "attempt": run.attempt})
 
 
+def _as_unhandled(event: dict[str, Any], _: object) -> dict[str, Any]:
+    for value in event.get("exception", {}).get("values", [])[-1:]:
+        value["mechanism"] = {**(value.get("mechanism") or {}),
+                              "type": "stint", "handled": False}
+    return event
+
+
 def _capture(e: BaseException, run: Run) -> None:
     if _is_failure(e, run):
         _describe(run)
-        event, hint = event_from_exception(
-            e, client_options=sentry_sdk.get_client().options,
-            mechanism={"type": "stint", "handled": False})
-        sentry_sdk.capture_event(event, hint=hint)
+        with sentry_sdk.new_scope() as scope:
+            scope.add_event_processor(_as_unhandled)
+            sentry_sdk.capture_exception(e)
 
 
 def _around(run: Run) -> Iterator[None]:
@@ -88,8 +92,8 @@ def _around(run: Run) -> Iterator[None]:
         error: BaseException | None = None
         try:
             yield
-        except BaseException:
-            error = sys.exc_info()[1]
+        except BaseException as e:
+            error = e
             raise
         finally:
             if error is None and run.cancel_reason is not None:

@@ -197,12 +197,18 @@ def many(runs):
 class Case(unittest.TestCase):
     prefix, concurrent, options = "", False, {}
 
-    def setUp(self):
-        self.d = Driver(files={"tasks.py": TASKS},
-                        options=dict(self.options, grace=2))
-        self.addCleanup(self.d.close)
-        self.d.sock.settimeout(60)
-        self.hello = self.d.get()
+    @classmethod
+    def start(cls):
+        d = Driver(files={"tasks.py": TASKS},
+                   options=dict(cls.options, grace=2))
+        cls.addClassCleanup(d.close)
+        d.sock.settimeout(60)
+        cls.hello = d.get()
+        return d
+
+    @classmethod
+    def setUpClass(cls):
+        cls.d = cls.start()
 
     def begin(self, function, *args, id="t", **context):
         self.d.send(type="run", run=id + "@1", concurrent=self.concurrent,
@@ -225,6 +231,7 @@ class Case(unittest.TestCase):
 
 class InEachMode:
     def test_hooks_surround_runs_and_the_process(self):
+        self.d = self.start()
         self.assertEqual(self.history(), ["connect"])
         self.ask("fails", "value")
         self.assertEqual(self.history()[2:], [
@@ -256,6 +263,7 @@ class InEachMode:
         self.assertNotRegex(text, "contextlib|stint/_")
 
     def test_a_result_that_cannot_be_stored_is_final_and_hooks_see_it(self):
+        self.history()
         got = self.ask("unfit")
         self.assertEqual((got["error"], got["retry"]), (
             "TypeError: the result holds a number that is not finite", "never"))
@@ -333,6 +341,7 @@ class DefOnThreads(WithDef, Case):
     concurrent, options = True, {"threads": 8}
 
     def test_runs_overlap_and_threads_are_used_again(self):
+        self.d = self.start()
         self.assertIn("meets", self.hello["concurrent"])
         self.assertNotIn("many", self.hello["concurrent"])
         for _ in range(5):

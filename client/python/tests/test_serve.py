@@ -111,7 +111,7 @@ def tearDownModule():
     shutil.rmtree(os.environ["STINT_HOME"])
 
 
-class Serving:
+class Tools:
     def setUp(self):
         self.dir = pathlib.Path(tempfile.mkdtemp())
         self.addCleanup(shutil.rmtree, self.dir)
@@ -176,6 +176,8 @@ class Serving:
         self.queue("hold", [one], timeout=600)
         self.until(lambda: "holds " + one in str(self.status(one)))
 
+
+class Serving(Tools):
     def test_runs_share_a_process_and_nothing_else(self):
         self.queue("meet", ["m%d" % i for i in range(100)], 100)
         self.share("--grace", "100")

@@ -1,0 +1,245 @@
+# SPDX-License-Identifier: MIT
+"""--threads, --preload and stint.Worker, with the real worker."""
+import os
+import pathlib
+import subprocess
+import sys
+import textwrap
+import unittest
+
+import test_serve
+from test_serve import STINT, setUpModule, tearDownModule  # noqa: F401
+
+TASKS = '''
+import asyncio, os, random, subprocess, time
+import stint
+from stint import current_run, task
+
+print("imported")
+
+def note(name):
+    with open("%s.%s" % (name, os.getpid()), "a") as f:
+        f.write(".")
+
+if not os.path.exists("no hooks"):
+    stint.on_start(lambda: note("started"))
+    stint.on_stop(lambda: note("stopped"))
+
+@task
+def block():
+    open("blocks." + current_run().id, "w").close()
+    print("waits", current_run().id)
+    while not os.path.exists("go"):
+        time.sleep(0.5)
+    return [os.getpid(), random.random()]
+
+@task
+def naps():
+    os.write(1, b"naps\\n")
+    time.sleep(999)
+
+@task
+def deaf():
+    time.sleep(999)
+
+@task
+def program():
+    subprocess.run(["flock", "-n", "lock", "sleep", "999"], check=True)
+
+@task(collect={"tasks": 3, "wait": 60})
+def three(runs):
+    return [len(runs)] * len(runs)
+
+@task(max_tasks=1)
+def once():
+    return os.getpid()
+
+@task
+async def loop_id():
+    return id(asyncio.get_running_loop())
+'''
+
+
+def memory_mb(pids):
+    """Counts pages that processes share once."""
+    return sum(int(line.split()[1]) for pid in pids for line in pathlib.Path(
+        "/proc/%s/smaps_rollup" % pid).read_text().splitlines()
+        if line.startswith("Pss:")) / 1024
+
+
+def family(pid):
+    children = [int(child) for task in pathlib.Path(
+        "/proc/%d/task" % pid).iterdir()
+        for child in (task / "children").read_text().split()]
+    return [pid, *(one for child in children for one in family(child))]
+
+
+class Case(test_serve.Tools, unittest.TestCase):
+    FILE, SOURCE = "tasks.py", TASKS
+
+    def start(self, *words):
+        with open(self.dir / "log", "w") as log, \
+                open(self.dir / "out", "w") as out:
+            worker = subprocess.Popen(
+                [STINT, "worker", "--shutdown", "0.1", *words, *self.space],
+                cwd=self.dir, stdout=out, stderr=log)
+        self.addCleanup(worker.wait)
+        self.addCleanup(worker.terminate)
+        return worker
+
+    def printed(self):
+        return (self.dir / "out").read_text()
+
+    def count(self, pattern):
+        return len(list(self.dir.glob(pattern)))
+
+
+class Flags(Case):
+    def test_the_memory_of_64_runs_that_block(self):
+        self.write("no hooks", "")
+        self.queue("naps", ["n%d" % i for i in range(64)], timeout=600)
+        for words, most_mb in (("--threads 64", 60),
+                               ("--preload --concurrency 64", 150)):
+            worker = self.start("--python", "tasks", "--grace", "0.1",
+                                *words.split())
+            self.until(lambda: self.printed().count("naps\n") == 64)
+            mb = memory_mb(family(worker.pid))
+            print("%s takes %.0f MB" % (words, mb))
+            self.assertLess(mb, most_mb)
+            worker.terminate()
+            worker.wait()
+
+    def block_4(self, processes, *words):
+        self.queue("block", "abcd", timeout=600)
+        worker = self.start("--python", "tasks", *words)
+        self.until(lambda: self.count("blocks.*") == 4)
+        self.write("go", "")
+        tasks = [self.ends(one) for one in "abcd"]
+        self.assertEqual([t["output"] for t in tasks],
+                         ["waits %s\n" % one for one in "abcd"])
+        pids, randoms = zip(*(t["result"] for t in tasks))
+        worker.terminate()
+        worker.wait()
+        self.assertEqual(sorted(self.printed().splitlines()), [
+            "imported", *("waits " + one for one in "abcd")])
+        self.assertEqual(len(set(randoms)), 4)
+        self.assertEqual([len(set(pids)), self.count("started.*"),
+                          self.count("stopped.*")], [processes] * 3)
+
+    def test_threads(self):
+        self.block_4(1, "--threads", "4")
+
+    def test_preload(self):
+        self.block_4(4, "--preload", "--concurrency", "4")
+
+    def test_a_thread_that_cannot_end_costs_its_neighbour_nothing(self):
+        self.start("--python", "tasks", "--threads", "4", "--grace", "0.2")
+        self.queue("block", "b", timeout=600)
+        self.until(lambda: self.count("blocks.b"))
+        self.queue("deaf", "d", timeout=0.1)
+        self.until(lambda: "event=retire" in self.log())
+        self.write("go", "")
+        self.assertEqual(len(self.ends("b")["runs"]), 1)
+        self.ends("d", "TIMEOUT")
+
+    def test_tries_of_a_program_do_not_overlap(self):
+        for i, words in enumerate((["--threads", "2"], ["--preload"])):
+            worker = self.start("--python", "tasks", "--concurrency", "2",
+                                *words)
+            self.queue("program", str(i), timeout=0.5, retry_failed=2,
+                       retry_delay=0)
+            self.assertEqual(
+                [run["status"] for run in self.ends(str(i), "TIMEOUT")["runs"]],
+                ["TIMEOUT"] * 3)
+            worker.terminate()
+            worker.wait()
+
+    def test_settings_of_a_function_need_no_file(self):
+        self.start("--python", "tasks", "--concurrency", "3",
+                   "--processes", "1")
+        self.queue("three", "abc")
+        self.assertEqual(self.ends("a")["result"], 3)
+        self.queue("once", "xy")
+        self.assertNotEqual(self.ends("x")["result"], self.ends("y")["result"])
+
+
+class Inside(Case):
+    def run_app(self, text, status=0):
+        self.stint("stats")  # starts Redis
+        done = subprocess.run(
+            [sys.executable, "-W", "error", "-c", textwrap.dedent('''
+                import asyncio, functools, os, stint, tasks, threading, time
+                stint.set_default_client(stint.Client(
+                    stint._default._embedded_url(), namespace=%r))
+                Worker = functools.partial(stint.Worker, namespace=%r,
+                                           program=%r)
+                def until(name):
+                    while not os.path.exists(name):
+                        time.sleep(0.05)
+                ''' % (self.space[1], self.space[1], STINT))
+             + textwrap.dedent(text)], cwd=self.dir, capture_output=True,
+            text=True, timeout=120)
+        self.assertEqual(done.returncode, status, done.stderr)
+        return done
+
+    def test_it_runs_tasks_in_this_process_and_lets_them_finish(self):
+        done = self.run_app('''
+            for turn in "ab":
+                with Worker(concurrency=4):
+                    jobs = [tasks.block.options(id=turn + n).delay()
+                            for n in "0123"]
+                    for job in jobs:
+                        until("blocks." + job.id)
+                    threading.Timer(0.5, os.mkdir, ["go"]).start()
+                assert {job.get(0)[0] for job in jobs} == {os.getpid()}
+                os.rmdir("go")
+            with Worker():
+                jobs = [tasks.three.delay() for _ in "abc"]
+                assert jobs[0].get(60) == 3
+            ''')
+        self.assertEqual(done.stderr, "")
+        self.assertIn("waits", done.stdout)
+        self.assertEqual(self.status("b2")["output"], "waits b2\n")
+        for name in "started.*", "stopped.*":
+            self.assertEqual([p.read_text() for p in self.dir.glob(name)],
+                             ["..."])
+
+    def test_async_tasks_run_on_the_loop_of_the_application(self):
+        self.run_app('''
+            async def main():
+                async with Worker():
+                    job = await tasks.loop_id.adelay()
+                    assert await job.aget(60) == id(asyncio.get_running_loop())
+                assert asyncio.get_running_loop().get_task_factory() is None
+            asyncio.run(main())
+            ''')
+
+    def test_timeouts_and_the_end_of_the_shutdown(self):
+        self.run_app('''
+            with Worker(shutdown=0.1, grace=2):
+                tasks.block.options(id="late", timeout=0.1).delay()
+                tasks.deaf.options(id="deaf", timeout=0.1).delay()
+                stint.default_client().wait(["late", "deaf"], 60)
+                tasks.block.options(id="cut").delay()
+                until("blocks.cut")
+            ''')
+        self.assertEqual(
+            [(t["status"], t["times_failed"])
+             for t in map(self.status, ("late", "deaf", "cut"))],
+            [("TIMEOUT", 1), ("TIMEOUT", 1), ("QUEUED", 0)])
+
+    def test_what_keeps_it_from_starting_is_raised(self):
+        for text, said in (
+                ("Worker(concurrency=0).start()", "ended with status 2"),
+                ("Worker(program='./none').start()", "FileNotFoundError"),
+                ("with Worker(), Worker(): pass", "has a worker already"),
+                ("stint.on_start(lambda: 1 / 0); Worker().start()",
+                 "ZeroDivisionError")):
+            self.assertIn(said, self.run_app(text, 1).stderr)
+
+    def test_the_worker_ends_with_the_application(self):
+        pid = self.run_app('''
+            print(Worker().start()._process.pid, flush=True)
+            os._exit(0)
+            ''').stdout.split()[-1]
+        self.until(lambda: not os.path.exists("/proc/%s/fd/0" % pid))
