@@ -491,6 +491,7 @@ set(system_tests
   test_requeue
   test_reshard
   test_reshard_clients
+  test_python_apps
   test_rest
   test_results
   test_rotation
@@ -661,6 +662,7 @@ set(python_tests
   test_client
   test_control
   test_package
+  test_processes
   test_queueing
   test_readme
   test_runs
@@ -744,7 +746,7 @@ set(plain_tests lint/layers lint/limits lint/luacheck lint/options lint/rules sy
   system/test_failover system/test_golden system/test_redis_disk
   system/test_redis_life system/test_redis_settings system/test_replica
   system/test_reshard system/test_reshard_clients system/test_hung_primary
-  system/test_sentinel system/test_versions
+  system/test_sentinel system/test_versions system/test_python_apps
   script/test_calls script/test_storm)
 foreach(name IN LISTS node_tests)
   list(APPEND plain_tests node/${name})
@@ -859,6 +861,7 @@ endforeach()
 # None asks for more than one place: ctest would keep it waiting until the end.
 # The longest begin first, so that none is left to run alone.
 foreach(test browser/test_dashboard lint/python lint/shell lint/tidy
+        system/test_python_apps
         python/test_child script/test_calls script/test_find script/test_nomem
         script/test_spool script/test_wire system/test_cluster
         system/test_install_clients unit/test_testing versions/clients versions/servers)

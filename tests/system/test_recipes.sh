@@ -11,7 +11,7 @@ case $(node --version) in
 v18.*) modules="next@15 redis@4" ;;
 *) modules="next redis" ;;
 esac
-archives_install "flask fastapi uvicorn django" \
+archives_install flask \
     "wasmoon-lua5.1 express react react-dom $modules"
 cp -r "$root/docs/examples" "$tmp/examples"
 redis_up
@@ -57,7 +57,7 @@ tour python3 tour.py --python tour
 tour node tour.mjs --node ./tour.mjs
 tour node tour.cjs --node ./tour.cjs
 
-# ---- The same two routes in four frameworks -----------------------------------
+# ---- The same two routes in three frameworks ----------------------------------
 
 port=$(free_port)
 ask() {
@@ -80,10 +80,6 @@ enter flask
 start web flask run --port "$port"
 routes_work --python app
 
-enter fastapi
-start web uvicorn app:app --port "$port"
-routes_work --python app --concurrency 100
-
 enter express
 start web env PORT="$port" node app.cjs
 routes_work --node ./tasks.cjs
@@ -100,49 +96,4 @@ start web "$next" start --hostname 127.0.0.1 --port "$port"
 until_true 30 "it listens" ask /counts/no -o /dev/null
 equal "the other router" count_words "$(ask /api/name)"
 routes_work --node ./tasks.mjs
-
-# ---- Django -------------------------------------------------------------------
-
-enter django
-export DJANGO_SETTINGS_MODULE=settings
-# in_django WHAT CODE
-in_django() {
-    exits "$1" 0 python3 -m django shell -v 0 -c "
-from django.db import transaction
-from shop.models import Order, Outbox
-from shop.orders import place
-$2"
-}
-# relay WHAT QUEUED
-relay() {
-    exits "relay" 0 python3 -m django relay
-    equal "$1" "$2" "$(count_status QUEUED)"
-}
-exits "migrate" 0 python3 -m django migrate --run-syncdb
-in_django "an order that is rolled back" "
-with transaction.atomic():
-    place('milk')
-    transaction.set_rollback(True)"
-relay "it queues nothing" 0
-
-redis_kill
-in_django "an order while Redis is away" "place('rice')"
-redis_up
-redis_wait
-relay "the outbox has kept its task" 1
-relay "it is queued once" 1
-R FLUSHALL >/dev/null
-relay "it is queued again when Redis has lost it" 1
-
-in_django "an order" "place('tea')"
-equal "the commit queues a task" 2 "$(count_status QUEUED)"
-relay "the relay queues the other" 3
-start worker "$STINT" worker --python worker
-until_true 30 "all complete" completed 3
-relay "nothing is queued again" 0
-in_django "the database" "print(Outbox.objects.count(),
-    *Order.objects.values_list('item', 'is_confirmed', 'is_shipped'))"
-equal "the outbox is empty, and both are shipped" \
-    "0 ('rice', False, True) ('tea', True, True)" "$out"
-stop_started
 passed

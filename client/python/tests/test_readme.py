@@ -43,7 +43,8 @@ class Readme(unittest.TestCase):
         self.addCleanup(server.close)
         at = server.dir.name
         self.assertEqual(set(blocks()), {"tasks.py", "worker.json", "app.py",
-                                         "shop.py", "first.py", "many.py"})
+                                         "shop.py", "first.py", "many.py",
+                                         "billing.py", "inside.py"})
         for name, text in blocks().items():
             with open(os.path.join(at, name), "w") as f:
                 f.write(text)

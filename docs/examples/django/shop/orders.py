@@ -1,16 +1,20 @@
 # SPDX-License-Identifier: MIT
+from decimal import Decimal
+
+from billing.tasks import charge
 from django.db import transaction
 
 from .models import Order, Outbox
-from .tasks import confirm
+from .tasks import confirm, ship
 
 
 @transaction.atomic
 def place(item: str) -> Order:
     order = Order.objects.create(item=item)
-    # Queued after the commit, so the task finds the order. It is lost if this
-    # process dies first, or if Redis is away.
-    transaction.on_commit(lambda: confirm.delay(order.id), robust=True)
     # Stored with the order, so it cannot be lost. The command relay queues it.
-    Outbox.objects.create(function="ship", args=[order.id])
+    Outbox.objects.create(function=ship.name, args=[order.id])
+    # Queued after the commit, so the tasks find the order. If Redis is away
+    # then, the order stays, and this function raises stint.Unreachable.
+    confirm.delay_on_commit(order.id)
+    charge.delay_on_commit(order.id, Decimal("4.50"))
     return order

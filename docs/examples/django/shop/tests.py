@@ -1,0 +1,49 @@
+# SPDX-License-Identifier: MIT
+"""With pytest-django. The fixture stint_testing stands in for Redis and for the
+worker."""
+from decimal import Decimal
+
+import pytest
+from django.core.management import call_command
+from django.db import transaction
+
+import stint
+
+from .orders import place
+from .tasks import confirm
+
+
+@pytest.mark.django_db
+def test_tasks_follow_the_commit(stint_testing,
+                                 django_capture_on_commit_callbacks):
+    with django_capture_on_commit_callbacks(execute=True):
+        order = place("tea")
+        assert stint_testing.run() == 0
+    assert stint_testing.run() == 2
+    order.refresh_from_db()
+    assert (order.is_confirmed, order.paid) == (True, Decimal("4.50"))
+
+
+@pytest.mark.django_db(transaction=True)
+def test_a_rollback_queues_nothing(stint_testing):
+    with transaction.atomic():
+        place("milk")
+        transaction.set_rollback(True)
+    assert stint_testing.run() == 0
+
+
+@pytest.mark.django_db
+def test_an_async_task_sees_the_transaction_of_the_test(stint_testing):
+    order = place("rice")
+    call_command("relay")
+    assert stint_testing.run() == 1
+    order.refresh_from_db()
+    assert order.is_shipped
+
+
+@pytest.mark.django_db
+def test_a_missing_order_is_final(stint_testing):
+    job = confirm.delay(404)
+    with pytest.raises(stint.TaskFailed, match="DoesNotExist"):
+        job.get()
+    assert job.status()["times_failed"] == 1

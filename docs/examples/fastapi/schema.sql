@@ -1,0 +1,2 @@
+-- SPDX-License-Identifier: MIT
+CREATE TABLE counts (id text PRIMARY KEY, words integer NOT NULL);
