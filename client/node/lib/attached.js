@@ -9,6 +9,7 @@ import {StintError} from './errors.js';
 import {traceback} from './failure.js';
 import {hooksStart, hooksStop} from './hooks.cjs';
 import {groupOf, namesCheck} from './names.cjs';
+import {ownProgram} from './program.cjs';
 import {registry} from './registry.cjs';
 
 const FLAGS = ['concurrency', 'group', 'name', 'namespace', 'prefetch', 'heartbeat',
@@ -59,7 +60,7 @@ async function hooksLeave() {
 }
 
 /** @param {Record<string, any>} options */
-function programStart({program = 'stint', url, ...options}) {
+function programStart({program = ownProgram() ?? 'stint', url, ...options}) {
     const given = {concurrency: 1, ...options, group: groupOf(options)};
     const flags = FLAGS.filter((name) => given[name] !== undefined).flatMap((name) =>
         [`--${name.replace('_', '-')}`, String(given[name])]);
