@@ -466,7 +466,9 @@ set(system_tests
   test_missed
   test_man
   test_metrics
+  test_nestjs
   test_no_writes
+  test_node_libraries
   test_notify
   test_operations_doc
   test_orphans
@@ -585,6 +587,7 @@ endif()
 # Debian's modules are in /usr/share/nodejs.
 find_program(NODE_PROGRAM NAMES node nodejs)
 set(node_tests
+  application
   child
   client
   cluster
@@ -741,6 +744,7 @@ set(plain_tests lint/layers lint/limits lint/luacheck lint/options lint/rules sy
   system/test_acl system/test_completion system/test_guard system/test_headers
   system/test_install_clients system/test_operations_doc system/test_runbooks
   system/test_subproject system/test_brevity system/test_recipes
+  system/test_nestjs system/test_node_libraries
   system/test_man system/test_packages system/test_reproducible
   system/test_sbom system/test_scheduling_doc system/test_symbols
   system/test_failover system/test_golden system/test_redis_disk

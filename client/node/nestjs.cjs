@@ -85,12 +85,14 @@ function serveNest(create) {
 
 /** @param {any} app @param {object} [options] */
 async function startNestWorker(app, options) {
-    await registerTasks(app);
-    const worker = await startWorker(options);
     // Runs need their providers, but Nest has no hook before onModuleDestroy. Both
     // close() and its signal handlers call this method first. `app` is a Proxy that
-    // drops assignments.
-    const destroy = app.callDestroyHook;
+    // drops assignments and looks methods up at each call.
+    const destroy = Object.getPrototypeOf(app).callDestroyHook;
+    if (typeof destroy !== 'function')
+        throw new TypeError('startNestWorker: an application of NestFactory is wanted');
+    await registerTasks(app);
+    const worker = await startWorker(options);
     Object.defineProperty(app, 'callDestroyHook', {configurable: true, async value() {
         await worker.close().catch(() => {}); // the worker has logged why
         return destroy.call(this);

@@ -62,10 +62,10 @@ function errorText(thrown) {
 export function traceback(thrown) {
     const text = inspect(thrown, {depth: 3, maxArrayLength: 20,
                                   maxStringLength: 10000});
-    return text.split('\n').filter((line) =>
-        !/^\s+at /.test(line) ||
-        !((OWN_FOLDER !== null && line.includes(OWN_FOLDER)) ||
-          line.includes('node:internal/'))).join('\n');
+    const isHidden = (line) => (OWN_FOLDER !== null && line.includes(OWN_FOLDER)) ||
+        /node:(internal\/|async_hooks)/.test(line);
+    // The brace before the members of an error stands behind its last frame.
+    return text.replace(/\n +at .*?(?=( \{)?$)/gm, (line) => isHidden(line) ? '' : line);
 }
 
 // Returns the frame without its run.

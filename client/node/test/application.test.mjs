@@ -1,0 +1,210 @@
+// SPDX-License-Identifier: MIT
+// What applications do to a real worker: runs that go wrong beside others, settings
+// by function, and a worker inside the application.
+import assert from 'node:assert/strict';
+import {spawn} from 'node:child_process';
+import {once} from 'node:events';
+import {existsSync, readFileSync, writeFileSync} from 'node:fs';
+import path from 'node:path';
+import test from 'node:test';
+import {setTimeout as sleep} from 'node:timers/promises';
+
+import {Client} from '../index.js';
+import {STINT, Server, libraries} from './server.mjs';
+
+const server = await new Server().start();
+test.after(() => server.stop());
+const skip = Object.keys((await libraries(server)).found).length === 0;
+const at = (name) => path.join(server.folder, name);
+
+writeFileSync(at('tasks.mjs'), `
+import {execFile} from 'node:child_process';
+import {once} from 'node:events';
+import {existsSync} from 'node:fs';
+import {setTimeout as sleep} from 'node:timers/promises';
+import {promisify} from 'node:util';
+import {task} from '${new URL('../index.js', import.meta.url)}';
+
+async function until(file, signal) {
+    while (!existsSync(file))
+        await sleep(50, null, {signal});
+}
+task('hold', async (run, file) => { console.log('holds', run.id);
+    try { await until(file, run.signal); } finally { console.log('leaves', run.id); }
+    return process.pid; });
+task('pid', () => process.pid);
+task('rejects', async (run) => { Promise.reject(new Error('mine'));
+                                 await once(run.signal, 'abort'); });
+task('deaf', async (run, file) => { await until(file); });
+task('nan', () => NaN);
+// The lock is free only when all that an earlier try started has ended.
+task('program', (run, file) => promisify(execFile)('sh', ['-c',
+    'flock -nE 75 "$0" sh -c "trap \\\\"\\\\" TERM; sleep 999"; [ $? != 75 ] || : >"$0.twice"',
+    file], {signal: run.signal}));
+task('alone', {concurrent: false}, (run, file) => until(file));
+task('once', {max_tasks: 1}, () => process.pid);
+task('many', {collect: {tasks: 5, wait: 30}}, (runs) => runs.map(() => runs.length));
+`);
+
+async function until(holds, why = () => '') {
+    for (const end = Date.now() + 90000; !await holds(); await sleep(50))
+        assert.ok(Date.now() < end, `${holds}: ${why()}`);
+}
+
+let nSpaces = 0;
+function space(t) {
+    const namespace = `n${++nSpaces}`, client = new Client(server.url, {namespace});
+    t.after(() => client.close());
+    const ended = async (id) => {
+        await client.wait(id, {timeout: 90});
+        return client.taskStatus(id, {output: true, runs: true});
+    };
+    const end = async (...args) => ended(await client.queueTask(...args));
+    const running = (n) => until(async () => (await client.stats())[0]?.running === n);
+    return {namespace, client, ended, end, running, gate: at(`${namespace}.gate`)};
+}
+
+function served(t, ...flags) {
+    const all = space(t);
+    const worker = server.worker('--node', at('tasks.mjs'), '--namespace', all.namespace,
+                                 '--processes', '1', '--concurrency', '100', ...flags);
+    t.after(() => worker.kill());
+    return {...all, worker};
+}
+
+test('one bad run of 100 costs the others nothing', {skip}, async (t) => {
+    const {client, ended, end, running, gate, worker} = served(t, '--grace', '0.5');
+    const ids = await client.queueTasks(Array(98).fill(
+        {function: 'hold', args: [gate], timeout: 600}));
+    await running(98);
+    const rejected = await end('rejects');
+    assert.deepEqual([rejected.status, rejected.error], ['FAILED', 'Error: mine']);
+    const {result: pid} = await end('pid');
+    const deaf = await client.queueTask('deaf', ['/nowhere'], {timeout: 0.1});
+    await until(() => /retire/.test(worker.log), () => worker.log);
+    writeFileSync(gate, '');
+    for (const id of ids) {
+        const {result, runs} = await ended(id);
+        assert.deepEqual([result, runs.length], [pid, 1]);
+    }
+    assert.equal((await ended(deaf)).status, 'TIMEOUT');
+    assert.ok(!existsSync(`/proc/${pid}`), 'its process is gone when it is reported');
+    assert.notEqual((await end('pid')).result, pid);
+});
+
+test('programs end with their run, and effects do not repeat', {skip}, async (t) => {
+    const {end, gate} = served(t, '--grace', '0.5');
+    const again = {retry_failed: 2, retry_delay: 0.01};
+    const {status, runs} = await end('program', [gate], {...again, timeout: 1});
+    assert.deepEqual([status, runs.length], ['TIMEOUT', 3]);
+    assert.ok(!existsSync(`${gate}.twice`));
+    assert.equal((await end('nan', [], again)).runs.length, 1);
+});
+
+test('settings of a function need no file', {skip}, async (t) => {
+    const {client, ended, end} = served(t);
+    assert.notEqual((await end('once')).result, (await end('once')).result);
+    for (const id of await client.queueTasks(Array(5).fill({function: 'many'})))
+        assert.equal((await ended(id)).result, 5);
+});
+
+test('a worker takes only the runs that it can start', {skip}, async (t) => {
+    const {client, end, running, gate} = served(t);
+    await end('pid');
+    const ids = await client.queueTasks(Array(10).fill({function: 'alone', args: [gate]}));
+    await running(1);
+    assert.equal((await client.stats())[0].queued, 9);
+    writeFileSync(gate, '');
+    assert.deepEqual(await client.wait(ids), Array(10).fill('COMPLETED'));
+});
+
+// Starts an application. It has `worker`, and closes it at SIGTERM.
+function application(t, options = {}, more = '') {
+    const all = space(t), file = at(`${all.namespace}.mjs`);
+    writeFileSync(file, `
+    import './tasks.mjs';
+    import {onStart, onStop, startWorker} from '${new URL('../index.js', import.meta.url)}';
+    onStart(() => console.log('start'));
+    onStop(() => console.log('stop'));
+    const worker = await startWorker(${JSON.stringify({
+        concurrency: 10, program: STINT, url: server.url, namespace: all.namespace,
+        heartbeat: 3, ...options})});
+    process.once('SIGTERM', async () => { const closing = worker.close();
+        console.log('closing'); await Promise.all([closing, worker.close()]);
+        console.log('closed'); });
+    console.log('ready', worker.pid);
+    ${more}`);
+    const app = spawn(process.execPath, [file]), said = {stdout: '', stderr: ''};
+    for (const name of Object.keys(said))
+        app[name].on('data', (text) => { said[name] += text; });
+    t.after(() => app.kill('SIGKILL'));
+    const says = async (text) => {
+        await until(() => text.test(said.stdout), () => JSON.stringify(said));
+        return text.exec(said.stdout);
+    };
+    return {...all, app, said, says, exit: once(app, 'close').then(([status]) => status)};
+}
+
+test('startWorker runs tasks in the application, and close() waits', {skip}, async (t) => {
+    const {app, said, says, exit, client, ended, end, gate} = application(t, {grace: 0.5});
+    assert.equal((await end('pid')).result, app.pid);
+    assert.equal((await end('rejects')).error, 'Error: mine');
+    assert.equal((await end('deaf', [gate], {timeout: 0.1})).status, 'TIMEOUT');
+    const tried = await end('program', [`${gate}.lock`],
+                            {timeout: 1, retry_failed: 1, retry_delay: 0.01});
+    assert.deepEqual([tried.runs.length, existsSync(`${gate}.lock.twice`)], [2, false]);
+    await client.queueTask('hold', [gate], {id: 'a'});
+    await says(/holds a/);
+    app.kill();
+    await says(/closing/);
+    writeFileSync(gate, '');
+    assert.equal(await exit, 0, 'nothing keeps it alive');
+    assert.match(said.stdout, /^start\nready \d+\nholds a\nclosing\nleaves a\nstop\nclosed\n$/);
+    const {status, output} = await ended('a');
+    assert.deepEqual([status, output], ['COMPLETED', 'holds a\nleaves a\n']);
+});
+
+test('a run that outlasts close() is cancelled, and keeps its attempt', {skip}, async (t) => {
+    const {app, said, says, exit, client} = application(t, {shutdown: 0.1, grace: 60});
+    await client.queueTask('hold', ['/nowhere'], {id: 'a'});
+    await says(/holds a/);
+    app.kill();
+    assert.equal(await exit, 0);
+    assert.match(said.stdout, /leaves a\nstop\nclosed\n$/);
+    const {status, times_failed} = await client.taskStatus('a');
+    assert.deepEqual([status, times_failed], ['QUEUED', 0]);
+});
+
+test('neither the application nor its worker outlives the other', {skip}, async (t) => {
+    const own = application(t, {},
+                            `process.on('SIGUSR2', () => Promise.reject(new Error('own')));`);
+    const [, pid] = await own.says(/ready (\d+)/);
+    await own.client.queueTask('hold', [own.gate], {id: 'a'});
+    await own.says(/holds a/);
+    own.app.kill('SIGUSR2');
+    assert.equal(await own.exit, 1, 'an error outside all runs goes its usual way');
+    assert.match(own.said.stderr, /Error: own/);
+    await until(() => { try { return / Z /.test(readFileSync(`/proc/${pid}/stat`, 'utf8')); }
+                        catch { return true; } });
+    writeFileSync(own.gate, '');
+    const next = server.worker('--node', at('tasks.mjs'), '--namespace', own.namespace);
+    t.after(() => next.kill());
+    assert.equal((await own.ended('a')).status, 'COMPLETED');
+
+    const left = application(t, {}, 'setInterval(() => {}, 1000);');
+    process.kill(Number((await left.says(/ready (\d+)/))[1]), 'SIGKILL');
+    assert.equal(await left.exit, 1);
+    assert.match(left.said.stdout, /stop\n$/);
+    assert.match(left.said.stderr, /the worker ended by SIGKILL/);
+});
+
+test('startWorker says why it cannot start', {skip}, (t) => Promise.all([
+    [{concurrency: 0}, /startWorker: the worker ended with status 2: .*--concurrency/],
+    [{program: '/nowhere'}, /cannot start the program stint/],
+    [{concurency: 1}, /concurency: unknown option/],
+].map(async ([options, text]) => {
+    const {exit, said} = application(t, options);
+    assert.equal(await exit, 1);
+    assert.match(said.stderr, text);
+    assert.match(said.stdout, /^(start\nstop\n)?$/);
+})));
