@@ -13,7 +13,7 @@ from ._tls import tls_context, tls_names
 from ._url import Url, password_read
 
 SENTINEL_S = 1.0  # for each sentinel
-KEY_AT = {"FCALL": 3, "EVALSHA": 3, "BZPOPMIN": 1}  # in the command
+KEY_AT = {"HGET": 1, "FCALL": 3, "EVALSHA": 3, "BZPOPMIN": 1}  # in the command
 
 
 class Opened(NamedTuple):

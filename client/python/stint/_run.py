@@ -14,6 +14,7 @@ from collections.abc import Callable
 from contextvars import ContextVar
 from typing import Any
 
+from ._errors import Error
 from ._step_value import state_copy
 
 
@@ -84,8 +85,6 @@ class Run:
         self.fence: int = self.task.get("fence", 0)
         #: 1 for the first try.
         self.attempt: int = self.task.get("attempt", 1)
-        #: Status and result of the tasks it depends on, by id.
-        self.parents: dict[str, Any] = self.task.get("parents") or {}
         #: What the on_queue hooks have added to the task.
         self.context: dict[str, Any] = self.task.get("context") or {}
         #: What an earlier run left, or None.
@@ -113,6 +112,15 @@ class Run:
         self._started: set[weakref.ref[Any]] = set()  # see _leftovers.py
         #: Of a call for many tasks: their runs.
         self.runs = [Run(one, send) for one in frame.get("runs", ())]
+
+    @functools.cached_property
+    def parents(self) -> dict[str, Any]:
+        """Status and result of the tasks it depends on, by id. Raises Error if
+        the worker could not get them."""
+        parents: dict[str, Any] | str = self.task.get("parents") or {}
+        if isinstance(parents, str):
+            raise Error(parents, "NOTFOUND")
+        return parents
 
     def answer(self, value: Any = None) -> None:
         """Ends one run of a function that collects: with a result, or failed

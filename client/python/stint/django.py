@@ -35,12 +35,19 @@ def _drop(connection: Any) -> None:
         del connections[connection.alias]
 
 
+def _close_if_old(connection: Any) -> None:
+    try:
+        connection.close_if_unusable_or_obsolete()
+    except Exception:  # that is no failure of the run
+        _drop(connection)
+
+
 def _close_broken() -> None:
     """The server may have dropped a connection that was kept since the last
     run. Django itself would notice that only by a query that fails."""
     reset_queries()
     for connection in _open():
-        connection.close_if_unusable_or_obsolete()
+        _close_if_old(connection)
         if connection.connection is not None and not connection.is_usable():
             _drop(connection)
 
@@ -51,7 +58,7 @@ def _close_old(run: Run) -> None:
         if run.is_cancelled() or connection.in_atomic_block:
             _drop(connection)
         else:
-            connection.close_if_unusable_or_obsolete()
+            _close_if_old(connection)
 
 
 def _close_all() -> None:

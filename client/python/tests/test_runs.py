@@ -416,6 +416,15 @@ class Modules(unittest.TestCase):
         d.send(type="exit")
         self.assertEqual(d.end(60)[1], "once\n")
 
+    def test_parents_that_are_missing_are_an_error(self):
+        d = self.start("a", a="@stint.task\n"
+                       "def f(): return list(stint.current_run().parents)")
+        d.get()
+        d.send(type="run", run="t@1", task={
+            "function": "f", "args": [], "vars": {}, "id": "t",
+            "parents": "there is no result of p"})
+        self.assertEqual(d.get()["error"], "Error: there is no result of p")
+
     def test_a_task_that_is_defined_too_late(self):
         d = self.start("a", b=self.CLEANUP,
                        a="@stint.task\ndef f(): import b")
