@@ -3,7 +3,7 @@
 // process is its host's matter: serve.js has a process of its own, and attached.js
 // is a guest in an application.
 import {current} from './current.cjs';
-import {traceback} from './failure.js';
+import {failureFrame, traceback} from './failure.js';
 import {FrameReader, frameBytes} from './frames.js';
 import {answerFrame, invoke} from './invoke.js';
 import {moduleName} from './origin.cjs';
@@ -247,9 +247,12 @@ export class Child {
         const going = this.#going(current.storage.getStore());
         if (going?.giveUp === undefined)
             return false;
-        uncaughtLog(error, `that fails task ${going.run.id}`);
-        if (going.fault)
+        if (going.fault) {
+            uncaughtLog(error, `task ${going.run.id} fails by an earlier error`);
             return true;
+        }
+        // The last frame of the run has the stack.
+        say(`uncaught: ${failureFrame(error).error}: that fails task ${going.run.id}`);
         going.fault = {error};
         Run.abort(going.run, error);
         const giveUp = () => going.giveUp?.(error);
