@@ -167,9 +167,14 @@ static int ids_ask(struct bulk *b)
     return status;
 }
 
-/* A time in a file was typed, with quotes or without. */
-static void line_check_time(struct bulk *b, const json_t *o, const char *key)
+/* Reports a wrong option. For a time that was typed, with quotes or without,
+ * stint_time_check may know how to write it. */
+static void line_bad_option(struct bulk *b, size_t len, const char *key,
+                            const char *why)
 {
+    bool is_time = !strcmp(key, "start_time") || !strcmp(key, "stop_time");
+    json_t *o =
+        is_time ? json_loadb(b->in.text, len, JSON_ALLOW_NUL, NULL) : NULL;
     const json_t *v = json_object_get(o, key);
     struct stint_err err = {0};
     char number[32] = "";
@@ -178,8 +183,9 @@ static void line_check_time(struct bulk *b, const json_t *o, const char *key)
         snprintf(number, sizeof number, "%.0f", json_number_value(v));
         text = number;
     }
-    if (text && stint_time_check(text, &err))
-        line_bad(b, b->in.number, key, err.text);
+    line_bad(b, b->in.number, key,
+             text && stint_time_check(text, &err) ? err.text : why);
+    json_decref(o);
 }
 
 /* Has this line an id of its own? And does it depend on others? */
@@ -191,8 +197,6 @@ static bool line_look(struct bulk *b, size_t len)
     bool has = id && !json_is_null(id);
     if (json_array_size(json_object_get(o, "depends_on")) > 0)
         b->family = true;
-    line_check_time(b, o, "start_time");
-    line_check_time(b, o, "stop_time");
     json_decref(o);
     return has;
 }
@@ -273,7 +277,7 @@ static stint_task *line_task(struct bulk *b, size_t len)
                  syntax_bad(b, len, errors.at[0].text)))
         return task;
     for (size_t i = 0; i < errors.n; i++)
-        line_bad(b, b->in.number, errors.at[i].field, errors.at[i].text);
+        line_bad_option(b, len, errors.at[i].field, errors.at[i].text);
     if (!errors.n)
         line_bad(b, b->in.number, NULL,
                  err.text[0] ? err.text : stint_code_text(err.code));
