@@ -90,6 +90,11 @@ is_waiting() {
     [ "$(sql "select count(*) from pg_locks where not granted")" -gt 0 ]
 }
 
+is_held() {
+    [[ $("$STINT" why "$1") == *a_missing_module* ]] &&
+        [ "$(count_status QUEUED)" -lt 30 ] && [ "$(count_status RUNNING)" -eq 0 ]
+}
+
 # survives FILE OF THE TASK, OPTIONS OF THE WORKER...: the worker is up. The task
 # logs "$ends" last. Without retries, each failure would be for good.
 survives() {
@@ -112,9 +117,9 @@ survives() {
     cp "$file" "$tmp/good"
     echo "import a_missing_module" >>"$file"
     kill -HUP "$worker_pid"
-    until_true 30 "the log names the fault" has_logged a_missing_module worker
-    some 30 deployed # more than its processes may run
-    until_true 30 "they wait for a process" has_logged again_s= worker
+    until_true 30 "the reload is refused" has_logged "refused: the old" worker
+    some 30 deployed # more than the old process may run
+    until_true 30 "its successor cannot start, and why says so" is_held deployed30
     cp "$tmp/good" "$file"
     kill -HUP "$worker_pid"
     all_complete 30 deployed
