@@ -37,6 +37,7 @@ set(unit_tests
   test_cron
   test_cron_oracle
   test_frame
+  test_echo
   test_last_line
   test_json_text
   test_log

@@ -156,7 +156,10 @@ int executors_dismiss(stint_worker *sw)
 /* A function that does not return keeps its thread and its task. */
 static int is_stuck(const struct worker *w)
 {
-    int stuck = w->held.in[HELD_OVERSTAYED].n > 0;
+    int stuck = 0;
+    for (struct held *h = w->held.in[HELD_OVERSTAYED].first; h; h = h->next)
+        stuck |=
+            h->type->runs_on != EXECUTOR_CHILDREN; /* else it is attached */
     for (struct held *h = w->held.in[HELD_RUNNING].first; h; h = h->next)
         stuck |= h->type->runs_on == EXECUTOR_THREAD;
     return stuck;

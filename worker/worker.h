@@ -167,12 +167,13 @@ struct worker_group {
 
     /* Due tasks. Of the workers that wait, Redis wakes one by a marker, which
      * says when the next task is due. Who took it must pass it on. */
-    int is_hungry;       /* there may be due tasks */
-    int has_marker;      /* we took the marker */
-    int has_passed_on;   /* LEAVING: and gave it back */
-    int has_casts;       /* runs of broadcasts wait for us */
-    int has_more;        /* the last assign was full, and there is more */
-    int64_t due_mono_ms; /* when the next task is due; INT64_MAX: unknown */
+    int is_hungry;           /* there may be due tasks */
+    int has_marker;          /* we took the marker */
+    int has_function_marker; /* that of tasks which were set aside */
+    int has_passed_on;       /* LEAVING: and gave it back */
+    int has_casts;           /* runs of broadcasts wait for us */
+    int has_more;            /* the last assign was full, and there is more */
+    int64_t due_mono_ms;     /* when the next task is due; INT64_MAX: unknown */
     struct {
         int n;                       /* tasks it asked for */
         int may_be_suspect;          /* it may bring a suspect */
@@ -346,7 +347,7 @@ struct worker_rooms {
     int n_full;    /* functions with no room, but not down */
     int n_down;
     int least;     /* the next assign names functions with so much room */
-    int was_wide;  /* the last one left out functions that have room */
+    int n_wide;    /* assigns in a row that left out functions with room */
     int took_wide; /* the last task was of a function with the most room */
     int64_t look;
     int64_t rest_mono_ms; /* no wait for work before */

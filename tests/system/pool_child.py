@@ -4,7 +4,7 @@
 A task's first argument names one of the do_ functions. Runs of `shared` can
 overlap, those of `alone` and `other` cannot. Files in the working directory
 steer its start: `broken`, `loading`, and `hello.json` with more keys for hello.
-It notes what happens in $NOTES. With `attach ARG...` it starts its own worker."""
+It notes what happens in $NOTES. With `attach ARG...` it starts a worker."""
 import json
 import os
 import socket

@@ -165,7 +165,8 @@ def declared_and_edited():
     for name in ("start_time", "stop_time"):  # it is not meant for 1970
         for value in (300, "300", 0.5):
             c.refused("PATCH", path, {name: value}, name)
-            c.refused("POST", f"{API}/tasks", {"function": "nap", name: value}, name)
+            c.refused("POST", f"{API}/tasks", {"function": "nap", name: value},
+                      name)
     c.post(f"{path}/stop")
     c.call("PATCH", path, {"priority": 1}, 409)
     c.call("DELETE", path, wanted=200)

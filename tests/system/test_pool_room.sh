@@ -53,6 +53,14 @@ for prefetch in 0 4; do
         "$(count_status COMPLETED)"
 done
 
+# Nor does an idle one make the worker take the others' tasks one by one.
+queue_many 400 w noop '[]'
+serve wide --config worker.json --concurrency 64 --drain --log-level debug
+ended "$worker_pid" 60
+assigns=$(grep -oP 'event=start .*fence=\K[0-9]+' wide.log | sort -u | wc -l)
+((assigns > 0 && assigns < 100)) || fail "$assigns assigns, by their fences"
+ok "400 tasks take $assigns assigns"
+
 # A run that had to wait for its process keeps its start_time.
 echo '{"tasks": {"alone": {"child": ["python3", "stint.py"], "concurrency": 2}}}' \
     >worker.json

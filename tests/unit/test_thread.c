@@ -224,6 +224,7 @@ TEST(test_ends)
     run_one(&f, bad_result, NULL, 60000);
     assert_int_equal(f.outcome, RUN_FAILED);
     assert_string_equal(f.error, "the result is not JSON");
+    assert_int_equal(f.retry, RETRY_NEVER);
     run_one(&f, big_result, NULL, 60000);
     assert_int_equal(f.outcome, RUN_FAILED);
     assert_string_equal(f.error, "the result is larger than 262144 bytes");

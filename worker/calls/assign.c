@@ -156,7 +156,7 @@ void call_assign(struct worker *w, struct worker_group *g, int n_run,
     g->assigning++;
     w->held.casts += casts;
     w->config->n_uses++;
-    g->has_marker = 0;
+    g->has_marker = g->has_function_marker = 0;
     g->has_casts &= casts == 0;
     g->is_hungry = 0;
     assign_send(g, slots, n_prefetch, w->config->types, w->config->n_types,

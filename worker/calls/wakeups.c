@@ -181,6 +181,7 @@ static void wait_hear_marker(struct worker_wait *wait, const char *key,
             continue;
         int64_t at = worker_group_mono_ms(g, (int64_t)score);
         g->has_marker = 1;
+        g->has_function_marker |= key[n] == ':';
         g->has_passed_on = 0; /* for a group that we leave */
         if (at <= w->clock.mono_ms() || g->redis_off_us == 0)
             g->is_hungry = 1;

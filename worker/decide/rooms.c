@@ -6,8 +6,8 @@
  *
  * - A narrow assign asks for as many as the function with the least room can
  *   start. This is the usual one.
- * - A wide assign asks for all free slots. It follows a narrow one that brought
- *   tasks of a function with much room, if more are due. */
+ * - A wide assign asks for all free slots. It follows one that brought tasks of
+ *   a function with much room, if more are due. */
 #include <limits.h>
 
 #include "decide/decide.h"
@@ -15,7 +15,8 @@
 
 /* After a marker that may be for a function without room: the worker would take
  * it again at once. */
-#define REST_MS 50
+#define REST_MS  50
+#define WIDE_MAX 8 /* wide assigns in a row */
 
 /* ---- Looking ------------------------------------------------------------- */
 
@@ -149,16 +150,16 @@ int rooms_prefetch(const struct worker *w)
     return w->slots.prefetch - w->held.in[HELD_ASSIGNED].n;
 }
 
-/* A marker may be for a function that a wide assign leaves out. */
+/* A function's marker may be for one that a wide assign leaves out. */
 static int may_go_wide(const struct worker *w)
 {
     int has_more = 0;
     for (int i = 0; i < w->groups.n; i++) {
-        if (w->groups.at[i].has_marker)
+        if (w->groups.at[i].has_function_marker)
             return 0;
         has_more |= w->groups.at[i].has_more;
     }
-    return has_more && w->rooms.took_wide && !w->rooms.was_wide;
+    return has_more && w->rooms.took_wide && w->rooms.n_wide < WIDE_MAX;
 }
 
 int rooms_choose(struct worker *w, int slots)
@@ -167,8 +168,8 @@ int rooms_choose(struct worker *w, int slots)
     if (!r->is_tight || slots == 0)
         return slots;
     int narrow = r->narrowest - worker_asked_slots(w);
-    r->was_wide = narrow < slots && may_go_wide(w);
-    return r->was_wide || slots < narrow ? slots : narrow;
+    r->n_wide = narrow < slots && may_go_wide(w) ? r->n_wide + 1 : 0;
+    return r->n_wide > 0 || slots < narrow ? slots : narrow;
 }
 
 void rooms_assign(struct worker *w, struct worker_group *g, int least, int n,
@@ -182,7 +183,7 @@ void rooms_assign(struct worker *w, struct worker_group *g, int least, int n,
     }
     if (n == 0)
         least = 0;
-    if (g->has_marker && r->n_down + (least > 0 ? r->n_full : 0) > 0) {
+    if (g->has_function_marker && r->n_down + (least > 0 ? r->n_full : 0) > 0) {
         /* Only an assign that names its function passes a marker on. */
         least = ROOM_DOWN;
         n = n_prefetch = 0;
