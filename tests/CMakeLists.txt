@@ -696,6 +696,11 @@ foreach(name test_packages test_bare_root)
     LABELS "install;plain" COST 200 TIMEOUT 2400
     ENVIRONMENT "STINT=$<TARGET_FILE:stint-cli>")
 endforeach()
+add_test(NAME install/test_packages_all COMMAND ${guard} ${BASH_PROGRAM}
+         ${CMAKE_CURRENT_SOURCE_DIR}/install/test_packages.sh all)
+set_tests_properties(install/test_packages_all PROPERTIES
+  LABELS "install;plain;long" TIMEOUT 2400
+  ENVIRONMENT "STINT=$<TARGET_FILE:stint-cli>")
 set_tests_properties(install/test_bare_root PROPERTIES
   LABELS "install;plain;long" SKIP_RETURN_CODE 77) # it needs root
 

@@ -80,8 +80,10 @@ serve=("$stint" worker --node tasks.mjs)
 by_npm "git+file://$checkout"
 application_run "npm with a git URL" own
 
-by_npm "$checkout/client/node"
-application_run "npm with a checkout" own
+if [ "$ways" = all ]; then
+    by_npm "$checkout/client/node"
+    application_run "npm with a checkout" own
+fi
 
 by_npm "git+file://$checkout" "${without_tools[@]}"
 client_alone "npm without build tools" "$stint" hiredis

@@ -30,14 +30,15 @@ by_pip "git+file://$checkout"
 application_run "pip with a git URL" own
 self_contained "pip with a git URL" "$(echo "$venv"/lib/*/site-packages/stint_program)"
 
-by_pip "$checkout/client/python"
-application_run "pip with a checkout" own
+if [ "$ways" = all ]; then
+    by_pip "$checkout/client/python"
+    application_run "pip with a checkout" own
+    by_pip "$checkout" env CFLAGS=--no-such-option STINT_BUILD_DIR=
+    client_alone "pip with a build that fails" "$venv/bin/stint" "build failed"
+fi
 
 by_pip "$checkout" "${without_tools[@]}"
 client_alone "pip without build tools" "$venv/bin/stint" hiredis
-
-by_pip "$checkout" env CFLAGS=--no-such-option STINT_BUILD_DIR=
-client_alone "pip with a build that fails" "$venv/bin/stint" "build failed"
 
 by_pip "$(echo "$dist"/*-any.whl)"
 client_alone "the wheel for other systems" "$venv/bin/stint" "the client alone"

@@ -1,8 +1,11 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
 # Builds the packages of pip and npm, installs them in every way, and runs the
-# application in app/ with each installation.
+# application in app/ with each installation. With the argument `all`, it also
+# builds from the folders of a checkout, which repeats the work for a git URL.
 . "$(dirname "$0")/lib.sh"
+# shellcheck disable=SC2034
+ways=${1:-}
 
 # Every build is a real one, but ccache lets the compiler run only once.
 mkdir "$tmp/tmp"

@@ -17,8 +17,10 @@ function platformName() {
 function ownProgram() {
     if (OWN_FOLDER === null)
         return undefined;
-    return [`../program/${platformName()}`, `../../stint-${platformName()}`]
-        .map((folder) => path.join(OWN_FOLDER, folder, 'bin/stint')).find(existsSync);
+    // Installed from a git URL, this package is the folder client/node of stint.
+    const installed = path.dirname(OWN_FOLDER).replace(/\/client\/node$/, '');
+    return [path.join(OWN_FOLDER, '../program', platformName(), 'bin/stint'),
+            path.join(installed, `../stint-${platformName()}`, 'bin/stint')].find(existsSync);
 }
 
 module.exports = {ownProgram, platformName};
