@@ -73,6 +73,13 @@ int conf_parse_url(struct conf *c, const char *url, struct stint_err *err);
 enum conf_verify { CONF_VERIFY_FULL, CONF_VERIFY_CA, CONF_VERIFY_NONE };
 enum conf_verify conf_verifies(const struct conf *c);
 
+/* Returns how long to wait for a server that may be skipped, if a plain one gets
+ * ms. TLS adds round trips and computing, and its servers are often far away. */
+static inline int64_t conf_patience_ms(const struct conf *c, int64_t ms)
+{
+    return c->tls ? 3 * ms : ms;
+}
+
 /* How to reach one node of the cluster `c`, or the primary that its sentinels
  * named: its user and password, the node's address. *to is a single Redis. */
 void conf_of_node(struct conf *to, const struct conf *c,

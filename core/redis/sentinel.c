@@ -118,9 +118,9 @@ int sentinel_ask(const struct conf *conf, unsigned *first, int64_t timeout_ms,
             break;
         if (left < SENTINEL_ASK_MIN_MS) /* one is asked anyway: it says why */
             left = SENTINEL_ASK_MIN_MS;
-        if (sentinel_ask_one(conf, *first,
-                             left < SENTINEL_ASK_MS ? left : SENTINEL_ASK_MS,
-                             to, &one) == 0)
+        int64_t most = conf_patience_ms(conf, SENTINEL_ASK_MS);
+        if (sentinel_ask_one(conf, *first, left < most ? left : most, to,
+                             &one) == 0)
             return 0;
         err_set(&why, one.code, "%s", one.text);
         ++*first;

@@ -75,7 +75,8 @@ static void asking_next(struct sentinel_asking *a)
     a->n_asked++;
     a->is_asked = 0;
     sentinel_choose(a->conf, *a->first, &a->at);
-    a->store = single_async_open(&a->at, a->base, SENTINEL_ASK_MS,
+    a->store = single_async_open(&a->at, a->base,
+                                 conf_patience_ms(a->conf, SENTINEL_ASK_MS),
                                  asking_on_state, a, &a->why);
     if (a->store == NULL)
         event_active(a->soon, EV_TIMEOUT, 1);

@@ -180,7 +180,8 @@ static void async_on_ask(evutil_socket_t fd, short what, void *arg)
     s->asked_ms = clock_mono_ms();
     async_choose(s);
     conf_of_node(&conf, &s->c.conf, &s->at);
-    s->asker = single_async_open(&conf, s->events, ASK_DEADLINE_MS,
+    s->asker = single_async_open(&conf, s->events,
+                                 conf_patience_ms(&conf, ASK_DEADLINE_MS),
                                  async_on_asker, s, &why);
     if (s->asker == NULL)
         async_ask_in(s, ASK_AGAIN_MS);

@@ -51,6 +51,7 @@ static int sync_ask_node(struct cluster_sync *s, const struct conf_node *at,
     struct asking a = {.s = s, .host = at->host};
     struct conf conf;
     conf_of_node(&conf, &s->c.conf, at);
+    ms = conf_patience_ms(&conf, ms);
     int64_t until =
         store_until(&s->c.base, s->timeout_ms < ms ? s->timeout_ms : ms);
     struct store *node = single_sync_new(&conf, until - clock_mono_ms(), err);
@@ -174,7 +175,7 @@ static void sync_wait(struct store *base)
 static void sync_hurry(struct store *base, int64_t ms)
 {
     struct cluster_sync *s = (struct cluster_sync *)base;
-    s->hurry_ms = ms;
+    s->hurry_ms = conf_patience_ms(&s->c.conf, ms);
     s->c.hurries = ms > 0;
     for (int i = 0; i < s->c.slots.n_nodes; i++) {
         struct cluster_node *n = s->c.nodes[i];

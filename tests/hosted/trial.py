@@ -60,16 +60,9 @@ class Trial(unittest.TestCase):
     # ---- The program --------------------------------------------------------
 
     def stint(self, *args, status=0):
-        """Returns what it prints. On a busy machine, Redis may answer too late
-        for it (status 3); then it runs again."""
-        def run():
-            done = subprocess.run([STINT, *args], env=self.env, text=True,
-                                  capture_output=True, timeout=2 * PATIENCE_S)
-            if done.returncode != 3:
-                return done
-            print(done.stderr, file=sys.stderr)
-
-        done = until("stint reaches Redis", run)
+        """Returns what it prints."""
+        done = subprocess.run([STINT, *args], env=self.env, text=True,
+                              capture_output=True, timeout=2 * PATIENCE_S)
         self.assertEqual(done.returncode, status, done.stdout + done.stderr)
         return done.stdout + done.stderr
 
