@@ -73,6 +73,8 @@ static struct stint_call *call_new(struct stint_async *a)
     c->s.store = &c->store;
     c->s.caller = a->caller;
     c->s.caller.store = &c->store;
+    /* Earlier calls may have sent these scripts since. */
+    memset(c->s.caller.lacks, 0, sizeof(c->s.caller.lacks));
     c->s.timeout_ms = a->timeout_ms;
     c->s.learnt = &a->learnt;
     c->s.listen = async_listen;

@@ -135,6 +135,8 @@ static int forget_part(struct stint *s, const char *base, int64_t retained,
 {
     int64_t moved = 0;
     int more = 1;
+    s->caller.lacks[SCRIPT_PRUNE] = 1; /* forget_step does not try again */
+    script_supply(&s->caller, SCRIPT_PRUNE, base);
     /* Ids kept without a task are not among `retained`. */
     for (int64_t steps = 4 * retained / REAP_TASKS_MAX + 4000;
          more && steps > 0; steps--) {

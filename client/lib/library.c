@@ -84,7 +84,8 @@ static void row_judge(struct stint_library *row)
                                                    : STINT_LIBRARY_OTHER;
 }
 
-/* Where there are no functions: all of the scripts, or none. */
+/* Where there are no functions. One script is enough: callers send the others
+ * when they need them. */
 static int scripts_look(struct store *at, struct stint_library *row,
                         struct stint_err *err)
 {
@@ -102,7 +103,7 @@ static int scripts_look(struct store *at, struct stint_library *row,
     size_t n = 0;
     for (size_t i = 0; i < reply_n(r); i++)
         n += reply_at(r, i)->integer == 1;
-    if (n == lua_scripts_n) {
+    if (n > 0) {
         row->version = SCRIPT_LIBRARY;
         snprintf(row->sha1, sizeof(row->sha1), "%s", lua_library_sha1);
     }
@@ -180,8 +181,9 @@ static int library_at(const struct library *l, const struct conf *conf,
     row.needed = SCRIPT_LIBRARY;
     row.needed_sha1 = lua_library_sha1;
     int rc = library_look(at, &row, &no_functions, err);
-    if (rc == 0 && l->load && row.state != STINT_LIBRARY_SAME &&
-        row.state != STINT_LIBRARY_NEWER) {
+    if (rc == 0 && l->load &&
+        (no_functions || (row.state != STINT_LIBRARY_SAME &&
+                          row.state != STINT_LIBRARY_NEWER))) {
         rc = library_put(at, no_functions, err);
         if (rc == 0)
             rc = library_look(at, &row, &no_functions, err);

@@ -3,7 +3,11 @@
  * means Redis's clock. If the library is missing or old, it is loaded, and
  * calls made meanwhile fail with NOSCRIPT. In a cluster each primary has its
  * own library. Only the one that misses it is loaded: others may have a newer
- * one. */
+ * one.
+ *
+ * Without functions each verb is a script with the whole prelude, 13 MB in all.
+ * So a caller asks which ones Redis lacks, and sends each right before its first
+ * call. */
 #include "script.h"
 
 #include <hiredis/hiredis.h>
@@ -113,6 +117,14 @@ static int script_load_one(struct script_caller *c, const char *key,
     return 0;
 }
 
+void script_supply(struct script_caller *c, enum script_id id, const char *key)
+{
+    if (!c->no_functions || !c->lacks[id])
+        return;
+    c->lacks[id] = 0;
+    script_load_one(c, key, id, script_ignore, NULL);
+}
+
 static void script_on_reply(const struct redisReply *reply,
                             const struct stint_err *why, void *arg)
 {
@@ -132,10 +144,7 @@ static void script_on_reply(const struct redisReply *reply,
     if (reply_is_missing(reply) ||
         (!w.by_scripts && reply_lacks_command(reply))) {
         script_load_at(w.c, w.key, script_ignore, NULL);
-        /* That asks one script for the version. Whoever loaded it may have
-         * stopped before this one. */
-        if (w.by_scripts)
-            script_load_one(w.c, w.key, w.id, script_ignore, NULL);
+        w.c->lacks[w.id] = 1;
         err_set(&err, STINT_NOSCRIPT,
                 "Redis does not have Stint's functions "
                 "(stint library load): %.100s",
@@ -176,6 +185,7 @@ void script_call(struct script_caller *c, enum script_id id, const char *group,
         fn(NULL, &err, arg);
     } else {
         w->id = id;
+        script_supply(c, id, key);
         if (c->meter != NULL) {
             c->meter->calls++;
             w->sent_us = c->meter->clock_us();
@@ -280,18 +290,34 @@ char *script_text(enum script_id id)
     return text;
 }
 
-static void script_load_each(struct script_caller *c, struct script_wait *w)
+static void script_on_exists(const struct redisReply *reply,
+                             const struct stint_err *why, void *arg)
 {
-    for (enum script_id id = 0; id < SCRIPT_N; id++) {
-        int last = id + 1 == SCRIPT_N;
-        if (script_load_one(c, w->key, id,
-                            last ? script_on_loaded : script_ignore,
-                            last ? w : NULL)) {
-            struct stint_err err = {0};
-            err_set(&err, STINT_NOMEM, "out of memory");
-            script_wait_fail(w, &err);
-            return;
-        }
+    struct script_caller *c = arg;
+    (void)why; /* without an answer, NOSCRIPT tells what is missing */
+    for (size_t id = 0; id < SCRIPT_N && reply_n(reply) == SCRIPT_N; id++)
+        c->lacks[id] =
+            id != SCRIPT_FLEET_LIST && reply_at(reply, id)->integer != 1;
+}
+
+static void script_ask_exists(struct script_caller *c, const char *key)
+{
+    const char *argv[2 + SCRIPT_N] = {"SCRIPT", "EXISTS"};
+    size_t len[2 + SCRIPT_N];
+    for (size_t i = 0; i < 2 + SCRIPT_N; i++) {
+        argv[i] = i < 2 ? argv[i] : lua_scripts[i - 2].sha1;
+        len[i] = strlen(argv[i]);
+    }
+    store_call_at(c->store, key, 2 + SCRIPT_N, argv, len, script_on_exists, c);
+}
+
+/* Loads the script that tells the version; the others follow when needed. */
+static void script_load_first(struct script_caller *c, struct script_wait *w)
+{
+    struct stint_err err = {0};
+    if (script_load_one(c, w->key, SCRIPT_FLEET_LIST, script_on_loaded, w)) {
+        err_set(&err, STINT_NOMEM, "out of memory");
+        script_wait_fail(w, &err);
     }
 }
 
@@ -367,7 +393,7 @@ static void script_on_version(const struct redisReply *reply,
         w->found = script_version(reply, &sha1);
     /* Missing or older; a real refusal shows again at the load. */
     if (c->no_functions)
-        script_load_each(c, w);
+        script_load_first(c, w);
     else
         script_load_library(c, w);
 }
@@ -394,6 +420,8 @@ static void script_load_at(struct script_caller *c, const char *key,
     size_t len[7];
     for (int i = 0; i < 7; i++)
         len[i] = strlen(argv[i]);
+    if (c->no_functions)
+        script_ask_exists(c, key);
     store_call(c->store, 7, argv, len, script_on_version, w);
 }
 

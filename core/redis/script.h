@@ -108,12 +108,17 @@ struct script_meter {
 struct script_caller {
     struct store *store;           /* borrowed */
     int no_functions;              /* 1: EVALSHA */
+    unsigned char lacks[SCRIPT_N]; /* then: scripts to send before their call */
     char base[STINT_NAME_LEN + 8]; /* namespace, for keys of the fleet */
     struct script_meter *meter;    /* borrowed; NULL: they are not counted */
 };
 
 void script_caller_init(struct script_caller *c, struct store *store,
                         const char *name_space);
+
+/* Sends the script to the node of `key` if c->lacks names it. script_call does
+ * this itself. */
+void script_supply(struct script_caller *c, enum script_id id, const char *key);
 
 /* Loads the scripts into Redis if it has none, or older ones. Call this after
  * each connect, before others. In a cluster it loads the node with the group's

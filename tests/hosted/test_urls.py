@@ -95,7 +95,6 @@ class Urls(Trial):
                      task={"durability": 3})
 
     def test_scripts_are_those_of_c(self):
-        """All but fleet_list, by which C tells that it has loaded its own."""
         service = self.imitate("no-function")
         self.accepted(service.url)
         server, shared = service.servers[0], []
@@ -105,9 +104,8 @@ class Urls(Trial):
             if server.call("SCRIPT", "EXISTS", sha1) == [1]:
                 shared.append(os.path.basename(path))
         self.assertIn("queue_task.lua", shared)
-        self.assertNotIn("fleet_list.lua", shared)
         self.assertEqual(int(server.info("memory")["number_of_cached_scripts"]),
-                         len(shared) + 1)
+                         len(shared))
 
     def test_a_silent_connection_is_left(self):
         service = self.imitate("failover")

@@ -22,6 +22,8 @@ seq 500 | sed 's/.*/{"function":"noop","id":"n&"}/' >"$tmp/tasks"
 echo '{"function":"noop","id":"last","depends_on":["n1","n500"]}' >>"$tmp/tasks"
 echo '{"function":"noop","id":"all","broadcast":true}' >>"$tmp/tasks"
 "$STINT" queue-task --file "$tmp/tasks" >"$tmp/ids" || fail "queueing"
+cached=$(redis-cli -s "$tmp/redis.sock" INFO memory | grep -oP 'cached_scripts:\K\d+')
+[ "$cached" -le 8 ] || fail "queueing has loaded $cached scripts"
 worker w1
 for text in "$(dirname "$STINT")"/lua/*.lua; do
     [ "${text##*/}" = library.lua ] ||

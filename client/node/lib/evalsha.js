@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Cuts the library of functions into scripts, for a Redis without functions.
 // Each script has the text that cmake/embed_lua.cmake gives it, so the package
-// and the C programs share what either has loaded. Only fleet_list differs: if
-// a C program finds its own, it believes that all scripts are loaded.
+// and the C programs share what either has loaded.
 import {createHash} from 'node:crypto';
 
 const FUNCTION = 'redis.register_function{function_name=\'stint_';
@@ -25,9 +24,8 @@ export class Scripts {
         const start = library.indexOf(head) + head.length;
         const body = library.slice(start,
                                    library.indexOf('\nend, flags={', start));
-        const mark = verb === 'fleet_list' ? '-- of a package\n' : '';
         return `${prelude}return (function(KEYS, ARGV)\n${body}\n` +
-            `end)(KEYS, ARGV)\n${mark}`;
+            'end)(KEYS, ARGV)\n';
     }
 
     /** @param {string} verb */

@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: MIT
 """Cuts the library of functions into scripts, for a Redis without functions.
 Each script has the text that cmake/embed_lua.cmake gives it, so the package and
-the C programs share what either has loaded. Only fleet_list differs: if a C
-program finds its own, it believes that all scripts are loaded."""
+the C programs share what either has loaded."""
 from __future__ import annotations
 
 import hashlib
@@ -21,9 +20,8 @@ class Scripts:
         prelude = library[library.index("\n") + 1:library.index(_FUNCTION)]
         start = library.index(head) + len(head)
         body = library[start:library.index("\nend, flags={", start)]
-        mark = "-- of a package\n" if verb == "fleet_list" else ""
-        return ("%sreturn (function(KEYS, ARGV)\n%s\nend)(KEYS, ARGV)\n%s"
-                % (prelude, body, mark)).encode()
+        return ("%sreturn (function(KEYS, ARGV)\n%s\nend)(KEYS, ARGV)\n"
+                % (prelude, body)).encode()
 
     def sha1(self, verb: str) -> str:
         if verb not in self._sha1s:
