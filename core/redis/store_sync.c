@@ -25,6 +25,9 @@
 #include "store_single.h"
 #include "time/clock.h"
 
+#define PAUSE_MS      50
+#define PAUSE_NAME_MS 250 /* until a host name may have moved */
+
 struct store_sync {
     struct store base;
     struct conf conf;
@@ -240,17 +243,15 @@ static int sync_hello_step(struct store_sync *s, const struct conf *conf,
     return rc;
 }
 
-static void sync_pause(void)
+static void sync_pause(long ms)
 {
-    const struct timespec pause = {0, 50 * 1000 * 1000};
+    const struct timespec pause = {0, ms * 1000 * 1000};
     nanosleep(&pause, NULL);
 }
 
-/* Where sentinels know the primary, a replica is not waited for. */
-static int sync_hello_passes(const struct conf *conf, enum stint_code code)
+static int sync_hello_passes(enum stint_code code)
 {
-    return code == STINT_LOADING || code == STINT_BUSY ||
-           (code == STINT_READONLY && !conf->of_primary);
+    return code == STINT_LOADING || code == STINT_BUSY;
 }
 
 static int sync_hello(struct store_sync *s, const struct conf *conf,
@@ -259,10 +260,10 @@ static int sync_hello(struct store_sync *s, const struct conf *conf,
     for (int step = 0; step < HELLO_N; step++) {
         struct stint_err why = {0};
         while (sync_hello_step(s, conf, (enum hello)step, &why)) {
-            if (!sync_hello_passes(conf, why.code) || clock_mono_ms() >= until)
+            if (!sync_hello_passes(why.code) || clock_mono_ms() >= until)
                 return err_set(err, why.code, "%s", why.text);
             memset(&why, 0, sizeof(why));
-            sync_pause();
+            sync_pause(PAUSE_MS);
         }
     }
     return 0;
@@ -302,11 +303,12 @@ static int sync_connect_once(struct store_sync *s, int64_t until,
     return rc;
 }
 
-/* With sentinels again and again while there is time: a failover takes some,
- * and they know when it is over. */
+/* Tries again while there is time and a failover may be under way. Sentinels
+ * know when it is over, and a host name then leads to the new primary. */
 static int sync_connect(struct store_sync *s, struct stint_err *err)
 {
     int64_t until = store_until(&s->base, s->timeout_ms);
+    struct stint_err before = {0};
 
     sync_disconnect(s);
     for (;;) {
@@ -315,13 +317,18 @@ static int sync_connect(struct store_sync *s, struct stint_err *err)
             s->is_late = 0;
             return 0;
         }
-        int passes =
-            s->conf.n_sentinels > 0 &&
-            (why.code == STINT_UNREACHABLE || why.code == STINT_READONLY);
-        if (!passes || clock_mono_ms() >= until)
+        int passes = why.code == STINT_READONLY ||
+                     (s->conf.n_sentinels > 0 && why.code == STINT_UNREACHABLE);
+        int is_over = clock_mono_ms() >= until;
+        /* The last try has little time, and would hide the reason. */
+        if (is_over && before.code == STINT_READONLY)
+            why = before;
+        if (!passes || is_over)
             return err_set(err, why.code, "%s", why.text);
+        before = why;
         s->sentinel++; /* this one may be behind */
-        sync_pause();
+        s->address++;
+        sync_pause(s->conf.n_sentinels > 0 ? PAUSE_MS : PAUSE_NAME_MS);
     }
 }
 

@@ -198,7 +198,7 @@ class Imitation:
 
     # ---- What the service does to its users ---------------------------------
 
-    def failover(self):
+    def failover(self, before_the_name_moves=lambda: None):
         """Lets primary and replica swap roles, without losing a write. The old
         primary keeps its connections."""
         self._replica_wait()
@@ -208,6 +208,7 @@ class Imitation:
             "master_failover_state"] == "no-failover")
         assert new.info("replication")["role"] == "master"
         self.servers = [new, old]
+        before_the_name_moves()
         self._forwarder.target = new.port
 
     def silence(self):

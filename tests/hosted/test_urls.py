@@ -6,7 +6,8 @@ import hashlib
 import os
 import re
 
-from trial import BUILD, Trial
+from server import until
+from trial import BUILD, STINT, Trial
 
 OTHER = "0" * 64  # the fingerprint of no certificate
 
@@ -114,6 +115,21 @@ class Urls(Trial):
         service.silence()
         self.apps_queue("noop", 1)
         self.apps_end()
+
+    def test_the_program_waits_for_the_name_to_move(self):
+        service, started = self.imitate("failover"), []
+
+        def hellos():
+            stats = service.servers[1].info("commandstats")
+            return stats.get("cmdstat_hello")
+
+        def start():
+            before = hellos()
+            started.append(self.start([STINT, "queue-task", "noop"]))
+            until("it has met the replica", lambda: hellos() != before)
+
+        service.failover(start)
+        self.assertEqual(started[0].wait(), 0)
 
     def test_long_passwords(self):
         service = self.imitate("token")
