@@ -38,7 +38,7 @@ const orders = {
     async open(url, how) {
         const options = {timeout: PATIENCE_S};
         clients = [new Client(url, options)];
-        if (how === 'passed')
+        if (how?.startsWith('passed'))
             clients.push(new Client(await connect(urlRead(url).nodes[0]),
                                     options));
     },
@@ -73,7 +73,8 @@ if (library === 'serve') {
         const [name, ...args] = JSON.parse(line);
         console.log(JSON.stringify(await orders[name](...args) ?? null));
     }
-    // The program has to end by itself after this.
+    // The program has to end by itself after this. quit() would wait for a silent
+    // server.
     await Promise.all([...(clients ?? []).slice(0, 1).map((c) => c.close()),
-                       ...passed.map((conn) => conn.quit())]);
+                       ...passed.map((conn) => conn.disconnect())]);
 }

@@ -110,7 +110,7 @@ class Urls(Trial):
 
     def test_a_silent_connection_is_left(self):
         service = self.imitate("failover")
-        self.order("open", service.url)
+        self.order("open", service.url, "passed")
         self.apps_queue("noop", 1)
         service.silence()
         self.apps_queue("noop", 1)

@@ -109,8 +109,7 @@ export class Caller {
                     ? new StintError('UNKNOWN', `the reply of ${
                         connection.shown} did not come: outcome unknown`)
                     : new StintError('UNREACHABLE', connection.why));
-                if (ms === CALL_DEADLINE_MS)
-                    connection.leaveSilent();
+                connection.leaveIfSilent();
             }, ms);
         });
         try {

@@ -28,6 +28,7 @@ export function replyText(err) {
 
 const WITH_KEY = ['FCALL', 'EVALSHA', 'BZPOPMIN'];
 const LATE_MS = 1000;   // an answer that may come from a primary that hung
+const SILENT_MS = 4500; // a little less than a call waits for its reply
 const IDLE_MS = 100;    // `unref` keeps a program alive so long
 const TRUST_MS = 30000; // that the library looks for the primary after one
 
@@ -72,6 +73,7 @@ export class Connection {
     #why = ''; // it was lost
     #node; // that may be in protected mode; null: has been asked
     #lateMs = -Infinity; // when an answer came late
+    #askedMs = Infinity; // since when no command has been answered
     #url;
     #given; // the program's connection, if we have left it for a copy
     #calls = 0; // that are on their way
@@ -107,6 +109,7 @@ export class Connection {
         this.#node = node;
         this.#connect = connect;
         this.#connected = null;
+        this.#askedMs = Infinity;
         this.#primary = primary;
         if (url !== undefined) {
             this.namespace = url.own.namespace;
@@ -232,12 +235,15 @@ export class Connection {
         if (conn !== this.#conn)
             this.#take(conn);
         const sent = performance.now();
+        this.#askedMs = Math.min(this.#askedMs, sent);
         const reply = await this.#send(conn, key, argv).catch((err) => {
+            this.#askedMs = Infinity;
             if (conn === this.#conn && isReplyError(err) &&
                 /^(READONLY|MASTERDOWN) /.test(replyText(err)))
-                this.#leaveReplica();
+                this.#leaveServer();
             throw err;
         });
+        this.#askedMs = Infinity;
         if (!(this.#primary === undefined ? this.#isTimely(sent)
                                           : await this.#primary.isStill(conn,
                                                                         sent)))
@@ -246,10 +252,10 @@ export class Connection {
         return reply;
     }
 
-    // A failover has moved the host name, and the old primary has kept our
+    // A failover may have moved the host name, while the old primary keeps our
     // connection. The next call opens a new one, which resolves the name again.
     // The program's own connection is not ours to close, so we take a copy.
-    #leaveReplica() {
+    #leaveServer() {
         if (this.#isDropped || this.#primary !== undefined || this.isCluster ||
             this.#isBySentinel)
             return;
@@ -262,13 +268,13 @@ export class Connection {
         }
     }
 
-    // Lets the next call open a new connection, after a reply has not come. The
-    // name may point to another server by now. Also, node-redis 4.5 stops
-    // reading for good if a reply is split within the length of an empty array.
-    leaveSilent() {
-        if (this.#isOwn && this.isReady && !this.#isDropped &&
-            this.#primary === undefined && !this.isCluster)
-            this.#drop();
+    // Tells that a reply has not come. If none has for long, the next call opens a
+    // new connection: the name may point to another server by now. Also,
+    // node-redis 4.5 stops reading for good if a reply is split within the length
+    // of an empty array.
+    leaveIfSilent() {
+        if (this.isReady && performance.now() - this.#askedMs >= SILENT_MS)
+            this.#leaveServer();
     }
 
     get #isBySentinel() {
