@@ -47,7 +47,8 @@ static bool filter_check(struct http_call *c, const json_t *filter)
             known |= !strcmp(name, texts[i].name);
         if (!known)
             return input_refuse(c, name, "is not a field of a filter");
-        if (json_is_null(v) || (json_is_string(v) && !json_string_length(v)))
+        if (json_is_null(v) || json_is_false(v) ||
+            (json_is_string(v) && !json_string_length(v)))
             return input_refuse(c, name,
                                 "has no value, and would match every task");
     }

@@ -564,7 +564,7 @@ def actions(good):
         c.refused("POST", url, body, field)
     for field in ("status group_name function id task_name tag batch error "
                   "error_digest text from until scheduled").split():
-        for empty in "", None:
+        for empty in "", None, False:
             body = {"action": "delete", "filter": {**bulk, field: empty}}
             c.refused("POST", url, body, field)
     for empty in "", None:

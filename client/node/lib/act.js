@@ -74,7 +74,7 @@ export async function act(caller, groups, action, given, options) {
             ? [options.reset ? '1' : '0', String(randomBytes(6).readUIntBE(0, 6))] : [];
     const f = await filterRead(caller, given);
     for (const [name, value] of Object.entries(given))
-        if ((value ?? '') === '') // it would match every task
+        if ((value ?? '') === '' || value === false) // it would match every task
             throw new StintError('INVALID', `${name}: has no value`);
     const wanted = f.states.filter((state) => states.includes(state));
     if (wanted.length === 0)

@@ -32,7 +32,7 @@ def act(link: Link, action: str, filter: Mapping[str, Any],
     if not any(filter.values()):
         raise Refused({"filter": "is required"})
     for name, value in filter.items():
-        if value is None or value == "":  # it would match every task
+        if value is None or value is False or value == "":  # it matches all
             raise Refused({name: "has no value"})
     if dependents and action != "requeue":
         raise Refused({"dependents": "is for the action requeue"})

@@ -87,6 +87,8 @@ class Control(WithServer):
         self.assertRaises(stint.Refused, c.act, "stop", tag=None)
         self.assertRaises(stint.Refused, c.act, "delete", function="f",
                           status=[])
+        self.assertRaises(stint.Refused, c.act, "delete", function="f",
+                          scheduled=False)
         for empty in None, "":
             self.assertRaises(stint.Refused, c.act, "delete", function="f",
                               tag=empty)
