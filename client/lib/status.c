@@ -356,6 +356,8 @@ static const char *queued_reason(struct status_box *b,
                           st->waits == 1 ? "" : "s");
     if (st->parked == PARKED_BY_BREAKER)
         return box_printf(b, "held by the breaker of %s", b->pub.function);
+    if (st->parked && st->zoned)
+        return "no worker here has its time zone";
     if (st->parked && st->seal != 0)
         return box_printf(b, "no worker here knows %s and has key %" PRId64,
                           b->pub.function, st->seal);

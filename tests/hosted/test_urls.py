@@ -110,7 +110,8 @@ class Urls(Trial):
 
     def test_a_silent_connection_is_left(self):
         service = self.imitate("failover")
-        self.order("open", service.url, "passed")
+        # A client of redis-py that was passed in has its own timeouts.
+        self.order("open", service.url, "passed in Node.js")
         self.apps_queue("noop", 1)
         service.silence()
         self.apps_queue("noop", 1)
@@ -130,6 +131,9 @@ class Urls(Trial):
 
         service.failover(start)
         self.assertEqual(started[0].wait(), 0)
+
+    def test_a_missing_file_is_named(self):
+        self.refused("rediss://localhost:1?tls_ca=/no/such.crt", "/no/such.crt")
 
     def test_long_passwords(self):
         service = self.imitate("token")

@@ -48,6 +48,7 @@ is_parked plain
 is_parked limited
 until_true 20 "why names the worker and the zone" says plain \
     "has trouble: it leaves tasks to other workers: time zone Europe/Rome"
+contains "its status says so, too" "has its time zone" "$("$STINT" task-status plain)"
 contains "so does its log" "Europe/Rome" "$(grep 'warn event=trouble' "$tmp/bare.log")"
 contains "and doctor" "bare has trouble" "$("$STINT" doctor)"
 equal "nothing has run" "" "$(cat "$tmp/ran")"

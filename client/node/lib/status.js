@@ -125,6 +125,8 @@ function queuedReason({rules, next}, fn, nowMs) {
         return `waits for ${rules.wait} task${rules.wait === 1 ? '' : 's'}`;
     if (rules.parked === 2)
         return `held by the breaker of ${fn}`;
+    if (rules.parked && rules.zoned)
+        return 'no worker here has its time zone';
     if (rules.parked)
         return `no worker here knows ${fn}${
             rules.seal ? ` and has key ${rules.seal}` : ''}`;

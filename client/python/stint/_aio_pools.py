@@ -10,7 +10,7 @@ from collections.abc import AsyncGenerator, Sequence
 from typing import Any
 
 from ._script import Failed
-from ._tls import tls_context, tls_names
+from ._tls import tls_context, tls_files_check, tls_names
 from ._url import Url, password_read
 
 CALLS_MAX = 32  # commands under way; more wait for their turn
@@ -31,6 +31,7 @@ def _pool(url: Url, address: Address) -> Any:
 
     own = {**url.own, "user": url.user, "password": url.password}
     who = "sentinel_" if url.kind == "sentinel" and address in url.nodes else ""
+    tls_files_check(url)
     tls = {name: tls_context(url, name)
            for name in tls_names(url, address[0])} if url.is_tls else {}
     kind: Any = connection.SSLConnection if tls else connection.Connection

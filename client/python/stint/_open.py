@@ -9,7 +9,7 @@ from typing import Any, Callable, NamedTuple
 from . import _memory
 from ._deadline import REPLY_S, Deadline, timely
 from ._errors import Error
-from ._tls import tls_context, tls_names
+from ._tls import tls_context, tls_files_check, tls_names
 from ._url import Url, password_read
 
 SENTINEL_S = 1.0  # for each sentinel
@@ -33,6 +33,7 @@ def _own(kind: Any, url: Url, password_file: str | None,
     fingerprint, and its older clusters drop the check of the name."""
     import redis
 
+    tls_files_check(url)
     if password_file:
         password_read(password_file)  # raises what is wrong with it now
 

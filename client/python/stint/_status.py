@@ -129,6 +129,8 @@ def _reason(st: State, function: str, error: str | None, now_ms: int) -> str:
             return "waits for %d task%s" % (waits, "" if waits == 1 else "s")
         if st.rule("parked") == 2:
             return "held by the breaker of %s" % function
+        if st.rule("parked") and st.rule("zoned"):
+            return "no worker here has its time zone"
         if st.rule("parked") and st.rule("seal"):
             return "no worker here knows %s and has key %d" % (
                 function, st.rule("seal"))

@@ -8,6 +8,7 @@ import os
 import ssl
 from typing import Any
 
+from ._errors import Error
 from ._url import Url
 
 
@@ -43,6 +44,15 @@ def tls_names(url: Url, host: str) -> list[str]:
         return [url.own["tls_name"]]
     return [first, host] if _is_address(host) and not _is_address(first) else [
         host]
+
+
+def tls_files_check(url: Url) -> None:
+    """Raises Error if a file is missing. ssl would not say which."""
+    own = url.own
+    for parameter in "tls_ca", "tls_cert", "tls_key":
+        if parameter in own and not os.path.exists(own[parameter]):
+            raise Error("%s %s: No such file or directory"
+                        % (parameter, own[parameter]), "INVALID")
 
 
 def tls_context(url: Url, name: str) -> ssl.SSLContext:
