@@ -6,7 +6,8 @@ import hashlib
 import os
 import re
 
-from trial import BUILD, Trial
+from server import until
+from trial import BUILD, STINT, Trial
 
 OTHER = "0" * 64  # the fingerprint of no certificate
 
@@ -95,7 +96,6 @@ class Urls(Trial):
                      task={"durability": 3})
 
     def test_scripts_are_those_of_c(self):
-        """All but fleet_list, by which C tells that it has loaded its own."""
         service = self.imitate("no-function")
         self.accepted(service.url)
         server, shared = service.servers[0], []
@@ -105,17 +105,35 @@ class Urls(Trial):
             if server.call("SCRIPT", "EXISTS", sha1) == [1]:
                 shared.append(os.path.basename(path))
         self.assertIn("queue_task.lua", shared)
-        self.assertNotIn("fleet_list.lua", shared)
         self.assertEqual(int(server.info("memory")["number_of_cached_scripts"]),
-                         len(shared) + 1)
+                         len(shared))
 
     def test_a_silent_connection_is_left(self):
         service = self.imitate("failover")
-        self.order("open", service.url)
+        # A client of redis-py that was passed in has its own timeouts.
+        self.order("open", service.url, "passed in Node.js")
         self.apps_queue("noop", 1)
         service.silence()
         self.apps_queue("noop", 1)
         self.apps_end()
+
+    def test_the_program_waits_for_the_name_to_move(self):
+        service, started = self.imitate("failover"), []
+
+        def hellos():
+            stats = service.servers[1].info("commandstats")
+            return stats.get("cmdstat_hello")
+
+        def start():
+            before = hellos()
+            started.append(self.start([STINT, "queue-task", "noop"]))
+            until("it has met the replica", lambda: hellos() != before)
+
+        service.failover(start)
+        self.assertEqual(started[0].wait(), 0)
+
+    def test_a_missing_file_is_named(self):
+        self.refused("rediss://localhost:1?tls_ca=/no/such.crt", "/no/such.crt")
 
     def test_long_passwords(self):
         service = self.imitate("token")
