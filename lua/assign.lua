@@ -109,6 +109,9 @@ local function take(id, r, text, t, part)
         end
         r.status, r.fence, r.token, r.worker = status, fence, token, worker
         r.parked, r.awaits = nil, nil
+        if r.sought then
+            limits.end_seeking(w, id, r)
+        end
         if status == 'RUNNING' then
             tally(t, r.next, now)
             r.start, r.stop = now, 0
@@ -218,10 +221,10 @@ local function hand_out(id, score, text, task)
         r = r or b and fresh(score)
         if b and not breaker.admit(w, b, id, r, task, turn_of(score)) then
             more = true
-        elseif t and r and (r.limits and r.parked or r.lost and r.parked == breaker.HELD) then
+        elseif t and r and (r.limits and not r.slot or r.lost and r.parked == breaker.HELD) then
             -- It waits for its limits first, or among the suspects.
-            r.parked = nil
-            requeue(w, id, r, r.next, task)
+            r.parked, r.sought = nil, r.limits and worker
+            requeue(w, id, r, r.next, task, turn_of(score))
             more = true
         elseif t then
             local n, record, event = #reply, take(id, r, score, t)
@@ -230,6 +233,7 @@ local function hand_out(id, score, text, task)
         else
             r = r or fresh(score)
             r.parked = '1'
+            limits.park(w, id, r, now)
             requeue(w, id, r, r.next, task, turn_of(score))
             more = true
         end

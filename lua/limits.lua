@@ -23,9 +23,7 @@ for i = 1, #found, 2 do
     reply[n + 1], reply[n + 2] = name, found[i + 1]
     reply[n + 3] = num(redis.call('ZCARD', slots))
     reply[n + 4] = num(redis.call('ZCOUNT', slots, '1', '+inf'))
-    reply[n + 5] = num(redis.call('ZCARD', base .. ':line:' .. name)
-        + redis.call('ZCARD', base .. ':line:' .. name .. '!')
-        + redis.call('ZCARD', base .. ':naming:' .. name))
+    reply[n + 5] = num(limits.count_waiting(base, name))
     reply[n + 6] = num(redis.call('ZCOUNT', base .. ':starts:' .. name,
         '(' .. num(now - (limits.of(w, name).per or 0)), num(now)))
 end

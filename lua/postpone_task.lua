@@ -24,7 +24,7 @@ local w = writer(base, 'postpone_task')
 if r.next < tonumber(at) then
     r.next = tonumber(at)
     if is_in_line then
-        limits.line_up(w, id, r, r.next)
+        limits.line_up(w, id, r, at)
     end
     put(w, 'ZADD', (place(base, r)), at, id)
     save(w, id, r)

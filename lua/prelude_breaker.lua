@@ -5,6 +5,8 @@
 --   closing  more and more. The record goes when no task is held any more
 -- A task that is let go has trial=SINCE in its record, so other successes cost report no
 -- command. Nothing waits for the end of a trial: a lost one blocks nothing.
+--
+-- An error that its function calls final says nothing about a service, and does not count.
 
 do -- Lua has room for 200 names: others end with this file
 
@@ -13,19 +15,25 @@ local FAILURES_KEPT = 10000 -- members of :failures
 local PAUSE_MIN, PAUSE_MAX = 1000, 60000 -- ms between trials
 -- Closing: one task each TICK at first, twice as many each DOUBLING, all after RAMP (ms).
 local TICK, DOUBLING, RAMP = 100, 2000, 20000
+-- A task that keeps others waiting at a limit with running=1 gets all their trials, and may
+-- itself be what is broken. So only its first failures cost no attempt (it counts them as
+-- `spared`): few if it was failing before the breaker opened, else half an hour's worth.
+local SPARED_FAILING, SPARED_MAX = 3, 30
 
 breaker.HELD = '2' -- the field `parked` of a task that it holds
 
--- A record is "STATE SINCE AT ROOM DIGEST ID". At AT tasks were last let go, and ROOM more
--- may follow them. The failure of task ID opened the breaker. Returns nil for other text.
+-- A record is "STATE SINCE AT ROOM DIGEST ID[ LAST]". At AT tasks were last let go, and ROOM
+-- more may follow them; LAST is the latest trial. The failure of task ID opened the breaker.
+-- Returns nil for other text.
 local function decode_breaker(text, now)
-    local state, since, at, room, digest, id = match(
-        text, '^(%l+) (%d+) (%d+) (%d+) (%x+) (%S+)$')
+    local state, since, at, room, digest, id, last = match(
+        text, '^(%l+) (%d+) (%d+) (%d+) (%x+) (%S+) ?(%S*)$')
     if state ~= 'open' and state ~= 'closing' then
         return nil
     end
     local b = {is_open = state == 'open', since = tonumber(since), at = tonumber(at),
-               room = tonumber(room), digest = digest, id = id}
+               room = tonumber(room), digest = digest, id = id,
+               last = last ~= '' and last or nil}
     b.is_over = not b.is_open and (now >= b.since + RAMP or now < b.since)
     b.next = b.at + (b.is_open
         and math.min(math.max(b.at - b.since, PAUSE_MIN), PAUSE_MAX) or TICK)
@@ -65,7 +73,7 @@ end
 
 local function save_breaker(w, fn, b)
     local text = table.concat({b.is_open and 'open' or 'closing', num(b.since), num(b.at),
-                               num(b.room), b.digest, b.id}, ' ')
+                               num(b.room), b.digest, b.id, b.last}, ' ')
     put(w, 'HSET', w.base .. ':breakers', fn, text)
     return text
 end
@@ -75,11 +83,21 @@ local function breakers_of(w, now)
     return w.breakers
 end
 
-local function switch_breaker(w, fn, b, is_open, now)
-    b.is_open, b.since, b.at, b.room = is_open, now, now, 0
-    save_breaker(w, fn, b)
+local function tell_switch(w, fn, b, is_open)
     tell(w, b.id, {status = is_open and 'BREAKER_OPEN' or 'BREAKER_CLOSED',
                    worker = '-', fence = '0'}, fn)
+end
+
+local function switch_breaker(w, fn, b, is_open, now)
+    b.is_open, b.since, b.at, b.room, b.last = is_open, now, now, 0, nil
+    save_breaker(w, fn, b)
+    tell_switch(w, fn, b, is_open)
+end
+
+local function wake_for_held(w, b, now)
+    for _, name in pairs(b.sets) do
+        wake(w, now, name)
+    end
 end
 
 -- Closes the breaker of a function (nil: of all). Returns how many were open.
@@ -88,9 +106,7 @@ function breaker.close(w, only, now)
     for _, fn in ipairs(all) do
         if all[fn].is_open and fn == (only or fn) then
             switch_breaker(w, fn, all[fn], false, now)
-            for _, name in pairs(all[fn].sets) do
-                wake(w, now, name)
-            end
+            wake_for_held(w, all[fn], now)
             n = n + 1
         end
     end
@@ -152,6 +168,16 @@ local function count_failure(w, fn, digest, now)
     return true
 end
 
+-- Does this failure cost no attempt, as the breaker is open?
+local function is_spared(w, r, now)
+    if not limits.holds_up(w, r, now) then
+        return true
+    end
+    local n = tonumber(r.spared or 0)
+    r.spared = num(n + 1)
+    return n < (r.failed ~= r.past and SPARED_FAILING or SPARED_MAX)
+end
+
 -- A trial has ended, or a run has failed in a group with a breaker. t: what the worker
 -- says. Returns true if the run does not count: its task is QUEUED again.
 function breaker.hear(w, id, r, t, now, payload)
@@ -164,6 +190,12 @@ function breaker.hear(w, id, r, t, now, payload)
         end
     elseif r.of or not breaker.is_set(w) then
         return false -- broadcasts are never held
+    elseif t.advice == '!never' then
+        if b and b.is_open and trial == num(b.since) then -- another trial takes its place
+            b.room = 1
+            save_breaker(w, t.fn, b)
+            wake_for_held(w, b, now)
+        end
     elseif not (b and b.is_open) then
         if t.digest and (b or #all < BREAKERS_MAX)
             and count_failure(w, t.fn, t.digest, now) then
@@ -171,7 +203,7 @@ function breaker.hear(w, id, r, t, now, payload)
             all[t.fn] = {digest = t.digest, id = id, sets = {}}
             switch_breaker(w, t.fn, all[t.fn], true, now)
         end
-    elseif not r.stopping and not r.renew and t.advice ~= '!never' then
+    elseif not r.stopping and not r.renew and is_spared(w, r, now) then
         tally(t, r.start, now)
         history(w, id, r, t.status, now, payload)
         r.stop = now
@@ -180,6 +212,37 @@ function breaker.hear(w, id, r, t, now, payload)
         return true
     end
     return false
+end
+
+-- ---- For wake ----
+
+-- Will the task run again without anybody's help?
+local function is_alive(base, id)
+    local text = redis.call('HGET', base .. ':state', id)
+    local r = text and decode(text)
+    return r and not ENDED[r.status] and not r.disabled
+end
+
+-- Removes the records that hold no task any more. An open breaker goes when its last trial
+-- has ended, too, and no other task has come for a whole window.
+function breaker.tidy(base, now)
+    if redis.call('EXISTS', base .. ':breakers') == 0
+        or redis.call('ZCARD', base .. ':levels') > 1000 then -- then `sets` lacks some
+        return
+    end
+    local w = writer(base, 'wake')
+    local all, window = breakers_of(w, now), breaker.is_set(w) and w.window or 0
+    for _, fn in ipairs(all) do
+        local b = all[fn]
+        if not next(b.sets) and (b.is_over or b.is_open and now >= b.at + window
+                                 and not is_alive(base, b.last or b.id)) then
+            put(w, 'HDEL', base .. ':breakers', fn)
+            if b.is_open then
+                tell_switch(w, fn, b, false)
+            end
+        end
+    end
+    flush(w, now)
 end
 
 -- ---- For assign ----
@@ -208,9 +271,10 @@ function breaker.begin(w, now, levels, known)
                 put(w, 'HDEL', w.base .. ':breakers', fn)
             end
         elseif b.next <= now then
-            b.at, b.source = now, b.is_open and oldest_set(b.sets, known)
+            b.at = now
             b.room = b.is_open and 1 or math.floor(2 ^ ((now - b.since) / DOUBLING))
         end
+        b.source = b.is_open and b.room > 0 and oldest_set(b.sets, known)
         for key in pairs(b.sets) do
             all[key] = all[fn]
         end
@@ -235,9 +299,11 @@ function breaker.admit(w, b, id, r, task, turn)
         return true
     elseif b.room > 0 and (r.parked or not b.is_open) then
         b.room, b.is_changed, r.trial = b.room - 1, true, num(b.since)
+        b.last = b.is_open and id or nil
         return true
     end
     r.parked, r.trial = breaker.HELD, nil
+    limits.end_seeking(w, id, r)
     requeue(w, id, r, r.next, task, turn)
     return false
 end

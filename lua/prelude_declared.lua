@@ -73,7 +73,7 @@ function declared.change_waiting(w, id, r, task, new, now)
     local due, name = declared.next_due(r, task, new, now) or r.next, asked_as(r, task)
     local turn = r.status == 'QUEUED' and turn_in(place(w.base, r, task), id)
     leave(w, id, r, task)
-    if r.limits and (r.limits ~= new.limits or r.slot and due ~= r.next) then
+    if r.limits and (r.limits ~= new.limits or (r.slot or r.keeps) and due ~= r.next) then
         limits.free_slots(w, id, r)
     end
     declared.take_over(w, id, r, new)

@@ -20,7 +20,7 @@ local KEYS_KNOWN = {
     {':settings', 'hash'}, {':measures', 'hash'}, {':breakers', 'hash'}, {':failures', 'zset'},
     {':batches', 'zset'}, {':batched', 'hash'},
     {':changed', 'string'}, {':limits', 'hash'}, {':lines', 'zset'},
-    {':gates', 'zset'}, {':unique', 'hash'}}
+    {':gates', 'zset'}, {':unset', 'zset'}, {':unique', 'hash'}}
 local KEYS_WALKED = 12
 -- Names that go on: NAME:REST. walk: it holds ids of tasks.
 local KEYS_NAMED = {

@@ -2,6 +2,8 @@
 
 do -- Lua has room for 200 names: others end with this file
 
+local CHAIN_MAX = 4 -- lines that is_stuck follows
+
 -- The limit of ':slots:LIMIT' and ':naming:LIMIT', and which of them it is.
 function limits.set_of(name)
     local kind, limit = match(name, '^:(%l+):(.+)$')
@@ -14,10 +16,10 @@ local function is_limited(r, name)
     local names = r.limits and not ENDED[r.status] and limits.names(r.limits) or {}
     for _, one in ipairs(names) do
         if one == limit and kind == 'slots' then
-            return r.slot or r.keeps
+            return r.slot or r.keeps -- see free_kept_slots
         elseif one == limit then
-            return #names > 1 and r.status == 'QUEUED' and not r.slot and not r.keeps
-                and not r.disabled and not r.wait and not r.parked
+            return r.status == 'QUEUED' and not r.slot and r.keeps
+                or #names > 1 and limits.line_of(r)
         end
     end
 end
@@ -48,6 +50,12 @@ function limits.check_task(f, id, r)
             end
         end
     end
+    if r.parked and r.slot and not score_in(f, f.base .. ':gates', '-' .. id) then
+        fault(f, id .. ': is parked, and would never give back its slots')
+        if f.w then
+            limits.touch(f.w, '-' .. id)
+        end
+    end
 end
 
 -- Is something about to change? Then nothing can be said yet.
@@ -57,14 +65,46 @@ local function is_moving(f)
         and tonumber(first_score(gates) or f.now + 1) <= f.now
 end
 
+local function head_in(f, line)
+    local key = f.base .. ':line:' .. line
+    local first = type_of(f, key) == 'zset' and redis.call('ZRANGE', key, '0', '0', 'WITHSCORES')
+    return first and limits.head_of(f, line, first[1], first[2])
+end
+
+-- Will nothing ever let the first task of the line pass? Follows the tasks for which it
+-- waits, until one has a slot, waits for a worker or will be looked at.
+local function is_stuck(f, line)
+    local gates, seen = f.base .. ':gates', {}
+    for _ = 1, CHAIN_MAX do
+        local head = head_in(f, line)
+        if seen[line] then
+            return true
+        elseif not head or score_in(f, gates, '=' .. line) then
+            return false
+        elseif not head.at then
+            return true
+        elseif score_in(f, gates, '+' .. head.names[head.at]) then
+            return false
+        end
+        local i, what, at, by = limits.obstacle(f, head, f.now)
+        if not i or at and i == head.at then
+            return true -- it could go on, or only time makes room
+        end
+        by = by or what == 'running' and limits.of(f, head.names[i]).running == 1
+            and limits.holder(f, head.names[i])
+        local text = by and redis.call('HGET', f.base .. ':state', by)
+        seen[line], line = true, text and limits.line_of(decode(text))
+        if not line then
+            return false
+        end
+    end
+    return false
+end
+
 -- Somebody has to look at each line: when its time comes, or its turn.
 local function check_line(f, key, line)
-    local is_led = is_moving(f) or score_in(f, f.base .. ':gates', '=' .. line)
-    for _, name in ipairs(limits.names(line)) do
-        is_led = is_led or score_in(f, f.base .. ':turns:' .. name, line)
-    end
-    if not is_led or not score_in(f, f.base .. ':lines', line) then
-        fault(f, key .. ': holds tasks that nobody looks at')
+    if not score_in(f, f.base .. ':lines', line) or not is_moving(f) and is_stuck(f, line) then
+        fault(f, key .. ': holds tasks that nothing will ever wake')
         if f.w then
             put(f.w, 'ZADD', f.base .. ':lines', '0', line)
             limits.touch(f.w, '=' .. line)
@@ -74,10 +114,7 @@ end
 
 -- Lines wait for a limit only while it has no room.
 local function check_turns(f, key, name)
-    local line = redis.call('ZRANGE', key, '0', '0')[1]
-    local first = type_of(f, f.base .. ':line:' .. line) == 'zset'
-        and redis.call('ZRANGE', f.base .. ':line:' .. line, '0', '0', 'WITHSCORES')
-    local head = first and limits.head_of(f, line, first[1], tonumber(whole(first[2])))
+    local head = head_in(f, redis.call('ZRANGE', key, '0', '0')[1])
     if is_moving(f) or score_in(f, f.base .. ':gates', '+' .. name)
         or head and head.names[limits.obstacle(f, head, f.now) or 0] == name then
         return

@@ -42,7 +42,8 @@ local function has_others(base, fn, now)
         end
     end
     return #levels > LEVELS_MAX or has_due(base .. ':gates', now)
-        or redis.pcall('EXISTS', base .. ':suspects', base .. ':breakers') ~= 0
+        or redis.pcall('EXISTS', base .. ':suspects') ~= 0
+        or redis.pcall('HSTRLEN', base .. ':breakers', fn) ~= 0
 end
 
 -- Returns the worker that has the task now, or nil. at, fence: the time as text, in ms and us.

@@ -74,6 +74,9 @@ local function requeue(w, id, r, due, task, turn)
         r.planned = not r.renew and num(r.next)
     end
     if r.moved then -- not even a retry comes before a new start_time
+        if r.limits and due < tonumber(r.begin) then -- nobody waits for it until then
+            limits.free_slots(w, id, r)
+        end
         due, r.moved = due < tonumber(r.begin) and tonumber(r.moved) or due, nil
     end
     if r.renew then -- what a worker had was replaced
@@ -84,7 +87,7 @@ local function requeue(w, id, r, due, task, turn)
         end
     end
     if r.limits then
-        limits.line_up(w, id, r, due)
+        limits.line_up(w, id, r, score_of(due, turn))
     end
     r.status, r.next = 'QUEUED', due
     if not r.of then

@@ -19,7 +19,7 @@
 -- of a broadcast: parts, open, ran, bad, gone (lost with their workers), match
 -- (the next of a cronline, told by a part that ran); of a part of one: of;
 -- limits: what it names, sorted, with + between; slot: since when it has a slot in each
--- (ms); keeps: it waits for its next try, and keeps those of limits with running=1;
+-- (ms); keeps, sought: see prelude_limits.lua; spared: see prelude_breaker.lua;
 -- again: the mark of the call that queued it again; born: of a task that waits
 -- for others, when it was queued (us); unique, hold, since, dup, renew: of unique
 -- tasks, see prelude_unique.lua.
@@ -40,6 +40,7 @@ local FIELDS = {'begin', 'expire', 'repeats', 'period', 'drift', 'retry',
                 'saved', 'sent', 'heard', 'woken', 'awaits',
                 'gone', 'blame', 'match', 'of', 'again', 'born', 'onward',
                 'past', 'late', 'limits', 'slot', 'keeps', 'unique', 'hold', 'since',
+                'sought', 'spared',
                 'dup', 'renew', 'batch', 'counted', 'watch'}
 local KNOWN = {} -- the index of each
 for i = 1, #FIELDS do
@@ -171,7 +172,7 @@ end
 -- The score that the task has in its place: of those with scores.
 local function home_score(r, task)
     if r.status == 'QUEUED' then
-        return tonumber(r.slot or r.next)
+        return tonumber(not r.parked and r.slot or r.next)
     elseif r.status == 'RUNNING' then
         return tonumber(r.fence) -- a broadcast
     end

@@ -37,7 +37,7 @@ end
 -- After a success, or in a new life.
 local function forgive(r)
     r.failed, r.past, r.lost, r.away, r.calm = nil, nil, nil, nil, nil
-    r.planned = false
+    r.planned, r.spared = false, nil
 end
 
 -- An ended task begins a new life: its last run goes to the history. So does a failure
@@ -98,7 +98,7 @@ local function judge(r, status, now, cron, advice)
     -- Of a broadcast that nobody ran, nobody tells the next match.
     local due = r.onward and (cron or r.moved or not r.cron) and next_run(r, now, cron)
     if due and due <= tonumber(r.expire or due) then
-        r.past, r.planned = r.failed, false
+        r.past, r.planned, r.spared = r.failed, false, nil
         return nil, due
     end
     return status

@@ -185,9 +185,7 @@ local function check_waiting(w, i)
     for _, name in ipairs(limits.names(lines[i])) do
         local l, wait = limits.of(w, name), to_wait[name]
         if l.waiting and not wait then
-            wait = redis.call('ZCARD', base .. ':line:' .. name)
-                + redis.call('ZCARD', base .. ':naming:' .. name) - math.max(
-                    0, (l.running or 0) - redis.call('ZCARD', base .. ':slots:' .. name))
+            wait = limits.count_backlog(w, name)
         end
         to_wait[name] = (wait or 0) + 1
         if l.waiting and to_wait[name] > l.waiting then
@@ -434,9 +432,11 @@ local alone = {turn = 0} -- the row of who has none
 -- The row of a task: its turn, its score, and the record that this takes. To ask who is
 -- there costs half as much as a task: of many tasks, one that alone has its ms is not
 -- asked for, but for seconds.
-local function row_of(start, key, id)
+local function row_of(start, key, id, r)
     local due = when(start)
-    if n > 1 and named[start] == 1 and sub(due, -3) ~= '000' then
+    if r and limits.line_of(r) then
+        return {turn = limits.next_turn(w, id, r, due)}
+    elseif n > 1 and named[start] == 1 and sub(due, -3) ~= '000' then
         alone.id, alone.score = id, due
         return alone
     end
@@ -621,7 +621,8 @@ while n_queued < n do
                        '{"error":"it depends on ' .. failed .. '"}')
             else
                 local key = shelf(base, r, tasks[i])
-                local its_row = row_of(ARGV[at + 2], key, ids[i])
+                r.is_new = true
+                local its_row = row_of(ARGV[at + 2], key, ids[i], r)
                 requeue(w, ids[i], r, tonumber(when(ARGV[at + 2])), tasks[i], its_row.turn)
                 if alike_to > i and r.was_simple and not r.expire and not r.kids then
                     n_queued = queue_alike(i, alike_to, its_row, list(w, 'ZADD', key),

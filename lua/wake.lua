@@ -1,5 +1,5 @@
--- wake: the reaper's look at a group: puts a lost wake-up marker back, and
--- says when each duty is due.
+-- wake: the reaper's look at a group: puts a lost wake-up marker back, removes
+-- breakers that hold nothing, and says when each duty is due.
 -- FLAGS: allow-oom
 -- ARGV[3] the worker that asks: its own lease is no news to it
 -- Returns now_us, then, as ms since the epoch or '' for none: the next
@@ -14,6 +14,9 @@ local now, now_us = enter(ARGV)
 local paused = paused_since(base)
 for key, score in pairs(paused and {} or markers(base, now)) do
     redis.call('ZADD', key, 'LT', num(score), 'w')
+end
+if not paused then
+    breaker.tidy(base, now)
 end
 local retained = first_score(base .. ':finished') or ''
 if retained ~= '' and tonumber(retained) < tonumber(retention.BORDER) then

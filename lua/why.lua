@@ -6,7 +6,8 @@
 -- minute, workers with a lease, those of them that rest, a list of the parents it
 -- waits for, since when the group is paused (ms, 0); of a task that waits for a limit:
 -- which, what it lacks (running, rate, or order: an earlier task comes first), how many
--- tasks are ahead in its line, and when there will be room ('': nobody knows)
+-- tasks are ahead in its line, when there will be room ('': nobody knows), the task that
+-- has the slot or comes first ('': none), and its state record
 local base, id = KEYS[1], ARGV[3]
 local now, now_us = enter(ARGV, base)
 local t = num(now)
@@ -50,14 +51,17 @@ if task ~= '' and task ~= '-' then
 end
 local reply = {num(now_us), text, task, due, num(ahead), num(ended), num(live),
                num(rest), waits, paused_since(base) or '0'}
-if r and find(place(base, r, task), base .. ':line:', 1, true) == 1 and r.next <= now then
+if r and limits.line_of(r) and r.next <= now then
     local w, key = {base = base}, place(base, r)
-    local head = limits.head_of(w, sub(key, #base + #':line:' + 1), id, r.next)
-    local i, what, at = limits.obstacle(w, head, now)
+    local head = limits.head_of(w, limits.line_of(r), id,
+                                redis.call('ZSCORE', key, id) or r.next)
+    local i, what, at, by = limits.obstacle(w, head, now)
     if i then
         reply[11], reply[12] = head.names[i], what
         reply[13] = num(redis.call('ZRANK', key, id) or 0)
         reply[14] = at and num(at) or ''
+        reply[15] = by or what == 'running' and limits.holder(w, head.names[i]) or ''
+        reply[16] = redis.call('HGET', base .. ':state', reply[15]) or ''
     end
 end
 return reply

@@ -177,6 +177,7 @@ set(script_tests
   test_fleet_command
   test_fleet_list
   test_fsck
+  test_gates
   test_heartbeat
   test_history
   test_kept_ids
@@ -283,6 +284,7 @@ set(both_tests
   test_fleet_command
   test_fleet_list
   test_fsck
+  test_gates
   test_heartbeat
   test_limits
   test_list

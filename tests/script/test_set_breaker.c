@@ -194,6 +194,119 @@ TEST(test_held_tasks_can_be_changed)
     TAKES("d");
 }
 
+TEST(test_a_final_error_does_not_count)
+{
+    EXPECT("OK", "set_breaker", "2", "60000");
+    for (char id[] = "a"; *id <= 'e'; ++*id)
+        run(id, "FAILED !never #aa @f");
+    run("x", DOWN);
+    assert_false(is_open());
+}
+
+TEST(test_a_final_error_uses_up_no_trial)
+{
+    trip();
+    for (char id[] = "a"; *id <= 'd'; ++*id)
+        rules_queue(id, "");
+    TAKES("");
+    rules_now += 1000;
+    for (char id[] = "a"; *id <= 'b'; ++*id) {
+        TAKES(id);
+        rules_redis("DEL {stint:main}:wake:f");
+        rules_report(id, "FAILED !never #aa @f");
+        REDIS("1", "EXISTS {stint:main}:wake:f");
+    }
+    TAKES("c");
+    rules_report("c", DOWN);
+    TAKES("");
+}
+
+/* Lets the task fail in each trial until it has ended. Returns how often it did. */
+static int fail_to_its_end(const char *id)
+{
+    int n = 0;
+    for (; strcmp(rules_status(id), "FAILED") != 0 && n < 100; n++) {
+        TAKES(id);
+        rules_report(id, DOWN);
+        TAKES("");
+        rules_now += 60000;
+        ASK("heartbeat", "w1", "100000", "0");
+    }
+    return n;
+}
+
+TEST(test_a_bad_task_does_not_hold_up_its_key_for_ever)
+{
+    EXPECT("OK", "set_breaker", "3", "60000");
+    ASK("set_limit", "one", "running", "1");
+    rules_queue("bad", "limit=one retry=3 delay=0");
+    rules_queue("bad2", "limit=one");
+    rules_queue("good", "limit=one");
+    for (int i = 0; i < 3; i++) {
+        TAKES("bad");
+        rules_report("bad", DOWN);
+    }
+    TAKES("");
+    rules_now += 1000;
+    assert_int_equal(fail_to_its_end("bad"), 3 + 1);
+    assert_int_equal(fail_to_its_end("bad2"), 30 + 1);
+    TAKES("good");
+    rules_report("good", WELL);
+    assert_false(is_open());
+}
+
+TEST(test_a_task_that_holds_up_nobody_loses_no_attempt)
+{
+    trip();
+    ASK("set_limit", "one", "running", "1");
+    rules_queue("a", "limit=one");
+    rules_queue_at("later", "f", "+86400000", "", "limit=one");
+    rules_now += 1000;
+    assert_int_equal(fail_to_its_end("a"), 100);
+}
+
+TEST(test_held_tasks_count_as_waiting)
+{
+    trip();
+    ASK("set_limit", "api", "running", "2", "waiting", "1");
+    for (char id[] = "a"; *id <= 'c'; ++*id) {
+        rules_queue(id, "limit=api");
+        TAKES("");
+    }
+    EXPECT_START("0 STATE limits ", "queue_task", "0", "d", "f", "+0", "",
+                 "limit=api", "{}");
+}
+
+TEST(test_a_breaker_goes_when_its_tasks_are_gone)
+{
+    trip();
+    rules_now += 59999;
+    ASK("wake", "w1");
+    assert_true(is_open());
+    rules_queue("a", "");
+    rules_queue("b", "");
+    TAKES("a");
+    ASK("stop_task", "b");
+    rules_now += 60000;
+    ASK("wake", "w1");
+    assert_true(is_open()); /* its trial goes on */
+    rules_report("a", DOWN);
+    TAKES("a");
+    ASK("stop_task", "a");
+    rules_report("a", "STOPPED @f");
+    rules_now += 60000;
+    ASK("wake", "w1");
+    REDIS("0", "EXISTS {stint:main}:breakers");
+}
+
+TEST(test_other_functions_are_handed_over)
+{
+    trip();
+    ASK("offer", "w1", "-1", "f", "g");
+    rules_queue_at("other", "g", "+0", "", "");
+    assert_string_equal(rules_status("other"), "RUNNING");
+}
+
 TEST(test_switched_off)
 {
     trip();

@@ -1,0 +1,289 @@
+/* SPDX-License-Identifier: MIT */
+/* The gate of limits: order and progress while limits and workers change. */
+#include "rules.h"
+
+#define TAKES(ids) assert_string_equal(take("w1", "f g"), ids)
+
+/* As a worker does, it asks again after tasks were only moved. */
+static const char *take(const char *worker, const char *functions)
+{
+    const char *ids = "";
+    for (int i = 0; i < 3 && *ids == '\0'; i++)
+        ids = rules_assign(worker, 50, 0, functions);
+    return ids;
+}
+
+/* These tasks run, each alone, in this order. */
+static void run_in_order(const char *ids)
+{
+    char copy[200], *at = NULL;
+    snprintf(copy, sizeof(copy), "%s", ids);
+    for (char *id = strtok_r(copy, " ", &at); id;
+         id = strtok_r(NULL, " ", &at)) {
+        TAKES(id);
+        assert_string_equal(rules_report(id, "COMPLETED"), "OK");
+    }
+    TAKES("");
+}
+
+static void nothing_is_left(void)
+{
+    static const char *const kinds[] = {
+        "slots:", "line", "turns:", "claims:", "gates", "naming"};
+    for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++)
+        REDIS("", "KEYS *:%s*", kinds[i]);
+}
+
+static void limit(const char *name, const char *running)
+{
+    EXPECT("OK", "set_limit", name, "running", running);
+}
+
+static void fails(const char *id)
+{
+    TAKES(id);
+    assert_string_equal(rules_report(id, "FAILED"), "OK");
+}
+
+static const char *check_keys(const char *verb, const char *key)
+{
+    return rules_raw(verb, 1, &key);
+}
+
+/* ---- Limits that change --------------------------------------------------- */
+
+TEST(test_lowered_while_a_retry_waits)
+{
+    limit("cust", "1");
+    limit("api", "5");
+    rules_queue("t1", "limit=api limit=cust/a retry=1 delay=1000");
+    fails("t1");
+    rules_queue("t2", "limit=api limit=cust/a");
+    rules_queue("t3", "limit=api");
+    limit("api", "1");
+    rules_now += 1000;
+    run_in_order("t3 t1 t2");
+    nothing_is_left();
+}
+
+/* Each of the two has failed while another limit said running=1. */
+TEST(test_retries_do_not_wait_for_each_other)
+{
+    limit("a", "1");
+    rules_queue("t1", "limit=a limit=b retry=1 delay=2000");
+    fails("t1");
+    limit("a", "5");
+    rules_queue("t2", "limit=a limit=b retry=1 delay=1000");
+    TAKES("t2");
+    limit("b", "1");
+    rules_report("t2", "FAILED");
+    limit("a", "1");
+    rules_queue("t3", "limit=a");
+    rules_now += 2000;
+    run_in_order("t2 t1 t3");
+    nothing_is_left();
+}
+
+/* The line of `late` has the earlier ticket. */
+TEST(test_a_key_is_lowered_to_1)
+{
+    limit("api/k", "2");
+    rules_queue("r1", "limit=api/k");
+    rules_queue("r2", "limit=api/k");
+    TAKES("r1 r2");
+    rules_queue("late", "limit=api/k limit=x");
+    rules_queue_at("early", "f", "-5", "", "limit=api/k limit=y");
+    limit("api/k", "1");
+    REDIS("api/k+y api/k+x", "ZRANGE {stint:main}:turns:api/k 0 -1");
+    rules_report("r1", "COMPLETED");
+    rules_report("r2", "COMPLETED");
+    run_in_order("early late");
+}
+
+/* ---- Order ---------------------------------------------------------------- */
+
+#define TASK(id, rules) id, "f", "+0", "", rules, "{}"
+
+TEST(test_tasks_of_one_call_with_other_limits)
+{
+    limit("one", "1");
+    /* By their ids, then against them; their lines are in neither order. */
+    EXPECT("", "queue_task", "0", TASK("a", "limit=one limit=z"),
+           TASK("b", "limit=one"), TASK("c", "limit=one limit=z"),
+           TASK("d", "limit=one limit=y"), TASK("e", "limit=one"),
+           TASK("4", "limit=one limit=y"), TASK("3", "limit=one"),
+           TASK("2", "limit=one limit=z"));
+    rules_queue("1", "limit=one limit=x");
+    run_in_order("a b c d e 4 3 2 1");
+    nothing_is_left();
+}
+
+TEST(test_a_worker_that_lacks_the_function_changes_no_order)
+{
+    limit("one", "1");
+    rules_queue_at("c", "g", "+0", "", "limit=one");
+    rules_queue_at("b", "f", "+0", "", "limit=one");
+    rules_queue_at("a", "g", "+0", "", "limit=one");
+    assert_string_equal(take("w2", "f"), "");
+    TAKES("c");
+    rules_report("c", "COMPLETED");
+    assert_string_equal(take("w2", "h"), "");
+    run_in_order("b a");
+    nothing_is_left();
+}
+
+TEST(test_a_task_that_moves_back_lets_the_next_one_pass)
+{
+    limit("one", "1");
+    rules_queue_at("a", "f", "+10", "", "limit=one");
+    rules_queue_at("b", "f", "+20", "", "limit=one limit=x");
+    rules_now += 20;
+    rules_is_quick = 1; /* the gate has come to b, and not yet to a */
+    REDIS("1", "ZREM {stint:main}:gates =one+x");
+    REDIS("1", "ZADD {stint:main}:turns:one 1 one+x");
+    EXPECT("OK", "postpone_task", "a", "1000009000000");
+    TAKES("b");
+}
+
+/* ---- Workers that know other functions ------------------------------------ */
+
+/* w2 knows only f, and always asks first. Returns when w1 has sought g. */
+static void share_a_limit(void)
+{
+    limit("api", "2");
+    rules_queue_at("g", "g", "+0", "", "limit=api");
+    for (int i = 0; i < 5; i++)
+        rules_queue(rules_text("f%d", i), "limit=api");
+    assert_string_equal(take("w2", "f"), "f0");
+    assert_string_equal(take("w2", "f"), "f1"); /* g takes no slot */
+    assert_string_equal(take("w1", "g"), "");
+    EXPECT("OK", "report", "w2", "f0", rules_ticket("f0"), "COMPLETED", "");
+    assert_string_equal(take("w2", "f"), "f2");
+}
+
+static void free_a_slot(void)
+{
+    EXPECT("OK", "report", "w2", "f1", rules_ticket("f1"), "COMPLETED", "");
+}
+
+TEST(test_a_faster_worker_starves_no_function)
+{
+    share_a_limit();
+    free_a_slot();
+    assert_string_equal(take("w2", "f"), "");
+    assert_string_equal(take("w1", "g"), "g");
+    REDIS("0", "EXISTS {stint:main}:gates");
+}
+
+TEST(test_a_slot_is_not_kept_for_a_worker_that_is_gone)
+{
+    share_a_limit();
+    ASK("heartbeat", "w1", "0", "0");
+    free_a_slot();
+    assert_string_equal(take("w2", "f"), "f3");
+}
+
+TEST(test_a_slot_is_not_kept_for_ever)
+{
+    share_a_limit();
+    free_a_slot();
+    assert_string_equal(take("w2", "f"), "");
+    rules_now += 90000;
+    assert_string_equal(take("w2", "f"), "f3");
+}
+
+TEST(test_tasks_of_an_unknown_function_count_as_waiting)
+{
+    static const struct {
+        const char *running;
+        int accepted;
+    } rows[] = {{"0", 2}, {"1", 3}, {"2", 4}};
+
+    for (size_t k = 0; k < sizeof(rows) / sizeof(*rows); k++) {
+        const char *name = rules_text("api%zu", k);
+        int n = 0;
+        ASK("set_limit", name, "running", rows[k].running, "waiting", "2");
+        while (n < 9 &&
+               *ASK("queue_task", "0", rules_text("t%zu-%d", k, n), "h", "+0",
+                    "", rules_text("limit=api%zu", k), "{}") == '\0')
+            if (n++ % 2 == 0)
+                TAKES("");
+        assert_int_equal(n, rows[k].accepted);
+    }
+}
+
+/* ---- Data of older versions ----------------------------------------------- */
+
+/* The retry keeps this slot, instead of its place. */
+static void keeps_a_slot(const char *id, const char *name)
+{
+    rules_redis("ZREM {stint:main}:naming:a %s", id);
+    rules_redis("ZREM {stint:main}:naming:b %s", id);
+    rules_redis("ZADD {stint:main}:slots:%s 5 %s", name, id);
+}
+
+TEST(test_kept_slots_are_given_back)
+{
+    rules_queue("t1", "limit=a limit=b retry=1 delay=1000");
+    rules_queue("t2", "limit=a limit=b retry=1 delay=2000");
+    TAKES("t1 t2");
+    limit("a", "1");
+    limit("b", "1");
+    rules_report("t1", "FAILED");
+    rules_report("t2", "FAILED");
+    keeps_a_slot("t1", "a");
+    keeps_a_slot("t2", "b");
+    rules_queue("t3", "limit=a");
+    rules_now += 2000;
+    run_in_order("t1 t2 t3");
+    nothing_is_left();
+}
+
+TEST(test_scores_without_turns)
+{
+    limit("one", "1");
+    for (char id[] = "d"; *id >= 'a'; --*id) {
+        rules_queue(id, "limit=one limit=x");
+        rules_redis("ZADD {stint:main}:naming:one XX %lld %s",
+                    (long long)rules_now, id);
+    }
+    run_in_order("d c b a");
+}
+
+/* ---- fsck ----------------------------------------------------------------- */
+
+static void is_found_and_mended(const char *key)
+{
+    assert_non_null(strstr(check_keys("fsck_keys", key), "will ever wake"));
+    assert_non_null(strstr(check_keys("repair_keys", key), "MENDED"));
+}
+
+/* What an older version made of test_lowered_while_a_retry_waits. */
+TEST(test_fsck_finds_tasks_that_wait_for_each_other)
+{
+    limit("a", "1");
+    limit("b", "1");
+    rules_queue("t1", "limit=a limit=b retry=1 delay=1000");
+    fails("t1");
+    rules_queue("t2", "limit=a limit=b");
+    keeps_a_slot("t1", "b");
+    rules_now += 1000;
+    rules_redis("DEL {stint:main}:gates");
+    rules_redis("ZADD {stint:main}:turns:a %lld a+b!", (long long)rules_now);
+    is_found_and_mended(":line:a+b!");
+    run_in_order("t1 t2");
+}
+
+TEST(test_fsck_finds_a_rate_without_its_time)
+{
+    EXPECT("OK", "set_limit", "a", "rate", "1", "per", "1000");
+    rules_queue("t1", "limit=a");
+    rules_queue("t2", "limit=a");
+    TAKES("t1");
+    REDIS("1", "DEL {stint:main}:gates");
+    is_found_and_mended(":line:a");
+    rules_now += 1000;
+    TAKES("t2");
+}
+
+RULES_MAIN()
