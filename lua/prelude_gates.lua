@@ -274,12 +274,13 @@ local function pass(w, line, names, id, now)
 end
 
 -- Lets the first task of a line pass, or puts the line where it waits. Returns the
--- limit that has no room, or nil.
+-- limit that has no room, or nil; and the limit for which the line waited before.
 local function look_at_line(w, line, now)
     local first = redis.call('ZRANGE', w.base .. ':line:' .. line, '0', '1',
                              'WITHSCORES')
     local due = tonumber(whole(first[2]) or nil)
     local head = limits.head_of(w, line, first[1], first[2])
+    local before = head.names[head.at or 0]
     if due and due <= now then
         local i, _, at, ahead = limits.obstacle(w, head, now)
         if i then
@@ -292,7 +293,7 @@ local function look_at_line(w, line, now)
             if at then
                 look_again(w, '+' .. head.names[i], at)
             end
-            return head.names[i]
+            return head.names[i], before
         end
         pass(w, line, head.names, head.id, now)
         due = first[3] and now
@@ -303,6 +304,7 @@ local function look_at_line(w, line, now)
         redis.call('ZREM', w.base .. ':lines', line)
     end
     step_out(w, head, now)
+    return nil, before
 end
 
 -- Starts that count no more go, the last of them when its time is over.
@@ -377,7 +379,10 @@ function limits.open_gates(w, now)
             look_at_sought(w, name, now)
             room = room - 1
         else
-            look_at_line(w, name, now)
+            local full, before = look_at_line(w, name, now)
+            if before and before ~= full then -- other lines may have waited behind it
+                look_again(w, '+' .. before, now)
+            end
             room = room - 1
         end
     end

@@ -34,7 +34,7 @@ TEXT = set('''
     f.base h.keys p.status r.bad r.born r.fence r.lost r.more r.ran r.status r.token r.worker
     r.wait s.worker w.base
     record rules task
-    limit line_name@ head.line lines% r.limits set
+    limit line_name@ head.line before lines% r.limits set
     num@ format@ quoted@ fate@ function_of@ shown@ sub@ match@ string.gsub@ string.match@
     redis.call@ whole@ when@ start turn
 '''.split())  # noqa: E501
