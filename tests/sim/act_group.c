@@ -64,66 +64,15 @@ static void group_on_end(struct sim *s, void *arg)
         sim_push(s, s->now_ms + 3000, group_on_end, arg);
 }
 
-static void limits_on_end(struct sim *s, void *arg);
-
 void act_group_end(struct sim *s)
 {
-    if (sim_dice(s, FEATURE_BREAKER_AT) != NULL)
+    int keeps_rules = sim_progress_keeps_rules(s);
+    if (sim_dice(s, FEATURE_BREAKER_AT) != NULL && !keeps_rules)
         sim_push(s, s->end_ms, sim_breaker_on_end, NULL);
     if (sim_dice(s, FEATURE_PAUSE_AT) != NULL)
         sim_push(s, s->end_ms, group_on_end, NULL);
-    if (sim_dice(s, FEATURE_LIMITS_AT) != NULL)
-        sim_push(s, s->end_ms + 1000, limits_on_end, NULL);
-}
-
-/* ---- Limits ------------------------------------------------------------- */
-
-static void group_limit(struct sim_client *c, int named, const char *name,
-                        const struct stint_limit_options *o)
-{
-    struct stint_err err = {0};
-    int rc;
-    do
-        rc = stint_set_limit(&c->s, sim_groups[named], name, o, &err);
-    while (rc != 0 && sim_client_again(c, &err));
-    if (rc != 0 && sim_dice(c->sim, FEATURE_PARTS_AT) == NULL)
-        sim_fail(c->sim, "a limit cannot be set: %s", err.text);
-}
-
-static const char *const limits[] = {"one", "two", "fast"};
-
-void act_limit(struct sim_client *c)
-{
-    struct stint_limit_options o = STINT_LIMIT_OPTIONS_INIT;
-    int which = (int)dice_random(&c->dice, 3);
-    o.running = which == 0 ? 1 : dice_between(&c->dice, 0, 3);
-    if (which == 2) {
-        o.rate = dice_between(&c->dice, 1, 4);
-        o.per_s = (double)dice_between(&c->dice, 1, 12) / 4;
-    }
-    if (sim_limits_are_crowded(c->sim)) {
-        which = 1 + (int)dice_random(&c->dice, 2);
-        o.running = 2;
-        o.rate = which;
-        o.per_s = 1.5 * which - 0.4;
-    }
-    for (int i = 0; i < SIM_NAMED; i++)
-        if (c->sim->groups >> i & 1)
-            group_limit(c, i, limits[which], &o);
-}
-
-/* From the end on none holds: a task that fails for ever would keep its slot. */
-static void act_no_limits(struct sim_client *c)
-{
-    for (int i = 0; i < SIM_NAMED; i++)
-        for (int k = 0; k < 3 && (c->sim->groups >> i & 1); k++)
-            group_limit(c, i, limits[k], NULL);
-}
-
-static void limits_on_end(struct sim *s, void *arg)
-{
-    (void)arg;
-    sim_client_new(s, s->now_ms, act_no_limits, s->seed);
+    if (sim_dice(s, FEATURE_LIMITS_AT) != NULL && !keeps_rules)
+        sim_client_new(s, s->end_ms + 1000, act_no_limits, s->seed);
 }
 
 /* ---- Parts -------------------------------------------------------------- */

@@ -129,6 +129,8 @@ static void sim_begin(struct sim *s, const struct sim_options *o)
         int dice = (int)sim_random(s, 100);
         s->groups = dice < 45 ? 2 : dice < 70 ? 1 : 3;
     }
+    if (s->n_workers == 1 && sim_limits_are_restless(s))
+        s->n_workers = 2;
     s->latency_ms_max = (int)sim_between(s, 1, 4); /* 0: no time passes */
     sim_seal_client(s, NULL);
     sim_redis_begin(s);

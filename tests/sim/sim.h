@@ -27,6 +27,8 @@
  *   sim_collect.c   calls for many tasks
  *   sim_breaker.c   circuit breakers: held tasks lose no attempts
  *   sim_limits.c    limits by key: never more than they say
+ *   sim_model.c     a plain model of limits and their order
+ *   sim_progress.c  what can run ends, and nothing is left
  *   sim_fleet.c     commands for workers
  *   sim_starve.c    what is due starts
  *   sim_group.c     groups, their parts and pauses
@@ -89,7 +91,8 @@ int sim_group_named(int group);                  /* of which it is a part */
     X(FAULT_FLUSH, "flush", "Redis loses the functions")                       \
     X(FAULT_REFUSE, "refuse", "Redis is read-only, full, busy, loading")       \
     X(FAULT_ROLLBACK, "rollback", "Redis restarts with older data")            \
-    X(FAULT_FAILOVER, "failover", "a replica that lagged takes over")
+    X(FAULT_FAILOVER, "failover", "a replica that lagged takes over")          \
+    X(FAULT_ROLL, "roll", "a worker is replaced by one with other functions")
 
 enum sim_fault_at {
 #define SIM_FAULT_AT(name, word, text) name##_AT,
@@ -224,6 +227,25 @@ struct sim_batched {
     int saw_good, saw_bad;   /* since it was queued, the batch was over so */
 };
 
+/* How far a task has come with its limits. */
+enum sim_stage {
+    STAGE_AWAY, /* it has ended, is disabled or waits for other tasks */
+    STAGE_WAITING,
+    STAGE_PARKED,
+    STAGE_READY, /* it has its slots */
+    STAGE_RUNNING
+};
+
+/* What a task is to sim_model.c. */
+struct sim_place {
+    unsigned names; /* a bit for each of sim_limit_names */
+    enum sim_stage stage;
+    int64_t due_ms;
+    unsigned arrival; /* among those of the same ms; 0: nobody can tell */
+    int keeps;        /* its place: it has passed before */
+    int is_known;     /* the gate has known of it during the whole last call */
+};
+
 /* A task, or a part of a broadcast, as it was queued and as Redis had it after
  * the last call. */
 struct sim_task {
@@ -268,14 +290,15 @@ struct sim_task {
     uint64_t fence;          /* the highest ever seen */
     struct sim_run *last;    /* what that was */
     const struct sim_run *reported; /* the last run that was accepted */
-    int64_t moved_ms;   /* declared during this run: the next; 0: as usual */
-    int is_renewed;     /* replaced while a worker has it: it runs once more */
-    int is_missed;      /* that is what its last report said */
-    const char *judged; /* status of the report accepted in this call,
+    int64_t moved_ms; /* declared during this run: the next; 0: as usual */
+    int is_renewed;   /* replaced while a worker has it: it runs once more */
+    int is_missed, is_final; /* that is what its last report said */
+    const char *judged;      /* status of the report accepted in this call,
                                  NULL: none */
-    const char *ended;  /* constant, NULL: not yet */
+    const char *ended;       /* constant, NULL: not yet */
 
     struct sim_steps steps;
+    struct sim_place place;
 
     /* Whom it depends on; bit i of the sets is parents[i]. */
     struct sim_task *parents[SIM_PARENTS_MAX];
@@ -328,7 +351,8 @@ struct sim_run {
     int64_t missed;           /* and its rule then */
     int is_thread;
     enum run_outcome outcome;
-    int signal; /* that it died by; 0: by none */
+    int signal;   /* that it died by; 0: by none */
+    int is_final; /* its function calls the error final */
     int has_result;
     struct run_again again; /* of RUN_CONTINUED */
     char state[24];         /* the last one that it made; "": none */
@@ -381,7 +405,8 @@ struct sim_life {
     struct sim_life *next; /* of the seed */
     struct sim *sim;
     int slot;
-    int dead; /* crashed, or left */
+    int dead;      /* crashed, or left */
+    int knows_all; /* functions */
     struct config config;
     struct log log;
     struct worker worker;
@@ -469,6 +494,7 @@ struct sim {
     struct sim_line lines[SIM_GROUPS][SIM_LINES];
     int64_t begin_ms;
     int64_t end_ms;    /* when the faults are over */
+    int64_t tidy_ms;   /* since then all tasks are stopped; 0: not yet */
     int64_t excuse_ms; /* faults of Redis explain all until then */
 
     struct sim_store *client_store;
@@ -483,7 +509,7 @@ struct sim {
     struct sim_task *parts;                  /* all that were, newest first */
     int n_ended[SIM_GROUPS][5]; /* COMPLETED FAILED TIMEOUT STOPPED EXPIRED */
     struct sim_run *runs;
-    unsigned n_calls, n_changes, n_turns;
+    unsigned n_calls, n_changes, n_turns, n_arrivals;
     int n_runs, n_recovered;
     int spins_max;
 };
@@ -768,7 +794,32 @@ int sim_breaker_holds(const struct sim *s, const struct sim_task *t);
 /* Does the failure that was just reported cost no attempt? */
 int sim_breaker_spares(const struct sim *s, const struct sim_task *t);
 
+/* Does every run of the task fail? */
+int sim_breaker_is_bad(const struct sim *s, const struct sim_task *t);
+/* Decides how a run that begins is to fail, if the seed has breakers. */
+void sim_breaker_start(struct sim *s, struct sim_run *r);
+
+/* sim_model.c. After sim_limits.c has read what is set. */
+void sim_model_look(struct sim *s, const struct sim_call_view *c);
+/* Do due tasks wait with it at a limit with running=1? */
+int sim_model_holds_up(struct sim *s, const struct sim_task *t);
+
+/* sim_progress.c */
+void sim_progress_begin(struct sim *s);
+/* Do limits and breakers stay to the end? Then it may take so much longer. */
+int sim_progress_keeps_rules(const struct sim *s);
+int64_t sim_progress_extra_ms(const struct sim *s);
+/* All tasks have settled. Has the rest stopped; returns 1 when nothing is left. */
+int sim_progress_is_tidy(struct sim *s);
+
 /* sim_limits.c */
+extern const char *const sim_limit_names[SIM_LIMITS];
+/* A bit for each that the task names; 0: it does not live in this group. */
+unsigned sim_limits_named(const struct sim_task *t, int group);
+/* The number behind a name such as "rate="; 0: there is none. */
+int64_t sim_limits_value(const char *text, const char *name);
+/* Do limits change all the time in this course, under many tasks? */
+int sim_limits_are_restless(const struct sim *s);
 /* What a task may name: a JSON array; constant. */
 const char *sim_limits_draw(const struct sim *s, uint64_t *dice);
 /* Do the tasks of this course compete for two narrow limits? */

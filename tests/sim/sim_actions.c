@@ -33,6 +33,8 @@ static const struct action {
     {FEATURE_BATCH_AT, 0, 0, 2500, WHOLE, act_close_batch},
     {FEATURE_DECLARE_AT, 500, 0, 0, 4000, act_declare},
     {FEATURE_DECLARE_AT, 500, 0, 0, 4000, act_edit},
+    {FEATURE_LIMITS_AT, 0, 0, 3000, WHOLE, act_change_limit},
+    {FEATURE_BREAKER_AT, 0, 0, 700, WHOLE, act_change_breaker},
 };
 #define ACTIONS (sizeof(actions) / sizeof(*actions))
 

@@ -27,6 +27,9 @@ static const struct {
     {"local KEPT_STEP = 100 ", "local KEPT_STEP = 2 "},
     {"local GATES_STEP = 20 ", "local GATES_STEP = 2 "},
     {"local LINES_STEP = 50 ", "local LINES_STEP = 2 "},
+    {"local SOUGHT_MS = 90000", "local SOUGHT_MS = 3000"},
+    {"PAUSE_MAX = 1000, 60000 ", "PAUSE_MAX = 1000, 2000 "},
+    {"SPARED_MAX = 3, 30", "SPARED_MAX = 1, 2"},
 };
 
 /* All that stand in the text; returns how many. */

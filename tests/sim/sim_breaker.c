@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Circuit breakers: while one is open, only trials of its function begin, at most
- * one a second, and no failure costs an attempt. When none is, each does. */
+ * one a second, and no failure costs an attempt, unless its task holds up others.
+ * When none is open, each does. A final error opens none. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -25,7 +26,8 @@ static void breaker_change(struct sim_client *c, const char *function,
         do
             rc = function != NULL
                      ? stint_close_breaker(&c->s, sim_groups[i], function, &err)
-                     : stint_set_breaker(&c->s, sim_groups[i], failures, 30,
+                     : stint_set_breaker(&c->s, sim_groups[i], failures,
+                                         (double)dice_between(&c->dice, 5, 30),
                                          &err);
         while (rc != 0 && sim_client_again(c, &err));
     }
@@ -39,6 +41,11 @@ void act_set_breaker(struct sim_client *c)
 void act_close_breaker(struct sim_client *c)
 {
     breaker_change(c, functions[dice_random(&c->dice, SIM_BREAKERS)], 0);
+}
+
+void act_change_breaker(struct sim_client *c)
+{
+    breaker_change(c, NULL, dice_between(&c->dice, 0, 3));
 }
 
 static void act_no_breaker(struct sim_client *c)
@@ -73,6 +80,43 @@ static int function_index(const struct sim_task *t)
     return -1;
 }
 
+/* With the small bounds only, or its trials would take hours. */
+int sim_breaker_is_bad(const struct sim *s, const struct sim_task *t)
+{
+    return s->features & FEATURE_BREAKER && s->features & FEATURE_SMALL &&
+           function_index(t) >= 0 &&
+           (s->seed + (uint64_t)(t - s->tasks)) % 5 == 0;
+}
+
+void sim_breaker_start(struct sim *s, struct sim_run *r)
+{
+    uint64_t *dice = sim_dice(s, FEATURE_BREAKER_AT);
+    if (dice == NULL || function_index(r->task) < 0)
+        return;
+    if (sim_breaker_is_bad(s, r->task))
+        r->outcome = RUN_FAILED;
+    else
+        r->is_final = r->outcome == RUN_FAILED && dice_chance(dice, 200);
+}
+
+/* Does the report tell of a failure that counts? */
+static int has_failure(const struct sim_call_view *c)
+{
+    for (int i = 3; strcmp(c->verb, "report") == 0 && i < c->argc; i += 4)
+        if (strstr(c->argv[i], " #") != NULL &&
+            strstr(c->argv[i], "!never") == NULL)
+            return 1;
+    return 0;
+}
+
+static int has_final_error(const struct sim_call_view *c)
+{
+    for (int i = 3; strcmp(c->verb, "report") == 0 && i < c->argc; i += 4)
+        if (strstr(c->argv[i], "!never") != NULL)
+            return 1;
+    return 0;
+}
+
 void sim_breaker_look(struct sim *s, const struct sim_call_view *c)
 {
     for (int i = 0; i < SIM_BREAKERS && sim_dice(s, FEATURE_BREAKER_AT); i++) {
@@ -84,6 +128,12 @@ void sim_breaker_look(struct sim *s, const struct sim_call_view *c)
         b->is_steady = since_ms == b->since_ms &&
                        b->is_open == (*text == 'o') &&
                        since_ms != sim_redis_ms(s);
+        if (*text == 'o' && !b->is_open && s->back_at_ms == 0 &&
+            !has_failure(c))
+            sim_fail(s, "%s has opened the breaker of %s", c->verb,
+                     functions[i]);
+        if (has_final_error(c))
+            b->trial_ms = 0; /* the next trial may follow at once */
         b->is_open = *text == 'o';
         b->since_ms = since_ms;
         if (*text != '\0')
@@ -127,5 +177,10 @@ int sim_breaker_spares(const struct sim *s, const struct sim_task *t)
         return 0;
     const struct sim_breaker *b = &s->breakers[t->group][i];
     /* It depends on the order within the call that opens or closes it. */
-    return b->is_steady ? b->is_open : t->rec.times_failed == t->n_failed;
+    if (!b->is_steady)
+        return t->rec.times_failed == t->n_failed;
+    /* After its first failures, one that holds up others pays. */
+    int may_pay = sim_limits_value(t->text, " spared=") >
+                  (s->features & FEATURE_SMALL ? 1 : 3);
+    return b->is_open && (!may_pay || t->rec.times_failed == t->n_failed);
 }

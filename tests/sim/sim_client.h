@@ -63,7 +63,11 @@ void act_parts(struct sim_client *c);
 void act_set_breaker(struct sim_client *c);
 void act_close_breaker(struct sim_client *c);
 void act_limit(struct sim_client *c);
-/* From the end on no group stays paused, and no limit holds. */
+void act_change_limit(struct sim_client *c);
+void act_no_limits(struct sim_client *c);
+void act_change_breaker(struct sim_client *c);
+/* From the end on no group stays paused. Limits and breakers go, unless
+ * sim_progress.c keeps them. */
 void act_group_end(struct sim *s);
 
 #endif

@@ -165,6 +165,11 @@ static void draw_features(const struct draw *d, struct sim_task *t,
     if (dice != NULL && sim_dice(d->s, FEATURE_PARTS_AT) == NULL &&
         !o->broadcast && dice_chance(dice, 700))
         o->limits = sim_limits_draw(d->s, dice);
+    if (o->limits != NULL && sim_limits_are_restless(d->s) &&
+        o->retry_failed == 0 && dice_chance(dice, 700)) {
+        o->retry_failed = 2;
+        o->retry_delay_s = (double)dice_between(dice, 0, 30) / 10;
+    }
     dice = draw_dice(d, FEATURE_OUTPUT_AT);
     if (dice != NULL && dice_chance(dice, 200))
         o->sync_output_s = (double)dice_between(dice, 1, 10) / 10;
@@ -283,7 +288,8 @@ static void draw_turn_round(struct sim_client *c)
 void sim_draw_plan(struct sim *s)
 {
     int64_t span_ms = (s->end_ms - s->now_ms) * 2 / 3;
-    int n = s->is_large || is_lone(s) || sim_limits_are_crowded(s)
+    int n = s->is_large || is_lone(s) || sim_limits_are_crowded(s) ||
+                    sim_limits_are_restless(s)
                 ? (int)sim_between(s, 20, 50)
                 : (int)sim_between(s, 2, 8);
     while (s->n_tasks < n) {
@@ -302,6 +308,7 @@ void sim_draw_plan(struct sim *s)
     }
     sim_actions_course(s);
     act_group_end(s);
+    sim_progress_begin(s);
     sim_push(s, s->end_ms, draw_on_end, NULL);
     if (sim_dice(s, FEATURE_CAST_AT) != NULL)
         sim_push(s, s->end_ms + 100, draw_on_casts, NULL);

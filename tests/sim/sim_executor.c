@@ -91,6 +91,8 @@ static void run_deliver(struct sim *s, void *arg)
         result.error = "as the seed wants";
         result.has_exit = r->signal != 0 ? 2 : 0;
         result.signal = r->signal;
+        if (r->is_final && r->outcome == RUN_FAILED)
+            result.retry = RETRY_NEVER;
     }
     if (run->collection !=
         NULL) /* a worker that was stopped has cancelled more */
@@ -168,6 +170,8 @@ static void executor_start(struct executor *base, struct run *run)
     r->outcome = dice < 75   ? RUN_COMPLETED
                  : dice < 96 ? RUN_FAILED
                              : RUN_TIMEOUT;
+    if (run->collection == NULL)
+        sim_breaker_start(s, r);
     if (length >= run->timeout_ms && !e->is_thread) {
         length = run->timeout_ms;
         r->outcome = RUN_TIMEOUT;

@@ -92,6 +92,29 @@ static void fault_leave(struct sim *s)
              (void *)(intptr_t)life->slot);
 }
 
+/* A deployment: the next worker comes as soon as this one has left. */
+static void fault_on_rolled(struct sim *s, void *arg)
+{
+    struct sim_life *life = arg;
+    if (life->dead)
+        fault_return(s, (void *)(intptr_t)life->slot);
+    else
+        sim_push(s, s->now_ms + 200, fault_on_rolled, life);
+}
+
+static void fault_replace(struct sim *s, struct sim_life *life)
+{
+    if (life == NULL || life->worker.stop.n_asked > 0)
+        return;
+    sim_worker_leave(life);
+    fault_on_rolled(s, life);
+}
+
+static void fault_roll(struct sim *s)
+{
+    fault_replace(s, fault_victim(s));
+}
+
 static void fault_clock(struct sim *s)
 {
     int64_t ms = sim_chance(s, 500) ? sim_between(s, -20000, 20000)
@@ -180,7 +203,7 @@ static const struct {
     {FAULT_CLOCK, fault_clock},       {FAULT_REDIS, fault_redis},
     {FAULT_STALL, fault_stall},       {FAULT_FLUSH, fault_flush},
     {FAULT_REFUSE, fault_refuse},     {FAULT_ROLLBACK, fault_rollback},
-    {FAULT_FAILOVER, fault_failover},
+    {FAULT_FAILOVER, fault_failover}, {FAULT_ROLL, fault_roll},
 };
 #define FAULT_FNS (sizeof(fault_fns) / sizeof(*fault_fns))
 
@@ -228,6 +251,7 @@ static int end_is_quiet(struct sim *s)
             sim_redis_ask(s, "EXISTS {stint:%s}:messages {stint:%s}:endings",
                           sim_groups[i], sim_groups[i]);
         n += r->type == REDIS_REPLY_INTEGER ? r->integer : 1;
+        n += s->paused_ms[i] != 0; /* by a call that came late */
         sim_redis_free(s, r);
     }
     return n == 0;
@@ -281,11 +305,12 @@ static void end_on_look(struct sim *s, void *arg)
     if (s->faults != 0)
         well_ms += 2 * s->heartbeat_ms + 1000;
     if (open == NULL && s->now_ms >= well_ms && end_dead_are_missed(s) &&
-        !sim_store_is_late(s) && end_is_quiet(s) && end_leavers_are_missed(s)) {
+        !sim_store_is_late(s) && end_is_quiet(s) && end_leavers_are_missed(s) &&
+        sim_progress_is_tidy(s)) {
         end_leave(s);
         return;
     }
-    if (s->now_ms > s->end_ms + SETTLE_MS_MAX)
+    if (s->now_ms > s->end_ms + SETTLE_MS_MAX + sim_progress_extra_ms(s))
         sim_fail(s, "%s is %s still: %s", open ? open->id : "news",
                  open ? open->rec.status : "on its way",
                  open ? open->text : "");
@@ -300,6 +325,8 @@ static void end_on_quiet(struct sim *s, void *arg)
     for (int i = 0; i < s->n_workers; i++)
         if (s->workers[i] == NULL)
             sim_worker_start(s, i);
+    if (!s->workers[0]->knows_all)
+        fault_replace(s, s->workers[0]);
     end_on_look(s, NULL);
 }
 

@@ -151,11 +151,11 @@ static struct verdict judge(const struct sim *s, struct sim_task *t,
         v.status = "STOPPED";
         return v;
     }
-    if (sim_breaker_spares(s, t))
+    if (!t->is_final && sim_breaker_spares(s, t))
         return (struct verdict){"QUEUED", sim_redis_ms(s), sim_redis_ms(s)};
     t->n_failed++;
     int is_whole = o->broadcast && t->n_ran > 0; /* its parts were retried */
-    if (!is_whole &&
+    if (!is_whole && !t->is_final &&
         (o->retry_failed == -1 || t->n_failed - t->n_past <= o->retry_failed))
         return judge_retry(s, t);
     int has_match = t->cronline == NULL || !o->broadcast || t->n_ran > 0;

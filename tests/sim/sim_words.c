@@ -37,6 +37,7 @@ static void report_note(struct sim *s, struct sim_task *t,
         sim_fail(s, "%s reports %s \"%s\"", worker, t->id, status);
     int is_stopped = t->judged == outcomes[RUN_STOPPED];
     t->is_missed = strstr(status, " !missed") != NULL;
+    t->is_final = strstr(status, " !never") != NULL;
     if (t->is_missed && (r->missed != MISSED_NONE || t->n_failed > t->n_past ||
                          r->start_ms != 0 ||
                          sim_redis_ms(s) + s->back_ms - t->rec.next_ms < 59000))

@@ -105,10 +105,12 @@ static void worker_configure(struct sim_life *life)
     struct stint_err err = {0};
     static const char *const names[] = {"alpha", "beta", "gamma"};
     int is_first = life->slot == 0;
+    life->knows_all =
+        is_first && (s->ends_quietly || !(s->faults & FAULT_ROLL));
     config_init(c);
     for (int i = 0; i < 3; i++) {
-        /* The first can do everything, so that all can be done. */
-        if (!is_first && sim_chance(s, 250))
+        /* In the end the first can do everything, so that all can be done. */
+        if (!life->knows_all && sim_chance(s, 250))
             continue;
         check(config_add_function(c, names[i], worker_no_function, NULL, NULL,
                                   &err) == 0);

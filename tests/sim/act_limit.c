@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: MIT */
+/* Limits are set, raised, lowered and deleted, of names and of keys. */
+#include "err.h"
+#include "sim_client.h"
+
+/* The names first. */
+static const char *const limits[] = {"one",   "two",   "fast",
+                                     "one/a", "one/b", "fast/x"};
+#define LIMITS (sizeof(limits) / sizeof(*limits))
+
+/* In all groups. o NULL: deletes it. */
+static void limit_set(struct sim_client *c, const char *name,
+                      const struct stint_limit_options *o)
+{
+    for (int i = 0; i < SIM_NAMED; i++) {
+        struct stint_err err = {0};
+        int rc;
+        if (!(c->sim->groups >> i & 1))
+            continue;
+        do
+            rc = stint_set_limit(&c->s, sim_groups[i], name, o, &err);
+        while (rc != 0 && sim_client_again(c, &err));
+        if (rc != 0 && sim_dice(c->sim, FEATURE_PARTS_AT) == NULL)
+            sim_fail(c->sim, "a limit cannot be set: %s", err.text);
+    }
+}
+
+/* What suits its name. */
+void act_limit(struct sim_client *c)
+{
+    struct stint_limit_options o = STINT_LIMIT_OPTIONS_INIT;
+    int which = (int)dice_random(&c->dice, 3);
+    o.running = which == 0 ? 1 : dice_between(&c->dice, 0, 3);
+    if (which == 2) {
+        o.rate = dice_between(&c->dice, 1, 4);
+        o.per_s = (double)dice_between(&c->dice, 1, 12) / 4;
+    }
+    if (sim_limits_are_crowded(c->sim)) {
+        which = 1 + (int)dice_random(&c->dice, 2);
+        o.running = 2;
+        o.rate = which;
+        o.per_s = 1.5 * which - 0.4;
+    }
+    limit_set(c, limits[which], &o);
+}
+
+/* Any limit becomes anything: once, or many times in seeds that are about that. */
+void act_change_limit(struct sim_client *c)
+{
+    int n = sim_limits_are_restless(c->sim) ? 10 : 1;
+    for (; n > 0 && !c->sim->ends_quietly && !sim_limits_are_crowded(c->sim);
+         n--) {
+        struct stint_limit_options o = STINT_LIMIT_OPTIONS_INIT;
+        const char *name = limits[dice_random(&c->dice, LIMITS)];
+        o.running =
+            dice_chance(&c->dice, 400) ? 1 : dice_between(&c->dice, 0, 4);
+        if (dice_chance(&c->dice, 200)) {
+            o.rate = dice_between(&c->dice, 0, 4);
+            o.per_s = (double)dice_between(&c->dice, 1, 8) / 4;
+        }
+        limit_set(c, name, dice_chance(&c->dice, 200) ? NULL : &o);
+        sim_client_sleep(c, 0, 1500);
+    }
+}
+
+void act_no_limits(struct sim_client *c)
+{
+    for (size_t i = 0; i < LIMITS; i++)
+        limit_set(c, limits[i], NULL);
+}

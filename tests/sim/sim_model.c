@@ -1,0 +1,299 @@
+/* SPDX-License-Identifier: MIT */
+/* A plain model of limits and their order, as docs/scheduling.md has them. It knows
+ * no lines, tickets or gates: it compares each task with each other one. After every
+ * call, the scripts must agree with it in both directions:
+ * - A task that got its slots was allowed to.
+ * - A due task that still waits has a reason, and reasons form no circle. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "sim.h"
+
+/* What is set for a limit; 0: nothing. */
+struct rule {
+    int64_t running, rate, per_ms;
+};
+
+/* A group at one moment. */
+struct model {
+    struct sim *s;
+    int64_t now_ms;
+    struct rule rules[SIM_LIMITS];
+    const struct sim_limit *limits;
+    struct sim_task *tasks[SIM_TASKS_MAX]; /* that name limits */
+    int n;
+};
+
+/* ---- The rules ------------------------------------------------------------ */
+
+static int has(unsigned names, int limit)
+{
+    return names >> limit & 1;
+}
+
+static int is_waiting(const struct sim_place *p)
+{
+    return p->stage == STAGE_WAITING || p->stage == STAGE_PARKED;
+}
+
+static int has_slots(const struct sim_place *p)
+{
+    return p->stage == STAGE_READY || p->stage == STAGE_RUNNING;
+}
+
+static int count_slots(const struct model *m, int limit)
+{
+    int n = 0;
+    for (int i = 0; i < m->n; i++)
+        n += has_slots(&m->tasks[i]->place) &&
+             has(m->tasks[i]->place.names, limit);
+    return n;
+}
+
+/* Starts within the limit's time, and tasks that may start at any moment. */
+static int count_starts(const struct model *m, int limit)
+{
+    const struct sim_limit *l = &m->limits[limit];
+    int n = 0;
+    for (unsigned i = 0; i < l->n_starts && i < 64; i++)
+        n += m->s->now_ms - l->starts_ms[i] < m->rules[limit].per_ms;
+    for (int i = 0; i < m->n; i++)
+        n += m->tasks[i]->place.stage == STAGE_READY &&
+             has(m->tasks[i]->place.names, limit);
+    return n;
+}
+
+/* How many more tasks may get a slot. */
+static int64_t count_room(const struct model *m, int limit)
+{
+    const struct rule *r = &m->rules[limit];
+    int64_t room = r->running ? r->running - count_slots(m, limit) : INT64_MAX;
+    int64_t starts = r->rate ? r->rate - count_starts(m, limit) : INT64_MAX;
+    /* Then the model does not know which starts count. */
+    if (r->rate && (m->s->faults & FAULT_CLOCK || m->s->back_at_ms != 0))
+        starts = 0;
+    return room < starts ? room : starts;
+}
+
+/* Must a come before b, where order counts? Those that keep their place come first,
+ * the others by their time, and then as they came. */
+static int comes_first(const struct sim_place *a, const struct sim_place *b)
+{
+    if (a->keeps || b->keeps)
+        return !b->keeps;
+    if (a->due_ms != b->due_ms)
+        return a->due_ms < b->due_ms;
+    return a->arrival != 0 && a->arrival < b->arrival;
+}
+
+static int share_strict_limit(const struct model *m, const struct sim_place *a,
+                              const struct sim_place *b)
+{
+    for (int k = 0; k < SIM_LIMITS; k++)
+        if (has(a->names & b->names, k) && m->rules[k].running == 1)
+            return 1;
+    return 0;
+}
+
+/* Order counts at running=1, and among tasks that name just the same limits. */
+static int are_ordered(const struct model *m, const struct sim_place *a,
+                       const struct sim_place *b)
+{
+    return share_strict_limit(m, a, b) ||
+           (a->names == b->names && !a->keeps && !b->keeps);
+}
+
+/* ---- What has passed ------------------------------------------------------ */
+
+static void check_passed(const struct model *m, const struct sim_task *t)
+{
+    const struct sim_place *p = &t->place;
+    if (p->due_ms > m->now_ms)
+        sim_fail(m->s, "model: %s got its slots before it is due", t->id);
+    for (int k = 0; k < SIM_LIMITS; k++)
+        if (has(p->names, k) && m->rules[k].running &&
+            count_slots(m, k) > m->rules[k].running)
+            sim_fail(m->s, "model: %s got a slot of %s, which was full", t->id,
+                     sim_limit_names[k]);
+    for (int i = 0; i < m->n; i++) {
+        const struct sim_task *o = m->tasks[i];
+        if (is_waiting(&o->place) && o->place.is_known &&
+            are_ordered(m, &o->place, p) && comes_first(&o->place, p))
+            sim_fail(m->s, "model: %s has passed %s: %s", t->id, o->id,
+                     o->text);
+    }
+}
+
+/* ---- What waits ----------------------------------------------------------- */
+
+/* A reason that needs no other task that waits. */
+static int has_own_reason(const struct model *m, const struct sim_place *p)
+{
+    if (p->stage == STAGE_PARKED || p->due_ms > m->now_ms)
+        return 1;
+    for (int k = 0; k < SIM_LIMITS; k++)
+        if (has(p->names, k) && count_room(m, k) <= 0)
+            return 1;
+    return 0;
+}
+
+/* May p wait because o does? o may come first, or have the last slot reserved. */
+static int may_wait_for(const struct model *m, const struct sim_place *p,
+                        const struct sim_place *o)
+{
+    if (share_strict_limit(m, o, p) && !p->keeps && !comes_first(p, o))
+        return 1;
+    if (o->stage == STAGE_PARKED || o->due_ms > m->now_ms ||
+        __builtin_popcount(o->names) < 2)
+        return 0;
+    for (int k = 0; k < SIM_LIMITS; k++)
+        if (has(p->names & o->names, k) && m->rules[k].running != 1 &&
+            count_room(m, k) == 1)
+            return 1;
+    return 0;
+}
+
+static void check_waiting(const struct model *m)
+{
+    int has_reason[SIM_TASKS_MAX], is_new = 1;
+    for (int i = 0; i < m->n; i++)
+        has_reason[i] = is_waiting(&m->tasks[i]->place) &&
+                        has_own_reason(m, &m->tasks[i]->place);
+    while (is_new) {
+        is_new = 0;
+        for (int i = 0; i < m->n; i++)
+            for (int o = 0; o < m->n && !has_reason[i]; o++)
+                if (has_reason[o] && is_waiting(&m->tasks[i]->place) &&
+                    may_wait_for(m, &m->tasks[i]->place, &m->tasks[o]->place))
+                    has_reason[i] = is_new = 1;
+    }
+    for (int i = 0; i < m->n; i++)
+        if (is_waiting(&m->tasks[i]->place) && !has_reason[i])
+            sim_fail(m->s, "model: %s waits for no reason: %s", m->tasks[i]->id,
+                     m->tasks[i]->text);
+}
+
+/* ---- From the records to the model ---------------------------------------- */
+
+static enum sim_stage stage_of(const struct sim_task *t)
+{
+    if (strcmp(t->rec.status, "RUNNING") == 0)
+        return STAGE_RUNNING;
+    if (strstr(t->text, " slot=") != NULL)
+        return STAGE_READY;
+    if (t->rec.disabled || t->rec.waits > 0)
+        return STAGE_AWAY;
+    return t->rec.parked ? STAGE_PARKED : STAGE_WAITING;
+}
+
+/* Was its run cut short, or has it failed and is tried again? */
+static int is_retry(const struct sim_task *t)
+{
+    return t->rec.times_run == t->before.times_run && !t->is_missed &&
+           t->rec.times_past == t->before.times_past;
+}
+
+/* Follows one task. Returns 1 if it has got its slots in this call. */
+static int follow(const struct model *m, struct sim_task *t, unsigned names)
+{
+    struct sim *s = m->s;
+    struct sim_place was = t->place, *p = &t->place;
+    int is_made = t->made == s->n_calls, is_changed = t->changed == s->n_calls;
+    p->names = names;
+    p->stage = stage_of(t);
+    p->due_ms = t->rec.next_ms;
+    p->is_known = was.stage != STAGE_AWAY || is_made;
+    int has_passed = has_slots(p) && is_changed &&
+                     (is_made || !has_slots(&was) ||
+                      (was.stage == STAGE_RUNNING && p->stage == STAGE_READY));
+    int has_run = !is_made && was.stage == STAGE_RUNNING && is_changed;
+    if (!has_passed)
+        p->keeps = strstr(t->text, " keeps=") != NULL;
+    else if (has_run || is_made || was.stage == STAGE_AWAY)
+        p->keeps = has_run && is_retry(t) && share_strict_limit(m, p, p);
+    if (is_made && p->stage != STAGE_AWAY)
+        p->arrival = ++s->n_arrivals;
+    else if (is_changed && !(has_passed && was.stage == STAGE_WAITING &&
+                             was.due_ms == p->due_ms))
+        p->arrival = 0;
+    int has_failed = has_run && is_retry(t) &&
+                     t->rec.times_failed > t->before.times_failed &&
+                     t->rec.next_ms >= t->begin_ms && t->moved_ms == 0;
+    if (is_waiting(p) && !p->keeps &&
+        (p->stage == STAGE_PARKED ||
+         (has_failed && share_strict_limit(m, p, p) &&
+          !(s->features & FEATURE_DECLARE))))
+        sim_fail(s, "model: %s has lost its place: %s", t->id, t->text);
+    return has_passed;
+}
+
+/* Tasks of one call come in the order of its arguments. */
+static void number_arrivals(const struct model *m,
+                            const struct sim_call_view *c)
+{
+    for (int i = 1; strcmp(c->verb, "queue_task") == 0 && i < c->argc; i += 6) {
+        struct sim_task *t = sim_task_find(m->s, c->argv[i]);
+        if (t != NULL && t->made == m->s->n_calls && t->place.arrival != 0)
+            t->place.arrival = ++m->s->n_arrivals;
+    }
+}
+
+/* Has the gate dealt with all that is due? A call does only so much. */
+static int is_at_rest(const struct model *m, const char *key)
+{
+    redisReply *r =
+        sim_redis_ask(m->s, "ZCOUNT %s:gates -inf %" PRId64, key, m->now_ms);
+    int is_none = r->type == REDIS_REPLY_INTEGER && r->integer == 0;
+    sim_redis_free(m->s, r);
+    return is_none && m->s->back_ms == 0; /* or it goes by the old clock */
+}
+
+static void model_open(struct model *m, struct sim *s, int group)
+{
+    *m = (struct model){
+        .s = s, .now_ms = sim_redis_ms(s), .limits = s->limits[group]};
+    for (int k = 0; k < SIM_LIMITS; k++)
+        m->rules[k] =
+            (struct rule){sim_limits_value(m->limits[k].set, "running="),
+                          sim_limits_value(m->limits[k].set, "rate="),
+                          sim_limits_value(m->limits[k].set, "per=")};
+    for (int i = 0; i < s->n_tasks; i++)
+        if (sim_limits_named(&s->tasks[i], group) != 0)
+            m->tasks[m->n++] = &s->tasks[i];
+}
+
+void sim_model_look(struct sim *s, const struct sim_call_view *c)
+{
+    struct model m;
+    int has_passed[SIM_TASKS_MAX], n_waiting = 0;
+    model_open(&m, s, c->group);
+    for (int i = 0; i < s->n_tasks; i++)
+        if (s->tasks[i].group == c->group &&
+            sim_limits_named(&s->tasks[i], c->group) == 0)
+            s->tasks[i].place = (struct sim_place){0};
+    for (int i = 0; i < m.n; i++) {
+        struct sim_task *t = m.tasks[i];
+        has_passed[i] = follow(&m, t, sim_limits_named(t, c->group));
+        n_waiting += t->place.stage == STAGE_WAITING;
+    }
+    number_arrivals(&m, c);
+    for (int i = 0; i < m.n; i++)
+        if (has_passed[i])
+            check_passed(&m, m.tasks[i]);
+    if (n_waiting > 0 && is_at_rest(&m, c->key))
+        check_waiting(&m);
+}
+
+int sim_model_holds_up(struct sim *s, const struct sim_task *t)
+{
+    struct model m;
+    model_open(&m, s, t->group);
+    for (int i = 0; i < m.n; i++)
+        if (m.tasks[i] != t && is_waiting(&m.tasks[i]->place) &&
+            m.tasks[i]->place.due_ms <= m.now_ms &&
+            share_strict_limit(&m, &m.tasks[i]->place, &t->place))
+            return 1;
+    return 0;
+}
