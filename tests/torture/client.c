@@ -358,7 +358,7 @@ static void queuer_run(struct queuer *q)
     int64_t begun_us = (int64_t)history_now_us(), first = q->next;
     while (q->next < q->total) {
         rounds_queue(q->s, q->control, q->dir, q->slot, q->level,
-                     (double)q->next / (double)q->total);
+                     (double)q->next / (double)q->total, q->dice);
         queuer_batch(q, queuer_now_ms(q));
         for (int i = 0; i < 2; i++)
             queuer_see(q);
@@ -370,7 +370,7 @@ static void queuer_run(struct queuer *q)
         if (left_us > 0)
             queuer_pause(left_us / 1000);
     }
-    rounds_queue(q->s, q->control, q->dir, q->slot, q->level, 1);
+    rounds_queue(q->s, q->control, q->dir, q->slot, q->level, 1, q->dice);
 }
 
 int main(int argc, char **argv)

@@ -56,6 +56,7 @@ struct control {
     _Atomic int32_t pid[SLOTS_MAX];     /* of the worker itself */
     int n_rounds, n_clients;            /* see rounds.h */
     _Atomic int round_steps[SLOTS_MAX]; /* a client has done: two a round */
+    _Atomic int n_changes;              /* of limits and the breaker */
     _Atomic int is_mended;              /* 1: "flaky" fails no more */
     struct control_link links[SLOTS_MAX];
     struct control_shim redis[2];

@@ -178,7 +178,7 @@ static int key_is_known(const char *key)
     /* Starts of the last moments count for the rate; a breaker closes slowly. */
     static const char *const of_rounds[] = {
         ":events",   ":limits",   ":starts:pace", ":gates",
-        ":breakers", ":failures", ":step:*"};
+        ":breakers", ":failures", ":step:*",      ":unset"};
     static const char rounds[] = "{stint:" ROUNDS_GROUP "}";
     if (strncmp(key, "{stint}", 7) == 0)
         return 1;

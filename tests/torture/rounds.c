@@ -10,6 +10,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "spec.h"
+
 static int rounds_fail(const struct stint_err *err)
 {
     fprintf(stderr, "torture: rounds: %s\n", err->text);
@@ -59,7 +61,9 @@ static stint_task *round_task(int n, int level)
     int round = n / ROUND_TASKS;
     snprintf(id, sizeof(id), "%d", n);
     snprintf(batch, sizeof(batch), "%d", round);
-    snprintf(key, sizeof(key), "[\"one/%d\"]", round % ORDER_KEYS);
+    snprintf(key, sizeof(key),
+             n % 2 ? "[\"one/%d\"]" : "[\"one/%d\",\"free/a\"]",
+             round % ORDER_KEYS);
     snprintf(start, sizeof(start), "%d", 1000000000 + n);
     /* Every tenth is long enough to be compressed. */
     snprintf(args, sizeof(args), "[%d,\"" ROUNDS_SECRET "%*s\"]", n,
@@ -80,7 +84,9 @@ static stint_task *round_task(int n, int level)
         o.start_time = start; /* an order that no clock changes */
         o.retry_failed = 1;
         break;
-    case KIND_POOL: o.limits = "[\"pool\"]"; break;
+    case KIND_POOL:
+        o.limits = n % 2 ? "[\"pool\"]" : "[\"pool\",\"free/a\"]";
+        break;
     case KIND_PACE: o.limits = "[\"pace\"]"; break;
     case KIND_BOTH: o.limits = "[\"pace\",\"pool\"]"; break;
     case KIND_COLLECTED: o.function = "collected"; break;
@@ -162,8 +168,35 @@ static int outage_look(stint *s, struct control *c)
     return 0;
 }
 
+/* Changes a limit or the breaker, within what the judge allows. "free" may be
+ * anything, and a key of "one" says running=1 as its name does. */
+static int round_change(stint *s, struct control *c, uint64_t *dice)
+{
+    struct stint_limit_options o = STINT_LIMIT_OPTIONS_INIT;
+    struct stint_err err = {0};
+    uint64_t kind = spec_random(dice) % 8;
+    int64_t n = (int64_t)(spec_random(dice) % 12);
+    const char *names[] = {"free",  "free", "free/a", "free/a",
+                           "one/0", "pool", "pace"};
+    int is_mended = atomic_load(&c->is_mended), rc;
+    o.running = kind == 4 ? 1 : kind == 5 ? 1 + n % POOL_RUNNING : n % 4;
+    o.rate = kind == 6 ? 2 + n % (PACE_RATE - 1) : -1;
+    if (kind < 7)
+        rc = stint_set_limit(s, ROUNDS_GROUP, names[kind],
+                             kind < 5 && n >= 9 ? NULL : &o, &err);
+    else if (is_mended && n >= 9)
+        rc = stint_close_breaker(s, ROUNDS_GROUP, "flaky", &err);
+    else /* during the outage, flaky tasks need it to keep their attempts */
+        rc = stint_set_breaker(s, ROUNDS_GROUP, is_mended && n < 3 ? 0 : 3,
+                               (double)(86400 - n), &err);
+    if (rc < 0)
+        return rounds_fail(&err);
+    atomic_fetch_add(&c->n_changes, 1);
+    return 0;
+}
+
 void rounds_queue(stint *s, struct control *c, const char *dir, int slot,
-                  int level, double share)
+                  int level, double share, uint64_t dice)
 {
     rounds_use_key(dir);
     for (;;) {
@@ -171,8 +204,9 @@ void rounds_queue(stint *s, struct control *c, const char *dir, int slot,
         int round = step / 2 * c->n_clients + slot % c->n_clients;
         if (round >= share * c->n_rounds)
             break;
-        if (step % 2 == 0 ? outage_look(s, c) || round_queue(s, round, level)
-                          : round_close(s, round))
+        if (round_change(s, c, &dice) ||
+            (step % 2 == 0 ? outage_look(s, c) || round_queue(s, round, level)
+                           : round_close(s, round)))
             nanosleep(&(struct timespec){0, 50000000}, NULL);
         else
             atomic_store(&c->round_steps[slot], step + 1);

@@ -39,9 +39,10 @@ enum round_kind {
 int rounds_prepare(stint *s, const char *dir);
 /* Sets STINT_KEY_FILE for this process. */
 void rounds_use_key(const char *dir);
-/* Queues the client's rounds up to that share of them, through any fault. */
+/* Queues the client's rounds up to that share of them, through any fault. Before
+ * each step it draws a change of a limit or of the breaker with the dice. */
 void rounds_queue(stint *s, struct control *c, const char *dir, int slot,
-                  int level, double share);
+                  int level, double share, uint64_t dice);
 /* After the faults: repeats signals and closes, which Redis may have lost. */
 int rounds_release(stint *s, struct control *c);
 
@@ -67,7 +68,7 @@ struct node;
 struct rounds_check {
     stint *s;
     struct node *node;
-    int n_rounds;
+    int n_rounds, n_changes;
     int may_lose;        /* level 1 */
     int clock_went_back; /* then start times say nothing about a rate */
 };

@@ -114,9 +114,10 @@ int rounds_check(const struct rounds_check *c)
     if (!c->clock_went_back)
         check_rate(j, starts_ms, n_paced);
     check_secrecy(c->node, j);
-    printf("%d rounds: %d tasks ran, %d of them unique; %d events; breakers "
-           "opened: %d; rate %s; %d violations\n",
-           c->n_rounds, n_ran, n_unique, j->n_events, j->n_opened,
+    printf("%d rounds: %d tasks ran, %d of them unique; %d events; "
+           "%d changes of limits and the breaker; breakers opened: %d; rate "
+           "%s; %d violations\n",
+           c->n_rounds, n_ran, n_unique, j->n_events, c->n_changes, j->n_opened,
            c->clock_went_back ? "not judged, the clock went back" : "judged",
            j->n_violations);
     int n_violations = j->n_violations;

@@ -404,6 +404,7 @@ static void campaign_check_rounds(struct campaign *c)
     struct rounds_check o = {.s = campaign_connect(c, &err),
                              .node = nemesis_primary(&c->nemesis),
                              .n_rounds = c->control->n_rounds,
+                             .n_changes = c->control->n_changes,
                              .may_lose = c->level == 1,
                              .clock_went_back =
                                  campaign_has(c, FAULT_REDIS_CLOCK, 0)};
