@@ -150,6 +150,7 @@ add_library(stintcore OBJECT
   client/lib/ids_exist.c
   client/lib/library.c
   client/lib/limits.c
+  client/lib/stray_limits.c
   client/lib/listing.c
   client/lib/locate.c
   client/lib/measures.c

@@ -5,12 +5,21 @@
 -- set for it ('running=5 rate=100 per=60000 ...'; '': nothing), how many tasks have a
 -- slot, how many of these run, how many wait, how many began within `per`. What a
 -- NAME counts are tasks that name no key. Refuses: INVALID
+-- With the cursor "unset" it returns now_us, 0, and the NAMEs without settings that tasks
+-- have passed within a day.
 local base, one = KEYS[1], ARGV[4]
 local now, now_us = enter(ARGV, base)
 if one and not limits.is_name(one) then
     return redis.error_reply('INVALID a limit is NAME or NAME/KEY')
 end
 local reply, w = {num(now_us), '0'}, writer(base)
+if ARGV[3] == 'unset' then
+    for i, name in ipairs(redis.call('ZRANGEBYSCORE', base .. ':unset', num(now - DAY), '+inf',
+                                     'LIMIT', '0', '100')) do
+        reply[i + 2] = name
+    end
+    return reply
+end
 local found = {one, one and redis.call('HGET', base .. ':limits', one) or ''}
 if not one then
     local page = redis.call('HSCAN', base .. ':limits', ARGV[3], 'COUNT', '100')

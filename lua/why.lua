@@ -7,7 +7,9 @@
 -- waits for, since when the group is paused (ms, 0); of a task that waits for a limit:
 -- which, what it lacks (running, rate, or order: an earlier task comes first), how many
 -- tasks are ahead in its line, when there will be room ('': nobody knows), the task that
--- has the slot or comes first ('': none), and its state record
+-- has the slot or comes first ('': none), and what that task does (see doing()); last, a
+-- limit that the task names and that has no settings in its group. Words that would only
+-- be '' at the end are left out
 local base, id = KEYS[1], ARGV[3]
 local now, now_us = enter(ARGV, base)
 local t = num(now)
@@ -51,8 +53,22 @@ if task ~= '' and task ~= '-' then
 end
 local reply = {num(now_us), text, task, due, num(ahead), num(ended), num(live),
                num(rest), waits, paused_since(base) or '0'}
+local w = {base = base}
+
+-- One word for a task that holds up others.
+local function doing(other)
+    if other.status == 'RUNNING' then
+        return 'running'
+    elseif other.parked then
+        return other.parked == breaker.HELD and 'breaker' or 'parked'
+    elseif other.slot then
+        return 'ready'
+    end
+    return other.next <= now and 'limit' or other.awaits and 'step' or 'retry'
+end
+
 if r and limits.line_of(r) and r.next <= now then
-    local w, key = {base = base}, place(base, r)
+    local key = place(base, r)
     local head = limits.head_of(w, limits.line_of(r), id,
                                 redis.call('ZSCORE', key, id) or r.next)
     local i, what, at, by = limits.obstacle(w, head, now)
@@ -61,7 +77,16 @@ if r and limits.line_of(r) and r.next <= now then
         reply[13] = num(redis.call('ZRANK', key, id) or 0)
         reply[14] = at and num(at) or ''
         reply[15] = by or what == 'running' and limits.holder(w, head.names[i]) or ''
-        reply[16] = redis.call('HGET', base .. ':state', reply[15]) or ''
+        local other = redis.call('HGET', base .. ':state', reply[15])
+        reply[16] = other and doing(decode(other)) or ''
+    end
+end
+for _, name in ipairs(limits.names(r and r.limits or '')) do
+    if not reply[17] and not limits.of(w, name).is_set then
+        for i = #reply + 1, 16 do
+            reply[i] = ''
+        end
+        reply[17] = name
     end
 end
 return reply

@@ -21,7 +21,9 @@ const char cmd_limit_usage[] =
 const char cmd_limits_usage[] =
     "usage: stint limits [options]\n\n"
     "  --group G         of this group (main)\n\n"
-    "Shows all that is set, and how many tasks have just that name.\n";
+    "Shows all that is set, and how many tasks have just that name. Warns of "
+    "a\n"
+    "limit that is set in one group, but named by tasks of another.\n";
 
 struct showing {
     const struct common *common;
@@ -75,6 +77,29 @@ struct limit_options {
     int is_change, is_delete;
 };
 
+static int stray_show(const struct stint_stray_limit *t, void *arg)
+{
+    const char *group = arg;
+    if (strcmp(t->group, group) == 0 || strcmp(t->set_in, group) == 0)
+        fprintf(
+            stderr,
+            "stint: limit %s is set in group %s, but not in group %s, whose "
+            "tasks name it: it does not restrict them\n",
+            t->name, t->set_in, t->group);
+    return 0;
+}
+
+/* A warning only: the list is true without it, also if another group is away. */
+static void strays_show(stint *s, const char *group)
+{
+    struct stint_err err = {0};
+    char own[STINT_NAME_LEN + 1];
+    snprintf(own, sizeof(own), "%s", group);
+    if (stint_stray_limits(s, stray_show, own, &err))
+        fprintf(stderr, "stint: limits of other groups were not compared: %s\n",
+                err.text);
+}
+
 static int limit_run(const struct common *common, const struct limit_options *l)
 {
     static const char *const heads[] = {
@@ -98,6 +123,8 @@ static int limit_run(const struct common *common, const struct limit_options *l)
     if (!rc && !common->json)
         table_print(&g.table);
     table_free(&g.table);
+    if (!rc && !l->name)
+        strays_show(s, l->group);
     if (rc)
         status = error_print(&err);
     stint_close(s);

@@ -184,9 +184,32 @@ static int look_groups(struct doctor *d, struct finding *f)
     return 0;
 }
 
+/* ---- Limits -------------------------------------------------------------- */
+
+static int stray_see(const struct stint_stray_limit *t, void *arg)
+{
+    finding_say(arg, WARNING,
+                "each group has its own limits: set it there with stint limit "
+                "NAME --group GROUP",
+                "limit %s is set in group %s, but not in group %s, whose tasks "
+                "name it",
+                t->name, t->set_in, t->group);
+    return 1;
+}
+
+static int look_limits(struct doctor *d, struct finding *f)
+{
+    if (d->missing.n > 0)
+        return 0; /* the limit may be set in a group that is missing */
+    finding_say(f, OK, NULL,
+                "no task names a limit that only another group has");
+    return stint_stray_limits(d->s, stray_see, f, d->err);
+}
+
 const struct doctor_look doctor_fleet_looks[] = {
     {"clock", look_clock},
     {"workers", look_workers},
     {"groups", look_groups},
+    {"limits", look_limits},
     {NULL, NULL},
 };

@@ -34,6 +34,8 @@ struct explaining {
     int64_t retry;         /* how many there may be; -1: without end */
     int64_t paused_ms;     /* since when its group is; 0: it is not */
     const struct redisReply *parents;
+    const char *other, *doing; /* the task that it waits for at its limit */
+    const char *unset;         /* a limit of its own without settings */
     const char *limit,
         *lack;       /* it waits for that limit, "": for none; what that
                                  lacks: running, rate or order */
@@ -281,13 +283,31 @@ static void why_turn(struct explaining *e)
         say(e, "All %" PRId64 " slots of the workers are taken.", e->slots);
 }
 
+static void why_other(struct explaining *e)
+{
+    static const char *const doings[][2] = {
+        {"running", "is running"},
+        {"ready", "waits for a worker"},
+        {"parked", "waits for a worker that can run it"},
+        {"breaker", "is held by its breaker"},
+        {"limit", "waits for a limit"},
+        {"step", "waits for its next step"},
+        {"retry", "waits for its retry"}};
+    for (size_t i = 0; i < sizeof(doings) / sizeof(*doings); i++)
+        if (strcmp(e->doing, doings[i][0]) == 0)
+            say(e, "Task %s %s, and %s.", e->other,
+                strcmp(e->lack, "running") == 0 ? "keeps a slot" : "is ahead",
+                doings[i][1]);
+}
+
 static void why_limit(struct explaining *e)
 {
     int64_t ahead = e->why->ahead;
     char in[TIME_TEXT_LEN];
     if (strcmp(e->lack, "running") == 0)
-        say(e, "It is due, and waits for limit %s: as many run as may.",
-            e->limit);
+        say(e, "It is due, and waits for limit %s: %s.", e->limit,
+            strcmp(e->doing, "running") == 0 ? "as many run as may"
+                                             : "no slot is free");
     else if (strcmp(e->lack, "rate") == 0)
         say(e,
             "It is due, and waits for limit %s: as many have started as may.",
@@ -296,6 +316,7 @@ static void why_limit(struct explaining *e)
         say(e,
             "It is due, and waits for limit %s: an earlier task comes first.",
             e->limit);
+    why_other(e);
     if (e->room_ms > e->now_ms)
         say(e, "There is room in %s.",
             time_text_span(e->room_ms - e->now_ms, in));
@@ -449,6 +470,9 @@ static int why_read(struct explaining *e, const struct redisReply *r,
     e->limit = reply_str(r, 10, &len);
     e->lack = reply_str(r, 11, &len);
     e->room_ms = reply_i64(r, 13);
+    e->other = reply_str(r, 14, &len);
+    e->doing = reply_str(r, 15, &len);
+    e->unset = reply_str(r, 16, &len);
     if (*e->limit != '\0')
         e->why->ahead = reply_i64(r, 12);
     snprintf(e->why->status, sizeof(e->why->status), "%s", e->st.status);
@@ -523,6 +547,10 @@ static int why_look(stint *s, const char *group, const char *id,
     if (r == NULL)
         return -1;
     int rc = why_read(&e, r, err) ? -1 : why_say(&e, err);
+    if (rc == 0 && *e.unset != '\0')
+        say(&e,
+            "Its limit %s has no settings in group %s, and restricts nothing.",
+            e.unset, name);
     client_reply_free(r);
     return rc;
 }

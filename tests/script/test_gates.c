@@ -212,6 +212,43 @@ TEST(test_tasks_of_an_unknown_function_count_as_waiting)
     }
 }
 
+/* ---- why ------------------------------------------------------------------ */
+
+static void why_ends(const char *id, const char *end)
+{
+    const char *words = ASK("why", id);
+    assert_true(strlen(words) > strlen(end));
+    assert_string_equal(words + strlen(words) - strlen(end), end);
+}
+
+TEST(test_why_names_the_task_that_holds_it_up)
+{
+    limit("one", "1");
+    rules_queue("a", "limit=one retry=1 delay=1000");
+    rules_queue("b", "limit=one");
+    why_ends("b", "one running 0  a ready");
+    assert_string_equal(take("w2", "g"), "");
+    why_ends("b", "one order 0  a parked");
+    TAKES("a");
+    why_ends("b", "one running 0  a running");
+    rules_report("a", "FAILED");
+    why_ends("b", "one order 0  a retry");
+}
+
+TEST(test_limits_without_settings_are_noted)
+{
+    limit("api/k", "1");
+    rules_queue("a", "limit=api/k limit=db/x");
+    why_ends("a", " db/x");
+    EXPECT("0 db", "limits", "unset");
+    rules_now += DAY + 1;
+    EXPECT("0", "limits", "unset");
+    rules_is_quick = 1;
+    for (int i = 0; i < 110; i++)
+        rules_queue(rules_text("t%d", i), rules_text("limit=l%d", i));
+    REDIS("100", "ZCARD {stint:main}:unset");
+}
+
 /* ---- Data of older versions ----------------------------------------------- */
 
 /* The retry keeps this slot, instead of its place. */

@@ -109,6 +109,7 @@ SHOWS(on_breaker, stint_breaker)
 SHOWS(on_rate, stint_rate)
 SHOWS(on_batch, stint_batch)
 SHOWS(on_limit, stint_limit)
+SHOWS(on_stray_limit, stint_stray_limit)
 SHOWS(on_failures, stint_failure)
 
 static int on_first(const struct stint_status *t, void *arg)
@@ -300,6 +301,8 @@ static int is_missing(int kind)
       stint_library_status(O(&opened), N(on_library), O(NULL), E))             \
     X(stint_limits,                                                            \
       stint_limits(N(s), N("g"), O("l"), N(on_limit), O(NULL), E))             \
+    X(stint_stray_limits,                                                      \
+      stint_stray_limits(N(s), N(on_stray_limit), O(NULL), E))                 \
     X(stint_list, stint_list(N(s), O(&listed), N(on_status), O(NULL), E))      \
     X(stint_measure_bounds, -(stint_measure_bounds(O(&n)) == NULL))            \
     X(stint_measures, stint_measures(N(s), O("g"), N(on_measure), O(NULL), E)) \

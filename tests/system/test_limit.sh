@@ -37,7 +37,8 @@ equal "strictly in order with --running 1" "$(seq 20)" "$(cat "$tmp/order")"
     --max-crashes 1 >/dev/null
 until_true 10 "it runs" has_status RUNNING held
 "$STINT" queue-task nap --args '[0]' --id behind --limit one/dead >/dev/null
-contains "why tells of the limit" "waits for limit one/dead" \
+contains "why tells of the limit" \
+    "waits for limit one/dead: as many run as may. Task held keeps a slot, and is running." \
     "$("$STINT" why behind)"
 case $(field worker held) in
 w1*) kill_hard "$w1" ;;
@@ -48,6 +49,25 @@ equal "nothing is set" "" "$("$STINT" limit one --delete --json |
     grep -v '"running":null')"
 exits "a limit that is none" 2 "$STINT" limit 'a b' --running 1
 exits "a rate that is none" 2 "$STINT" limit api --rate 5
+
+# A limit that is set in one group does nothing in another.
+exits "nothing is stray" 0 "$STINT" limits
+equal "no warning" "" "$errout"
+"$STINT" queue-task none --group far --limit api/k --id stray >/dev/null
+"$STINT" queue-task none --group far --limit nowhere >/dev/null
+contains "why" "Its limit api/k has no settings in group far" "$("$STINT" why stray)"
+stray="limit api is set in group main, but not in group far"
+for group in main far; do
+    exits "limits of $group" 0 "$STINT" limits --group $group
+    equal "limits warns" "stint: $stray, whose tasks name it: it does not restrict them" "$errout"
+done
+contains "doctor warns" "$stray" "$("$STINT" doctor)"
+"$STINT" limit api --group far --running 1 >/dev/null
+exits "it is set there" 0 "$STINT" limits
+equal "the warning goes" "" "$errout"
+"$STINT" queue-task none --group far --limit api/k --id next >/dev/null
+contains "why names the task with the slot" \
+    "no slot is free. Task stray keeps a slot, and waits for a worker." "$("$STINT" why next)"
 
 exits "a unique task" 0 "$STINT" queue-task none --unique=k --id keyed
 exits "one without a key" 0 "$STINT" queue-task none --unique --id bare

@@ -710,6 +710,20 @@ STINT_API STINT_CHECKED int stint_limits(stint *s, const char *group,
                                          const char *limit, stint_limit_fn fn,
                                          void *arg, struct stint_err *err);
 
+/* A limit that tasks of `group` have named within the last day. It restricts
+ * nothing, as it has no settings there; but it has some in the group `set_in`. */
+struct stint_stray_limit {
+    const char *name, *group, *set_in;
+};
+/* Return non-zero to stop. `t` is valid during the call. */
+typedef int (*stint_stray_limit_fn)(const struct stint_stray_limit *t,
+                                    void *arg);
+/* Calls fn for each such limit, of all groups. */
+STINT_API STINT_CHECKED int stint_stray_limits(stint *s,
+                                               stint_stray_limit_fn fn,
+                                               void *arg,
+                                               struct stint_err *err);
+
 /* ---- Groups in parts ----------------------------------------------------- */
 
 /* A group may be spread over several parts. Each is a queue of its own: on a

@@ -11,6 +11,10 @@ const PARENTS_NAMED = 5;
 const NO_DEADLINE_MS = 315576000000;
 const LACKS = {running: 'as many run as may', rate: 'as many have started as may',
                order: 'an earlier task comes first'};
+const DOINGS = {running: 'is running', ready: 'waits for a worker',
+                parked: 'waits for a worker that can run it',
+                breaker: 'is held by its breaker', limit: 'waits for a limit',
+                step: 'waits for its next step', retry: 'waits for its retry'};
 
 const count = (n, noun) => `${n} ${noun}${n === 1 ? '' : 's'}`;
 const aheadText = (n) => `${count(n, 'task')} ${n === 1 ? 'is' : 'are'} ahead of it`;
@@ -115,7 +119,12 @@ async function* queued(e) {
     }
     e.answer.ahead = isDue ? e.ahead : null;
     if (isDue && e.limit) {
-        yield `It is due, and waits for limit ${e.limit}: ${LACKS[e.lack]}.`;
+        const isFull = e.lack === 'running';
+        yield `It is due, and waits for limit ${e.limit}: ${
+            isFull && e.doing !== 'running' ? 'no slot is free' : LACKS[e.lack]}.`;
+        if (e.doing in DOINGS)
+            yield `Task ${e.other} ${isFull ? 'keeps a slot' : 'is ahead'}, and ${
+                DOINGS[e.doing]}.`;
         if (e.room > e.now)
             yield `There is room in ${span(e.room - e.now)}.`;
         if (e.ahead > 0)
@@ -178,9 +187,12 @@ export async function whyRead(client, caller, part, id) {
         client, caller, part, st, answer, group: groupOfPart(part), now: replyMs(reply),
         fn: reply[2].split(' ', 1)[0], due: n[3], ahead: reply[10] ? n[12] : n[4],
         ended: n[5], live: n[6], resting: n[7], parents: reply[8], paused: n[9],
-        limit: reply[10], lack: reply[11], room: n[13]};
+        limit: reply[10], lack: reply[11], room: n[13], other: reply[14], doing: reply[15]};
     const say = st.status === 'QUEUED' ? queued : hasEnded(st.status) ? over : held;
     for await (const sentence of say(e))
         sentences.push(sentence);
+    if (reply[16])
+        sentences.push(`Its limit ${reply[16]} has no settings in group ${
+            e.group}, and restricts nothing.`);
     return {...answer, reason: sentences.join(' ')};
 }

@@ -143,3 +143,15 @@ test('dependents', {skip}, async () => {
     assert.equal((await client.act('requeue', {function: 'dep'})).failed, 1);
     assert.equal((await client.taskStatus('dep2')).status, 'FAILED');
 });
+
+test('why at a limit', {skip}, async () => {
+    await server.stint('limit', 'solo', '--running', '1', '--group', 'gated');
+    for (const [id, limits, text] of [
+        ['l1', ['solo/a', 'unset'], /Its limit unset has no settings/],
+        ['l2', ['solo/a', 'solo/b'], /Task l1 keeps a slot/],
+        ['l3', ['solo/b'], /Task l2 is ahead/]]) {
+        await client.queueTasks([{id, function: 'f', group: 'gated', limits}]);
+        assert.match((await client.why(id)).reason, text);
+        await sameWhy(id);
+    }
+});

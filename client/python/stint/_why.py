@@ -18,6 +18,10 @@ NO_DEADLINE_MS = 315576000000
 _LACKS = {"running": "as many run as may",
           "rate": "as many have started as may",
           "order": "an earlier task comes first"}
+_DOINGS = {"running": "is running", "ready": "waits for a worker",
+           "parked": "waits for a worker that can run it",
+           "breaker": "is held by its breaker", "limit": "waits for a limit",
+           "step": "waits for its next step", "retry": "waits for its retry"}
 
 
 def _many(n: int, one: str, more: str) -> str:
@@ -28,11 +32,12 @@ class Why:
     """reply: that of why.lua."""
 
     def __init__(self, link: Link, part: str, reply: list[Any]) -> None:
-        r = reply + [""] * 4
+        r = reply + [""] * 7
         self.link, self.part, self.group = link, part, part.partition("~")[0]
         self.st, self.function = State(r[1]), r[2].partition(" ")[0]
         self.now = int(r[0]) // 1000
         self.parents, self.limit, self.lack = r[8], r[10], r[11]
+        self.other, self.doing, self.unset = r[14:17]
         (self.due, self.place, self.ended, self.live, self.resting, self.paused,
          self.room) = (int(r[i] or 0) for i in (
              3, 12 if self.limit else 4, 5, 6, 7, 9, 13))
@@ -153,8 +158,14 @@ class Why:
         yield from holds
         self.ahead = None if holds else self.place
         if self.limit and not holds:
+            is_full = self.lack == "running"
             yield "It is due, and waits for limit %s: %s." % (
-                self.limit, _LACKS[self.lack])
+                self.limit, "no slot is free" if is_full and self.doing != "running"
+                else _LACKS[self.lack])
+            if self.doing in _DOINGS:
+                yield "Task %s %s, and %s." % (
+                    self.other, "keeps a slot" if is_full else "is ahead",
+                    _DOINGS[self.doing])
             if self.room > self.now:
                 yield "There is room in %s." % span(self.room - self.now)
             if self.place:
@@ -205,5 +216,8 @@ class Why:
         text = " ".join(self._ended(reason) if st.has_ended() else
                         self._queued() if st.status == "QUEUED" else
                         self._held())
+        if self.unset:
+            text += (" Its limit %s has no settings in group %s, and restricts "
+                     "nothing." % (self.unset, self.group))
         return {"id": id, "status": st.status, "reason": text,
                 "ahead": self.ahead, "about_s": self.about_s}

@@ -78,6 +78,18 @@ class Control(WithServer):
         at = list(c.events())[4]["cursor"]
         self.alike(c.events(after=at), "events", "--after", at)
 
+    def test_why_at_a_limit(self):
+        c = self.client
+        self.server.stint("limit", "one", "--running", "1")
+        c.queue_task("lim", id="l1", limits=["one/a", "unset"])
+        c.queue_task("lim", id="l2", limits=["one/a", "one/b"])
+        c.queue_task("lim", id="l3", limits=["one/b"])
+        for id, text in (("l1", "Its limit unset has no settings"),
+                         ("l2", "Task l1 keeps a slot"), ("l3", "Task l2 is ahead")):
+            self.assertIn(text, c.why(id)["reason"])
+            self.alike([c.why(id)], "why", id)
+        c.act("delete", function="lim")
+
     def test_act(self):
         c = self.client
         c.queue_task("other", id="o")
