@@ -221,6 +221,7 @@ add_library(stintcore OBJECT
   core/redis/store_sync.c
   core/redis/tls_trust.c
   core/sized.c
+  core/system_trust.c
   core/task/changes.c
   core/task/durability.c
   core/task/keyring.c
@@ -249,6 +250,7 @@ add_library(stintcore OBJECT
   core/time/calendar.c
   core/time/clock.c
   core/time/cron.c
+  core/time/heartbeat.c
   core/time/zone.c
   core/time/zone_rule.c
   ${PROJECT_BINARY_DIR}/lua/scripts.c)
@@ -284,6 +286,7 @@ add_library(stintworker OBJECT
   worker/calls/parent_results.c
   worker/calls/record.c
   worker/calls/state.c
+  worker/calls/unwoken.c
   worker/calls/wakeups.c
   worker/config.c
   worker/config_build.c
@@ -307,6 +310,7 @@ add_library(stintworker OBJECT
   worker/held/outcome.c
   worker/held/sealed.c
   worker/held/step.c
+  worker/held/zones.c
   worker/loop.c
   worker/reload.c
   worker/run/account.c
@@ -348,6 +352,7 @@ add_library(stintworker OBJECT
   worker/stint_worker.c
   worker/supervisor.c
   worker/testing.c
+  worker/trouble.c
   worker/trusted.c
   worker/worker.c)
 target_include_directories(stintworker PUBLIC
@@ -599,6 +604,7 @@ add_executable(stint-cli
   client/cli/filter.c
   client/cli/follow.c
   client/cli/histogram.c
+  client/cli/launcher.c
   client/cli/lines.c
   client/cli/log_print.c
   client/cli/main.c
@@ -620,6 +626,7 @@ add_executable(stint-cli
   client/cli/top_panes.c
   client/cli/top_view.c
   core/err.c
+  core/system_trust.c
   core/task/changes.c
   core/task/keyring.c
   core/task/seal.c
@@ -633,7 +640,8 @@ add_executable(stint-cli
   core/text/utf8.c
   core/time/clock.c)
 target_link_libraries(stint-cli PRIVATE
-  stint stinthttp PkgConfig::jansson PkgConfig::seal stint_build m)
+  stint stinthttp PkgConfig::jansson PkgConfig::seal PkgConfig::openssl
+  stint_build m)
 if(ncursesw_FOUND)
   target_sources(stint-cli PRIVATE
     client/cli/top_screen.c client/cli/top_curses.c)
@@ -668,6 +676,7 @@ add_subdirectory(bench)
 include(cmake/install.cmake)
 include(cmake/packages.cmake)
 include(cmake/clients.cmake)
+include(cmake/bundle.cmake)
 
 if(BUILD_TESTING)
   add_subdirectory(tests)

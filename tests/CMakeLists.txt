@@ -453,6 +453,7 @@ set(system_tests
   test_herd
   test_http_doc
   test_idle
+  test_idle_calls
   test_woken
   test_hand_over
   test_kills
@@ -479,6 +480,8 @@ set(system_tests
   test_recipes
   test_recover
   test_redis_bounds
+  test_sandboxed
+  test_shards
   test_signals
   test_redis_disk
   test_redis_life
@@ -509,10 +512,12 @@ set(system_tests
   test_top
   test_trace
   test_units
+  test_unwoken
   test_versions
   test_errors
   test_webhooks
-  test_why)
+  test_why
+  test_zoneless)
 foreach(name IN LISTS system_tests)
   add_test(NAME system/${name} COMMAND ${guard} ${BASH_PROGRAM}
            ${CMAKE_CURRENT_SOURCE_DIR}/system/${name}.sh)
@@ -520,6 +525,12 @@ foreach(name IN LISTS system_tests)
     LABELS system
     ENVIRONMENT "STINT=$<TARGET_FILE:stint-cli>;NOOP_MODULE=$<TARGET_FILE:noop>;CHILD_HELPER=$<TARGET_FILE:child_helper>")
 endforeach()
+
+# A kernel that refuses what sandboxes refuse.
+add_executable(sandbox system/sandbox.c)
+target_link_libraries(sandbox PRIVATE stint_build)
+set_property(TEST system/test_sandboxed APPEND PROPERTY
+  ENVIRONMENT "SANDBOX=$<TARGET_FILE:sandbox>")
 
 # Servers and workers with wrong clocks.
 add_library(clock_shim MODULE system/clock_shim.c torture/shim_clock.c)
@@ -677,6 +688,18 @@ if(PYTHON_PROGRAM AND NODE_PROGRAM)
     LABELS plain SKIP_RETURN_CODE 77
     ENVIRONMENT "PYTHONPATH=${PROJECT_SOURCE_DIR}/client/python;NODE_PATH=/usr/share/nodejs;STINT_LIBRARY=${PROJECT_BINARY_DIR}/lua/library.lua")
 endif()
+
+# ---- install: the packages of pip and npm --------------------------------------
+
+foreach(name test_packages test_bare_root)
+  add_test(NAME install/${name} COMMAND ${guard} ${BASH_PROGRAM}
+           ${CMAKE_CURRENT_SOURCE_DIR}/install/${name}.sh)
+  set_tests_properties(install/${name} PROPERTIES
+    LABELS "install;plain" COST 200 TIMEOUT 2400
+    ENVIRONMENT "STINT=$<TARGET_FILE:stint-cli>")
+endforeach()
+set_tests_properties(install/test_bare_root PROPERTIES
+  LABELS "install;plain;long" SKIP_RETURN_CODE 77) # it needs root
 
 # ---- lint: habits of the sources ----------------------------------------------
 
