@@ -180,7 +180,8 @@ static int node_step(struct keys_scan *k, char cursor[static 32], int *refused,
     args_add_str(&a, "MATCH");
     args_add_str(&a, k->pattern);
     args_add_str(&a, "COUNT");
-    args_add_i64(&a, FSCK_STEP);
+    args_add_i64(&a, FSCK_STEP /
+                         4); /* a key of a limit costs as much as four ids */
     struct redisReply *r = node_ask(k, &a, refused, err);
     args_close(&a);
     if (r == NULL)
