@@ -234,8 +234,8 @@ function breaker.tidy(base, now)
     local all, window = breakers_of(w, now), breaker.is_set(w) and w.window or 0
     for _, fn in ipairs(all) do
         local b = all[fn]
-        if not next(b.sets) and (b.is_over or b.is_open and now >= b.at + window
-                                 and not is_alive(base, b.last or b.id)) then
+        local is_idle = b.is_open and (now >= b.at + window or now < b.at)
+        if not next(b.sets) and (b.is_over or is_idle and not is_alive(base, b.last or b.id)) then
             put(w, 'HDEL', base .. ':breakers', fn)
             if b.is_open then
                 tell_switch(w, fn, b, false)
