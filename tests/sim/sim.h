@@ -375,7 +375,8 @@ struct sim_executor {
 struct sim_breaker {
     int is_open, is_steady; /* after the last call; that did not switch it */
     int64_t since_ms, until_ms; /* it may hold tasks, by Redis's clock */
-    int64_t trial_ms;           /* the last one; 0: none */
+    int has_spare;    /* a trial, for one that ended with a final error */
+    int64_t trial_ms; /* the last one; 0: none */
 };
 
 #define SIM_LIMITS 4 /* names, see sim_limits.c */

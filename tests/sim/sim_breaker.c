@@ -132,8 +132,7 @@ void sim_breaker_look(struct sim *s, const struct sim_call_view *c)
             !has_failure(c))
             sim_fail(s, "%s has opened the breaker of %s", c->verb,
                      functions[i]);
-        if (has_final_error(c))
-            b->trial_ms = 0; /* the next trial may follow at once */
+        b->has_spare |= has_final_error(c);
         b->is_open = *text == 'o';
         b->since_ms = since_ms;
         if (*text != '\0')
@@ -162,6 +161,8 @@ void sim_breaker_record(struct sim *s, const struct sim_task *t,
     if (strstr(text, mark) == NULL) {
         if (sim_is_held(&t->rec) && !sim_is_held(&t->before))
             sim_fail(s, "%s was taken, but its breaker is open", t->id);
+    } else if (strstr(t->text, mark) == NULL && b->has_spare) {
+        b->has_spare = 0;
     } else if (strstr(t->text, mark) == NULL) {
         if (b->trial_ms != 0 && s->now_ms - b->trial_ms < 1000 &&
             s->back_at_ms == 0 && !(s->faults & FAULT_CLOCK))

@@ -91,7 +91,7 @@ static void run_deliver(struct sim *s, void *arg)
         result.error = "as the seed wants";
         result.has_exit = r->signal != 0 ? 2 : 0;
         result.signal = r->signal;
-        if (r->is_final && r->outcome == RUN_FAILED)
+        if (r->is_final && r->outcome == RUN_FAILED && r->signal == 0)
             result.retry = RETRY_NEVER;
     }
     if (run->collection !=

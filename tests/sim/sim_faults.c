@@ -251,7 +251,8 @@ static int end_is_quiet(struct sim *s)
             sim_redis_ask(s, "EXISTS {stint:%s}:messages {stint:%s}:endings",
                           sim_groups[i], sim_groups[i]);
         n += r->type == REDIS_REPLY_INTEGER ? r->integer : 1;
-        n += s->paused_ms[i] != 0; /* by a call that came late */
+        /* A pause that came late is about to be ended. */
+        n += llabs(sim_redis_ms(s) - s->paused_ms[i]) < 4000;
         sim_redis_free(s, r);
     }
     return n == 0;

@@ -197,8 +197,11 @@ static void lines_look(struct sim *s, const struct sim_call_view *c)
         if (line == 0)
             continue;
         int64_t slot_ms = sim_limits_value(t->text, " slot=");
-        if (slot_ms != 0 && slot_ms != t->slot_ms)
-            passed |= 1u << (t->was_retry ? line | RETRIES : line);
+        /* One call may let it pass, and park it. */
+        int is_through = t->changed == s->n_calls && t->slot_ms == 0 &&
+                         t->rec.parked && !t->before.parked;
+        if ((slot_ms != 0 && slot_ms != t->slot_ms) || is_through)
+            passed |= 1u << (t->was_retry ? line | RETRIES : line & ~RETRIES);
         waiting |= (uint32_t)is_at_gate(s, t) << line;
         t->slot_ms = slot_ms;
         t->was_retry = line >= RETRIES;

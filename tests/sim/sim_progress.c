@@ -75,10 +75,12 @@ void sim_progress_begin(struct sim *s)
 static void find_left(struct sim *s, char key[static 80])
 {
     static const char *const kinds[] = {
-        "slots:*",  "line:*", "lines",    "naming:*", "turns:*", "claims:*",
-        "starts:*", "gates",  "breakers", "levels",   "unique"};
+        "slots:*",  "line:*", "lines",  "naming:*", "turns:*", "claims:*",
+        "breakers", "levels", "unique", "starts:*", "gates"};
+    /* The last two wait for a clock that went back. */
+    size_t n = sizeof(kinds) / sizeof(*kinds) - (s->back_ms > 0 ? 2 : 0);
     *key = '\0';
-    for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds) && !*key; i++) {
+    for (size_t i = 0; i < n && !*key; i++) {
         redisReply *r = sim_redis_ask(s, "KEYS {stint:*}:%s", kinds[i]);
         for (size_t k = 0; k < reply_n(r);
              k++) /* Redis names them in any order */
@@ -100,7 +102,7 @@ int sim_progress_is_tidy(struct sim *s)
             snprintf(left, sizeof(left), "%s", s->tasks[i].id);
     if (!*left)
         find_left(s, left);
-    if (*left && s->now_ms > s->tidy_ms + TIDY_MS + s->back_ms)
+    if (*left && s->now_ms > s->tidy_ms + TIDY_MS)
         sim_fail(s, "all tasks were stopped, but %s is left", left);
     return !*left;
 }

@@ -59,7 +59,7 @@ static void report_note(struct sim *s, struct sim_task *t,
     t->reported = r;
     const struct worker *w = &r->life->worker;
     if (r->outcome == RUN_FAILED && r->signal != 0 && w->stop.n_asked > 0 &&
-        r->end_ms > w->stop.mono_ms)
+        r->end_ms > w->stop.mono_ms && !t->rec.stopping)
         sim_fail(s, "%s leaves, and reports %s, which a signal ended", worker,
                  t->id);
     if (t->judged != outcomes[r->outcome])
