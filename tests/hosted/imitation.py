@@ -9,6 +9,7 @@ Each word is one of TRAITS or SERVICES. ./imitate does the same for a shell.
 The imitations follow the public documents of the services, not the services."""
 import hashlib
 import os
+import re
 import secrets
 import ssl
 
@@ -25,7 +26,7 @@ TRAITS = {
     "sni": "accepts only TLS, and only from clients that send the host name",
     "no-config": "has no CONFIG",
     "no-function": "has neither FUNCTION nor FCALL",
-    "no-load": "has no FCALL, and FUNCTION LOAD is an unknown subcommand",
+    "no-load": "answers FUNCTION LOAD with \"unknown subcommand\"",
     "failover": "has a replica, and one name for whichever is the primary",
     "shards": "refuses commands that span slots, and has no CLUSTER",
     "cluster": "is a cluster of three nodes, which go by host name",
@@ -48,7 +49,7 @@ SERVICES = {
 }
 _HIDDEN = {"no-config": ["CONFIG"], "shards": ["CLUSTER"],
            "no-function": ["FUNCTION", "FCALL", "FCALL_RO"],
-           "no-load": ["FUNCTION", "FCALL", "FCALL_RO"]}
+           "no-load": ["FUNCTION"]}
 
 
 class Imitation:
@@ -157,12 +158,13 @@ class Imitation:
         return [*self._listening(port), "sentinel resolve-hostnames yes",
                 "sentinel announce-hostnames yes",
                 "sentinel monitor main %s %d 1" % (host, self.servers[0].port),
-                "sentinel auth-user main staff", "sentinel auth-pass main staff"]
+                "sentinel auth-user main staff",
+                "sentinel auth-pass main staff"]
 
     def _slots_share(self):
         cluster = "STAFF-CLUSTER" if "shards" in self.traits else "CLUSTER"
         n, first = len(self.servers), self.servers[0]
-        bus = first.call(cluster, "NODES").split("@")[1].split()[0].split(",")[0]
+        bus = re.search("@([0-9]+)", first.call(cluster, "NODES"))[1]
         for i, server in enumerate(self.servers):
             server.call(cluster, "ADDSLOTSRANGE", 16384 * i // n,
                         16384 * (i + 1) // n - 1)
@@ -207,6 +209,11 @@ class Imitation:
         assert new.info("replication")["role"] == "master"
         self.servers = [new, old]
         self._forwarder.target = new.port
+
+    def silence(self):
+        """Lets the open connections get no more answers, as those to a host
+        that is gone. It needs `failover` or `sni`."""
+        self._forwarder.silence()
 
     def rotate(self):
         """Writes a new token, lets the old one expire, and closes the
