@@ -44,11 +44,10 @@ else
 end
 local first = match(name, '^[^/]+')
 put(w, 'ZREM', base .. ':unset', first)
--- Lines wait for a limit with running=1 in another way than for others.
+-- With running=1, all lines that wait for it must give up their tickets and claims.
 local is_strict = (values.running or limits.read_values(
     redis.call('HGET', key, first)).running) == 1
-local is_reordered = is_strict ~= (limits.of(writer(base), name).running == 1)
-    and redis.call('ZCARD', base .. ':turns:' .. name) > 1
+local is_reordered = is_strict and redis.call('ZCARD', base .. ':turns:' .. name) > 1
 limits.touch(w, (name == first or is_reordered) and '*' or '+' .. name)
 flush(w, now)
 return {num(now_us), text == '' and 'NONE' or 'OK'}

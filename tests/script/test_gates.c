@@ -94,7 +94,7 @@ TEST(test_a_key_is_lowered_to_1)
     rules_queue("late", "limit=api/k limit=x");
     rules_queue_at("early", "f", "-5", "", "limit=api/k limit=y");
     limit("api/k", "1");
-    REDIS("api/k+y api/k+x", "ZRANGE {stint:main}:turns:api/k 0 -1");
+    REDIS("0", "ZCOUNT {stint:main}:turns:api/k 1 9"); /* no ticket is left */
     rules_report("r1", "COMPLETED");
     rules_report("r2", "COMPLETED");
     run_in_order("early late");
