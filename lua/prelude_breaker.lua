@@ -1,7 +1,7 @@
 -- Circuit breakers. A function that fails too often with the
 -- same error gets a record in :breakers. assign then parks its tasks (parked=2) as if
 -- nobody knew the function, and lets only some of them go:
---   open     one from time to time. No failure costs an attempt; a success ends this
+--   open     one from time to time. Failures cost no attempt; a success ends this
 --   closing  more and more. The record goes when no task is held any more
 -- A task that is let go has trial=SINCE in its record, so other successes cost report no
 -- command. Nothing waits for the end of a trial: a lost one blocks nothing.
@@ -15,10 +15,11 @@ local FAILURES_KEPT = 10000 -- members of :failures
 local PAUSE_MIN, PAUSE_MAX = 1000, 60000 -- ms between trials
 -- Closing: one task each TICK at first, twice as many each DOUBLING, all after RAMP (ms).
 local TICK, DOUBLING, RAMP = 100, 2000, 20000
--- A task that keeps others waiting at a limit with running=1 gets all their trials, and may
--- itself be what is broken. So only its first failures cost no attempt (it counts them as
--- `spared`): few if it was failing before the breaker opened, else half an hour's worth.
-local SPARED_FAILING, SPARED_MAX = 3, 30
+-- A task that fails in each trial may itself be what is broken, so only so many of its
+-- failures cost no attempt (it counts them as `spared`): a day's worth of trials. One that
+-- holds up others at a limit with running=1 gets all their trials, and half an hour's
+-- worth; only a few if it was failing before the breaker opened.
+local SPARED_MAX, SPARED_AHEAD, SPARED_FAILING = 1440, 30, 3
 
 breaker.HELD = '2' -- the field `parked` of a task that it holds
 
@@ -170,12 +171,10 @@ end
 
 -- Does this failure cost no attempt, as the breaker is open?
 local function is_spared(w, r, now)
-    if not limits.holds_up(w, r, now) then
-        return true
-    end
     local n = tonumber(r.spared or 0)
     r.spared = num(n + 1)
-    return n < (r.failed ~= r.past and SPARED_FAILING or SPARED_MAX)
+    return n < (r.failed ~= r.past and SPARED_FAILING or SPARED_AHEAD)
+        or n < SPARED_MAX and not limits.holds_up(w, r, now)
 end
 
 -- A trial has ended, or a run has failed in a group with a breaker. t: what the worker

@@ -255,14 +255,16 @@ TEST(test_a_bad_task_does_not_hold_up_its_key_for_ever)
     assert_false(is_open());
 }
 
-TEST(test_a_task_that_holds_up_nobody_loses_no_attempt)
+TEST(test_a_task_that_holds_up_nobody_is_tried_for_a_day)
 {
     trip();
     ASK("set_limit", "one", "running", "1");
     rules_queue("a", "limit=one");
     rules_queue_at("later", "f", "+86400000", "", "limit=one");
+    rules_redis("HSET {stint:main}:state a %s",
+                rules_text("%s spared=1438", rules_record("a")));
     rules_now += 1000;
-    assert_int_equal(fail_to_its_end("a"), 100);
+    assert_int_equal(fail_to_its_end("a"), 2 + 1);
 }
 
 TEST(test_held_tasks_count_as_waiting)

@@ -795,15 +795,11 @@ int sim_breaker_holds(const struct sim *s, const struct sim_task *t);
 /* Does the failure that was just reported cost no attempt? */
 int sim_breaker_spares(const struct sim *s, const struct sim_task *t);
 
-/* Does every run of the task fail? */
-int sim_breaker_is_bad(const struct sim *s, const struct sim_task *t);
 /* Decides how a run that begins is to fail, if the seed has breakers. */
 void sim_breaker_start(struct sim *s, struct sim_run *r);
 
 /* sim_model.c. After sim_limits.c has read what is set. */
 void sim_model_look(struct sim *s, const struct sim_call_view *c);
-/* Do due tasks wait with it at a limit with running=1? */
-int sim_model_holds_up(struct sim *s, const struct sim_task *t);
 
 /* sim_progress.c */
 void sim_progress_begin(struct sim *s);

@@ -29,7 +29,7 @@ static const struct {
     {"local LINES_STEP = 50 ", "local LINES_STEP = 2 "},
     {"local SOUGHT_MS = 90000", "local SOUGHT_MS = 3000"},
     {"PAUSE_MAX = 1000, 60000 ", "PAUSE_MAX = 1000, 2000 "},
-    {"SPARED_MAX = 3, 30", "SPARED_MAX = 1, 2"},
+    {"SPARED_FAILING = 1440, 30, 3", "SPARED_FAILING = 4, 2, 1"},
 };
 
 /* All that stand in the text; returns how many. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Circuit breakers: while one is open, only trials of its function begin, at most
- * one a second, and no failure costs an attempt, unless its task holds up others.
+ * one a second, and the first failures of a task cost no attempt.
  * When none is open, each does. A final error opens none. */
 #include <inttypes.h>
 #include <stdio.h>
@@ -80,8 +80,9 @@ static int function_index(const struct sim_task *t)
     return -1;
 }
 
-/* With the small bounds only, or its trials would take hours. */
-int sim_breaker_is_bad(const struct sim *s, const struct sim_task *t)
+/* Does every run of the task fail? With the small bounds only, or its trials would
+ * take a day. */
+static int is_bad(const struct sim *s, const struct sim_task *t)
 {
     return s->features & FEATURE_BREAKER && s->features & FEATURE_SMALL &&
            function_index(t) >= 0 &&
@@ -93,7 +94,7 @@ void sim_breaker_start(struct sim *s, struct sim_run *r)
     uint64_t *dice = sim_dice(s, FEATURE_BREAKER_AT);
     if (dice == NULL || function_index(r->task) < 0)
         return;
-    if (sim_breaker_is_bad(s, r->task))
+    if (is_bad(s, r->task))
         r->outcome = RUN_FAILED;
     else
         r->is_final = r->outcome == RUN_FAILED && dice_chance(dice, 200);
@@ -180,7 +181,7 @@ int sim_breaker_spares(const struct sim *s, const struct sim_task *t)
     /* It depends on the order within the call that opens or closes it. */
     if (!b->is_steady)
         return t->rec.times_failed == t->n_failed;
-    /* After its first failures, one that holds up others pays. */
+    /* After its first failures, a task may have to pay. */
     int may_pay = sim_limits_value(t->text, " spared=") >
                   (s->features & FEATURE_SMALL ? 1 : 3);
     return b->is_open && (!may_pay || t->rec.times_failed == t->n_failed);

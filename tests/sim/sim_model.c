@@ -285,15 +285,3 @@ void sim_model_look(struct sim *s, const struct sim_call_view *c)
     if (n_waiting > 0 && is_at_rest(&m, c->key))
         check_waiting(&m);
 }
-
-int sim_model_holds_up(struct sim *s, const struct sim_task *t)
-{
-    struct model m;
-    model_open(&m, s, t->group);
-    for (int i = 0; i < m.n; i++)
-        if (m.tasks[i] != t && is_waiting(&m.tasks[i]->place) &&
-            m.tasks[i]->place.due_ms <= m.now_ms &&
-            share_strict_limit(&m, &m.tasks[i]->place, &t->place))
-            return 1;
-    return 0;
-}

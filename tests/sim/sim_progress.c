@@ -40,17 +40,16 @@ static void progress_stop(struct sim *s, struct sim_task *t)
     c->n = 1;
 }
 
-/* A task that always fails is held for ever, unless it holds up others. */
-static int never_ends(struct sim *s, const struct sim_task *t)
+/* Without the small bounds, a breaker tries a task that always fails for a day. */
+static int never_ends(const struct sim *s, const struct sim_task *t)
 {
     if (t->place.keeps &&
         strncmp(t->function, SIM_NOBODY, strlen(SIM_NOBODY)) == 0)
         return 1;
     if (!sim_progress_keeps_rules(s))
         return 0;
-    return sim_is_endless(t) ||
-           (sim_breaker_is_bad(s, t) && sim_breaker_holds(s, t) &&
-            !sim_model_holds_up(s, t));
+    return sim_is_endless(t) || (!(s->features & FEATURE_SMALL) &&
+                                 sim_limits_value(t->text, " spared=") >= 8);
 }
 
 static void progress_on_look(struct sim *s, void *arg)
