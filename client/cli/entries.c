@@ -273,6 +273,8 @@ ssize_t entries_next(struct entries *e)
 {
     e->len = 0;
     e->errors.n = 0;
+    e->in.most = ENTRY_BYTES_MAX;
+    e->in.n_taken = 0;
     ssize_t len = entry_read(e);
     if (e->in.fault[0]) {
         e->number = e->in.line;

@@ -56,6 +56,11 @@ int source_next(struct source *s)
     for (;;) {
         if (s->at == s->n && !source_fill(s))
             return -1;
+        if (s->most > 0 && ++s->n_taken > 2 * s->most) {
+            snprintf(s->fault, sizeof s->fault, "longer than %zu bytes",
+                     s->most);
+            return -1;
+        }
         char c = s->bytes[s->at++];
         bool is_rest = c == '\n' && s->after_cr;
         s->after_cr = c == '\r';

@@ -14,7 +14,10 @@ struct source {
     FILE *copy;  /* of what is read, if it can be read only once; or NULL */
     char *bytes; /* owned */
     size_t at, n;
-    size_t line, column;       /* of the next byte, from 1 */
+    size_t line, column; /* of the next byte, from 1 */
+    /* An entry may have `most` bytes (0: any), and as many that are left out,
+     * such as blanks. n_taken counts both; the reader sets it back. */
+    size_t most, n_taken;
     bool after_cr;             /* a line feed here belongs to it */
     char fault[TEXT_FILE_WHY]; /* why there are no more bytes; "": the end */
 };

@@ -53,6 +53,11 @@ exits "in a file" 2 "$STINT" queue-task --file "$tmp/long"
 contains "the same" "long:3: longer than 8388608 bytes" "$errout"
 exits "nothing was queued" 1 "$STINT" task-status c1
 
+exits "a file of NUL bytes without an end" 2 "$STINT" queue-task --file /dev/zero
+contains "is refused, too" "longer than 8388608 bytes" "$errout"
+yes '' | timeout 120 "$STINT" queue-task --file - 2>"$tmp/errout"
+equal "and so are blank lines" 2 "${PIPESTATUS[1]}"
+
 # A line may be longer than its task: each letter as six.
 {
     printf '{"function":"hello","id":"escaped","args":["'
