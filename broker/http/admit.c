@@ -55,11 +55,13 @@ void admit_rate(struct http_call *c)
     call_problem(c, 429, "too-many-requests", "slow down", NULL);
 }
 
-void admit_gate(struct http_call *c, int is_open)
+/* The answer may point into `user`. */
+static void gate_ask(const struct http_call *c, int is_open,
+                     char user[static HTTP_HEAD_MAX],
+                     struct gate_answer *answer)
 {
     struct access *a = &c->server->access;
-    struct gate_answer answer;
-    char user[HTTP_HEAD_MAX], groups[HTTP_HEAD_MAX];
+    char groups[HTTP_HEAD_MAX];
     proxy_header(c, a->config->user_header, user);
     proxy_header(c, a->config->groups_header, groups);
     const struct gate_request r = {
@@ -76,7 +78,22 @@ void admit_gate(struct http_call *c, int is_open)
         .proxy_user = user[0] != '\0' ? user : NULL,
         .proxy_role = proxy_role(&a->config->proxy_roles, user, groups),
         .now_ms = clock_wall_ms()};
-    gate_check(&a->gate, &r, &answer);
+    gate_check(&a->gate, &r, answer);
+}
+
+int admit_still(const struct http_call *c)
+{
+    struct gate_answer answer;
+    char user[HTTP_HEAD_MAX];
+    gate_ask(c, 0, user, &answer);
+    return answer.status == 0;
+}
+
+void admit_gate(struct http_call *c, int is_open)
+{
+    struct gate_answer answer;
+    char user[HTTP_HEAD_MAX];
+    gate_ask(c, is_open, user, &answer);
     c->role = answer.role;
     snprintf(c->user, sizeof(c->user), "%s", answer.user);
     c->session = answer.session;
@@ -88,8 +105,9 @@ void admit_gate(struct http_call *c, int is_open)
     call_path(c, path);
     server_say(c->server, STINT_LOG_INFO, "refused",
                log_n("status", answer.status), log_text("address", c->address),
-               log_text("method", r.method), log_text("path", path),
-               log_text("user", answer.user), log_text("text", answer.detail));
+               log_text("method", c->conn->parsed.method),
+               log_text("path", path), log_text("user", answer.user),
+               log_text("text", answer.detail));
     call_problem(c, answer.status, answer_word(answer.status), answer.detail,
                  NULL);
 }

@@ -13,5 +13,7 @@ void admit_rate(struct http_call *c);
 /* Sets the role and user of c, or answers. `is_open`: the route is for
  * everybody. */
 void admit_gate(struct http_call *c, int is_open);
+/* Would a request that goes on be let in now? Its user or token may be gone. */
+int admit_still(const struct http_call *c);
 
 #endif

@@ -8,6 +8,7 @@
 #include <stint/events.h>
 #include <string.h>
 
+#include "admit.h"
 #include "http_call.h"
 #include "public_json.h"
 #include "text/json_text.h"
@@ -20,6 +21,7 @@ struct stream {
     struct http_call *call;
     int64_t made_mono_ms, beat_mono_ms;
     int is_dropped; /* it is told so, and goes soon */
+    int is_barred;  /* its user, token or session is gone: it hears no more */
 };
 
 /* A position in the events of a group, and the clients that follow from
@@ -225,7 +227,8 @@ static void topic_tell(struct topic *t)
     const void *bytes = len > 0 ? evbuffer_pullup(t->news, -1) : NULL;
     for (struct stream *st = t->streams; bytes != NULL && st != NULL;
          st = st->next)
-        stream_write(st, bytes, len);
+        if (!st->is_barred)
+            stream_write(st, bytes, len);
     evbuffer_drain(t->news, len);
 }
 
@@ -298,6 +301,77 @@ static void streams_on_timer(evutil_socket_t fd, short what, void *arg)
     streams_ask(all);
 }
 
+/* ---- Who may follow ------------------------------------------------------ */
+
+/* The sessions of the clients. Any broker may end one, so Redis is asked. */
+struct logins {
+    size_t n;
+    struct login {
+        char name[SECRET_TEXT + 1];
+        int has_ended;
+    } at[];
+};
+
+static struct login *login_find(struct logins *l, const char *name)
+{
+    for (size_t i = 0; i < l->n; i++)
+        if (strcmp(l->at[i].name, name) == 0)
+            return &l->at[i];
+    return NULL;
+}
+
+static int logins_work(stint *s, void *arg, struct stint_err *err)
+{
+    struct logins *l = ((struct streams *)arg)->logins;
+    for (size_t i = 0; i < l->n; i++) {
+        int64_t left_ms;
+        if (stint_session(s, l->at[i].name, &left_ms, err) < 0)
+            return -1;
+        l->at[i].has_ended = left_ms <= 0;
+    }
+    return 0;
+}
+
+/* While Redis is away there are no events either. */
+static void logins_done(int rc, const struct stint_err *err, void *arg)
+{
+    struct streams *all = arg;
+    (void)rc, (void)err;
+    for (struct topic *t = all->topics; t != NULL; t = t->next)
+        for (struct stream *st = t->streams; st != NULL; st = st->next) {
+            const struct login *one =
+                login_find(all->logins, st->call->session.name);
+            st->is_barred |= one != NULL && one->has_ended;
+        }
+    free(all->logins);
+    all->logins = NULL;
+}
+
+static void streams_check(struct streams *all)
+{
+    struct stint_err err = {0};
+    struct logins *l =
+        all->logins == NULL && !all->is_closing
+            ? calloc(1, sizeof(*l) + (size_t)all->n * sizeof(*l->at))
+            : NULL;
+    for (struct topic *t = all->topics; t != NULL; t = t->next)
+        for (struct stream *st = t->streams; st != NULL; st = st->next) {
+            const struct session *s = &st->call->session;
+            st->is_barred |= !st->is_dropped && !admit_still(st->call);
+            if (l != NULL && s->name[0] != '\0' && !s->is_brief &&
+                login_find(l, s->name) == NULL)
+                memcpy(l->at[l->n++].name, s->name, sizeof(s->name));
+        }
+    if (l == NULL)
+        return;
+    all->logins = l;
+    if (l->n == 0 || stint_async_call(all->async, logins_work, logins_done, all,
+                                      NULL, &err) < 0) {
+        free(l);
+        all->logins = NULL;
+    }
+}
+
 /* ---- All of them --------------------------------------------------------- */
 
 /* 1: it has ended. */
@@ -312,7 +386,7 @@ static int stream_look(struct streams *all, struct stream *st, int64_t now_ms)
         conn_drop(conn);
         return 1;
     }
-    if (now_ms - st->made_mono_ms > STREAM_LIFE_MS) {
+    if (st->is_barred || now_ms - st->made_mono_ms > STREAM_LIFE_MS) {
         stream_end(all, st);
         return 1;
     }
@@ -325,6 +399,10 @@ static int stream_look(struct streams *all, struct stream *st, int64_t now_ms)
 
 void streams_tick(struct streams *all, int64_t now_ms)
 {
+    if (all->n > 0 && now_ms >= all->check_mono_ms) {
+        all->check_mono_ms = now_ms + STREAM_CHECK_MS;
+        streams_check(all);
+    }
     /* Ending a client changes the list, so begin again. */
     for (struct topic *t = all->topics; t != NULL;) {
         int ended = 0;
@@ -358,6 +436,8 @@ void streams_close(struct streams *all)
 {
     while (all->topics != NULL)
         topic_free(all, all->topics);
+    free(all->logins);
+    all->logins = NULL;
     if (all->timer != NULL)
         event_free(all->timer);
     all->timer = NULL;

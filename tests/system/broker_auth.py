@@ -1,7 +1,12 @@
 # SPDX-License-Identifier: MIT
 """Who may do what at a broker: broker_auth.py MODE URL. The table of all that
 decides is tests/unit/test_gate.c; here it is asked through the program."""
-from broker_http import (JSON, ask, check, equal, json, ok, raw, ssl,
+import contextlib
+import os
+import signal
+from pathlib import Path
+
+from broker_http import (JSON, ask, check, connect, equal, json, ok, raw, ssl,
                          status_of, strict, sys)
 
 READ = {"Authorization": "Bearer reader-reader-reader-1"}
@@ -157,6 +162,38 @@ def sessions(url):
     equal("wrong fields", 400, login(url, 1, None).status)
 
 
+def streams(url, pid, users):
+    """An event stream ends with its session, and with its user."""
+    def follow(made):
+        link = connect(url)
+        link.settimeout(90)
+        link.sendall(b"GET /api/v1/events/stream HTTP/1.1\r\nHost: localhost\r\n"
+                     b"Cookie: %s\r\n\r\n" % cookie_of(made).encode())
+        equal("it follows", 200, status_of(link.recv(65536)))
+        return link
+
+    def ends(link):
+        got = b""
+        while not got.endswith(b"0\r\n\r\n") and (more := link.recv(65536)):
+            got += more
+            if got.count(b":\n\n") > 5:  # a comment comes every 15 s
+                return False
+        return True
+
+    ann, vera = login(url, "ann", "correct horse"), login(url, "vera", "viewer pass")
+    of_ann, of_vera = follow(ann), follow(vera)
+    ask(url, "POST", "/logout", {"Cookie": cookie_of(ann), **JSON,
+                                 "Stint-CSRF": ann.json()["csrf"]}, b"")
+    check("a logout ends its stream", ends(of_ann))
+    of_vera.setblocking(False)
+    with contextlib.suppress(BlockingIOError):
+        check("and no other", not of_vera.recv(65536).endswith(b"0\r\n\r\n"))
+    of_vera.settimeout(90)
+    Path(users).write_text(Path(users).read_text().replace("vera:", "gone:"))
+    os.kill(int(pid), signal.SIGHUP)
+    check("the removal of a user does", ends(of_vera))
+
+
 def guessing(url):
     """After all else: logins of this address are used up."""
     answers = [login(url, user, "wrong").status
@@ -208,6 +245,7 @@ def tls(url, authority):
 def main():
     mode, url, *rest = sys.argv[1:]
     {"open": open_broker, "roles": roles, "sessions": sessions,
+     "streams": streams,
      "guessing": guessing, "reload": reload, "tls": tls}[mode](url, *rest)
 
 

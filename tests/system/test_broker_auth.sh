@@ -86,6 +86,11 @@ if grep -qE 'reader-reader|correct horse|wrong' users.log; then
 fi
 ok "no secret is in the log"
 
+cp good users
+broker streams --users-file users
+auth streams "$url" "$broker_pid" users
+kill_hard "$broker_pid"
+
 # Beyond loopback, now that somebody is asked.
 "$STINT" broker --listen 0.0.0.0:0 --token-file tokens >all.out 2>all.log \
     </dev/null &
