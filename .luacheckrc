@@ -6,7 +6,7 @@ std = {read_globals = {
     bit = {fields = {'band', 'bxor'}},
     math = {fields = {'abs', 'ceil', 'floor', 'huge', 'max', 'min'}},
     redis = {fields = {'call', 'error_reply', 'pcall', 'register_function', 'sha1hex'}},
-    string = {fields = {'byte', 'char', 'find', 'format', 'gmatch', 'gsub', 'lower',
+    string = {fields = {'byte', 'char', 'find', 'format', 'gmatch', 'gsub', 'lower', 'reverse',
                         'match', 'rep', 'sub'}},
     table = {fields = {'concat', 'insert', 'remove', 'sort'}},
 }}

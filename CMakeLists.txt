@@ -162,6 +162,8 @@ add_library(stintcore OBJECT
   client/lib/queue.c
   client/lib/queue_and_wait.c
   client/lib/queue_check.c
+  client/lib/queue_cycle.c
+  client/lib/queue_declared.c
   client/lib/queue_confirm.c
   client/lib/queue_order.c
   client/lib/queue_send.c
@@ -230,6 +232,7 @@ add_library(stintcore OBJECT
   core/task/task.c
   core/task/task_edit.c
   core/task/task_fields.c
+  core/task/task_meaning.c
   core/task/task_name.c
   core/task/task_shown.c
   core/task/task_state.c

@@ -102,10 +102,14 @@
 #define BATCH_BYTES_MAX     (512 * 1024)  /* a script call's arguments, and one
                                              task: Redis takes 7 ms a MiB */
 #define BATCH_PARENTS_MAX   500           /* parents of the tasks of a script
-                                             call, or one task: 4 us each */
+                                             call, or one task: 8 us each */
 #define BATCH_NAMES_MAX     40            /* limits and batches that the tasks
                                              of a script call name: each counts
                                              as that share of its bytes */
+#define BATCH_TIED_MAX      100           /* tasks of a script call that have a
+                                             unique key or parents: the same */
+#define CYCLE_NODES_MAX     10000         /* tasks and batches that a client asks
+                                             about when it looks for a cycle */
 #define PROGRESS_MS         1000          /* progress is published so often,
                                              where sync_output says nothing */
 #define CALL_DEADLINE_MS    5000          /* a reply later than that is unknown */

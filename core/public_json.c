@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "task/keyring.h"
 #include "text/json_build.h"
 
 /* ---- Values of users -------------------------------------------------------- */
@@ -355,4 +356,12 @@ json_t *limit_json(const struct stint_limit *t)
     json_put(o, "tasks_waiting", json_of_number(t->n_waiting));
     json_put(o, "tasks_started", json_of_number(t->n_started));
     return o;
+}
+
+void filter_json_hide(json_t *filter)
+{
+    static const char *const names[] = {"text", "error"};
+    for (size_t i = 0; i < 2 && keyring_path() != NULL; i++)
+        if (json_object_get(filter, names[i]) != NULL)
+            json_object_set_new(filter, names[i], json_string("(hidden)"));
 }

@@ -47,4 +47,8 @@ const char *finding_word(const struct stint_finding *f);
 json_t *signal_json(const char *id, int what);
 const char *signal_word(int what);
 
+/* With encryption, hides the members of a filter that quote what tasks carry,
+ * for the audit log. */
+void filter_json_hide(json_t *filter);
+
 #endif

@@ -4,9 +4,10 @@
 -- ARGV[3] id  ARGV[4] the version that was read  ARGV[5] a mark (a number) of this edit:
 -- the same mark again changes nothing  ARGV[6] 1: start_time is edited
 -- ARGV[7...] start, stop, rules and task as for a declared one of queue_task. Of the rules
--- only declared.EDITABLE count
+-- only declared.EDITABLE count, and unique=KEY for a key that was made of the arguments
 -- Returns now_us, and for the id alone: version, record, task. Otherwise CHANGED, UNCHANGED,
--- or STALE: read it again. Refuses: NOTFOUND, STATE (the status is the last word), INVALID
+-- or STALE: read it again. Refuses: NOTFOUND, STATE (the status is the last word), INVALID,
+-- EXISTS (another task has the new key)
 local base, id, mark = KEYS[1], ARGV[3], ARGV[5]
 local now, now_us = enter(ARGV, base)
 local r, task = look_up(base, id)
@@ -28,6 +29,7 @@ end
 local new, start = decode('QUEUED 0 - - 0 0 0 ' .. (ARGV[9] or '')), read_time(ARGV[7], now)
 new.task, new.expire, new.is_restarted = ARGV[10], read_time(ARGV[8], now), ARGV[6] == '1'
 local is_valid = #ARGV == 10 and find(mark, '^%d+$') and start and (new.expire or ARGV[8] == '')
+    and (not new.unique or r.unique and #new.unique == 40 and find(new.unique, '^%x+$'))
     and find(new.task, function_of(task) .. ' {', 1, true) == 1 and #new.task <= PAYLOAD_MAX
 for _, name in ipairs({'begin', 'match', unpack(declared.EDITABLE)}) do
     is_valid = is_valid and find(new[name] or '0', '^-?%d+%.?%d*$')
@@ -44,6 +46,10 @@ end
 r.from = not new.is_restarted and r.from or nil
 r.till, r.edited = new.expire == r.expire and r.till or nil, mark
 local w = writer(base, 'edit_task')
+local refusal = r.unique and unique.follow_edit(w, id, r, task, new.unique, now)
+if refusal then
+    return refusal
+end
 declared.change_waiting(w, id, r, task, new, now)
 flush(w, now)
 return {num(now_us), 'CHANGED'}

@@ -1,5 +1,5 @@
 -- messages: what this group has to tell others, oldest first; and those that
--- were delivered -> gone.
+-- were delivered -> gone. One that requeue_task holds back comes when it is due.
 -- FLAGS: allow-oom
 -- ARGV[3] how many to return  ARGV[4...] messages that were delivered
 -- Returns now_us, then the messages: KIND GROUP ID FROM WORD, as `post` in
@@ -12,6 +12,8 @@ end
 local reply = {num(now_us)}
 for _, m in ipairs(redis.call('ZRANGE', base .. ':messages', 0,
                               tonumber(ARGV[3]) - 1)) do
-    reply[#reply + 1] = m
+    if sub(m, -5) ~= '@held' or redis.call('ZSCORE', base .. ':messages', m) + 0 <= now then
+        reply[#reply + 1] = m
+    end
 end
 return reply

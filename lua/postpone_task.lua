@@ -3,7 +3,9 @@
 -- of them runs because another one, for which it waits, went before it. Its start_time
 -- stays.
 -- FLAGS: allow-oom
--- ARGV[3] id  ARGV[4] ms since the epoch
+-- ARGV[3] id  ARGV[4] ms since the epoch  ARGV[5] "doom": the task gets that time as its
+-- mark `doomed`, even if it is disabled. Until then, a parent that does not complete makes
+-- it STOPPED and not FAILED. It keeps the mark, by which the caller finds it
 -- Returns now_us, OK. Refuses: NOTFOUND, STATE (it does not wait for others, or
 -- is disabled), INVALID
 local base, id, at = KEYS[1], ARGV[3], ARGV[4]
@@ -16,8 +18,9 @@ if refusal then
     return refusal
 end
 local is_in_line = r.status == 'QUEUED' and r.limits and not r.slot
-    and not r.parked
-if not r.wait and not is_in_line or r.disabled then
+    and not r.parked and not r.disabled and not r.wait
+local dooms = ARGV[5] == 'doom'
+if not r.wait and not is_in_line or r.disabled and not dooms then
     return redis.error_reply('STATE it does not wait for others')
 end
 local w = writer(base, 'postpone_task')
@@ -27,7 +30,8 @@ if r.next < tonumber(at) then
         limits.line_up(w, id, r, at)
     end
     put(w, 'ZADD', (place(base, r)), at, id)
-    save(w, id, r)
 end
+r.doomed = dooms and at or r.doomed
+save(w, id, r)
 flush(w, now)
 return {num(now_us), 'OK'}

@@ -40,6 +40,7 @@ local LARGE = 2048          -- bytes: a batch of smaller ones is never too much
 -- for its functions, as Lua has room for 200 local names.
 local batches, batch_of = {}, nil -- prelude_batches.lua, prelude_batch_home.lua
 local breaker, limits, steps, unique, watch = {}, {}, {}, {}, {} -- prelude_NAME.lua
+local declared = {} -- prelude_declared.lua
 local read_breakers -- prelude_breaker.lua
 local settle -- prelude_families.lua
 local count_runs -- prelude_measures.lua

@@ -10,8 +10,9 @@
 -- to add members. tests/model/batch.pml checks this.
 --
 -- :batch:NAME is a hash: life, when it was made (us); closed, as what it ends at best;
--- ended, when; mark, see next_mark; round, the mark of that under way; and for each part
--- /PART, "VERSION WORD ROUND" as it said last. :batches has when prune is to look.
+-- ended, when; mark, see next_mark; round, the mark of that under way; again, the mark of the
+-- last requeue of a member; and for each part /PART,
+-- "VERSION WORD ROUND" as it said last. :batches has when prune is to look.
 
 do -- Lua has room for 200 names: others end with this file
 
@@ -76,6 +77,8 @@ end
 
 -- Ends the batch, or begins a round if it may have ended. must_ask: also if parts seem
 -- busy, or were asked already. Returns the work, counted in messages.
+-- If the batch had ended badly before, its callbacks hear STATUS~MARK, with the mark of
+-- the last requeue of a member.
 local function decide(w, now, b, must_ask)
     local seen, has_answers = {}, true
     for _, said in pairs(b.said) do
@@ -86,12 +89,15 @@ local function decide(w, now, b, must_ask)
     if not b.closed then
         -- more may come
     elseif has_answers and not seen.busy then
+        local status = b.closed == 'COMPLETED' and seen.bad and 'FAILED' or b.closed
+        if b.ended and status ~= 'COMPLETED' then
+            status = format('%s~%s', status, b.again or '')
+        end
         next_mark(w, now, b)
         set_field(w, b, 'round', nil)
         set_field(w, b, 'ended', b.ended or num(now))
         look_again(w, b.name, b.ended + KEPT_MS)
-        call_back(w, now, b,
-                  b.closed == 'COMPLETED' and seen.bad and 'FAILED' or b.closed)
+        call_back(w, now, b, status)
     elseif must_ask or not b.round and not seen.busy then
         if not b.round then
             next_mark(w, now, b)
@@ -138,7 +144,7 @@ end
 
 -- A callback waits. It gets a round of its own: members may just have been requeued.
 function batches.on_link(w, now, name, child, word)
-    local b, born = batches.load(w.base, name), match(word, '^@(%d+)$')
+    local b, born = batches.load(w.base, name), match(word, '^@(%d+)')
     if not b then
         return post(w, now, 'ended', child, format('%s/@%s', batches.HOME, name),
                     born and 'GONE@' .. born or 'GONE')
@@ -146,6 +152,13 @@ function batches.on_link(w, now, name, child, word)
     redis.call('ZADD', w.base .. ':children:@' .. name, untold(born), child)
     set_field(w, b, 'round', nil)
     return decide(w, now, b)
+end
+
+function batches.on_again(w, _, name, _, mark)
+    local b = batches.load(w.base, name)
+    if b then
+        set_field(w, b, 'again', mark)
+    end
 end
 
 function batches.on_look(w, now, name)
@@ -166,7 +179,7 @@ function batches.join(w, now, now_us, name, part, is_run)
         word = 'run'
     end
     if part and not said and (word == 'open' or word == 'run') then
-        if life and redis.call('HLEN', key) > PARTS_MAX + 4 then
+        if life and redis.call('HLEN', key) > PARTS_MAX + 5 then
             return 'full', life
         end
         put(w, 'HSET', key, field, '0 good 0')

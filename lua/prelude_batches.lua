@@ -27,6 +27,13 @@ batch_of = function(task)
         and match(task, '[{,]"batch":"([%w_.:-]+)"}$', -NAME_LEN - 12)
 end
 
+-- The batch that the JSON of a task names in after_batch, as a parent; or nil.
+function batches.awaited_by(task)
+    local name = find(task, '"after_batch"', -4096, true)
+        and match(declared.options(task), '"after_batch"%s*:%s*"([%w_.:-]+)"')
+    return name and batches.is_name(name) and format('%s/@%s', batches.HOME, name) or nil
+end
+
 -- ---- Counts ---------------------------------------------------------------------
 
 -- version: grows with each change. closed: 1, only runs may add. For the rate: so
@@ -119,10 +126,13 @@ function batches.end_member(w, r, status)
 end
 
 -- An ended member is queued again. If its batch is gone, it is a member no more.
-function batches.requeue_member(w, r)
+function batches.requeue_member(w, r, now)
     local c = batches.counts(w, r.batch)
     if c and r.counted == stamp_of(c) then
         batches.move(w, r.batch, r.status, 'pending', 1)
+        if r.again then
+            batches.send(w, now, 'again', batches.HOME, r.batch, r.again)
+        end
     else
         r.batch = nil
     end

@@ -5,17 +5,30 @@
 -- last declared. Only a change of these applies them again: "+1h" means another time at
 -- each deployment, and an operator may have disabled the task. moved: when the run behind
 -- the current one is due, as the worker knows only the old cronline. edited: a mark of
--- the last change.
+-- the last change. redo: the task was changed during its run. If that run ends the task,
+-- however it does so, the task begins anew at this time. Only a later stop_task prevents it.
 
-local declared = {
-    EDITABLE = {'repeats', 'period', 'drift', 'retry', 'delay', 'backoff', 'cap', 'level',
-                'cron', 'missed', 'onward', 'expire'},
-    OTHERS = {'ttl', 'discard', 'crashes'}}
+declared.EDITABLE = {'repeats', 'period', 'drift', 'retry', 'delay', 'backoff', 'cap',
+                     'level', 'cron', 'missed', 'onward', 'expire'}
+declared.OTHERS = {'ttl', 'discard', 'crashes'}
 
--- Cronline and time zone as they stand in the JSON. Only short members follow them.
+-- The last 4 KiB of a task's JSON without the objects in it, which may have any members.
+-- Clients write the options behind the arguments. It reads backwards, as the text is cut.
+function declared.options(task)
+    local gsub = string.gsub
+    local text = string.reverse((gsub(sub(task, -4096, -2), '\\[\\"]', '')))
+    text = gsub(text, '%b""', function(quoted) return (gsub(quoted, '[{}]', '')) end)
+    return string.reverse(match(gsub(text, '%b}{', ''), '^[^}]*'))
+end
+
+-- Cronline and time zone. If they are not found, any change of the task may be theirs.
 function declared.cronline(r, task)
-    local line, rest = match(r.cron and sub(task, -4096) or '', '^.*"cronline":(%b"")(.*)')
-    return line and line .. (match(rest, '^,"timezone":(%b"")') or '"UTC"')
+    if not r.cron then
+        return nil
+    end
+    local options = string.gsub(declared.options(task), '\\/', '/')
+    local line = match(options, '"cronline"%s*:%s*(%b"")')
+    return line and line .. (match(options, '"timezone"%s*:%s*(%b"")') or '"UTC"') or task
 end
 
 function declared.differs(r, new, names)
@@ -49,6 +62,15 @@ function declared.next_due(r, task, new, now)
     end
 end
 
+function declared.store_task(w, id, r, task)
+    r.seal = steps.seal_of(task, #function_of(task) + 2)
+        or (r.saved or r.sent) and r.seal or nil
+    put(w, 'HSET', w.base .. ':task', id, task)
+    if #task > LARGE then
+        put(w, 'SET', w.base .. ':large', '1')
+    end
+end
+
 function declared.take_over(w, id, r, new)
     if new.expire ~= r.expire then
         r.late = nil
@@ -56,12 +78,7 @@ function declared.take_over(w, id, r, new)
     declared.copy(r, new, declared.EDITABLE)
     r.begin = new.is_restarted and new.begin or r.begin
     r.limits, r.disabled = new.limits, new.disabled
-    r.seal = steps.seal_of(new.task, #function_of(new.task) + 2)
-        or (r.saved or r.sent) and r.seal or nil
-    put(w, 'HSET', w.base .. ':task', id, new.task)
-    if #new.task > LARGE then
-        put(w, 'SET', w.base .. ':large', '1')
-    end
+    declared.store_task(w, id, r, new.task)
     if r.expire then
         wake(w, tonumber(r.expire) + 1)
     end
@@ -89,15 +106,26 @@ function declared.change_waiting(w, id, r, task, new, now)
     requeue(w, id, r, due, new.task, turn)
 end
 
--- If the run is the last one, the task begins anew behind it: no change is lost.
+-- If the run is the last one, the task begins anew behind it, even instead of a retry.
 function declared.change_running(w, id, r, task, new, now)
     local due = declared.next_due(r, task, new, now)
     declared.take_over(w, id, r, new)
     local is_last = r.repeats ~= '0' and (r.run or 0) + 1 >= tonumber(r.repeats or 1)
-    r.renew = is_last and num(declared.first_due(new)) or nil
+    r.redo = num(declared.first_due(new))
+    r.renew = is_last and r.redo or nil
     r.moved = due and num(due) or r.moved
     save(w, id, r)
     tell(w, id, r, function_of(new.task))
+end
+
+-- For finish: the run of a task with `redo` would end it as `status`.
+function declared.begin_anew(w, id, r, status, now, payload)
+    if not r.is_in_history and not r.cast then
+        history(w, id, r, status, now, payload)
+    end
+    forgive(r)
+    r.run, r.renew = r.repeats == '0' and r.run or nil, r.redo
+    requeue(w, id, r, now)
 end
 
 -- A new life makes up for no match since an old start_time.
@@ -118,7 +146,7 @@ end
 
 -- ---- For queue_task -----------------------------------------------------------
 
--- The rules without declare= and match=, and the record that they ask for; or as they are.
+-- The rules without declare=, match= and same=, and the record that they ask for; or as they are.
 function declared.read_rules(text, stop)
     local from = match(' ' .. text, ' declare=([-+]?%d+)')
     if not from or #from > 17 or #stop > 17 then
@@ -126,11 +154,30 @@ function declared.read_rules(text, stop)
     end
     local new = decode('QUEUED 0 - - 0 0 0 ' .. text)
     new.from, new.till, new.off = from, find(stop, '^[-+]') and stop, new.disabled
-    return string.gsub(string.gsub(text, 'declare=[-+]?%d+ ?', ''), 'match=%d+ ?', ''), new
+    new.same = match(text, 'same=(%d+)')
+    for _, rule in ipairs({'declare=[-+]?%d+ ?', 'match=%d+ ?', 'same=%d+ ?'}) do
+        text = string.gsub(text, rule, '')
+    end
+    return text, new
 end
 
 function declared.note(r, new)
     r.from, r.till, r.off = new.from, new.till, new.off
+end
+
+-- What prune keeps of a declared task, so that the same declaration is known. That of a
+-- large task is never known: to read it whole would take too long.
+function declared.digest(r, task)
+    if #task > 65536 then
+        return digest_of(task)
+    end
+    local rules = {redis.sha1hex(task), r.from, r.off or '', r.limits or '', r.cast or ''}
+    for _, names in ipairs({declared.EDITABLE, declared.OTHERS}) do
+        for _, name in ipairs(names) do
+            rules[#rules + 1] = name == 'expire' and r.till or r[name] or ''
+        end
+    end
+    return digest_of(table.concat(rules, ' '))
 end
 
 function declared.has_start(r, new, now)
@@ -153,6 +200,18 @@ function declared.obstacle(r, new)
     end
 end
 
+-- The task means the same, but another key encrypts it. Then the old key may be deleted.
+function declared.change_key(base, id, r, task, new, now)
+    local w = writer(base, 'queue_task')
+    if r.status == 'QUEUED' then
+        declared.change_waiting(w, id, r, task, new, now)
+    else
+        declared.store_task(w, id, r, new.task)
+        save(w, id, r)
+    end
+    flush(w, now)
+end
+
 -- The id is there, with `task`. Returns the reply of queue_task.
 function declared.replace(base, id, task, new, now, now_us)
     local r = read_record(base, id, task)
@@ -168,9 +227,14 @@ function declared.replace(base, id, task, new, now, now_us)
     if new.off == r.off then
         new.disabled = r.disabled
     end
-    if task == new.task and not new.is_restarted and r.limits == new.limits
-        and r.off == new.off and not declared.differs(r, new, declared.EDITABLE)
+    if (task == new.task or new.same == (r.edited or '0')) and not new.is_restarted
+        and r.limits == new.limits and r.off == new.off
+        and not declared.differs(r, new, declared.EDITABLE)
         and not declared.differs(r, new, declared.OTHERS) then
+        local json = #function_of(task) + 2
+        if steps.seal_of(task, json) ~= steps.seal_of(new.task, json) then
+            declared.change_key(base, id, r, task, new, now)
+        end
         return {num(now_us), '0', 'KEPT', 'id', id}
     end
     local w = writer(base, 'queue_task')

@@ -6,7 +6,7 @@
 -- goes with all that is said for it; and the children of a life that is over are
 -- told of that life's end, whatever their parent does since.
 
-local own_group, shown, fate, post, untold, link, parent_ended, end_life
+local own_group, shown, fate, post, untold, link, link_later, parent_ended, end_life
 do -- Lua has room for 200 names: others end with this file
 
 local CHILDREN_STEP = 150 -- that a call tells: 20 us each
@@ -51,7 +51,7 @@ end
 link = function(w, now, id, r, ref)
     local own = own_group(w.base)
     local group, parent = string.match(ref, '^([^/]+)/(.+)$')
-    if group == own and not find(parent, '^@') then -- @NAME is a batch
+    if group == own and not find(parent, '^@') and not r.many then -- @NAME is a batch
         put(w, 'ZADD', w.base .. ':children:' .. parent, untold(r.born),
             own .. '/' .. id)
     else
@@ -60,8 +60,21 @@ link = function(w, now, id, r, ref)
     end
 end
 
+-- The parents (GROUP/ID) are to know of their child by messages. So do those in its own
+-- part if it has `many`: a call has no time to tell more than STEP. word: as for deliver.
+link_later = function(w, now, id, refs, word)
+    local l, at = list(w, 'ZADD', w.base .. ':messages'), num(now)
+    local message, n = format('link %%1 %%2 %s/%s %s', own_group(w.base), id, word), #l
+    local gsub = string.gsub
+    for k = 1, #refs do
+        l[n + 1], l[n + 2], n = at, gsub(refs[k], '^([^/]*)/(.*)', message), n + 2
+    end
+    w.posted = true
+end
+
 -- One of the parents of a task has ended. word: as what, and behind an @ the mark
--- of the child that this is for. recs: records that this call has read.
+-- of the child that this is for. A batch may add ~MARK to its status: see `decide` in
+-- prelude_batch_home.lua. recs: records that this call has read.
 parent_ended = function(w, id, from, word, now, recs)
     local r = recs[id]
     if w.gone[id] then
@@ -74,7 +87,7 @@ parent_ended = function(w, id, from, word, now, recs)
         r = decode(r)
         recs[id] = r
     end
-    local status, born = match(word, '^([^@]*)@?(.*)$')
+    local status, old_end, born = match(word, '^([^@~]*)(~?%d*)@?(.*)$')
     local key = w.base .. ':parents:' .. id
     r.open_parents = r.open_parents or {}
     if r.status ~= 'QUEUED' or not r.wait or r.open_parents[from]
@@ -83,16 +96,21 @@ parent_ended = function(w, id, from, word, now, recs)
         return
     elseif born ~= '' and born ~= r.born then
         -- Meant for an older task of that id. Was that taken for this one there?
-        if match(from, '^[^/]+') ~= own_group(w.base) or find(from, '/@') then
+        if match(from, '^[^/]+') ~= own_group(w.base) or find(from, '/@') or r.many then
             link(w, now, id, r, from)
         end
         return
     end
     r.open_parents[from] = true
+    if r.lenient and find(from, '/@', 1, true)
+        and (status == 'GONE' or old_end ~= '' and sub(old_end, 2) ~= r.lenient) then
+        status = 'COMPLETED' -- see requeue_task.lua
+    end
     if status ~= 'COMPLETED' and not r.anyway then
         leave(w, id, r)
-        finish(w, id, r, 'FAILED', now,
-               '{"error":"it depends on ' .. fate(from, status) .. '"}')
+        r.is_swept = now < tonumber(r.doomed or 0) -- see postpone_task.lua
+        finish(w, id, r, r.is_swept and 'STOPPED' or 'FAILED', now, not r.is_swept
+               and '{"error":"it depends on ' .. fate(from, status) .. '"}')
         return
     end
     put(w, 'SREM', key, from)
@@ -103,7 +121,7 @@ parent_ended = function(w, id, from, word, now, recs)
         return
     end
     local before, since = place(w.base, r), tonumber(r.born or 0) -- in us
-    r.wait, r.born = nil, nil
+    r.wait, r.born, r.lenient = nil, nil, nil
     if shelf(w.base, r) == before then
         save(w, id, r) -- disabled: it stays where it is
         return

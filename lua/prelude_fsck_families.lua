@@ -73,7 +73,8 @@ check_parents = function(f, id, r)
     f.effort = f.effort + ASKING / 4 * #refs
     for _, ref in ipairs(refs) do
         local group, parent = string.match(ref, '^([^/]+)/(.+)$')
-        local is_near = group == own and not find(parent, '^@') -- no batch
+        -- A batch, and each of very many parents, hears of the task by a message.
+        local is_near = group == own and not find(parent, '^@') and not r.many
         if not group or is_near
             and not knows_child(f, parent, own .. '/' .. id, r) then
             fault(f, id .. ': waits for ' .. shown(ref)

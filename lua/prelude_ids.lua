@@ -84,6 +84,13 @@ find_kept = function(base, hours, id)
     end
 end
 
+-- The id is not kept any more: a declaration has made a new task of it.
+function retention.free_id(w, hours, id)
+    for _, h in ipairs(hours) do
+        put(w, 'ZREM', kept_place(w.base, h, redis.sha1hex(id)))
+    end
+end
+
 -- The same as the record that it had, as far as that is known, and "-" for the task.
 kept_record = function(base, hours, id)
     local status = find_kept(base, hours, id)
@@ -133,13 +140,14 @@ local function keep_id(w, id, r, task, now)
     local h = open_hour(w.hours, math.floor(math.min(r.stop, now) / HOUR))
     local key, member = kept_place(w.base, h, redis.sha1hex(id))
     local ending, order = 1, w.order
+    local digest = r.from and declared.digest(r, task) or digest_of(task)
     while ENDINGS[ending] ~= r.status do
         ending = ending + 1
     end
     -- As it fails if that is no sorted set, nobody has to ask for the type.
     local is_new = redis.call('ZCARD', key) == 0
     order[#order + 1] = {cmd = 'ZADD', key = key, pass = 3, is_ours = true,
-                         num(8 * digest_of(task) + ending), member}
+                         num(8 * digest + ending), member}
     if is_new then
         list(w, 'PEXPIRE', key)[1] = num((h.hour + 2) * HOUR - now)
     end

@@ -89,7 +89,7 @@ local function requeue(w, id, r, due, task, turn)
     if r.limits then
         limits.line_up(w, id, r, score_of(due, turn))
     end
-    r.status, r.next = 'QUEUED', due
+    r.status, r.next, r.redo = 'QUEUED', due, nil
     if not r.of then
         r.worker = '-'
     end
@@ -108,6 +108,7 @@ end
 -- A run that is not the task's last: its line goes to the task's history. That
 -- of a part is the broadcast's.
 local function history(w, id, r, status, now, payload)
+    r.is_in_history = true
     if not r.discard then
         w.runs[#w.runs + 1] = {w.base .. ':run:' .. (r.of or id),
             status .. ' ' .. r.fence .. ' ' .. r.worker .. ' ' .. num(r.start)
@@ -153,6 +154,9 @@ local function finish(w, id, r, status, now, payload, cron)
     if r.of then
         gather(w, id, r, status, now, payload, cron)
         return
+    elseif r.redo then
+        declared.begin_anew(w, id, r, status, now, payload)
+        return
     end
     if r.wait then
         put(w, 'UNLINK', w.base .. ':parents:' .. id)
@@ -172,7 +176,8 @@ local function finish(w, id, r, status, now, payload, cron)
     if r.renew then -- the state is of what was replaced
         steps.restart(w, id, r)
     end
-    r.born, r.renew, r.awaits, r.moved, r.zoned = nil, nil, nil, nil, nil
+    r.born, r.renew, r.moved, r.zoned, r.lenient = nil, nil, nil, nil, nil
+    r.doomed = r.is_swept and r.doomed
     if r.unique and not r.hold then
         unique.drop_key(w, id, r)
     end

@@ -21,10 +21,13 @@
 -- limits: what it names, sorted, with + between; slot: since when it has a slot in each
 -- (ms); keeps, sought: see prelude_limits.lua; spared: see prelude_breaker.lua;
 -- again: the mark of the call that queued it again; born: of a task that waits
--- for others, when it was queued (us); unique, hold, since, dup, renew: of unique
+-- for others, when it was queued (us); unique, hold, since, dup, renew, origin: of unique
 -- tasks, see prelude_unique.lua.
 -- saved, sent, heard, woken, awaits: see prelude_steps.lua.
--- from, till, off, moved, edited: see prelude_declared.lua.
+-- from, till, off, moved, edited, redo: see prelude_declared.lua.
+-- doomed: see postpone_task.lua. lenient: see requeue_task.lua. apart, asked: see release.lua.
+-- many: its parents hear of it by messages, see link_later in prelude_families.lua.
+-- turn: of a task with limits, the turn that it was queued with, for a later requeue.
 -- away, calm, and a broadcast's blame: see lose_run in prelude_series.lua.
 -- zoned: a worker lacked the time zone of its cronline, see release.lua.
 -- watch: who waits for it, see prelude_watch.lua.
@@ -35,6 +38,7 @@
 local FIELDS = {'begin', 'expire', 'repeats', 'period', 'drift', 'retry',
                 'delay', 'backoff', 'cap', 'level', 'disabled', 'ttl',
                 'missed', 'planned', 'trial', 'from', 'till', 'off', 'moved', 'edited',
+                'redo', 'origin', 'doomed', 'lenient', 'apart', 'asked', 'turn', 'many',
                 'discard', 'crashes', 'cron', 'anyway', 'cast', 'seal', 'run',
                 'failed', 'lost', 'away', 'calm', 'parked', 'parents', 'wait',
                 'kids', 'stopping', 'live', 'parts', 'open', 'ran', 'bad',

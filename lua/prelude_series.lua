@@ -36,6 +36,7 @@ end
 
 -- After a success, or in a new life.
 local function forgive(r)
+    r.apart, r.asked = nil, nil
     r.failed, r.past, r.lost, r.away, r.calm = nil, nil, nil, nil, nil
     r.planned, r.spared = false, nil
 end

@@ -8,7 +8,8 @@
 --
 -- Fields of the record: saved, there is a state; sent, how many signals came; heard, how
 -- many of them ended a wait; woken, the last of these began the present step; awaits, of
--- a task between two steps: its TIME, or a SIGNAL.
+-- a task between two steps: its TIME, or a SIGNAL. A task that ends there keeps `awaits`,
+-- so that it goes on waiting if it is requeued.
 
 -- A wait without a deadline is one of ten years. A task that is due in over five is
 -- dormant: workers that drain do not wait for it. This stands outside the table, so that
@@ -30,6 +31,7 @@ end
 
 -- The task is gone, or begins another life.
 function steps.drop(w, id, r)
+    r.awaits = nil
     if r.saved or r.sent then
         put(w, 'UNLINK', steps.key(w.base, id))
         r.saved, r.sent, r.heard, r.woken = nil, nil, nil, nil
@@ -45,6 +47,7 @@ end
 
 -- The next run begins without a state. Signals that no wait has taken stay.
 function steps.restart(w, id, r)
+    r.awaits = nil
     steps.forget_signal(w, id, r)
     if r.saved then
         put(w, 'HDEL', steps.key(w.base, id), 'state', 'save')
@@ -52,11 +55,11 @@ function steps.restart(w, id, r)
     end
 end
 
--- r replaces the unique task `was`. A run in a worker's hands keeps its state.
+-- r replaces the unique task `was`. A run that goes on keeps its state.
 function steps.replace(w, id, r, was)
     r.saved, r.sent, r.heard, r.woken = was.saved, was.sent, was.heard, was.woken
     r.seal = r.seal or steps.unheard(r) > 0 and was.seal or nil
-    if was.status == 'QUEUED' then
+    if was.status ~= 'RUNNING' then
         steps.restart(w, id, r)
     end
 end
@@ -101,16 +104,18 @@ function steps.continue(w, id, r, t, payload, now, turn)
         r.saved, r.seal = '1', r.seal or steps.seal_of(payload, from)
     end
     steps.forget_signal(w, id, r)
-    if r.stopping then
-        finish(w, id, r, 'STOPPED', now, outcome)
-        return
-    end
-    history(w, id, r, 'CONTINUED', now, outcome)
-    r.lost, r.away, r.calm = nil, nil, nil -- it has not killed its worker
     r.begin, r.stop = r.begin or num(r.next), now
     r.awaits = not r.renew and t.awaits or nil
     if r.awaits == steps.SIGNAL and steps.unheard(r) > 0 then
         steps.hear(r)
     end
-    requeue(w, id, r, r.woken and now or now + t.ms, nil, turn)
+    local due = r.woken and now or now + t.ms
+    if r.stopping then
+        r.next = due
+        finish(w, id, r, 'STOPPED', now, outcome)
+        return
+    end
+    history(w, id, r, 'CONTINUED', now, outcome)
+    r.lost, r.away, r.calm = nil, nil, nil -- it has not killed its worker
+    requeue(w, id, r, due, nil, turn)
 end

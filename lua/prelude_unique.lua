@@ -6,27 +6,52 @@
 -- Fields of the record: unique, the key; hold, for how many ms, whatever becomes of
 -- the task (absent: until it has ended), and since when; dup, what becomes of another
 -- task with the key: absent: the first is kept, 1: refused, 2: it replaces the first.
--- renew: replaced while a worker had it, so that it runs once more, and when.
+-- renew: replaced during its run, so that it runs once more, and when. origin: of a task
+-- that was replaced or edited, a digest of what was last queued with its id.
 
 do -- Lua has room for 200 names: others end with this file
 
 local KEEP, REFUSE, REPLACE = '0', '1', '2'
 
+-- The two bytes of the CRC-16 of each byte. While a library is loaded there is no `bit`.
+local CRC_HIGH, CRC_LOW = {[0] = 0}, {[0] = 0}
+do
+    local function xor(a, b)
+        local sum, digit = 0, 1
+        while a + b > 0 do
+            sum = sum + (a + b) % 2 * digit
+            a, b, digit = (a - a % 2) / 2, (b - b % 2) / 2, digit * 2
+        end
+        return sum
+    end
+    local n, crc = 1, 4129 -- of the byte n, a power of two
+    while n < 256 do
+        for rest = 0, n - 1 do
+            CRC_HIGH[n + rest] = xor((crc - crc % 256) / 256, CRC_HIGH[rest])
+            CRC_LOW[n + rest] = xor(crc % 256, CRC_LOW[rest])
+        end
+        n, crc = 2 * n, crc < 32768 and 2 * crc or xor(2 * crc - 65536, 4129)
+    end
+end
+
 -- The part an id belongs to, and a key: core/redis/part.c has the same.
 function unique.part_finder(parts)
+    local bxor = bit.bxor
     return function(id)
-        local crc = 0
-        for c in string.gmatch(string.match(id, '^[^@]*'), '.') do
-            crc = bit.bxor(crc, string.byte(c) * 256)
-            for _ = 1, 8 do
-                crc = crc * 2
-                if crc >= 65536 then
-                    crc = bit.bxor(crc - 65536, 4129)
-                end
-            end
+        local bytes, high, index = {byte(match(id, '^[^@]*'), 1, -1)}, 0, 0
+        local low = 0 -- the CRC is (high xor CRC_HIGH[index]) * 256 + low
+        for i = 1, #bytes do
+            index, high = bxor(high, CRC_HIGH[index], bytes[i]), low
+            low = CRC_LOW[index]
         end
-        return crc % 16384 % parts
+        return (bxor(high, CRC_HIGH[index]) * 256 + low) % 16384 % parts
     end
+end
+
+-- Is the key in the part that has `base`? parts: of the group, as text.
+local function is_in_part(base, key, parts)
+    return parts == '1' or unique.part_finder(tonumber(parts))(key)
+        == tonumber(match(base, '~(%d+)}$') or 0)
 end
 
 -- A clock that went far back frees a key too early: too late could be years.
@@ -65,6 +90,38 @@ function unique.take_again(w, id, r, now)
     end
 end
 
+local ORIGIN_BYTES = 131072 -- that a call reads for digests; then it makes none
+
+-- A digest of what was queued, or nil. call: counts the bytes. task: nil for the stored
+-- one of that id.
+local function origin_of(call, task, base, id)
+    call.origin_bytes = (call.origin_bytes or 0)
+        + (task and #task or redis.call('HSTRLEN', base .. ':task', id))
+    return call.origin_bytes <= ORIGIN_BYTES
+        and sub(redis.sha1hex(task or redis.call('HGET', base .. ':task', id) or ''), 1, 12)
+        or nil
+end
+
+-- For edit_task: `task` gets other arguments, of which its key was made. key: the new one,
+-- or nil. Returns a refusal, or nil.
+function unique.follow_edit(w, id, r, task, key, now)
+    r.origin = r.origin or origin_of(w, task)
+    if not key or key == r.unique then
+        return nil
+    end
+    local other = unique.holder_of(w.base, key, now)
+    if other then
+        return redis.error_reply(format('EXISTS task %s has these arguments, and is unique',
+                                        other))
+    elseif not is_in_part(w.base, key, redis.call('GET', w.base .. ':parts') or '1') then
+        return redis.error_reply('INVALID the unique key of these arguments is in another '
+                                 .. 'part of the group: delete the task and queue a new one')
+    end
+    unique.drop_key(w, id, r)
+    r.unique = key
+    put(w, 'HSET', w.base .. ':unique', key, id)
+end
+
 -- ---- For queue_task -----------------------------------------------------------
 
 -- The key in the rules of a task, these without it, and what is wrong with it.
@@ -74,32 +131,40 @@ function unique.ask_key(base, text, parts)
     local rest = string.gsub(text, 'unique=%S* ?', '', 1)
     if #key == 0 or #key > 128 or find(key, '[^!-~]') then
         return key, rest, 'unique', 'must be 1 to 128 visible characters of ASCII'
-    elseif parts ~= '1' and unique.part_finder(tonumber(parts))(key)
-        ~= tonumber(match(base, '~(%d+)}$') or 0) then
+    elseif not is_in_part(base, key, parts) then
         return key, rest, 'id', 'is in another part of the group than its unique '
             .. 'key: leave it out'
     end
     return key, rest
 end
 
--- A repeated call: the task is there, with what has replaced it since.
-function unique.is_replaced(base, id, key)
+-- A repeated call: was the id queued with this task, which was changed since?
+function unique.was_queued_as(base, id, task)
     local text = redis.call('HGET', base .. ':state', id)
-    return text and decode(text).unique == key
+    local origin = text and decode(text).origin
+    return origin and origin == origin_of({}, task)
+end
+
+-- A task asks for an id that is there. Is it a duplicate of that task, like one with
+-- another id? rules: its own. may_keep: the caller accepts a task that is there.
+function unique.is_duplicate(base, id, key, rules, may_keep, now)
+    local how = match(rules, 'dup=(%d)') or KEEP
+    return (how == REPLACE or how == KEEP and may_keep)
+        and unique.holder_of(base, key, now) == id
 end
 
 -- Why the task cannot be replaced, or nil. q, i: by what.
 local function obstacle(q, i, r)
-    local is_held = r.status ~= 'QUEUED'
+    local is_running = r.status == 'RUNNING'
     if r.cast or find(q.plain[i], 'cast=1', 1, true) then
         return 'broadcasts are not replaced'
     elseif r.batch ~= q.batches[i] then
         return 'what replaces it must be of the same batch'
     elseif r.stopping then
         return 'it is being stopped'
-    elseif q.parents[i] and (r.kids or is_held) then
+    elseif q.parents[i] and (r.kids or is_running) then
         return 'what replaces it can depend on no others'
-    elseif is_held and r.limits ~= q.lines[i] then -- it has slots in these
+    elseif is_running and r.limits ~= q.lines[i] then -- it has slots in these
         return 'a worker has it, so its limits stay'
     end
 end
@@ -111,6 +176,7 @@ local function move_up(q, from, to)
     for k = 1, 5 do
         q.argv[4 + (to - 1) * 6 + k] = q.argv[4 + (from - 1) * 6 + k]
     end
+    q.origins[to] = q.origins[to] or origin_of(q, q.tasks[to])
     q.tasks[to], q.lines[to], q.parents[to] = q.tasks[from], q.lines[from], nil
     local text = q.plain[from]
     q.plain[to] = text .. rest
@@ -142,6 +208,9 @@ function unique.find_holders(base, now, q, refuse)
                 r.kids, parent.kids = '1', true
             end
             word, text = 'REPLACED', obstacle(q, i, r)
+        elseif id and not text and q.batches[i] and q.batches[i] ~= r.batch
+            and not ENDED[r.status] then -- the batch would not wait for that work
+            text = 'it has this key, and is not in the batch'
         end
         if text then
             refuse(i, 'EXISTS', 'unique', 'task ' .. id .. ': ' .. text)
@@ -150,6 +219,8 @@ function unique.find_holders(base, now, q, refuse)
             q.told[n + 1], q.told[n + 2] = num(i - 1), word
             q.told[n + 3], q.told[n + 4] = 'id', id
             if word == 'REPLACED' and not first then
+                q.origins[i] = q.ids[i] ~= id and (r.origin or origin_of(q, nil, base, id))
+                    or q.ids[i] == id and origin_of(q, q.tasks[i]) or nil
                 q.ids[i], q.was[i], earlier[key] = id, r, i
             else
                 if first and word == 'REPLACED' then
@@ -163,11 +234,12 @@ function unique.find_holders(base, now, q, refuse)
     end
 end
 
--- r: the record of a task that is being queued with that key. was: of the one that it
--- replaces, or nil: it keeps its id, its runs and who depends on it. One that a worker
--- has stays there.
-function unique.take_key(w, id, r, key, was, now)
-    r.unique = key
+-- r: the record of task i, which is being queued. If it replaces another one, that keeps
+-- its id, its runs and who depends on it. A run goes on. A worker that has prefetched the
+-- task finds out when it starts it.
+function unique.take_key(w, q, i, r, now)
+    local id, was = q.ids[i], q.was[i]
+    r.unique, r.origin = q.keys[i], q.origins[i]
     if r.hold then
         r.since = num(now)
         if tonumber(r.hold) > tonumber(r.ttl or DAY) then
@@ -180,7 +252,7 @@ function unique.take_key(w, id, r, key, was, now)
     r.fence, r.again, r.watch = was.fence, was.again, was.watch
     steps.replace(w, id, r, was)
     r.kids, r.disabled = was.kids, r.disabled or was.disabled
-    if was.status == 'QUEUED' then
+    if was.status ~= 'RUNNING' then
         if was.wait then
             put(w, 'UNLINK', w.base .. ':parents:' .. id)
         end
@@ -193,18 +265,12 @@ function unique.take_key(w, id, r, key, was, now)
     r.limits, r.slot, r.keeps = was.limits, was.slot, was.keeps -- as it began
     r.status, r.token, r.worker, r.next = was.status, was.token, was.worker, was.next
     r.start, r.live, r.renew = was.start, was.live, '0'
-    if was.expire and was.status == 'ASSIGNED' then
-        put(w, 'ZREM', w.base .. ':expiry', id)
-    end
 end
 
--- Of a task that a worker has: it runs once more, at `due` (text), with what was queued
+-- Of a task that runs: it runs once more, at `due` (text), with what was queued
 -- now.
 function unique.renew(w, id, r, due, fn)
-    r.renew = due
-    if r.expire and r.status == 'ASSIGNED' then
-        put(w, 'ZADD', w.base .. ':expiry', r.expire, id)
-    end
+    r.renew, r.redo = due, due
     save(w, id, r)
     tell(w, id, r, fn)
 end

@@ -13,7 +13,9 @@
 -- watch=NAME, the only rule of the only task: as the verb watch; or else NAME is woken
 -- at once, and calls that
 -- declare=START_TIME, a rule of the only task: a task of that id is KEPT if it is the same,
--- else REPLACED (prelude_declared.lua). With a cronline, match= is its first from now on
+-- else REPLACED (prelude_declared.lua). With a cronline, match= is its first from now on.
+-- same=EDITED: the caller has read the task when its record had that `edited` (or 0), and
+-- its JSON means the same, whatever the bytes
 -- Returns now_us, then for each refused task: index (from 0), code, field, text.
 -- If none is refused: index, KEPT or REPLACED, 'id' and the id of the task that has
 -- the key, for each one that was not queued for its unique key
@@ -93,19 +95,21 @@ end
 -- after=GROUP/ID or after=ID: the parent, or false: that is not an id.
 local function parent_of(name)
     local p = known[name]
-    if p ~= nil then
+    if p then
         return p
     end
-    local ref, group, id = name, match(name, '^([%w_.~-]+)/([%w_.:-]+)$')
+    local ref, group, id = name, match(name, '^([0-9a-zA-Z_.~-]+)/([0-9a-zA-Z_.:-]+)$')
     if not group and find(name, '^[%w_.:-]+$') then
         ref, group, id = own .. '/' .. name, own, name
     end
-    p = id and #group <= 128 and #id <= 128
-        and (known[ref] or {ref = ref, id = group == own and id}) or false
-    if p and p.id and not known[ref] then
-        ask[#ask + 1] = p
+    if not id or #group > 128 or #id > 128 then
+        return false
+    elseif ref ~= name then
+        known[name] = parent_of(ref)
+        return known[name]
     end
-    known[name], known[ref] = p, p
+    p = {ref = ref, id = group == own and id, due = false, child = 0}
+    known[ref], ask[#ask + 1] = p, p.id and p or nil
     return p
 end
 
@@ -119,7 +123,7 @@ local function add_parent(i, name)
     end
     if not p then
         refuse(i, 'INVALID', 'depends_on', 'is not an id: ' .. name)
-    elseif #named == PARENTS_MAX then
+    elseif named[PARENTS_MAX] then
         refuse(i, 'INVALID', 'depends_on', 'names too many tasks')
     else
         named[#named + 1] = p
@@ -330,15 +334,20 @@ if n == 1 and #bad == 1 and not (again or waiter) and ARGV[7] == '' and ARGV[8] 
 end
 
 local old = fetch(base .. ':task', ids)
-if wanted and old[1] and old[1] ~= '-' then
-    if #bad > 1 then
-        return bad
-    end
+if wanted and #bad > 1 then
+    return bad
+elseif wanted then
     wanted.task, wanted.limits, wanted.expire = tasks[1], lines[1], when(ARGV[7]) or nil
     wanted.next, wanted.begin = tonumber(when(ARGV[6])), wanted.begin or when(ARGV[6])
-    return declared.replace(base, ids[1], old[1], wanted, now, now_us)
+    if old[1] and old[1] ~= '-' then
+        return declared.replace(base, ids[1], old[1], wanted, now, now_us)
+    end
+    local ending, digest = find_kept(base, hours, ids[1])
+    if ending and digest == declared.digest(wanted, tasks[1]) then -- it has run, and is pruned
+        return {bad[1], '0', 'KEPT', 'id', ids[1]}
+    end
 end
-for i = 1, #hours > 0 and n or 0 do
+for i = 1, #hours > 0 and not wanted and n or 0 do
     local ending, digest = nil, nil
     if not old[i] then
         ending, digest = find_kept(base, hours, ids[i])
@@ -349,15 +358,19 @@ for i = 1, #hours > 0 and n or 0 do
 end
 for i = 1, n do
     if old[i] and not (again and (old[i] == tasks[i] or keys and keys[i]
-                                  and unique.is_replaced(base, ids[i], keys[i]))) then
-        refuse(i, 'EXISTS', 'id', 'is there already in this group')
+                                  and unique.was_queued_as(base, ids[i], tasks[i]))) then
+        if keys and keys[i] and unique.is_duplicate(base, ids[i], keys[i], plain[i], again, now) then
+            old[i] = false
+        else
+            refuse(i, 'EXISTS', 'id', 'is there already in this group')
+        end
     end
 end
 
 local asked = keys and {keys = keys, ids = ids, tasks = tasks, plain = plain,
                         parents = parents, kids = kids, old = old, lines = lines,
                         batches = members or NONE, known = known, own = own,
-                        argv = ARGV, was = {}, told = {}}
+                        argv = ARGV, was = {}, told = {}, origins = {}}
 if asked then
     unique.find_holders(base, now, asked, refuse)
 end
@@ -369,21 +382,17 @@ for k, p in ipairs(ask) do
 end
 for k, record in ipairs(fetch(base .. ':state', names)) do
     local p = ask[k]
-    record = record or kept_record(base, hours, p.id)
+    if not record and (not seen[p.id] or old[seen[p.id]]) then
+        p.due = redis.call('ZSCORE', queued_key, p.id)
+    end
+    record = record or not p.due and kept_record(base, hours, p.id)
     if record then
         p.record, p.status = record, match(record, '^%u+')
-        p.kids = p.kids or find(record, ' kids=1', 1, true)
-    elseif not seen[p.id] or old[seen[p.id]] then
-        local due = redis.call('ZSCORE', queued_key, p.id)
-        p.record = due and 'QUEUED 0 - - ' .. whole(due) .. ' 0 0'
-        if due and has_batches then
-            p.record = encode(fresh(due, small_task(base, p.id)))
-        end
     end
 end
 for i = 1, next(parents) and n or 0 do
     for _, p in ipairs(not old[i] and parents[i] or NONE) do
-        if p.id and not p.record and (seen[p.id] or i) >= i then
+        if not p.due and not p.record and p.id and (seen[p.id] or i) >= i then
             refuse(i, 'NOTFOUND', 'depends_on',
                    seen[p.id] == i and 'names the task itself'
                    or 'there is no task ' .. shown(p.ref))
@@ -460,9 +469,12 @@ local function add_child(p, score, child)
     end
     p.links = {score, child}
     linked[#linked + 1] = p
-    if p.record and not p.kids then
+    local record = p.record or p.due and (
+        has_batches and encode(fresh(p.due, small_task(base, p.id)))
+        or 'QUEUED 0 - - ' .. whole(p.due) .. ' 0 0')
+    if record and not p.kids and not find(record, ' kids=1', 1, true) then
         local at = #states
-        states[at + 1], states[at + 2] = p.id, p.record .. ' kids=1'
+        states[at + 1], states[at + 2] = p.id, record .. ' kids=1'
     end
 end
 
@@ -489,16 +501,19 @@ local function wait_for(i, r)
         return failed and fate(failed.ref, failed.status)
     end
     -- Later than that of those before it, which may be its parents.
-    r.wait, r.born = num(#open), num(now_us + i - 1)
+    r.wait, r.born, r.many = num(#open), num(now_us + i - 1), #open > STEP and '1' or nil
     local waits = list(w, 'SADD', base .. ':parents:' .. ids[i])
     local score, child = untold(r.born), own .. '/' .. ids[i]
     for k, p in ipairs(open) do
         waits[k] = p.ref
-        if not p.id then
-            link(w, now, ids[i], r, p.ref)
-        else
+        if p.id and not r.many then
             add_child(p, score, child)
+        elseif not r.many then
+            link(w, now, ids[i], r, p.ref)
         end
+    end
+    if r.many then
+        link_later(w, now, ids[i], waits, '@' .. r.born)
     end
 end
 
@@ -598,9 +613,10 @@ while n_queued < n do
             r.batch = name
             if wanted then
                 declared.note(r, wanted)
+                retention.free_id(w, hours, ids[i])
             end
             if keys and keys[i] then
-                unique.take_key(w, ids[i], r, keys[i], asked.was[i], now)
+                unique.take_key(w, asked, i, r, now)
             end
             local failed = parents[i] and wait_for(i, r)
             if ARGV[at + 3] ~= '' then
@@ -623,6 +639,7 @@ while n_queued < n do
                 local key = shelf(base, r, tasks[i])
                 r.is_new = true
                 local its_row = row_of(ARGV[at + 2], key, ids[i], r)
+                r.turn = r.limits and its_row.turn > 0 and num(its_row.turn) or nil
                 requeue(w, ids[i], r, tonumber(when(ARGV[at + 2])), tasks[i], its_row.turn)
                 if alike_to > i and r.was_simple and not r.expire and not r.kids then
                     n_queued = queue_alike(i, alike_to, its_row, list(w, 'ZADD', key),

@@ -4,9 +4,14 @@
 -- task is parked then, in a set that assign skips for such workers. A part of a broadcast
 -- is skipped.
 -- FLAGS: allow-oom
--- ARGV[3] worker  ARGV[4...] two a task: id, ticket ('fence token'); ' !zone' behind
--- the ticket: the worker lacks its time zone
+-- ARGV[3] worker  ARGV[4...] two a task: id, ticket ('fence token'). Behind the ticket
+-- may stand a blank and a reason:
+--   !zone   the worker lacks the task's time zone
+--   @KEY    the run needs that key, which the worker lacks
+--   apart   its call of many tasks has failed as a whole. The record says `apart` from
+--           then on, so that workers give it calls of its own
 -- Returns now_us, then a word a task: OK or STALE
+local KEYS_PAUSE_MS = 2000
 local base = KEYS[1]
 local now, now_us = enter(ARGV)
 local ids = {}
@@ -26,27 +31,50 @@ local function leave_to_others(id, r, task, turn)
     end
 end
 
+-- A record names one key (`seal`), but a run may need several. If no worker has them all,
+-- the task goes from one worker to the next. So from the second time on (`asked`) it pauses.
+local function wait_for_key(id, r, key, task, turn)
+    local pauses = r.asked and not r.stopping
+    r.seal, r.asked = key, '1'
+    if pauses then
+        r.token = '-'
+        requeue(w, id, r, now + KEYS_PAUSE_MS, task, turn)
+    else
+        give_back(w, id, r, now, task, turn)
+    end
+end
+
+-- What the history says of the run.
+local function outcome_of(reason)
+    return format('{"error":"released: %s"}',
+        reason == 'apart' and 'its call of many tasks has failed, and it is tried alone'
+        or find(reason, '^@%d+$') and 'its worker lacks key ' .. sub(reason, 2)
+        or 'its worker was shut down or reloaded, or its shared process ended')
+end
+
 for i, id in ipairs(ids) do
+    local ticket, reason = match(ARGV[3 + 2 * i] or '', '^(%S+ %S+) ?(.*)$')
     local r = states[i] and decode(states[i])
     local word = 'STALE'
-    local ticket, n_zones = string.gsub(ARGV[3 + 2 * i] or '', ' !zone$', '')
     if r and not seen[id] and tasks[i]
         and (r.status == 'ASSIGNED' or r.status == 'RUNNING')
         and r.fence .. ' ' .. r.token == ticket then
         word = 'OK'
         leave(w, id, r, tasks[i])
-        if r.status == 'RUNNING' and n_zones == 0 then
+        if r.status == 'RUNNING' and reason ~= '!zone' then
             if not r.of then
-                history(w, id, r, 'STOPPED', now,
-                        '{"error":"released: its worker was shut down or '
-                        .. 'reloaded, or its shared process ended"}')
+                history(w, id, r, 'STOPPED', now, outcome_of(reason))
             end
             r.stop = now
         end
-        if n_zones > 0 then
-            leave_to_others(id, r, tasks[i], math.min(i - 1, 999))
+        local key, turn = match(reason, '^@([1-9]%d*)$'), math.min(i - 1, 999)
+        r.apart = reason == 'apart' and '1' or r.apart
+        if reason == '!zone' then
+            leave_to_others(id, r, tasks[i], turn)
+        elseif key and #key <= 9 then
+            wait_for_key(id, r, key, tasks[i], turn)
         else
-            give_back(w, id, r, now, tasks[i], math.min(i - 1, 999))
+            give_back(w, id, r, now, tasks[i], turn)
         end
         seen[id] = true -- and only now: a stale ticket says nothing of others
     end

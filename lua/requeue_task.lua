@@ -1,14 +1,19 @@
 -- requeue_task: any end state -> QUEUED, due now: a new life. Its last run goes
 -- to the history. Failures and losses are counted anew, runs on request. If its
--- stop_time has passed it runs once (with the retries that it has).
+-- stop_time has passed it runs once (with the retries that it has). A task that has
+-- ended between two steps goes on waiting.
+-- A task with after_batch waits for its batch again. Its field `lenient` has the mark:
+-- a batch that had ended badly fails it only if members were requeued with that mark.
 -- FLAGS:
 -- ARGV[3] id  ARGV[4] 1: count its runs anew
 -- ARGV[5] a mark (a number) of this requeueing, or absent: the same mark again
 -- (its answer was lost) changes nothing, whatever has become of the task since
 -- ARGV[7...] its parents, PART/ID: it waits for those that have not ended
 -- ARGV[6] which parents fail it if they have failed: all; or requeued: those with
--- the same mark
--- Returns now_us, OK, or ONCE: its stop_time has passed; then MORE if there are
+-- the same mark. Behind a blank "hold": more tasks follow, which may be members of its
+-- batch. The task then asks its batch after ten minutes, or at a call with "release" there,
+-- which does nothing else
+-- Returns now_us, OK, or ONCE: its stop_time has passed; then HELD, or MORE if there are
 -- messages to deliver for its parents. Refuses: NOTFOUND, STATE
 -- (the status is the last word), EXISTS (another task has its unique key)
 local base, id = KEYS[1], ARGV[3]
@@ -17,9 +22,29 @@ local r, task = look_up(base, id)
 if not r then
     return redis.error_reply('NOTFOUND no such task')
 end
-local mark = ARGV[5]
-if mark and r.again == mark then
-    return {num(now_us), r.late and 'ONCE' or 'OK'}
+local HOLD_MS = 600000
+local mark, batch = ARGV[5], batches.awaited_by(task)
+local which, hold = match(ARGV[6] or '', '^(%l*) ?(%l*)')
+local w, ended = writer(base, 'requeue_task'), r.status
+
+-- Returns the last word of the reply.
+local function ask_batch()
+    local held = format('link %s %s/%s @%s@held', string.gsub(batch, '/', ' '),
+                        own_group(base), id, r.born)
+    if hold == 'hold' then
+        put(w, 'ZADD', base .. ':messages', num(now + HOLD_MS), held)
+        return 'HELD'
+    end
+    put(w, 'ZREM', base .. ':messages', held)
+    link(w, now, id, r, batch)
+    return 'MORE'
+end
+
+if mark and r.again == mark or hold == 'release' then
+    local more = batch and r.lenient == mark and r.born
+        and (hold == 'hold' and 'HELD' or ask_batch())
+    flush(w, now)
+    return {num(now_us), r.late and 'ONCE' or 'OK', more or nil}
 end
 if mark and not string.find(mark, '^%d+$') then
     return redis.error_reply('INVALID a mark is a number')
@@ -35,24 +60,25 @@ end
 if not ENDED[r.status] then
     return redis.error_reply('STATE it is ' .. r.status)
 end
-local w, ended = writer(base, 'requeue_task'), r.status
 
 -- Returns the id and status of a parent here that fails the task at once, or nil.
 local function wait_for_parents()
-    local own, counts = own_group(base), ARGV[6] == 'all' and 'all' or mark
+    local own, counts = own_group(base), which == 'all' and 'all' or mark
     local open, near, seen = list(w, 'SADD', base .. ':parents:' .. id), {}, {}
     local failed
-    r.born = num(now_us)
+    local child, is_many = own .. '/' .. id, #ARGV - 6 > STEP
+    r.born, r.many, seen[child] = num(now_us), is_many and '1' or nil, true
     for i = 7, #ARGV do
         local ref = ARGV[i]
-        local group, parent = match(ref, '^(.*)/(.*)$')
-        if not seen[ref] and group ~= own then
+        if not seen[ref] and (is_many or find(ref, own .. '/', 1, true) ~= 1) then
             open[#open + 1] = ref
-            post(w, now, 'link', ref, own .. '/' .. id, format('@%s@%s', r.born, counts))
-        elseif not seen[ref] and parent ~= id then
-            near[#near + 1] = parent
+        elseif not seen[ref] then
+            near[#near + 1] = sub(ref, #own + 2)
         end
         seen[ref] = true
+    end
+    if open[1] then
+        link_later(w, now, id, open, format('@%s@%s', r.born, counts or ''))
     end
     for i, text in ipairs(fetch(base .. ':state', near)) do
         local parent = near[i]
@@ -64,13 +90,13 @@ local function wait_for_parents()
         if fails or not ENDED[status] then
             failed = failed or fails and {parent, status}
             open[#open + 1] = own .. '/' .. parent
-            put(w, 'ZADD', base .. ':children:' .. parent, untold(r.born),
-                own .. '/' .. id)
+            put(w, 'ZADD', base .. ':children:' .. parent, untold(r.born), child)
             if not find(text, ' kids=1', 1, true) then
                 put(w, 'HSET', base .. ':state', parent, text .. ' kids=1')
             end
         end
     end
+    open[#open + 1] = batch
     r.wait = #open > 0 and num(#open) or nil
     r.born = r.wait and r.born
     return failed
@@ -81,10 +107,10 @@ if taken then
     return taken
 end
 reopen(w, id, r)
+r.again, r.lenient, r.doomed = mark, batch and (mark or '0'), nil
 if r.batch then
-    batches.requeue_member(w, r)
+    batches.requeue_member(w, r, now)
 end
-r.again = mark
 if ARGV[4] == '1' then
     r.run = nil
 end
@@ -92,8 +118,9 @@ if ARGV[4] == '1' or ended == 'COMPLETED' then -- others go on from their state
     steps.drop(w, id, r)
 end
 r.late = r.expire and tonumber(r.expire) < now and '1' or nil
-local failed = ARGV[7] and wait_for_parents()
-requeue(w, id, r, now, task, now_us % 1000)
+local failed = (ARGV[7] or batch) and wait_for_parents()
+local more = batch and ask_batch()
+requeue(w, id, r, r.awaits and math.max(r.next, now) or now, task, now_us % 1000)
 local refusal = r.kids and end_life(w, id, ended, now, now_us)
 if refusal then
     return refusal
@@ -102,4 +129,4 @@ if failed then
     w.ended[#w.ended + 1], w.family = failed, true
 end
 flush(w, now)
-return {num(now_us), r.late and 'ONCE' or 'OK', ARGV[7] and w.posted and 'MORE'}
+return {num(now_us), r.late and 'ONCE' or 'OK', more or ARGV[7] and w.posted and 'MORE'}

@@ -1,7 +1,9 @@
 -- search: tasks of a group that fit, a page at a time, in the order of list. It
 -- stands where it is by what it has seen last (a score and an id), not by how
 -- many: what is taken away or comes behind it moves nothing. A task that moves
--- ahead of it comes again; one that moves behind it is missed.
+-- ahead of it comes again; one that moves behind it is missed. So a caller that must not
+-- miss any searches a second time, with RECORDS: only a task with a record moves, and
+-- HSCAN meets every record that is there throughout.
 -- What is looked for in a payload is looked for in its bytes, and only where
 -- these say for certain that it is not there the task is left out: no escaped
 -- character (\), nothing encrypted and no such text.
@@ -10,7 +12,9 @@
 -- ARGV[3] look at so many  ARGV[4] cursor ('' at first)
 -- ARGV[5] states, with blanks ('': all); with WAITING: of those that are QUEUED
 -- only what waits for others or for a limit; with BRIEF: outcomes only if a text is
--- looked for  ARGV[6] function or ''
+-- looked for; with OLDEST: ended tasks in the order in which they will be deleted; with
+-- RECORDS: all tasks that have a record, in no order and perhaps twice; with KEY=NUMBER:
+-- a task whose record has that fits anyway  ARGV[6] function or ''
 -- ARGV[7] how the id begins, or ''  ARGV[8] ARGV[9] from, until: ms or ''; of
 -- what waits when it is due, else when it last began or ended
 -- ARGV[10] 1: only those with a cronline or repeats other than 1
@@ -23,7 +27,7 @@ local PROBES = 100        -- sorted sets a call looks into
 local BATCH = 100         -- of a set without scores: always the same, as the
                           -- place within such a batch is part of the cursor
 local SMALL = 65536       -- bytes of a text that are looked through here
-local ASSIGNED, LEVELS, FINISHED = 3, 4, 11 -- kinds of places
+local ASSIGNED, LEVELS, FINISHED, RECORDED = 3, 4, 11, 12 -- kinds of places
 local base = KEYS[1]
 local now, now_us = enter(ARGV, base)
 local left, probes = tonumber(ARGV[3]), PROBES
@@ -35,7 +39,7 @@ local kind0, sub0, at0, id0 = match(ARGV[4],
                                     '^(%d+),([^,]*),([^,]*),([^,]*)$')
 kind0 = tonumber(kind0 or '0')
 local reply = {num(now_us), '', '0'}
-local large = has_large(base)
+local large, mark = has_large(base), match(ARGV[5], ' %l+=%d+')
 for s in string.gmatch(ARGV[5], '%u+') do
     states[s] = true
 end
@@ -124,8 +128,14 @@ local function outcome(id, record, status)
     return redis.call('HGET', base .. ':run', id) or ''
 end
 
+local function is_marked(record)
+    return mark and record and find(record .. ' ', mark .. ' ', 1, true)
+end
+
 local function fits_texts(id, task, run, record)
-    if in_error ~= '' and (run == '' or not may_have(run, in_error)) then
+    if is_marked(record) then
+        return true
+    elseif in_error ~= '' and (run == '' or not may_have(run, in_error)) then
         return false
     end
     return in_any == '' or may_have(task, in_any)
@@ -137,7 +147,9 @@ end
 -- By its record alone: then what was queued need not be read.
 local function fits_record(record, due)
     local status = record and match(record, '^%u+') or 'QUEUED'
-    if states.WAITING and record and find(record, ' disabled=', 1, true)
+    if is_marked(record) then
+        return true
+    elseif states.WAITING and record and find(record, ' disabled=', 1, true)
         and not find(record, ' wait=', 1, true) then
         return false
     end
@@ -206,21 +218,21 @@ end
 
 -- Where the walk through a sorted set goes on.
 local function offset_of(s, at, id)
-    if s.kind == FINISHED then
+    if s.is_reversed then
         return at ~= '' and redis.call('ZCARD', s.key) - rank_of(s.key, at, id)
             or 0
     elseif at ~= '' then
         local rank, is_there = rank_of(s.key, at, id)
         return rank + (is_there and 1 or 0)
     end
-    return from and s.kind >= LEVELS
+    return from and s.kind >= LEVELS and s.kind < FINISHED
         and redis.call('ZCOUNT', s.key, '-inf', '(' .. num(from)) or 0
 end
 
 -- Returns the cursor to go on from, or nil: that was all of it.
 local function walk_sorted(s, at, id)
     local offset = offset_of(s, at, id)
-    local found = redis.call(s.kind == FINISHED and 'ZREVRANGE' or 'ZRANGE',
+    local found = redis.call(s.is_reversed and 'ZREVRANGE' or 'ZRANGE',
                              s.key, num(offset), num(offset + left - 1),
                              'WITHSCORES')
     local ids, dues, is_all = {}, {}, #found < 2 * left
@@ -228,7 +240,7 @@ local function walk_sorted(s, at, id)
         local score = tonumber(whole(found[i + 1]))
         -- By when it is due; what has ended is kept until after it has ended.
         if till and s.kind >= LEVELS and s.kind < FINISHED and score > till
-            or from and s.kind == FINISHED and retention.usual(score) < from then
+            or from and s.is_reversed and retention.usual(score) < from then
             is_all = true
             break
         end
@@ -260,6 +272,37 @@ local function walk_set(s, at, id)
     end
 end
 
+-- A cursor names a step of HSCAN by both its ends, and the last id that was looked at
+-- there. That id counts only while the step has the same ends, and so the same records.
+local function walk_records(ends, at, id)
+    while left > 0 and seen_bytes <= ROOM do
+        local found, ids = redis.call('HSCAN', base .. ':state', at, 'COUNT', num(BATCH)), {}
+        local next_at, all = found[1], found[2]
+        for i = 1, #all, 2 do
+            if (next_at ~= ends or id < all[i]) and fits_record(all[i + 1]) then
+                ids[#ids + 1] = all[i]
+            end
+        end
+        table.sort(ids)
+        local s = {kind = RECORDED, head = format('%d,%s,', RECORDED, next_at)}
+        local n = look(s, {unpack(ids, 1, math.min(#ids, left))}, {}, at)
+        left = math.max(left - n - math.floor(#all / 8) - 1, 0)
+        if n < #ids then
+            return s.head .. at .. ',' .. ids[n]
+        elseif next_at == '0' then
+            return ''
+        end
+        ends, at = '', next_at
+    end
+    return format('%d,,%s,', RECORDED, at)
+end
+
+if states.RECORDS then
+    reply[2] = walk_records(sub0, kind0 == RECORDED and at0 or '0', id0)
+    reply[3] = num(tonumber(ARGV[3]) - left)
+    return reply
+end
+
 -- The place it goes on from; what is gone there: the next one, from its start.
 local number, is_there = 1, false
 if places[1] and places[1].kind == kind0 then
@@ -269,6 +312,7 @@ while number <= places.n do
     local name, row = place_name(places, number)
     local rest = row.of and sub(name, #row.name + 1) or ''
     local s = {kind = row.kind, key = base .. name,
+               is_reversed = row.kind == FINISHED and not states.OLDEST,
                head = num(row.kind) .. ',' .. rest .. ','}
     if left <= 0 or probes == 0 or seen_bytes > ROOM then
         reply[2] = s.head .. ','

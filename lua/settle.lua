@@ -11,7 +11,7 @@ local ids = redis.call('ZRANGE', base .. ':endings', 0, limit - 1)
 local states = fetch(base .. ':state', ids)
 for i, id in ipairs(ids) do
     local r = states[i] and decode(states[i])
-    local parent, status = string.match(id, '^(%S+) (%u+) %d')
+    local parent, status = string.match(id, '^(%S+) (%u+~?%d*) %d')
     if parent then -- a life that is over: see end_life
         w.ended[#w.ended + 1] = {parent, status, id}
         w.demands[base .. ':ending:' .. id] = 'zset'

@@ -40,7 +40,8 @@ if wakes then
     steps.hear(r)
 end
 local from = place(base, r, task)
-r.seal = r.seal or steps.seal_of(data)
+-- The next run needs the key of a signal that wakes it, which is mostly the newer one.
+r.seal = wakes and steps.seal_of(data) or r.seal or steps.seal_of(data)
 if wakes and r.next > now then
     r.slot = r.slot and num(now)
     put(w, 'ZREM', from, id)

@@ -411,6 +411,7 @@ set(system_tests
   test_batch
   test_bench
   test_brevity
+  test_changes
   test_broadcast
   test_broker_acl
   test_breaker

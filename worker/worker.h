@@ -54,6 +54,7 @@ enum held_state {
 /* The results of the tasks that a task depends on: calls/parent_results.c.
  * Before them, its state goes through the same stages: calls/state.c. */
 struct held_parents {
+    int64_t lacked_key; /* of a result; 0: none */
     enum { PARENTS_KNOWN, PARENTS_WANTED, PARENTS_ASKED } stage;
     int n_calls;     /* outstanding */
     size_t given;    /* bytes of results so far */
@@ -89,6 +90,7 @@ struct held {
     const char *queued; /* in text */
     char *json;         /* the task for programs; owned, or NULL */
     char *locked;       /* why it cannot be decrypted; owned, or NULL */
+    int64_t lacked_key; /* of its arguments, state or signal; 0: none */
     char traceparent[TRACEPARENT_LEN + 1];
     struct held_parents parents;
     struct {                  /* RUNNING, of a function that collects */
@@ -108,6 +110,7 @@ struct held {
     int lacks_zone;          /* it is released for a worker that has its zone */
     int is_missed;           /* its cron run is too late, and is left out */
     char status[STATUS_LEN]; /* the words for report; "": release it */
+    char release[64];        /* ticket and reason for release; "": no reason */
     char *payload;           /* JSON for report; owned, or NULL */
     size_t payload_len;
     int is_undated;      /* its next run has no date yet: the report waits */

@@ -4,7 +4,8 @@
  * Requests can be repeated with the same ids: a task that is there already with
  * the same content counts as queued. Lines are queued in batches, which bounds
  * memory. If some lines of a batch are refused, the others are queued again
- * without them; if many are, task by task. Parents must be on lines before
+ * without them; if many are, task by task. So are lines that may replace the
+ * task of their own id: they are no repetitions. Parents must be on lines before
  * their children. */
 #include <stdio.h>
 #include <stdlib.h>
@@ -256,6 +257,7 @@ struct bulk {
     struct line lines[BATCH_LINES];
     size_t n_wrong;
     bool family;          /* a task of the batch may depend on others */
+    bool replaces;        /* one may replace the task of its id */
     struct stint_err why; /* Redis is lost */
     char *answer;
     size_t len, room;
@@ -293,7 +295,7 @@ static bool batch_take(struct bulk *b)
     size_t len, bytes = 0;
     const char *text;
     b->n = 0;
-    b->family = false;
+    b->family = b->replaces = false;
     while (b->n < BATCH_LINES && bytes < BATCH_BYTES &&
            (text = call_line(b->c, &len))) {
         struct line *line = &b->lines[b->n++];
@@ -307,6 +309,8 @@ static bool batch_take(struct bulk *b)
                         errors.n ? errors_json(&errors)
                                  : refusal_errors(&why, ""));
         b->family |= has_word(text, len, "depends_on");
+        b->replaces |=
+            has_word(text, len, "\"replace\"") && has_word(text, len, "\"id\"");
     }
     return b->n > 0;
 }
@@ -315,7 +319,14 @@ static bool batch_take(struct bulk *b)
 static int line_queue(struct bulk *b, struct line *line)
 {
     struct stint_err err = {0};
-    if (!task_repeat(b->s, line->task, line->json, &err)) {
+    int rc = b->replaces ? stint_queue_tasks(b->s, &line->task, 1, NULL, NULL,
+                                             NULL, NULL, &err)
+                         : -1;
+    if (rc && (!b->replaces || err.code == STINT_EXISTS)) {
+        err = (struct stint_err){0};
+        rc = task_repeat(b->s, line->task, line->json, &err);
+    }
+    if (!rc) {
         line->state = LINE_QUEUED;
         return 0;
     }
@@ -372,7 +383,7 @@ static int batch_try(struct bulk *b, size_t *n)
 
 static int batch_queue(struct bulk *b)
 {
-    size_t n = 1;
+    size_t n = !b->replaces;
     int rc = 0;
     for (int tries = 0; tries < BATCH_TRIES && n && !rc; tries++)
         rc = batch_try(b, &n);

@@ -9,6 +9,7 @@
 #include "api.h"
 #include "handle.h"
 #include "http_call.h"
+#include "public_json.h"
 #include "text/time_text.h"
 
 #define DETAILS_MAX 1024 /* bytes of JSON */
@@ -68,17 +69,19 @@ static json_t *details_of(const struct http_call *c)
         json_object_set_new(details, name, json_string(call_query(c, name)));
     json_object_foreach (c->body, name, value) {
         int is_hidden =
-            call_hides(c, name) ||
+            call_hides(c, name) || strcmp(name, "data") == 0 ||
             ((json_is_object(value) || json_is_array(value)) &&
              strcmp(name, "filter") != 0 && strcmp(name, "ids") != 0);
         if (strcmp(name, "cursor") == 0)
             continue;
         json_object_set_new(details, name,
                             is_hidden ? json_string("(hidden)")
-                                      : json_incref(value));
+                                      : json_deep_copy(value));
+        filter_json_hide(json_object_get(details, "filter"));
         if (json_dumpb(details, NULL, 0, JSON_COMPACT) > DETAILS_MAX)
             json_object_set_new(details, name, json_string("(too long)"));
     }
+    filter_json_hide(details); /* a query may be a filter */
     return details;
 }
 

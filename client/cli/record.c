@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "public_json.h"
 #include "secret.h"
 
 #define FILTER_MAX 1024 /* bytes of JSON; an entry has room for 2,048 */
@@ -29,6 +30,7 @@ static json_t *filter_json(struct stint_search_options *filter)
         else if (row->kind != OPTION_FLAG && *(const char **)row->to)
             json_put(o, row->name, json_of_text(*(const char **)row->to));
     }
+    filter_json_hide(o);
     if (json_dumpb(o, NULL, 0, JSON_COMPACT) <= FILTER_MAX)
         return o;
     json_decref(o);

@@ -12,7 +12,7 @@
 #include "time/clock.h"
 
 #define FIRST_PART  4 /* in what batches.lua says of a batch */
-#define STOP_PASSES 3 /* a search misses tasks that workers take meanwhile */
+#define STOP_PASSES 3 /* runs may add members until they are stopped */
 
 /* name and word may be NULL. */
 static struct redisReply *batch_call(stint *s, enum script_id id,

@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: MIT */
 /* stint_act: changes all tasks that a search finds. It reads a page, then
  * changes its tasks by many short calls at once, so that other clients get
- * their turn. The cursor is a score and an id, so tasks may leave or move
- * meanwhile. The scripts decide about tasks whose state has changed.
+ * their turn. The scripts decide about tasks whose state has changed.
  *
- * Stopping or deleting a task may release tasks that depend on it. These must
- * not run if they are to be stopped, too. So these two changes have three
- * phases: postpone all tasks that wait for others, change these, then change
- * all others. If the program dies in between, the postponed tasks run up to
- * POSTPONE_MS later.
+ * A change has up to three phases:
+ * - Stopping or deleting a task may release or fail tasks that wait for it. So
+ *   these changes first doom all tasks that wait (lua/postpone_task.lua). If
+ *   the program dies then, these tasks run up to POSTPONE_MS later.
+ * - The walk goes through the sets of tasks, and misses some that move.
+ * - The sweep goes through all records, and misses none. It also changes the
+ *   doomed tasks that fit no more, and releases those that a requeue has held.
  *
  * All steps of a requeue have one mark, which the cursor carries: see requeue.h. */
 #include "change_task.h"
@@ -19,6 +20,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "array.h"
 #include "err.h"
 #include "parts.h"
 #include "requeue.h"
@@ -26,40 +28,73 @@
 #include "sized.h"
 #include "status.h"
 
-#define ACT_MAX     500
-#define FLIGHT      100    /* calls at once */
-#define POSTPONE_MS 600000 /* the other phases may take so long */
+#define ACT_MAX      500
+#define ORDERED_MAX  10000  /* tasks of a page whose order counts */
+#define ORDERED_SCAN 100000 /* that such a page looks at */
+#define FLIGHT       100    /* calls at once */
+#define POSTPONE_MS  600000 /* the other phases may take so long */
 
-/* See above. Changes that free no tasks have PHASE_ALL only. */
-enum act_phase { PHASE_POSTPONE, PHASE_WAITING, PHASE_ALL };
+/* See above. The cursor has the number. */
+enum act_phase { PHASE_DOOM, PHASE_WALK = 2, PHASE_SWEEP };
 
 struct act_task {
     group_name group;
     char id[STINT_ID_LEN + 1];
-    int64_t born_us; /* 0: it does not wait for others */
-    int follows;     /* it is requeued after its parents */
+    /* For a requeue: */
+    int follows;      /* it is requeued after its parents */
+    int is_held;      /* it is requeued already, and to be released */
+    int64_t order[3]; /* its place in its line: start, turn, last run */
     struct client_answer answer;
 };
 
 struct acting {
     struct change_order order;
     enum act_phase phase;
-    int64_t postponed_ms; /* until when; 0: no task was found that waits */
+    int64_t began_ms; /* the first step, by Redis's clock */
     struct stint_act_options o;
     struct stint_acted sum;
     struct search q;
+    char how[48]; /* of the search */
     struct act_task *tasks;
-    size_t n;
+    size_t n, room, most;
+    int lacks_memory;
+    int is_under_way; /* a page was read, by this step or an earlier one */
 };
 
-/* Is the task not yet as the change would make it? */
+static int act_is(const struct acting *a, enum change_id id)
+{
+    return a->order.change->id == id;
+}
+
+static int64_t act_doom_ms(const struct acting *a)
+{
+    return a->began_ms + POSTPONE_MS;
+}
+
+/* Has an earlier phase doomed or held the task? */
+static int act_has_marked(const struct task_state *st, void *arg)
+{
+    const struct acting *a = arg;
+    return act_is(a, CHANGE_REQUEUE)
+               ? st->lenient != 0 && requeue_has_marked(&a->order, st)
+               : a->order.change->frees && st->doomed_ms == act_doom_ms(a);
+}
+
+/* Is the task not yet as the change would make it? The sweep leaves out
+ * what the walk has met, even if the task looks as it did before. */
 static int act_is_due(const struct acting *a, const struct stint_status *t)
 {
+    const struct task_state *st = a->q.st;
+    int is_sweep = a->phase == PHASE_SWEEP;
     switch (a->order.change->id) {
-    case CHANGE_REQUEUE: return !requeue_has_marked(&a->order, a->q.st);
+    case CHANGE_REQUEUE: return !requeue_has_marked(&a->order, st);
+    case CHANGE_STOP: return !(is_sweep && st->stopping);
     case CHANGE_ENABLE: return t->disabled;
-    case CHANGE_DISABLE:
-    case CHANGE_RUN_NOW: return !t->disabled;
+    case CHANGE_DISABLE: return !t->disabled;
+    case CHANGE_RUN_NOW:
+        return !t->disabled &&
+               !(is_sweep && (st->waits > 0 || st->next_ms <= a->q.now_ms ||
+                              st->start_ms >= a->began_ms));
     case CHANGE_PRIORITY: return t->priority != a->o.priority;
     default: return 1;
     }
@@ -71,23 +106,46 @@ static int waits_for_others(const struct task_state *st)
     return st->waits > 0 || (st->n_limits > 0 && st->slot_ms == 0);
 }
 
-/* A stint_list_fn. Parts of a broadcast are not changed one by one. */
+/* A limit may promise an order, and a page is what can be sorted. So the page of
+ * a requeue grows when it meets a task with limits. */
+static void act_note_order(struct acting *a, struct act_task *t)
+{
+    const struct task_state *st = a->q.st;
+    t->order[0] = st->begin_ms != 0 ? st->begin_ms : st->next_ms;
+    t->order[1] = st->turn;
+    t->order[2] = st->fence != 0 ? (int64_t)st->fence : INT64_MAX;
+    if (st->n_limits > 0) {
+        a->most = ORDERED_MAX;
+        a->q.o.scan = a->q.o.scan > ORDERED_SCAN ? a->q.o.scan : ORDERED_SCAN;
+    }
+}
+
+/* A stint_list_fn. Parts of a broadcast are not changed one by one. A task that
+ * is named by its id needs one phase: no other one waits for it. */
 static int act_collect(const struct stint_status *t, void *arg)
 {
     struct acting *a = arg;
+    const struct task_state *st = a->q.st;
+    if (a->q.is_exact)
+        a->phase = PHASE_WALK;
+    int is_marked = act_has_marked(st, a);
     if (strchr(t->id, '@') != NULL ||
-        (a->phase != PHASE_ALL && !waits_for_others(a->q.st)) ||
-        (a->phase == PHASE_POSTPONE && a->postponed_ms != 0 &&
-         t->next_run_time_ms >= a->postponed_ms) ||
-        !act_is_due(a, t))
+        (a->phase == PHASE_DOOM && (is_marked || !waits_for_others(st))) ||
+        !((a->phase == PHASE_SWEEP && is_marked) || act_is_due(a, t)))
         return 0;
+    a->lacks_memory = ARRAY_RESERVE(&a->tasks, &a->room, a->n + 1) != 0;
+    if (a->lacks_memory)
+        return 1;
     struct act_task *to = &a->tasks[a->n++];
+    *to = (struct act_task){0};
     snprintf(to->group, sizeof(to->group), "%s", t->group_name);
     snprintf(to->id, sizeof(to->id), "%s", t->id);
-    to->born_us = a->q.st->born_us;
-    to->follows = a->order.change->id == CHANGE_REQUEUE && !a->o.dry_run &&
-                  a->q.st->parents > 0;
-    return a->n == a->o.limit;
+    if (act_is(a, CHANGE_REQUEUE) && !a->o.dry_run) {
+        to->is_held = is_marked;
+        to->follows = is_marked || st->parents > 0;
+        act_note_order(a, to);
+    }
+    return a->n >= a->most;
 }
 
 /* ---- The calls --------------------------------------------------------------- */
@@ -96,13 +154,16 @@ static int act_collect(const struct stint_status *t, void *arg)
 static enum script_id act_args(const struct acting *a, const struct act_task *t,
                                struct args *args)
 {
-    if (a->phase != PHASE_POSTPONE) {
+    if (a->phase != PHASE_DOOM) {
         change_args(&a->order, t->id, args);
+        if (act_is(a, CHANGE_REQUEUE))
+            requeue_add_rule(&a->order, 0, args);
         return a->order.change->script;
     }
     args_init(args);
     args_add_str(args, t->id);
-    args_add_i64(args, a->postponed_ms);
+    args_add_i64(args, act_doom_ms(a));
+    args_add_str(args, "doom");
     return SCRIPT_POSTPONE_TASK;
 }
 
@@ -136,15 +197,24 @@ static int act_again(struct acting *a, struct act_task *t,
     return 0;
 }
 
-static void act_tell(struct acting *a, const struct act_task *t)
+/* Dooming fails only if the task has changed meanwhile. That another task has
+ * the unique key of one, the walk has told. */
+static void act_count(struct acting *a, const char *group, const char *id,
+                      const struct stint_err *why)
 {
-    const struct stint_err *why = t->answer.err.code ? &t->answer.err : NULL;
-    if (a->phase == PHASE_POSTPONE)
-        return; /* it fails only if the task has changed meanwhile */
+    if (a->phase == PHASE_DOOM ||
+        (a->phase == PHASE_SWEEP && why != NULL && why->code == STINT_EXISTS))
+        return;
+    a->sum.matched++;
     a->sum.done += why == NULL && !a->o.dry_run;
     a->sum.failed += why != NULL;
     if (a->o.on_task != NULL)
-        a->o.on_task(t->group, t->id, why, a->o.arg);
+        a->o.on_task(group, id, why, a->o.arg);
+}
+
+static void act_tell(struct acting *a, const struct act_task *t)
+{
+    act_count(a, t->group, t->id, t->answer.err.code ? &t->answer.err : NULL);
 }
 
 /* n of them at once. */
@@ -166,22 +236,19 @@ static int act_flight(struct acting *a, struct act_task *t, size_t n,
     return rc;
 }
 
-/* Sorts children before their parents: a parent that is stopped first would
- * fail them. */
+/* Sorts the tasks of a requeue as they were queued. */
 static int act_compare(const void *a, const void *b)
 {
     const struct act_task *x = a, *y = b;
-    return x->born_us > y->born_us ? -1 : x->born_us < y->born_us;
+    for (size_t i = 0; i < sizeof(x->order) / sizeof(*x->order); i++)
+        if (x->order[i] != y->order[i])
+            return x->order[i] < y->order[i] ? -1 : 1;
+    return strcmp(x->id, y->id);
 }
 
 static void act_on_requeued(const struct stint_requeued *t, void *arg)
 {
-    struct acting *a = arg;
-    a->sum.matched++;
-    a->sum.done += t->why == NULL && !a->o.dry_run;
-    a->sum.failed += t->why != NULL;
-    if (a->o.on_task != NULL)
-        a->o.on_task(t->group_name, t->id, t->why, a->o.arg);
+    act_count(arg, t->group_name, t->id, t->why);
 }
 
 static void act_ref(const struct acting *a, size_t i,
@@ -192,9 +259,8 @@ static void act_ref(const struct acting *a, size_t i,
     requeue_join(ref, part, a->tasks[i].id);
 }
 
-/* Requeues the tasks from `first` on, which have parents. */
-static int act_on_children(struct acting *a, size_t first,
-                           struct stint_err *err)
+/* Changes the tasks of the page in their order. */
+static int act_all(struct acting *a, struct stint_err *err)
 {
     struct requeueing q = {.s = a->q.s,
                            .order = &a->order,
@@ -203,41 +269,26 @@ static int act_on_children(struct acting *a, size_t first,
                            .fn = act_on_requeued,
                            .arg = a};
     int rc = 0;
-    for (size_t i = first; i < a->n && rc == 0; i++) {
+    if (act_is(a, CHANGE_REQUEUE) && !a->o.dry_run && a->n > 1)
+        qsort(a->tasks, a->n, sizeof(*a->tasks), act_compare);
+    for (size_t i = 0, n; i < a->n && rc == 0; i += n) {
         char ref[TASK_REF_CAP];
-        act_ref(a, i, ref);
-        rc = requeue_with_ancestors(&q, ref, err);
+        n = 1;
+        if (a->o.dry_run) {
+            act_tell(a, &a->tasks[i]);
+        } else if (a->tasks[i].follows) {
+            act_ref(a, i, ref);
+            rc = a->tasks[i].is_held
+                     ? requeue_release(a->q.s, &a->order, ref, err)
+                     : requeue_with_ancestors(&q, ref, err);
+        } else {
+            while (n < FLIGHT && i + n < a->n && !a->tasks[i + n].follows)
+                n++;
+            rc = act_flight(a, &a->tasks[i], n, err);
+        }
     }
     json_decref(q.seen);
     return rc;
-}
-
-/* Moves the tasks that follow to the end. Returns the number of the others. */
-static size_t act_divide(struct acting *a)
-{
-    size_t n = 0;
-    for (size_t i = 0; i < a->n; i++)
-        if (!a->tasks[i].follows) {
-            struct act_task t = a->tasks[i];
-            a->tasks[i] = a->tasks[n];
-            a->tasks[n++] = t;
-        }
-    return n;
-}
-
-static int act_all(struct acting *a, struct stint_err *err)
-{
-    int rc = 0;
-    size_t n = act_divide(a);
-    if (a->phase != PHASE_POSTPONE)
-        a->sum.matched += n;
-    if (a->phase == PHASE_WAITING)
-        qsort(a->tasks, n, sizeof(*a->tasks), act_compare);
-    for (size_t i = 0; i < n && a->o.dry_run; i++)
-        act_tell(a, &a->tasks[i]);
-    for (size_t i = 0; i < n && !a->o.dry_run && rc == 0; i += FLIGHT)
-        rc = act_flight(a, &a->tasks[i], n - i < FLIGHT ? n - i : FLIGHT, err);
-    return rc == 0 && n < a->n ? act_on_children(a, n, err) : rc;
 }
 
 /* ---- A step ------------------------------------------------------------------- */
@@ -274,33 +325,50 @@ static const char *act_resume(struct acting *a)
 {
     const char *at = a->o.cursor;
     char *end;
-    a->phase = PHASE_ALL;
+    a->phase = PHASE_WALK;
     if (a->order.change->frees && !a->o.dry_run && (at == NULL || *at == '\0'))
-        a->phase = PHASE_POSTPONE;
-    if (at == NULL || *at != MARK || at[1] < '0' || at[1] > '2')
+        a->phase = PHASE_DOOM;
+    if (at == NULL || *at != MARK || at[1] < '0' || at[1] > '3')
         return at;
-    a->phase = (enum act_phase)(at[1] - '0');
-    int64_t n = strtoll(at + 2, &end, 10);
-    if (a->order.change->id == CHANGE_REQUEUE)
-        snprintf(a->order.mark, sizeof(a->order.mark), "%" PRId64,
-                 n & 0xffffffffffff);
-    else
-        a->postponed_ms = n;
+    a->is_under_way = 1;
+    a->phase = at[1] == '1' ? PHASE_WALK : (enum act_phase)(at[1] - '0');
+    int64_t mark = strtoll(at + 2, &end, 10) & 0xffffffffffff;
+    snprintf(a->order.mark, sizeof(a->order.mark), "%" PRId64, mark);
+    if (*end == '.')
+        a->began_ms = strtoll(end + 1, &end, 10) & 0xffffffffffff;
     return *end == MARK ? end + 1 : at;
 }
 
 /* NULL: out of memory. */
 static char *act_cursor(const struct acting *a)
 {
-    char text[SEARCH_CURSOR_CAP + 32];
-    int64_t n = a->order.change->id == CHANGE_REQUEUE
-                    ? strtoll(a->order.mark, NULL, 10)
-                    : a->postponed_ms;
-    if (a->phase == PHASE_ALL && n == 0 && a->q.cursor[0] != '\0')
-        return strdup(a->q.cursor);
-    snprintf(text, sizeof(text), "%c%d%" PRId64 "%c%s", MARK, (int)a->phase, n,
-             MARK, a->q.cursor);
+    char text[SEARCH_CURSOR_CAP + 48];
+    snprintf(text, sizeof(text), "%c%d%s.%" PRId64 "%c%s", MARK, (int)a->phase,
+             a->order.mark, a->began_ms, MARK, a->q.cursor);
     return strdup(text);
+}
+
+/* Sets what the search of the phase says besides its filter. */
+static void act_aim(struct acting *a)
+{
+    struct search_filter waiting = a->q.f;
+    if (a->phase == PHASE_DOOM && !search_filter_narrow(&waiting, "QUEUED"))
+        a->phase = PHASE_WALK;
+    if (a->phase == PHASE_DOOM) {
+        a->q.f = waiting;
+        a->q.how = " WAITING";
+    } else if (a->phase == PHASE_WALK) {
+        a->q.how = act_is(a, CHANGE_REQUEUE) ? " OLDEST" : NULL;
+    } else {
+        if (act_is(a, CHANGE_REQUEUE))
+            snprintf(a->how, sizeof(a->how), " RECORDS lenient=%s",
+                     a->order.mark);
+        else
+            snprintf(a->how, sizeof(a->how), " RECORDS doomed=%" PRId64,
+                     a->order.change->frees ? act_doom_ms(a) : 0);
+        a->q.how = a->how;
+        a->q.is_marked = act_has_marked;
+    }
 }
 
 static int act_open(struct acting *a, stint *s, const char *cursor,
@@ -322,24 +390,35 @@ static int act_open(struct acting *a, stint *s, const char *cursor,
                        "status: %s is for tasks that are "
                        "%s",
                        a->order.change->name, a->order.change->states);
-    a->q.o.scan -= a->sum.scanned; /* by earlier phases of this call */
-    struct search_filter waiting = a->q.f;
-    if (!search_filter_narrow(&waiting, "QUEUED"))
-        a->phase = PHASE_ALL;
-    if (a->phase != PHASE_ALL) {
-        a->q.f = waiting;
-        strcat(a->q.f.states, " WAITING"); /* see lua/search.lua */
-    }
-    if (a->phase != PHASE_POSTPONE)
-        a->q.f.postponed_ms = a->postponed_ms;
-    return 0;
+    if (a->q.o.scan > a->sum.scanned) /* by earlier phases of this step */
+        a->q.o.scan -= a->sum.scanned;
+    a->q.is_prefix = a->is_under_way;
+    a->most = a->o.limit - (a->o.dependents ? 0 : a->sum.matched);
+    act_aim(a);
+    if (a->began_ms == 0)
+        a->began_ms = client_redis_now_ms(s, err);
+    return a->began_ms < 0 ? -1 : 0;
 }
 
 /* Groups of a cluster that are away are reported after all others are done. */
 static int is_for_later(const struct acting *a, const struct stint_err *why)
 {
-    return a->phase != PHASE_ALL && store_is_cluster(a->q.s->store) &&
+    return a->phase == PHASE_DOOM && store_is_cluster(a->q.s->store) &&
            (why->code == STINT_UNREACHABLE || why->code == STINT_UNKNOWN);
+}
+
+/* Finds the tasks of a page. -1: err; 1: `missing`, but some may be found. */
+static int act_find(struct acting *a, stint *s, const char *cursor,
+                    struct stint_err *missing, struct stint_err *err)
+{
+    a->n = 0;
+    if (act_open(a, s, cursor, err))
+        return -1;
+    int rc = search_page(&a->q, missing);
+    a->is_under_way = 1;
+    if (a->lacks_memory)
+        return err_set(err, STINT_NOMEM, "out of memory");
+    return rc != 0;
 }
 
 /* Does one page of a phase. -1: err; 1: err, but the tasks found are
@@ -348,17 +427,11 @@ static int act_page(struct acting *a, stint *s, const char *cursor,
                     struct stint_err *err)
 {
     struct stint_err missing = {0};
-    a->n = 0;
-    if (act_open(a, s, cursor, err))
+    int found = act_find(a, s, cursor, &missing, err);
+    if (found < 0)
         return -1;
-    int found = search_page(&a->q, &missing);
     a->sum.scanned += a->q.scanned;
-    if (a->phase == PHASE_POSTPONE && a->n > 0 && a->postponed_ms == 0) {
-        int64_t now_ms = client_redis_now_ms(s, err);
-        if (now_ms < 0)
-            return -1;
-        a->postponed_ms = now_ms + POSTPONE_MS;
-    }
+    a->order.holds = a->phase == PHASE_WALK && !a->q.is_exact;
     if (act_all(a, err))
         return -1;
     if (found == 0 || is_for_later(a, &missing))
@@ -370,11 +443,13 @@ static int act_page(struct acting *a, stint *s, const char *cursor,
 /* Is there more to do? */
 static int act_goes_on(struct acting *a)
 {
+    if (a->q.is_exact)
+        return 0;
     if (a->q.cursor[0] != '\0')
         return 1;
-    if (a->phase == PHASE_ALL)
+    if (a->phase == PHASE_SWEEP || a->o.dry_run)
         return 0;
-    a->phase = a->postponed_ms == 0 ? PHASE_ALL : a->phase + 1;
+    a->phase = a->phase == PHASE_DOOM ? PHASE_WALK : PHASE_SWEEP;
     return 1;
 }
 
@@ -386,12 +461,13 @@ static int act_choose(struct acting *a, stint *s, json_t *chosen,
 {
     char at[SEARCH_CURSOR_CAP] = "", ref[TASK_REF_CAP];
     uint64_t scanned = 0;
-    a->phase = PHASE_ALL;
+    a->phase = PHASE_WALK;
     do {
-        a->n = 0;
-        if (act_open(a, s, at, err) || search_page(&a->q, err))
+        if (act_find(a, s, at, err, err))
             return -1;
         scanned += a->q.scanned;
+        if (a->n > 1)
+            qsort(a->tasks, a->n, sizeof(*a->tasks), act_compare);
         for (size_t i = 0; i < a->n; i++) {
             act_ref(a, i, ref);
             if (json_object_set_new_nocheck(chosen, ref, json_false()))
@@ -420,6 +496,7 @@ static int act_with_dependents(struct acting *a, stint *s,
                            .arg = a};
     unsigned dry = a->o.dry_run ? STINT_REQUEUE_DRY_RUN : 0u;
     int rc = act_choose(a, s, q.chosen, err);
+    a->order.holds = 1;
     if (rc == 0)
         rc = requeue_chosen(&q, STINT_REQUEUE_DEPENDENTS | dry, err);
     json_decref(q.chosen);
@@ -438,17 +515,15 @@ int stint_act(stint *s, const struct stint_act_options *o,
         return -1;
     struct acting a = {.sum = STINT_ACTED_INIT};
     int rc = act_read(&a, o, err), begins = !a.o.dependents, more = 0;
-    if (rc == 0 && (a.tasks = calloc(a.o.limit, sizeof(*a.tasks))) == NULL)
-        rc = err_set(err, STINT_NOMEM, "out of memory");
     if (rc == 0 && a.o.dependents)
         rc = act_with_dependents(&a, s, err);
     for (const char *at = rc == 0 ? act_resume(&a) : NULL; rc == 0 && begins;
          at = NULL) {
         rc = act_page(&a, s, at, err);
         more = rc >= 0 && act_goes_on(&a);
-        /* Go on if the phase had nothing to do. */
-        begins = more && a.n == 0 && a.q.cursor[0] == '\0' &&
-                 a.q.scanned < a.q.o.scan;
+        /* The next phase begins at once if the step has room. */
+        begins = more && a.q.cursor[0] == '\0' && a.q.scanned < a.q.o.scan &&
+                 a.sum.matched < a.o.limit;
     }
     if (more && (*cursor = act_cursor(&a)) == NULL)
         rc = err_set(err, STINT_NOMEM, "out of memory");

@@ -8,6 +8,7 @@
 #include "parts.h"
 #include "status.h"
 #include "task/task_edit.h"
+#include "task/unique_key.h"
 #include "time/clock.h"
 
 enum { EDIT_UNCHANGED, EDIT_CHANGED, EDIT_STALE };
@@ -62,6 +63,22 @@ static int edit_write(const struct edit *e, const char *version,
     return rc;
 }
 
+/* A unique key that was made of the arguments is made anew of the edited ones.
+ * r: the task as it was read. */
+static int edit_follow_key(const struct edit *e, const struct redisReply *r,
+                           stint_task *t, struct stint_err *err)
+{
+    char key[41];
+    size_t len;
+    const char *old = strstr(reply_str(r, 2, &len), " unique=");
+    if (old == NULL || (json_object_get(e->changes, "args") == NULL &&
+                        json_object_get(e->changes, "vars") == NULL))
+        return 0;
+    int rc = unique_key_follow(key, old + strlen(" unique="),
+                               reply_str(r, 3, &len), t->text, err);
+    return rc > 0 ? task_note_key(t, key, err) : rc;
+}
+
 static int edit_try(const struct edit *e, struct stint_err *err)
 {
     struct args args;
@@ -77,7 +94,8 @@ static int edit_try(const struct edit *e, struct stint_err *err)
                   e->changes, e->errors, err);
     if (t != NULL) {
         t->is_declared = 1; /* for the next match of its cronline */
-        if (task_cron_start(t, reply_i64(r, 0) / 1000, err) == 0)
+        if (task_cron_start(t, reply_i64(r, 0) / 1000, err) == 0 &&
+            edit_follow_key(e, r, t, err) == 0)
             rc = edit_write(e, reply_str(r, 1, &len), t, err);
     }
     stint_task_free(t);

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "bounds.h"
 #include "parts.h"
 
 #define DELIVER_MAX 1000 /* rounds; the reaper does the rest */
@@ -31,9 +32,10 @@ int parents_are_far(const struct stint *s, const stint_task *t)
     size_t own_len = strlen(own);
     const char *at = t->depends;
     char ref[TASK_REF_CAP];
-    while (task_parent_next(&at, ref)) {
+    for (size_t n = 1; task_parent_next(&at, ref); n++) {
         parents_place(s, ref, sizeof(ref));
-        if (strncmp(ref, own, own_len) != 0 || ref[own_len] != '/')
+        if (strncmp(ref, own, own_len) != 0 || ref[own_len] != '/' ||
+            n > BATCH_TASKS_MAX)
             return 1;
     }
     return 0;

@@ -10,8 +10,8 @@
 /* GROUP/ID becomes PART/ID, as Redis names a parent. cap: bytes of ref. */
 void parents_place(const struct stint *s, char *ref, size_t cap);
 
-/* Has the task a parent in another part or group? Their names must be complete
- * (queue_order). */
+/* Do parents hear of the task by messages? They do if they are in another part
+ * or group, or very many. Their names must be complete (queue_order). */
 int parents_are_far(const struct stint *s, const stint_task *t);
 
 /* Delivers the messages that a group has for others, until none are left. A

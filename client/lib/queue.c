@@ -54,9 +54,10 @@ static void queue_nudge(const struct queueing *q)
 
 int queue_tasks(struct queueing *q, struct stint_err *err)
 {
-    if (queue_check(q, err) || queue_order(q, err))
+    if (queue_check(q, err) || queue_declared_compare(q, err) ||
+        queue_order(q, err))
         return -1;
-    int rc = queue_send(q, err);
+    int rc = queue_cycle_check(q, err) ? -1 : queue_send(q, err);
     queue_nudge(q);
     if (rc == 0 && q->durability.replicas > 0)
         rc = queue_confirm(q, err);

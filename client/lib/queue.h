@@ -5,7 +5,9 @@
  *   spool.c         only with a spool: keeps tasks on disk while Redis is away
  *   queue.c         queue_tasks: the steps below, one after the other
  *   queue_check.c   may these tasks be queued?
+ *   queue_declared.c  does a declaration mean what Redis has?
  *   queue_order.c   parents before children
+ *   queue_cycle.c   no member may wait for its own batch
  *   queue_send.c    sends batches until all tasks are in Redis
  *   queue_confirm.c waits for replicas, for tasks that ask for it */
 #ifndef STINT_LIB_QUEUE_H
@@ -59,6 +61,9 @@ int queue_tasks(struct queueing *q, struct stint_err *err);
 int queue_check(struct queueing *q, struct stint_err *err);
 struct durability queue_durability(stint_task *const *tasks, size_t n);
 
+/* Errors: NOMEM, or of the call. */
+int queue_declared_compare(struct queueing *q, struct stint_err *err);
+
 /* Completes the names of parents to GROUP/ID and sorts q->tasks. An id alone
  * means a task of this call, else one in Redis; in both cases of the child's
  * own group first. Errors: NOT_FOUND (no such parent), INVALID (a cycle, which
@@ -66,6 +71,9 @@ struct durability queue_durability(stint_task *const *tasks, size_t n);
 int queue_order(struct queueing *q, struct stint_err *err);
 /* Puts the caller's order back. */
 void queue_order_end(struct queueing *q);
+
+/* After queue_order. Errors: INVALID with is_refused, NOMEM, or of the call. */
+int queue_cycle_check(struct queueing *q, struct stint_err *err);
 
 /* Errors: with is_refused EXISTS, INVALID or NOT_FOUND; BUSY (the parts of the
  * group are being changed), or of the call. */

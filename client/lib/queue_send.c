@@ -89,11 +89,12 @@ static int has_other_rule(const char *rules, const char *before,
 }
 
 /* How many of a call's bytes the task takes: also a share for each limit, and
- * for each batch that the task before it does not name. */
+ * for each batch that the task before it does not name, and one if it has a
+ * unique key or parents. */
 static size_t task_weight(const struct window *w, const struct batch *b,
                           const struct stint_task *t)
 {
-    if (*t->rules == '\0')
+    if (*t->rules == '\0' && t->depends == NULL)
         return task_bytes(t);
     const char *before = b->n > 0 ? window_task(w, b->last)->rules : "";
     size_t n = has_other_rule(t->rules, before, "batch=") +
@@ -101,7 +102,9 @@ static size_t task_weight(const struct window *w, const struct batch *b,
     for (const char *p = batch_rule(t->rules, "limit="); p != NULL;
          p = batch_rule(p + 1, "limit="))
         n++;
-    return task_bytes(t) + n * (BATCH_BYTES_MAX / BATCH_NAMES_MAX);
+    size_t is_tied = t->depends != NULL || batch_rule(t->rules, "unique=");
+    return task_bytes(t) + n * (BATCH_BYTES_MAX / BATCH_NAMES_MAX) +
+           is_tied * (BATCH_BYTES_MAX / BATCH_TIED_MAX);
 }
 
 /* ---- Batches ------------------------------------------------------------ */
@@ -234,7 +237,7 @@ static int batch_judge(const struct window *w, const struct batch *b,
                    : strcmp(word, "NOTFOUND") == 0 ? STINT_NOT_FOUND
                    : strcmp(word, "STATE") == 0    ? STINT_STATE
                                                    : STINT_INVALID,
-                   "%.90s: %s %.60s", q->tasks[q->bad]->id,
+                   "%.90s: %s %.120s", q->tasks[q->bad]->id,
                    reply_str(r, 3, &len), reply_str(r, 4, &len));
 }
 

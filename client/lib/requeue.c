@@ -126,6 +126,32 @@ static int step_read(struct requeueing *q, struct step *t, int is_parent,
 
 /* ---- Requeueing ---------------------------------------------------------- */
 
+void requeue_add_rule(const struct change_order *order, int needs_all,
+                      struct args *args)
+{
+    static const char *const words[2][2] = {{"requeued", "requeued hold"},
+                                            {"all", "all hold"}};
+    args_add_str(args, words[needs_all != 0][order->holds != 0]);
+}
+
+int requeue_release(stint *s, const struct change_order *order, const char *ref,
+                    struct stint_err *err)
+{
+    group_name part, group;
+    struct stint_err why = {0};
+    struct args args;
+    change_args(order, requeue_split(ref, part, group), &args);
+    args_add_str(&args, "requeued release");
+    struct redisReply *r =
+        client_call(s, SCRIPT_REQUEUE_TASK, part, &args, &why);
+    args_close(&args);
+    if (r == NULL && why.code != STINT_NOT_FOUND)
+        return err_set(err, why.code, "%s", why.text);
+    client_reply_free(r);
+    parents_deliver(s, part);
+    return 0;
+}
+
 static int step_requeue(const struct requeueing *q, const struct step *t,
                         struct stint_err *err)
 {
@@ -144,8 +170,7 @@ static int step_requeue(const struct requeueing *q, const struct step *t,
     json_array_foreach (t->parents, i, one)
         needs_all |=
             json_is_false(json_object_get(q->seen, json_string_value(one)));
-    if (t->parents != NULL)
-        args_add_str(&args, needs_all ? "all" : "requeued");
+    requeue_add_rule(q->order, needs_all, &args);
     json_array_foreach (t->parents, i, one)
         args_add_str(&args, json_string_value(one));
     struct redisReply *r =
@@ -153,9 +178,13 @@ static int step_requeue(const struct requeueing *q, const struct step *t,
     args_close(&args);
     if (r != NULL) {
         done.runs_once = strcmp(reply_str(r, 1, &len), "ONCE") == 0;
+        int is_held = strcmp(reply_str(r, 2, &len), "HELD") == 0;
         if (reply_n(r) > 2)
             parents_deliver(q->s, part);
         client_reply_free(r);
+        if (is_held && q->held != NULL &&
+            json_array_append_new(q->held, json_string_nocheck(t->ref)))
+            return err_set(err, STINT_NOMEM, "out of memory");
     } else if (why.code != STINT_NOT_FOUND && why.code != STINT_STATE &&
                why.code != STINT_EXISTS) {
         return err_set(err, why.code, "%s", why.text);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Requeues tasks together: parents before their children, all with one mark. By
- * the mark a child knows a parent that has already failed again. */
+ * the mark a child knows a parent that has already failed again. A task with
+ * after_batch is held until all are requeued: any of them may be of its batch. */
 #ifndef STINT_LIB_REQUEUE_H
 #define STINT_LIB_REQUEUE_H
 
@@ -11,13 +12,15 @@
 #define REQUEUE_CHOSEN_MAX                                                     \
     10000 /* dependents; tasks of a search that has them */
 
-/* The caller owns the two objects, whose keys are PART/ID. */
+/* The caller owns the objects, whose keys are PART/ID. */
 struct requeueing {
     struct stint *s;
     const struct change_order *order;
     const struct search *search; /* finds the tasks to requeue; if NULL: */
     json_t *chosen;              /* names them; true for dependents */
     json_t *seen;                /* empty at first; false: it was refused */
+    json_t
+        *held; /* an array for tasks that the order holds; NULL: not wanted */
     stint_requeued_fn fn;
     void *arg;
     int knows_parts;
@@ -30,6 +33,13 @@ int requeue_with_ancestors(struct requeueing *q, const char *ref,
 
 /* Requeues q->chosen. flags: STINT_REQUEUE_DEPENDENTS and _DRY_RUN. */
 int requeue_chosen(struct requeueing *q, unsigned flags, struct stint_err *err);
+
+/* Adds the argument of requeue_task that says which parents count. */
+void requeue_add_rule(const struct change_order *order, int needs_all,
+                      struct args *args);
+/* Lets a task that the order has held ask its batch. */
+int requeue_release(stint *s, const struct change_order *order, const char *ref,
+                    struct stint_err *err);
 
 /* Write and read PART/ID. requeue_split returns the id, which is in ref. */
 void requeue_join(char ref[static TASK_REF_CAP], const char *part,

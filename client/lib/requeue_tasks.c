@@ -134,7 +134,8 @@ static int dependents_choose(struct requeueing *q, struct stint_err *err)
 
 /* ---- The calls ----------------------------------------------------------- */
 
-int requeue_chosen(struct requeueing *q, unsigned flags, struct stint_err *err)
+static int chosen_requeue(struct requeueing *q, unsigned flags,
+                          struct stint_err *err)
 {
     const char *ref;
     json_t *v;
@@ -153,6 +154,18 @@ int requeue_chosen(struct requeueing *q, unsigned flags, struct stint_err *err)
     return 0;
 }
 
+int requeue_chosen(struct requeueing *q, unsigned flags, struct stint_err *err)
+{
+    q->held = json_array();
+    int rc = chosen_requeue(q, flags, err);
+    for (size_t i = 0; i < json_array_size(q->held) && rc == 0; i++)
+        rc = requeue_release(
+            q->s, q->order, json_string_value(json_array_get(q->held, i)), err);
+    json_decref(q->held);
+    q->held = NULL;
+    return rc;
+}
+
 int stint_requeue_tasks(stint *s, const char *group, const char *const *ids,
                         size_t n, unsigned flags, stint_requeued_fn fn,
                         void *arg, struct stint_err *err)
@@ -161,7 +174,9 @@ int stint_requeue_tasks(stint *s, const char *group, const char *const *ids,
     if (s == NULL || ids == NULL || fn == NULL)
         return err_null(err, "s, ids, fn");
     struct change_order order = {.change = &changes[CHANGE_REQUEUE],
-                                 .reset = (flags & STINT_REQUEUE_RESET) != 0};
+                                 .reset = (flags & STINT_REQUEUE_RESET) != 0,
+                                 .holds =
+                                     n > 1 || flags & STINT_REQUEUE_DEPENDENTS};
     struct requeueing q = {.s = s,
                            .order = &order,
                            .fn = fn,

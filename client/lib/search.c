@@ -73,10 +73,14 @@ static int search_meet(struct search *q, const char *part, const char *id,
         const char *outcome = reply_str(r, i + 3, &len);
         b.pub.reason = status_reason(&b, &st, reply_i64(r, 0) / 1000);
         status_error(&b, outcome, len);
-        fits = b.failed ? -1 : search_fits(&q->f, &b.pub, &st);
+        fits = b.failed ? -1
+               : q->is_marked && q->is_marked(&st, q->arg)
+                   ? 1
+                   : search_fits(&q->f, &b.pub, &st);
     }
     if (fits == 1) {
         q->st = &st;
+        q->now_ms = reply_i64(r, 0) / 1000;
         q->stopped = q->fn(&b.pub, q->arg) != 0;
         q->n++;
         q->stopped |= q->o.limit != 0 && q->n >= q->o.limit;
@@ -132,23 +136,24 @@ struct redisReply *search_call(struct search *q, const char *part,
                                struct stint_err *err)
 {
     const struct search_filter *f = &q->f;
-    char tag[WORD_CAP], batch[WORD_CAP], states[sizeof(f->states) + 8];
+    char tag[WORD_CAP], batch[WORD_CAP], states[sizeof(f->states) + 64];
     struct args a;
     uint64_t step = *f->id || f->scheduled ? STEP_IDS : STEP;
     if (step > most)
         step = most;
     if (q->scanned < q->o.scan && step > q->o.scan - q->scanned)
         step = q->o.scan - q->scanned;
-    snprintf(states, sizeof(states), "%s%s", f->states,
-             *f->states && !q->is_listing && !f->whole_errors ? " BRIEF" : "");
+    snprintf(states, sizeof(states), "%s%s%s", f->states,
+             *f->states && !q->is_listing && !f->whole_errors ? " BRIEF" : "",
+             q->how != NULL ? q->how : "");
     args_init(&a);
     args_add_i64(&a, (int64_t)step);
     args_add_str(&a, rest);
     args_add_str(&a, states);
     args_add_str(&a, f->function);
     args_add_str(&a, f->id);
-    time_add(&a, f->postponed_ms == 0 ? f->from_ms : -1);
-    time_add(&a, f->postponed_ms == 0 ? f->until_ms : -1);
+    time_add(&a, f->from_ms);
+    time_add(&a, f->until_ms);
     args_add_str(&a, f->scheduled ? "1" : "");
     args_add_str(&a, f->error);
     args_add_str(&a, f->text);
@@ -222,7 +227,7 @@ static int search_id(struct search *q, group_name *groups, size_t n,
         int fits = 0;
         q->scanned++;
         if (len > 0 && strcmp(task, "-") != 0) {
-            found = 1;
+            found = q->is_exact = 1;
             fits = search_meet(q, part, q->f.id, r, 1);
         }
         client_reply_free(r);
@@ -318,9 +323,10 @@ static int search_groups(struct search *q, group_name *groups, size_t n,
         return err_set(err, STINT_INVALID, "cursor: it is none of ours");
     if (q->o.group != NULL && *at.group && strcmp(q->o.group, at.group) != 0)
         return err_set(err, STINT_INVALID, "cursor: it is of another group");
-    if (*q->f.id && !*at.group) {
+    if (*q->f.id && !*at.group && !q->is_prefix) {
         int found = search_id(q, groups, n, err);
-        if (found != 0 || strlen(q->f.id) == ID_MADE_LEN)
+        q->is_exact |= strlen(q->f.id) == ID_MADE_LEN;
+        if (found != 0 || q->is_exact)
             return found < 0 ? -1 : 0;
     }
     missing_init(&m, q->s, q->o.group == NULL);

@@ -22,10 +22,16 @@ struct search {
     stint_list_fn fn;
     void *arg;
     const struct task_state *st; /* the record of the task that fn hears of */
+    int64_t now_ms;              /* Redis's time when it read that */
     size_t n;                    /* were told of */
     uint64_t scanned;
     char cursor[SEARCH_CURSOR_CAP]; /* "": at the end */
     int stopped;                    /* enough, and cursor says where */
+    /* For a change of all that fit: */
+    const char *how; /* words behind the states in lua/search.lua, or NULL */
+    int (*is_marked)(const struct task_state *st, void *arg); /* then it fits */
+    int is_exact;   /* a task has the id of the filter: only such tasks fit */
+    int is_prefix;  /* none had it at first, so none is looked for */
     int is_listing; /* tasks are shown: with errors, ended ones merged */
 };
 

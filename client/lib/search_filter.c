@@ -356,9 +356,6 @@ static int time_fits(const struct search_filter *f, const struct task_state *st)
     int64_t ms = waits                                ? st->next_ms
                  : strcmp(st->status, "RUNNING") == 0 ? st->start_ms
                                                       : st->stop_ms;
-    if (waits && f->postponed_ms != 0 && ms == f->postponed_ms &&
-        st->begin_ms < ms)
-        return 1;
     return (f->from_ms < 0 || ms >= f->from_ms) &&
            (f->until_ms < 0 || ms <= f->until_ms);
 }

@@ -22,8 +22,6 @@ struct search_filter {
     char text[SEARCH_TEXT_MAX + 1];
     int64_t from_ms, until_ms; /* -1: any. Relative to Redis's clock, if: */
     int from_is_relative, until_is_relative;
-    int64_t postponed_ms; /* what postpone_task has put off until then fits by
-                             its time; 0: nothing was */
     int scheduled;
 };
 

@@ -203,6 +203,13 @@ static int sealed_open(const struct keyring *k, const char *context, json_t *o,
     return -1;
 }
 
+int64_t seal_lacked_key(const struct keyring *k, const json_t *o)
+{
+    const char *text = json_string_value(json_object_get(o, "sealed"));
+    int64_t id = text != NULL ? key_id_read(text, '.') : 0;
+    return id != 0 && keyring_find(k, id) == NULL ? id : 0;
+}
+
 int seal_open(const struct keyring *k, const char *context, json_t *o,
               char why[static KEYRING_WHY])
 {

@@ -24,6 +24,9 @@ json_t *seal_make(const struct keyring *k, const char *context, const char *id,
 int seal_open(const struct keyring *k, const char *context, json_t *o,
               char why[static KEYRING_WHY]);
 
+/* Returns the key that encrypts o, if k lacks it; else 0. */
+int64_t seal_lacked_key(const struct keyring *k, const json_t *o);
+
 /* Replaces a digest by one that only holders of the keys can compute. -1: out
  * of memory. */
 int seal_digest(const struct keyring *k, char hex[static 41]);

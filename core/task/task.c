@@ -496,6 +496,28 @@ int stint_task_declare(stint_task *t, struct stint_err *err)
     return 0;
 }
 
+int task_note_key(struct stint_task *t, const char key[static 41],
+                  struct stint_err *err)
+{
+    struct rules r;
+    if (rules_extend(&r, t, err))
+        return -1;
+    rule_add(&r, "unique", key);
+    return 0;
+}
+
+int task_note_same(struct stint_task *t, int64_t edited, struct stint_err *err)
+{
+    struct rules r;
+    char *old = strstr(t->rules, " same="); /* of an earlier try; it is last */
+    if (old != NULL)
+        *old = '\0';
+    if (rules_extend(&r, t, err))
+        return -1;
+    rule_i64(&r, "same", edited, -1);
+    return 0;
+}
+
 const char *stint_task_declared(const stint_task *t)
 {
     if (t == NULL || !t->is_declared)

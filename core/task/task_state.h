@@ -54,6 +54,11 @@ struct task_state {
     int64_t slot_ms;        /* since when it has their slots; 0: it waits */
     int late;               /* queued again behind its stop_time */
     int64_t again;          /* the mark of who requeued it; 0: none */
+    int64_t edited;         /* the mark of its last change; 0: none */
+    int64_t doomed_ms;      /* see lua/postpone_task.lua; 0: it is not */
+    int64_t lenient;        /* see lua/requeue_task.lua; 0: it is not */
+    int64_t turn;           /* with limits: among those queued in its ms */
+    int apart;              /* a function that collects gets it alone */
     int64_t parents, waits; /* depends_on: named, open */
     int64_t born_us;     /* of one that waits: later than that of its parents */
     int64_t parts, open; /* of a running broadcast */

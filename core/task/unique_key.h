@@ -4,10 +4,17 @@
 #define STINT_CORE_UNIQUE_KEY_H
 
 #include <jansson.h>
+#include <stint/base.h>
 
 /* The SHA-1 of [function, args, vars] as canonical JSON. args, vars: NULL: none
  * were given. -1: out of memory. */
 int unique_key_make(char key[static 41], const char *function, json_t *args,
                     json_t *vars);
+
+/* If `old`, which a blank may end, was made of the task `before`, makes the key
+ * of `after` in the same way, and returns 1. The tasks are as Redis keeps them.
+ * 0: a user chose the key. -1: err. In task_meaning.c. */
+int unique_key_follow(char key[static 41], const char *old, const char *before,
+                      const char *after, struct stint_err *err);
 
 #endif

@@ -219,4 +219,81 @@ TEST(test_a_ticket_from_before_a_failover)
     REDIS("1", "HEXISTS {stint:main}:batch:b ended");
 }
 
+TEST(test_a_member_is_no_duplicate_of_a_task_outside_its_batch)
+{
+    rules_queue("out", "unique=k");
+    assert_string_equal(
+        add_with(join("0"), "a", "unique=k "),
+        "0 EXISTS unique task out: it has this key, and is not in the batch");
+    add("in", "unique=j ");
+    assert_string_equal(add_with(join("0"), "a", "unique=j "), "0 KEPT id in");
+}
+
+/* The member a has failed, and so has the callback. */
+static void fail_batch(void)
+{
+    add("a", "");
+    ASK("join_batch", "main", "0", "behind=b");
+    EXPECT("", "queue_task", "0", "then", "g", "+0", "", "behind=b",
+           "{\"after_batch\":\"b\"}");
+    EXPECT("main", "change_batch", "b", "close");
+    rules_run_once("a", "FAILED");
+    deliver_all();
+    assert_string_equal(rules_status("then"), "FAILED");
+}
+
+TEST(test_a_requeued_callback_waits_for_requeued_members)
+{
+    fail_batch();
+    EXPECT("OK", "requeue_task", "a", "0", "5");
+    EXPECT("OK MORE", "requeue_task", "then", "0", "6");
+    deliver_all();
+    WAITS("then", "1");
+    rules_run_once("a", "COMPLETED");
+    assert_string_equal(rules_assign("w1", 1, 0, "g"), "then");
+}
+
+TEST(test_a_held_callback_hears_of_members_that_were_requeued_with_it)
+{
+    fail_batch();
+    EXPECT("OK HELD", "requeue_task", "then", "0", "5", "requeued hold");
+    deliver_all();
+    WAITS("then", "1");
+    EXPECT("OK", "requeue_task", "a", "0", "5", "requeued hold");
+    rules_run_once("a", "FAILED");
+    EXPECT("OK MORE", "requeue_task", "then", "0", "5", "requeued release");
+    deliver_all();
+    assert_string_equal(rules_status("then"), "FAILED");
+    REDIS("0", "EXISTS {stint:main}:messages");
+}
+
+/* Whoever held it has died; or its batch is gone. */
+TEST(test_a_callback_that_is_requeued_alone_runs)
+{
+    for (int i = 0; i < 2; i++) {
+        rules_clean(NULL);
+        fail_batch();
+        if (i == 1)
+            EXPECT("main", "change_batch", "b", "delete");
+        EXPECT("OK HELD", "requeue_task", "then", "0", "5", "requeued hold");
+        rules_now += 600000;
+        deliver_all();
+        WAITS("then", "");
+        assert_string_equal(rules_status("then"), "QUEUED");
+    }
+}
+
+TEST(test_waiters_are_those_that_still_wait)
+{
+    callback("then", "");
+    rules_queue("kid", "after=then");
+    assert_string_equal(add_with(join("0"), "m", "after=kid "), "");
+    EXPECT("OK main/then", "waiters", "@b", "");
+    EXPECT("OK main/kid", "waiters", "then", "main/@b");
+    EXPECT("OK main/@b", "waiters", "m", "main/kid");
+    EXPECT("OK", "delete_task", "then");
+    rules_queue("then", "");
+    EXPECT("OTHER", "waiters", "then", "main/@b");
+}
+
 RULES_MAIN()

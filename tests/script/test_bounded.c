@@ -305,6 +305,36 @@ static void batches(void)
          NULL, NULL);
 }
 
+static void in_parts(void)
+{
+    eval("redis.call('SET', '" G ":parts', 2)", NULL, NULL);
+}
+
+static void unique_queued(void)
+{
+    make((struct some){"u", 250, "-", ":queued", 100, 0});
+    eval("for i = 1, 250 do"
+         "    redis.call('HSET', '" G ":unique', 'k' .. i, 'u' .. i)"
+         "    redis.call('HSET', '" G ":state', 'u' .. i,"
+         "        'QUEUED 0 - - 5 0 0 begin=5 unique=k' .. i) end",
+         NULL, NULL);
+}
+
+static void ended_child(void)
+{
+    make((struct some){"k", 1, FAILED "_parents=1000", ":finished", 100, 0});
+}
+
+static char parent_rules[1000 * sizeof("after=main/p1000")];
+
+static void name_parents(void)
+{
+    size_t n = 0;
+    for (int i = 1; i <= 1000; i++)
+        n += (size_t)snprintf(parent_rules + n, sizeof(parent_rules) - n,
+                              "%safter=main/p%d", i > 1 ? " " : "", i);
+}
+
 /* One call, on what was made before. Behind its arguments may come ids ID1, ID2…,
  * each followed by others. A $ in these is the number of the id. */
 struct one {
@@ -323,6 +353,26 @@ static const struct one ones[] = {
      .args = {"0", "a", "f", "+0", "", "", largest}},
     {"queue_task", "250", .args = {"0"}, .id = "a", .n = 250,
      .each = {"f", "+0", "", "retry=1", "{\"args\":[1,2,3]}"}},
+    {"queue_task", "unique ones, to a group in parts", .prepare = in_parts,
+     .args = {"0 2"}, .id = "a", .n = BATCH_TIED_MAX,
+     .each = {"f", "+0", "",
+              "unique=f24600f458f114d30401e2bc471965d3de3384b9@$", "{}"}},
+    {"queue_task", "unique ones that replace others", .prepare = unique_queued,
+     .args = {"0"}, .id = "a", .n = BATCH_TIED_MAX,
+     .each = {"f", "+5", "", "unique=k$ dup=2", "{}"}},
+    {"queue_task", "the child of 1,000 new tasks", .prepare = name_parents,
+     .has = {"p", 1000, "-", ":queued", 100, 0},
+     .args = {"0", "k", "f", "+0", "", parent_rules, "{}"}},
+    {"queue_task", "the child of 1,000 that run", .prepare = name_parents,
+     .has = {"p", 1000, RUNNING, ":running:w1", 100, 0},
+     .args = {"0", "k", "f", "+0", "", parent_rules, "{}"}},
+    {"queue_task", "children of a new task each",
+     .has = {"p", 250, "-", ":queued", 100, 0}, .args = {"0"}, .id = "a",
+     .n = BATCH_TIED_MAX, .each = {"f", "+0", "", "after=main/p$", "{}"}},
+    {"requeue_task", "the child of 1,000", .prepare = ended_child,
+     .has = {"p", 1000, "-", ":queued", 100, 0},
+     .args = {"k1", "0", "7", "all"}, .id = "main/p", .n = 1000},
+    {"waiters", "1,000", .prepare = many_children, .args = {"a1", ""}},
     {"queue_task", "250, where ids are kept", .prepare = kept_ids,
      .args = {"0"}, .id = "a", .n = 250,
      .each = {"f", "+0", "", "", "{\"args\":[1,2,3]}"}},

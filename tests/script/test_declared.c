@@ -100,4 +100,108 @@ TEST(test_a_refusal_writes_nothing)
     assert_string_equal(rules_digest(), digest);
 }
 
+/* The run fails for good, times out, is lost too often, or was being stopped. */
+TEST(test_a_change_survives_however_the_run_ends)
+{
+    static const char *const ends[] = {"FAILED", "TIMEOUT", "FAILED !never",
+                                       "lost",   "STOPPED", "released"};
+    for (int i = 0; i < 6; i++) {
+        rules_clean(NULL);
+        declare("+0", "repeats=0 crashes=1", 1);
+        assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
+        if (i > 3)
+            EXPECT("STOPPING", "stop_task", "a");
+        assert_string_equal(declare("+0", "repeats=0 crashes=1", 2), CHANGED);
+        if (i == 3)
+            EXPECT("1 0", "recover", "9", "0", "w1", "");
+        else if (i == 5)
+            EXPECT("OK", "release", "w1", "a", rules_ticket("a"));
+        else
+            assert_string_equal(rules_report("a", ends[i]), "OK");
+        REDIS("1", "LLEN {stint:main}:run:a");
+        assert_string_equal(rules_assign("w2", 1, 0, "f"), "a");
+        EXPECT("OK", "report", "w2", "a", rules_ticket("a"), "FAILED", "");
+        assert_string_equal(rules_status("a"), "FAILED");
+    }
+}
+
+TEST(test_a_later_stop_ends_a_changed_task)
+{
+    declare("+0", "repeats=0", 1);
+    assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
+    EXPECT("STOPPING", "stop_task", "a");
+    assert_string_equal(declare("+0", "repeats=0", 2), CHANGED);
+    EXPECT("STOPPING", "stop_task", "a");
+    assert_string_equal(rules_report("a", "STOPPED"), "OK");
+    assert_string_equal(rules_status("a"), "STOPPED");
+}
+
+static int is_moved(const char *before, const char *after)
+{
+    const char *rules =
+        "repeats=0 cron=1 declare=5 begin=5 match=1000000000777";
+    rules_clean(NULL);
+    EXPECT(CREATED, "queue_task", "0", "a", "f", "5", "", rules, before);
+    EXPECT(CHANGED, "queue_task", "0", "a", "f", "5", "", rules, after);
+    return rules_number("a", "next") != 5;
+}
+
+TEST(test_a_cronline_is_found_however_it_is_written)
+{
+    assert_true(is_moved("{\"cronline\": \"1\"}", "{\"cronline\": \"2\"}"));
+    assert_true(is_moved("{\"timezone\" : \"A\", \"cronline\":\"1\"}",
+                         "{\"timezone\" : \"B\", \"cronline\":\"1\"}"));
+    assert_true(is_moved("{\"cronline\":\"1\",\"vars\":{\"cronline\":\"}\"}}",
+                         "{\"cronline\":\"2\",\"vars\":{\"cronline\":\"}\"}}"));
+    assert_false(
+        is_moved("{\"cronline\":\"*/2\",\"vars\":{\"timezone\":\"A\"}}",
+                 "{\"args\": [\"\\\"{\\\\\"], \"cronline\": \"*\\/2\"}"));
+    char padded[2][5100];
+    for (int i = 0; i < 2; i++)
+        snprintf(padded[i], sizeof(padded[i]),
+                 "{\"cronline\":\"%d\",\"args\":[\"%05000d\"]}", i, 0);
+    assert_true(is_moved(padded[0], padded[1]));
+}
+
+#define SEALED(key) "{\"sealed\":\"" key ".x\"}"
+
+TEST(test_the_same_under_another_key_runs_nothing_again)
+{
+    for (int i = 0; i < 4; i++) {
+        rules_clean(NULL);
+        EXPECT(CREATED, "queue_task", "0", "a", "f", "+0", "",
+               "seal=7 declare=+0", SEALED("7"));
+        if (i > 0)
+            rules_assign("w1", i != 1, i == 1, "f f@7");
+        if (i > 2)
+            rules_report("a", "COMPLETED");
+        EXPECT(UNCHANGED, "queue_task", "0", "a", "f", "+0", "",
+               "seal=8 declare=+0 same=0", SEALED("8"));
+        assert_string_equal(rules_status("a"), rules_states[i]);
+        assert_string_equal(rules_field("a", "renew"), "");
+        assert_string_equal(rules_field("a", "seal"), "8");
+        REDIS("f " SEALED("8"), "HGET {stint:main}:task a");
+    }
+    EXPECT(CHANGED, "queue_task", "0", "a", "f", "+0", "",
+           "seal=9 declare=+0 same=5", SEALED("9"));
+}
+
+TEST(test_a_pruned_task_is_declared_again)
+{
+    static const struct {
+        const char *rules;
+        int arg;
+    } rows[] = {{"ttl=0", 1}, {"ttl=0", 2}, {"ttl=0 retry=1", 2}, {"ttl=0", 1}};
+    for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+        ASK("heartbeat", "w1", "1000", "0");
+        assert_string_equal(declare("+0", rows[i].rules, rows[i].arg), CREATED);
+        rules_run_once("a", "COMPLETED");
+        rules_now += HOUR / 3;
+        ASK("prune", "99", "99");
+        REDIS("0", "HLEN {stint:main}:task");
+        ASSERT_NO_WRITE(assert_string_equal(
+            declare("+0", rows[i].rules, rows[i].arg), UNCHANGED));
+    }
+}
+
 RULES_MAIN()

@@ -511,4 +511,151 @@ TEST(test_many_parents)
     assert_int_equal(taken.n, 100);
 }
 
+/* ---- Changes of many tasks that move, and of batches --------------------------- */
+
+static int count(const char *status)
+{
+    redisReply *r = redisCommand(redis, "HGET {stint:main}:ended %s", status);
+    int n = r->type == REDIS_REPLY_STRING ? atoi(r->str) : 0;
+    freeReplyObject(r);
+    return n;
+}
+
+TEST(test_a_chain_of_several_pages_is_stopped_whole)
+{
+    add("{'function':'f','id':'t0','start_time':'+1h'}");
+    for (int i = 1; i < 300; i++)
+        add("{'function':'f','id':'t%d','depends_on':['t%d']}", i, i - 1);
+    queue_batch();
+    assert_int_equal(act("stop", FILTER(.status = "QUEUED"), 70).done, 300);
+    assert_int_equal(count("STOPPED"), 300);
+}
+
+/* Each task that is disabled lets the next one out of the line. */
+TEST(test_tasks_that_move_are_not_missed)
+{
+    struct stint_limit_options limit = STINT_LIMIT_OPTIONS_INIT;
+    struct stint_act_options o = STINT_ACT_OPTIONS_INIT;
+    char *cursor = NULL, *next = NULL;
+    limit.running = 5;
+    assert_int_equal(stint_set_limit(s, "main", "api", &limit, &err), 0);
+    for (int i = 0; i < 100; i++)
+        add("{'function':'f','id':'t%d','limits':['api']}", i);
+    queue_batch();
+    o.action = "disable";
+    o.limit = 20;
+    do {
+        o.cursor = cursor;
+        assert_int_equal(stint_act(s, &o, NULL, &next, &err), 0);
+        free(cursor);
+    } while ((cursor = next) != NULL);
+    redisReply *r = redisCommand(redis, "ZCARD {stint:main}:held");
+    assert_int_equal(r->integer, 100);
+    freeReplyObject(r);
+}
+
+/* The later phases must not take the id for a prefix. */
+TEST(test_an_id_means_one_task_to_the_end)
+{
+    add("{'function':'f','id':'p','start_time':'+1h'}");
+    add("{'function':'f','id':'c1','depends_on':['p']}");
+    add("{'function':'f','id':'c10','depends_on':['p']}");
+    queue_batch();
+    assert_int_equal(act("delete", FILTER(.id = "c1"), 0).done, 1);
+    assert_string_equal(status("main", "c10"), "QUEUED");
+}
+
+TEST(test_a_key_is_requeued_in_its_order)
+{
+    struct stint_act_options o = STINT_ACT_OPTIONS_INIT;
+    char *cursor = NULL, *next = NULL;
+    for (int i = 0; i < 60; i++)
+        add("{'function':'f','id':'t%d','limits':['one'],'start_time':'+1h'}",
+            i * 7 % 60);
+    queue_batch();
+    assert_int_equal(act("stop", FILTER(.group = "main"), 0).done, 60);
+    o.action = "requeue";
+    o.limit = 10;
+    do {
+        o.cursor = cursor;
+        assert_int_equal(stint_act(s, &o, NULL, &next, &err), 0);
+        free(cursor);
+    } while ((cursor = next) != NULL);
+    for (int i = 0; i < 4; i++)
+        take();
+    assert_int_equal(taken.n, 60);
+    for (int i = 0; i < 60; i++)
+        assert_int_equal(atoi(taken.ids[i] + 1), i * 7 % 60);
+}
+
+static void on_requeued(const struct stint_requeued *t, void *arg)
+{
+    (void)arg;
+    assert_null(t->why);
+    take();
+}
+
+/* The callback comes first, and a worker takes what it can in between. */
+TEST(test_a_callback_waits_for_members_that_are_requeued_behind_it)
+{
+    static const char *const ids[] = {"then", "m"};
+    for (int i = 0; i < 2; i++) {
+        clean(state);
+        add("{'function':'f','id':'then','after_batch':'b','result_ttl':3600}");
+        add("{'function':'f','id':'m','batch':'b','depends_on':['p']}");
+        add("{'function':'f','id':'p','start_time':'+1h','group_name':'other'"
+            "}");
+        queue_batch();
+        assert_int_equal(stint_change_batch(s, "b", "stop", &err), 0);
+        assert_string_equal(status("main", "then"), "FAILED");
+        taken.n = 0;
+        if (i == 0)
+            assert_int_equal(act("requeue", FILTER(.group = "main"), 1).done,
+                             2);
+        else
+            assert_int_equal(stint_requeue_tasks(s, "main", ids, 2, 0,
+                                                 on_requeued, NULL, &err),
+                             0);
+        take();
+        assert_int_equal(taken.n, 0);
+        assert_int_equal(stint_stop_task(s, "main", "m", &err), 0);
+        assert_string_equal(status("main", "then"), "FAILED");
+    }
+}
+
+static void assert_cycle(const char *text)
+{
+    size_t n, bad;
+    err = (struct stint_err){0};
+    assert_int_equal(
+        stint_queue_tasks(s, batch.at, batch.n, &n, &bad, NULL, NULL, &err),
+        -1);
+    assert_string_equal(err.text, text);
+    assert_int_equal(n, 0);
+    while (batch.n > 0)
+        stint_task_free(batch.at[--batch.n]);
+    err = (struct stint_err){0};
+}
+
+#define OWN_BATCH " a cycle: it would wait for its own batch "
+
+TEST(test_no_member_waits_for_its_own_batch)
+{
+    assert_int_equal(stint_set_parts(s, "main", 3, &err), 0);
+    add("{'function':'f','id':'m','batch':'b','depends_on':['then']}");
+    add("{'function':'f','id':'then','after_batch':'b'}");
+    assert_cycle("m: depends_on" OWN_BATCH "b");
+    add("{'function':'f','id':'then','after_batch':'b','group_name':'other'}");
+    add("{'function':'f','id':'kid','depends_on':['then'],'batch':'c'}");
+    add("{'function':'f','id':'free'}");
+    queue_batch();
+    add("{'function':'f','id':'m','batch':'b','depends_on':['free','kid']}");
+    assert_cycle("m: depends_on" OWN_BATCH "b");
+    add("{'function':'f','id':'m','batch':'b','after_batch':'c'}");
+    assert_cycle("m: after_batch" OWN_BATCH "b");
+    add("{'function':'f','id':'m','batch':'b','depends_on':['free']}");
+    add("{'function':'f','id':'n','batch':'c','depends_on':['kid']}");
+    queue_batch();
+}
+
 TEST_MAIN(.up = handle_up, .down = handle_down, .before = clean)

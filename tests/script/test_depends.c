@@ -206,6 +206,11 @@ TEST(test_1000_parents)
     rules[12 * 1000] = '\0';
     EXPECT("", "queue_task", "0", "c", "f", "+0", "", rules, "{}");
     assert_waits("c", "1000");
+    REDIS("1000", "ZCARD {stint:main}:messages"); /* so many hear by messages */
+    const char *word = rules_text("@%s", rules_field("c", "born"));
+    assert_true(*rules_redis("ZSCORE {stint:main}:messages %s",
+                             rules_text("link main p0999 main/c %s", word)));
+    EXPECT("1", "deliver", "link", "p0999", "main/c", word);
     EXPECT("STOPPED", "stop_task", "p0999");
     assert_failed("c", "main/p0999", "STOPPED");
 }

@@ -48,4 +48,24 @@ TEST(test_a_worker_does_not_start_what_it_fetched_before)
     EXPECT("STALE", "start", "w1", "a", ticket);
 }
 
+#define ANN "f24600f458f114d30401e2bc471965d3de3384b9" /* in part 0 of 2 */
+#define BOB "f24600f458f114d30401e2bc471965d3de3384b7"
+#define EVE "f24600f458f114d30401e2bc471965d3de3384b8" /* in part 1 */
+
+TEST(test_a_key_that_was_made_follows_the_arguments)
+{
+    rules_queue("a", "unique=" ANN);
+    assert_string_equal(edit(version(), "1", "unique=" BOB), "CHANGED");
+    rules_queue("b", "unique=" ANN);
+    EXPECT("0 KEPT id a", "queue_task", "0", "c", "f", "+0", "", "unique=" BOB,
+           "{}");
+    ASSERT_NO_WRITE(assert_string_equal(
+        edit(version(), "2", "retry=1 unique=" ANN),
+        "-EXISTS task b has these arguments, and is unique"));
+    rules_is_quick = 1;
+    rules_redis("SET {stint:main}:parts 2");
+    assert_non_null(strstr(edit(version(), "2", "retry=1 unique=" EVE),
+                           "-INVALID the unique key"));
+}
+
 RULES_MAIN()

@@ -44,4 +44,27 @@ TEST(test_refused)
     EXPECT("-INVALID not a time", "postpone_task", "a", "+5");
 }
 
+TEST(test_a_doomed_task_is_stopped_by_its_parent)
+{
+    rules_queue("p", "");
+    rules_queue("c", "after=p disabled=1");
+    rules_queue("g", "after=c");
+    EXPECT("OK", "postpone_task", "c", LATER, "doom");
+    EXPECT("STOPPED", "stop_task", "p");
+    assert_string_equal(rules_status("c"), "STOPPED");
+    assert_string_equal(rules_status("g"), "FAILED");
+    EXPECT("STOPPED", "stop_task", "c");
+    EXPECT("-STATE it is STOPPED", "stop_task", "c");
+}
+
+TEST(test_a_doom_ends)
+{
+    rules_queue("p", "");
+    rules_queue("c", "after=p");
+    EXPECT("OK", "postpone_task", "c", LATER, "doom");
+    rules_now += 600000;
+    EXPECT("STOPPED", "stop_task", "p");
+    assert_string_equal(rules_status("c"), "FAILED");
+}
+
 RULES_MAIN()

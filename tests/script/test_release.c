@@ -128,4 +128,38 @@ TEST(test_above_maxmemory)
     assert_string_equal(rules_status("a"), "QUEUED");
 }
 
+static void release_for(const char *worker, const char *reason)
+{
+    EXPECT("OK", "release", worker, "a",
+           rules_text("%s %s", rules_ticket("a"), reason));
+    assert_string_equal(rules_field("a", "failed"), "");
+}
+
+/* Each worker has one of the two keys that the run needs. */
+TEST(test_a_task_waits_for_the_key_that_its_worker_lacks)
+{
+    rules_queue("a", "seal=7");
+    assert_string_equal(rules_assign("w1", 1, 0, "f f@7"), "a");
+    release_for("w1", "@8");
+    assert_non_null(strstr(rules_redis("LINDEX {stint:main}:run:a 0"),
+                           "its worker lacks key 8"));
+    assert_string_equal(rules_assign("w1", 1, 0, "f f@7"), "");
+    assert_string_equal(rules_assign("w2", 1, 0, "f f@8"), "a");
+    release_for("w2", "@7");
+    assert_string_equal(rules_assign("w1", 1, 0, "f f@7"), "");
+    rules_now += 2000;
+    ASK("heartbeat", "w1", "1000", "0");
+    assert_string_equal(rules_assign("w1", 1, 0, "f f@7 f@8"), "a");
+}
+
+TEST(test_a_task_stays_apart_until_it_succeeds)
+{
+    rules_bring("a", "RUNNING", "repeats=2 period=0 retry=1 delay=0");
+    release_for("w1", "apart");
+    rules_run_once("a", "FAILED");
+    assert_string_equal(rules_field("a", "apart"), "1");
+    rules_run_once("a", "COMPLETED");
+    assert_string_equal(rules_field("a", "apart"), "");
+}
+
 RULES_MAIN()

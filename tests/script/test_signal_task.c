@@ -133,4 +133,38 @@ TEST(test_who_drains_does_not_wait_for_a_signal)
     }
 }
 
+/* It is stopped while it waits, or just before. */
+TEST(test_a_requeued_task_goes_on_waiting)
+{
+    for (int i = 0; i < 2; i++) {
+        rules_clean(NULL);
+        rules_bring("a", "RUNNING", "");
+        if (i == 0)
+            EXPECT("STOPPING", "stop_task", "a");
+        WAITS();
+        if (i == 1)
+            EXPECT("STOPPED", "stop_task", "a");
+        EXPECT("OK", "requeue_task", "a", "0");
+        TAKES("");
+        EXPECT("WOKEN", "signal_task", "a", "k", "yes");
+        TAKES("a");
+        GETS("s yes");
+    }
+    WAITS();
+    EXPECT("STOPPED", "stop_task", "a");
+    EXPECT("OK", "requeue_task", "a", "1");
+    TAKES("a");
+    GETS(" ");
+}
+
+TEST(test_a_task_that_is_woken_needs_the_key_of_the_signal)
+{
+    rules_queue("a", "seal=7");
+    assert_string_equal(rules_assign("w1", 9, 0, "f f@7"), "a");
+    WAITS();
+    EXPECT("WOKEN", "signal_task", "a", "k", "{\"sealed\":\"8.x\"}");
+    assert_string_equal(rules_assign("w1", 9, 0, "f f@7"), "");
+    assert_string_equal(rules_assign("w1", 9, 0, "f f@7 f@8"), "a");
+}
+
 RULES_MAIN()

@@ -185,11 +185,11 @@ TEST(test_replace_while_it_runs_has_it_run_once_more)
         rules_queue("a", "unique=k");
         assert_string_equal(
             rules_assign("w1", i < 3 ? 1 : 0, i < 3 ? 0 : 1, "f"), "a");
+        if (i > 2)
+            EXPECT("OK", "start", "w1", "a", rules_ticket("a"));
         assert_string_equal(queue("b", "+500", "unique=k dup=2", "2"),
                             "0 REPLACED id a");
         assert_string_equal(rules_assign("w2", 9, 0, "f"), "");
-        if (i > 2)
-            EXPECT("OK", "start", "w1", "a", rules_ticket("a"));
         assert_string_equal(rules_report("a", ends[i % 3]), "OK");
         assert_string_equal(rules_status("a"), "QUEUED");
         assert_string_equal(rules_assign("w1", 9, 0, "f"), "");
@@ -207,12 +207,13 @@ TEST(test_replace_while_it_runs_and_its_worker_goes)
         rules_clean(NULL);
         rules_queue_at("a", "f", "+0", "+5000", "unique=k");
         assert_string_equal(rules_assign("w1", i != 2, i == 2, "f"), "a");
+        const char *ticket = rules_ticket("a");
         assert_string_equal(queue("b", "+500", "unique=k dup=2", "2"),
                             "0 REPLACED id a");
         if (i == 0)
             EXPECT("1 0", "recover", "9", "0", "w1", "");
         else
-            EXPECT("OK", "release", "w1", "a", rules_ticket("a"));
+            EXPECT(i == 1 ? "OK" : "STALE", "release", "w1", "a", ticket);
         assert_string_equal(rules_assign("w2", 9, 0, "f"), "");
         rules_now += 500;
         assert_string_equal(rules_assign("w2", 9, 0, "f"), "a");
@@ -421,7 +422,7 @@ static void assert_slot_is_freed(int run, int prefetch)
     assert_string_equal(rules_assign("w1", run, prefetch, "f"), "a");
     assert_string_equal(queue("b", "+900", "unique=k dup=2 limit=x", ""),
                         "0 REPLACED id a");
-    EXPECT("OK", "release", "w1", "a", rules_ticket("a"));
+    EXPECT(run ? "OK" : "STALE", "release", "w1", "a", rules_ticket("a"));
     assert_string_equal(rules_assign("w1", 2, 0, "f"), "z");
     assert_string_equal(rules_report("z", "COMPLETED"), "OK");
     assert_string_equal(rules_assign("w1", 2, 0, "f"), "");
@@ -437,6 +438,67 @@ TEST(test_a_slot_of_the_old_task_starts_the_new_one_no_earlier)
 TEST(test_a_slot_of_the_old_run_holds_nobody_up)
 {
     assert_slot_is_freed(1, 0);
+}
+
+TEST(test_a_prefetched_task_runs_only_as_it_was_replaced)
+{
+    rules_queue("a", "unique=k");
+    assert_string_equal(rules_assign("w1", 0, 1, "f"), "a");
+    const char *ticket = rules_ticket("a");
+    assert_string_equal(queue("b", "+0", "unique=k dup=2", "2"),
+                        "0 REPLACED id a");
+    EXPECT("STALE", "start", "w1", "a", ticket);
+    rules_run_once("a", "COMPLETED");
+    assert_string_equal(rules_status("a"), "COMPLETED");
+}
+
+TEST(test_what_replaces_a_run_outlives_its_last_loss)
+{
+    rules_queue("a", "unique=k");
+    assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
+    assert_string_equal(queue("b", "+0", "unique=k dup=2 crashes=1", "2"),
+                        "0 REPLACED id a");
+    EXPECT("1 0", "recover", "9", "0", "w1", "");
+    assert_string_equal(rules_assign("w2", 1, 0, "f"), "a");
+    REDIS("1", "LLEN {stint:main}:run:a");
+}
+
+#define EXISTS "0 EXISTS id is there already in this group"
+
+TEST(test_a_task_is_replaced_under_its_own_id)
+{
+    const char *rules = "unique=k dup=2";
+    assert_string_equal(queue("a", "+0", rules, "1"), "");
+    assert_string_equal(queue("a", "+0", rules, "2"), "0 REPLACED id a");
+    REDIS("f {\"args\":[2]}", "HGET {stint:main}:task a");
+    EXPECT("0 REPLACED id a", "queue_task", "1", "a", "f", "+0", "", rules,
+           "{\"args\":[1]}");
+    REDIS("f {\"args\":[1]}", "HGET {stint:main}:task a");
+    EXPECT("0 KEPT id a", "queue_task", "1", "a", "f", "+0", "", "unique=k",
+           "{\"args\":[3]}");
+    assert_string_equal(queue("a", "+0", "unique=k", "3"), EXISTS);
+    rules_run_once("a", "COMPLETED");
+    assert_string_equal(queue("a", "+0", rules, "3"), EXISTS);
+    EXPECT(EXISTS, "queue_task", "1", "a", "f", "+0", "", rules,
+           "{\"args\":[3]}");
+    EXPECT("", "queue_task", "1", "a", "f", "+0", "", rules, "{\"args\":[1]}");
+}
+
+/* The parts are by the CRC of Redis Cluster, as Python's crc_hqx computes it. */
+TEST(test_the_part_of_every_character)
+{
+    static const char parts[] =
+        "01011020021000210200220100121201100101110002100"
+        "22012220110100122112102021200220221022022221110";
+    rules_is_quick = 1;
+    rules_redis("SET {stint:main}:parts 3");
+    for (int c = '!'; c <= '~'; c++) {
+        const char *got =
+            ASK("queue_task", "0 3", rules_text("t%d", c), "f", "+0", "",
+                rules_text("unique=key-%c%c", c, c), "{}");
+        assert_int_equal(strstr(got, "another part") == NULL,
+                         parts[c - '!'] == '0');
+    }
 }
 
 RULES_MAIN()

@@ -28,7 +28,8 @@ target_include_directories(sim_fleet PRIVATE
   ${PROJECT_SOURCE_DIR}/broker
   ${PROJECT_SOURCE_DIR}/tests/script)
 target_compile_definitions(sim_fleet PRIVATE
-  SIM_KEYS="${PROJECT_SOURCE_DIR}/tests/vectors/seal.keys")
+  SIM_KEYS="${PROJECT_SOURCE_DIR}/tests/vectors/seal.keys"
+  SIM_ROTATED_KEYS="${CMAKE_CURRENT_SOURCE_DIR}/rotated.keys")
 target_link_libraries(sim_fleet PRIVATE
   PkgConfig::hiredis PkgConfig::libevent PkgConfig::jansson ${CMAKE_DL_LIBS}
   PkgConfig::seal PkgConfig::openssl m stint_build stintmemory)

@@ -31,28 +31,23 @@ static int bulk_run(struct sim_client *c, struct stint_act_options *o)
 
 void act_bulk(struct sim_client *c)
 {
-    static const char *const actions[] = {"delete",   "delete",  "stop",
-                                          "requeue",  "disable", "enable",
-                                          "priority", "run-now"};
+    static const char *const actions[] = {"delete", "delete",   "stop",
+                                          "stop",   "requeue",  "disable",
+                                          "enable", "priority", "run-now"};
     static const char *const functions[] = {NULL, NULL, "alpha", SIM_NOBODY};
     struct sim *s = c->sim;
     struct stint_search_options f = STINT_SEARCH_OPTIONS_INIT;
     struct stint_act_options o = STINT_ACT_OPTIONS_INIT;
     int named = (int)dice_random(&c->dice, SIM_NAMED + 1) - 1;
-    o.action = actions[dice_random(&c->dice, 8)];
+    o.action = actions[dice_between(&c->dice, sim_declares(s) ? 2 : 0, 8)];
     o.priority = (int)dice_between(&c->dice, -3, 3);
     o.limit = (size_t)dice_between(&c->dice, 1, 6);
     o.filter = &f;
     f.function = functions[dice_random(&c->dice, 4)];
     f.group = named >= 0 ? sim_groups[named] : NULL;
     f.scan = (size_t)dice_between(&c->dice, 1, 12);
-    int removes =
-        strcmp(o.action, "stop") == 0 || strcmp(o.action, "delete") == 0;
     if (strcmp(o.action, "delete") == 0 && dice_chance(&c->dice, 500))
         f.status = "QUEUED"; /* as a purge does it */
-    struct sim_removal *r =
-        removes ? sim_removal_begin(s, named, f.function) : NULL;
-    int is_done = bulk_run(c, &o);
-    if (r != NULL)
-        sim_removal_end(s, r, is_done);
+    struct sim_removal *r = sim_removal_begin(s, named, &o);
+    sim_removal_end(s, r, bulk_run(c, &o));
 }

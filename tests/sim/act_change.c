@@ -81,6 +81,8 @@ void act_delete(struct sim_client *c)
 {
     struct sim_task *t = c->tasks[0];
     int is_back = dice_chance(&c->dice, 600);
+    if (sim_declares(c->sim))
+        return;
     /* Deleting what is being queued could not be told from a failure. */
     while (!t->acked && !t->deleted)
         sim_client_sleep(c, 50, 50);

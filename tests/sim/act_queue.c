@@ -127,7 +127,8 @@ void act_queue(struct sim_client *c)
             break;
         if (err.code == STINT_NOT_FOUND) /* a parent was deleted just now */
             sim_client_sleep(c, 20, 400);
-        else if (err.code == STINT_STATE && strstr(err.text, " batch "))
+        else if ((err.code == STINT_STATE && strstr(err.text, " batch ")) ||
+                 (err.code == STINT_INVALID && strstr(err.text, "own batch")))
             c->is_shut_out = 1;
         else if (!sim_client_again(c, &err) &&
                  !(err.code == STINT_EXISTS && queue_was(c, tasks, bad)))

@@ -32,7 +32,8 @@
  *   sim_fleet.c     commands for workers
  *   sim_starve.c    what is due starts
  *   sim_group.c     groups, their parts and pauses
- *   sim_removed.c   what was removed does not run
+ *   sim_removed.c   a change of many tasks misses none; what it removes does
+ *                   not run
  *   sim_declare.c   tasks get other options
  *   sim_unique.c    of unique tasks there is one at a time
  *   sim_steps.c     runs get the last state, and each signal once
@@ -134,7 +135,7 @@ enum sim_fault {
     X(FEATURE_STEPS, "steps", "runs save, continue later, wait for signals")   \
     X(FEATURE_BATCH, "batch", "tasks are members of a batch, or wait for it")  \
     X(FEATURE_SEAL, "seal",                                                    \
-      "most tasks are encrypted; a worker may lack the key")                   \
+      "most tasks are encrypted; keys rotate, workers lack some")              \
     X(FEATURE_DECLARE, "declare", "tasks are declared anew, and edited")
 
 enum sim_feature_at {
@@ -224,6 +225,7 @@ struct sim_batched {
     int at;                  /* the count that this life is in */
     int n[SIM_BATCH_COUNTS]; /* of all its lives */
     int waits;               /* it is a callback, and has not gone on */
+    int is_lenient;          /* requeued: an old failure does not count */
     int saw_good, saw_bad;   /* since it was queued, the batch was over so */
 };
 
@@ -290,8 +292,12 @@ struct sim_task {
     uint64_t fence;          /* the highest ever seen */
     struct sim_run *last;    /* what that was */
     const struct sim_run *reported; /* the last run that was accepted */
-    int64_t moved_ms; /* declared during this run: the next; 0: as usual */
-    int is_renewed;   /* replaced while a worker has it: it runs once more */
+    int64_t moved_ms;  /* declared during this run: the next; 0: as usual */
+    int is_renewed;    /* replaced while a worker has it: it runs once more */
+    int64_t redo_ms;   /* changed during this run, which must not end it: it
+                           begins anew then; 0: it was not */
+    uint64_t declared; /* a digest of its declaration; 0: none, or edited */
+    int replacement;   /* the number of the last one that named its own id */
     int is_missed, is_final; /* that is what its last report said */
     const char *judged;      /* status of the report accepted in this call,
                                  NULL: none */
@@ -360,6 +366,8 @@ struct sim_run {
     struct sim_run *call;
     struct member *member; /* the worker's, during the call */
     int is_answered;
+    int is_parted; /* it is to be released: its call has failed as a whole, or
+                      it could not decrypt the results of its parents */
     int needs_inputs; /* it has parents, and is for a program */
 };
 
@@ -490,6 +498,7 @@ struct sim {
     int ends_quietly;             /* faults are over */
     int is_leaving;               /* and all were asked to leave */
     int is_batch_closed;
+    int is_rotated;   /* clients encrypt with the other key */
     int is_news_late; /* a parent ended then: nobody may tell */
     struct sim_limit limits[SIM_GROUPS][SIM_LIMITS];
     struct sim_line lines[SIM_GROUPS][SIM_LINES];
@@ -744,15 +753,20 @@ void sim_cast_end(struct sim *s);
 /* sim_starve.c */
 void sim_starve_begin(struct sim *s);
 
-/* sim_removed.c: all QUEUED tasks of a group (-1: of any) and function (NULL:
- * any) are to go. is_done: so the client was told. */
+/* sim_removed.c: all tasks of a group (-1: of any) that fit are to be changed.
+ * is_done: so the client was told. */
 struct sim_removal *sim_removal_begin(struct sim *s, int named,
-                                      const char *function);
+                                      const struct stint_act_options *o);
+void sim_removal_look(struct sim *s); /* after the records were read */
 void sim_removal_end(struct sim *s, struct sim_removal *r, int is_done);
 void sim_removal_taken(struct sim *s, const struct sim_task *t);
 
 /* sim_declare.c. Follows edits and declarations; 1: it was a declaration. */
 int sim_declare_call(struct sim *s, const struct sim_call_view *c);
+/* Does the seed declare and replace tasks by their ids? Then it deletes none. */
+int sim_declares(const struct sim *s);
+/* The record has changed; before the counters are checked. */
+void sim_declare_changed(struct sim *s, struct sim_task *t);
 /* sim_check.c. A time as queue_task takes it, by Redis's clock. */
 int64_t sim_check_time(const struct sim *s, const char *text);
 
@@ -764,6 +778,9 @@ int sim_unique_is_duplicate(struct sim *s, const struct sim_call_view *c,
                             int index, struct sim_task *t,
                             const struct sim_kind *k, int64_t begin_ms,
                             int64_t expire_ms);
+/* The task is there, and the call names its id. */
+void sim_unique_again(struct sim *s, const struct sim_call_view *c, int index,
+                      struct sim_task *t, int64_t begin_ms, int64_t expire_ms);
 void sim_unique_look(struct sim *s);
 
 /* sim_steps.c. A run begins, and takes so long. */
@@ -849,6 +866,9 @@ void sim_seal_worker(struct sim_life *life);
 int sim_seal_may_run(const struct sim_life *life, const struct sim_task *t);
 void sim_seal_start(struct sim *s, const struct sim_run *r,
                     const struct run *run);
+/* The text of the error if the run reads results that its worker cannot decrypt;
+ * else NULL. */
+const char *sim_seal_locked(const struct json_t *parents);
 void sim_seal_call(struct sim *s, const struct sim_call_view *c);
 
 #endif

@@ -35,6 +35,9 @@ static const struct action {
     {FEATURE_DECLARE_AT, 500, 0, 0, 4000, act_edit},
     {FEATURE_LIMITS_AT, 0, 0, 3000, WHOLE, act_change_limit},
     {FEATURE_BREAKER_AT, 0, 0, 700, WHOLE, act_change_breaker},
+    {FEATURE_UNIQUE_AT, 500, 0, 0, 3000, act_replace},
+    {FEATURE_SEAL_AT, 0, 0, 3000, WHOLE, act_rotate},
+    {FEATURE_BULK_AT, 0, 0, 1500, WHOLE, act_bulk},
 };
 #define ACTIONS (sizeof(actions) / sizeof(*actions))
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* One batch, with members in all groups. Its counts agree with the tasks after
- * every call. A callback goes on once, and only after a moment at which the batch
+ * every call. A callback goes on once a life, and only after a moment at which the batch
  * was closed and all its members had ended. */
 #include <stdio.h>
 #include <string.h>
@@ -38,7 +38,7 @@ void sim_batch_queued(struct sim_task *t, const char *rules)
     struct sim_batched *b = &t->batched;
     b->is_member = strstr(rules, "batch=b") != NULL;
     b->waits = strstr(rules, "behind=b") != NULL;
-    b->saw_good = b->saw_bad = 0;
+    b->saw_good = b->saw_bad = b->is_lenient = 0;
     b->at = PENDING;
     b->n[PENDING] += b->is_member;
 }
@@ -83,7 +83,8 @@ static void callback_check(struct sim *s, struct sim_task *t)
     if (!b->waits || t->rec.waits > 0)
         return;
     b->waits = 0;
-    if (t->ended == NULL && !b->saw_good && !(t->anyway && b->saw_bad))
+    if (t->ended == NULL && !b->saw_good &&
+        !((t->anyway || b->is_lenient) && b->saw_bad))
         sim_fail(s, "%s goes on, but its batch has not ended so", t->id);
     if (strcmp(t->rec.status, "FAILED") == 0 && (t->anyway || !b->saw_bad))
         sim_fail(s, "%s is FAILED, but its batch has not", t->id);

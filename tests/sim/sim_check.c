@@ -74,6 +74,8 @@ static void check_born(struct sim *s, const struct sim_call_view *c,
     t->acked = t->deleted && s->from_dead; /* nobody will hear of it */
     t->deleted = t->pruned = t->is_to_stop = t->is_requeued = 0;
     t->is_early = t->is_late = 0;
+    t->redo_ms = 0;
+    t->declared = 0;
     t->ended = NULL;
     t->text[0] = '\0';
     t->n_run = t->n_failed = t->n_past = 0;
@@ -97,6 +99,8 @@ static void check_queued(struct sim *s, const struct sim_call_view *c)
         int64_t begin_ms = sim_check_time(s, c->argv[i + 2]);
         int64_t expire_ms =
             *c->argv[i + 3] ? sim_check_time(s, c->argv[i + 3]) : 0;
+        if (t->exists)
+            sim_unique_again(s, c, i / 6, t, begin_ms, expire_ms);
         if (t->exists || sim_unique_is_duplicate(s, c, i / 6, t,
                                                  kind_of(s, t, c->argv[i + 5]),
                                                  begin_ms, expire_ms))
@@ -405,6 +409,7 @@ int sim_check_call(struct sim *s, const struct sim_call_view *c,
     sim_batch_look(s);
     sim_limits_look(s, c);
     sim_unique_look(s);
+    sim_removal_look(s);
     if (strcmp(c->verb, "recover") == 0 && reply_n(c->reply) > 0)
         check_lapsed(s, c);
     if (strcmp(c->verb, "queue_task") == 0)

@@ -48,6 +48,8 @@ void sim_actions_course(struct sim *s);
 void act_queue(struct sim_client *c);
 void act_declare(struct sim_client *c);
 void act_edit(struct sim_client *c);
+void act_replace(struct sim_client *c);
+void act_rotate(struct sim_client *c);
 void act_stop(struct sim_client *c);
 void act_requeue(struct sim_client *c);
 void act_disable(struct sim_client *c);

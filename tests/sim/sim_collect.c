@@ -60,7 +60,7 @@ struct sim_run *sim_collect_begin(struct sim_executor *e, struct collection *c)
         if (i >= h->type->collect.tasks ||
             r->task->named != call->task->named ||
             strcmp(r->task->function, call->task->function) != 0 ||
-            (c->n > 1 && (h->is_cast || h->record.lost > 0)))
+            (c->n > 1 && (h->is_cast || h->record.lost > 0 || h->record.apart)))
             sim_fail(s, "%s does not belong in this call", r->task->id);
         r->call = call;
         r->member = &c->members[i];
@@ -82,6 +82,8 @@ void sim_collect_note_end(struct sim *s, const struct sim_run *call)
         int is_open = r->member->state == MEMBER_OPEN;
         r->outcome = is_open ? call->outcome : r->member->end.outcome;
         r->signal = is_open ? call->signal : 0;
+        r->is_parted = is_open && r->member->collection->n > 1 &&
+                       (r->outcome == RUN_FAILED || r->outcome == RUN_TIMEOUT);
         if (!is_open && r->outcome == RUN_TIMEOUT &&
             s->now_ms < r->start_ms + r->member->run->timeout_ms)
             sim_fail(s, "%s timed out too early", r->task->id);

@@ -21,6 +21,13 @@ static int declare_may(const struct sim_client *c)
            !k[0].options.broadcast && !k[1].options.broadcast;
 }
 
+int sim_declares(const struct sim *s)
+{
+    return s->features & (FEATURE_DECLARE | FEATURE_UNIQUE) &&
+           (!(s->features & (FEATURE_DELETE | FEATURE_BULK)) ||
+            s->seed / 8 % 2);
+}
+
 static void declare_once(struct sim_client *c, struct stint_task_options *o)
 {
     struct stint_err err = {0};
@@ -39,8 +46,8 @@ void act_declare(struct sim_client *c)
 {
     const struct sim_task *t = c->tasks[0];
     struct stint_task_options o = t->options;
-    if (c->sim->features & (FEATURE_DELETE | FEATURE_BULK) ||
-        o.result_ttl_s < 86400 || o.unique || o.batch || o.after_batch)
+    if (!sim_declares(c->sim) || o.result_ttl_s < 86400 || o.unique ||
+        o.batch || o.after_batch)
         return;
     o.id = t->id;
     o.function = t->function;
@@ -61,10 +68,11 @@ void act_declare(struct sim_client *c)
 void act_edit(struct sim_client *c)
 {
     static const char *const edits[] = {
-        "{\"priority\":1}", "{\"start_time\":\"+1s\"}", "{\"period\":2}",
-        "{\"retry_failed\":2}", "{\"stop_time\":\"+5s\"}"};
+        "{\"priority\":1}",        "{\"start_time\":\"+1s\"}",
+        "{\"period\":2}",          "{\"retry_failed\":2}",
+        "{\"stop_time\":\"+5s\"}", "{\"vars\":{\"edited\":1}}"};
     const struct sim_task *t = c->tasks[0];
-    const char *json = edits[dice_random(&c->dice, 5)];
+    const char *json = edits[dice_random(&c->dice, 6)];
     struct stint_err err = {0};
     while (declare_may(c) &&
            stint_edit_task(&c->s, sim_groups[t->named], t->id, json, NULL,
@@ -106,9 +114,23 @@ static void model_revive(struct sim *s, struct sim_task *t)
     sim_family_again(s, t);
 }
 
+/* Of what a declaration means: not of its key, nor of when it was made. */
+static uint64_t declaration_digest(const char *const *a)
+{
+    const char *line = strstr(a[3], "\"cronline\":");
+    uint64_t digest = (uint64_t)rule_get(a[2], "declare=", 0) * 31 +
+                      (uint64_t)rule_get(a[2], "period=", 0);
+    for (; line != NULL && *line != '\0'; line++)
+        digest = digest * 31 + (unsigned char)*line;
+    return digest | UINT64_C(1) << 63;
+}
+
 static void model_declare(struct sim *s, const char *id, const char *const *a)
 {
     struct sim_task *t = sim_task_find(s, id);
+    if (t->declared == declaration_digest(a) && !(s->faults & FAULT_LATE))
+        sim_fail(s, "%s is declared as it was, and counts as changed", t->id);
+    t->declared = declaration_digest(a);
     int64_t from = rule_get(a[2], "declare=", 0);
     int is_restarted = from != rule_get(t->text, " from=", 0);
     const char *const *line = lines;
@@ -118,6 +140,12 @@ static void model_declare(struct sim *s, const char *id, const char *const *a)
         t->moved_ms = is_restarted || t->begin_ms > sim_redis_ms(s)
                           ? sim_check_time(s, a[0])
                           : rule_get(a[2], "match=", sim_redis_ms(s));
+    if (t->rec.status[0] == 'R') {
+        int64_t match_ms = is_restarted ? 0 : rule_get(a[2], "match=", 0);
+        t->redo_ms = sim_check_time(s, a[0]);
+        t->redo_ms = match_ms > t->redo_ms ? match_ms : t->redo_ms;
+        t->is_to_stop = 0;
+    }
     model_change(s, t, a, is_restarted);
     t->is_early |= s->back_ms > 0; /* "+1s" may be before its old start now */
     t->repeats = 0;
@@ -127,14 +155,33 @@ static void model_declare(struct sim *s, const char *id, const char *const *a)
         model_revive(s, t);
 }
 
+/* A task that begins anew has had no run. */
+void sim_declare_changed(struct sim *s, struct sim_task *t)
+{
+    if (t->redo_ms == 0 || sim_is_held(&t->rec))
+        return;
+    t->redo_ms = 0;
+    if (strcmp(t->rec.status, "QUEUED") != 0)
+        sim_fail(s, "%s was changed during its run, and is %s", t->id,
+                 t->rec.status);
+    if (t->rec.start_ms != 0 || t->rec.stop_ms != 0 ||
+        t->rec.times_failed != 0 || sim_times_lost(t) != 0)
+        return;
+    t->n_failed = t->n_past = t->n_lost = t->n_calm = 0;
+    sim_steps_restart(t);
+}
+
 int sim_declare_call(struct sim *s, const struct sim_call_view *c)
 {
     size_t len, n = reply_n(c->reply);
     if (strcmp(c->verb, "edit_task") == 0 && n == 2 &&
         strcmp(reply_str(c->reply, 1, &len), "CHANGED") == 0) {
         struct sim_task *t = sim_task_find(s, c->argv[0]);
-        if (rule_get(t->text, " edited=", -1) != strtoll(c->argv[2], NULL, 10))
+        if (rule_get(t->text, " edited=", -1) !=
+            strtoll(c->argv[2], NULL, 10)) {
             model_change(s, t, c->argv + 4, *c->argv[3] == '1');
+            t->declared = 0;
+        }
     }
     if (strcmp(c->verb, "queue_task") != 0 || !strstr(c->argv[5], "declare="))
         return 0;

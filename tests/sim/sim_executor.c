@@ -81,6 +81,7 @@ static void run_deliver(struct sim *s, void *arg)
     if (run == NULL || sim_worker_defers(r->life, run_deliver, r))
         return;
     struct run_result result = {.outcome = r->outcome, .again = r->again};
+    const char *locked = sim_seal_locked(run->parents);
     char text[60];
     if (r->outcome == RUN_COMPLETED && sim_chance(s, 500)) {
         result.result = text;
@@ -88,7 +89,8 @@ static void run_deliver(struct sim *s, void *arg)
             (size_t)snprintf(text, sizeof(text), "{\"of\":\"%s\"}", r->ticket);
         r->has_result = !r->task->options.discard_results;
     } else if (r->outcome != RUN_COMPLETED && r->outcome != RUN_CONTINUED) {
-        result.error = "as the seed wants";
+        r->is_parted |= r->outcome == RUN_FAILED && locked != NULL;
+        result.error = locked != NULL ? locked : "as the seed wants";
         result.has_exit = r->signal != 0 ? 2 : 0;
         result.signal = r->signal;
         if (r->is_final && r->outcome == RUN_FAILED && r->signal == 0)

@@ -75,7 +75,8 @@ void sim_inputs_check(struct sim *s, const struct sim_run *r,
 {
     const struct sim_task *t = r->task;
     if (json_is_string(parents)) {
-        check_missing(s, r, json_string_value(parents));
+        if (sim_seal_locked(parents) == NULL)
+            check_missing(s, r, json_string_value(parents));
         return;
     }
     for (int i = 0; i < t->n_parents; i++) {

@@ -173,6 +173,10 @@ void sim_judge_report(struct sim *s, struct sim_task *t,
                       int is_gone)
 {
     struct verdict v = judge(s, t, before, status, t->was_stopping);
+    if (t->redo_ms != 0 && strcmp(v.status, "QUEUED") != 0) {
+        v = (struct verdict){"QUEUED", t->redo_ms, t->redo_ms};
+        t->is_renewed = 1;
+    }
     if (is_gone && strcmp(v.status, "QUEUED") == 0)
         sim_fail(s, "%s was reported %s and is gone; it should be %s", t->id,
                  status, v.status);

@@ -99,7 +99,8 @@ static void check_move(struct sim *s, const struct sim_call_view *c,
 {
     const char *from = t->before.status, *to = t->rec.status;
     int is_known = 0;
-    if (sim_limits_is_gate(t))
+    if (sim_limits_is_gate(t) || (strcmp(c->verb, "stop_task") == 0 &&
+                                  t->before.doomed_ms != 0 && *to == 'S'))
         return;
     if (leaves_status(c->verb) && strcmp(from, to) == 0 && t->ended == NULL)
         return;
@@ -121,7 +122,8 @@ static int is_family(const struct sim_task *t)
 {
     return t->before.waits > 0 && strcmp(t->before.status, "QUEUED") == 0 &&
            (strcmp(t->rec.status, "QUEUED") == 0 ||
-            strcmp(t->rec.status, "FAILED") == 0);
+            strcmp(t->rec.status, "FAILED") == 0 ||
+            (strcmp(t->rec.status, "STOPPED") == 0 && t->rec.doomed_ms != 0));
 }
 
 /* And what ends a part may end a broadcast: sim_cast.c. */
@@ -308,6 +310,9 @@ void sim_check_fate(struct sim *s, const struct sim_call_view *c,
             sim_fail(s, "%s ran, but its run is not counted", t->id);
     } else if (strcmp(c->verb, "release") == 0) {
         r->fate = FATE_RELEASED;
+        if (r->is_parted || (r->start_ms == 0 && life->worker.keys.n < 2 &&
+                             s->features & FEATURE_SEAL))
+            return;
         if (r->start_ms != 0 && r->signal == 0 &&
             is_unfinished(s, life, before))
             sim_fail(s, "%s released %s, which it should have finished",
@@ -365,9 +370,10 @@ const char *sim_lost_status(const struct sim_task *t)
 static void check_lost(struct sim *s, const struct sim_task *t)
 {
     int is_running = has_lost_run(t, &t->before);
-    const char *status = t->was_stopping ? "STOPPED"
-                         : is_running    ? sim_lost_status(t)
-                                         : "QUEUED";
+    const char *status = t->redo_ms != 0   ? "QUEUED"
+                         : t->was_stopping ? "STOPPED"
+                         : is_running      ? sim_lost_status(t)
+                                           : "QUEUED";
     if (strcmp(t->rec.status, status) != 0)
         sim_fail(s, "%s was lost %" PRId64 " times and is %s; it should be %s",
                  t->id, t->n_lost, t->rec.status, status);
@@ -470,6 +476,7 @@ void sim_record_check(struct sim *s, const struct sim_call_view *c,
         strcmp(t->rec.status, "RUNNING") == 0)
         check_started(s, t);
     check_judged(s, c, t);
+    sim_declare_changed(s, t);
     sim_steps_changed(s, t);
     t->is_renewed = t->is_renewed && sim_is_held(&t->rec);
     /* Within a ms, turns count only among tasks that came with one priority. */

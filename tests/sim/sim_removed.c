@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* A removal of many tasks, page by page while workers run: what matched when it
- * began is gone when it has ended, unless a worker had it meanwhile or others
- * moved it; and no task runs between because the removal took away what it was
- * waiting for. */
+/* A change of many tasks, page by page while workers run: it reaches every task
+ * that matched throughout. If it stops or deletes them, no task runs or fails
+ * meanwhile because it took away what that task was waiting for. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,31 +9,60 @@
 #include "sim.h"
 
 struct removal_task {
-    int is_in;  /* it matched */
+    int is_due; /* it has matched so far, and is not changed yet */
+    int is_in;  /* it matched, was QUEUED, and is to be removed */
     int waited; /* for its parents */
     int n_lives;
+    int64_t edited;
     char text[SIM_RECORD_MAX]; /* its record */
 };
 
 struct sim_removal {
     struct sim_removal *next; /* of those under way */
+    const struct stint_act_options *o;
     struct removal_task tasks[SIM_TASKS_MAX];
 };
 
-struct sim_removal *sim_removal_begin(struct sim *s, int named,
-                                      const char *function)
+static int is_action(const struct sim_removal *r, const char *action)
 {
+    return strcmp(r->o->action, action) == 0;
+}
+
+/* Is the task in a state that the change is for, and not as that makes it? */
+static int is_due(const struct sim_removal *r, const struct sim_task *t)
+{
+    int is_live = t->ended == NULL;
+    if (!t->exists || t->pruned)
+        return 0;
+    if (is_action(r, "delete"))
+        return !sim_is_held(&t->rec) &&
+               (is_live || r->o->filter->status == NULL);
+    if (is_action(r, "requeue"))
+        return !is_live;
+    return is_live &&
+           ((is_action(r, "stop") && !t->rec.stopping) ||
+            (is_action(r, "disable") && !t->rec.disabled) ||
+            (is_action(r, "enable") && t->rec.disabled) ||
+            (is_action(r, "priority") && t->rec.priority != r->o->priority));
+}
+
+struct sim_removal *sim_removal_begin(struct sim *s, int named,
+                                      const struct stint_act_options *o)
+{
+    const char *function = o->filter->function;
     struct sim_removal *r = calloc(1, sizeof(*r));
     check(r != NULL);
+    r->o = o;
     for (int i = 0; i < s->n_tasks; i++) {
         const struct sim_task *t = &s->tasks[i];
         struct removal_task *m = &r->tasks[i];
-        m->is_in = t->exists && t->ended == NULL &&
-                   strcmp(t->rec.status, "QUEUED") == 0 &&
-                   (named < 0 || named == t->named) &&
-                   (function == NULL || strcmp(function, t->function) == 0);
+        m->is_due = is_due(r, t) && (named < 0 || named == t->named) &&
+                    (function == NULL || strcmp(function, t->function) == 0);
+        m->is_in = m->is_due && strcmp(t->rec.status, "QUEUED") == 0 &&
+                   (is_action(r, "stop") || is_action(r, "delete"));
         m->waited = t->rec.waits > 0;
         m->n_lives = t->n_lives;
+        m->edited = t->rec.edited;
         memcpy(m->text, t->text, sizeof(m->text));
     }
     r->next = s->removals;
@@ -42,13 +70,13 @@ struct sim_removal *sim_removal_begin(struct sim *s, int named,
     return r;
 }
 
-/* One that was requeued since is there by somebody else's will. */
+/* One that was requeued or declared since is there by somebody else's will. */
 static int is_another_life(const struct removal_task *m,
                            const struct sim_task *t)
 {
     const char *was = strstr(m->text, " again="),
                *is = strstr(t->text, " again=");
-    return m->n_lives != t->n_lives ||
+    return m->n_lives != t->n_lives || m->edited != t->rec.edited ||
            (is != NULL && (was == NULL || strcmp(was, is) != 0));
 }
 
@@ -79,6 +107,20 @@ void sim_removal_taken(struct sim *s, const struct sim_task *t)
                      t->id);
 }
 
+void sim_removal_look(struct sim *s)
+{
+    for (struct sim_removal *r = s->removals; r != NULL; r = r->next)
+        for (int i = 0; i < s->n_tasks; i++)
+            r->tasks[i].is_due = r->tasks[i].is_due && is_due(r, &s->tasks[i]);
+    for (int i = 0; i < s->n_tasks; i++) {
+        const struct sim_task *t = &s->tasks[i];
+        if (t->changed == s->n_calls && t->before.waits > 0 &&
+            t->before.doomed_ms > sim_redis_ms(s) &&
+            strcmp(t->rec.status, "FAILED") == 0)
+            sim_fail(s, "%s was to be stopped, and is FAILED", t->id);
+    }
+}
+
 void sim_removal_end(struct sim *s, struct sim_removal *r, int is_done)
 {
     struct sim_removal **at = &s->removals;
@@ -91,12 +133,9 @@ void sim_removal_end(struct sim *s, struct sim_removal *r, int is_done)
         const struct removal_task *m = &r->tasks[i];
         int is_left = m->is_in && t->exists && t->n_lives == m->n_lives &&
                       t->ended == NULL && strcmp(t->rec.status, "QUEUED") == 0;
-        if (is_left &&
-            (strcmp(m->text, t->text) == 0 || removal_freed(s, r, t)))
-            sim_fail(s,
-                     "%s was there when all were to be removed, and still "
-                     "is",
-                     t->id);
+        if (m->is_due || (is_left && removal_freed(s, r, t)))
+            sim_fail(s, "%s has matched throughout, but %s has missed it",
+                     t->id, r->o->action);
     }
     free(r);
 }

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-/* Encryption: runs get their arguments, and Redis never sees them. A worker
- * without the key gets no task that needs it. */
+/* Encryption: runs get their arguments, and Redis never sees them. Clients
+ * change between two keys, and a worker may lack one or both. No task fails for
+ * that: sim_words.c accepts no failure of a run that was not. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "err.h"
-#include "sim.h"
+#include "sim_client.h"
 
 #define SECRET "s3cr-t"
 
@@ -18,24 +19,35 @@ static int is_sealed(const struct sim *s, const struct sim_task *t)
 
 const char *sim_seal_client(const struct sim *s, const struct sim_task *t)
 {
-    check(setenv("STINT_KEY_FILE", is_sealed(s, t) ? SIM_KEYS : "", 1) == 0);
+    const char *file = s->is_rotated ? SIM_ROTATED_KEYS : SIM_KEYS;
+    check(setenv("STINT_KEY_FILE", is_sealed(s, t) ? file : "", 1) == 0);
     return is_sealed(s, t) ? "[\"" SECRET "\"]" : NULL;
 }
 
-/* Without the key, a plain task could not read the results of its parents. */
+void act_rotate(struct sim_client *c)
+{
+    c->sim->is_rotated = !c->sim->is_rotated;
+    sim_seal_client(c->sim, NULL);
+}
+
+/* The first worker has both keys. */
 void sim_seal_worker(struct sim_life *life)
 {
     uint64_t *dice = sim_dice(life->sim, FEATURE_SEAL_AT);
     char why[KEYRING_WHY];
-    if (dice != NULL &&
-        (life->slot == 0 || life->sim->features & FEATURE_PARENTS ||
-         dice_chance(dice, 400)))
-        check(keyring_load(&life->worker.keys, SIM_KEYS, why) == 0);
+    struct keyring *keys = &life->worker.keys;
+    if (dice == NULL)
+        return;
+    const char *file = dice_chance(dice, 500) ? SIM_KEYS : SIM_ROTATED_KEYS;
+    check(keyring_load(keys, file, why) == 0);
+    if (life->slot != 0)
+        keys->n = (size_t)dice_between(dice, 0, 2);
 }
 
 int sim_seal_may_run(const struct sim_life *life, const struct sim_task *t)
 {
-    return (t->rec.seal == 0 || life->worker.keys.n > 0) &&
+    return (t->rec.seal == 0 ||
+            keyring_find(&life->worker.keys, t->rec.seal)) &&
            config_find(&life->config, t->function, strlen(t->function));
 }
 
@@ -44,6 +56,12 @@ void sim_seal_start(struct sim *s, const struct sim_run *r,
 {
     if (is_sealed(s, r->task) && strstr(run->json, SECRET) == NULL)
         sim_fail(s, "%s runs without its arguments", r->task->id);
+}
+
+const char *sim_seal_locked(const json_t *parents)
+{
+    const char *why = json_string_value(parents);
+    return why != NULL && strstr(why, "STINT_KEY_FILE lacks") ? why : NULL;
 }
 
 void sim_seal_call(struct sim *s, const struct sim_call_view *c)

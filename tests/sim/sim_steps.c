@@ -141,7 +141,7 @@ int64_t sim_steps_continued(const struct sim *s, struct sim_task *t)
     if (again->state != NULL)
         t->steps.state = strtoll(again->state, NULL, 10);
     t->steps.data = 0;
-    t->steps.awaits = again->for_signal && !t->was_stopping;
+    t->steps.awaits = again->for_signal;
     steps_hear(&t->steps);
     return sim_redis_ms(s) + (t->steps.data != 0 ? 0 : again->after_ms);
 }
@@ -153,8 +153,12 @@ void sim_steps_restart(struct sim_task *t)
 
 void sim_steps_changed(struct sim *s, struct sim_task *t)
 {
-    if (strcmp(t->rec.status, "QUEUED") != 0)
+    if (sim_is_held(&t->rec))
         t->steps.awaits = 0;
+    if (t->steps.awaits && t->before.status[0] != 'Q' &&
+        t->rec.status[0] == 'Q' && !sim_is_held(&t->before) &&
+        t->rec.next_ms < t->before.next_ms)
+        sim_fail(s, "%s is requeued, and does not wait for its signal", t->id);
     if (t->is_renewed && !sim_is_held(&t->rec))
         sim_steps_restart(t);
     if (t->rec.heard > t->before.heard && t->rec.next_ms > sim_redis_ms(s))

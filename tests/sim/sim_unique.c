@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 /* Unique tasks: of those with the same key, there is one at a time that has not
  * ended. What is queued besides is not there, or has taken its place. */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "err.h"
-#include "sim.h"
+#include "sim_client.h"
 
 /* The row of the answer about the task with that index; 0: it is queued. */
 static size_t unique_row(const struct sim_call_view *c, int index)
@@ -26,7 +27,7 @@ int sim_unique_is_answer(const struct sim_call_view *c)
     return strcmp(word, "KEPT") == 0 || strcmp(word, "REPLACED") == 0;
 }
 
-/* One that a worker has goes on, and runs once more. */
+/* One that runs goes on, and runs once more. */
 static void unique_replace(struct sim_task *t, const struct sim_kind *k,
                            int64_t begin_ms, int64_t expire_ms)
 {
@@ -37,7 +38,8 @@ static void unique_replace(struct sim_task *t, const struct sim_kind *k,
     t->n_run = t->n_failed = t->n_past = t->n_lost = t->n_calm = 0;
     t->is_suspect = t->is_late = t->is_early = t->is_requeued = 0;
     t->turn = 0;
-    t->is_renewed = sim_is_held(&t->rec);
+    t->is_renewed = strcmp(t->rec.status, "RUNNING") == 0;
+    t->redo_ms = t->is_renewed ? begin_ms : 0;
     if (!t->is_renewed)
         sim_steps_restart(t);
 }
@@ -60,6 +62,61 @@ int sim_unique_is_duplicate(struct sim *s, const struct sim_call_view *c,
     if (strcmp(reply_str(c->reply, row + 1, &len), "REPLACED") == 0)
         unique_replace(holder, k, begin_ms, expire_ms);
     return 1;
+}
+
+void sim_unique_again(struct sim *s, const struct sim_call_view *c, int index,
+                      struct sim_task *t, int64_t begin_ms, int64_t expire_ms)
+{
+    static const char tags[] = "\"tags\":[\"";
+    size_t len, row = unique_row(c, index);
+    const char *text = c->argv[6 * index + 6], *tag = strstr(text, tags);
+    if (row == 0 || strcmp(reply_str(c->reply, row + 1, &len), "REPLACED") != 0)
+        return;
+    int is_second = strstr(text, "\"" SIM_SECOND "\"") != NULL;
+    unique_replace(t, &s->kinds[t - s->tasks][is_second], begin_ms, expire_ms);
+    if (tag != NULL)
+        t->replacement = atoi(tag + strlen(tags));
+}
+
+/* Queues the task again with its own id, to replace it. Some clients accept an
+ * equal task, as the broker does. Each must hear the truth. */
+static void replace_once(struct sim_client *c, int number)
+{
+    struct sim_task *t = c->tasks[0];
+    const struct sim_kind *k = &c->sim->kinds[t - c->sim->tasks][0];
+    struct stint_task_options o = k->options;
+    struct stint_err err = {0};
+    char tags[24];
+    snprintf(tags, sizeof(tags), "[\"%d\"]", number);
+    o.id = t->id;
+    o.function = k->function;
+    o.group_name = sim_groups[t->named];
+    o.start_time = *k->start ? k->start : NULL;
+    o.stop_time = *k->stop ? k->stop : NULL;
+    o.on_duplicate = "replace";
+    o.tags = tags;
+    o.args = sim_seal_client(c->sim, t);
+    stint_task *task = stint_task_new(&o, NULL, &err);
+    check(task != NULL);
+    int rc = (number % 2 ? stint_queue_tasks : stint_queue_tasks_again)(
+        &c->s, &task, 1, NULL, NULL, NULL, NULL, &err);
+    if (rc == 0 && t->replacement != number && !(c->sim->faults & FAULT_LATE))
+        sim_fail(c->sim, "%s was to be replaced, and is as it was", t->id);
+    stint_task_free(task);
+}
+
+void act_replace(struct sim_client *c)
+{
+    const struct sim_task *t = c->tasks[0];
+    const struct sim_kind *k = &c->sim->kinds[t - c->sim->tasks][0];
+    if (!sim_declares(c->sim) || !k->options.unique || k->options.batch)
+        return;
+    for (int i = 1; i <= 3 && t->acked && t->options.result_ttl_s >= 86400 &&
+                    !c->sim->ends_quietly;
+         i++) {
+        replace_once(c, i);
+        sim_client_sleep(c, 0, 1500);
+    }
 }
 
 void sim_unique_look(struct sim *s)

@@ -56,6 +56,9 @@ static void report_note(struct sim *s, struct sim_task *t,
         return;
     if (r->start_ms == 0 || r->end_ms == 0)
         sim_fail(s, "%s reports a run of %s that was not", worker, t->id);
+    if (r->is_parted)
+        sim_fail(s, "%s reports %s, which has not failed by its own doing",
+                 worker, t->id);
     t->reported = r;
     const struct worker *w = &r->life->worker;
     if (r->outcome == RUN_FAILED && r->signal != 0 && w->stop.n_asked > 0 &&
@@ -93,13 +96,15 @@ static void check_report(struct sim *s, struct sim_task *t, const char *worker,
 
 /* ---- start, release, progress ------------------------------------------- */
 
-/* Behind the ticket of a start stands the function. */
-static int is_ticket_of(const struct sim_task *t, const char *said)
+/* Behind the ticket of a start stands the function, of a release a reason. */
+static int is_ticket_of(const struct sim_task *t, const char *said,
+                        int is_start)
 {
     size_t len = strlen(t->rec.ticket);
     return strncmp(said, t->rec.ticket, len) == 0 &&
-           (said[len] == '\0' || (strncmp(said + len, " @", 2) == 0 &&
-                                  strcmp(said + len + 2, t->function) == 0));
+           (said[len] == '\0' || (!is_start && said[len] == ' ') ||
+            (strncmp(said + len, " @", 2) == 0 &&
+             strcmp(said + len + 2, t->function) == 0));
 }
 
 /* A start that happened, but was not heard of, is asked again. */
@@ -107,7 +112,8 @@ static void check_held(struct sim *s, const struct sim_call_view *c,
                        const struct sim_task *t, const char *const *a,
                        const char *word)
 {
-    int is_live = is_ticket_of(t, a[1]) && sim_is_held(&t->rec) && !t->pruned;
+    int is_live = is_ticket_of(t, a[1], strcmp(c->verb, "start") == 0) &&
+                  sim_is_held(&t->rec) && !t->pruned;
     if (is_live == (strcmp(word, "STALE") == 0))
         sim_fail(s, "%s of %s, which is %s, is answered %s", c->verb, t->id,
                  t->rec.status, word);
@@ -177,7 +183,7 @@ static int change_is_again(const struct sim_call_view *c,
 static void change_requeued(struct sim *s, const struct sim_call_view *c,
                             struct sim_task *t)
 {
-    if (change_is_again(c, t))
+    if (change_is_again(c, t) || (c->argc > 3 && strstr(c->argv[3], "release")))
         return;
     if (t->ended == NULL)
         sim_fail(s, "%s was requeued, but is %s", t->id, t->rec.status);
@@ -186,6 +192,8 @@ static void change_requeued(struct sim *s, const struct sim_call_view *c,
     t->ended = NULL;
     t->is_to_stop = 0;
     t->is_requeued = 1;
+    t->batched.waits = t->batched.is_lenient = t->options.after_batch != NULL;
+    t->batched.saw_good = t->batched.saw_bad = 0;
     t->turn = 0; /* when it came first counts no more */
     t->n_failed = t->n_past = t->n_lost = t->n_calm = 0;
     if (strcmp(c->argv[1], "1") == 0)
@@ -220,8 +228,11 @@ void sim_words_change(struct sim *s, const struct sim_call_view *c)
     struct sim_task *t = c->argc > 0 ? sim_task_find(s, c->argv[0]) : NULL;
     if (reply_n(c->reply) == 0 || t == NULL)
         return;
-    if (strcmp(c->verb, "stop_task") == 0)
+    if (strcmp(c->verb, "stop_task") == 0) {
         t->is_to_stop = 1;
+        t->redo_ms = 0;
+    } else if (strcmp(c->verb, "set_priority") == 0)
+        t->declared = 0;
     else if (strcmp(c->verb, "requeue_task") == 0)
         change_requeued(s, c, t);
     else if (strcmp(c->verb, "run_now") == 0)

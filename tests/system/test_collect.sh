@@ -120,8 +120,8 @@ for kind in "${!how[@]}"; do
         equal "also where nothing wakes the worker" \
             "COMPLETED 3 COMPLETED 3 TIMEOUT" "$(ends)"
         queue many ok garble skip
-        equal "a wrong line" "COMPLETED 3 FAILED FAILED" "$(ends)"
-        contains "is named" "line 2 of the answers" "$(shown "${ids[2]}")"
+        equal "a wrong line" "COMPLETED 3 FAILED COMPLETED" "$(ends)"
+        contains "is named" "line 1 of the answers" "$(shown "${ids[1]}")"
     else
         queue many ok "$stay" ok
         until_true 10 "progress is shown" stays "${ids[1]}"
@@ -132,7 +132,7 @@ for kind in "${!how[@]}"; do
     fi
     if [ "$kind" != thread ]; then
         queue many ok crash ok
-        equal "answers outlive a crash" "COMPLETED 3 FAILED FAILED" "$(ends)"
+        equal "answers outlive a crash" "COMPLETED 3 FAILED COMPLETED 1" "$(ends)"
     fi
     if [[ $more == *'"list"'* ]]; then
         queue list ok ok ok

@@ -133,6 +133,9 @@ for dir in "$golden"/features/*/; do
     export STINT_KEY_FILE=$tmp/keys
     equal "an encrypted unique key is held" sealed-unique \
         "$(again sealed note sealed-unique --unique 2>/dev/null)"
+    equal "an encrypted declaration is the same under the next key" \
+        "sealed-declared unchanged" \
+        "$(again sealed note sealed-declared --id sealed-declared --replace)"
     s enable-task limited-disabled unique-waits unique-made signalled sealed-unique \
         sealed-heir sealed-rotated sealed-signalled
     s signal awaits --data 42

@@ -129,6 +129,8 @@ static const char *labels_add_ticket(struct labels *l, const struct batch *b,
 {
     if (b->script == SCRIPT_START)
         return labels_add(l, h->record.ticket, h->type);
+    if (h->release[0] != '\0')
+        return h->release;
     return h->lacks_zone ? labels_add_zone(l, h) : h->record.ticket;
 }
 

@@ -75,6 +75,9 @@ static json_t *parent_read(const struct worker *w, struct held *h,
     json_t *payload = len > 0 ? json_loadb(outcome, len, 0, NULL) : NULL;
     json_t *one = json_object();
     char why[KEYRING_WHY];
+    int64_t key = seal_lacked_key(&w->keys, payload);
+    if (key != 0)
+        h->parents.lacked_key = key;
     if (seal_open(&w->keys, "", payload, why))
         check(json_object_set_new(one, "locked", json_string(why)) == 0);
     json_t *result = json_object_get(payload, "result");

@@ -36,7 +36,7 @@ static void given_begin(struct worker *w, struct held *h,
     for (int kind = STEP_STATE; kind <= STEP_SIGNAL; kind++) {
         size_t len;
         const char *text = reply_str(reply, 2 + (size_t)kind, &len);
-        if (len > 0 &&
+        if (len > 0 && !held_lacks_key(w, h, text) &&
             step_value_decode(&w->keys, kind, text, h->step.given, &why) < 0)
             held_lock(w, h, why.text);
     }

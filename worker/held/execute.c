@@ -72,7 +72,7 @@ void held_run(struct worker *w, struct held *h)
         held_end(w, h, RUN_STOPPED, "missed: it is over a minute late");
         return;
     }
-    if (h->locked != NULL) {
+    if (h->locked != NULL || h->lacked_key != 0) {
         held_end(w, h, RUN_FAILED, h->locked);
         return;
     }
@@ -183,6 +183,7 @@ void held_on_done(struct run *run, const struct run_result *result, void *arg)
                      log_text("function", h->run.function),
                      log_text("text", "the process that it shared has ended"));
         h->is_released |= result->is_displaced;
+        held_await_key(w, h, result);
         if (!h->is_released)
             h->is_released = common_signal_judge(w, h, result);
         if (!h->is_released)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "held/gathering.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -74,11 +75,11 @@ static void gathering_mind_stop_time(struct gathering *g, const struct held *h)
         g->due_mono_ms = last_ms;
 }
 
-/* A suspect must not take others with it again. A broadcast runs beyond the
- * slots. So each of these gets a call of its own. */
+/* A suspect must not take others with it again, nor may a task whose call has
+ * failed as a whole. A broadcast runs beyond the slots. So each of these gets a call of its own. */
 void gathering_join(struct worker *w, struct held *h)
 {
-    int is_alone = h->record.lost > 0 || h->is_cast;
+    int is_alone = h->record.lost > 0 || h->record.apart || h->is_cast;
     struct gathering **at = &w->held.gatherings;
     while (*at != NULL && (is_alone || !gathering_admits(*at, h)))
         at = &(*at)->next;
@@ -226,6 +227,23 @@ int gathering_news(struct held *h, struct run_news *news)
 
 /* ---- What the executor says ---------------------------------------------- */
 
+/* Nobody knows which of its tasks has made a call fail. So those without an
+ * answer are released, lose no attempt, and get calls of their own. */
+static void member_part(const struct worker *w, struct member *m,
+                        const struct run_result *r)
+{
+    struct held *h = (struct held *)m->run;
+    if (m->collection->n == 1 || !member_is_open(m) || h->is_released ||
+        r->is_displaced ||
+        (r->outcome != RUN_FAILED && r->outcome != RUN_TIMEOUT))
+        return;
+    log_info(w->log, log_event("release"), log_text("id", h->run.id),
+             log_text("function", h->run.function),
+             log_text("text", "its call has failed, so it is tried alone"));
+    snprintf(h->release, sizeof(h->release), "%s apart", h->record.ticket);
+    h->is_released = 1;
+}
+
 static void member_deliver(struct worker *w, struct member *m,
                            const struct run_result *call, int overstays)
 {
@@ -234,6 +252,7 @@ static void member_deliver(struct worker *w, struct member *m,
     struct buf output;
     if (member_judge(m, call, &result))
         h->is_released = 0; /* done, though the worker killed the call */
+    member_part(w, m, &result);
     buf_init(&output, OUTPUT_BYTES_MAX);
     (void)member_output(m, call->output, call->output_len, &output); /* all */
     result.output = output.len > 0 ? output.data : NULL;

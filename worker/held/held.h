@@ -80,6 +80,13 @@ char *sealed_names(const struct worker *w, const struct task_type *types,
 void held_unseal(const struct worker *w, struct held *h);
 /* Makes the task's run fail before its function is called. */
 void held_lock(const struct worker *w, struct held *h, const char *why);
+/* Notes the key of a state or signal, as Redis has it, if the worker lacks that
+ * key. Returns 1 then. */
+int held_lacks_key(const struct worker *w, struct held *h, const char *text);
+/* If the run has failed for lack of a key, releases the task instead: it waits
+ * for a worker that has the key. */
+void held_await_key(const struct worker *w, struct held *h,
+                    const struct run_result *r);
 /* Takes the JSON of an object, and returns it as Redis may keep it: encrypted,
  * if the worker has keys. free() it. NULL stays NULL. */
 char *held_seal(const struct worker *w, const struct held *h, char *json);

@@ -119,6 +119,11 @@ static enum member_state member_state(struct member *m)
     return state;
 }
 
+int member_is_open(struct member *m)
+{
+    return member_state(m) == MEMBER_OPEN;
+}
+
 /* Returns whether it was open. */
 static int member_settle(struct member *m, enum member_state state,
                          const struct run_result *end)

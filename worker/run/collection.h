@@ -60,6 +60,8 @@ struct collection *collection_new(struct run *const *runs, int n);
 void collection_free(struct collection *c);
 /* Are all members answered or cancelled? */
 int collection_is_settled(struct collection *c);
+/* Was the member neither answered nor cancelled? */
+int member_is_open(struct member *m);
 /* Ends a member as RUN_TIMEOUT or RUN_STOPPED. 0: it was not open. */
 int member_cancel(struct member *m, enum run_outcome why);
 /* How a member ended, without output, given how the call did. The result

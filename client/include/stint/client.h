@@ -516,7 +516,9 @@ struct stint_act_options {
     int reset;          /* for requeue: 1: times_run is 0 again */
     int dry_run;        /* 1: only counts */
     size_t limit;       /* changes so many at most; 0, and the most: 500.
-                           requeue adds their ancestors that fit */
+                           requeue adds their ancestors that fit. If it meets
+                           tasks with limits, it takes up to 10,000, and queues
+                           them in their old order */
     const char *cursor; /* where to go on; NULL: at the beginning */
     /* Hears of each; why NULL: it is done, or would be. May be NULL. */
     void (*on_task)(const char *group, const char *id,
@@ -539,10 +541,10 @@ struct stint_acted {
  * ended; delete: QUEUED or ended; the others: not ended; run-now: QUEUED and
  * enabled), as the call for one task does; what is so already is left out.
  * `acted` may be NULL, and *cursor is as that of stint_search: call again with
- * it until it is NULL. Tasks that are changed or removed do not move what comes
- * after them. stop and delete begin with tasks that wait for others, so that none
- * that fits runs because another one went first; steps that only prepare this
- * match nothing. failed: another was quicker, or the state forbids it. Errors:
+ * it until it is NULL. Then it has reached every task that fitted throughout,
+ * also those that moved. With stop and delete, no task that fits runs or fails
+ * because another one went first. Steps that only prepare this, or look for
+ * tasks that moved, may match nothing. failed: another was quicker, or the state forbids it. Errors:
  * INVALID (an option, a filter that is "", or states that the action has nothing
  * to do with), or of the calls: a step may be repeated with the same cursor. */
 STINT_API STINT_CHECKED int stint_act(stint *s,

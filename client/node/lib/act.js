@@ -1,17 +1,18 @@
 // SPDX-License-Identifier: MIT
 // Changes all tasks that a search finds, as client/lib/change_matching.c does.
-// Stopping or deleting a task may release others that are to go, too. So these
-// changes first postpone the tasks that wait, then change them, then the rest.
+// Stopping or deleting a task may release or fail others that are to go, too. So
+// these changes first doom the tasks that wait: see lua/postpone_task.lua.
 import {randomBytes} from 'node:crypto';
 
 import {StintError} from './errors.js';
 import {namesCheck} from './names.cjs';
 import {valuesRead} from './options.js';
-import {dependentsFind, requeueAll} from './requeue.js';
+import {byQueueing, dependentsFind, requeueAll} from './requeue.js';
 import {filterRead, searchPages} from './search.js';
 import {ENDED} from './status.js';
 
 const POSTPONE_MS = 600000;
+const FLIGHT = 100; // calls at once
 const LIVE = ['QUEUED', 'ASSIGNED', 'RUNNING'];
 const REFUSALS = ['NOTFOUND', 'STATE', 'EXISTS'];
 
@@ -46,16 +47,32 @@ export function changeIsDone(err, done = []) {
 }
 
 // Returns false if the script refuses.
-async function attempt(caller, {part, task}, verb, args, done) {
+async function attempt(caller, {part, id}, verb, args, done) {
     const seen = {};
     try {
-        await caller.call(verb, part, [task.id, ...args], seen);
+        await caller.call(verb, part, [id, ...args], seen);
         return true;
     } catch (err) {
         if (!REFUSALS.includes(err.code))
             throw err;
         return seen.isRepeated && changeIsDone(err, done);
     }
+}
+
+// Returns how many the script refuses.
+async function attemptAll(caller, rows, verb, args, done) {
+    let failed = 0;
+    for (let i = 0; i < rows.length; i += FLIGHT) {
+        const are = await Promise.all(rows.slice(i, i + FLIGHT).map(
+            (row) => attempt(caller, row, verb, args, done)));
+        failed += are.filter((isDone) => !isDone).length;
+    }
+    return failed;
+}
+
+// For its parents, or for the slots of its limits.
+function mayWait({st}) {
+    return st.status === 'QUEUED' && ('wait' in st.rules || 'limits' in st.rules);
 }
 
 /** @param {import('./caller.js').Caller} caller
@@ -80,44 +97,30 @@ export async function act(caller, groups, action, given, options) {
     if (wanted.length === 0)
         throw new StintError('INVALID',
                              `status: ${action} is for tasks that are ${states.join(' ')}`);
-    const sum = {matched: 0, done: 0, failed: 0, scanned: 0};
-    const each = async (isWaiting, fn) => {
-        f.states = isWaiting ? ['QUEUED', 'WAITING'] : wanted;
-        for await (const {rows, scanned} of searchPages(caller, groups, f)) {
-            sum.scanned += scanned;
-            const some = rows.filter(({task, st}) => !task.id.includes('@') &&
-                (!isWaiting || st.rules.wait > 0 || 'limits' in st.rules) &&
-                (isDue?.(task, options) ?? true));
-            await Promise.all(some.map(fn));
-        }
-    };
-    const ordered = []; // are requeued last, parents first
-    const change = async (row) => {
-        const ref = `${row.part}/${row.task.id}`, {parents, kids} = row.st.rules;
-        sum.matched++;
-        if (action === 'requeue' && (parents || kids))
-            ordered.push(ref);
-        else if (!options.dry_run)
-            sum[await attempt(caller, row, verb, args, done) ? 'done' : 'failed']++;
-    };
-    if (frees && !options.dry_run && wanted.includes('QUEUED')) {
-        const postponed = await caller.nowMs() + POSTPONE_MS;
-        await each(true, (row) => row.st.next < postponed &&
-                   attempt(caller, row, 'postpone_task', [String(postponed)]));
-        Object.assign(f, {postponed});
-        const waiting = [];
-        await each(true, ({part, task: {id}, st}) => waiting.push({part, task: {id}, st}));
-        // Children first: a stopped parent would fail them.
-        for (const row of waiting.sort((a, b) => (b.st.rules.born ?? 0) - (a.st.rules.born ?? 0)))
-            await change(row);
+    const sum = {matched: 0, done: 0, failed: 0, scanned: 0}, found = new Map();
+    Object.assign(f, {states: wanted, sweeps: true});
+    for await (const {rows, scanned} of searchPages(caller, groups, f)) {
+        sum.scanned += scanned;
+        for (const {part, task, st} of rows)
+            if (!task.id.includes('@') && (isDue?.(task, options) ?? true))
+                found.set(`${part}/${task.id}`, {part, id: task.id, st});
     }
-    await each(false, change);
-    const more = options.dependents ? await dependentsFind(caller, ordered) : [];
-    sum.matched += more.length;
+    const rows = [...found.values()].sort(byQueueing);
+    const refs = rows.map(({part, id}) => `${part}/${id}`);
+    const more = options.dependents
+        ? await dependentsFind(caller, refs.filter((_, i) => rows[i].st.rules.kids)) : [];
+    const dependents = more.filter((ref) => !found.has(ref));
+    sum.matched = rows.length + dependents.length;
     if (options.dry_run)
         return sum;
-    const refusals = await requeueAll(caller, groups, ordered, args, more);
-    sum.done += ordered.length + more.length - refusals.length;
-    sum.failed += refusals.length;
+    if (frees) {
+        const until = String(await caller.nowMs() + POSTPONE_MS);
+        await attemptAll(caller, rows.filter(mayWait), 'postpone_task', [until, 'doom']);
+    }
+    sum.failed = action === 'requeue'
+        ? (await requeueAll(caller, groups, refs, args, dependents,
+            new Set(refs.filter((_, i) => !rows[i].st.rules.parents)))).length
+        : await attemptAll(caller, rows, verb, args, done);
+    sum.done = sum.matched - sum.failed;
     return sum;
 }

@@ -6,13 +6,15 @@ import {setTimeout as sleep} from 'node:timers/promises';
 import {replyMs} from './caller.js';
 import {StintError} from './errors.js';
 import {deliver} from './parents.js';
-import {requeueAll} from './requeue.js';
+import {byQueueing, requeueAll} from './requeue.js';
+import {ENDED, stateRead} from './status.js';
 import {timeWrite} from './time.js';
 
 const HOME = 'main'; // the group that keeps all batches
-const STOP_PASSES = 3; // a search misses tasks that workers take meanwhile
+const STOP_PASSES = 3; // runs may add members until they are stopped
 const STOP_MS = 10000; // that delete waits for runs to end
 const POSTPONE_MS = 600000;
+const FLIGHT = 200; // calls at once
 
 // Returns the tickets that queue_task wants for these tasks of the part `base`.
 export async function batchesJoin(caller, groups, {base, tasks}) {
@@ -99,25 +101,27 @@ export class Batch {
         await this.#deliver();
     }
 
-    // Yields members, a page at a time. born: since when one waits for others.
-    async *#members(part, states) {
+    async *#search(part, states) {
         let cursor = '';
         do {
             const reply = await this.#caller.call('search', part, ['200', cursor,
                 states, ...Array(7).fill(''), `"${this.#name.toLowerCase()}"`]);
-            yield reply.flatMap((id, i) => i % 6 === 3 &&
+            yield* reply.flatMap((id, i) => i % 6 === 3 &&
                 JSON.parse(reply[i + 2].replace(/^\S+/, '')).batch === this.#name
-                ? {part, id, born: Number(/ born=(\d+)/.exec(reply[i + 1])?.[1] ?? 0)} : []);
+                ? {part, id, st: stateRead(reply[i + 1], reply[i + 3])} : []);
             cursor = reply[1];
         } while (cursor !== '');
     }
 
+    // Returns members as they were queued. The second search finds those that
+    // have moved during the first.
     async #all(states) {
-        const all = [];
+        const found = new Map();
         for (const part of this.#parts)
-            for await (const page of this.#members(part, states))
-                all.push(...page);
-        return all;
+            for (const words of states.includes('WAITING') ? [states] : [states, `${states} RECORDS`])
+                for await (const member of this.#search(part, words))
+                    found.set(`${part}/${member.id}`, member);
+        return [...found.values()].sort(byQueueing);
     }
 
     // Leaves out members that have changed meanwhile. Throws the first other
@@ -128,27 +132,23 @@ export class Batch {
             allow('NOTFOUND', 'STATE', 'EXISTS')(err);
             refused ??= err.code === 'EXISTS' ? err : undefined;
         };
-        for (const part of this.#parts)
-            for await (const page of this.#members(part, states))
-                await Promise.all(page.map(({id}) =>
-                    this.#caller.call(verb, part, [id, ...args]).catch(onError)));
+        const members = await this.#all(states);
+        for (let i = 0; i < members.length; i += FLIGHT)
+            await Promise.all(members.slice(i, i + FLIGHT).map(({part, id}) =>
+                this.#caller.call(verb, part, [id, ...args]).catch(onError)));
         if (refused)
             throw refused;
     }
 
     // Returns false if all had ended. Members that wait for others must not run
-    // because these are stopped first.
+    // or fail because these are stopped first.
     async #stopMembers() {
         if ((await this.#read()).pending === 0)
             return false;
         const nowMs = replyMs(await this.#caller.call('fleet_list', null,
                                                       ['none']));
         await this.#each('QUEUED WAITING', 'postpone_task',
-                         String(nowMs + POSTPONE_MS));
-        // Children first: a stopped parent would fail them.
-        const waiting = await this.#all('QUEUED WAITING');
-        for (const {part, id} of waiting.sort((a, b) => b.born - a.born))
-            await this.#caller.call('stop_task', part, [id]).catch(allow('NOTFOUND', 'STATE'));
+                         String(nowMs + POSTPONE_MS), 'doom');
         await this.#each('QUEUED ASSIGNED RUNNING', 'stop_task');
         await this.#deliver();
         return true;
@@ -178,7 +178,7 @@ export class Batch {
                                      'still being stopped: try again');
             await sleep(100);
         }
-        await this.#each('', 'delete_task');
+        await this.#each(['QUEUED', ...ENDED].join(' '), 'delete_task');
         await this.change('delete').catch(allow('NOTFOUND')); // a repeated call
     }
 }

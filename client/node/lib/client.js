@@ -9,7 +9,8 @@ import {breakersRead} from './breaker.js';
 import {Caller, replyMs} from './caller.js';
 import {commandSend} from './command.js';
 import {Connection} from './connection.js';
-import {declaration, declared} from './declare.js';
+import {cycleCheck} from './cycle.js';
+import {declaration, declared, meaningCompare} from './declare.js';
 import {durabilityCheck, durabilityMost, durabilityWait} from './durability.js';
 import {StintError} from './errors.js';
 import {eventsRead} from './events.js';
@@ -168,6 +169,9 @@ export class Client {
             return [];
         await durabilityCheck(this.#caller, durability);
         const tasks = await parentsOrder(this.#groups, given);
+        await cycleCheck(this.#caller, tasks);
+        if (given[0].rules.startsWith('declare='))
+            await meaningCompare(this.#caller, this.#groups, given[0]);
         await this.#cronStart(tasks);
         let queued = 0;
         try {

@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: MIT
 // Declared tasks: queue_task with the rule `declare` creates the task of an id,
 // or changes it if it differs.
+import {isDeepStrictEqual} from 'node:util';
+
 import {Refused} from './errors.js';
+import {sealReady} from './seal.js';
+import {isThere, objectRead, stateRead} from './status.js';
 import {taskMake} from './task.js';
 
 const TIES = ['depends_on', 'batch', 'after_batch', 'unique', 'unique_for'];
@@ -18,6 +22,28 @@ export function declaration(id, fn, options, keys) {
                           {[tie]: 'has no meaning for a declared task'}, 0, id);
     task.rules = `declare=${task.start} ${task.rules}`.trimEnd();
     return task;
+}
+
+/** Returns a value that is equal for equal tasks.
+ * @param {string} text */
+function meaningOf(text) {
+    const fn = text.split(' ', 1)[0], o = {...objectRead(text.slice(fn.length + 1), fn)};
+    for (const name of ['sealed', 'traceparent', 'limits']) // the rules compare the limits
+        delete o[name];
+    return [fn, o];
+}
+
+/** Tells Redis if the task means what it has in other bytes, as
+ * client/lib/queue_declared.c does.
+ * @param {import('./caller.js').Caller} caller
+ * @param {import('./groups.js').Groups} groups
+ * @param {{id: string, group: string, text: string, rules: string}} task */
+export async function meaningCompare(caller, groups, task) {
+    await Promise.all([groups.refresh(task.group), sealReady()]);
+    const [, record, text] = await caller.call(
+        'task_status', groups.route(task.group, task.id), ['1', task.id]);
+    if (isThere(text) && isDeepStrictEqual(meaningOf(text), meaningOf(task.text)))
+        task.rules += ` same=${stateRead(record).rules['edited'] ?? 0}`;
 }
 
 // Returns what became of a declaration that is queued.

@@ -7,7 +7,7 @@ import {batchesJoin} from './batches.js';
 import {mayRetry} from './caller.js';
 import {Refused, StintError} from './errors.js';
 import {BATCH_BYTES_MAX, BATCH_NAMES_MAX, BATCH_PARENTS_MAX,
-        BATCH_TASKS_MAX} from './generated.js';
+        BATCH_TASKS_MAX, BATCH_TIED_MAX} from './generated.js';
 import {parentPlace, parentsAreFar} from './parents.js';
 
 const FLIGHT_MAX = 4; // full batches in flight
@@ -21,13 +21,16 @@ function bytesOf(task) {
 }
 
 // How many of a call's bytes the task takes: also a share for each limit, and
-// for each batch that the task before it does not name.
+// for each batch that the task before it does not name, and one if it has a
+// unique key or parents.
 function weightOf(task, batch) {
     const named = task.rules.match(/\b(?:limit|batch|behind)=\S+/g);
+    const isTied = task.depends.length > 0 || task.rules.includes('unique=');
+    const bytes = bytesOf(task) + (isTied ? BATCH_BYTES_MAX / BATCH_TIED_MAX : 0);
     if (named === null)
-        return bytesOf(task);
+        return bytes;
     const before = batch.tasks.at(-1)?.rules.split(' ') ?? [];
-    return bytesOf(task) + BATCH_BYTES_MAX / BATCH_NAMES_MAX * named.filter(
+    return bytes + BATCH_BYTES_MAX / BATCH_NAMES_MAX * named.filter(
         (rule) => rule.startsWith('limit=') || !before.includes(rule)).length;
 }
 

@@ -23,6 +23,8 @@ export const BATCH_TASKS_MAX = 250;
 export const BATCH_BYTES_MAX = 524288;
 export const BATCH_PARENTS_MAX = 500;
 export const BATCH_NAMES_MAX = 40;
+export const BATCH_TIED_MAX = 100;
+export const CYCLE_NODES_MAX = 10000;
 export const CALL_DEADLINE_MS = 5000;
 export const SCRIPT_LIBRARY = 3;
 

@@ -5,6 +5,7 @@
 // The client does the rest: a list may need many calls, and no script sees the
 // keys of another group.
 import {Refused} from './errors.js';
+import {BATCH_TASKS_MAX} from './generated.js';
 import {dependOn} from './task.js';
 
 const DELIVER_MAX = 1000; // rounds; the reaper does the rest
@@ -124,7 +125,7 @@ export function parentPlace(groups, ref) {
 // Has it parents in another part or group?
 export function parentsAreFar(groups, task) {
     const own = `${groups.route(task.group, task.id)}/`;
-    return task.depends.some((ref) =>
+    return task.depends.length > BATCH_TASKS_MAX || task.depends.some((ref) =>
         !parentPlace(groups, ref).startsWith(own));
 }
 

@@ -5,6 +5,16 @@ import {deliver, parentPlace} from './parents.js';
 import {groupOfPart} from './parts.js';
 
 const DEPENDENTS_MAX = 10000;
+const FLIGHT = 100; // calls at once
+
+/** Sorts tasks as they were queued: a limit may promise that order.
+ * @param {{id: string, st: any}} a
+ * @param {{id: string, st: any}} b */
+export function byQueueing(a, b) {
+    const [x, y] = [a.st, b.st].map(({rules, next, fence}) =>
+        [rules.begin ?? next, rules.turn ?? 0, Number(fence) || Number.MAX_VALUE]);
+    return x[0] - y[0] || x[1] - y[1] || x[2] - y[2] || (a.id < b.id ? -1 : 1);
+}
 
 /** Returns PART/ID of the parents of a task.
  * @returns {Promise<string[]>} */
@@ -43,34 +53,57 @@ export async function dependentsFind(caller, refs) {
 }
 
 /** Requeues each PART/ID, and returns the refusals. Any failed parent fails a
- * dependent, and the child of a refused task.
+ * dependent, and the child of a refused task. A task with after_batch is held until
+ * all are requeued: they may be of its batch.
  * @param {string[]} refs
  * @param {string[]} args reset and the mark
- * @param {string[]} dependents */
-export async function requeueAll(caller, groups, refs, args, dependents = []) {
+ * @param {string[]} dependents
+ * @param {Set<string>} orphans those that are known to have no parents: they go out
+ *     many at once */
+export async function requeueAll(caller, groups, refs, args, dependents = [],
+    orphans = new Set()) {
     const left = new Set([...refs, ...dependents]), strict = new Set(dependents);
-    const refusals = new Map();
+    const refusals = new Map(), held = [];
     const requeue = async (ref) => {
         if (!left.delete(ref))
             return;
         const [part, id] = ref.split('/');
-        const parents = await parentsRead(caller, groups, part, id);
+        const parents = orphans.has(ref) ? [] : await parentsRead(caller, groups, part, id);
         for (const parent of parents)
             await requeue(parent);
         const counts = strict.has(ref) || parents.some((parent) => refusals.has(parent))
-            ? 'all' : 'requeued';
+            ? 'all hold' : 'requeued hold';
         try {
             const reply = await caller.call('requeue_task', part,
                                             [id, ...args, counts, ...parents]);
-            if (reply[2] === 'MORE')
+            if (reply[2])
                 await deliver(caller, part);
+            if (reply[2] === 'HELD')
+                held.push([part, id]);
         } catch (err) {
             if (!['NOTFOUND', 'STATE', 'EXISTS'].includes(err.code))
                 throw err;
             refusals.set(ref, err);
         }
     };
-    for (const ref of left)
-        await requeue(ref);
+    let flight = [];
+    for (const ref of left) {
+        if (!orphans.has(ref) || flight.length === FLIGHT) {
+            await Promise.all(flight);
+            flight = [];
+        }
+        if (orphans.has(ref))
+            flight.push(requeue(ref));
+        else
+            await requeue(ref);
+    }
+    await Promise.all(flight);
+    for (const [part, id] of held) {
+        await caller.call('requeue_task', part, [id, ...args, 'requeued release']).catch((err) => {
+            if (err.code !== 'NOTFOUND')
+                throw err;
+        });
+        await deliver(caller, part);
+    }
     return [...refusals.values()];
 }

@@ -55,11 +55,10 @@ function has(value, text) {
         .some((one) => has(one, text));
 }
 
-function timeFits({from = 0, until = Infinity, postponed}, st) {
+function timeFits({from = 0, until = Infinity}, st) {
     const waits = ['QUEUED', 'ASSIGNED'].includes(st.status);
     const ms = waits ? st.next : st.status === 'RUNNING' ? st.start : st.stop;
-    return (ms >= from && ms <= until) ||
-        (waits && ms === postponed && (st.rules.begin ?? 0) < ms);
+    return ms >= from && ms <= until;
 }
 
 function fits(f, {task: t, st}) {
@@ -90,7 +89,8 @@ async function exactRows(caller, groups, names, id) {
 }
 
 /** Yields {rows: [{task, st, part}, …], scanned}. An id that a task has means only
- * that task, also in later searches with this filter; another is a prefix.
+ * that task, also in later searches with this filter; another is a prefix. With
+ * f.sweeps it misses no task that moves meanwhile, but yields many twice.
  * @param {import('./caller.js').Caller} caller
  * @param {import('./groups.js').Groups} groups
  * @param {Record<string, any>} f */
@@ -103,9 +103,8 @@ export async function* searchPages(caller, groups, f) {
         yield {rows: exact.filter((row) => fits(f, row)), scanned: names.length};
         return;
     }
-    const times = f.postponed ? ['', ''] : [f.from, f.until];
     const words = [f.tag, f.batch].map((word) => word && `"${lower(word)}"`);
-    const args = [f.function, f.id, ...times, f.scheduled ? 1 : '',
+    const args = [f.function, f.id, f.from, f.until, f.scheduled ? 1 : '',
                   f.error, f.text, ...[f.task_name, ...words].filter(Boolean)]
         .map((arg) => String(arg ?? ''));
     const read = async (part, states, cursor) => {
@@ -121,16 +120,22 @@ export async function* searchPages(caller, groups, f) {
     const parts = names.flatMap((name) => groups.partsNamed(name));
     const live = f.states.filter((state) => !ENDED.includes(state));
     const ended = f.states.filter((state) => ENDED.includes(state));
-    for (const part of live.length ? parts : []) {
-        let cursor = '';
-        do {
-            const page = await read(part, live, cursor);
-            yield page;
-            cursor = page.cursor;
-        } while (cursor !== '');
-    }
+    const walk = async function* (states) {
+        for (const part of parts) {
+            let cursor = '';
+            do {
+                const page = await read(part, states, cursor);
+                yield page;
+                cursor = page.cursor;
+            } while (cursor !== '');
+        }
+    };
+    if (live.length)
+        yield* walk(live);
     if (ended.length)
         yield* newestFirst(parts.sort(), (part, cursor) => read(part, ended, cursor));
+    if (f.sweeps)
+        yield* walk([...f.states, 'RECORDS']);
 }
 
 /** Merges the parts' pages of ended tasks by the scores in their cursors. */

@@ -12,15 +12,16 @@ from typing import Any
 from ._errors import NotFound, StateError
 from ._link import Link
 from ._parents import deliver
-from ._requeue import requeue_all
+from ._requeue import order_of, requeue_all
 from ._script import Failed
+from ._status import ENDED, State
 from ._task import Task
 from ._text import time_write
 
 HOME = "main"  # the group that keeps all batches
 COUNTS = ("pending", "completed", "failed", "timeout", "stopped", "expired",
           "deleted")
-STOP_PASSES = 3  # a search misses tasks that workers take meanwhile
+STOP_PASSES = 3  # runs may add members until they are stopped
 STOP_S = 10  # that delete waits for runs to end
 POSTPONE_MS = 600000
 
@@ -86,28 +87,30 @@ class Batch:
         self.parts = self._home("change_batch", action)
         self._deliver()
 
-    def _members(self, states: str) -> Iterator[tuple[int, str, str]]:
-        """Yields since when each waits for others (or 0), its part and id."""
-        for part in self.parts:
-            cursor = None
-            while cursor != "":
-                _, cursor, _, *found = self.link.call(
-                    "search", part, "200", cursor or "", states, *[""] * 7,
-                    '"%s"' % self.name.lower())
-                for at in range(0, len(found), 6):
-                    id, record, task = found[at:at + 3]
-                    batch = json.loads(task.partition(" ")[2]).get("batch")
-                    if batch == self.name:
-                        born = record.partition(" born=")[2].partition(" ")[0]
-                        yield int(born or 0), part, id
+    def _search(self, part: str, states: str) -> Iterator[tuple[str, State]]:
+        cursor = None
+        while cursor != "":
+            _, cursor, _, *found = self.link.call(
+                "search", part, "200", cursor or "", states, *[""] * 7,
+                '"%s"' % self.name.lower())
+            for at in range(0, len(found), 6):
+                id, record, task, due = found[at:at + 4]
+                if json.loads(task.partition(" ")[2]).get("batch") == self.name:
+                    yield id, State(record, due)
+
+    def _members(self, states: str) -> list[tuple[str, str]]:
+        """Returns part and id of each, as they were queued. The second search
+        finds those that have moved during the first."""
+        words = [states] if "WAITING" in states else [states, states + " RECORDS"]
+        found = {(part, id): order_of(st, id) for part in self.parts
+                 for one in words for id, st in self._search(part, one)}
+        return sorted(found, key=found.__getitem__)
 
     def _each(self, states: str, verb: str, *args: str) -> None:
         """Leaves out members that have changed meanwhile. Raises the first
         other refusal when all others are done."""
-        refused, members = None, self._members(states)
-        if "WAITING" in states:  # children first: a stopped parent fails them
-            members = iter(sorted(members, reverse=True))
-        for _, part, id in members:
+        refused = None
+        for part, id in self._members(states):
             try:
                 self.link.caller.call(verb, part, id, *args)
             except Failed as why:
@@ -120,12 +123,11 @@ class Batch:
 
     def _stop_members(self) -> bool:
         """Returns False if all had ended. Members that wait for others must
-        not run because these are stopped first."""
+        not run or fail because these are stopped first."""
         if not self._read()["pending"]:
             return False
         self._each("QUEUED WAITING", "postpone_task",
-                   str(self.link.now_ms() + POSTPONE_MS))
-        self._each("QUEUED WAITING", "stop_task")
+                   str(self.link.now_ms() + POSTPONE_MS), "doom")
         self._each("QUEUED ASSIGNED RUNNING", "stop_task")
         self._deliver()
         return True
@@ -137,8 +139,7 @@ class Batch:
 
     def requeue(self) -> None:
         self._read()
-        refs = ("%s/%s" % (part, id)
-                for _, part, id in self._members("FAILED TIMEOUT"))
+        refs = ("%s/%s" % ref for ref in self._members("FAILED TIMEOUT"))
         for why in requeue_all(self.link, refs, False):
             if why.code == "EXISTS":
                 raise why.as_error()
@@ -152,6 +153,6 @@ class Batch:
                 raise StateError("tasks of batch %s are still being stopped: "
                                  "try again" % self.name)
             self.link.deadline.sleep(0.1)
-        self._each("", "delete_task")
+        self._each(" ".join(["QUEUED", *ENDED]), "delete_task")
         with contextlib.suppress(NotFound):  # a repeated call
             self.change("delete")

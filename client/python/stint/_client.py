@@ -11,7 +11,8 @@ from typing import TYPE_CHECKING, Any
 
 from . import _batches, _fleet, _matching, _memory, _search, _status, _trace
 from ._breaker import breakers_read, call_parts
-from ._declare import Declared, declaration, declared
+from ._cycle import cycle_check
+from ._declare import Declared, declaration, declared, meaning_compare
 from ._durability import durability_check, durability_wait
 from ._errors import Error, NotFound, Refused, WaitTimeout
 from ._events import Events
@@ -125,6 +126,7 @@ class Client:
         replicas = max(t.replicas for t in given)
         durability_check(self._link, max(t.level for t in given), replicas)
         ordered = parents_order(self._link, given)
+        cycle_check(self._link, ordered)
         if any(t.cronline for t in given):
             now_ms = self._link.now_ms()
             for t in given:
@@ -148,6 +150,7 @@ class Client:
         which. It keeps its history. Options are as for queue_task."""
         task = declaration(id, _task_options(function, args, vars, options))
         with self._link.deadline.call():
+            meaning_compare(self._link, task)
             self._queue([task], None)
         return declared(task)
 

@@ -3,11 +3,14 @@
 or changes it if it differs."""
 from __future__ import annotations
 
+import json
 from collections.abc import Mapping
 from typing import Any, Literal
 
 from ._errors import Refused
-from ._seal import keys_load
+from ._link import Link
+from ._seal import keys_load, unseal
+from ._status import State
 from ._task import Task
 
 Declared = Literal["created", "changed", "unchanged"]
@@ -23,6 +26,39 @@ def declaration(id: str, options: Mapping[str, Any]) -> Task:
     task = Task({**options, "id": id}, 0, keys_load())
     task.rules = ("declare=%s %s" % (task.start, task.rules)).rstrip()
     return task
+
+
+def _whole(text: str) -> float:
+    """1.0 is 1: JavaScript writes both as 1."""
+    return int(float(text)) if float(text).is_integer() else float(text)
+
+
+def _meaning(text: str) -> str | None:
+    """Returns a text that is equal for equal tasks; None: it cannot be read."""
+    function, _, rest = text.partition(" ")
+    try:
+        o = dict(json.loads(rest))
+    except (TypeError, ValueError):
+        return None
+    if "sealed" in o:
+        o.update(unseal(str(o.pop("sealed")), function))
+    if "locked" in o:
+        return None
+    for name in ("traceparent", "limits"):  # the rules compare the limits
+        o.pop(name, None)
+    return json.dumps([function, json.loads(json.dumps(o), parse_float=_whole)],
+                      sort_keys=True)
+
+
+def meaning_compare(link: Link, task: Task) -> None:
+    """Tells Redis if the task means what it has in other bytes, as
+    client/lib/queue_declared.c does."""
+    link.refresh(task.group)
+    record, text = link.call("task_status", link.route(task.group, task.id),
+                             "1", task.id)[1:3]
+    stored = _meaning(text)
+    if stored is not None and stored == _meaning(task.text.decode()):
+        task.rules += " same=%d" % State(record).rule("edited")
 
 
 def declared(task: Task) -> Declared:

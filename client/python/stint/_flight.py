@@ -11,7 +11,7 @@ from typing import Any
 from ._batches import batches_join
 from ._errors import Refused
 from ._generated import (BATCH_BYTES_MAX, BATCH_NAMES_MAX, BATCH_PARENTS_MAX,
-                         BATCH_TASKS_MAX)
+                         BATCH_TASKS_MAX, BATCH_TIED_MAX)
 from ._link import Link
 from ._script import Failed
 from ._task import Task
@@ -47,6 +47,8 @@ class _Batch:
         if t.rules:
             size += _names_size(t.rules,
                                 self.tasks[-1].rules if self.tasks else "")
+        if t.depends or "unique=" in t.rules:
+            size += BATCH_BYTES_MAX // BATCH_TIED_MAX
         if self.tasks and (again != self.again or size > BATCH_BYTES_MAX
                            or len(self.tasks) == BATCH_TASKS_MAX
                            or parents > BATCH_PARENTS_MAX):

@@ -169,6 +169,8 @@ class Link:
                     (self.refresh(group) and self.look(group, [id])))
 
     def is_far(self, t: Task) -> bool:
-        """Has the task a parent in another part or group?"""
+        """Has the task a parent in another part or group, or very many? These
+        hear of it by messages."""
         own = self.route(t.group, t.id)
-        return any(self.route(*ref.split("/")) != own for ref in t.depends)
+        return len(t.depends) > BATCH_TASKS_MAX or any(
+            self.route(*ref.split("/")) != own for ref in t.depends)

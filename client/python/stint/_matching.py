@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """Changes all tasks that a search finds. Stopping or deleting a task releases
-those that wait for it, so these are postponed and changed first."""
+or fails those that wait for it, so these are doomed first: see
+lua/postpone_task.lua."""
 from __future__ import annotations
 
 import contextlib
@@ -10,9 +11,9 @@ from typing import Any
 from ._batches import POSTPONE_MS
 from ._errors import Error, NotFound, Refused, StateError
 from ._link import Link
-from ._requeue import dependents_find, requeue_all
+from ._requeue import dependents_find, order_of, requeue_all
 from ._search import search
-from ._status import ENDED
+from ._status import ENDED, State
 
 _OPEN = ("QUEUED", "ASSIGNED", "RUNNING")
 # The client's method for each action, and the states that it is for.
@@ -22,6 +23,11 @@ ACTIONS = {"stop": ("stop_task", _OPEN), "requeue": ("requeue_task", ENDED),
            "priority": ("set_priority", _OPEN),
            "run-now": ("run_now", ("QUEUED",))}
 _DISABLED = {"enable": True, "disable": False, "run-now": False}
+
+
+def _may_wait(st: State) -> bool:
+    """For its parents, or for the slots of its limits."""
+    return st.status == "QUEUED" and bool({"wait", "limits"} & st.rules.keys())
 
 
 def act(link: Link, action: str, filter: Mapping[str, Any],
@@ -37,13 +43,14 @@ def act(link: Link, action: str, filter: Mapping[str, Any],
     if dependents and action != "requeue":
         raise Refused({"dependents": "is for the action requeue"})
     filter = {**filter, "status": filter.get("status", ",".join(states))}
-    born = {(t["group_name"], t["id"]): st.rule("wait") and 1 + st.rule("born")
-            for t, st in search(link, filter)
-            if st.status in states and "@" not in t["id"]
-            and _DISABLED.get(action) in (None, t["disabled"])}
-    refs = ["%s/%s" % (link.route(group, id), id) for group, id in born]
+    found = {(t["group_name"], t["id"]): (order_of(st, t["id"]), _may_wait(st))
+             for t, st in search(link, filter, sweeps=True)
+             if st.status in states and "@" not in t["id"]
+             and _DISABLED.get(action) in (None, t["disabled"])}
+    keys = sorted(found, key=found.__getitem__)
+    refs = ["%s/%s" % (link.route(group, id), id) for group, id in keys]
     more = dependents_find(link, refs) if dependents else []
-    counts = {"matched": len(born) + len(more), "done": 0, "failed": 0}
+    counts = {"matched": len(keys) + len(more), "done": 0, "failed": 0}
     if change is None:
         return counts
     if action == "requeue":
@@ -51,10 +58,11 @@ def act(link: Link, action: str, filter: Mapping[str, Any],
         return {**counts, "done": counts["matched"] - failed, "failed": failed}
     if action in ("stop", "delete"):
         until = link.now_ms() + POSTPONE_MS
-        for group, id in (key for key in born if born[key]):
+        for group, id in (key for key in keys if found[key][1]):
             with contextlib.suppress(NotFound, StateError):
-                link.call("postpone_task", link.route(group, id), id, until)
-    for group, id in sorted(born, key=lambda key: -born[key]):
+                link.call("postpone_task", link.route(group, id), id, until,
+                          "doom")
+    for group, id in keys:
         try:
             change(id, group=group)
             counts["done"] += 1

@@ -2,16 +2,25 @@
 """Requeues parents before their children, as client/lib/requeue.c does."""
 from __future__ import annotations
 
+import contextlib
 import json
+import math
 import secrets
 from collections.abc import Collection, Iterable
 
-from ._errors import Error
+from ._errors import Error, NotFound
 from ._link import Link
 from ._parents import deliver
 from ._script import Failed
+from ._status import State
 
 DEPENDENTS_MAX = 10000
+
+
+def order_of(st: State, id: str) -> tuple[int, int, float, str]:
+    """Sorts tasks as they were queued: a limit may promise that order."""
+    return (st.rule("begin") or st.next_ms, st.rule("turn"),
+            int(st.fence) or math.inf, id)
 
 
 def parents_read(link: Link, part: str, id: str) -> list[str]:
@@ -52,9 +61,11 @@ def dependents_find(link: Link, refs: list[str]) -> list[str]:
 def requeue_all(link: Link, refs: Iterable[str], reset: bool,
                 dependents: Collection[str] = ()) -> list[Failed]:
     """Requeues each PART/ID, all with one mark. Returns the refusals. Any
-    failed parent fails a dependent, and the child of a refused task."""
+    failed parent fails a dependent, and the child of a refused task. A task
+    with after_batch is held until all are requeued: they may be of its batch."""
     mark, strict = str(secrets.randbits(48)), set(dependents)
     refusals: dict[str, Failed] = {}
+    held: list[list[str]] = []
     stack = [*refs, *dependents][::-1]
     left = set(stack)
     parents: dict[str, list[str]] = {}
@@ -69,12 +80,20 @@ def requeue_all(link: Link, refs: Iterable[str], reset: bool,
             left.remove(ref)
             needs_all = ref in strict or refusals.keys() & parents[ref]
             try:
-                if "MORE" in link.caller.call(
-                        "requeue_task", part, id, "1" if reset else "0", mark,
-                        "all" if needs_all else "requeued", *parents[ref]):
+                more = link.caller.call(
+                    "requeue_task", part, id, "1" if reset else "0", mark,
+                    "all hold" if needs_all else "requeued hold",
+                    *parents[ref])[2:]
+                if more:
                     deliver(link, part)
+                if "HELD" in more:
+                    held.append([part, id])
             except Failed as why:
                 if why.code not in ("NOTFOUND", "STATE", "EXISTS"):
                     raise why.as_error() from why.__cause__
                 refusals[ref] = why
+    for part, id in held:
+        with contextlib.suppress(NotFound):
+            link.call("requeue_task", part, id, "0", mark, "requeued release")
+        deliver(link, part)
     return list(refusals.values())

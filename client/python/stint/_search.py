@@ -83,7 +83,8 @@ def _fits(f: dict[str, Any], t: dict[str, Any], st: State) -> bool:
              or _has([t[k] for k in places if t[k]], f["text"])))
 
 
-def _candidates(link: Link, f: dict[str, Any]) -> Iterator[tuple[str, ...]]:
+def _candidates(link: Link, f: dict[str, Any],
+                sweeps: bool) -> Iterator[tuple[str, ...]]:
     """Yields part, now, id, record, task, due and outcome."""
     groups, is_exact = sorted(link.groups_wanted(f.get("group"))), False
     for group in groups if "id" in f else ():
@@ -114,12 +115,16 @@ def _candidates(link: Link, f: dict[str, Any]) -> Iterator[tuple[str, ...]]:
     ended = (walk(part, wanted.intersection(ENDED)) for part in sorted(parts))
     for one in heapq.merge(*ended, key=lambda r: -float(r[-1].split(",")[2])):
         yield one[:-1]
+    for part in parts if sweeps else ():
+        yield from (one[:-1] for one in walk(part, wanted | {"RECORDS"}))
 
 
-def search(link: Link, given: Mapping[str, Any]
+def search(link: Link, given: Mapping[str, Any], sweeps: bool = False
            ) -> Iterator[tuple[dict[str, Any], State]]:
+    """sweeps: misses no task that moves meanwhile, but yields many twice."""
     f = {k: _read(link, k, v) for k, v in given.items() if v not in (None, "")}
-    for part, now, id, record, text, due, outcome in _candidates(link, f):
+    for row in _candidates(link, f, sweeps):
+        part, now, id, record, text, due, outcome = row
         st, error = State(record, due), _outcome(outcome)["error"]
         t = dict(status_dict(id, part, st, text, int(now) // 1000), error=error)
         if _fits(f, t, st):

@@ -1,0 +1,24 @@
+-- waiters: who waits for a task or a batch? Clients follow the answers before they queue
+-- a member of a batch, which must not wait for that batch itself.
+-- FLAGS: no-writes
+-- ARGV[3] id, or @NAME of a batch  ARGV[4] PART/ID of what has named it as a waiter, or ''
+-- Returns now_us, then OTHER: the id is of another task by now, or of none; or OK, and
+-- PART/ID of up to 1,000 children and of its batch
+local base, id, from = KEYS[1], ARGV[3], ARGV[4]
+local _, now_us = enter(ARGV, base)
+local reply = {num(now_us), 'OK'}
+if not find(id, '^@') then
+    local r, task = look_up(base, id)
+    local waits = r and r.wait and redis.call('SISMEMBER', base .. ':parents:' .. id, from) == 1
+    if r and not r.wait then -- it waits again if it is requeued
+        waits = batches.awaited_by(task) == from or r.parents and not find(from, '/@', 1, true)
+    end
+    if not waits then
+        return {reply[1], 'OTHER'}
+    end
+    reply[3] = r.batch and format('%s/@%s', batches.HOME, r.batch)
+end
+for _, child in ipairs(redis.call('ZRANGE', base .. ':children:' .. id, '0', '999')) do
+    reply[#reply + 1] = child
+end
+return reply
