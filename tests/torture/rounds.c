@@ -18,11 +18,26 @@ static int rounds_fail(const struct stint_err *err)
     return -1;
 }
 
-void rounds_use_key(const char *dir)
+void rounds_use_key(const char *dir, int is_rotated)
 {
     char path[300];
-    snprintf(path, sizeof(path), "%s/keys", dir);
+    snprintf(path, sizeof(path), "%s/keys%d", dir, is_rotated);
     setenv("STINT_KEY_FILE", path, 1);
+}
+
+static int keys_write(const char *dir, int is_rotated)
+{
+    char path[300];
+    int first = 1 + is_rotated, second = 2 - is_rotated;
+    snprintf(path, sizeof(path), "%s/keys%d", dir, is_rotated);
+    int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    if (fd < 0) {
+        perror(path);
+        return -1;
+    }
+    dprintf(fd, "unique %064d\n%d %064d\n%d %064d\n", 3, first, first, second,
+            second);
+    return close(fd);
 }
 
 int rounds_prepare(stint *s, const char *dir)
@@ -30,15 +45,8 @@ int rounds_prepare(stint *s, const char *dir)
     struct stint_limit_options one = STINT_LIMIT_OPTIONS_INIT;
     struct stint_limit_options pool = one, pace = one;
     struct stint_err err = {0};
-    char path[300];
-    snprintf(path, sizeof(path), "%s/keys", dir);
-    int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-    if (fd < 0) {
-        perror(path);
+    if (keys_write(dir, 0) || keys_write(dir, 1))
         return -1;
-    }
-    dprintf(fd, "unique %064d\n1 %064d\n", 1, 2);
-    close(fd);
     one.running = 1;
     pool.running = POOL_RUNNING;
     pace.rate = PACE_RATE;
@@ -198,13 +206,15 @@ static int round_change(stint *s, struct control *c, uint64_t *dice)
 void rounds_queue(stint *s, struct control *c, const char *dir, int slot,
                   int level, double share, uint64_t dice)
 {
-    rounds_use_key(dir);
     for (;;) {
         int step = atomic_load(&c->round_steps[slot]);
         int round = step / 2 * c->n_clients + slot % c->n_clients;
         if (round >= share * c->n_rounds)
             break;
+        /* A step that is repeated has the same key, and so the same bytes. */
+        rounds_use_key(dir, step / 3 % 2);
         if (round_change(s, c, &dice) ||
+            rounds_change_tasks(s, step % 2 ? round : -1, &dice) ||
             (step % 2 == 0 ? outage_look(s, c) || round_queue(s, round, level)
                            : round_close(s, round)))
             nanosleep(&(struct timespec){0, 50000000}, NULL);
@@ -221,6 +231,8 @@ int rounds_release(stint *s, struct control *c)
     for (int round = 0; round < c->n_rounds; round++)
         if (round_close(s, round))
             return -1;
+    if (rounds_end_changes(s))
+        return -1;
     /* Its next trial may be a minute away. */
     if (stint_close_breaker(s, ROUNDS_GROUP, "flaky", &err) < 0)
         return rounds_fail(&err);

@@ -15,6 +15,8 @@
 #define ROUNDS_SECRET                                                          \
     "not-for-redis" /* in all args, results, states, signals */
 #define ROUNDS_MAX 2000
+#define ROUNDS_DECLARED                                                        \
+    "declared" /* the id of a task that clients declare anew */
 
 enum { POOL_RUNNING = 2, PACE_RATE = 3, PACE_MS = 200, ORDER_KEYS = 2 };
 
@@ -37,14 +39,25 @@ enum round_kind {
 
 /* Writes the key file, and sets limits, breaker and events. */
 int rounds_prepare(stint *s, const char *dir);
-/* Sets STINT_KEY_FILE for this process. */
-void rounds_use_key(const char *dir);
+/* Sets STINT_KEY_FILE for this process. Both files have both keys, and each
+ * encrypts with another one. */
+void rounds_use_key(const char *dir, int is_rotated);
 /* Queues the client's rounds up to that share of them, through any fault. Before
- * each step it draws a change of a limit or of the breaker with the dice. */
+ * each step it draws changes with the dice: of a limit, the breaker or tasks. */
 void rounds_queue(stint *s, struct control *c, const char *dir, int slot,
                   int level, double share, uint64_t dice);
 /* After the faults: repeats signals and closes, which Redis may have lost. */
 int rounds_release(stint *s, struct control *c);
+
+/* ---- rounds_tasks.c: changes their tasks ---------------------------------- */
+
+/* Draws a declaration, a change of many tasks, or an edit in that round (-1:
+ * none is queued whole). */
+int rounds_change_tasks(stint *s, int round, uint64_t *dice);
+/* After the faults: enables all tasks, and declares one for the last time. */
+int rounds_end_changes(stint *s);
+/* Has the last declaration run? */
+int rounds_declared_has_run(stint *s);
 
 /* ---- rounds_judge.c: judges their events --------------------------------- */
 

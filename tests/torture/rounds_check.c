@@ -113,13 +113,16 @@ int rounds_check(const struct rounds_check *c)
     }
     if (!c->clock_went_back)
         check_rate(j, starts_ms, n_paced);
+    if (!rounds_declared_has_run(c->s))
+        rounds_violation(j, -1, "the last declaration has not run");
     check_secrecy(c->node, j);
-    printf("%d rounds: %d tasks ran, %d of them unique; %d events; "
-           "%d changes of limits and the breaker; breakers opened: %d; rate "
-           "%s; %d violations\n",
-           c->n_rounds, n_ran, n_unique, j->n_events, c->n_changes, j->n_opened,
-           c->clock_went_back ? "not judged, the clock went back" : "judged",
-           j->n_violations);
+    printf(
+        "%d rounds: %d tasks ran, %d of them unique; %d events; "
+        "%d changes each of settings and of tasks; breakers opened: %d; rate "
+        "%s; %d violations\n",
+        c->n_rounds, n_ran, n_unique, j->n_events, c->n_changes, j->n_opened,
+        c->clock_went_back ? "not judged, the clock went back" : "judged",
+        j->n_violations);
     int n_violations = j->n_violations;
     free(starts_ms);
     free(j);

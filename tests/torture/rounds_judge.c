@@ -64,6 +64,8 @@ int rounds_on_event(const struct stint_event *e, void *judge)
     int n = (int)strtol(e->task_id, NULL, 10);
     int status = history_status(e->status, strlen(e->status));
     j->n_events++;
+    if (strcmp(e->task_id, ROUNDS_DECLARED) == 0)
+        return 0;
     if (n < 0 || n >= ROUNDS_MAX * ROUND_TASKS) {
         rounds_violation(j, -1, "an event names a task that nobody queued");
         return 0;

@@ -170,7 +170,7 @@ static int campaign_rounds(struct campaign *c)
     }
     for (int i = 0; i < c->n_nodes && c->level == 1; i++)
         node_do(&c->nodes[i], "CONFIG SET appendfsync everysec");
-    rounds_use_key(c->dir);
+    rounds_use_key(c->dir, 0);
     return 0;
 }
 
