@@ -167,8 +167,9 @@ def streams(url, pid, users):
     def follow(made):
         link = connect(url)
         link.settimeout(90)
-        link.sendall(b"GET /api/v1/events/stream HTTP/1.1\r\nHost: localhost\r\n"
-                     b"Cookie: %s\r\n\r\n" % cookie_of(made).encode())
+        link.sendall(b"GET /api/v1/events/stream HTTP/1.1\r\n"
+                     b"Host: localhost\r\nCookie: %s\r\n\r\n"
+                     % cookie_of(made).encode())
         equal("it follows", 200, status_of(link.recv(65536)))
         return link
 
@@ -180,7 +181,8 @@ def streams(url, pid, users):
                 return False
         return True
 
-    ann, vera = login(url, "ann", "correct horse"), login(url, "vera", "viewer pass")
+    ann = login(url, "ann", "correct horse")
+    vera = login(url, "vera", "viewer pass")
     of_ann, of_vera = follow(ann), follow(vera)
     ask(url, "POST", "/logout", {"Cookie": cookie_of(ann), **JSON,
                                  "Stint-CSRF": ann.json()["csrf"]}, b"")

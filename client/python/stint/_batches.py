@@ -101,7 +101,7 @@ class Batch:
     def _members(self, states: str) -> list[tuple[str, str]]:
         """Returns part and id of each, as they were queued. The second search
         finds those that have moved during the first."""
-        words = [states] if "WAITING" in states else [states, states + " RECORDS"]
+        words = [states] + [states + " RECORDS"] * ("WAITING" not in states)
         found = {(part, id): order_of(st, id) for part in self.parts
                  for one in words for id, st in self._search(part, one)}
         return sorted(found, key=found.__getitem__)

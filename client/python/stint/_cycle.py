@@ -39,7 +39,7 @@ class _Walk:
                 self.waiters[node].append(t)
 
     def _next(self, one: Task | str, before: str) -> list[Task | str] | None:
-        """Returns its waiters. None: it does not wait for `before` after all."""
+        """Returns its waiters. None: it does not wait for `before`."""
         own = self.waiters[_node(one)]
         if isinstance(one, Task):
             return [*own, *_batch(one, "batch")]
