@@ -32,6 +32,19 @@ exits "all run" 0 "$STINT" wait "${ids[@]}" --timeout 60
 equal "never over a limit" 3 "$(most)"
 equal "strictly in order with --running 1" "$(seq 20)" "$(cat "$tmp/order")"
 
+# A worker that lacks the function changes no order.
+echo '{"tasks": {"other": {"exec": ["true"]}}}' >"$tmp/old.json"
+worker old --config "$tmp/old.json"
+is_there() { "$STINT" workers --json | grep -q '"functions":"other"'; }
+until_true 30 "the worker without the function is there" is_there
+seq 40 | awk '{printf "{\"function\":\"note\",\"args\":[%d],\"limits\":[\"one/k\"%s]}\n",
+    $1, $1 % 2 ? "" : ",\"api\""}' >"$tmp/tasks"
+: >"$tmp/order"
+"$STINT" queue-task --file "$tmp/tasks" >"$tmp/ids" || fail "queueing"
+mapfile -t ids <"$tmp/ids"
+exits "all run beside it" 0 "$STINT" wait "${ids[@]}" --timeout 60
+equal "in order, whatever else they name" "$(seq 40)" "$(cat "$tmp/order")"
+
 # A worker that is killed frees its slot.
 "$STINT" queue-task nap --args '[60]' --id held --limit one/dead \
     --max-crashes 1 >/dev/null

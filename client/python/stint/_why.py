@@ -169,9 +169,9 @@ class Why:
         self.ahead = None if holds else self.place
         if self.limit and not holds:
             is_full = self.lack == "running"
+            is_idle = is_full and self.doing != "running"
             yield "It is due, and waits for limit %s: %s." % (
-                self.limit, "no slot is free" if is_full and self.doing != "running"
-                else _LACKS[self.lack])
+                self.limit, "no slot is free" if is_idle else _LACKS[self.lack])
             if self.doing in _DOINGS:
                 yield "Task %s %s, and %s." % (
                     self.other, "keeps a slot" if is_full else "is ahead",

@@ -85,7 +85,8 @@ class Control(WithServer):
         c.queue_task("lim", id="l2", limits=["one/a", "one/b"])
         c.queue_task("lim", id="l3", limits=["one/b"])
         for id, text in (("l1", "Its limit unset has no settings"),
-                         ("l2", "Task l1 keeps a slot"), ("l3", "Task l2 is ahead")):
+                         ("l2", "Task l1 keeps a slot"),
+                         ("l3", "Task l2 is ahead")):
             self.assertIn(text, c.why(id)["reason"])
             self.alike([c.why(id)], "why", id)
         c.act("delete", function="lim")
