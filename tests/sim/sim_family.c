@@ -151,7 +151,9 @@ static void family_waits(struct sim *s, const struct sim_call_view *c,
                  "after %s %s waits for %" PRId64
                  " tasks, but should for %" PRId64,
                  c->verb, t->id, t->rec.waits, open);
-    if (t->is_foreign || t->vague || family_is_telling(s, c))
+    /* A task with many parents learns by messages which of them have ended. */
+    if (t->is_foreign || strstr(t->text, " many=") != NULL || t->vague ||
+        family_is_telling(s, c))
         return; /* the news may be under way */
     if (t->rec.waits != open)
         sim_fail(s,
