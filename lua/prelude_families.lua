@@ -6,6 +6,7 @@
 -- goes with all that is said for it; and the children of a life that is over are
 -- told of that life's end, whatever their parent does since.
 
+local LINKS_MAX = 250 -- parents that a call tells of their child: 8 us each
 local own_group, shown, fate, post, untold, link, link_later, parent_ended, end_life
 do -- Lua has room for 200 names: others end with this file
 
@@ -61,7 +62,7 @@ link = function(w, now, id, r, ref)
 end
 
 -- The parents (GROUP/ID) are to know of their child by messages. So do those in its own
--- part if it has `many`: a call has no time to tell more than STEP. word: as for deliver.
+-- part if it has `many`: a call has no time for more than LINKS_MAX. word: as for deliver.
 link_later = function(w, now, id, refs, word)
     local l, at = list(w, 'ZADD', w.base .. ':messages'), num(now)
     local message, n = format('link %%1 %%2 %s/%s %s', own_group(w.base), id, word), #l

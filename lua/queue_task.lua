@@ -501,7 +501,7 @@ local function wait_for(i, r)
         return failed and fate(failed.ref, failed.status)
     end
     -- Later than that of those before it, which may be its parents.
-    r.wait, r.born, r.many = num(#open), num(now_us + i - 1), #open > STEP and '1' or nil
+    r.wait, r.born, r.many = num(#open), num(now_us + i - 1), #open > LINKS_MAX and '1' or nil
     local waits = list(w, 'SADD', base .. ':parents:' .. ids[i])
     local score, child = untold(r.born), own .. '/' .. ids[i]
     for k, p in ipairs(open) do

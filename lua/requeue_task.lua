@@ -66,7 +66,7 @@ local function wait_for_parents()
     local own, counts = own_group(base), which == 'all' and 'all' or mark
     local open, near, seen = list(w, 'SADD', base .. ':parents:' .. id), {}, {}
     local failed
-    local child, is_many = own .. '/' .. id, #ARGV - 6 > STEP
+    local child, is_many = own .. '/' .. id, #ARGV - 6 > LINKS_MAX
     r.born, r.many, seen[child] = num(now_us), is_many and '1' or nil, true
     for i = 7, #ARGV do
         local ref = ARGV[i]

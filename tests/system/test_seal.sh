@@ -162,9 +162,8 @@ contains "a refused task can be read" '"args":["s3cr-t-spool"]' \
 kill "$keyed"
 ended "$keyed" 10
 keyless queue blind heir --depends-on a
-exits "a parent's result without its key" 1 "$STINT" wait blind
-contains "is named" "result of a is encrypted with key $first" \
-    "$(field error blind --output)"
+until_true 10 "a parent's result waits for its key" shows "has key $first" blind
+equal "and costs no attempt" "QUEUED 0" "$(field status blind) $(field times_failed blind)"
 fsck_clean
 grep -rq "\"sealed\":\"$second" home || fail "Redis has no log of its writes"
 equal "no file has a secret" "" "$(grep -rl s3cr-t home spool ./*.log)"
