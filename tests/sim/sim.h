@@ -504,6 +504,7 @@ struct sim {
     struct sim_line lines[SIM_GROUPS][SIM_LINES];
     int64_t begin_ms;
     int64_t end_ms;    /* when the faults are over */
+    int64_t late_ms;   /* when a call of a dead connection last came */
     int64_t tidy_ms;   /* since then all tasks are stopped; 0: not yet */
     int64_t excuse_ms; /* faults of Redis explain all until then */
 

@@ -391,6 +391,7 @@ int sim_check_call(struct sim *s, const struct sim_call_view *c,
                    const struct sim_look *look)
 {
     check_trace(s, c);
+    s->late_ms = s->from_dead ? s->now_ms : s->late_ms;
     if (c->reply->type == REDIS_REPLY_ERROR &&
         strncmp(c->reply->str, "ERR", 3) == 0 &&
         strstr(c->reply->str, "Function not found") == NULL)

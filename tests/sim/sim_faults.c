@@ -245,14 +245,15 @@ static int end_is_quiet(struct sim *s)
 {
     if (s->n_clients > 0 || !sim_fleet_is_settled(s))
         return 0;
+    /* Operators look every three seconds for a setting that came late. */
+    if (s->late_ms != 0 && s->now_ms - s->late_ms < 4000)
+        return 0;
     int64_t n = 0;
     for (int i = 0; i < SIM_GROUPS; i++) {
         redisReply *r =
             sim_redis_ask(s, "EXISTS {stint:%s}:messages {stint:%s}:endings",
                           sim_groups[i], sim_groups[i]);
         n += r->type == REDIS_REPLY_INTEGER ? r->integer : 1;
-        /* A pause that came late is about to be ended. */
-        n += llabs(sim_redis_ms(s) - s->paused_ms[i]) < 4000;
         sim_redis_free(s, r);
     }
     return n == 0;

@@ -102,7 +102,10 @@ static void check_move(struct sim *s, const struct sim_call_view *c,
     if (sim_limits_is_gate(t) || (strcmp(c->verb, "stop_task") == 0 &&
                                   t->before.doomed_ms != 0 && *to == 'S'))
         return;
-    if (leaves_status(c->verb) && strcmp(from, to) == 0 && t->ended == NULL)
+    /* A declaration gives a new key also to a task that has ended. */
+    if (leaves_status(c->verb) && strcmp(from, to) == 0 &&
+        (t->ended == NULL ||
+         (strcmp(c->verb, "queue_task") == 0 && t->rec.seal != t->before.seal)))
         return;
     for (size_t i = 0; i < sizeof(moves) / sizeof(*moves); i++) {
         if (strcmp(moves[i].verb, c->verb) != 0)
