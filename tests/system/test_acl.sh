@@ -180,10 +180,10 @@ stint-worker save_state load_state signal_task watch edit_task
 stint-client signal_task watch edit_task
 stint-broker signal_task watch edit_task
 stint-admin signal_task watch edit_task
-stint-client join_batch change_batch batches
-stint-worker join_batch change_batch batches
-stint-broker join_batch change_batch batches
-stint-admin join_batch change_batch batches
+stint-client join_batch change_batch batches waiters
+stint-worker join_batch change_batch batches waiters
+stint-broker join_batch change_batch batches waiters
+stint-admin join_batch change_batch batches waiters
 stint-admin fsck_batches repair_batch
 stint-admin queue_task fire deliver messages stop_task requeue_task enable_task
 stint-admin disable_task delete_task task_status list stats why family
