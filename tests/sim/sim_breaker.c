@@ -182,8 +182,9 @@ int sim_breaker_spares(const struct sim *s, const struct sim_task *t)
     if (!b->is_steady)
         return t->rec.times_failed == t->n_failed;
     /* After its first failures, a task may have to pay. */
-    int may_pay = sim_limits_value(t->text, " spared=") >
-                  (s->features & FEATURE_SMALL ? 1 : 3);
+    int may_pay = t->rec.times_past > t->n_past || /* that clears the count */
+                  sim_limits_value(t->text, " spared=") >
+                      (s->features & FEATURE_SMALL ? 1 : 3);
     /* A series that has paid and goes on counts from 0 again. */
     may_pay |= t->rec.times_past > t->n_past;
     return b->is_open && (!may_pay || t->rec.times_failed == t->n_failed);
