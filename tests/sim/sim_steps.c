@@ -161,6 +161,8 @@ void sim_steps_changed(struct sim *s, struct sim_task *t)
         sim_fail(s, "%s is requeued, and does not wait for its signal", t->id);
     if (t->is_renewed && !sim_is_held(&t->rec))
         sim_steps_restart(t);
-    if (t->rec.heard > t->before.heard && t->rec.next_ms > sim_redis_ms(s))
+    /* A new start_time, declared during the run, comes first. */
+    if (t->rec.heard > t->before.heard && t->rec.next_ms > sim_redis_ms(s) &&
+        t->rec.next_ms != t->moved_ms)
         sim_fail(s, "%s has its signal, but is not due: %s", t->id, t->text);
 }
