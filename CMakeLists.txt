@@ -150,6 +150,7 @@ add_library(stintcore OBJECT
   client/lib/ids_exist.c
   client/lib/library.c
   client/lib/limits.c
+  client/lib/stray_limits.c
   client/lib/listing.c
   client/lib/locate.c
   client/lib/measures.c
@@ -161,6 +162,8 @@ add_library(stintcore OBJECT
   client/lib/queue.c
   client/lib/queue_and_wait.c
   client/lib/queue_check.c
+  client/lib/queue_cycle.c
+  client/lib/queue_declared.c
   client/lib/queue_confirm.c
   client/lib/queue_order.c
   client/lib/queue_send.c
@@ -229,6 +232,7 @@ add_library(stintcore OBJECT
   core/task/task.c
   core/task/task_edit.c
   core/task/task_fields.c
+  core/task/task_meaning.c
   core/task/task_name.c
   core/task/task_shown.c
   core/task/task_state.c

@@ -5,12 +5,21 @@
 -- set for it ('running=5 rate=100 per=60000 ...'; '': nothing), how many tasks have a
 -- slot, how many of these run, how many wait, how many began within `per`. What a
 -- NAME counts are tasks that name no key. Refuses: INVALID
+-- With the cursor "unset" it returns now_us, 0, and the NAMEs without settings that tasks
+-- have passed within a day.
 local base, one = KEYS[1], ARGV[4]
 local now, now_us = enter(ARGV, base)
 if one and not limits.is_name(one) then
     return redis.error_reply('INVALID a limit is NAME or NAME/KEY')
 end
 local reply, w = {num(now_us), '0'}, writer(base)
+if ARGV[3] == 'unset' then
+    for i, name in ipairs(redis.call('ZRANGEBYSCORE', base .. ':unset', num(now - DAY), '+inf',
+                                     'LIMIT', '0', '100')) do
+        reply[i + 2] = name
+    end
+    return reply
+end
 local found = {one, one and redis.call('HGET', base .. ':limits', one) or ''}
 if not one then
     local page = redis.call('HSCAN', base .. ':limits', ARGV[3], 'COUNT', '100')
@@ -23,9 +32,7 @@ for i = 1, #found, 2 do
     reply[n + 1], reply[n + 2] = name, found[i + 1]
     reply[n + 3] = num(redis.call('ZCARD', slots))
     reply[n + 4] = num(redis.call('ZCOUNT', slots, '1', '+inf'))
-    reply[n + 5] = num(redis.call('ZCARD', base .. ':line:' .. name)
-        + redis.call('ZCARD', base .. ':line:' .. name .. '!')
-        + redis.call('ZCARD', base .. ':naming:' .. name))
+    reply[n + 5] = num(limits.count_waiting(base, name))
     reply[n + 6] = num(redis.call('ZCOUNT', base .. ':starts:' .. name,
         '(' .. num(now - (limits.of(w, name).per or 0)), num(now)))
 end

@@ -19,12 +19,15 @@
 -- of a broadcast: parts, open, ran, bad, gone (lost with their workers), match
 -- (the next of a cronline, told by a part that ran); of a part of one: of;
 -- limits: what it names, sorted, with + between; slot: since when it has a slot in each
--- (ms); keeps: it waits for its next try, and keeps those of limits with running=1;
+-- (ms); keeps, sought: see prelude_limits.lua; spared: see prelude_breaker.lua;
 -- again: the mark of the call that queued it again; born: of a task that waits
--- for others, when it was queued (us); unique, hold, since, dup, renew: of unique
+-- for others, when it was queued (us); unique, hold, since, dup, renew, origin: of unique
 -- tasks, see prelude_unique.lua.
 -- saved, sent, heard, woken, awaits: see prelude_steps.lua.
--- from, till, off, moved, edited: see prelude_declared.lua.
+-- from, till, off, moved, edited, redo: see prelude_declared.lua.
+-- doomed: see postpone_task.lua. lenient: see requeue_task.lua. apart, asked: see release.lua.
+-- many: its parents hear of it by messages, see link_later in prelude_families.lua.
+-- turn: of a task with limits, the turn that it was queued with, for a later requeue.
 -- away, calm, and a broadcast's blame: see lose_run in prelude_series.lua.
 -- zoned: a worker lacked the time zone of its cronline, see release.lua.
 -- watch: who waits for it, see prelude_watch.lua.
@@ -35,12 +38,14 @@
 local FIELDS = {'begin', 'expire', 'repeats', 'period', 'drift', 'retry',
                 'delay', 'backoff', 'cap', 'level', 'disabled', 'ttl',
                 'missed', 'planned', 'trial', 'from', 'till', 'off', 'moved', 'edited',
+                'redo', 'origin', 'doomed', 'lenient', 'apart', 'asked', 'turn', 'many',
                 'discard', 'crashes', 'cron', 'anyway', 'cast', 'seal', 'run',
                 'failed', 'lost', 'away', 'calm', 'parked', 'parents', 'wait',
                 'kids', 'stopping', 'live', 'parts', 'open', 'ran', 'bad',
                 'saved', 'sent', 'heard', 'woken', 'awaits',
                 'gone', 'blame', 'match', 'of', 'again', 'born', 'onward',
                 'past', 'late', 'limits', 'slot', 'keeps', 'unique', 'hold', 'since',
+                'sought', 'spared',
                 'dup', 'renew', 'batch', 'counted', 'watch', 'zoned'}
 local KNOWN = {} -- the index of each
 for i = 1, #FIELDS do
@@ -173,7 +178,7 @@ end
 -- The score that the task has in its place: of those with scores.
 local function home_score(r, task)
     if r.status == 'QUEUED' then
-        return tonumber(r.slot or r.next)
+        return tonumber(not r.parked and r.slot or r.next)
     elseif r.status == 'RUNNING' then
         return tonumber(r.fence) -- a broadcast
     end

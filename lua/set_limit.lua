@@ -42,6 +42,12 @@ if text == '' then
 else
     put(w, 'HSET', key, name, text)
 end
-limits.touch(w, find(name, '/', 1, true) and '+' .. name or '*')
+local first = match(name, '^[^/]+')
+put(w, 'ZREM', base .. ':unset', first)
+-- With running=1, all lines that wait for it must give up their tickets and claims.
+local is_strict = (values.running or limits.read_values(
+    redis.call('HGET', key, first)).running) == 1
+local is_reordered = is_strict and redis.call('ZCARD', base .. ':turns:' .. name) > 1
+limits.touch(w, (name == first or is_reordered) and '*' or '+' .. name)
 flush(w, now)
 return {num(now_us), text == '' and 'NONE' or 'OK'}

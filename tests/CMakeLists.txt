@@ -178,6 +178,7 @@ set(script_tests
   test_fleet_command
   test_fleet_list
   test_fsck
+  test_gates
   test_heartbeat
   test_history
   test_kept_ids
@@ -284,6 +285,7 @@ set(both_tests
   test_fleet_command
   test_fleet_list
   test_fsck
+  test_gates
   test_heartbeat
   test_limits
   test_list
@@ -410,6 +412,7 @@ set(system_tests
   test_batch
   test_bench
   test_brevity
+  test_changes
   test_broadcast
   test_broker_acl
   test_breaker

@@ -27,10 +27,13 @@
  *   sim_collect.c   calls for many tasks
  *   sim_breaker.c   circuit breakers: held tasks lose no attempts
  *   sim_limits.c    limits by key: never more than they say
+ *   sim_model.c     a plain model of limits and their order
+ *   sim_progress.c  what can run ends, and nothing is left
  *   sim_fleet.c     commands for workers
  *   sim_starve.c    what is due starts
  *   sim_group.c     groups, their parts and pauses
- *   sim_removed.c   what was removed does not run
+ *   sim_removed.c   a change of many tasks misses none; what it removes does
+ *                   not run
  *   sim_declare.c   tasks get other options
  *   sim_unique.c    of unique tasks there is one at a time
  *   sim_steps.c     runs get the last state, and each signal once
@@ -89,7 +92,8 @@ int sim_group_named(int group);                  /* of which it is a part */
     X(FAULT_FLUSH, "flush", "Redis loses the functions")                       \
     X(FAULT_REFUSE, "refuse", "Redis is read-only, full, busy, loading")       \
     X(FAULT_ROLLBACK, "rollback", "Redis restarts with older data")            \
-    X(FAULT_FAILOVER, "failover", "a replica that lagged takes over")
+    X(FAULT_FAILOVER, "failover", "a replica that lagged takes over")          \
+    X(FAULT_ROLL, "roll", "a worker is replaced by one with other functions")
 
 enum sim_fault_at {
 #define SIM_FAULT_AT(name, word, text) name##_AT,
@@ -131,7 +135,7 @@ enum sim_fault {
     X(FEATURE_STEPS, "steps", "runs save, continue later, wait for signals")   \
     X(FEATURE_BATCH, "batch", "tasks are members of a batch, or wait for it")  \
     X(FEATURE_SEAL, "seal",                                                    \
-      "most tasks are encrypted; a worker may lack the key")                   \
+      "most tasks are encrypted; keys rotate, workers lack some")              \
     X(FEATURE_DECLARE, "declare", "tasks are declared anew, and edited")
 
 enum sim_feature_at {
@@ -221,7 +225,27 @@ struct sim_batched {
     int at;                  /* the count that this life is in */
     int n[SIM_BATCH_COUNTS]; /* of all its lives */
     int waits;               /* it is a callback, and has not gone on */
+    int is_lenient;          /* requeued: an old failure does not count */
     int saw_good, saw_bad;   /* since it was queued, the batch was over so */
+};
+
+/* How far a task has come with its limits. */
+enum sim_stage {
+    STAGE_AWAY, /* it has ended, is disabled or waits for other tasks */
+    STAGE_WAITING,
+    STAGE_PARKED,
+    STAGE_READY, /* it has its slots */
+    STAGE_RUNNING
+};
+
+/* What a task is to sim_model.c. */
+struct sim_place {
+    unsigned names; /* a bit for each of sim_limit_names */
+    enum sim_stage stage;
+    int64_t due_ms;
+    unsigned arrival; /* among those of the same ms; 0: nobody can tell */
+    int keeps;        /* its place: it has passed before */
+    int is_known;     /* the gate has known of it during the whole last call */
 };
 
 /* A task, or a part of a broadcast, as it was queued and as Redis had it after
@@ -268,14 +292,19 @@ struct sim_task {
     uint64_t fence;          /* the highest ever seen */
     struct sim_run *last;    /* what that was */
     const struct sim_run *reported; /* the last run that was accepted */
-    int64_t moved_ms;   /* declared during this run: the next; 0: as usual */
-    int is_renewed;     /* replaced while a worker has it: it runs once more */
-    int is_missed;      /* that is what its last report said */
-    const char *judged; /* status of the report accepted in this call,
+    int64_t moved_ms;  /* declared during this run: the next; 0: as usual */
+    int is_renewed;    /* replaced while a worker has it: it runs once more */
+    int64_t redo_ms;   /* changed during this run, which must not end it: it
+                           begins anew then; 0: it was not */
+    uint64_t declared; /* a digest of its declaration; 0: none, or edited */
+    int replacement;   /* the number of the last one that named its own id */
+    int is_missed, is_final; /* that is what its last report said */
+    const char *judged;      /* status of the report accepted in this call,
                                  NULL: none */
-    const char *ended;  /* constant, NULL: not yet */
+    const char *ended;       /* constant, NULL: not yet */
 
     struct sim_steps steps;
+    struct sim_place place;
 
     /* Whom it depends on; bit i of the sets is parents[i]. */
     struct sim_task *parents[SIM_PARENTS_MAX];
@@ -328,7 +357,8 @@ struct sim_run {
     int64_t missed;           /* and its rule then */
     int is_thread;
     enum run_outcome outcome;
-    int signal; /* that it died by; 0: by none */
+    int signal;   /* that it died by; 0: by none */
+    int is_final; /* its function calls the error final */
     int has_result;
     struct run_again again; /* of RUN_CONTINUED */
     char state[24];         /* the last one that it made; "": none */
@@ -336,6 +366,8 @@ struct sim_run {
     struct sim_run *call;
     struct member *member; /* the worker's, during the call */
     int is_answered;
+    int is_parted; /* it is to be released: its call has failed as a whole, or
+                      it could not decrypt the results of its parents */
     int needs_inputs; /* it has parents, and is for a program */
 };
 
@@ -351,7 +383,8 @@ struct sim_executor {
 struct sim_breaker {
     int is_open, is_steady; /* after the last call; that did not switch it */
     int64_t since_ms, until_ms; /* it may hold tasks, by Redis's clock */
-    int64_t trial_ms;           /* the last one; 0: none */
+    int has_spare;    /* a trial, for one that ended with a final error */
+    int64_t trial_ms; /* the last one; 0: none */
 };
 
 #define SIM_LIMITS 4 /* names, see sim_limits.c */
@@ -381,7 +414,8 @@ struct sim_life {
     struct sim_life *next; /* of the seed */
     struct sim *sim;
     int slot;
-    int dead; /* crashed, or left */
+    int dead;      /* crashed, or left */
+    int knows_all; /* functions */
     struct config config;
     struct log log;
     struct worker worker;
@@ -464,11 +498,14 @@ struct sim {
     int ends_quietly;             /* faults are over */
     int is_leaving;               /* and all were asked to leave */
     int is_batch_closed;
+    int is_rotated;   /* clients encrypt with the other key */
     int is_news_late; /* a parent ended then: nobody may tell */
     struct sim_limit limits[SIM_GROUPS][SIM_LIMITS];
     struct sim_line lines[SIM_GROUPS][SIM_LINES];
     int64_t begin_ms;
     int64_t end_ms;    /* when the faults are over */
+    int64_t late_ms;   /* when a call of a dead connection last came */
+    int64_t tidy_ms;   /* since then all tasks are stopped; 0: not yet */
     int64_t excuse_ms; /* faults of Redis explain all until then */
 
     struct sim_store *client_store;
@@ -483,7 +520,7 @@ struct sim {
     struct sim_task *parts;                  /* all that were, newest first */
     int n_ended[SIM_GROUPS][5]; /* COMPLETED FAILED TIMEOUT STOPPED EXPIRED */
     struct sim_run *runs;
-    unsigned n_calls, n_changes, n_turns;
+    unsigned n_calls, n_changes, n_turns, n_arrivals;
     int n_runs, n_recovered;
     int spins_max;
 };
@@ -717,15 +754,20 @@ void sim_cast_end(struct sim *s);
 /* sim_starve.c */
 void sim_starve_begin(struct sim *s);
 
-/* sim_removed.c: all QUEUED tasks of a group (-1: of any) and function (NULL:
- * any) are to go. is_done: so the client was told. */
+/* sim_removed.c: all tasks of a group (-1: of any) that fit are to be changed.
+ * is_done: so the client was told. */
 struct sim_removal *sim_removal_begin(struct sim *s, int named,
-                                      const char *function);
+                                      const struct stint_act_options *o);
+void sim_removal_look(struct sim *s); /* after the records were read */
 void sim_removal_end(struct sim *s, struct sim_removal *r, int is_done);
 void sim_removal_taken(struct sim *s, const struct sim_task *t);
 
 /* sim_declare.c. Follows edits and declarations; 1: it was a declaration. */
 int sim_declare_call(struct sim *s, const struct sim_call_view *c);
+/* Does the seed declare and replace tasks by their ids? Then it deletes none. */
+int sim_declares(const struct sim *s);
+/* The record has changed; before the counters are checked. */
+void sim_declare_changed(struct sim *s, struct sim_task *t);
 /* sim_check.c. A time as queue_task takes it, by Redis's clock. */
 int64_t sim_check_time(const struct sim *s, const char *text);
 
@@ -737,6 +779,9 @@ int sim_unique_is_duplicate(struct sim *s, const struct sim_call_view *c,
                             int index, struct sim_task *t,
                             const struct sim_kind *k, int64_t begin_ms,
                             int64_t expire_ms);
+/* The task is there, and the call names its id. */
+void sim_unique_again(struct sim *s, const struct sim_call_view *c, int index,
+                      struct sim_task *t, int64_t begin_ms, int64_t expire_ms);
 void sim_unique_look(struct sim *s);
 
 /* sim_steps.c. A run begins, and takes so long. */
@@ -768,7 +813,28 @@ int sim_breaker_holds(const struct sim *s, const struct sim_task *t);
 /* Does the failure that was just reported cost no attempt? */
 int sim_breaker_spares(const struct sim *s, const struct sim_task *t);
 
+/* Decides how a run that begins is to fail, if the seed has breakers. */
+void sim_breaker_start(struct sim *s, struct sim_run *r);
+
+/* sim_model.c. After sim_limits.c has read what is set. */
+void sim_model_look(struct sim *s, const struct sim_call_view *c);
+
+/* sim_progress.c */
+void sim_progress_begin(struct sim *s);
+/* Do limits and breakers stay to the end? Then it may take so much longer. */
+int sim_progress_keeps_rules(const struct sim *s);
+int64_t sim_progress_extra_ms(const struct sim *s);
+/* All tasks have settled. Has the rest stopped; returns 1 when nothing is left. */
+int sim_progress_is_tidy(struct sim *s);
+
 /* sim_limits.c */
+extern const char *const sim_limit_names[SIM_LIMITS];
+/* A bit for each that the task names; 0: it does not live in this group. */
+unsigned sim_limits_named(const struct sim_task *t, int group);
+/* The number behind a name such as "rate="; 0: there is none. */
+int64_t sim_limits_value(const char *text, const char *name);
+/* Do limits change all the time in this course, under many tasks? */
+int sim_limits_are_restless(const struct sim *s);
 /* What a task may name: a JSON array; constant. */
 const char *sim_limits_draw(const struct sim *s, uint64_t *dice);
 /* Do the tasks of this course compete for two narrow limits? */
@@ -801,6 +867,9 @@ void sim_seal_worker(struct sim_life *life);
 int sim_seal_may_run(const struct sim_life *life, const struct sim_task *t);
 void sim_seal_start(struct sim *s, const struct sim_run *r,
                     const struct run *run);
+/* The text of the error if the run reads results that its worker cannot decrypt;
+ * else NULL. */
+const char *sim_seal_locked(const struct json_t *parents);
 void sim_seal_call(struct sim *s, const struct sim_call_view *c);
 
 #endif

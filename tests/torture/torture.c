@@ -170,7 +170,7 @@ static int campaign_rounds(struct campaign *c)
     }
     for (int i = 0; i < c->n_nodes && c->level == 1; i++)
         node_do(&c->nodes[i], "CONFIG SET appendfsync everysec");
-    rounds_use_key(c->dir);
+    rounds_use_key(c->dir, 0);
     return 0;
 }
 
@@ -404,6 +404,7 @@ static void campaign_check_rounds(struct campaign *c)
     struct rounds_check o = {.s = campaign_connect(c, &err),
                              .node = nemesis_primary(&c->nemesis),
                              .n_rounds = c->control->n_rounds,
+                             .n_changes = c->control->n_changes,
                              .may_lose = c->level == 1,
                              .clock_went_back =
                                  campaign_has(c, FAULT_REDIS_CLOCK, 0)};

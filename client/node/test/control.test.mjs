@@ -145,6 +145,18 @@ test('dependents', {skip}, async () => {
     assert.equal((await client.taskStatus('dep2')).status, 'FAILED');
 });
 
+test('why at a limit', {skip}, async () => {
+    await server.stint('limit', 'solo', '--running', '1', '--group', 'gated');
+    for (const [id, limits, text] of [
+        ['l1', ['solo/a', 'unset'], /Its limit unset has no settings/],
+        ['l2', ['solo/a', 'solo/b'], /Task l1 keeps a slot/],
+        ['l3', ['solo/b'], /Task l2 is ahead/]]) {
+        await client.queueTasks([{id, function: 'f', group: 'gated', limits}]);
+        assert.match((await client.why(id)).reason, text);
+        await sameWhy(id);
+    }
+});
+
 test('why names troubles', {skip}, async () => {
     const call = (verb, key, ...args) =>
         server.cli('FCALL', `stint_${verb}`, '1', key, '1', '0', ...args);
