@@ -207,7 +207,8 @@ static int time_parse(const json_t *v, struct task_time *t)
     return time_text_read(json_string_value(v), &t->ms, &t->relative);
 }
 
-/* A number such as 300 or 20261225 is hardly meant as a day in 1970. */
+/* A number such as 300 or 20261225 is hardly meant as a day in 1970. 0 is:
+ * programs pass it for "at once". */
 static int time_read(const json_t *v, struct task_time *t)
 {
     const char *text = json_string_value(v);
@@ -215,7 +216,7 @@ static int time_read(const json_t *v, struct task_time *t)
         return -1;
     if (text != NULL && text[strspn(text, "0123456789.")] != '\0')
         return 0;
-    return time_has_ten_digits(t->ms) ? 0 : -1;
+    return t->ms == 0 || time_has_ten_digits(t->ms) ? 0 : -1;
 }
 
 static int flag_read(const json_t *v, int *flag)

@@ -71,7 +71,7 @@ function time(v) {
     const ms = timeParse(v instanceof Date ? v.getTime() / 1000 : v);
     // A number such as 300 or 20261225 is hardly meant as a day in 1970.
     const isNumber = typeof v === 'string' ? /^[\d.]+$/.test(v) : !(v instanceof Date);
-    if (isNumber && (Number(ms) < 1e12 || Number(ms) >= 1e13))
+    if (isNumber && Number(ms) !== 0 && (Number(ms) < 1e12 || Number(ms) >= 1e13))
         throw new Wrong(TIME_DIGITS);
     return ms;
 }

@@ -156,7 +156,7 @@ def _time(v: Any, *_: float) -> str:
         raise Wrong(_TIME_RANGE)
     is_number = (not v.strip("0123456789.") if isinstance(v, str)
                  else isinstance(v, (int, float)))
-    if is_number and not 10**12 <= ms < 10**13:  # 300 is no day in 1970
+    if is_number and ms and not 10**12 <= ms < 10**13:  # 300 is no day in 1970
         raise Wrong(_TIME_DIGITS)
     return ("%+d" if relative else "%d") % ms
 
