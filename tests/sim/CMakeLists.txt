@@ -58,3 +58,9 @@ set_tests_properties(sim/fleet sim/large sim/twice sim/real sim/shrink
 set_property(TEST sim/fleet PROPERTY COST 100)
 add_test(NAME sim/more COMMAND sim_fleet --from 401 --seeds 2000)
 set_tests_properties(sim/more PROPERTIES LABELS "sim;plain;long")
+
+# Rare courses: a task is declared anew during the run that opens its breaker,
+# and a rollback brings back a task while it is refused for a cycle.
+add_test(NAME sim/anew COMMAND sim_fleet --seed 56 --features all)
+add_test(NAME sim/cycle COMMAND sim_fleet --seed 774 --features all)
+set_tests_properties(sim/anew sim/cycle PROPERTIES LABELS sim TIMEOUT 300)

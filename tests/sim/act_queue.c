@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "batch_join.h"
 #include "err.h"
 #include "sim_client.h"
 
@@ -112,6 +113,19 @@ static int queue_was(struct sim_client *c, stint_task **tasks, size_t bad)
     return 1;
 }
 
+/* The task would wait for its own batch, so it is made anew without one. That
+ * holds also if a rollback has brought back an earlier life of it. */
+static void queue_leave_batch(struct sim_client *c, stint_task **tasks,
+                              size_t bad)
+{
+    if (batch_rule(tasks[bad]->rules, "batch=") == NULL)
+        sim_fail(c->sim, "%s is in no batch, but is refused for its own",
+                 c->tasks[bad]->id);
+    c->is_shut_out = 1;
+    stint_task_free(tasks[bad]);
+    tasks[bad] = NULL;
+}
+
 void act_queue(struct sim_client *c)
 {
     stint_task *tasks[BATCH_MAX] = {0};
@@ -127,8 +141,9 @@ void act_queue(struct sim_client *c)
             break;
         if (err.code == STINT_NOT_FOUND) /* a parent was deleted just now */
             sim_client_sleep(c, 20, 400);
-        else if ((err.code == STINT_STATE && strstr(err.text, " batch ")) ||
-                 (err.code == STINT_INVALID && strstr(err.text, "own batch")))
+        else if (err.code == STINT_INVALID && strstr(err.text, "own batch"))
+            queue_leave_batch(c, tasks, bad);
+        else if (err.code == STINT_STATE && strstr(err.text, " batch "))
             c->is_shut_out = 1;
         else if (!sim_client_again(c, &err) &&
                  !(err.code == STINT_EXISTS && queue_was(c, tasks, bad)))

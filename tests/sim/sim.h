@@ -503,10 +503,11 @@ struct sim {
     struct sim_limit limits[SIM_GROUPS][SIM_LIMITS];
     struct sim_line lines[SIM_GROUPS][SIM_LINES];
     int64_t begin_ms;
-    int64_t end_ms;    /* when the faults are over */
-    int64_t late_ms;   /* when a call of a dead connection last came */
-    int64_t tidy_ms;   /* since then all tasks are stopped; 0: not yet */
-    int64_t excuse_ms; /* faults of Redis explain all until then */
+    int64_t end_ms;       /* when the faults are over */
+    int64_t late_ms;      /* when a call of a dead connection last came */
+    int64_t postponed_ms; /* a bulk change held up a task until then */
+    int64_t tidy_ms;      /* since then all tasks are stopped; 0: not yet */
+    int64_t excuse_ms;    /* faults of Redis explain all until then */
 
     struct sim_store *client_store;
     struct learnt *learnt;      /* by clients; owned */

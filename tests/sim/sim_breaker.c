@@ -178,14 +178,17 @@ int sim_breaker_spares(const struct sim *s, const struct sim_task *t)
     if (i < 0 || !(s->features & FEATURE_BREAKER))
         return 0;
     const struct sim_breaker *b = &s->breakers[t->group][i];
+    /* A task that begins anew has paid, but its count is cleared. */
+    int is_anew = t->redo_ms != 0 && t->rec.start_ms == 0;
+    int has_paid = is_anew || t->rec.times_failed != t->n_failed;
     /* It depends on the order within the call that opens or closes it. */
     if (!b->is_steady)
-        return t->rec.times_failed == t->n_failed;
+        return !has_paid;
     /* After its first failures, a task may have to pay. */
     int may_pay = t->rec.times_past > t->n_past || /* that clears the count */
                   sim_limits_value(t->text, " spared=") >
                       (s->features & FEATURE_SMALL ? 1 : 3);
     /* A series that has paid and goes on counts from 0 again. */
     may_pay |= t->rec.times_past > t->n_past;
-    return b->is_open && (!may_pay || t->rec.times_failed == t->n_failed);
+    return b->is_open && (!may_pay || !has_paid);
 }

@@ -288,6 +288,19 @@ static int end_leavers_are_missed(struct sim *s)
     return n == 0;
 }
 
+/* Returns the time from which tasks have to settle. If Redis forgets that a bulk
+ * change removed a task, but not that it postponed it, the task waits that long. */
+static int64_t end_settles_from_ms(struct sim *s)
+{
+    for (int i = 0; i < s->n_tasks && s->back_at_ms != 0; i++) {
+        const struct sim_task *t = &s->tasks[i];
+        if (t->exists && t->ended == NULL && !t->is_to_stop &&
+            t->rec.doomed_ms > sim_redis_ms(s) && !sim_check_is_settled(s, t))
+            s->postponed_ms = s->now_ms;
+    }
+    return s->postponed_ms > s->end_ms ? s->postponed_ms : s->end_ms;
+}
+
 /* Have all tasks come to where they may stay? */
 static void end_on_look(struct sim *s, void *arg)
 {
@@ -312,7 +325,8 @@ static void end_on_look(struct sim *s, void *arg)
         end_leave(s);
         return;
     }
-    if (s->now_ms > s->end_ms + SETTLE_MS_MAX + sim_progress_extra_ms(s))
+    if (s->now_ms >
+        end_settles_from_ms(s) + SETTLE_MS_MAX + sim_progress_extra_ms(s))
         sim_fail(s, "%s is %s still: %s", open ? open->id : "news",
                  open ? open->rec.status : "on its way",
                  open ? open->text : "");
