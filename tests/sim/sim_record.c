@@ -399,7 +399,9 @@ static void check_ended(struct sim *s, struct sim_task *t)
     for (int i = 3; i < 8 && (bit & S_ENDED); i++)
         if (bit == 1 << i)
             t->ended = status_words[i];
-    if ((bit & S_ENDED) && !(was & S_ENDED)) {
+    /* A parent that has failed may end a new life in the call that begins it. */
+    int is_new_life = t->rec.again != t->before.again && t->rec.again != 0;
+    if ((bit & S_ENDED) && (!(was & S_ENDED) || is_new_life)) {
         for (int i = 3; i < 8; i++)
             s->n_ended[t->group][i - 3] += bit == 1 << i;
         sim_family_ended(s, t, t->ended);

@@ -89,9 +89,11 @@ static int removal_freed(const struct sim *s, const struct sim_removal *r,
         return 0;
     for (int i = 0; i < t->n_parents; i++) {
         const struct sim_task *p = t->parents[i];
+        /* A doomed task is also STOPPED if its parent fails by itself. */
         if (r->tasks[p - s->tasks].is_in &&
             (p->deleted ||
-             (p->ended != NULL && strcmp(p->ended, "STOPPED") == 0)))
+             (p->ended != NULL && strcmp(p->ended, "STOPPED") == 0 &&
+              (p->rec.doomed_ms == 0 || removal_freed(s, r, p)))))
             return 1;
     }
     return 0;
