@@ -77,6 +77,10 @@ is_stored() {
         { R BGREWRITEAOF >/dev/null && false; }
 }
 until_true 30 "28: a rewrite succeeds" is_stored
+kill "$redis"
+ended "$redis" 30
+LD_PRELOAD=$EIO_SHIM redis_up --appendfsync everysec
+redis_wait
 exits "28: the cure" 0 "$STINT" queue-task note --id e21
 until_e_ran() { # those that were not refused count as completed, too
     [ "$(grep '^e' "$tmp/ran" | sort -u | grep -c .)" -eq 21 ]
@@ -85,10 +89,6 @@ until_true 30 "28: the worker goes on alone" until_e_ran
 none_twice 21 e
 
 # ---- 29: the same with always: Redis ends, and comes, and ends
-is_rewritten() { # a disk that fails before would cost Redis its files
-    ! R INFO persistence | grep -E '^aof_rewrite_(in_progress|scheduled):1' >/dev/null
-}
-until_true 30 "the cure has written the file anew" is_rewritten
 R CONFIG SET appendfsync always >/dev/null
 touch "$STINT_EIO"
 ends_at_a_write() { # the first may find it loading still
