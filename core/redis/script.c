@@ -416,7 +416,7 @@ static void script_load_at(struct script_caller *c, const char *key,
                           key,
                           SCRIPT_PROTOCOL,
                           "0",
-                          "0"};
+                          "none"};
     size_t len[7];
     for (int i = 0; i < 7; i++)
         len[i] = strlen(argv[i]);

@@ -5,6 +5,7 @@ import glob
 import hashlib
 import os
 import re
+from unittest import mock
 
 from server import until
 from trial import BUILD, STINT, Trial
@@ -107,6 +108,16 @@ class Urls(Trial):
         self.assertIn("queue_task.lua", shared)
         self.assertEqual(int(server.info("memory")["number_of_cached_scripts"]),
                          len(shared))
+
+    def test_a_missing_script_and_a_group_in_parts(self):
+        service = self.imitate("no-function")
+        self.stint("group", "main", "--parts", "4")
+        self.order("open", service.url)
+        for name, app in list(self.apps.items()):
+            with self.subTest(name), mock.patch.object(self, "apps",
+                                                       {name: app}):
+                service.flush_scripts()
+                self.apps_queue("noop", 1)
 
     def test_a_silent_connection_is_left(self):
         service = self.imitate("failover")

@@ -246,7 +246,7 @@ export class Caller {
     // Another build of the same version stays: its workers may need it.
     async #load(group) {
         try {
-            const reply = await this.#fcall('fleet_list', group, ['0']);
+            const reply = await this.#fcall('fleet_list', group, ['none']);
             if (Number.parseInt(reply[2], 10) >= SCRIPT_LIBRARY ||
                 libraryText() === null)
                 return;

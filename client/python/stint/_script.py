@@ -224,7 +224,7 @@ class Caller:
         """Loads the functions unless Redis has them, or newer ones. Another
         build of the same version stays: its workers may need it."""
         try:
-            name = self._fcall("fleet_list", group, "0")[2]
+            name = self._fcall("fleet_list", group, ["none"])[2]
             if int(name.partition(" ")[0]) >= SCRIPT_LIBRARY:
                 return
         except Failed as why:
