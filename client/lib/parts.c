@@ -142,6 +142,8 @@ void parts_route(const struct stint *s, const char *group, const char *id,
 
 /* ---- The groups of the fleet --------------------------------------------- */
 
+#define REGISTER_AGAIN_MS 10000
+
 int client_register(struct stint *s, const char *group, struct stint_err *err)
 {
     struct args a;
@@ -149,7 +151,9 @@ int client_register(struct stint *s, const char *group, struct stint_err *err)
     struct group_known *row = parts_row(s, group);
     if (row == NULL)
         return err_set(err, STINT_NOMEM, "out of memory");
-    if (row->registered)
+    int64_t now_ms = clock_mono_ms();
+    if (row->registered && (now_ms - row->registered_ms < REGISTER_AGAIN_MS ||
+                            store_is_cluster(s->store)))
         return 0;
     int parts = row->parts;
     args_init(&a);
@@ -168,6 +172,7 @@ int client_register(struct stint *s, const char *group, struct stint_err *err)
         return -1;
     client_reply_free(r);
     row->registered = row->parts == parts;
+    row->registered_ms = now_ms;
     return 0;
 }
 

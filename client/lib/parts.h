@@ -14,6 +14,7 @@ struct group_known {
     int sure;         /* the group said so, not only the fleet's copy */
     int64_t heard_ms; /* when it did */
     int registered;   /* the fleet knows the group, with so many parts */
+    int64_t registered_ms; /* when it was told */
     int counted; /* the most parts it ever had, as stats said; 0: not heard */
     int64_t counted_ms; /* when it did */
 };
@@ -42,7 +43,9 @@ void parts_route(const struct stint *s, const char *group, const char *id,
  * where it is as long as the handle. NULL: out of memory. */
 struct group_known *parts_row(struct stint *s, const char *group);
 
-/* Sees that the fleet knows the group, once per handle. */
+/* Sees that the fleet knows the group. It tells the fleet again now and then, as
+ * Redis may have lost its data. In a cluster it does not: the group must go on
+ * while the fleet's node is away. */
 int client_register(struct stint *s, const char *group, struct stint_err *err);
 /* Returns the *n groups of the fleet, and learns their parts. free() it. NULL:
  * err. */

@@ -119,6 +119,22 @@ class Urls(Trial):
                 service.flush_scripts()
                 self.apps_queue("noop", 1)
 
+    def test_clients_name_their_group_again_after_redis_lost_it(self):
+        service = self.imitate("failover")
+        self.order("open", service.url)
+        self.apps_queue("noop", 1)
+        server = service.servers[0]
+
+        def is_named():
+            self.apps_queue("noop", 1)
+            return server.call("EXISTS", "{stint}:groups") == 1
+
+        for name, app in list(self.apps.items()):
+            with self.subTest(name), mock.patch.object(self, "apps",
+                                                       {name: app}):
+                server.call("FLUSHALL")
+                until("it names the group", is_named)
+
     def test_a_silent_connection_is_left(self):
         service = self.imitate("failover")
         # A client of redis-py that was passed in has its own timeouts.

@@ -8,6 +8,8 @@ import {BATCH_TASKS_MAX, PARTS_MAX} from './generated.js';
 import {memory} from './memory.js';
 import {partName, partOfId} from './parts.js';
 
+const REGISTER_AGAIN_MS = 10000;
+
 // Yields pages of all 'groups' or 'workers'; what changes meanwhile may come
 // twice.
 export async function* fleetPages(caller, what) {
@@ -120,8 +122,11 @@ export class Groups {
              (await this.look(group, [id])).size > 0);
     }
 
-    // Tells the fleet of the group, and again after so many milliseconds.
-    async register(group, againMs = Infinity) {
+    // Tells the fleet of the group, and again after so many milliseconds: Redis may
+    // have lost its data. In a cluster the default is never, as the group must go
+    // on while the fleet's node is away.
+    async register(group,
+                   againMs = this.#caller.connection.isCluster ? Infinity : REGISTER_AGAIN_MS) {
         const row = this.#row(group), now = performance.now();
         if (row.isRegistered && now - row.registeredAt < againMs)
             return;

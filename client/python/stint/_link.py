@@ -18,6 +18,8 @@ from ._script import Caller, Failed, Library
 from ._task import GROUP, Task
 from ._text import part_name, part_of_id
 
+REGISTER_AGAIN_S = 10.0
+
 
 class _Group:
     parts = 1
@@ -110,8 +112,12 @@ class Link:
         """Returns the part in which the task lives."""
         return part_name(group, part_of_id(id, self.parts_of(group)))
 
-    def register(self, group: str, again_s: float = math.inf) -> None:
-        """Tells the fleet of the group, and again after so many seconds."""
+    def register(self, group: str, again_s: float | None = None) -> None:
+        """Tells the fleet of the group, and again after so many seconds: Redis
+        may have lost its data. In a cluster the default is never, as the group
+        must go on while the fleet's node is away."""
+        if again_s is None:
+            again_s = math.inf if self.is_cluster else REGISTER_AGAIN_S
         known = self._groups.setdefault(group, _Group())
         now = time.monotonic()
         if known.is_registered and now - known.registered_at < again_s:
