@@ -89,6 +89,12 @@ int stint_doctor(stint *s, int durability, stint_finding_fn fn, void *arg,
     if (level != NULL)
         *level = d.level;
     missing_end(&d.missing, -1, err); /* a finding has told what is missing */
+    /* After a failover the host name leads elsewhere. A handle that only reads
+     * gets no READONLY that would tell it. */
+    const char *role = info_find(d.info, "role");
+    if (role != NULL && strncmp(role, "slave", 5) == 0 &&
+        !store_is_cluster(s->store))
+        store_async_reset(s->store);
     client_reply_free(info);
     return rc < 0 ? -1 : 0;
 }

@@ -184,11 +184,18 @@ static void fiber_pause(struct store *base, int64_t ms)
         async_yield_ms(c, CALL_TIME, ms);
 }
 
+/* The calls of others that are under way fail, and are repeated. */
+static void fiber_reset(struct store *base)
+{
+    store_async_reset(((struct stint_call *)base)->a->net);
+}
+
 static const struct store_ops fiber_ops = {.call = fiber_call,
                                            .wait = fiber_wait,
                                            .call_at = fiber_call_at,
                                            .is_cluster = fiber_is_cluster,
-                                           .pause = fiber_pause};
+                                           .pause = fiber_pause,
+                                           .reset = fiber_reset};
 
 void store_fiber_init(struct stint_call *c)
 {

@@ -135,6 +135,13 @@ class Urls(Trial):
                 server.call("FLUSHALL")
                 until("it names the group", is_named)
 
+    def test_a_broker_that_only_reads_becomes_ready_again(self):
+        service = self.imitate("failover")
+        self.broker_start()
+        until("it is ready", self.broker_is_ready)
+        service.failover()
+        until("it is ready again", self.broker_is_ready)
+
     def test_a_silent_connection_is_left(self):
         service = self.imitate("failover")
         # A client of redis-py that was passed in has its own timeouts.

@@ -88,6 +88,15 @@ class Trial(unittest.TestCase):
         self._broker = self.start([STINT, "broker", "--listen", "127.0.0.1:0"]
                                   ).stdout.readline().strip().rstrip("/")
 
+    def broker_is_ready(self):
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        try:
+            opener.open(self._broker + "/readyz", timeout=PATIENCE_S).close()
+        except urllib.error.HTTPError as why:
+            why.close()
+            return False
+        return True
+
     def post(self, task):
         """Queues by HTTP. The broker answers 503 while it has no Redis."""
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
