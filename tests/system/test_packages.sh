@@ -167,7 +167,7 @@ if /usr/bin/python3 -c 'import redis' 2>/dev/null; then
     exits "Python finds python3-stint" 0 \
         env PYTHONPATH="$usr/lib/python3/dist-packages" /usr/bin/python3 -B -c '
 import importlib.metadata, stint
-stint.Client().queue_task("f", id=importlib.metadata.version("stint"))'
+stint.Client().queue_task("f", id=importlib.metadata.version("stint-queue"))'
     equal "and queues" QUEUED "$(field status "$version")"
 fi
 if command -v node >/dev/null && [ -d /usr/share/nodejs/redis ]; then

@@ -12,9 +12,10 @@ socket=$sys/run/redis/redis.sock
 unit=stint-worker@main
 trap '' XFSZ # a limit on the size of files stands for a full disk
 
-# test_cluster.sh follows "Clusters", test_operations_doc.sh "Backing up".
+# test_idle_calls.sh follows "Fewer calls to Redis", test_cluster.sh "Clusters",
+# and test_operations_doc.sh "Backing up".
 equal "each section has a test" \
-    "Deploying,Upgrading,Sizing,Clusters,Backing up,When something is wrong" \
+    "Deploying,Upgrading,Sizing,Fewer calls to Redis,Clusters,Backing up,When something is wrong" \
     "$(sed -n 's/^## //p' "$manual" | paste -sd,)"
 page operations.md Upgrading
 
