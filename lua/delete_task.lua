@@ -21,6 +21,7 @@ if r.batch and not ENDED[r.status] then
     batches.end_member(w, r, 'DELETED')
 end
 tell(w, id, {status = 'GONE', worker = '-', fence = r.fence}, function_of(task))
+batches.drop_held(w, id, r)
 erase(w, id, r)
 put(w, 'UNLINK', base .. ':run:' .. id)
 put(w, 'UNLINK', base .. ':parents:' .. id)

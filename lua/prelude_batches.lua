@@ -34,6 +34,21 @@ function batches.awaited_by(task)
     return name and batches.is_name(name) and format('%s/@%s', batches.HOME, name) or nil
 end
 
+-- The message by which a task that requeue_task holds back asks its batch in the end.
+function batches.held_message(w, id, r, batch)
+    return format('link %s %s/%s @%s@held', string.gsub(batch, '/', ' '),
+                  own_group(w.base), id, r.born)
+end
+
+-- Takes that message back from a task that ends or goes.
+function batches.drop_held(w, id, r)
+    local batch = r.lenient and r.born
+        and batches.awaited_by(redis.call('HGET', w.base .. ':task', id) or '')
+    if batch then
+        put(w, 'ZREM', w.base .. ':messages', batches.held_message(w, id, r, batch))
+    end
+end
+
 -- ---- Counts ---------------------------------------------------------------------
 
 -- version: grows with each change. closed: 1, only runs may add. For the rate: so

@@ -160,6 +160,7 @@ local function finish(w, id, r, status, now, payload, cron)
     end
     if r.wait then
         put(w, 'UNLINK', w.base .. ':parents:' .. id)
+        batches.drop_held(w, id, r)
     end
     if r.limits then
         limits.free_slots(w, id, r)

@@ -255,6 +255,7 @@ function unique.take_key(w, q, i, r, now)
     if was.status ~= 'RUNNING' then
         if was.wait then
             put(w, 'UNLINK', w.base .. ':parents:' .. id)
+            batches.drop_held(w, id, was)
         end
         leave(w, id, was, was.parked and redis.call('HGET', w.base .. ':task', id))
         if was.limits then

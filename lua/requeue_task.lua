@@ -29,8 +29,7 @@ local w, ended = writer(base, 'requeue_task'), r.status
 
 -- Returns the last word of the reply.
 local function ask_batch()
-    local held = format('link %s %s/%s @%s@held', string.gsub(batch, '/', ' '),
-                        own_group(base), id, r.born)
+    local held = batches.held_message(w, id, r, batch)
     if hold == 'hold' then
         put(w, 'ZADD', base .. ':messages', num(now + HOLD_MS), held)
         return 'HELD'

@@ -267,6 +267,18 @@ TEST(test_a_held_callback_hears_of_members_that_were_requeued_with_it)
     REDIS("0", "EXISTS {stint:main}:messages");
 }
 
+TEST(test_a_held_callback_that_is_removed_leaves_no_message)
+{
+    for (int i = 0; i < 2; i++) {
+        rules_clean(NULL);
+        fail_batch();
+        EXPECT("OK HELD", "requeue_task", "then", "0", "5", "requeued hold");
+        REDIS("1", "ZCARD {stint:main}:messages");
+        EXPECT(i ? "OK" : "STOPPED", i ? "delete_task" : "stop_task", "then");
+        REDIS("0", "EXISTS {stint:main}:messages");
+    }
+}
+
 /* Whoever held it has died; or its batch is gone. */
 TEST(test_a_callback_that_is_requeued_alone_runs)
 {
