@@ -491,8 +491,7 @@ static int why_read(struct explaining *e, const struct redisReply *r,
     if (task_state_decode(&e->st, record, len))
         snprintf(e->st.status, sizeof(e->st.status), "BROKEN");
     e->retry = record_retry(record);
-    e->lacks_zone =
-        e->st.parked == PARKED_UNKNOWN && e->st.zoned;
+    e->lacks_zone = e->st.parked == PARKED_UNKNOWN && e->st.zoned;
     e->now_ms = reply_i64(r, 0) / 1000;
     e->due_ms = reply_i64(r, 3);
     e->why->ahead = reply_i64(r, 4);

@@ -46,7 +46,7 @@ struct task_state {
     int cron, cast, live, stopping;
     int saved, woken;       /* its runs get a state; the data of a signal */
     int64_t sent, heard;    /* signals that came; that ended a wait */
-    int zoned; /* a worker lacked the time zone of its cronline */
+    int zoned;              /* a worker lacked the time zone of its cronline */
     int64_t awaits;         /* AWAITS_TIME, AWAITS_SIGNAL or 0 */
     int anyway;             /* it runs however its parents ended */
     int onward;             /* a run that failed does not end the series */

@@ -175,6 +175,20 @@ row_a_worker_is_DEAD() {
     until_true 20 "it is DEAD" eval 'stint workers | grep "other.*DEAD"'
     let_through
 }
+row_a_worker_has_trouble() {
+    mkdir no_zones
+    TZDIR=$PWD/no_zones as worker worker zoneless --group zoned
+    queue echo --group-name zoned --cronline '0 3 * * *' --timezone Europe/Rome
+    exits "it is due" 0 stint run-now "$id"
+    until_true 20 "the worker has met it" prints Europe/Rome stint workers
+    follow 'stint workers' 0
+    contains "the cause" Europe/Rome "$out"
+    follow 'stint doctor' 0
+    contains "the cause" Europe/Rome "$out"
+    exits "the task goes" 0 stint delete-task "$id"
+    kill "$worker_pid"
+    ended "$worker_pid" 20
+}
 row_Redis_is_away() {
     gate
     systemctl stop redis-server
@@ -263,7 +277,7 @@ row_too_much_was_queued() {
     exits "it is gone" 1 stint task-status "$id"
 }
 
-mapfile -t rows < <(sed '1,/^| you see |/d' "$manual" | grep '^| ')
+mapfile -t rows < <(sed '1,/^| you see |/d; /^$/,$d' "$manual" | grep '^| ')
 equal "a function for each row" "${#rows[@]}" "$(declare -F | grep -c ' row_')"
 for passage in "${rows[@]}"; do
     symptom=${passage#| } symptom=${symptom%% |*}

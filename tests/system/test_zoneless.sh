@@ -53,8 +53,9 @@ contains "so does its log" "Europe/Rome" "$(grep 'warn event=trouble' "$tmp/bare
 contains "and doctor" "bare has trouble" "$("$STINT" doctor)"
 equal "nothing has run" "" "$(cat "$tmp/ran")"
 equal "list shows both" 2 "$("$STINT" list --status QUEUED --json | grep -c .)"
-exits "it runs other tasks of the function and the limit" 0 \
-    "$STINT" queue-task note --id other --limit one --wait
+exits "a task behind it in the limit" 0 "$STINT" queue-task note --id behind --limit one
+exits "it runs other tasks of the function" 0 "$STINT" queue-task note --wait
+equal "but keeps the limit's order" QUEUED "$(field status behind)"
 fsck_clean
 
 nightly cast --broadcast
@@ -65,6 +66,7 @@ equal "or a run" 0 "$(grep -c '^cast' "$tmp/ran")"
 worker full
 ran_once plain
 ran_once limited
+exits "then the task behind it" 0 "$STINT" wait behind
 exits "the broadcast again" 0 "$STINT" run-now cast
 ran_once cast
 for i in 1 2 3 4; do # whichever worker is woken first
