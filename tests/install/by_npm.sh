@@ -58,8 +58,9 @@ npx_ends TERM npm run worker --
 
 # A bundle runs where there is no node_modules with Stint or a driver.
 for format in cjs esm; do
+    minify=$([ $format = cjs ] && echo true || echo false)
     ending=${format/esm/mjs}
-    quietly "$tmp/node_modules/.bin/esbuild" main.mjs tasks.mjs --bundle \
+    quietly "$tmp/node_modules/.bin/esbuild" main.mjs tasks.mjs --bundle --minify="$minify" \
         --platform=node --format="$format" --outdir="$tmp/bundle" \
         --out-extension:.js=".$ending" --log-level=warning
     equal "esbuild has no warning" "" "$(<"$tmp/command.log")"

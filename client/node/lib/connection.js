@@ -11,11 +11,17 @@ import {reasonOf} from './reason.js';
 import {urlRead} from './url.js';
 
 const REPLY_ERRORS = ['ErrorReply', 'SimpleError', 'BlobError', 'ReplyError'];
+// A minifier renames those classes, so the first word of the text counts too.
+const REPLY_WORDS = new RegExp('^(ERR|WRONGTYPE|WRONGPASS|NOAUTH|NOPERM|DENIED|NOSCRIPT|' +
+    'LOADING|READONLY|MASTERDOWN|OOM|MISCONF|BUSY|NOREPLICAS|UNBLOCKED|MOVED|ASK|' +
+    'TRYAGAIN|CLUSTERDOWN|CROSSSLOT|INVALID|EXISTS|NOTFOUND|STATE|STALE|LEASE|PROTOCOL|' +
+    'TOOBIG|PARTS)( |$)');
 
 // Is it an error reply of Redis?
 export function isReplyError(err) {
     return REPLY_ERRORS.includes(err?.constructor?.name) ||
-        REPLY_ERRORS.includes(err?.name);
+        REPLY_ERRORS.includes(err?.name) ||
+        (err?.code === undefined && REPLY_WORDS.test(err?.message));
 }
 
 // Returns the text of an error reply. Redis 6 puts words of its own before the
