@@ -283,6 +283,8 @@ int cmd_change_run(const struct command *c, int argc, char **argv)
     }
     n += filter_rows(rows + n, &p.m.filter);
     int status = options_parse(c, rows, n, &common, argc, argv);
+    if (status < 0 && matches && common.url && !*common.url)
+        status = usage_fail(c, "--url has no value");
     if (status < 0)
         status = priority_take(c, &p, &common.words);
     if (status < 0)

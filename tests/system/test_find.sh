@@ -86,6 +86,7 @@ for command in {stop,requeue,enable,disable,delete}-task run-now "set-priority 1
 done
 exits "an empty filter" 2 "$STINT" delete-task --matching --tag "" --yes
 contains "is named" "--tag has no value" "$errout"
+exits "an empty URL" 2 "$STINT" delete-task --matching --tag m --url "" --yes
 exits "a list with one" 0 "$STINT" list --tag ""
 contains "warns" "--tag has no value" "$errout"
 exits "nobody to ask" 2 "$STINT" stop-task --matching --tag m

@@ -89,6 +89,8 @@ export async function act(caller, groups, action, given, options) {
     const args = action === 'priority' ? [priorityWord(options.priority)]
         : action === 'requeue'
             ? [options.reset ? '1' : '0', String(randomBytes(6).readUIntBE(0, 6))] : [];
+    if (Array.isArray(given) || given instanceof Map || given instanceof URLSearchParams)
+        throw new StintError('INVALID', 'filter: must be a plain object');
     const f = await filterRead(caller, given);
     for (const [name, value] of Object.entries(given))
         if ((value ?? '') === '' || value === false) // it would match every task
