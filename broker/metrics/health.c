@@ -53,6 +53,12 @@ static int see_finding(const struct stint_finding *f, void *arg)
     return 0;
 }
 
+/* Has a group a key of the wrong type? Redis and the other groups work then. */
+static int is_damage(int rc, const struct stint_err *why)
+{
+    return rc != 0 && strstr(why->text, "WRONGTYPE") != NULL;
+}
+
 int health_ready(stint *s, struct http_call *c, struct stint_err *err)
 {
     struct snapshot snap = {0};
@@ -61,10 +67,13 @@ int health_ready(stint *s, struct http_call *c, struct stint_err *err)
     size_t n_faults;
     (void)err;
     int rc = snapshot_take(&snap, s, SNAPSHOT_RATES | SNAPSHOT_WORKERS, &why);
-    if (rc == 0 && snap.missing.code == STINT_OK)
-        rc = stint_doctor(s, 0, see_finding, reasons, NULL, &n_faults, &why);
-    if (rc)
-        reason_add(reasons, "Redis: %s", why.text, 0);
+    if (is_damage(rc, &why) || (rc == 0 && snap.missing.code == STINT_OK)) {
+        why = (struct stint_err){0};
+        rc |= stint_doctor(s, 0, see_finding, reasons, NULL, &n_faults, &why);
+    }
+    if (why.code != STINT_OK)
+        reason_add(is_damage(rc, &why) ? warnings : reasons, "Redis: %s",
+                   why.text, 0);
     for (size_t i = 0; i < snap.n_groups && rc == 0; i++)
         if (health_is_stuck(&snap, &snap.groups[i]))
             reason_add(warnings,

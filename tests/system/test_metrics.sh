@@ -129,6 +129,13 @@ warns() {
 }
 until_true 60 "/readyz warns of it" warns
 equal "and the broker is ready" "200 application/json" "$status"
+redis-cli -s "$tmp/s" SET '{stint:stuck}:queued' x >/dev/null
+is_damaged() {
+    status=$(get /readyz)
+    grep -q WRONGTYPE "$tmp/body"
+}
+until_true 60 "/readyz tells of a damaged group" is_damaged
+equal "and stays ready" "200 application/json" "$status"
 
 # ---- Without Redis ---------------------------------------------------------------
 
