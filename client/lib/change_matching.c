@@ -520,7 +520,7 @@ int stint_act(stint *s, const struct stint_act_options *o,
     for (const char *at = rc == 0 ? act_resume(&a) : NULL; rc == 0 && begins;
          at = NULL) {
         rc = act_page(&a, s, at, err);
-        more = rc >= 0 && act_goes_on(&a);
+        more = rc == 0 && act_goes_on(&a);
         /* The next phase begins at once if the step has room. */
         begins = more && a.q.cursor[0] == '\0' && a.q.scanned < a.q.o.scan &&
                  a.sum.matched < a.o.limit;
