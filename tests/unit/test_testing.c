@@ -333,8 +333,10 @@ TEST(test_many_tasks_in_one_call)
 static int run_many_again(stint_run *call, void *arg)
 {
     (void)arg;
-    stint_run_answer(stint_run_at(call, 0), 0);
-    note(stint_run_id(stint_run_at(call, 1)));
+    stint_run *first = stint_run_at(call, 0);
+    if (strcmp(stint_run_id(first), "a") == 0)
+        stint_run_answer(first, 0);
+    note(stint_run_id(first));
     assert_int_equal(stint_run_again(call, 5, NULL), -1);
     return 0;
 }
@@ -346,8 +348,8 @@ TEST(test_a_refused_call_completes_no_open_task)
     OK(stint_worker_register(worker, "many", run_many_again, NULL, &o, &err));
     queue("{\"function\":\"many\",\"id\":\"a\"}");
     queue("{\"function\":\"many\",\"id\":\"b\"}");
-    assert_int_equal(run_due(), 2);
-    EXPECT_RAN("b ");
+    assert_int_equal(run_due(), 3); /* b is tried again in a call of its own */
+    EXPECT_RAN("a b ");
     EXPECT_STATUS("a", "COMPLETED");
     EXPECT_STATUS("b", "FAILED");
 }
