@@ -18,7 +18,7 @@ enter=(unshare -m sh -c 'mount -t proc proc "$0/proc" && exec chroot "$@"' "$bar
 root_make() {
     debootstrap --variant=minbase bookworm "$bare" &&
         cp /etc/hosts /etc/resolv.conf "$bare/etc" &&
-        "${enter[@]}" "$bare" env DEBIAN_FRONTEND=noninteractive sh -c \
+        "${enter[@]}" "$bare" env -u TMPDIR DEBIAN_FRONTEND=noninteractive sh -c \
             'apt-get update && apt-get install -y --no-install-recommends \
             -o Dpkg::Options::=--force-unsafe-io python3-venv nodejs npm ca-certificates'
 }
