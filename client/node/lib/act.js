@@ -89,7 +89,9 @@ export async function act(caller, groups, action, given, options) {
     const args = action === 'priority' ? [priorityWord(options.priority)]
         : action === 'requeue'
             ? [options.reset ? '1' : '0', String(randomBytes(6).readUIntBE(0, 6))] : [];
-    if (Array.isArray(given) || given instanceof Map || given instanceof URLSearchParams)
+    // A Map or a promise has no fields, and would match every task.
+    if (given instanceof Object && Object.keys(given).length === 0 &&
+        Object.prototype.toString.call(given) !== '[object Object]')
         throw new StintError('INVALID', 'filter: must be a plain object');
     const f = await filterRead(caller, given);
     for (const [name, value] of Object.entries(given))

@@ -106,7 +106,8 @@ test('events', {skip}, async () => {
 
 test('act', {skip}, async () => {
     for (const filter of [{gruop: 'wide'}, {tag: undefined}, {tag: ''}, {scheduled: false},
-                          [], new Map([['tag', 'x']]), {status: 'RUNNING'}])
+                          [], new Map([['tag', 'x']]), Promise.resolve({tag: 'x'}),
+                          {status: 'RUNNING'}])
         await assert.rejects(client.act('delete', filter), {code: 'INVALID'});
     assert.equal((await client.act('delete', {group: 'wide'}, {dry_run: true})).matched, 1103);
     assert.equal((await client.act('priority', {id: 'w'}, {priority: 7})).done, 2);
