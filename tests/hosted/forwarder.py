@@ -50,6 +50,10 @@ class Forwarder:
         silent, self._silent = self._silent, threading.Event()
         silent.set()
 
+    def silence_new(self):
+        """Lets new connections swallow everything too, until silence()."""
+        self._silent.set()
+
     def _serve(self, client):
         is_silent = self._silent.is_set
         with client, contextlib.suppress(OSError):

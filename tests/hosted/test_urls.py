@@ -5,6 +5,7 @@ import glob
 import hashlib
 import os
 import re
+import threading
 from unittest import mock
 
 from server import until
@@ -141,6 +142,15 @@ class Urls(Trial):
         until("it is ready", self.broker_is_ready)
         service.failover()
         until("it is ready again", self.broker_is_ready)
+
+    def test_a_connection_that_is_silent_from_its_start_is_left(self):
+        service = self.imitate("failover")
+        service._forwarder.silence_new()
+        self.order("open", service.url)
+        recovery = threading.Timer(2, service.silence)
+        recovery.start()
+        self.apps_queue("noop", 4)
+        recovery.join()
 
     def test_a_silent_connection_is_left(self):
         service = self.imitate("failover")

@@ -279,7 +279,9 @@ export class Connection {
     // node-redis 4.5 stops reading for good if a reply is split within the length
     // of an empty array.
     leaveIfSilent() {
-        if (this.isReady && performance.now() - this.#askedMs >= SILENT_MS)
+        // Our own connection may also have gone silent while it was set up.
+        if ((this.isReady || this.#isOwn) &&
+            performance.now() - this.#askedMs >= SILENT_MS)
             this.#leaveServer();
     }
 
