@@ -12,6 +12,7 @@ import socket
 import subprocess
 import sys
 import threading
+import weakref
 from collections.abc import Sequence
 from concurrent.futures import Future
 
@@ -23,6 +24,17 @@ from ._registry import handlers
 from ._session import GRACE_S, Session
 
 _one = threading.Lock()  # the hooks of a process are for one worker at a time
+_sockets: weakref.WeakSet[socket.socket] = weakref.WeakSet()
+
+
+def _close_sockets() -> None:
+    """The worker ends when its socket closes, so a fork must not keep that."""
+    for sock in _sockets:
+        sock.close()
+
+
+if hasattr(os, "register_at_fork"):  # Windows has no fork
+    os.register_at_fork(after_in_child=_close_sockets)
 
 
 def _program() -> str:
@@ -95,6 +107,7 @@ class Worker:
                started: Future[None]) -> None:
         with contextlib.ExitStack() as stack:
             ours, theirs = map(stack.enter_context, socket.socketpair())
+            _sockets.update((ours, theirs))
             own = Loop(loop or asyncio.new_event_loop())
             stack.callback(own.close)
             guest = _Guest(ours, own, self._grace, started)

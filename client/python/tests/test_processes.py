@@ -243,3 +243,23 @@ class Inside(Case):
             os._exit(0)
             ''').stdout.split()[-1]
         self.until(lambda: not os.path.exists("/proc/%s/fd/0" % pid))
+
+    def test_the_worker_ends_although_a_fork_of_the_application_lives(self):
+        pid = self.run_app('''
+            import warnings
+            warnings.simplefilter("ignore", DeprecationWarning)  # of fork
+            with open("log", "w") as log:  # so the worker holds no pipe of ours
+                out = os.dup(1)
+                for fd in 1, 2:
+                    os.dup2(log.fileno(), fd)
+            worker = Worker().start()
+            if os.fork() == 0:
+                os.close(out)
+                while os.path.exists("tasks.py"):  # until the test ends
+                    time.sleep(0.05)
+                os._exit(0)
+            assert tasks.once.delay().get(60) == os.getpid()
+            os.write(out, b" %d" % worker._process.pid)
+            os.kill(os.getpid(), 9)
+            ''', -9).stdout.split()[-1]
+        self.until(lambda: not os.path.exists("/proc/%s/fd/0" % pid))
