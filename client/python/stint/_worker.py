@@ -92,6 +92,8 @@ class Worker:
         self._process: subprocess.Popen[bytes] | None = None
         self._thread: threading.Thread | None = None
         self._closing = threading.Event()
+        self._ended = threading.Event()
+        self._pid: int | None = None  # of the process that has the thread
 
     def _spawn(self, sock: socket.socket) -> subprocess.Popen[bytes]:
         env = dict(os.environ)
@@ -138,6 +140,7 @@ class Worker:
                 raise
             started.set_exception(e)
         finally:
+            self._ended.set()
             _one.release()
 
     def _begin(self, loop: asyncio.AbstractEventLoop | None) -> Future[None]:
@@ -152,10 +155,12 @@ class Worker:
         if not _one.acquire(blocking=False):
             raise Error("this process has a worker already", "STATE")
         self._closing.clear()
+        self._ended.clear()
         self._thread = threading.Thread(
             target=contextvars.copy_context().run, name="stint.Worker",
             args=(self._main, loop, started), daemon=True)
         self._thread.start()
+        self._pid = os.getpid()
         return started
 
     def start(self) -> Worker:
@@ -181,8 +186,13 @@ class Worker:
 
     def wait(self) -> None:
         """Waits until the worker has ended, as by `stint terminate`."""
-        if self._thread is not None:
-            self._thread.join()
+        if self._thread is None:
+            return
+        # After Ctrl-C in join, Python may take a running thread for ended.
+        if (self._pid == os.getpid()
+                and threading.current_thread() is not self._thread):
+            self._ended.wait()
+        self._thread.join()
 
     def close(self) -> None:
         """Takes no more tasks, lets runs finish for `shutdown` seconds, and

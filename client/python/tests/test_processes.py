@@ -228,6 +228,34 @@ class Inside(Case):
              for t in map(self.status, ("late", "deaf", "cut"))],
             [("TIMEOUT", 1), ("TIMEOUT", 1), ("QUEUED", 0)])
 
+    def test_ctrl_c_in_wait_lets_runs_finish(self):
+        self.run_app('''
+            import signal, sys, traceback
+            signal.signal(signal.SIGINT, signal.default_int_handler)
+            main = threading.get_ident()
+            def is_in(name):
+                return any(
+                    at.f_code is getattr(stint.Worker, name).__code__ for at, _
+                    in traceback.walk_stack(sys._current_frames()[main]))
+            def press():
+                while not is_in("wait"):
+                    time.sleep(0.05)
+                signal.pthread_kill(main, signal.SIGINT)
+                while not is_in("close"):
+                    time.sleep(0.05)
+                os.mkdir("go")
+            try:
+                with Worker(shutdown=60) as worker:
+                    tasks.block.options(id="b").delay()
+                    until("blocks.b")
+                    threading.Thread(target=press, daemon=True).start()
+                    worker.wait()
+            except KeyboardInterrupt:
+                sys.exit(130)
+            ''', 130)
+        self.assertEqual(self.status("b")["status"], "COMPLETED")
+        self.assertEqual(self.count("stopped.*"), 1)
+
     def test_what_keeps_it_from_starting_is_raised(self):
         for text, said in (
                 ("Worker(concurrency=0).start()", "ended with status 2"),
