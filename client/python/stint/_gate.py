@@ -6,7 +6,7 @@ How a run is interrupted depends on where it runs:
 - The main thread gets SIGURG. Its handler raises Cancelled, which ends
   time.sleep and the like. Processes without a handler ignore SIGURG.
 - Another thread gets Cancelled at its next line of Python. A call that blocks
-  does not end.
+  does not end. Within logging and our output it comes afterwards: _shield.py.
 - An asyncio task is cancelled."""
 from __future__ import annotations
 
@@ -17,6 +17,7 @@ from collections.abc import Callable
 from typing import Optional
 
 from ._run import Cancelled, Run
+from ._shield import Shield
 
 # Interrupts the run. The gate's lock is held.
 Way = Optional[Callable[["Gate"], None]]
@@ -52,6 +53,11 @@ class Gate:
             self.is_spent = True
             raise Cancelled(str(self.run.cancel_reason))
 
+    def catch_up(self) -> None:
+        """Raises Cancelled in the run's own thread, unless a knock has."""
+        with self._lock:
+            self.raise_if_due()
+
     def knock(self) -> bool:
         """Interrupts the run if that is due. Any thread may call it. Returns
         True if it has tried."""
@@ -74,7 +80,7 @@ def by_signal(_: Gate) -> None:
 
 
 def in_this_thread() -> Way:
-    ident = threading.get_ident()
+    ident, shield = threading.get_ident(), Shield()
 
     def interrupt(gate: Gate) -> None:
         import ctypes  # few processes need it
@@ -85,9 +91,13 @@ def in_this_thread() -> Way:
         # Python takes only a class, and calls it without arguments.
         kind = type("Cancelled", (Cancelled,),
                     {"__init__": init, "__module__": Cancelled.__module__})
-        gate.is_spent = True
-        ctypes.pythonapi.PyThreadState_SetAsyncExc(ctypes.c_ulong(ident),
-                                                   ctypes.py_object(kind))
+        with shield.lock:
+            if shield.depth:
+                shield.put_off = gate.catch_up
+                return
+            gate.is_spent = True
+            ctypes.pythonapi.PyThreadState_SetAsyncExc(ctypes.c_ulong(ident),
+                                                       ctypes.py_object(kind))
 
     return interrupt
 

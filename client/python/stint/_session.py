@@ -22,7 +22,16 @@ from collections.abc import Callable
 from functools import partial
 from typing import NoReturn
 
-from . import _gate, _json, _leftovers, _outcome, _output, _perform, _run
+from . import (
+    _gate,
+    _json,
+    _leftovers,
+    _outcome,
+    _output,
+    _perform,
+    _run,
+    _shield,
+)
 from ._frames import BrokenFrame, Frames, frame
 from ._gate import Gate
 from ._generated import JSON_DEPTH_MAX
@@ -80,6 +89,8 @@ class Session:
         self._quits = False  # Ctrl-C was pressed
         self._prepare_hello()
         _leftovers.install()
+        if threads:
+            _shield.install()
         if not self.is_guest:
             signal.signal(signal.SIGURG, self._raise_if_due)
 
@@ -116,6 +127,7 @@ class Session:
             o = dict(o, run=run.run_id)
         data = frame(_json.dumps(o, JSON_DEPTH_MAX + 1))
         in_main = threading.get_ident() == self._main
+        _shield.enter()
         self._sending += in_main
         try:
             with self._lock:
@@ -125,6 +137,7 @@ class Session:
             if in_main:
                 self._sending -= 1
                 self._raise_if_due()
+            _shield.leave()
 
     def _send_of_run(self, run: Run, o: Frame) -> None:
         if os.getpid() != self._pid:

@@ -180,6 +180,42 @@ async def leaves_task():
         raise KeyError
     await asyncio.gather(sibling(), first())
 
+class Slow:
+    """A lock. Its first taker is cancelled just after it has got it."""
+    def __init__(self, lock):
+        self.lock, self.release, self.is_new = lock, lock.release, True
+    def acquire(self):
+        self.lock.acquire()
+        if self.is_new:
+            self.is_new = False
+            begun()
+            while not current_run().is_cancelled():
+                time.sleep(0.01)
+            time.sleep(0.2)  # for the exception, which follows at once
+    __enter__ = acquire
+    def __exit__(self, *_):
+        self.release()
+
+@task
+def logs(where):
+    handler = logging.StreamHandler()
+    log = logging.Logger("log")
+    log.addHandler(handler)
+    owner, name = {"handler": (handler, "lock"), "flush": (handler, "lock"),
+                   "module": (logging, "_lock"),
+                   "output": (current_run()._send.__self__, "_lock")}[where]
+    plain, lock = getattr(owner, name), threading.RLock()
+    setattr(owner, name, Slow(lock))
+    try:
+        {"flush": handler.flush, "output": lambda: print(end="text")}.get(
+            where, lambda: log.error("text"))()
+        while True:
+            time.sleep(0.01)
+    except stint.Cancelled:
+        return lock._is_owned()
+    finally:
+        setattr(owner, name, plain)
+
 meeting = threading.Barrier(8)
 
 @task
@@ -349,6 +385,15 @@ class DefOnThreads(WithDef, Case):
                 self.begin("meets", id=id)
             self.assertEqual([self.d.get()["result"] for _ in range(8)],
                              [10] * 8)
+
+    def test_a_cancel_leaves_no_lock_of_logging_or_of_the_output_taken(self):
+        for where in "handler", "flush", "module", "output":
+            with self.subTest(where):
+                self.d = self.start()
+                answer = self.cancel("logs", where)
+                while answer["type"] == "output":
+                    answer = self.d.get()
+                self.assertIs(answer["result"], False)
 
 
 class AsyncAlone(WithAsync, Case):

@@ -1,0 +1,76 @@
+# SPDX-License-Identifier: MIT
+"""Puts off the interruption of a thread while it holds a lock that runs share.
+
+An exception from another thread can arrive between `acquire` and `try`, and
+then nobody releases the lock. So a thread calls `enter` before it takes such a
+lock, and `leave` after it has released it. logging has no hooks for that, so
+`install` wraps its functions. Outside a run the wrappers change nothing."""
+from __future__ import annotations
+
+import functools
+import logging
+import os
+import threading
+from collections.abc import Callable
+from typing import Any
+
+_here = threading.local()
+
+
+class Shield:
+    """Belongs to one run, and to the thread that makes it. An interruption
+    within `enter` may leave `depth` too high, but a run gets only one."""
+
+    def __init__(self) -> None:
+        self.lock = threading.RLock()  # a finalizer may log meanwhile
+        self.depth = 0
+        self.put_off: Callable[[], None] | None = None  # `leave` calls it
+        _here.shield = self
+
+
+def enter() -> None:
+    shield: Shield | None = getattr(_here, "shield", None)
+    if shield is not None:
+        with shield.lock:
+            shield.depth += 1
+
+
+def leave() -> None:
+    """Raises the interruption that was put off, after the outermost lock."""
+    shield: Shield | None = getattr(_here, "shield", None)
+    if shield is None:
+        return
+    with shield.lock:
+        shield.depth = max(0, shield.depth - 1)
+        if shield.depth or shield.put_off is None:
+            return
+        put_off, shield.put_off = shield.put_off, None
+    put_off()
+
+
+def _wrap(owner: object, name: str, *, enters: bool, leaves: bool) -> None:
+    plain = getattr(owner, name)
+
+    @functools.wraps(plain)
+    def call(*args: Any, **named: Any) -> Any:
+        if enters:
+            enter()
+        try:
+            return plain(*args, **named)
+        finally:
+            if leaves:
+                leave()
+
+    setattr(owner, name, call)
+
+
+@functools.cache  # once
+def install() -> None:
+    _wrap(logging.Handler, "handle", enters=True, leaves=True)
+    _wrap(logging.Handler, "acquire", enters=True, leaves=False)
+    _wrap(logging.Handler, "release", enters=False, leaves=True)
+    if hasattr(logging, "_acquireLock"):  # Python 3.13 uses `with` instead
+        _wrap(logging, "_acquireLock", enters=True, leaves=False)
+        _wrap(logging, "_releaseLock", enters=False, leaves=True)
+    # Nobody interrupts a fork, and a thread that it lacks may hold the lock.
+    os.register_at_fork(after_in_child=lambda: vars(_here).clear())
