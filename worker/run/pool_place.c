@@ -478,7 +478,8 @@ static void place_hear_answer(struct place *p, struct pool_run *e,
                               const char *json)
 {
     int64_t max_rss_bytes = e->run->settings.max_rss_bytes;
-    json_object_del(p->pool->displaced, e->run->id);
+    if (!e->is_displaced)
+        json_object_del(p->pool->displaced, e->run->id);
     place_let_go(p, e);
     if (e->is_given_up)
         pool_run_return(e);
@@ -537,6 +538,9 @@ static void place_hear(struct place *p, const struct heard *h,
     if (h->hear == pool_run_on_failed &&
         json_is_true(json_object_get(frame, "unrun")))
         place_hear_unrun(p, e, frame);
+    if (h->hear == pool_run_on_failed && m == NULL &&
+        json_is_true(json_object_get(frame, "unsure")))
+        sharing_judge_unsure(e);
     if (h->is_step && call != NULL)
         resident_break(&p->resident, AGAIN_COLLECTS);
     else if (m != NULL)

@@ -12,10 +12,19 @@
 /* A task that is known to be innocent gets one point for a release, any other
  * two. So even the innocent run alone in the end, and get finished. */
 #define ALONE_POINTS 2
+/* A task that is answered with "unsure" goes back twice, and then fails. */
+#define UNSURE_POINTS (2 * ALONE_POINTS)
 
 static json_int_t points_of(const struct pool_run *e)
 {
     return json_integer_value(json_object_get(e->pool->displaced, e->run->id));
+}
+
+static void points_set(const struct pool_run *e, json_int_t points)
+{
+    if (json_object_size(e->pool->displaced) >= DISPLACED_MAX)
+        json_object_clear(e->pool->displaced);
+    json_object_set_new(e->pool->displaced, e->run->id, json_integer(points));
 }
 
 int sharing_is_alone(const struct pool_run *e)
@@ -111,7 +120,6 @@ static int has_ignored(const struct pool_run *e)
 
 void sharing_judge(struct place *p)
 {
-    struct pool *pool = p->pool;
     int points = ALONE_POINTS;
     for (const struct pool_run *e = p->run; e != NULL; e = e->next)
         if (has_ignored(e))
@@ -120,12 +128,16 @@ void sharing_judge(struct place *p)
         e->is_displaced = e->had_company && e->ending != RUN_STOPPED &&
                           !has_ignored(e) &&
                           (e->ending == RUN_COMPLETED || p->n_held > 1);
-        if (!e->is_concurrent)
-            continue;
-        if (json_object_size(pool->displaced) >= DISPLACED_MAX)
-            json_object_clear(pool->displaced);
-        json_object_set_new(pool->displaced, e->run->id,
-                            json_integer(e->is_displaced ? points_of(e) + points
-                                                         : ALONE_POINTS));
+        if (e->is_concurrent)
+            points_set(e,
+                       e->is_displaced ? points_of(e) + points : ALONE_POINTS);
     }
+}
+
+void sharing_judge_unsure(struct pool_run *e)
+{
+    e->is_displaced =
+        e->ending == RUN_COMPLETED && points_of(e) < UNSURE_POINTS;
+    if (e->is_displaced)
+        points_set(e, points_of(e) + ALONE_POINTS);
 }

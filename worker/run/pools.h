@@ -245,6 +245,9 @@ int sharing_room(const struct place *p);
 int sharing_spare(const struct pool *pool);
 /* Must the run have a process to itself all the same? */
 int sharing_is_alone(const struct pool_run *e);
+/* The run has failed by an error that may be another's: displaces it, unless
+ * that has happened to its task too often. */
+void sharing_judge_unsure(struct pool_run *e);
 /* The process for a run; NULL: it has to wait. */
 struct place *sharing_find_place(struct pool *pool, const struct pool_run *e);
 /* A place to start a process at for runs that wait; NULL: none. */

@@ -33,7 +33,8 @@ const BLOCK_MS = 1000; // a handler that keeps other runs waiting so long is log
  * @property {{error: unknown}} [fault] what it threw where nobody caught it
  * @property {(error: unknown) => void} [giveUp] ends the wait for its handler; it
  *     is there as long as the handler goes on
- * @property {NodeJS.Timeout} [timer] calls giveUp */
+ * @property {NodeJS.Timeout} [timer] calls giveUp
+ * @property {NodeJS.Timeout} [limit] ends the run; see suspectAll */
 
 function helloFrame() {
     const modules = new Map();
@@ -86,6 +87,10 @@ export class Child {
         socket.on('error', (err) => this.end(err.message));
         registry.nAnnounced++;
         this.send(hello);
+    }
+
+    get nRuns() {
+        return this.#runs.size;
     }
 
     get isIdle() {
@@ -201,16 +206,25 @@ export class Child {
         const {run} = going, startMs = performance.now();
         const invoked = invoke(run, (working) => this.#watch(going, working));
         this.#blockingLog(run.function, performance.now() - startMs);
-        const frame = await invoked;
+        await this.#finish(going, await invoked);
+    }
+
+    /** Sends the last frame of a run, unless the run has had one.
+     * @param {Going} going @param {string} frame */
+    async #finish(going, frame, lingers = false) {
+        const {run} = going;
         clearTimeout(going.timer);
+        clearTimeout(going.limit);
         if (going.isSole) // what comes after the last frame would be lost
             await outputFlushed();
+        if (this.#going(run) === undefined)
+            return;
         outputUntap(run);
         Run.close(run);
         this.#runs.delete(run.runId);
         if (going.isSole)
             current.sole = null;
-        this.#sendLast(run, going.early ?? frame, going.giveUp !== undefined);
+        this.#sendLast(run, going.early ?? frame, lingers || going.giveUp !== undefined);
         if (this.isIdle)
             this.#host.onIdle?.();
     }
@@ -262,6 +276,20 @@ export class Child {
                     ? Math.max(0, this.#host.graceMs - FAULT_MS) : 0);
             }, FAULT_MS);
         return true;
+    }
+
+    /** An error that nobody caught may have cut off the callback that any run waits
+     * for. Gives up each run that is under way and does not end within `ms`.
+     * @param {unknown} error @param {number} ms
+     * @param {() => void} onLate is called before that */
+    suspectAll(error, ms, onLate) {
+        for (const going of this.#runs.values())
+            going.limit ??= setTimeout(() => {
+                onLate();
+                const frame = going.fault ? failureFrame(going.fault.error)
+                                          : {...failureFrame(error), unsure: true};
+                this.#finish(going, JSON.stringify(frame), true);
+            }, ms);
     }
 
     /** @param {Run} run @param {unknown} value */

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Serves the tasks of a process that a worker has started, and ends that process.
+import {executionAsyncResource} from 'node:async_hooks';
 import {createRequire} from 'node:module';
 import net from 'node:net';
 import {pathToFileURL} from 'node:url';
@@ -13,6 +14,10 @@ import {registry} from './registry.cjs';
 
 const GRACE_S = 5; // of a worker that does not tell its own
 const FLUSH_MS = 2000; // should nobody read the pipes any more
+// After an error that nobody caught, the runs under way have this long to end, or
+// the grace if that is longer.
+const UNBLAMED_MS = 10000;
+const BLAMED_MS = 30000; // the error has failed a run, so the others are likely well
 
 /** @param {number} status */
 async function exit(status) {
@@ -27,6 +32,12 @@ async function leave(status, graceMs) {
     setTimeout(() => exit(1), Math.max(graceMs, GRACE_S * 1000));
     await hooksStop((err) => process.stderr.write(`stint: onStop: ${traceback(err)}\n`));
     await exit(status);
+}
+
+// A timer has the context of the run that set it. The callbacks of a connection have
+// that of the run that opened it, whichever run they serve.
+function isInTimer() {
+    return ['Timeout', 'Immediate'].includes(executionAsyncResource().constructor?.name);
 }
 
 /** @param {net.Socket} socket
@@ -49,13 +60,23 @@ function childStart(socket, options) {
             await leave(fault === undefined ? status : 1, graceMs);
         }});
     process.on('uncaughtException', (err, origin) => {
-        const run = current.storage.getStore(), isBlamed = child.blame(err);
-        if (!isBlamed)
+        const run = current.storage.getStore();
+        const isException = origin !== 'unhandledRejection';
+        const isUnclear = isException && child.nRuns > 1 && !isInTimer();
+        const isBlamed = !isUnclear && child.blame(err);
+        if (isUnclear)
+            uncaughtLog(err, 'it may come from any run of this process');
+        else if (!isBlamed)
             uncaughtLog(err, `that fails no task: it comes from ${
                 run ? `task ${run.id}, which has ended` : 'outside all runs'}`);
+        child.suspectAll(err, Math.max(graceMs, isBlamed ? BLAMED_MS : UNBLAMED_MS), () => {
+            if (options === null) { // this worker gives runs back only if we exit
+                status = 1;
+                child.end();
+            }
+        });
         // An exception may have left any state behind. A rejection leaves at most a
         // handler that goes on, and the last frame of its run says so.
-        const isException = origin !== 'unhandledRejection';
         if (isException && options !== null && !isSpoilt)
             child.send({type: 'retire', reason: 'an exception that nobody caught'});
         isSpoilt ||= isException || (isBlamed && options === null);

@@ -20,7 +20,8 @@ const at = (name) => path.join(server.folder, name);
 writeFileSync(at('tasks.mjs'), `
 import {execFile} from 'node:child_process';
 import {once} from 'node:events';
-import {existsSync} from 'node:fs';
+import {existsSync, writeFileSync} from 'node:fs';
+import net from 'node:net';
 import {setTimeout as sleep} from 'node:timers/promises';
 import {promisify} from 'node:util';
 import {task} from '${new URL('../index.js', import.meta.url)}';
@@ -37,6 +38,23 @@ task('rejects', async (run) => { Promise.reject(new Error('mine'));
                                  await once(run.signal, 'abort'); });
 task('deaf', async (run, file) => { await until(file); });
 task('nan', () => NaN);
+// One connection serves all runs, and the first query opens it.
+const echo = net.createServer((peer) => peer.pipe(peer)).listen(0, '127.0.0.1').unref();
+await once(echo, 'listening');
+const callbacks = [];
+let shared;
+function query(callback) {
+    shared ??= net.connect(echo.address().port, '127.0.0.1')
+        .on('data', (bytes) => bytes.forEach(() => callbacks.shift()()));
+    callbacks.push(callback);
+    shared.write('q');
+}
+if (process.env.OPENS_EARLY)
+    await new Promise(query);
+task('asks', async (run, file) => { await new Promise(query);
+    writeFileSync(file + '.asked', ''); await until(file); });
+task('throws', () => new Promise(() => query(() => { throw new Error('bug'); })));
+task('rejects_there', () => new Promise(() => query(async () => { throw new Error('bug'); })));
 // The lock is free only when all that an earlier try started has ended.
 task('program', (run, file) => promisify(execFile)('sh', ['-c',
     'flock -nE 75 "$0" sh -c "trap \\\\"\\\\" TERM; sleep 999"; [ $? != 75 ] || : >"$0.twice"',
@@ -90,6 +108,38 @@ test('one bad run of 100 costs the others nothing', {skip}, async (t) => {
     assert.equal((await ended(deaf)).status, 'TIMEOUT');
     assert.ok(!existsSync(`/proc/${pid}`), 'its process is gone when it is reported');
     assert.notEqual((await end('pid')).result, pid);
+});
+
+test('an error in a callback of a shared connection strands no run', {skip}, async (t) => {
+    const failed = async (end, name) => {
+        const {status, error} = await end(name);
+        assert.deepEqual([status, error], ['FAILED', 'Error: bug']);
+    };
+    const afterOpener = async (name) => {
+        const {end, gate} = served(t, '--concurrency', '1');
+        writeFileSync(gate, '');
+        await end('asks', [gate]);
+        await failed(end, name);
+        assert.equal((await end('asks', [gate])).status, 'COMPLETED');
+    };
+    const besideOpener = async () => {
+        const {client, ended, end, gate, worker} = served(t);
+        const id = await client.queueTask('asks', [gate]);
+        await until(() => existsSync(`${gate}.asked`), () => worker.log);
+        const guilty = failed(end, 'throws');
+        await until(() => /release/.test(worker.log), () => worker.log);
+        writeFileSync(gate, '');
+        assert.equal((await ended(id)).status, 'COMPLETED');
+        await guilty;
+    };
+    const withoutOpener = () => { // no try of it can be blamed
+        process.env.OPENS_EARLY = '1';
+        const {end} = served(t);
+        delete process.env.OPENS_EARLY;
+        return failed(end, 'rejects_there');
+    };
+    await Promise.all([afterOpener('throws'), afterOpener('rejects_there'), besideOpener(),
+                       withoutOpener()]);
 });
 
 test('programs end with their run, and effects do not repeat', {skip}, async (t) => {
