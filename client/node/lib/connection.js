@@ -6,7 +6,7 @@ import net from 'node:net';
 
 import {StintError} from './errors.js';
 import {memory, NOWHERE} from './memory.js';
-import {copyOf, end, open} from './open.js';
+import {copyOf, end, nodesOf, open} from './open.js';
 import {reasonOf} from './reason.js';
 import {urlRead} from './url.js';
 
@@ -81,6 +81,8 @@ export class Connection {
     #lateMs = -Infinity; // when an answer came late
     #askedMs = Infinity; // since when no command has been answered
     #url;
+    #nodes = []; // of a cluster: they outlive a connection, as the URL's may be gone
+    #turn = 0; // counts the connections that reached no node of a cluster
     #given; // the program's connection, if we have left it for a copy
     #calls = 0; // that are on their way
     #idle; // the timer of `unref`
@@ -110,7 +112,8 @@ export class Connection {
 
     #open() {
         const {conn, connect, leave, primary, node, url} =
-            this.#url === undefined ? copyOf(this.#given) : open(this.#url);
+            this.#url === undefined ? copyOf(this.#given)
+                : open(this.#url, this.#nodes, this.#turn);
         this.#leave = leave;
         this.#node = node;
         this.#connect = connect;
@@ -337,6 +340,11 @@ export class Connection {
 
     async #drop() {
         this.#isDropped = true;
+        const nodes = this.#url !== undefined && this.isCluster ? nodesOf(this.#conn) : [];
+        if (nodes.length > 0)
+            this.#nodes = nodes;
+        else
+            this.#turn++;
         this.#leave?.();
         if (this.#primary !== undefined)
             this.#primary.close();

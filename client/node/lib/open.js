@@ -12,6 +12,8 @@ import {credentials} from './secrets.js';
 import {tlsOptions} from './tls.js';
 import {urlRead} from './url.js';
 
+const NODES_KEPT = 16;
+
 // Returns a module that the program or this package can load, or null.
 export function moduleOf(name) {
     const program = process.argv[1] ?? path.join(process.cwd(), 'program');
@@ -100,7 +102,7 @@ const REDIS = {
     },
     // Waits for a node that is away only after the first connection; before, it
     // tries the next node. Version 4 would wait for ever.
-    cluster(redis, url) {
+    cluster(redis, url, turn) {
         const tlsAt = tlsOptions(url), user = userOf(url);
         let isThere = false, cause;
         const reconnectStrategy = (tries) => isThere
@@ -108,8 +110,10 @@ const REDIS = {
         const credentialsProvider = isFromFile(user) ? { // from version 5 on
             type: 'async-credentials-provider',
             credentials: async () => ({...user})} : undefined;
+        const rootNodes = url.nodes.map((_, i) =>
+            ({socket: socketAt(url.nodes[(turn + i) % url.nodes.length], tlsAt)}));
         const conn = abortable((signal) => redis.createCluster({
-            rootNodes: url.nodes.map((node) => ({socket: socketAt(node, tlsAt)})),
+            rootNodes,
             nodeAddressMap: (address) => socketAt(nodeAt(address), tlsAt),
             RESP: 2, defaults: Object.defineProperties(
                 {credentialsProvider, socket: {reconnectStrategy, signal}},
@@ -123,6 +127,7 @@ const REDIS = {
         return {conn, leave: () => { isThere = false; }, async connect() {
             cause = undefined;
             await conn.connect().catch((err) => {
+                rootNodes.push(rootNodes.shift()); // 4.5 tries only the first
                 throw cause ?? err; // err says only that no node answers
             });
             isThere = true;
@@ -198,18 +203,32 @@ export function copyOf(given) {
     return {conn, connect: () => conn.connect()};
 }
 
+/** Returns some of the nodes that a connection to a cluster knows.
+ * @returns {{host: string, port: number}[]} */
+export function nodesOf(conn) {
+    const all = typeof conn.call === 'function' // ioredis
+        ? conn.nodes('all').map((node) => node.options)
+        : conn.masters?.map((node) => nodeAt(node.address)) ??
+            conn.getMasters().map((node) => node.client.options.socket); // before 4.6
+    return all.slice(0, NODES_KEPT).map(({host, port}) => ({host, port}));
+}
+
 // Returns, for a URL:
 // - conn, or primary, whose connection may change
 // - connect: to be called before the first command
 // - leave: to be called before the end
 // - node: the address of a single server without TLS
 // - url: as urlRead returns it
-export function open(text) {
+// nodes: more nodes of a cluster to try, as nodesOf returned them. turn: at which
+// node to begin.
+export function open(text, nodes = [], turn = 0) {
     const url = urlRead(text);
+    url.nodes.push(...nodes.filter(({host, port}) =>
+        !url.nodes.some((one) => one.host === host && one.port === port)));
     const [how, module] = library();
     const said = {url};
     if (url.kind === 'cluster')
-        return {...how.cluster(module, url), ...said};
+        return {...how.cluster(module, url, turn), ...said};
     const user = userOf(url);
     if (url.kind === 'redis' && !url.tls)
         said.node = url.nodes[0];

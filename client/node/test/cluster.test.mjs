@@ -3,9 +3,11 @@
 import assert from 'node:assert/strict';
 import {execFileSync} from 'node:child_process';
 import {mkdtempSync, rmSync} from 'node:fs';
+import net from 'node:net';
 import {tmpdir} from 'node:os';
 import path from 'node:path';
 import test from 'node:test';
+import {setTimeout as sleep} from 'node:timers/promises';
 import {fileURLToPath} from 'node:url';
 
 import {Client, Refused, StintError} from '../index.js';
@@ -81,4 +83,23 @@ test('a client of one node says what it needs', async (t) => {
         assert.match(reason.message, /a node of a cluster: pass a client of/);
     }
     await disconnect();
+});
+
+test('an idle client outlives the only node of its URL',
+     {skip: missing.length > 1 ? 'no library is here' : false}, async () => {
+    const sockets = [];
+    const door = net.createServer((socket) => {
+        const node = net.connect(Number(nodes[0][1]), nodes[0][0]);
+        sockets.push(...[socket, node].map((one) => one.on('error', () => {})));
+        socket.pipe(node).pipe(socket);
+    });
+    await new Promise((resolve) => door.listen(0, '127.0.0.1', resolve));
+    const client = new Client(`redis+cluster://127.0.0.1:${door.address().port}`,
+                              {namespace: 'idle', unref: true});
+    await client.queueTask('f');
+    door.close();
+    sockets.forEach((socket) => socket.destroy());
+    await sleep(500); // it closes its connections after 100 ms
+    assert.equal(await client.queueTask('f', [], {id: 'later'}), 'later');
+    await client.close();
 });
