@@ -11,9 +11,9 @@
 struct group_known {
     group_name name;
     int parts;
-    int sure;         /* the group said so, not only the fleet's copy */
-    int64_t heard_ms; /* when it did */
-    int registered;   /* the fleet knows the group, with so many parts */
+    int sure;              /* the group said so, not only the fleet's copy */
+    int64_t heard_ms;      /* when it did */
+    int registered;        /* the fleet knows the group, with so many parts */
     int64_t registered_ms; /* when it was told */
     int counted; /* the most parts it ever had, as stats said; 0: not heard */
     int64_t counted_ms; /* when it did */
