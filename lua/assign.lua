@@ -360,7 +360,20 @@ if only ~= '' then
     end
 end
 
-for _, key in ipairs(sources) do
+-- Up to which score tasks are taken from the ith source. Parked tasks do not pass
+-- earlier ones of their priority, which wait in the sources behind theirs.
+local function bound_of(i)
+    local level = match(sources[sources[i]] or '', '^(%-?%d+)z?:')
+    local least = now
+    for k = i + 1, level and #sources or 0 do
+        local other = sources[k]
+        local score = match(sources[other] or '0', '^%-?%d+') == level and first_score(other)
+        least = math.min(least, tonumber(score or least))
+    end
+    return '(' .. num(least + 1)
+end
+
+for at, key in ipairs(sources) do
     local limit = want - taken
     if only ~= '' or limit <= 0 or bytes > BYTES_MAX or w.is_spent then
         break
@@ -370,7 +383,7 @@ for _, key in ipairs(sources) do
     elseif breakers then
         limit = room_in(key)
     end
-    local ids, scores = first_of(key, later, limit)
+    local ids, scores = first_of(key, sources[key] and bound_of(at) or later, limit)
     fit(ids)
     if ids[1] then
         local n = hand_out_all({ids = ids, scores = scores, states = fetch(state.key, ids),

@@ -185,6 +185,16 @@ TEST(test_unknown_function)
     REDIS("999999999997", "ZSCORE {stint:main}:queued a");
 }
 
+TEST(test_parked_tasks_pass_no_earlier_one)
+{
+    rules_queue_at("g1", "g", "-30", "", "");
+    rules_queue_at("g2", "g", "-10", "", "");
+    assert_string_equal(rules_assign("w1", 5, 0, "f"), "");
+    rules_queue_at("f", "f", "-20", "", "");
+    assert_string_equal(rules_assign("w2", 5, 0, "f g"), "g1 f");
+    assert_string_equal(rules_assign("w2", 5, 0, "f g"), "g2");
+}
+
 /* More functions that nobody knows than a script looks through. */
 TEST(test_many_unknown_functions)
 {
