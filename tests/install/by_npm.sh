@@ -58,12 +58,14 @@ npx_ends TERM npm run worker --
 
 # A bundle runs where there is no node_modules with Stint or a driver.
 for format in cjs esm; do
-    minify=$([ $format = cjs ] && echo true || echo false)
     ending=${format/esm/mjs}
-    quietly "$tmp/node_modules/.bin/esbuild" main.mjs tasks.mjs --bundle --minify="$minify" \
+    quietly "$tmp/node_modules/.bin/esbuild" main.mjs tasks.mjs --bundle \
         --platform=node --format="$format" --outdir="$tmp/bundle" \
         --out-extension:.js=".$ending" --log-level=warning
     equal "esbuild has no warning" "" "$(<"$tmp/command.log")"
+    # The tasks keep their names, which the application looks for in a traceback.
+    quietly "$tmp/node_modules/.bin/esbuild" main.mjs --bundle --minify \
+        --platform=node --format="$format" --outfile="$tmp/bundle/main.$ending"
     main=(node "$tmp/bundle/main.$ending")
     serve=("$stint" worker --node "$tmp/bundle/tasks.$ending")
     application_run "a bundle as $format" system
