@@ -246,7 +246,9 @@ looks "groups" groups
 contains "shows the rest" "${groups[$other]}" "$out"
 exits "doctor finds a fault" 1 "$STINT" doctor
 contains "it says which" "a primary does not answer" "$out"
-contains "and looks at the rest" "workers take tasks" "$out"
+# The worker may still tell that the lost node could not wake it.
+grep -qE '^(ok +workers .*workers take tasks|warning +workers .*cannot be woken)' <<<"$out" ||
+    fail "doctor does not look at the workers: $out"
 exits "a task elsewhere is found" 0 "$STINT" why alive
 exits "and waited for" 0 "$STINT" wait alive
 # says ROUTE PART...: 200, and each of these in the answer
