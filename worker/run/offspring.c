@@ -67,6 +67,18 @@ static enum owner owner_read(pid_t pid, const char *run)
     return owner;
 }
 
+/* A process that is ending has given up its memory, and with it the environment
+ * that named its run, a moment before it is a zombie. */
+static int is_ending(pid_t pid)
+{
+    FILE *file = proc_open(pid, "statm");
+    if (file == NULL)
+        return began_read(pid) < 0;
+    int first = fgetc(file);
+    fclose(file);
+    return first == '0' || first == EOF;
+}
+
 static void children_visit(const struct search *s, pid_t pid, enum owner owner,
                            int depth, uint64_t mark);
 
@@ -83,7 +95,7 @@ static void process_visit(const struct search *s, pid_t pid, enum owner owner,
         children_visit(s, pid, owner, depth + 1, 0);
     if (began < s->began || owner == OWNER_OTHER)
         return;
-    if (owner == OWNER_UNKNOWN && !s->o->is_alone)
+    if (owner == OWNER_UNKNOWN && !s->o->is_alone && !is_ending(pid))
         s->o->n_unclear++;
     else if (kill(pid, s->signal_number) == 0)
         s->o->n_own++;
