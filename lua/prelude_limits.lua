@@ -17,8 +17,8 @@ do -- Lua has room for 200 names: others end with this file
 
 local NAMES_STEP = 40 -- limits that the tasks of a call name: each takes up to 80 us
 local LISTED = 1      -- in w.touched: this call puts the line into :lines
--- So long a parked task has its slots for the worker that sought it (ms). That is longer
--- than the pause between two trials of a breaker.
+-- How long a parked task keeps its slots for the worker that sought it, in ms. This is
+-- longer than the pause between two trials of a breaker.
 local SOUGHT_MS = 90000
 
 -- The names in 'api/acme+gpu'; a line of tasks that keep their place ends with !.

@@ -1,5 +1,5 @@
--- waiters: who waits for a task or a batch? Clients follow the answers before they queue
--- a member of a batch, which must not wait for that batch itself.
+-- waiters: lists what waits for a task or a batch. A client follows these lists before it
+-- queues a member of a batch, because a member must not wait for its own batch.
 -- FLAGS: no-writes
 -- ARGV[3] id, or @NAME of a batch  ARGV[4] PART/ID of what has named it as a waiter, or ''
 -- Returns now_us, then OTHER: the id is of another task by now, or of none; or OK, and
