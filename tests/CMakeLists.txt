@@ -740,6 +740,9 @@ if(PYTHON_PROGRAM)
              ${CMAKE_CURRENT_SOURCE_DIR}/lint/${name}.py ${PROJECT_SOURCE_DIR})
     set_tests_properties(lint/${name} PROPERTIES LABELS lint)
   endforeach()
+  add_test(NAME lint/generated COMMAND ${PYTHON_PROGRAM} -B
+           ${PROJECT_SOURCE_DIR}/tools/generate --check)
+  set_tests_properties(lint/generated PROPERTIES LABELS "lint;plain")
 endif()
 foreach(name node python) # exit 77: its linter could not be installed
   add_test(NAME lint/${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lint/${name})
