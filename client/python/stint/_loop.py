@@ -19,6 +19,10 @@ from ._leftovers import watch_tasks
 T = TypeVar("T")
 
 CLOSE_S = 1.0  # for the tasks that are left when the process ends
+# The longest wait of the main thread. Python runs a signal's handler only when
+# that thread is awake. A signal does not wake it if it arrives just before the
+# wait, or in another thread.
+SIGNAL_S = 1.0
 
 
 @types.coroutine
@@ -60,6 +64,10 @@ def _of_the_import() -> asyncio.AbstractEventLoop:
     return asyncio.new_event_loop()
 
 
+def _keep_waking(loop: asyncio.AbstractEventLoop) -> None:
+    loop.call_later(SIGNAL_S, _keep_waking, loop)
+
+
 class Loop:
     def __init__(self, loop: asyncio.AbstractEventLoop | None = None) -> None:
         """Without a loop it gets one when something first needs it."""
@@ -76,6 +84,8 @@ class Loop:
 
     def _take(self, loop: asyncio.AbstractEventLoop) -> None:
         self._unwatch = watch_tasks(loop)
+        if self.owner is threading.main_thread():
+            loop.call_soon_threadsafe(_keep_waking, loop)
         self._loop = loop
 
     def is_open(self) -> bool:

@@ -7,6 +7,7 @@ import asyncio
 import gc
 import json
 import os
+import select
 import socket
 import sys
 import threading
@@ -15,6 +16,7 @@ from typing import Any
 
 from . import _output
 from ._frames import Frames, frame
+from ._loop import SIGNAL_S
 
 _DESCRIPTORS = 3  # of a new child: its socket, stdout and stderr
 
@@ -85,7 +87,11 @@ def fork_children(sock: socket.socket) -> None:
     _send(sock, type="hello", protocol=1, forks=True)
     frames = Frames()
     fds: list[int] = []
+    poll = select.poll()
+    poll.register(sock, select.POLLIN)
     while True:
+        if not poll.poll(SIGNAL_S * 1000):
+            continue
         data, more, _, _ = socket.recv_fds(sock, 65536, _DESCRIPTORS)
         fds += more
         if not data:

@@ -35,7 +35,7 @@ from . import (
 from ._frames import BrokenFrame, Frames, frame
 from ._gate import Gate
 from ._generated import JSON_DEPTH_MAX
-from ._loop import Loop
+from ._loop import SIGNAL_S, Loop
 from ._outcome import Frame
 from ._registry import Handler, handlers, registry
 from ._run import Run
@@ -363,7 +363,10 @@ class Session:
     def _next(self) -> _Active | bool:
         if self._loop.is_open() and self._loop.owner and self._queue.empty():
             self._loop.turn(lambda: not self._queue.empty())
-        return self._queue.get()
+        try:
+            return self._queue.get(timeout=SIGNAL_S)
+        except queue.Empty:
+            return True
 
     def _prepare_hello(self) -> None:
         self._told = len(handlers), registry.names

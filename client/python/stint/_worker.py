@@ -19,7 +19,7 @@ from concurrent.futures import Future
 from . import _memory
 from ._default import _PROGRAM
 from ._errors import Error
-from ._loop import Loop
+from ._loop import SIGNAL_S, Loop
 from ._registry import handlers
 from ._session import GRACE_S, Session
 
@@ -191,7 +191,8 @@ class Worker:
         # After Ctrl-C in join, Python may take a running thread for ended.
         if (self._pid == os.getpid()
                 and threading.current_thread() is not self._thread):
-            self._ended.wait()
+            while not self._ended.wait(SIGNAL_S):
+                pass
         self._thread.join()
 
     def close(self) -> None:

@@ -550,6 +550,32 @@ class Ending(ChildCase):
         self.d.process.send_signal(signal.SIGINT)
         self.assert_ends(130)
 
+    def test_a_signal_that_does_not_wake_the_main_thread(self):
+        """One that arrives just before the main thread waits acts alike."""
+        module = textwrap.dedent("""
+            import os, signal, stint, sys, threading, time
+            signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+            def signals():
+                main = "/proc/self/task/%%d/stat" %% os.getpid()
+                while not (os.path.exists("go") and ") S " in open(main).read()):
+                    time.sleep(0.05)
+                signal.pthread_kill(threading.get_ident(), signal.%s)
+            threading.Thread(target=signals, daemon=True).start()
+            @stint.task
+            %s f(): pass
+            """)
+        children = [
+            (self.start(files={"tasks.py": module % (name, kind)},
+                        options=options), 128 + getattr(signal, name))
+            for name, kind, options in (("SIGINT", "def", {}),
+                                        ("SIGINT", "async def", {}),
+                                        ("SIGTERM", "def", {"threads": 2}),
+                                        ("SIGTERM", "def", {"preload": True}))]
+        for d, _ in children:
+            os.mkdir(os.path.join(d.dir.name, "go"))
+        for self.d, status in children:
+            self.assert_ends(status)
+
     def test_broken_frames(self):
         for data, err in ((b"GET / HTTP/1.0\r\n\r\n", "bytes"),
                           (struct.pack(">I", 0), "has 0 bytes"),
