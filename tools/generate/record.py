@@ -1,0 +1,47 @@
+# SPDX-License-Identifier: MIT
+"""The fields of a state record. schema/record.toml explains the members."""
+import dataclasses
+import re
+
+from source import SchemaError, Source
+
+# Lua keeps these in the same table as the fields.
+RESERVED = {'status', 'fence', 'token', 'worker', 'next', 'start', 'stop',
+            'more', 'was_simple'}
+
+
+@dataclasses.dataclass(frozen=True)
+class Field:
+    name: str
+    key: str
+    kind: str
+    topic: str
+    about: str
+    rule: bool = False
+    simple: bool = False
+    changed_by: str | None = None
+    c: str | None = None
+
+
+def fault_of(field: Field, fields: list[Field]) -> str | None:
+    if field.name in RESERVED:
+        return 'the name is reserved'
+    if not re.fullmatch('[a-z]+', field.key):
+        return 'key must have only lower-case letters'
+    if sum(other.key == field.key for other in fields) > 1:
+        return 'another field has the same key'
+    if field.kind not in ('number', 'text', 'flag'):
+        return 'kind must be number, text or flag'
+    if field.rule and field.kind == 'text':
+        return 'a rule must be a number or a flag'
+    if field.changed_by not in (None, 'edit', 'declaration'):
+        return 'changed_by must be edit or declaration'
+    return None
+
+
+def load(source: Source) -> list[Field]:
+    fields = source.rows('record', Field)
+    for field in fields:
+        if fault := fault_of(field, fields):
+            raise SchemaError(f'schema/record.toml: [{field.name}]: {fault}')
+    return fields
