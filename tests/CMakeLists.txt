@@ -711,19 +711,25 @@ endif()
 
 # ---- install: the packages of pip and npm --------------------------------------
 
-foreach(name test_packages test_bare_root)
+# install_test(name script [arguments])
+function(install_test name script)
   add_test(NAME install/${name} COMMAND ${guard} ${BASH_PROGRAM}
-           ${CMAKE_CURRENT_SOURCE_DIR}/install/${name}.sh)
+           ${CMAKE_CURRENT_SOURCE_DIR}/install/${script}.sh ${ARGN})
   set_tests_properties(install/${name} PROPERTIES
     LABELS "install;plain" COST 200 TIMEOUT 2400
     ENVIRONMENT "STINT=$<TARGET_FILE:stint-cli>")
+endfunction()
+install_test(build build)
+set_property(TEST install/build PROPERTY FIXTURES_SETUP packages)
+foreach(name test_pip test_npm)
+  install_test(${name} ${name})
+  install_test(${name}_all ${name} all)
+  set_property(TEST install/${name} install/${name}_all
+               PROPERTY FIXTURES_REQUIRED packages)
+  set_property(TEST install/${name}_all APPEND PROPERTY LABELS long)
 endforeach()
-add_test(NAME install/test_packages_all COMMAND ${guard} ${BASH_PROGRAM}
-         ${CMAKE_CURRENT_SOURCE_DIR}/install/test_packages.sh all)
-set_tests_properties(install/test_packages_all PROPERTIES
-  LABELS "install;plain;long" TIMEOUT 2400
-  ENVIRONMENT "STINT=$<TARGET_FILE:stint-cli>")
-set_tests_properties(install/test_bare_root PROPERTIES
+install_test(test_bare_root test_bare_root)
+set_tests_properties(install/test_bare_root PROPERTIES FIXTURES_REQUIRED packages
   LABELS "install;plain;long" SKIP_RETURN_CODE 77) # it needs root
 
 # ---- lint: habits of the sources ----------------------------------------------

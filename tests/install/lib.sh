@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: MIT
 # shellcheck shell=bash
-# What the tests of installing share: a checkout, and the packages built from it.
+# What the tests of installing share: the built packages, and a hosted Redis.
 . "$(dirname "$0")/../system/lib.sh"
 root=$(cd "$here/../.." && pwd)
 app=$root/tests/install/app
+dist=$(dirname "$STINT")/dist
 unset STINT_LIBRARY PYTHONPATH NODE_PATH VIRTUAL_ENV STINT_EMBEDDED
 export npm_config_update_notifier=false npm_config_audit=false \
     npm_config_fund=false PIP_DISABLE_PIP_VERSION_CHECK=1
@@ -25,24 +26,20 @@ service_stop() {
 }
 trap 'status=$?; service_stop; (exit $status); cleanup' EXIT
 
-# packages_build: makes the repository $checkout of the files that there are now,
-# and builds its packages into $dist
-packages_build() {
-    checkout=$tmp/checkout dist=$tmp/dist
-    mkdir "$checkout"
-    tar c -C "$root" --exclude=./.git --exclude='./build*' --exclude=./dist \
-        --exclude=./.venv --exclude=./tests --exclude=node_modules . |
-        tar x -C "$checkout"
-    quietly git -C "$checkout" init
-    quietly git -C "$checkout" add .
-    quietly git -C "$checkout" -c user.name=test -c user.email=test@localhost \
-        commit -m all
-    quietly "$checkout/deploy/dist" all "$dist"
-    quietly git -C "$checkout" clean -fdxq
+# builds_share: every build is a real one, but ccache lets the compiler run only once
+builds_share() {
+    mkdir "$tmp/tmp"
+    export TMPDIR=$tmp/tmp npm_config_cache=$tmp/npm CMAKE_GENERATOR=Ninja \
+        CMAKE_C_COMPILER_LAUNCHER=ccache CCACHE_DIR=${CCACHE_DIR:-$dist/work/ccache} \
+        CCACHE_BASEDIR=$tmp CCACHE_NOHASHDIR=1 STINT_BUILD_DIR=build/dist
+}
+
+# packages_find: sets $wheel and $archive to what build.sh has left in $dist
+packages_find() {
     wheel=$(echo "$dist"/stint_queue-*-py3-none-manylinux*.whl)
     archive=$(echo "$dist"/stint-[0-9]*.tgz)
-    [ -f "$wheel" ] && [ -f "$archive" ] || fail "deploy/dist made $(ls "$dist")"
-    ok "deploy/dist builds the packages"
+    [ -f "$wheel" ] && [ -f "$archive" ] ||
+        fail "$dist lacks a package. The test install/build makes them."
 }
 
 # failover_survive WHAT FOLDER: runs "${serve[@]}" and "${stream[@]}", which work in

@@ -26,12 +26,8 @@ if [ -n "${STINT_BARE_ROOT:-}" ]; then
     tar xf "$STINT_BARE_ROOT" -C "$bare"
 else
     root_make
-fi >"$tmp/root.log" 2>&1 </dev/null &
-maker=$!
-pids+=("$maker")
-packages_build
-ended "$maker" 1800
-equal "the root is made" 0 "$ended_status"
+fi >"$tmp/root.log" 2>&1 </dev/null || fail "the root cannot be made"
+packages_find
 equal "the root has no compiler, Redis, hiredis, libevent or jansson" "" \
     "$(find "$bare/usr/bin" "$bare/usr/lib" -name cc -o -name gcc -o -name cmake \
         -o -name redis-server -o -name 'libhiredis*' -o -name 'libevent*' \
@@ -39,8 +35,10 @@ equal "the root has no compiler, Redis, hiredis, libevent or jansson" "" \
 
 # A user without rights, who reaches the registries as this host does.
 home=$bare/home/user
-mkdir -p "$home"
-cp -r "$app"/. "$dist" "$checkout" "$home"
+mkdir -p "$home/dist"
+cp -r "$app"/. "$home"
+cp "$dist"/stint* "$home/dist"
+quietly git clone "$dist/work/checkout" "$home/checkout"
 cp /etc/ssl/certs/ca-certificates.crt "$home/registries.crt"
 sed -n '/^# tasks.py/,/^```/p' "$root/README.md" | sed '$d' >"$home/tasks.py"
 sed -n '/^\/\/ tasks.mjs/,/^```/{/^```/q;p}' "$root/client/node/README.md" >"$home/tasks.mjs"

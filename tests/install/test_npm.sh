@@ -1,6 +1,9 @@
+#!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# shellcheck shell=bash disable=SC2034,SC2154
-# The part of test_packages.sh that uses npm.
+# shellcheck disable=SC2034,SC2154
+# Installs Stint in every way that npm offers, and runs the application in app/ with
+# each installation.
+. "$(dirname "$0")/checks.sh"
 
 quietly npm install --prefix "$tmp" wasmoon-lua5.1@1.18.10 esbuild@0.25
 cp -r "$app" "$tmp/node-app"
@@ -98,3 +101,4 @@ printf '#!/bin/sh\necho Darwin arm64\n' >"$tmp/path/uname"
 chmod +x "$tmp/path/uname"
 exits "npm's stint on macOS" 127 "${plainly[@]}" "$stint" --version
 contains "it says how to run a worker" "in a container" "$errout"
+passed

@@ -1,19 +1,16 @@
-#!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# Builds the packages of pip and npm, installs them in every way, and runs the
-# application in app/ with each installation. With the argument `all`, it also
-# builds from the folders of a checkout, which repeats the work for a git URL.
+# shellcheck shell=bash disable=SC2034,SC2154
+# What test_pip.sh and test_npm.sh check with each installation. With the argument
+# `all`, they also build from the folders of a checkout, which repeats the work for
+# a git URL.
 . "$(dirname "$0")/lib.sh"
-# shellcheck disable=SC2034
 ways=${1:-}
 
-# Every build is a real one, but ccache lets the compiler run only once.
-mkdir "$tmp/tmp"
-export TMPDIR=$tmp/tmp npm_config_cache=$tmp/npm CMAKE_GENERATOR=Ninja \
-    CMAKE_C_COMPILER_LAUNCHER=ccache CCACHE_DIR=${CCACHE_DIR:-$tmp/ccache} \
-    CCACHE_BASEDIR=$tmp CCACHE_NOHASHDIR=1 STINT_BUILD_DIR=build/dist
+builds_share
+packages_find
+checkout=$tmp/checkout
+quietly git clone "$dist/work/checkout" "$checkout"
 without_tools=(env PKG_CONFIG_LIBDIR=/nonexistent PKG_CONFIG_PATH=)
-packages_build
 
 # What the application may find in PATH: no other stint, and no python.
 mkdir "$tmp/path" "$tmp/path-redis" "$tmp/path-stint"
@@ -133,7 +130,3 @@ worker_start() {
 worker_pid() {
     "$STINT" workers --json | grep "\"$name\"" | json_field pid
 }
-
-. "$root/tests/install/by_pip.sh"
-. "$root/tests/install/by_npm.sh"
-passed

@@ -1,6 +1,9 @@
+#!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# shellcheck shell=bash disable=SC2034,SC2154
-# The part of test_packages.sh that uses pip.
+# shellcheck disable=SC2034,SC2154
+# Installs Stint in every way that pip offers, and runs the application in app/ with
+# each installation.
+. "$(dirname "$0")/checks.sh"
 
 python=/usr/bin/python3
 venv="$tmp/a venv"
@@ -45,3 +48,4 @@ client_alone "the wheel for other systems" "$venv/bin/stint" "the client alone"
 exits "pip's stint on macOS" 127 "${plainly[@]}" "$venv/bin/python" -c \
     'import sys, stint_program; sys.platform = "darwin"; sys.exit(stint_program.main())'
 contains "it says how to run a worker" "in a container" "$errout"
+passed
