@@ -3,7 +3,8 @@
 // serves as that worker's child.
 import {spawn} from 'node:child_process';
 
-import {Child, uncaughtLog} from './child.js';
+import {Child, GRACE_S} from './child.js';
+import {callerGuess, connectionsUnwatch} from './connections.js';
 import {current} from './current.cjs';
 import {StintError} from './errors.js';
 import {traceback} from './failure.js';
@@ -11,6 +12,7 @@ import {hooksStart, hooksStop} from './hooks.cjs';
 import {groupOf, namesCheck} from './names.cjs';
 import {ownProgram} from './program.cjs';
 import {registry} from './registry.cjs';
+import {runsSuspect, uncaughtJudge} from './uncaught.js';
 
 const FLAGS = ['concurrency', 'group', 'name', 'namespace', 'prefetch', 'heartbeat',
                'grace', 'shutdown', 'log', 'log_level'];
@@ -30,13 +32,17 @@ function errorsGuard() {
         return;
     isGuarding = true;
     process.emit = new Proxy(process.emit, {apply(emit, self, args) {
-        const run = args[0] === 'uncaughtException' && current.storage.getStore();
-        if (!run)
+        const [event, err, origin] = args;
+        if (event !== 'uncaughtException')
             return Reflect.apply(emit, self, args);
-        if (![...children].some((child) => child.blame(args[1])))
-            uncaughtLog(args[1],
-                        `that fails no task: it comes from task ${run.id}, which has ended`);
-        return true;
+        const {run, isConnection} = callerGuess();
+        if (run !== undefined) {
+            uncaughtJudge([...children], err, origin === 'unhandledRejection');
+            return true;
+        }
+        if (isConnection) // runs may share it, and a listener may keep the process alive
+            runsSuspect([...children], err);
+        return Reflect.apply(emit, self, args);
     }});
 }
 
@@ -55,8 +61,10 @@ async function hooksLeave() {
     hooksDone = hooksStop((err) =>
         process.stderr.write(`stint: onStop: ${traceback(err)}\n`));
     await hooksDone;
-    if (nWorkers === 0 && children.size === 0)
-        current.storage.disable(); // it slows down every promise
+    if (nWorkers === 0 && children.size === 0) { // both slow down every promise
+        current.storage.disable();
+        connectionsUnwatch();
+    }
 }
 
 /** @param {Record<string, any>} options */
@@ -101,7 +109,8 @@ async function serveAttached(options, onReady) {
     const program = programStart(options), ended = programEnd(program);
     const forget = () => ended.then(() => child.isIdle && children.delete(child));
     const child = new Child(/** @type {any} */ (program.stdio[3]), {
-        isGuest: true, graceMs: Infinity, onReady: () => onReady(program),
+        isGuest: true, graceMs: (Number(options.grace) || GRACE_S) * 1000,
+        onReady: () => onReady(program),
         onIdle: () => program.stdio[3].destroyed && forget(),
         onEnd: () => program.stdio[3].destroy()});
     children.add(child);

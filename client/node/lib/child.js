@@ -2,6 +2,7 @@
 // Speaks the child's side of worker/PROTOCOL.md on a socket. What becomes of the
 // process is its host's matter: serve.js has a process of its own, and attached.js
 // is a guest in an application.
+import {connectionsWatch} from './connections.js';
 import {current} from './current.cjs';
 import {failureFrame, traceback} from './failure.js';
 import {FrameReader, frameBytes} from './frames.js';
@@ -14,9 +15,13 @@ import {registry} from './registry.cjs';
 import {Run} from './run.js';
 
 const PROTOCOL = 1;
+export const GRACE_S = 5; // unless the worker has been given another
 // After an error that nobody caught, a handler has this long to end. While other
 // runs keep its process busy anyway, it has the grace.
 const FAULT_MS = 1000;
+// A handler usually goes on after a rejection. Nobody can end it in an application's
+// process, where its next try would run beside it, so it has this long.
+const GUEST_REJECTION_MS = 30000;
 const BLOCK_MS = 1000; // a handler that keeps other runs waiting so long is logged
 
 /** @typedef {object} Host
@@ -24,7 +29,8 @@ const BLOCK_MS = 1000; // a handler that keeps other runs waiting so long is log
  * @property {number} graceMs
  * @property {(fault?: string) => void} onEnd the worker is done, or breaks the protocol
  * @property {() => void} [onReady]
- * @property {() => void} [onIdle] the last run has ended */
+ * @property {() => void} [onIdle] the last run has ended
+ * @property {() => void} [onUnsure] a run is about to be given up; see suspectAll */
 
 /** @typedef {object} Going a run that has not been answered
  * @property {Run} run
@@ -81,6 +87,7 @@ export class Child {
         this.#host = host;
         outputWatch();
         programsMark();
+        connectionsWatch(socket);
         socket.on('data', (chunk) => this.#hear(chunk));
         socket.on('end', () => this.end(this.#reader.rest.length > 0
             ? 'the socket ended within a frame' : undefined));
@@ -254,11 +261,12 @@ export class Child {
         });
     }
 
-    /** Fails the run that the calling code belongs to, by an error that nobody
-     * caught. Returns false if its handler has ended, or if it is no run of ours.
-     * @param {unknown} error */
-    blame(error) {
-        const going = this.#going(current.storage.getStore());
+    /** Fails a run by an error that nobody caught. Returns false if its handler has
+     * ended, or if it is no run of ours.
+     * @param {Run | undefined} run @param {unknown} error
+     * @param {boolean} isOwnRejection a promise of that run has rejected */
+    blame(run, error, isOwnRejection) {
+        const going = this.#going(run);
         if (going?.giveUp === undefined)
             return false;
         if (going.fault) {
@@ -268,28 +276,31 @@ export class Child {
         // The last frame of the run has the stack.
         say(`uncaught: ${failureFrame(error).error}: that fails task ${going.run.id}`);
         going.fault = {error};
-        Run.abort(going.run, error);
-        const giveUp = () => going.giveUp?.(error);
-        if (!this.#host.isGuest) // else its next try could run beside it
-            going.timer = setTimeout(() => {
-                going.timer = setTimeout(giveUp, this.#runs.size > 1
-                    ? Math.max(0, this.#host.graceMs - FAULT_MS) : 0);
-            }, FAULT_MS);
+        current.storage.run(run, Run.abort, run, error);
+        const {isGuest, graceMs} = this.#host;
+        going.timer = setTimeout(() => {
+            const ms = isGuest && isOwnRejection ? Math.max(graceMs, GUEST_REJECTION_MS)
+                : this.#runs.size > 1 ? graceMs : 0;
+            going.timer = setTimeout(() => going.giveUp?.(error),
+                                     Math.max(0, ms - FAULT_MS)).unref();
+        }, FAULT_MS).unref();
         return true;
     }
 
     /** An error that nobody caught may have cut off the callback that any run waits
-     * for. Gives up each run that is under way and does not end within `ms`.
-     * @param {unknown} error @param {number} ms
-     * @param {() => void} onLate is called before that */
-    suspectAll(error, ms, onLate) {
+     * for. Gives up each run that is under way and does not end within `ms`, or
+     * within the grace if that is longer.
+     * @param {unknown} error @param {number} ms */
+    suspectAll(error, ms) {
         for (const going of this.#runs.values())
             going.limit ??= setTimeout(() => {
-                onLate();
+                this.#host.onUnsure?.();
                 const frame = going.fault ? failureFrame(going.fault.error)
                                           : {...failureFrame(error), unsure: true};
                 this.#finish(going, JSON.stringify(frame), true);
-            }, ms);
+                // In an application's process nothing else ends the handler.
+                current.storage.run(going.run, Run.cancel, going.run, 'shutdown');
+            }, Math.max(ms, this.#host.graceMs)).unref();
     }
 
     /** @param {Run} run @param {unknown} value */

@@ -1,23 +1,17 @@
 // SPDX-License-Identifier: MIT
 // Serves the tasks of a process that a worker has started, and ends that process.
-import {executionAsyncResource} from 'node:async_hooks';
 import {createRequire} from 'node:module';
 import net from 'node:net';
 import {pathToFileURL} from 'node:url';
 
-import {Child, uncaughtLog} from './child.js';
-import {current} from './current.cjs';
+import {Child, GRACE_S} from './child.js';
 import {traceback} from './failure.js';
 import {hooksStart, hooksStop} from './hooks.cjs';
 import {outputFlushed} from './output.js';
 import {registry} from './registry.cjs';
+import {uncaughtJudge} from './uncaught.js';
 
-const GRACE_S = 5; // of a worker that does not tell its own
 const FLUSH_MS = 2000; // should nobody read the pipes any more
-// After an error that nobody caught, the runs under way have this long to end, or
-// the grace if that is longer.
-const UNBLAMED_MS = 10000;
-const BLAMED_MS = 30000; // the error has failed a run, so the others are likely well
 
 /** @param {number} status */
 async function exit(status) {
@@ -34,12 +28,6 @@ async function leave(status, graceMs) {
     await exit(status);
 }
 
-// A timer has the context of the run that set it. The callbacks of a connection have
-// that of the run that opened it, whichever run they serve.
-function isInTimer() {
-    return ['Timeout', 'Immediate'].includes(executionAsyncResource().constructor?.name);
-}
-
 /** @param {net.Socket} socket
  * @param {{grace?: number} | null} options null: the worker does not know "retire" */
 function childStart(socket, options) {
@@ -52,6 +40,12 @@ function childStart(socket, options) {
         }
     };
     const child = new Child(socket, {isGuest: false, graceMs, onIdle: leaveIfSpoilt,
+        onUnsure() {
+            if (options === null) { // this worker gives runs back only if we exit
+                status = 1;
+                child.end();
+            }
+        },
         async onEnd(fault) {
             if (fault !== undefined)
                 process.stderr.write(`stint: from the worker: ${fault}\n`);
@@ -60,21 +54,8 @@ function childStart(socket, options) {
             await leave(fault === undefined ? status : 1, graceMs);
         }});
     process.on('uncaughtException', (err, origin) => {
-        const run = current.storage.getStore();
         const isException = origin !== 'unhandledRejection';
-        const isUnclear = isException && child.nRuns > 1 && !isInTimer();
-        const isBlamed = !isUnclear && child.blame(err);
-        if (isUnclear)
-            uncaughtLog(err, 'it may come from any run of this process');
-        else if (!isBlamed)
-            uncaughtLog(err, `that fails no task: it comes from ${
-                run ? `task ${run.id}, which has ended` : 'outside all runs'}`);
-        child.suspectAll(err, Math.max(graceMs, isBlamed ? BLAMED_MS : UNBLAMED_MS), () => {
-            if (options === null) { // this worker gives runs back only if we exit
-                status = 1;
-                child.end();
-            }
-        });
+        const isBlamed = uncaughtJudge([child], err, !isException);
         // An exception may have left any state behind. A rejection leaves at most a
         // handler that goes on, and the last frame of its run says so.
         if (isException && options !== null && !isSpoilt)

@@ -38,6 +38,7 @@ task('rejects', async (run) => { Promise.reject(new Error('mine'));
                                  await once(run.signal, 'abort'); });
 task('deaf', async (run, file) => { await until(file); });
 task('nan', () => NaN);
+task('blocks', () => { Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0); });
 // One connection serves all runs, and the first query opens it.
 const echo = net.createServer((peer) => peer.pipe(peer)).listen(0, '127.0.0.1').unref();
 await once(echo, 'listening');
@@ -55,6 +56,10 @@ task('asks', async (run, file) => { await new Promise(query);
     writeFileSync(file + '.asked', ''); await until(file); });
 task('throws', () => new Promise(() => query(() => { throw new Error('bug'); })));
 task('rejects_there', () => new Promise(() => query(async () => { throw new Error('bug'); })));
+// Code of no run sends its query, so nothing points to this run.
+let hide;
+(async () => { for (;;) query(await new Promise((resolve) => { hide = resolve; })); })();
+task('hides', () => new Promise(() => hide(async () => { throw new Error('bug'); })));
 // The lock is free only when all that an earlier try started has ended.
 task('program', (run, file) => promisify(execFile)('sh', ['-c',
     'flock -nE 75 "$0" sh -c "trap \\\\"\\\\" TERM; sleep 999"; [ $? != 75 ] || : >"$0.twice"',
@@ -110,36 +115,18 @@ test('one bad run of 100 costs the others nothing', {skip}, async (t) => {
     assert.notEqual((await end('pid')).result, pid);
 });
 
-test('an error in a callback of a shared connection strands no run', {skip}, async (t) => {
-    const failed = async (end, name) => {
-        const {status, error} = await end(name);
-        assert.deepEqual([status, error], ['FAILED', 'Error: bug']);
-    };
-    const afterOpener = async (name) => {
-        const {end, gate} = served(t, '--concurrency', '1');
-        writeFileSync(gate, '');
-        await end('asks', [gate]);
-        await failed(end, name);
-        assert.equal((await end('asks', [gate])).status, 'COMPLETED');
-    };
-    const besideOpener = async () => {
-        const {client, ended, end, gate, worker} = served(t);
-        const id = await client.queueTask('asks', [gate]);
-        await until(() => existsSync(`${gate}.asked`), () => worker.log);
-        const guilty = failed(end, 'throws');
-        await until(() => /release/.test(worker.log), () => worker.log);
-        writeFileSync(gate, '');
-        assert.equal((await ended(id)).status, 'COMPLETED');
-        await guilty;
-    };
-    const withoutOpener = () => { // no try of it can be blamed
-        process.env.OPENS_EARLY = '1';
-        const {end} = served(t);
-        delete process.env.OPENS_EARLY;
-        return failed(end, 'rejects_there');
-    };
-    await Promise.all([afterOpener('throws'), afterOpener('rejects_there'), besideOpener(),
-                       withoutOpener()]);
+test('a run that blocks the event loop costs the others no attempt', {skip}, async (t) => {
+    const {client, ended, running, gate, worker} = served(t, '--grace', '0.5');
+    const ids = await client.queueTasks(Array(2).fill({function: 'hold', args: [gate]}));
+    await running(2);
+    const blocks = await client.queueTask('blocks', [], {timeout: 0.1});
+    await until(() => /release/.test(worker.log), () => worker.log);
+    writeFileSync(gate, '');
+    for (const id of ids) {
+        const {status, times_failed} = await ended(id);
+        assert.deepEqual([status, times_failed], ['COMPLETED', 0]);
+    }
+    assert.equal((await ended(blocks)).status, 'TIMEOUT');
 });
 
 test('programs end with their run, and effects do not repeat', {skip}, async (t) => {
@@ -194,6 +181,49 @@ function application(t, options = {}, more = '') {
     };
     return {...all, app, said, says, exit: once(app, 'close').then(([status]) => status)};
 }
+
+// Each starts a worker of one kind. log() returns its log.
+const HOSTS = [(t) => {
+    const all = served(t);
+    return {...all, log: () => all.worker.log};
+}, (t) => {
+    const all = application(t, {log_level: 'info'});
+    return {...all, log: () => all.said.stderr};
+}];
+
+async function failsByBug(end, name) {
+    const {status, error} = await end(name);
+    assert.deepEqual([status, error], ['FAILED', 'Error: bug']);
+}
+
+async function failsAtOnceAlone(t, host, opensEarly) {
+    process.env.OPENS_EARLY = opensEarly;
+    const {end, gate, log} = host(t);
+    process.env.OPENS_EARLY = '';
+    writeFileSync(gate, '');
+    for (const name of ['rejects_there', 'throws']) {
+        assert.equal((await end('asks', [gate])).status, 'COMPLETED');
+        await failsByBug(end, name);
+    }
+    assert.doesNotMatch(log(), /release/);
+}
+
+async function sparesOpener(t, host, name) {
+    const {client, ended, end, gate, log} = host(t);
+    const id = await client.queueTask('asks', [gate]);
+    await until(() => existsSync(`${gate}.asked`), log);
+    const guilty = failsByBug(end, name);
+    await until(() => /release/.test(log()), log);
+    writeFileSync(gate, '');
+    const {status, times_failed} = await ended(id);
+    assert.deepEqual([status, times_failed], ['COMPLETED', 0]);
+    await guilty;
+}
+
+test('an error in a callback of a shared connection fails only its run', {skip}, (t) =>
+    Promise.all([failsByBug(served(t).end, 'hides'), ...HOSTS.flatMap((host) => [
+        failsAtOnceAlone(t, host, ''), failsAtOnceAlone(t, host, '1'),
+        sparesOpener(t, host, 'throws'), sparesOpener(t, host, 'rejects_there')])]));
 
 test('startWorker runs tasks in the application, and close() waits', {skip}, async (t) => {
     const {app, said, says, exit, client, ended, end, gate} = application(t, {grace: 0.5});

@@ -12,8 +12,13 @@ import {once} from 'node:events';
 import {write, writeSync} from 'node:fs';
 import {setTimeout as sleep} from 'node:timers/promises';
 import {promisify} from 'node:util';
+import {Worker} from 'node:worker_threads';
 import {serve, task} from 'stint';
 
+if (process.env.HURRIES) { // the runner's limits of 10 s and more are over at once
+    const plain = setTimeout;
+    globalThis.setTimeout = (call, ms) => plain(call, ms < 10000 ? ms : 0);
+}
 const gate = new EventTarget();
 const outside = once(gate, 'outside');
 outside.then(() => { throw new Error('nobody\\'s'); });
@@ -27,6 +32,11 @@ task('deaf', async () => { Promise.reject(new Error('deaf')); await sleep(1e5); 
 task('throws', async (run) => { setImmediate(() => { throw new Error('thrown'); });
                                 await once(run.signal, 'abort'); });
 task('leaves', () => { once(gate, 'late').then(() => { throw new Error('late'); }); });
+task('naps', () => sleep(300));
+const thread = once(gate, 'thread').then(() => new Worker(
+    'const port = require("worker_threads").parentPort; port.onmessage = () => port.postMessage(1)',
+    {eval: true}).on('message', async () => { throw new Error('answered'); }));
+task('posts', async () => { (await thread).postMessage(1); await new Promise(() => {}); });
 task('prints', async (run) => {
     const bytes = Buffer.from('é\\n');
     console.log('console');
@@ -42,8 +52,9 @@ task('mark', async () => (await promisify(execFile)(
     '/bin/sh', ['-c', 'echo $STINT_RUN $A'], {env: {A: 'a', STINT_RUN: 'old'}})).stdout);
 serve();`;
 
-async function started(concurrent = true) {
-    const d = new Driver(TASKS, {concurrent, env: {STINT_CHILD_OPTIONS: '{"grace":0.1}'}});
+async function started(concurrent = true, env = {}) {
+    const d = new Driver(TASKS, {concurrent,
+                                 env: {STINT_CHILD_OPTIONS: '{"grace":0.1}', ...env}});
     assert.equal((await d.next())?.type, 'hello', d.stderr);
     return d;
 }
@@ -70,6 +81,24 @@ test('an unhandled rejection fails its own run, and the process stays', async ()
         assert.equal((await d.next()).text, 'cleaned up');
         assert.deepEqual(brief(await d.next()), ['failed', 'Error: polite', undefined]);
     });
+});
+
+test('the rejection of a run\'s own promise sets other runs no limit', async () => {
+    const d = await started(true, {HURRIES: '1'});
+    await beside(d, async () => {
+        for (const call of [['hasty'], ['leaves'], ['open', ['late']], ['naps']]) {
+            const run = d.run(...call);
+            assert.equal((await d.next()).run, run);
+        }
+    });
+});
+
+test('an error in the callback of a shared thread fails the run that asked it', async () => {
+    const d = await started();
+    await d.result('open', ['thread']);
+    const {error, unsure} = await d.result('posts');
+    assert.deepEqual([error, unsure], ['Error: answered', undefined]);
+    await d.end();
 });
 
 test('a handler that goes on after its rejection is said to linger', async () => {
