@@ -20,6 +20,7 @@
 
 #define LOOK_MS   2 /* SIGKILL takes a moment */
 #define LOOKS_MAX 500
+#define WATCH_MS  10000 /* for each pong of a process with a lingering run */
 
 static int is_attached(const struct pool_run *e)
 {
@@ -145,7 +146,7 @@ void place_cancel(struct pool_run *e, enum run_outcome why, int64_t now_ms)
     struct place *p = e->place;
     pool_run_set_due(e, p, now_ms + run_grace_ms(e->run, &p->pool->pools->o));
     if (e->is_concurrent) { /* to learn whether another run blocks it */
-        e->cancel_ping = ++p->n_pings;
+        e->cancel_ping = e->last_ping = ++p->n_pings;
         place_tell(p, "ping", e->cancel_ping);
     }
     pool_run_cancel(e, why);
@@ -165,8 +166,8 @@ void place_cut(struct pool_run *e, int64_t now_ms)
     pool_run_set_due(e, e->place, now_ms);
 }
 
-/* Its grace period is over. Its neighbours can finish only if the process still
- * answers. */
+/* Its grace period is over. Its neighbours can finish only as long as the
+ * process answers, and the run may begin to block it at any time. */
 static void run_overdue(struct pool_run *e)
 {
     struct place *p = e->place;
@@ -175,9 +176,14 @@ static void run_overdue(struct pool_run *e)
     } else if (is_attached(e)) {
         e->due_ms = INT64_MAX;
         pool_run_give_up(e);
-    } else if (e->is_concurrent && p->n_pongs >= e->cancel_ping) {
+    } else if (e->is_concurrent && p->n_pongs >= e->last_ping) {
         (void)programs_signal(e, SIGKILL);
         run_linger(e, "a run does not end within its grace period");
+        if (p->state == PLACE_BUSY) {
+            e->due_ms = clock_mono_ms() + WATCH_MS;
+            e->last_ping = ++p->n_pings;
+            place_tell(p, "ping", e->last_ping);
+        }
     } else {
         place_kill(p);
     }

@@ -40,6 +40,7 @@ struct pool_run {
     int had_company;     /* it has shared its process */
     int is_displaced;    /* see run_result */
     int64_t cancel_ping; /* the ping that went with its cancel */
+    int64_t last_ping;   /* that one, or a later one while it lingers */
     int is_unrun;        /* see run_result */
     int lingers;         /* it is reported when its process is gone */
     int has_programs;    /* some were signalled */

@@ -38,7 +38,8 @@ task('rejects', async (run) => { Promise.reject(new Error('mine'));
                                  await once(run.signal, 'abort'); });
 task('deaf', async (run, file) => { await until(file); });
 task('nan', () => NaN);
-task('blocks', () => { Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0); });
+task('blocks', async (run, isLate) => { if (isLate) await once(run.signal, 'abort');
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0); });
 // One connection serves all runs, and the first query opens it.
 const echo = net.createServer((peer) => peer.pipe(peer)).listen(0, '127.0.0.1').unref();
 await once(echo, 'listening');
@@ -115,11 +116,11 @@ test('one bad run of 100 costs the others nothing', {skip}, async (t) => {
     assert.notEqual((await end('pid')).result, pid);
 });
 
-test('a run that blocks the event loop costs the others no attempt', {skip}, async (t) => {
+async function blocksBeside(t, isLate) {
     const {client, ended, running, gate, worker} = served(t, '--grace', '0.5');
     const ids = await client.queueTasks(Array(2).fill({function: 'hold', args: [gate]}));
     await running(2);
-    const blocks = await client.queueTask('blocks', [], {timeout: 0.1});
+    const blocks = await client.queueTask('blocks', [isLate], {timeout: 0.1});
     await until(() => /release/.test(worker.log), () => worker.log);
     writeFileSync(gate, '');
     for (const id of ids) {
@@ -127,7 +128,10 @@ test('a run that blocks the event loop costs the others no attempt', {skip}, asy
         assert.deepEqual([status, times_failed], ['COMPLETED', 0]);
     }
     assert.equal((await ended(blocks)).status, 'TIMEOUT');
-});
+}
+
+test('a run that blocks the event loop costs the others no attempt', {skip}, (t) =>
+    Promise.all([blocksBeside(t, false), blocksBeside(t, true)]));
 
 test('programs end with their run, and effects do not repeat', {skip}, async (t) => {
     const {end, gate} = served(t, '--grace', '0.5');
