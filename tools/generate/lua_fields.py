@@ -1,37 +1,44 @@
 # SPDX-License-Identifier: MIT
 """The Lua module that names the fields of a state record."""
 import textwrap
+from collections.abc import Iterable
 
 import record
 from source import Source
 
-HEAD = """\
--- The fields of a task's state record, in the order in which a record holds them.
---
--- The scripts call a field by its `name`, and Redis stores it under the key `stored`.
--- schema/record.toml explains the other members.
-local fields = {}
 
-fields.ALL = {
-"""
-
-
-def entry(field: record.Field) -> str:
-    members = [f"name = '{field.name}'", f"stored = '{field.key}'"]
-    flags = {'is_rule': field.rule, 'is_simple': field.simple,
-             'is_handed': field.handed,
-             'is_editable': field.changed_by == 'edit',
-             'is_declared': field.changed_by == 'declaration'}
-    members += [f'{flag} = true' for flag, is_set in flags.items() if is_set]
-    lines = textwrap.wrap(field.about, 90, initial_indent='    -- ',
-                          subsequent_indent='    -- ')
-    # A no-break space keeps a member in one line.
-    row = ', '.join(member.replace(' ', '\xa0') for member in members)
-    lines += textwrap.wrap(f'{{{row}}},', 90, initial_indent='    ',
-                           subsequent_indent='     ')
-    return '\n'.join([*lines, '']).replace('\xa0', ' ')
+def table(name: str, comment: str, entries: Iterable[str]) -> str:
+    # A no-break space keeps an entry in one line.
+    body = ', '.join(entry.replace(' ', '\xa0') for entry in entries)
+    lines = textwrap.wrap(comment, 88, initial_indent='-- ',
+                          subsequent_indent='-- ')
+    lines.append(f'fields.{name} = {{')
+    lines += textwrap.wrap(body, 88, initial_indent='    ',
+                           subsequent_indent='    ')
+    return '\n'.join([*lines, '}\n']).replace('\xa0', ' ')
 
 
 def write(source: Source) -> str:
-    return HEAD + ''.join(map(entry, record.load(source))) + \
-        '}\n\nreturn fields\n'
+    fields = record.load(source)
+    return '\n'.join([
+        "-- The fields of a task's state record. schema/record.toml says what "
+        'each one means.\n'
+        '-- A field has a name in the source, and a shorter key in Redis.\n'
+        'local fields = {}\n',
+        table('KEYS', 'The keys, in the order in which a record holds them.',
+              (f"'{f.key}'" for f in fields)),
+        table('NAMES', 'The names, in the same order.',
+              (f"'{f.name}'" for f in fields)),
+        table('SIMPLE', 'The keys that change nothing in how a task is queued, '
+              'assigned or completed.',
+              (f'{f.key} = true' for f in fields if f.simple)),
+        table('RULES', 'The name of each field that a client may pass to '
+              'queue_task, by its key.',
+              (f"{f.key} = '{f.name}'" for f in fields if f.rule)),
+        table('EDITABLE', 'The names of the fields that an edit or a new '
+              'declaration sets anew.',
+              (f"'{f.name}'" for f in fields if f.changed_by == 'edit')),
+        table('DECLARED', 'The names of the fields that only a new declaration '
+              'sets anew.',
+              (f"'{f.name}'" for f in fields if f.changed_by == 'declaration')),
+        'return fields\n'])

@@ -8,6 +8,7 @@ from source import SchemaError, Source
 # Lua keeps these in the same table as the fields.
 RESERVED = {'status', 'fence', 'token', 'worker', 'next', 'start', 'stop',
             'more', 'was_simple'}
+CHANGERS = ('edit', 'declaration', 'own code')
 
 
 @dataclasses.dataclass(frozen=True)
@@ -34,8 +35,8 @@ def fault_of(field: Field, fields: list[Field]) -> str | None:
         return 'kind must be number, text or flag'
     if field.rule and field.kind == 'text':
         return 'a rule must be a number or a flag'
-    if field.changed_by not in (None, 'edit', 'declaration'):
-        return 'changed_by must be edit or declaration'
+    if (field.rule or field.changed_by) and field.changed_by not in CHANGERS:
+        return 'changed_by must be one of: ' + ', '.join(CHANGERS)
     return None
 
 
