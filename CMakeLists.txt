@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: MIT
 # Stint: a distributed task queue on Redis.
 #
-# stintcore, stintworker and stintbroker are OBJECT libraries: libstint.so is
+# stintcore, stintworker and stintreaper are OBJECT libraries: libstint.so is
 # linked from them with hidden symbols, and the tests link the same objects and
-# so see everything. Who may include whom is enforced by the include paths.
+# so see everything. This file makes the targets, and each folder adds its own
+# files to them. docs/architecture.md says who may include whom.
 # Options: BUILD_TESTING, STINT_SANITIZE, STINT_MAINTAINER (of packages).
 #
 # A project that takes this one in, by add_subdirectory or FetchContent, gets the
@@ -114,148 +115,6 @@ add_custom_command(
 # ---- Libraries ---------------------------------------------------------------
 
 add_library(stintcore OBJECT
-  client/lib/access.c
-  client/lib/ask.c
-  client/lib/async.c
-  client/lib/async_calls.c
-  client/lib/async_listen.c
-  client/lib/async_wait.c
-  client/lib/batch_join.c
-  client/lib/batches.c
-  client/lib/breakers.c
-  client/lib/change_matching.c
-  client/lib/change_task.c
-  client/lib/client.c
-  client/lib/cron_next.c
-  client/lib/doctor.c
-  client/lib/doctor_fleet.c
-  client/lib/doctor_keeping.c
-  client/lib/doctor_server.c
-  client/lib/doctor_version.c
-  client/lib/edit_task.c
-  client/lib/event_cursor.c
-  client/lib/event_page.c
-  client/lib/event_reader.c
-  client/lib/events.c
-  client/lib/failures.c
-  client/lib/fiber.c
-  client/lib/fleet.c
-  client/lib/follow_task.c
-  client/lib/forget.c
-  client/lib/fsck.c
-  client/lib/fsck_batches.c
-  client/lib/fsck_keys.c
-  client/lib/graph.c
-  client/lib/history.c
-  client/lib/ids_exist.c
-  client/lib/library.c
-  client/lib/limits.c
-  client/lib/stray_limits.c
-  client/lib/listing.c
-  client/lib/locate.c
-  client/lib/measures.c
-  client/lib/missing.c
-  client/lib/open.c
-  client/lib/parents.c
-  client/lib/parents_there.c
-  client/lib/parts.c
-  client/lib/queue.c
-  client/lib/queue_and_wait.c
-  client/lib/queue_check.c
-  client/lib/queue_cycle.c
-  client/lib/queue_declared.c
-  client/lib/queue_confirm.c
-  client/lib/queue_order.c
-  client/lib/queue_send.c
-  client/lib/queue_task.c
-  client/lib/regroup.c
-  client/lib/repair.c
-  client/lib/requeue.c
-  client/lib/requeue_tasks.c
-  client/lib/search.c
-  client/lib/search_ended.c
-  client/lib/search_filter.c
-  client/lib/server.c
-  client/lib/settings.c
-  client/lib/signal_task.c
-  client/lib/spool.c
-  client/lib/spool_aside.c
-  client/lib/spool_dir.c
-  client/lib/spool_format.c
-  client/lib/spool_refused.c
-  client/lib/spool_replay.c
-  client/lib/spool_send.c
-  client/lib/spool_status.c
-  client/lib/spool_step.c
-  client/lib/status.c
-  client/lib/store_fiber.c
-  client/lib/time_check.c
-  client/lib/wait.c
-  client/lib/watch.c
-  client/lib/why.c
-  core/array.c
-  core/err.c
-  core/notify.c
-  core/redis/args.c
-  core/redis/conf.c
-  core/redis/conf_query.c
-  core/redis/conf_resolve.c
-  core/redis/conf_write.c
-  core/redis/embedded.c
-  core/redis/info.c
-  core/redis/memory_link.c
-  core/redis/net_name.c
-  core/redis/net_tls.c
-  core/redis/part.c
-  core/redis/reply_arena.c
-  core/redis/reply_limit.c
-  core/redis/script.c
-  core/redis/sentinel.c
-  core/redis/sentinel_async.c
-  core/redis/slots.c
-  core/redis/store_async.c
-  core/redis/store_cluster.c
-  core/redis/store_cluster_async.c
-  core/redis/store_cluster_sync.c
-  core/redis/store_net.c
-  core/redis/store_open.c
-  core/redis/store_open_async.c
-  core/redis/store_sync.c
-  core/redis/tls_trust.c
-  core/sized.c
-  core/system_trust.c
-  core/task/changes.c
-  core/task/durability.c
-  core/task/keyring.c
-  core/task/seal.c
-  core/task/step_value.c
-  core/task/task.c
-  core/task/task_edit.c
-  core/task/task_fields.c
-  core/task/task_meaning.c
-  core/task/task_name.c
-  core/task/task_shown.c
-  core/task/task_state.c
-  core/task/unique_key.c
-  core/text/buf.c
-  core/text/crc32c.c
-  core/text/error_digest.c
-  core/text/json_flat.c
-  core/text/json_text.c
-  core/text/last_line.c
-  core/text/log.c
-  core/text/name_map.c
-  core/text/sha1.c
-  core/text/text_file.c
-  core/text/time_text.c
-  core/text/utf8.c
-  core/text/utf8_clean.c
-  core/time/calendar.c
-  core/time/clock.c
-  core/time/cron.c
-  core/time/heartbeat.c
-  core/time/zone.c
-  core/time/zone_rule.c
   ${PROJECT_BINARY_DIR}/lua/scripts.c)
 target_include_directories(stintcore PUBLIC
   $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/client/include>
@@ -264,125 +123,33 @@ target_link_libraries(stintcore
   PUBLIC PkgConfig::hiredis PkgConfig::libevent PkgConfig::jansson
          PkgConfig::seal PkgConfig::openssl ${CMAKE_DL_LIBS}
   PRIVATE stint_build)
+target_include_directories(stintcore PRIVATE client/lib)
+add_subdirectory(core)
+add_subdirectory(client/lib)
 
-add_library(stintbroker OBJECT
-  broker/duties.c
-  broker/reaper.c
-  broker/reaper_list.c)
-target_include_directories(stintbroker PUBLIC
-  client/include core broker)
-target_link_libraries(stintbroker
+add_library(stintreaper OBJECT)
+target_include_directories(stintreaper PUBLIC
+  client/include core reaper)
+target_link_libraries(stintreaper
   PUBLIC PkgConfig::hiredis PkgConfig::libevent PkgConfig::jansson
   PRIVATE stint_build)
+add_subdirectory(reaper)
 
-add_library(stintworker OBJECT
-  worker/announce.c
-  worker/calls/assign.c
-  worker/calls/batch.c
-  worker/calls/call.c
-  worker/calls/fleet_heartbeat.c
-  worker/calls/groups.c
-  worker/calls/heartbeat.c
-  worker/calls/left_tasks.c
-  worker/calls/live_output.c
-  worker/calls/namesakes.c
-  worker/calls/offer.c
-  worker/calls/parent_results.c
-  worker/calls/record.c
-  worker/calls/state.c
-  worker/calls/unwoken.c
-  worker/calls/wakeups.c
-  worker/config.c
-  worker/config_build.c
-  worker/config_task.c
-  worker/connections.c
-  worker/cores.c
-  worker/decide/collect.c
-  worker/decide/drain.c
-  worker/decide/leave.c
-  worker/decide/offers.c
-  worker/decide/rooms.c
-  worker/decide/share.c
-  worker/decide/stop.c
-  worker/decide/tick.c
-  worker/discover.c
-  worker/executors.c
-  worker/files.c
-  worker/held/common_signal.c
-  worker/held/execute.c
-  worker/held/gathering.c
-  worker/held/held.c
-  worker/held/outcome.c
-  worker/held/sealed.c
-  worker/held/step.c
-  worker/held/zones.c
-  worker/loop.c
-  worker/reload.c
-  worker/run/account.c
-  worker/run/again.c
-  worker/run/capture.c
-  worker/run/cgroup.c
-  worker/run/child.c
-  worker/run/children.c
-  worker/run/collection.c
-  worker/run/confine.c
-  worker/run/echo.c
-  worker/run/ending.c
-  worker/run/environment.c
-  worker/run/frame.c
-  worker/run/grant.c
-  worker/run/guard.c
-  worker/run/inline.c
-  worker/run/nursery.c
-  worker/run/offspring.c
-  worker/run/orphan.c
-  worker/run/placeholder.c
-  worker/run/pool_end.c
-  worker/run/pool_fork.c
-  worker/run/pool_place.c
-  worker/run/pool_room.c
-  worker/run/pool_run.c
-  worker/run/pool_sharing.c
-  worker/run/pool_start.c
-  worker/run/pools.c
-  worker/run/proc_file.c
-  worker/run/process.c
-  worker/run/program.c
-  worker/run/program_steps.c
-  worker/run/quantity.c
-  worker/run/quiet_write.c
-  worker/run/reap.c
-  worker/run/resident.c
-  worker/run/resident_start.c
-  worker/run/result.c
-  worker/run/run_progress.c
-  worker/run/serve.c
-  worker/run/stint_run.c
-  worker/run/string_list.c
-  worker/run/template.c
-  worker/run/thread.c
-  worker/sources.c
-  worker/stint_worker.c
-  worker/supervisor.c
-  worker/testing.c
-  worker/trouble.c
-  worker/trusted.c
-  worker/worker.c)
+add_library(stintworker OBJECT)
 target_include_directories(stintworker PUBLIC
-  client/include core worker worker/run broker)
-set_source_files_properties(worker/testing.c PROPERTIES
-  INCLUDE_DIRECTORIES ${PROJECT_SOURCE_DIR}/client/lib) # client_memory.h
+  client/include core reaper worker)
 target_link_libraries(stintworker
   PUBLIC PkgConfig::hiredis PkgConfig::libevent PkgConfig::jansson
          ${CMAKE_DL_LIBS}
   PRIVATE stint_build)
+add_subdirectory(worker)
 
 add_library(stint SHARED)
 target_include_directories(stint INTERFACE
   $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/client/include>
   $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
 target_link_libraries(stint PRIVATE
-  stintcore stintworker stintbroker stint_build)
+  stintcore stintworker stintreaper stint_build)
 add_library(stint::stint ALIAS stint)
 set_target_properties(stint PROPERTIES LINKER_LANGUAGE C)
 if(NOT STINT_SANITIZE)
@@ -400,30 +167,9 @@ set_target_properties(stint PROPERTIES
 
 # As objects, too: tests look inside.
 if(lua51_FOUND)
-  add_library(stintmemory OBJECT
-    core/redis/memory/cmd_hash.c
-    core/redis/memory/cmd_list.c
-    core/redis/memory/cmd_server.c
-    core/redis/memory/cmd_set.c
-    core/redis/memory/cmd_stream.c
-    core/redis/memory/cmd_string.c
-    core/redis/memory/cmd_zset.c
-    core/redis/memory/command.c
-    core/redis/memory/dict.c
-    core/redis/memory/fcall.c
-    core/redis/memory/keyspace.c
-    core/redis/memory/library.c
-    core/redis/memory/list.c
-    core/redis/memory/memory.c
-    core/redis/memory/module.c
-    core/redis/memory/pool.c
-    core/redis/memory/reply.c
-    core/redis/memory/script.c
-    core/redis/memory/store_memory.c
-    core/redis/memory/str.c
-    core/redis/memory/zset.c)
+  add_library(stintmemory OBJECT)
   target_include_directories(stintmemory
-    PUBLIC client/include core core/redis/memory
+    PUBLIC client/include core testing/memory
     PRIVATE ${hiredis_INCLUDE_DIRS})
   target_link_libraries(stintmemory
     PUBLIC PkgConfig::lua51 m PRIVATE stint_build)
@@ -432,14 +178,15 @@ if(lua51_FOUND)
               core/text/sha1.c)
   target_link_libraries(stint-memory PRIVATE stintmemory stint_build)
   target_link_options(stint-memory PRIVATE
-    -Wl,--version-script=${PROJECT_SOURCE_DIR}/core/redis/memory/module.map)
+    -Wl,--version-script=${PROJECT_SOURCE_DIR}/testing/memory/module.map)
   set_target_properties(stint-memory PROPERTIES
     PREFIX "" OUTPUT_NAME libstint-memory
-    LINK_DEPENDS ${PROJECT_SOURCE_DIR}/core/redis/memory/module.map)
+    LINK_DEPENDS ${PROJECT_SOURCE_DIR}/testing/memory/module.map)
   message(STATUS "Lua 5.1 found: memory: (stint/testing.h) is built")
 else()
   message(STATUS "Lua 5.1 not found: memory: (stint/testing.h) is not built")
 endif()
+add_subdirectory(testing)
 
 if(NOT stint_alone)
   if(TARGET stint-memory)
@@ -488,71 +235,11 @@ add_custom_command(
 
 # libstint does not need the two files of core/ in this list.
 add_library(stinthttp OBJECT
-  broker/api/api_actions.c
-  broker/api/api_batches.c
-  broker/api/api_breaker.c
-  broker/api/api_copy.c
-  broker/api/api_cron.c
-  broker/api/api_errors.c
-  broker/api/api_events.c
-  broker/api/api_failed.c
-  broker/api/api_filter.c
-  broker/api/api_groups.c
-  broker/api/api_history.c
-  broker/api/api_input.c
-  broker/api/api_json.c
-  broker/api/api_limits.c
-  broker/api/api_list.c
-  broker/api/api_queue.c
-  broker/api/api_service.c
-  broker/api/api_tasks.c
-  broker/api/api_timeline.c
-  broker/api/api_workers.c
-  broker/http/access.c
-  broker/http/admit.c
-  broker/http/answer.c
-  broker/http/audit.c
-  broker/http/auth.c
-  broker/http/broker.c
-  broker/http/broker_config.c
-  broker/http/conn.c
-  broker/http/cors.c
-  broker/http/gate.c
-  broker/http/gzip.c
-  broker/http/handle_login.c
-  broker/http/handle_root.c
-  broker/http/head.c
-  broker/http/http_call.c
-  broker/http/https.c
-  broker/http/proxy.c
-  broker/http/rate.c
-  broker/http/request.c
-  broker/http/routes.c
-  broker/http/secret.c
-  broker/http/service_manager.c
-  broker/http/session.c
-  broker/http/shared_answers.c
-  broker/http/stream.c
-  broker/http/target.c
-  broker/http/verify.c
-  broker/metrics/autoscale.c
-  broker/metrics/health.c
-  broker/metrics/metric_writer.c
-  broker/metrics/metrics.c
-  broker/metrics/snapshot.c
-  broker/webhook/alerts.c
-  broker/webhook/webhook.c
-  broker/webhook/webhook_config.c
-  broker/webhook/webhook_page.c
-  broker/webhook/webhook_send.c
-  broker/webhook/webhook_sign.c
-  core/public_json.c
+  core/task/public_json.c
   core/text/json_build.c
   ${PROJECT_BINARY_DIR}/broker/assets.c
   ${PROJECT_BINARY_DIR}/broker/openapi.c)
-target_include_directories(stinthttp PUBLIC
-  client/include broker/http broker/api broker/metrics broker/webhook
-  core) # public_json.h, bounds.h, err.h, task/changes.h, text/, time/clock.h
+target_include_directories(stinthttp PUBLIC client/include core broker)
 target_link_libraries(stinthttp
   PUBLIC m PkgConfig::libevent PkgConfig::jansson ${crypt_LIBRARY}
          PkgConfig::seal PkgConfig::zlib
@@ -562,6 +249,7 @@ if(libevent_openssl_FOUND)
   target_link_libraries(stinthttp PUBLIC
     PkgConfig::libevent_openssl PkgConfig::openssl)
 endif()
+add_subdirectory(broker)
 
 # ---- The program: of core/ it sees what the HTTP face sees ---------------
 
@@ -569,76 +257,6 @@ endif()
 pkg_check_modules(ncursesw IMPORTED_TARGET ncursesw)
 # It compiles some files of core/ again, because libstint hides their symbols.
 add_executable(stint-cli
-  client/cli/bench_bulk.c
-  client/cli/bench_ceiling.c
-  client/cli/bench_clean.c
-  client/cli/bench_crew.c
-  client/cli/bench_groups.c
-  client/cli/bench_load.c
-  client/cli/bench_lone.c
-  client/cli/bench_open.c
-  client/cli/bench_schedule.c
-  client/cli/bench_show.c
-  client/cli/cmd_batch.c
-  client/cli/cmd_bench.c
-  client/cli/cmd_broker.c
-  client/cli/cmd_change.c
-  client/cli/cmd_completion.c
-  client/cli/cmd_cron.c
-  client/cli/cmd_doctor.c
-  client/cli/cmd_embedded.c
-  client/cli/cmd_errors.c
-  client/cli/cmd_events.c
-  client/cli/cmd_fleet.c
-  client/cli/cmd_fsck.c
-  client/cli/cmd_graph.c
-  client/cli/cmd_group.c
-  client/cli/cmd_key.c
-  client/cli/cmd_library.c
-  client/cli/cmd_limit.c
-  client/cli/cmd_list.c
-  client/cli/cmd_queue_task.c
-  client/cli/cmd_signal.c
-  client/cli/cmd_spool.c
-  client/cli/cmd_stats.c
-  client/cli/cmd_task_status.c
-  client/cli/cmd_top.c
-  client/cli/cmd_wait.c
-  client/cli/cmd_why.c
-  client/cli/cmd_worker.c
-  client/cli/cmd_workers.c
-  client/cli/colour.c
-  client/cli/completion_bash.c
-  client/cli/completion_fish.c
-  client/cli/completion_zsh.c
-  client/cli/csv.c
-  client/cli/csv_task.c
-  client/cli/entries.c
-  client/cli/filter.c
-  client/cli/follow.c
-  client/cli/histogram.c
-  client/cli/launcher.c
-  client/cli/lines.c
-  client/cli/log_print.c
-  client/cli/main.c
-  client/cli/matching.c
-  client/cli/options.c
-  client/cli/print.c
-  client/cli/progress.c
-  client/cli/queue_file.c
-  client/cli/record.c
-  client/cli/safe_text.c
-  client/cli/source.c
-  client/cli/stats_functions.c
-  client/cli/table.c
-  client/cli/terminal.c
-  client/cli/top_change.c
-  client/cli/top_frame.c
-  client/cli/top_look.c
-  client/cli/top_model.c
-  client/cli/top_panes.c
-  client/cli/top_view.c
-  client/cli/worker_child.c
   core/err.c
   core/system_trust.c
   core/task/changes.c
@@ -656,9 +274,9 @@ add_executable(stint-cli
 target_link_libraries(stint-cli PRIVATE
   stint stinthttp PkgConfig::jansson PkgConfig::seal PkgConfig::openssl
   stint_build m)
+target_include_directories(stint-cli PRIVATE client/cli)
+add_subdirectory(client/cli)
 if(ncursesw_FOUND)
-  target_sources(stint-cli PRIVATE
-    client/cli/top_screen.c client/cli/top_curses.c)
   # Not its flags: they define another _XOPEN_SOURCE.
   target_include_directories(stint-cli SYSTEM PRIVATE
     ${ncursesw_INCLUDE_DIRS})
@@ -676,7 +294,7 @@ else()
   file(RELATIVE_PATH stint_libexec "/${CMAKE_INSTALL_BINDIR}"
        "/${CMAKE_INSTALL_LIBEXECDIR}/stint")
 endif()
-set_source_files_properties(client/cli/bench_ceiling.c PROPERTIES
+set_source_files_properties(client/cli/bench/bench_ceiling.c PROPERTIES
   COMPILE_DEFINITIONS "STINT_LIBEXEC_DIR=\"${stint_libexec}\"")
 if(IS_ABSOLUTE "${CMAKE_INSTALL_LIBDIR}")
   set(stint_rpath "${CMAKE_INSTALL_LIBDIR}")

@@ -9,9 +9,9 @@
 #include <string.h>
 
 #include "err.h"
-#include "redis/conf.h"
 #include "redis/lua_scripts.h"
 #include "redis/script.h"
+#include "redis/url/conf.h"
 
 void fail(const char *format, ...)
 {

@@ -17,7 +17,7 @@ set(type_ico "image/x-icon")
 set(type_json "application/json")
 set(type_txt "text/plain; charset=utf-8")
 
-set(c "/* Made by cmake/embed_web.cmake. */\n#include \"assets.h\"\n\n")
+set(c "/* Made by cmake/embed_web.cmake. */\n#include \"http/assets.h\"\n\n")
 set(table "")
 set(n 0)
 foreach(file IN LISTS files)

@@ -16,9 +16,10 @@ endif()
 # stint_test(label name [more sources]): tests/LABEL/NAME.c with all objects.
 function(stint_test label name)
   add_executable(${name} ${label}/${name}.c ${ARGN})
-  target_include_directories(${name} PRIVATE ${label})
+  target_include_directories(${name} PRIVATE
+    ${label} ${PROJECT_SOURCE_DIR}/client/lib)
   target_link_libraries(${name} PRIVATE
-    stintcore stintworker stintbroker stint_build PkgConfig::cmocka)
+    stintcore stintworker stintreaper stint_build PkgConfig::cmocka)
   target_compile_options(${name} PRIVATE -Og -g1) # to optimize takes longer than to run
   add_test(NAME ${label}/${name} COMMAND ${guard} $<TARGET_FILE:${name}>)
   set_tests_properties(${label}/${name} PROPERTIES
@@ -57,16 +58,14 @@ set(unit_tests
 foreach(name IN LISTS unit_tests)
   stint_test(unit ${name})
 endforeach()
-target_include_directories(test_releases PRIVATE
-  ${PROJECT_SOURCE_DIR}/client/lib)
 # The HTTP face, of public headers.
 stint_test(unit test_api unit/fake_call.c
   ${PROJECT_SOURCE_DIR}/broker/api/api_input.c
   ${PROJECT_SOURCE_DIR}/broker/api/api_json.c
-  ${PROJECT_SOURCE_DIR}/core/public_json.c
+  ${PROJECT_SOURCE_DIR}/core/task/public_json.c
   ${PROJECT_SOURCE_DIR}/core/text/json_build.c)
 target_include_directories(test_api PRIVATE
-  ${PROJECT_SOURCE_DIR}/broker/api ${PROJECT_SOURCE_DIR}/broker/http)
+  ${PROJECT_SOURCE_DIR}/broker)
 stint_test(unit test_openapi)
 target_link_libraries(test_openapi PRIVATE stinthttp m)
 # Modules, a good one and one that was built for another ABI.
@@ -94,25 +93,27 @@ foreach(name test_children test_isolation)
     CHILD_HELPER="$<TARGET_FILE:child_helper>")
 endforeach()
 # Of the program, which is no library.
-stint_test(unit test_text ${PROJECT_SOURCE_DIR}/client/cli/safe_text.c)
+stint_test(unit test_text ${PROJECT_SOURCE_DIR}/client/cli/output/safe_text.c)
 target_include_directories(test_text PRIVATE ${PROJECT_SOURCE_DIR}/client/cli)
-stint_test(unit test_terminal ${PROJECT_SOURCE_DIR}/client/cli/safe_text.c
-  ${PROJECT_SOURCE_DIR}/client/cli/terminal.c)
+stint_test(unit test_terminal ${PROJECT_SOURCE_DIR}/client/cli/output/safe_text.c
+  ${PROJECT_SOURCE_DIR}/client/cli/output/terminal.c)
 target_include_directories(test_terminal PRIVATE
   ${PROJECT_SOURCE_DIR}/client/cli)
-set(top_parts safe_text top_frame top_model top_panes top_view)
+set(top_parts output/safe_text
+  top/top_frame top/top_model top/top_panes top/top_view)
 list(TRANSFORM top_parts REPLACE "(.+)"
      "${PROJECT_SOURCE_DIR}/client/cli/\\1.c")
 stint_test(unit test_top ${top_parts})
 target_include_directories(test_top PRIVATE ${PROJECT_SOURCE_DIR}/client/cli)
 # What reads files of tasks.
-set(entries_parts csv csv_task entries options print source safe_text)
+set(entries_parts input/csv input/csv_task input/entries input/options
+  input/source output/print output/safe_text)
 list(TRANSFORM entries_parts REPLACE "(.+)"
      "${PROJECT_SOURCE_DIR}/client/cli/\\1.c")
 stint_test(unit test_entries ${entries_parts})
 target_include_directories(test_entries PRIVATE
   ${PROJECT_SOURCE_DIR}/client/cli)
-stint_test(unit test_histogram ${PROJECT_SOURCE_DIR}/client/cli/histogram.c)
+stint_test(unit test_histogram ${PROJECT_SOURCE_DIR}/client/cli/bench/histogram.c)
 if(TARGET test_histogram)
   target_include_directories(test_histogram PRIVATE
     ${PROJECT_SOURCE_DIR}/client/cli)
@@ -330,9 +331,10 @@ if(TARGET stintmemory)
       set(both script/both.c) # with a definition of its own
     endif()
     add_executable(${name}_both script/${name}.c ${both} ${script_helper})
-    target_include_directories(${name}_both PRIVATE script)
+    target_include_directories(${name}_both PRIVATE
+      script ${PROJECT_SOURCE_DIR}/client/lib)
     target_link_libraries(${name}_both PRIVATE
-      stintcore stintworker stintbroker stintmemory stint_build
+      stintcore stintworker stintreaper stintmemory stint_build
       PkgConfig::cmocka)
     target_compile_options(${name}_both PRIVATE -Og -g1)
     target_link_options(${name}_both PRIVATE ${both_options})
@@ -578,7 +580,7 @@ endif()
 if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/system/embedded_helper.c)
   add_executable(embedded_helper system/embedded_helper.c)
   target_link_libraries(embedded_helper PRIVATE
-    stintcore stintworker stintbroker stint_build)
+    stintcore stintworker stintreaper stint_build)
   add_test(NAME system/test_embedded COMMAND ${guard}
            ${CMAKE_CURRENT_SOURCE_DIR}/system/test_embedded.sh
            $<TARGET_FILE:embedded_helper>)

@@ -4,10 +4,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "child.h"
-#include "children.h"
 #include "err.h"
-#include "guard.h"
+#include "run/process/child.h"
+#include "run/process/children.h"
+#include "run/process/guard.h"
 #include "stint_worker.h"
 
 /* ---- Access to Redis ----------------------------------------------------- */

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "err.h"
-#include "guard.h"
+#include "run/process/guard.h"
 #include "stint_worker.h"
 #include "time/clock.h"
 

@@ -15,10 +15,10 @@
 #include <sys/types.h>
 
 #include "decide/decide.h"
-#include "grant.h"
-#include "redis/conf.h"
-#include "redis/store.h"
-#include "worker.h"
+#include "redis/connection/store.h"
+#include "redis/url/conf.h"
+#include "run/sandbox/grant.h"
+#include "state/worker.h"
 
 struct children;
 struct event;

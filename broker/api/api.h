@@ -4,7 +4,7 @@
 #ifndef STINT_BROKER_API_H
 #define STINT_BROKER_API_H
 
-#include "call.h"
+#include "http/call.h"
 
 /* Bounds of what may be asked for. */
 enum {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Batches: their counts, and changes of one as a whole. */
 #include "api.h"
-#include "public_json.h"
+#include "task/public_json.h"
 #include "text/json_build.h"
 
 static int batch_add(const struct stint_batch *b, void *arg)

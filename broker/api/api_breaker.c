@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The circuit breaker of a group. */
 #include "api.h"
-#include "public_json.h"
+#include "task/public_json.h"
 #include "text/json_build.h"
 
 int api_breaker(stint *s, struct http_call *c, struct stint_err *err)

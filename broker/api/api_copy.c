@@ -5,7 +5,7 @@
 
 #include "api.h"
 #include "api_json.h"
-#include "public_json.h"
+#include "task/public_json.h"
 #include "task/seal.h"
 #include "task/unique_key.h"
 

@@ -3,7 +3,7 @@
 #include "api.h"
 #include "api_filter.h"
 #include "api_json.h"
-#include "public_json.h"
+#include "task/public_json.h"
 
 struct rows {
     json_t *array;

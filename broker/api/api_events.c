@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* What happened lately, a page of it. */
 #include "api.h"
-#include "public_json.h"
+#include "task/public_json.h"
 #include "text/json_build.h"
 
 static int event_add(const struct stint_event *e, void *arg)

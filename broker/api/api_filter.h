@@ -3,7 +3,7 @@
 #ifndef STINT_BROKER_API_FILTER_H
 #define STINT_BROKER_API_FILTER_H
 
-#include "call.h"
+#include "http/call.h"
 
 /* The names, for api_takes. */
 #define API_FILTER                                                             \

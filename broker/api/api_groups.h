@@ -3,7 +3,7 @@
 #ifndef STINT_BROKER_API_GROUPS_H
 #define STINT_BROKER_API_GROUPS_H
 
-#include "call.h"
+#include "http/call.h"
 
 struct api_groups {
     json_t *groups;  /* array */

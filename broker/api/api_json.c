@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "api_json.h"
 
-#include "public_json.h"
+#include "task/public_json.h"
 
 enum {
     DEPTH_MAX = 100,      /* reading and writing JSON recurs, and the stack of a

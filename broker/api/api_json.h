@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* JSON for answers, besides that of core/public_json.h. */
+/* JSON for answers, besides that of core/task/public_json.h. */
 #ifndef STINT_BROKER_API_JSON_H
 #define STINT_BROKER_API_JSON_H
 
-#include "call.h"
+#include "http/call.h"
 #include "text/json_build.h"
 
 /* A task, without what the broker is told to hide. flags: STINT_WITH_OUTPUT,

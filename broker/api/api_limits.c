@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "api.h"
-#include "public_json.h"
+#include "task/public_json.h"
 #include "text/json_build.h"
 
 enum { LIMITS_SHOWN = 1000 };

@@ -13,7 +13,7 @@
 
 #include "api.h"
 #include "api_json.h"
-#include "public_json.h"
+#include "task/public_json.h"
 
 enum {
     BATCH_LINES = 500,

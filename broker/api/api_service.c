@@ -6,8 +6,8 @@
 #include "api.h"
 #include "api_groups.h"
 #include "api_json.h"
-#include "assets.h"
-#include "public_json.h"
+#include "http/assets.h"
+#include "task/public_json.h"
 #include "time/clock.h"
 
 enum { FAULTS_TOLD_MAX = 1000 };

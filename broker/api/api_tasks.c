@@ -6,7 +6,7 @@
 
 #include "api.h"
 #include "api_json.h"
-#include "public_json.h"
+#include "task/public_json.h"
 
 /* ---- Looking --------------------------------------------------------------- */
 

@@ -5,7 +5,7 @@
 
 #include "api.h"
 #include "api_json.h"
-#include "public_json.h"
+#include "task/public_json.h"
 
 static int worker_add(const struct stint_worker_status *w, void *arg)
 {

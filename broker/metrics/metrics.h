@@ -4,7 +4,7 @@
 #ifndef STINT_BROKER_METRICS_H
 #define STINT_BROKER_METRICS_H
 
-#include "call.h"
+#include "http/call.h"
 
 int metrics_get(stint *s, struct http_call *c, struct stint_err *err);
 /* 200: Redis takes calls, and workers get the tasks that are due. Otherwise 503

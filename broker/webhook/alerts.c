@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "err.h"
-#include "public_json.h"
+#include "task/public_json.h"
 #include "task/seal.h"
 #include "text/json_build.h"
 #include "text/json_text.h"

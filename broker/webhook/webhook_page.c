@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "public_json.h"
+#include "task/public_json.h"
 #include "text/json_text.h"
 
 struct found {

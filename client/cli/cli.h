@@ -14,8 +14,8 @@
 
 #include <stint/stint.h>
 
-#include "public_json.h"
 #include "task/changes.h"
+#include "task/public_json.h"
 #include "text/json_build.h"
 #include "text/time_text.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* What worker/testing.c, and nobody else outside of client/lib, may know of a
+/* What testing/testing.c, and nobody else outside of client/lib, may know of a
  * handle. */
 #ifndef STINT_LIB_CLIENT_MEMORY_H
 #define STINT_LIB_CLIENT_MEMORY_H

@@ -12,9 +12,9 @@
 #include "bounds.h"
 #include "err.h"
 #include "open.h"
+#include "redis/cluster/slots.h"
 #include "redis/lua_scripts.h"
 #include "redis/memory_link.h"
-#include "redis/slots.h"
 #include "sized.h"
 
 /* ---- One server ---------------------------------------------------------- */

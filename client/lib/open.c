@@ -12,7 +12,7 @@
 #include "client_memory.h"
 #include "err.h"
 #include "sized.h"
-#include "spool.h"
+#include "spool/spool.h"
 #include "task/task.h"
 
 #define FLEET_MS 1000 /* of a cluster: for the part with the fleet's keys */

@@ -2,8 +2,8 @@
 #ifndef STINT_LIB_OPEN_H
 #define STINT_LIB_OPEN_H
 
-#include "client.h"
-#include "redis/conf.h"
+#include "handle/client.h"
+#include "redis/url/conf.h"
 
 /* What the options say, with their defaults. */
 struct client_settings {

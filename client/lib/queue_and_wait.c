@@ -8,11 +8,11 @@
 #include <string.h>
 
 #include "err.h"
-#include "queue.h"
-#include "status.h"
+#include "look/status.h"
+#include "look/wait.h"
+#include "queue/queue.h"
 #include "task/task.h"
 #include "time/clock.h"
-#include "wait.h"
 
 #define QUEUE_MS_MIN 1000 /* for queueing, however short the wait is to be */
 #define BLOCK_MS     100  /* short: it also blocks if the task was refused */

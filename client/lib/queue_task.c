@@ -6,8 +6,8 @@
 #include <stdio.h>
 
 #include "err.h"
-#include "queue.h"
-#include "spool.h"
+#include "queue/queue.h"
+#include "spool/spool.h"
 
 /* A declaration that came late from a spool would undo newer ones. */
 static int queue_or_spool(struct queueing *q, struct stint_err *err)

@@ -6,9 +6,9 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "conf.h"
 #include "embedded.h"
 #include "err.h"
+#include "redis/url/conf.h"
 
 #define MARK_LEAST (1 << 23) /* of a run; the lower bits tell which */
 
@@ -22,7 +22,7 @@ void conf_inherit(const struct conf *c)
 
 /* A worker sets STINT_WORKER for its processes. One that has lost its
  * environment still has the worker's mark, a limit that is infinite elsewhere
- * (see worker/run/orphan.h). */
+ * (see worker/run/process/orphan.h). */
 static int is_inside_run(void)
 {
     struct rlimit mark;

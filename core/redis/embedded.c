@@ -26,7 +26,7 @@
 
 #include "err.h"
 #include "info.h"
-#include "store_net.h"
+#include "redis/connection/store_net.h"
 #include "time/clock.h"
 
 #define START_MS 60000

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "bounds.h"
-#include "slots.h"
+#include "redis/cluster/slots.h"
 
 /* The parts of a broadcast, ID@1 and so on, live where it lives. */
 unsigned part_slot(const char *id)

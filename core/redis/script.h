@@ -9,7 +9,7 @@
 #include <stdint.h>
 
 #include "args.h"
-#include "store.h"
+#include "redis/connection/store.h"
 
 #define SCRIPT_PROTOCOL "1"
 /* Raise it with each release that changes lua/: a newer library serves older

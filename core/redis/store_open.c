@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-#include "store_cluster.h"
-#include "store_single.h"
+#include "redis/cluster/store_cluster.h"
+#include "redis/connection/store_single.h"
 
 struct store *store_sync_open(const struct conf *conf, int64_t timeout_ms,
                               struct stint_err *err)

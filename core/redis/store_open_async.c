@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-#include "store_cluster.h"
-#include "store_single.h"
+#include "redis/cluster/store_cluster.h"
+#include "redis/connection/store_single.h"
 
 struct store *store_async_open_at(const struct conf *conf,
                                   struct event_base *base, int64_t deadline_ms,

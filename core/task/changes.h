@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* What people do to a task that is queued: the one list of it, for the library,
  * the command line and HTTP. To add a change, add a row to changes.c, a script
- * to lua/ and a function to client/lib/change_task.c. */
+ * to lua/ and a function to client/lib/change/change_task.c. */
 #ifndef STINT_CORE_CHANGES_H
 #define STINT_CORE_CHANGES_H
 

@@ -11,7 +11,7 @@
 
 #include "durability.h"
 #include "keyring.h"
-#include "task_name.h"
+#include "names/task_name.h"
 #include "task_state.h"
 
 #define RULES_CAP 1280 /* of a task with the longest names and unique key */

@@ -10,7 +10,7 @@
 
 #include "bounds.h"
 #include "err.h"
-#include "task_name.h"
+#include "names/task_name.h"
 #include "text/json_text.h"
 #include "text/time_text.h"
 #include "time/cron.h"

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "task_name.h"
+#include "names/task_name.h"
 #include "text/json_text.h"
 #include "text/time_text.h"
 

@@ -31,7 +31,7 @@ foreach(name IN LISTS fuzz_targets)
   target_include_directories(fuzz_${name} PRIVATE
     ${PROJECT_SOURCE_DIR}/client/lib)
   target_link_libraries(fuzz_${name} PRIVATE
-    stintcore stintworker stintbroker stint_build PkgConfig::hiredis)
+    stintcore stintworker stintreaper stint_build PkgConfig::hiredis)
   if(name STREQUAL "http")
     target_link_libraries(fuzz_${name} PRIVATE stinthttp)
   endif()
@@ -44,8 +44,8 @@ foreach(name IN LISTS fuzz_targets)
     target_include_directories(fuzz_${name} PRIVATE
       ${PROJECT_SOURCE_DIR}/client/cli)
     target_sources(fuzz_${name} PRIVATE
-      ${PROJECT_SOURCE_DIR}/client/cli/terminal.c
-      ${PROJECT_SOURCE_DIR}/client/cli/safe_text.c)
+      ${PROJECT_SOURCE_DIR}/client/cli/output/terminal.c
+      ${PROJECT_SOURCE_DIR}/client/cli/output/safe_text.c)
   endif()
   if(STINT_FUZZ)
     target_link_options(fuzz_${name} PRIVATE -fsanitize=fuzzer)

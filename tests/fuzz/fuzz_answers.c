@@ -3,8 +3,8 @@
  * first byte is how many bytes come at once; no outcome depends on that. */
 #include "fuzz.h"
 
-#include "collection.h"
-#include "result.h"
+#include "run/collection.h"
+#include "run/result.h"
 
 /* Returns the outcomes of both. */
 static int feed(const char *data, size_t size, size_t step)

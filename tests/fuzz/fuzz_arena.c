@@ -5,7 +5,7 @@
 
 #include "fuzz.h"
 
-#include "redis/reply_arena.h"
+#include "redis/connection/reply_arena.h"
 
 static void same(const redisReply *a, const redisReply *b)
 {

@@ -9,7 +9,7 @@
 
 #include <jansson.h>
 
-#include "entries.h"
+#include "input/entries.h"
 
 /* All entries, one number for them. */
 static uint64_t entries_sum(struct entries *e, size_t size)

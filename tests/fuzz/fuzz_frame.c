@@ -6,7 +6,7 @@
 
 #include "fuzz.h"
 
-#include "frame.h"
+#include "run/frame.h"
 
 static uint64_t sum_add(uint64_t h, const char *text, size_t len)
 {

@@ -3,11 +3,11 @@
  * cookies, names, tokens. */
 #include "fuzz.h"
 
-#include "gate.h"
-#include "gzip.h"
-#include "head.h"
-#include "proxy.h"
-#include "target.h"
+#include "auth/gate.h"
+#include "http/gzip.h"
+#include "http/head.h"
+#include "http/target.h"
+#include "server/proxy.h"
 
 static void fuzz_target(const char *text)
 {

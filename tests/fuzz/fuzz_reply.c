@@ -7,8 +7,8 @@
 
 #include "fuzz.h"
 
-#include "client.h"
 #include "err.h"
+#include "handle/client.h"
 
 #define CALLS_MAX 512
 

@@ -3,8 +3,8 @@
  * that comes out of it is fit for Redis. */
 #include "fuzz.h"
 
-#include "again.h"
-#include "program_steps.h"
+#include "run/again.h"
+#include "run/program/program_steps.h"
 #include "task/step_value.h"
 
 static void on_save(struct run *run, const char *state, size_t len, void *arg)

@@ -6,9 +6,9 @@
 
 #include "fuzz.h"
 
-#include "executor.h"
-#include "string_list.h"
-#include "template.h"
+#include "run/base/string_list.h"
+#include "run/executor.h"
+#include "run/program/template.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

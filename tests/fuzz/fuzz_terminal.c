@@ -6,7 +6,7 @@
 
 #include "fuzz.h"
 
-#include "terminal.h"
+#include "output/terminal.h"
 
 void *memory_grow(void *old, size_t n, size_t size)
 {

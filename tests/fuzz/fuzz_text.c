@@ -6,7 +6,7 @@
 #include "fuzz.h"
 
 #include "bounds.h"
-#include "result.h"
+#include "run/result.h"
 #include "text/utf8.h"
 
 static void is_clean(const char *text, size_t len)

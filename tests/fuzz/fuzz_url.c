@@ -2,7 +2,7 @@
 /* URLs of Redis. No password is ever shown. */
 #include "fuzz.h"
 
-#include "redis/conf.h"
+#include "redis/url/conf.h"
 
 /* Does the password's text stand elsewhere in the URL, too, where it may be
  * shown? One that was decoded need not stand there at all. */

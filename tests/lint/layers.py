@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""The worker has layers (worker/worker.h). A file includes headers of its own
+"""The worker has layers (worker/state/worker.h). A file includes headers of its own
 layer and of those below it only. Run: layers.py SOURCE."""
 import pathlib
 import re

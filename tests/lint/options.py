@@ -99,7 +99,7 @@ def program_options(text):
 
 
 READERS = {
-    'client/cli/cmd_queue_task.c': program_options,
+    'client/cli/commands/cmd_queue_task.c': program_options,
     'client/node/index.d.cts': types_options,
     'broker/api/openapi.json': api_options,
     'tests/vectors/queue_task.json': vectors_options,

@@ -10,10 +10,10 @@
 #include <unistd.h>
 
 #include "../test.h"
-#include "redis/conf.h"
+#include "redis/cluster/slots.h"
+#include "redis/connection/store.h"
 #include "redis/script.h"
-#include "redis/slots.h"
-#include "redis/store.h"
+#include "redis/url/conf.h"
 
 #define N_NODES 3
 

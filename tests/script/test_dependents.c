@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The library and tasks that depend on others: purged and stopped by the
  * hundred, queued again, in groups that are forgotten. */
-#include "parents.h"
+#include "links/parents.h"
 
 #include "handle.h"
 

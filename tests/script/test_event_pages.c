@@ -3,7 +3,7 @@
  * whatever the limit; cursors; functions that the events do not say. */
 #include <time.h>
 
-#include "event_cursor.h"
+#include "events/event_cursor.h"
 #include "handle.h"
 
 enum { TASKS = 120 };

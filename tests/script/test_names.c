@@ -10,8 +10,8 @@
 #include <hiredis/hiredis.h>
 
 #include "event_loop.h"
-#include "redis/conf.h"
-#include "redis/store.h"
+#include "redis/connection/store.h"
+#include "redis/url/conf.h"
 #include "server.h"
 #include "time/clock.h"
 

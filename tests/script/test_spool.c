@@ -13,7 +13,7 @@
 #include <stint/async.h>
 #include <stint/testing.h>
 
-#include "../../client/lib/spool.h"
+#include "../../client/lib/spool/spool.h"
 #include "../test.h"
 #include "server.h"
 #include "text/crc32c.h"

@@ -19,8 +19,8 @@
 
 #include "err.h"
 #include "event_loop.h"
-#include "redis/conf.h"
-#include "redis/store.h"
+#include "redis/connection/store.h"
+#include "redis/url/conf.h"
 #include "time/clock.h"
 
 #define CALLS       3 /* of each case, in one write */

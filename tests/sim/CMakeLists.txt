@@ -5,7 +5,7 @@
 set(sim_objects
   "$<FILTER:$<TARGET_OBJECTS:stintcore>,EXCLUDE,/(clock|store_(cluster_|open_)?async|sentinel_async|store_fiber|async|async_calls|async_listen|async_wait)\.c>"
   "$<FILTER:$<TARGET_OBJECTS:stintworker>,EXCLUDE,/(announce|config_build|connections|executors|stint_worker|loop|reload|supervisor|testing)\.c>"
-  "$<FILTER:$<TARGET_OBJECTS:stintbroker>,EXCLUDE,/duties\.c>")
+  "$<FILTER:$<TARGET_OBJECTS:stintreaper>,EXCLUDE,/duties\.c>")
 
 if(NOT TARGET stintmemory)
   message(STATUS "Lua 5.1 not found: no simulator")
@@ -24,8 +24,7 @@ add_executable(sim_fleet
 target_include_directories(sim_fleet PRIVATE
   ${PROJECT_SOURCE_DIR}/client/include ${PROJECT_SOURCE_DIR}/core
   ${PROJECT_SOURCE_DIR}/client/lib
-  ${PROJECT_SOURCE_DIR}/worker ${PROJECT_SOURCE_DIR}/worker/run
-  ${PROJECT_SOURCE_DIR}/broker
+  ${PROJECT_SOURCE_DIR}/worker ${PROJECT_SOURCE_DIR}/reaper
   ${PROJECT_SOURCE_DIR}/tests/script)
 target_compile_definitions(sim_fleet PRIVATE
   SIM_KEYS="${PROJECT_SOURCE_DIR}/tests/vectors/seal.keys"

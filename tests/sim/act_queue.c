@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "batch_join.h"
 #include "err.h"
+#include "links/batch_join.h"
 #include "sim_client.h"
 
 /* All parents are there, come in the same call, or were deleted. */

@@ -51,10 +51,10 @@
 #include <hiredis/hiredis.h>
 #include <stdint.h>
 
-#include "config.h"
+#include "config/config.h"
 #include "decide/decide.h"
+#include "redis/connection/store.h"
 #include "redis/script.h"
-#include "redis/store.h"
 #include "sim_server.h"
 #include "task/task.h"
 #include "text/log.h"

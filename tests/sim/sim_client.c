@@ -5,8 +5,8 @@
 
 #include <stdlib.h>
 
+#include "async/fiber.h"
 #include "err.h"
-#include "fiber.h"
 
 #define FIBERS_MAX 128
 #define TIMEOUT_MS 10000 /* of a call with its retries: the library's own */

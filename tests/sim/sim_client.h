@@ -5,7 +5,7 @@
 #ifndef STINT_TESTS_SIM_CLIENT_H
 #define STINT_TESTS_SIM_CLIENT_H
 
-#include "client.h"
+#include "handle/client.h"
 #include "sim.h"
 
 #define BATCH_MAX 5

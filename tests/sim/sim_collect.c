@@ -3,7 +3,7 @@
  * the run of each task, which is answered during the call or ends with it. */
 #include <string.h>
 
-#include "collection.h"
+#include "run/collection.h"
 #include "sim.h"
 
 void sim_collect_configure(struct sim_life *life)

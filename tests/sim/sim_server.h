@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Where the calls of a simulation are carried out: a memory server in this
- * process (core/redis/memory: the rules of lua/ run by the same Lua), or a real
+ * process (testing/memory: the rules of lua/ run by the same Lua), or a real
  * redis-server, to see that both go the same way. */
 #ifndef STINT_TESTS_SIM_SERVER_H
 #define STINT_TESTS_SIM_SERVER_H

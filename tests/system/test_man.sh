@@ -110,7 +110,8 @@ is_known() {
     [[ $(<"$tmp/answer") != *"unknown key \"$2\""* ]]
 }
 # Whatever stands in quotes in the worker's source may be a key.
-cat "$here"/../../worker/*.c "$here"/../../worker/run/*.c | grep -oE '"[a-z_]+"' | tr -d '"' | sort -u \
+find "$here"/../../worker -name '*.c' ! -path '*/worker/calls/*' ! -path '*/worker/decide/*' \
+    ! -path '*/worker/held/*' -exec cat {} + | grep -oE '"[a-z_]+"' | tr -d '"' | sort -u \
     >"$tmp/words"
 for place in "${!places[@]}"; do
     sed -n "/^\.Sh $place/,/^\.S[hs]/!d; s/^\.It Ic //p" \

@@ -10,7 +10,7 @@ cached() { # NAME: of the build under test
     sed -n "s/^$1:[A-Z]*=/-D$1=/p" "$build/CMakeCache.txt"
 }
 mkdir -p "$tmp/some/where"
-(cd "$top" && tar cf - CMakeLists.txt core client worker broker lua cmake docs \
+(cd "$top" && tar cf - CMakeLists.txt core client worker broker reaper testing lua cmake docs \
     deploy bench LICENSE README.md CHANGELOG.md) | tar xf - -C "$tmp/some/where"
 { cmake -S "$tmp/some/where" -B "$tmp/out" -DBUILD_TESTING=OFF \
     -G "$(cached CMAKE_GENERATOR | cut -d= -f2)" \

@@ -41,16 +41,16 @@ target_link_libraries(torture_proxy PRIVATE PkgConfig::libevent)
 
 stint_torture(torture_worker worker.c tape.c tickets.c)
 target_link_libraries(torture_worker PRIVATE
-  stintcore stintworker stintbroker)
+  stintcore stintworker stintreaper)
 target_link_options(torture_worker PRIVATE -Wl,--wrap=store_async_open
   -Wl,--wrap=assigned_take)
 set_target_properties(torture_worker PROPERTIES ENABLE_EXPORTS ON) # for the module
 stint_torture(torture_client client.c rounds.c rounds_tasks.c spec.c)
-target_link_libraries(torture_client PRIVATE stintcore stintbroker stintworker)
+target_link_libraries(torture_client PRIVATE stintcore stintreaper stintworker)
 
 stint_torture(torture torture.c dump.c fleet.c nemesis.c netns.c node.c plan.c
   rounds.c rounds_check.c rounds_tasks.c rounds_judge.c spec.c)
-target_link_libraries(torture PRIVATE stintcore stintworker stintbroker)
+target_link_libraries(torture PRIVATE stintcore stintworker stintreaper)
 add_custom_target(torture-all DEPENDS torture torture_shim torture_module
   torture_task torture_resource torture_proxy torture_worker torture_client
   torture_rounds check)

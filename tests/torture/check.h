@@ -14,7 +14,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
-#include "histogram.h"
+#include "bench/histogram.h"
 #include "history_read.h"
 
 #define EXAMPLES_MAX 3  /* kept of each check */

@@ -13,7 +13,7 @@ add_library(torture_check STATIC
   torture/history_read.c torture/world.c torture/life.c
   torture/check_table.c torture/check_submit.c torture/check_result.c
   torture/check_run.c torture/check_fleet.c torture/check_print.c
-  ${PROJECT_SOURCE_DIR}/client/cli/histogram.c)
+  ${PROJECT_SOURCE_DIR}/client/cli/bench/histogram.c)
 target_include_directories(torture_check PUBLIC
   torture ${PROJECT_SOURCE_DIR}/client/cli)
 target_include_directories(torture_check PRIVATE

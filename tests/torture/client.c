@@ -17,8 +17,8 @@
 
 #include <stint/stint.h>
 
-#include "client.h"
 #include "control.h"
+#include "handle/client.h"
 #include "history_file.h"
 #include "rounds.h"
 #include "spec.h"

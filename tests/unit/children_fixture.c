@@ -8,7 +8,7 @@
 #include <string.h>
 #include <sys/wait.h>
 
-#include "children.h"
+#include "run/process/children.h"
 #include "time/clock.h"
 
 static int fds_count(void)

@@ -6,7 +6,7 @@
 
 #include "../test.h"
 #include "bounds.h"
-#include "executor.h"
+#include "run/executor.h"
 #include "text/buf.h"
 #include "text/log.h"
 

@@ -4,7 +4,7 @@
 #ifndef STINT_TEST_FAKE_CALL_H
 #define STINT_TEST_FAKE_CALL_H
 
-#include "call.h"
+#include "http/call.h"
 
 struct http_call {
     const char *query[8][2]; /* name, value */

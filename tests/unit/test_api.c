@@ -2,8 +2,8 @@
 /* What the handlers of the HTTP face share: looking at what came, and JSON of
  * what the library tells. No server, no Redis. */
 #include "../test.h"
-#include "api.h"
-#include "api_json.h"
+#include "api/api.h"
+#include "api/api_json.h"
 #include "fake_call.h"
 
 /* ---- Looking at what came --------------------------------------------------- */

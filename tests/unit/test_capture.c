@@ -5,8 +5,8 @@
 #include <signal.h>
 
 #include "../test.h"
-#include "capture.h"
-#include "executor.h"
+#include "run/capture.h"
+#include "run/executor.h"
 
 #define WRONG "\xEF\xBF\xBD"
 

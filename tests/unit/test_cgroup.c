@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "../test.h"
-#include "cgroup.h"
+#include "run/sandbox/cgroup.h"
 
 static void put(const char *dir, const char *name, const char *text)
 {

@@ -3,7 +3,7 @@
 #include <unistd.h>
 
 #include "../test.h"
-#include "redis/conf.h"
+#include "redis/url/conf.h"
 #include "text/buf.h"
 
 /* 108 bytes of path, one more than a socket takes. */

@@ -14,9 +14,9 @@
 #include <unistd.h>
 
 #include "../test.h"
-#include "child.h"
-#include "confine.h"
-#include "orphan.h"
+#include "run/process/child.h"
+#include "run/process/orphan.h"
+#include "run/sandbox/confine.h"
 
 #define OUT_MAX 8192
 

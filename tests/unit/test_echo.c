@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "bounds.h"
-#include "echo.h"
+#include "run/base/echo.h"
 #include "text/log.h"
 
 struct fixture {

@@ -4,7 +4,7 @@
 #include <unistd.h>
 
 #include "../test.h"
-#include "entries.h"
+#include "input/entries.h"
 
 /* The entries of a file, a line each: "LINE TEXT", "LINE !FIELD: WHAT IS WRONG"
  * for each error, and "LINE !!FAULT" at the end if there is one. */

@@ -3,7 +3,7 @@
 #include <jansson.h>
 
 #include "../test.h"
-#include "frame.h"
+#include "run/frame.h"
 
 static void add(struct frames *f, const char *data, size_t len)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Who may come in, as a table: method, page, name, credential, role. */
 #include "../test.h"
-#include "gate.h"
+#include "auth/gate.h"
 
 static struct auth_row users[] = {{"ann", "$6$x", ROLE_ADMIN}};
 static struct auth_row tokens[] = {{"r", "token-that-may-read--", ROLE_READ},

@@ -3,7 +3,7 @@
 #include <math.h>
 
 #include "../test.h"
-#include "histogram.h"
+#include "bench/histogram.h"
 
 #define TIMES 20000
 

@@ -8,11 +8,11 @@
 #include <unistd.h>
 
 #include "../test.h"
-#include "auth.h"
-#include "proxy.h"
-#include "rate.h"
-#include "secret.h"
-#include "session.h"
+#include "auth/auth.h"
+#include "auth/rate.h"
+#include "auth/secret.h"
+#include "auth/session.h"
+#include "server/proxy.h"
 
 static char path[] = "/tmp/stint-auth.XXXXXX";
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* Heads and targets of requests: what comes through, what is refused. */
 #include "../test.h"
-#include "head.h"
-#include "target.h"
+#include "http/head.h"
+#include "http/target.h"
 
 #define LINE       "GET / HTTP/1.1\r\n"
 #define HOST       "Host: a\r\n"

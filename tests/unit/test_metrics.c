@@ -3,9 +3,9 @@
 #include <event2/buffer.h>
 
 #include "../test.h"
-#include "metric_writer.h"
-#include "metrics.h"
-#include "snapshot.h"
+#include "metrics/metric_writer.h"
+#include "metrics/metrics.h"
+#include "metrics/snapshot.h"
 
 static char *written(struct metric_writer *e)
 {

@@ -6,8 +6,8 @@
 #include <jansson.h>
 
 #include "../test.h"
-#include "assets.h"
-#include "routes.h"
+#include "http/assets.h"
+#include "server/routes.h"
 #include "task/task_fields.h"
 
 static int document_open(void **state)

@@ -14,11 +14,11 @@
 
 #include "../test.h"
 #include "bounds.h"
-#include "children.h"
-#include "executor.h"
-#include "guard.h"
-#include "orphan.h"
-#include "reap.h"
+#include "run/executor.h"
+#include "run/process/children.h"
+#include "run/process/guard.h"
+#include "run/process/orphan.h"
+#include "run/process/reap.h"
 #include "text/buf.h"
 #include "time/clock.h"
 

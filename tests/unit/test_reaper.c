@@ -5,8 +5,8 @@
 
 #include "../test.h"
 #include "reaper.h"
+#include "redis/connection/store.h"
 #include "redis/script.h"
-#include "redis/store.h"
 #include "text/log.h"
 
 #define EPOCH_MS INT64_C(1700000000000)

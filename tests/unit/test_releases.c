@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Which releases of Redis and Valkey stint doctor takes for safe. */
 #include "../test.h"
-#include "doctor.h"
+#include "diagnose/doctor.h"
 
 TEST(test_judge)
 {

@@ -4,7 +4,7 @@
 #include <hiredis/hiredis.h>
 
 #include "../test.h"
-#include "redis/reply_arena.h"
+#include "redis/connection/reply_arena.h"
 
 static void assert_same(const redisReply *a, const redisReply *b)
 {

@@ -4,7 +4,7 @@
 #include <hiredis/hiredis.h>
 
 #include "../test.h"
-#include "redis/slots.h"
+#include "redis/cluster/slots.h"
 
 static unsigned slot(const char *key)
 {

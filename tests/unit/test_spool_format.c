@@ -2,7 +2,7 @@
 /* The bytes of a spool: what is written is read back; cut off at every byte and
  * with every byte flipped, each call's tasks are there as a whole and as they
  * were, or not at all. */
-#include "../../client/lib/spool_format.h"
+#include "../../client/lib/spool/spool_format.h"
 #include "../test.h"
 #include "text/crc32c.h"
 

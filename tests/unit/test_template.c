@@ -4,10 +4,10 @@
 #include <jansson.h>
 
 #include "../test.h"
-#include "environment.h"
-#include "executor.h"
-#include "string_list.h"
-#include "template.h"
+#include "run/base/string_list.h"
+#include "run/environment.h"
+#include "run/executor.h"
+#include "run/program/template.h"
 
 #define TASK                                                                   \
     "{\"id\":\"t1\",\"args\":[\"a b\",7,{\"k\":[1,2]}],"                       \

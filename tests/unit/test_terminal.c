@@ -4,7 +4,7 @@
 #include <locale.h>
 
 #include "../test.h"
-#include "terminal.h"
+#include "output/terminal.h"
 
 void *memory_grow(void *old, size_t n, size_t size)
 {

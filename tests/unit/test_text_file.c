@@ -4,13 +4,13 @@
 #include <unistd.h>
 
 #include "../test.h"
-#include "auth.h"
-#include "broker_config.h"
-#include "config.h"
-#include "redis/conf.h"
+#include "auth/auth.h"
+#include "config/config.h"
+#include "redis/url/conf.h"
+#include "server/broker_config.h"
 #include "text/text_file.h"
-#include "webhook_config.h"
-#include "webhook_sign.h"
+#include "webhook/webhook_config.h"
+#include "webhook/webhook_sign.h"
 
 static char path[] = "/tmp/stint-text.XXXXXX";
 

@@ -7,7 +7,7 @@
 
 #include "../test.h"
 #include "bounds.h"
-#include "executor.h"
+#include "run/executor.h"
 #include "text/buf.h"
 #include "time/clock.h"
 

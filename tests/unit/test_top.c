@@ -4,7 +4,7 @@
 #include <locale.h>
 
 #include "../test.h"
-#include "top.h"
+#include "top/top.h"
 
 /* What the program has besides. */
 void *memory_new(size_t n, size_t size)

@@ -5,8 +5,8 @@
 #include <jansson.h>
 
 #include "../test.h"
-#include "redis/conf.h"
 #include "redis/part.h"
+#include "redis/url/conf.h"
 #include "task/seal.h"
 #include "task/task.h"
 #include "text/time_text.h"

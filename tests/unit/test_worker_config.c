@@ -4,7 +4,7 @@
 #include <unistd.h>
 
 #include "../test.h"
-#include "config.h"
+#include "config/config.h"
 
 static struct config config;
 static char path[64];

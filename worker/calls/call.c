@@ -3,7 +3,7 @@
 #include "calls/calls.h"
 
 #include "err.h"
-#include "redis/store.h"
+#include "redis/connection/store.h"
 
 #define RELOAD_MS 10 /* after a call that found no functions in Redis */
 

@@ -7,7 +7,7 @@
 #define STINT_WORKER_CALLS_H
 
 #include "held/held.h"
-#include "worker.h"
+#include "state/worker.h"
 
 #define BACK_OFF_MS 250  /* after a call that failed */
 #define REFUSED_MS  1000 /* after one that our Redis user may not make */

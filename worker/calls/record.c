@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "err.h"
-#include "proc_file.h"
+#include "run/base/proc_file.h"
 #include "text/json_text.h"
 #include "text/time_text.h"
 

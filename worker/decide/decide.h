@@ -7,7 +7,7 @@
 #define STINT_WORKER_DECIDE_H
 
 #include "calls/calls.h"
-#include "worker.h"
+#include "state/worker.h"
 
 /* tick.c. All that is due. */
 int64_t worker_tick(struct worker *w, int64_t now_mono_ms);

@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "collection.h"
 #include "err.h"
 #include "held/held.h"
+#include "run/collection.h"
 
 #define STOP_TIME_MS 1000 /* a wait ends so long before a task's stop_time */
 

@@ -8,7 +8,7 @@
 #ifndef STINT_WORKER_GATHERING_H
 #define STINT_WORKER_GATHERING_H
 
-#include "worker.h"
+#include "state/worker.h"
 
 struct gathering {
     struct gathering *next; /* in held_tasks, the oldest first */

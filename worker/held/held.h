@@ -5,7 +5,7 @@
 #ifndef STINT_WORKER_HELD_H
 #define STINT_WORKER_HELD_H
 
-#include "worker.h"
+#include "state/worker.h"
 
 /* A task as assign brought it.  */
 struct held_given {

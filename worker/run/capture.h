@@ -22,7 +22,7 @@
 #include <stdint.h>
 
 #include "bounds.h"
-#include "child.h"
+#include "run/process/child.h"
 #include "text/buf.h"
 
 /* The last bytes of many. */

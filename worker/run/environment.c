@@ -8,10 +8,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "confine.h"
 #include "err.h"
 #include "executor.h"
-#include "string_list.h"
+#include "run/base/string_list.h"
+#include "run/sandbox/confine.h"
 #include "text/time_text.h"
 
 #define ENV_OWN 8 /* variables that env_fill allocates */

@@ -10,8 +10,8 @@
 #include <stint/stint.h>
 
 #include "bounds.h"
-#include "confine.h"
-#include "echo.h"
+#include "run/base/echo.h"
+#include "run/sandbox/confine.h"
 
 struct buf;
 struct collection;

@@ -28,7 +28,7 @@
 #include "ending.h"
 #include "err.h"
 #include "executor.h"
-#include "redis/conf.h"
+#include "redis/url/conf.h"
 #include "run_progress.h"
 #include "stint_run.h"
 #include "text/buf.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Changes all tasks that a search finds, as client/lib/change_matching.c does.
+// Changes all tasks that a search finds, as client/lib/change/change_matching.c does.
 // Stopping or deleting a task may release or fail others that are to go, too. So
 // these changes first doom the tasks that wait: see lua/postpone_task.lua.
 import {randomBytes} from 'node:crypto';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Batches, as client/lib/batches.c and batch_join.c have them.
+// Batches, as client/lib/change/batches.c and batch_join.c have them.
 import {randomBytes} from 'node:crypto';
 import {setTimeout as sleep} from 'node:timers/promises';
 

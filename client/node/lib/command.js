@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Sends a command to workers, as client/lib/fleet.c does.
+// Sends a command to workers, as client/lib/fleet/fleet.c does.
 import {StintError} from './errors.js';
 import {BATCH_TASKS_MAX} from './generated.js';
 import {groupOf, namesCheck} from './names.cjs';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Refuses a member that would wait for its own batch, by whatever way, as
-// client/lib/queue_cycle.c does. A node is GROUP/ID, or main/@NAME for a batch.
+// client/lib/queue/queue_cycle.c does. A node is GROUP/ID, or main/@NAME for a batch.
 import {Refused} from './errors.js';
 import {CYCLE_NODES_MAX} from './generated.js';
 

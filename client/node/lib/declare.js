@@ -34,7 +34,7 @@ function meaningOf(text) {
 }
 
 /** Tells Redis if the task means what it has in other bytes, as
- * client/lib/queue_declared.c does.
+ * client/lib/queue/queue_declared.c does.
  * @param {import('./caller.js').Caller} caller
  * @param {import('./groups.js').Groups} groups
  * @param {{id: string, group: string, text: string, rules: string}} task */

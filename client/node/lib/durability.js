@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Keeps promises about disks and replicas, as client/lib/queue_check.c and
+// Keeps promises about disks and replicas, as client/lib/queue/queue_check.c and
 // queue_confirm.c do. Refuses those that Redis's settings cannot keep.
 import {mayRetry} from './caller.js';
 import {Refused, StintError} from './errors.js';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Reads events, with the cursors of client/lib/events.c. The streams of all parts
+// Reads events, with the cursors of client/lib/events/events.c. The streams of all parts
 // become one. A page ends at its horizon, the place up to which all were read, so
 // nothing can come later that belongs in between.
 import {setTimeout as sleep} from 'node:timers/promises';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Finds all tasks that one is connected with, as client/lib/graph.c does.
+// Finds all tasks that one is connected with, as client/lib/look/graph.c does.
 import {StintError} from './errors.js';
 import {groupOfPart} from './parts.js';
 import {isThere, stateRead} from './status.js';

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Changes over how many parts an empty group is spread. The steps must stay those
-// of client/lib/regroup.c, which explains them: either may take over from the other.
+// of client/lib/groups/regroup.c, which explains them: either may take over from the other.
 import {StintError} from './errors.js';
 import {PARTS_MAX, WORD_BYTES_MAX} from './generated.js';
 import {isGroup} from './options.js';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Requeues parents before their children, as client/lib/requeue.c does.
+// Requeues parents before their children, as client/lib/change/requeue.c does.
 import {StintError} from './errors.js';
 import {deliver, parentPlace} from './parents.js';
 import {groupOfPart} from './parts.js';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Finds tasks by a filter, as client/lib/search.c does. Redis leaves out what
+// Finds tasks by a filter, as client/lib/look/search.c does. Redis leaves out what
 // certainly does not fit; this file decides about the rest.
 import {StintError} from './errors.js';
 import {groupOf, namesCheck} from './names.cjs';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Changes the settings of a group, as client/lib/settings.c does: in part 0 first.
+// Changes the settings of a group, as client/lib/groups/settings.c does: in part 0 first.
 // Who copies them looks at part 0 again afterwards, so the last change wins in all.
 
 const SPREAD_TRIES = 20; // of others' changes in a row

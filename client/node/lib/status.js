@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Makes what `stint task-status --json` prints out of the records in Redis
 // (docs/keys.md). Redis keeps records short and a script may take 5 ms, so each
-// client writes them out: client/lib/status.c is the same in C.
+// client writes them out: client/lib/look/status.c is the same in C.
 import {FIELDS} from './generated.js';
 import {jsonRead} from './json.js';
 import {groupOfPart} from './parts.js';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Says why a task does not run, in the sentences of client/lib/why.c.
+// Says why a task does not run, in the sentences of client/lib/diagnose/why.c.
 import {breakersRead} from './breaker.js';
 import {replyMs} from './caller.js';
 import {StintError} from './errors.js';

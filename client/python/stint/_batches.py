@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Batches, as client/lib/batches.c and batch_join.c have them."""
+"""Batches, as client/lib/change/batches.c and batch_join.c have them."""
 from __future__ import annotations
 
 import contextlib

@@ -52,7 +52,7 @@ def _meaning(text: str) -> str | None:
 
 def meaning_compare(link: Link, task: Task) -> None:
     """Tells Redis if the task means what it has in other bytes, as
-    client/lib/queue_declared.c does."""
+    client/lib/queue/queue_declared.c does."""
     link.refresh(task.group)
     record, text = link.call("task_status", link.route(task.group, task.id),
                              "1", task.id)[1:3]

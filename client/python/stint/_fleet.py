@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Workers and groups, as client/lib/fleet.c and settings.c have them."""
+"""Workers and groups, as client/lib/fleet/fleet.c and settings.c have them."""
 from __future__ import annotations
 
 import json

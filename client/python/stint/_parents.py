@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Puts tasks behind their parents, as client/lib/queue_order.c does.
+"""Puts tasks behind their parents, as client/lib/queue/queue_order.c does.
 
 The script queue_task finds parents in its own call and part of the group. The
 client does the rest: a list may need many calls, and no script sees the keys of

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Finds tasks, as client/lib/search.c does. Redis leaves out those that cannot
+"""Finds tasks, as client/lib/look/search.c does. Redis leaves out those that cannot
 fit; the client decides about the rest."""
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Reads the URLs of stint(1), as core/redis/conf.c does
+"""Reads the URLs of stint(1), as core/redis/url/conf.c does
 (tests/vectors/urls.json). No message repeats the URL: it may hold a
 password."""
 from __future__ import annotations

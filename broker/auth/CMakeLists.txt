@@ -1,0 +1,9 @@
+# SPDX-License-Identifier: MIT
+# Decides who may do what.
+target_sources(stinthttp PRIVATE
+  auth.c
+  gate.c
+  rate.c
+  secret.c
+  session.c
+  verify.c)

@@ -1,0 +1,8 @@
+# SPDX-License-Identifier: MIT
+# The handlers for metrics, health and autoscaling.
+target_sources(stinthttp PRIVATE
+  autoscale.c
+  health.c
+  metric_writer.c
+  metrics.c
+  snapshot.c)

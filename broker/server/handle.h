@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: MIT */
+/* The handlers of routes.c, by file. */
+#ifndef STINT_BROKER_HANDLE_H
+#define STINT_BROKER_HANDLE_H
+
+#include "http/call.h"
+
+#define HANDLER(name)                                                          \
+    int handle_##name(stint *s, struct http_call *c, struct stint_err *err)
+
+/* audit.c */
+HANDLER(audit);
+/* handle_root.c */
+HANDLER(healthz);
+HANDLER(root);
+/* handle_login.c */
+HANDLER(login);
+HANDLER(logout);
+
+#endif

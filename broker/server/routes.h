@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: MIT */
+/* The table of all routes. */
+#ifndef STINT_BROKER_ROUTES_H
+#define STINT_BROKER_ROUTES_H
+
+#include "http/call.h"
+
+struct target;
+
+/* NULL: there is no i-th. */
+const struct route *route_at(size_t i);
+/* Finds the route of a request; HEAD uses that of GET. NULL: none, and `allow`
+ * has the methods of the path ("GET, POST"), "" for an unknown path. */
+const struct route *route_find(const char *method, const struct target *t,
+                               char allow[static 64]);
+
+#endif

@@ -1,0 +1,9 @@
+# SPDX-License-Identifier: MIT
+# Webhooks and alerts.
+target_sources(stinthttp PRIVATE
+  alerts.c
+  webhook.c
+  webhook_config.c
+  webhook_page.c
+  webhook_send.c
+  webhook_sign.c)

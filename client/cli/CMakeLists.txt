@@ -1,0 +1,12 @@
+# SPDX-License-Identifier: MIT
+# The program stint.
+target_sources(stint-cli PRIVATE
+  launcher.c
+  main.c)
+
+add_subdirectory(bench)
+add_subdirectory(commands)
+add_subdirectory(completion)
+add_subdirectory(input)
+add_subdirectory(output)
+add_subdirectory(top)

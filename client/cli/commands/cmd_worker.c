@@ -1,0 +1,319 @@
+/* SPDX-License-Identifier: MIT */
+/* stint worker: runs a worker until it is stopped or drained. */
+#include "cli.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "bounds.h"
+#include "launcher.h"
+#include "output/log_print.h"
+#include "worker_child.h"
+
+const char cmd_worker_usage[] =
+    "usage: stint worker [options]\n\n"
+    "  --python MODULE   serve the tasks of a Python module; again for more\n"
+    "  --node FILE       serve the tasks of a JavaScript module\n"
+    "  --django          serve the tasks of the Django project here\n"
+    "  --attach FD       serve those of the application at this socket\n"
+    "  --processes N     in so many processes (as many as needed)\n"
+    "  --threads N       Python: run plain functions on N threads a process\n"
+    "  --preload         Python: import once, and fork the processes\n"
+    "  --max-tasks N     replace a process after so many runs\n"
+    "  --max-rss SIZE    replace a process that uses more, such as 512M\n"
+    "  --set KEY=VALUE   any other key of a function in a configuration\n"
+    "  --start-timeout S  give up a process that takes longer to start (none)\n"
+    "  --directory DIR   work there; a link is followed anew at SIGHUP\n"
+    "  --reload          reload when source files change; for development\n"
+    "  --config FILE     the configuration, a JSON file\n"
+    "  --group G         serve this group; again, or G,H, for more (main)\n"
+    "  --concurrency N   run so many tasks at once (cores it may use)\n"
+    "  --prefetch N      hold so many more (0)\n"
+    "  --name NAME       the worker's name (HOST.PID)\n"
+    "  --heartbeat S     seconds between signs of life ($STINT_HEARTBEAT, 3)\n"
+    "  --grace S         from SIGTERM to SIGKILL for a run (5)\n"
+    "  --shutdown S      when stopping, cancel runs after so long (30)\n"
+    "  --max-empty-runs N  end after N looks in a row, a heartbeat apart,\n"
+    "                    found nothing to do; 0: never (0)\n"
+    "  --drain           end when nothing can become due any more\n"
+    "  --supervise       in a child process, made anew when it dies; Redis\n"
+    "                    hears at once how it died\n"
+    "  --log text|json   the form of its log, on stderr (text)\n"
+    "  --log-level error|warn|info|debug\n"
+    "                    what it logs (info); debug: every run, too\n"
+    "  --log-output on|off|all\n"
+    "                    copy what tasks write to stdout (on with --python,\n"
+    "                    --node, --django); all: of encrypted tasks, too\n\n"
+    "SIGTERM or SIGINT: takes nothing new and finishes what runs; a\n"
+    "second one gives everything back at once. SIGHUP: reads the\n"
+    "configuration again; what runs is finished by the old one.\n";
+
+/* For the signal handler only. */
+static stint_worker *volatile signalled_worker;
+static stint_supervisor *volatile signalled_supervisor;
+
+static void signal_stop(int number)
+{
+    (void)number;
+    int e = errno;
+    launcher_forget();
+    stint_worker *w = signalled_worker;
+    if (w)
+        stint_worker_stop(w);
+    if (signalled_supervisor)
+        stint_supervisor_stop(signalled_supervisor);
+    errno = e;
+}
+
+static void signal_reload(int number)
+{
+    (void)number;
+    int e = errno;
+    stint_worker *w = signalled_worker;
+    if (w)
+        stint_worker_reload(w);
+    if (signalled_supervisor)
+        stint_supervisor_reload(signalled_supervisor);
+    errno = e;
+}
+
+static void signals_set(void (*handler)(int))
+{
+    struct sigaction a = {.sa_handler = handler};
+    sigemptyset(&a.sa_mask);
+    sigaction(SIGTERM, &a, NULL);
+    sigaction(SIGINT, &a, NULL);
+    /* A signal before the start or after the end does nothing. */
+    a.sa_handler = handler == signal_stop ? signal_reload : SIG_IGN;
+    sigaction(SIGHUP, &a, NULL);
+}
+
+static int worker_serve(const struct stint_worker_options *o)
+{
+    struct stint_err err = {0};
+    stint_worker *w = stint_worker_new(o, &err);
+    if (!w)
+        return error_print(&err);
+    signalled_worker = w;
+    signals_set(signal_stop);
+    int status = EXIT_DONE;
+    if (stint_worker_run(w, &err))
+        status = error_print(&err);
+    signals_set(SIG_IGN);
+    signalled_worker = NULL;
+    stint_worker_free(w);
+    signals_set(SIG_DFL);
+    return status;
+}
+
+/* The same in a child process; its signal handler is ours. */
+static int worker_supervise(const struct stint_worker_options *o)
+{
+    struct stint_err err = {0};
+    stint_supervisor *s = stint_supervisor_new(o, &err);
+    if (!s)
+        return error_print(&err);
+    signalled_supervisor = s;
+    signals_set(signal_stop);
+    int status = EXIT_DONE;
+    if (stint_supervisor_run(s, &err))
+        status = error_print(&err);
+    signals_set(SIG_IGN);
+    signalled_supervisor = NULL;
+    stint_supervisor_free(s);
+    signals_set(SIG_DFL);
+    return status;
+}
+
+/* What was given, before defaults. */
+struct given {
+    struct words groups;
+    int64_t concurrency, prefetch, max_empty_runs;
+    const char *level, *log, *log_output, *directory;
+    int supervise;
+    struct child_flags child;
+};
+
+/* This directory, or that of a module which may be outside it. */
+static const char *watch_find(const char *node, char dir[static PATH_MAX])
+{
+    if (node == NULL || (node[0] != '/' && strncmp(node, "../", 3) != 0))
+        return ".";
+    snprintf(dir, PATH_MAX, "%.*s", (int)(strrchr(node, '/') - node + 1), node);
+    return dir;
+}
+
+/* Its index is the value of enum stint_log_output. -1: there is no such word. */
+static int log_output_find(const char *word)
+{
+    static const char *const words[] = {"off", "on", "all"};
+    for (int i = 0; i < 3; i++)
+        if (word == NULL || strcmp(words[i], word) == 0)
+            return i;
+    return -1;
+}
+
+/* This directory as the shell has reached it, if that was through a link. */
+static const char *link_find(const char *here)
+{
+    const char *shown = getenv("PWD");
+    struct stat a, b;
+    if (shown == NULL || shown[0] != '/' || strcmp(shown, here) == 0 ||
+        stat(shown, &a) < 0 || stat(".", &b) < 0)
+        return NULL;
+    return a.st_dev == b.st_dev && a.st_ino == b.st_ino ? shown : NULL;
+}
+
+/* Changes to --directory, and sets o->directory: an absolute path with its links
+ * left in it. Returns -1, or the exit status of an error. */
+static int directory_take(const struct command *c, const char *given,
+                          struct stint_worker_options *o,
+                          char path[static PATH_MAX])
+{
+    char here[PATH_MAX];
+    int has_here = getcwd(here, sizeof(here)) != NULL;
+    const char *link = has_here ? link_find(here) : NULL;
+    o->directory = given == NULL ? link : given;
+    if (given == NULL)
+        return -1;
+    if (chdir(given) < 0)
+        return usage_fail(c, "--directory: %s: %s", given, strerror(errno));
+    if (given[0] != '/' &&
+        (!has_here || snprintf(path, PATH_MAX, "%s/%s", link ? link : here,
+                               given) >= PATH_MAX))
+        return usage_fail(c, "--directory: give an absolute path");
+    o->directory = given[0] == '/' ? given : path;
+    return -1;
+}
+
+/* A socket or pipe of the worker must not get the number of a closed stdout: the
+ * output of tasks would be written to it. */
+static void closed_streams_fill(void)
+{
+    int fd = open("/dev/null", O_RDWR);
+    while (fd >= 0 && fd <= STDERR_FILENO)
+        fd = open("/dev/null", O_RDWR);
+    if (fd >= 0)
+        close(fd);
+}
+
+static int given_check(const struct command *c, const struct common *common,
+                       const struct given *g,
+                       const struct stint_worker_options *o)
+{
+    if (common->words.n)
+        return usage_fail(c, "unexpected word %s", common->words.at[0]);
+    if (g->concurrency != INT64_MIN &&
+        (g->concurrency < 1 || g->concurrency > CONCURRENCY_MAX))
+        return usage_fail(c, "--concurrency: must be from 1 to %d",
+                          CONCURRENCY_MAX);
+    if (g->prefetch < 0 || g->prefetch > PREFETCH_MAX)
+        return usage_fail(c, "--prefetch: must be from 0 to %d", PREFETCH_MAX);
+    if (g->max_empty_runs < 0 || g->max_empty_runs > INT_MAX)
+        return usage_fail(c, "--max-empty-runs: must be from 0 to %d", INT_MAX);
+    if (o->heartbeat_s < 0 || o->grace_s < 0 || o->shutdown_s < 0)
+        return usage_fail(c, "--heartbeat, --grace, --shutdown: must be "
+                             "over 0");
+    if (o->start_timeout_s < 0)
+        return usage_fail(c, "--start-timeout: must be over 0");
+    if (log_output_find(g->log_output) < 0)
+        return usage_fail(c, "--log-output: must be on, off or all");
+    if (g->supervise && g->child.attach != INT64_MIN)
+        return usage_fail(c, "--attach: does not go with --supervise");
+    int is_json;
+    if (log_level_find(g->level) < 0)
+        return usage_fail(c, "--log-level: no such level: %s", g->level);
+    if (log_form_find(g->log, &is_json) < 0)
+        return usage_fail(c, "--log: must be text or json");
+    return child_flags_check(c, &g->child);
+}
+
+int cmd_worker_run(const struct command *c, int argc, char **argv)
+{
+    struct common common = {0};
+    struct stint_worker_options o = STINT_WORKER_OPTIONS_INIT;
+    struct given g = {.concurrency = INT64_MIN,
+                      .child = CHILD_FLAGS_INIT,
+                      .level = "info",
+                      .log = "text"};
+    const struct option_row rows[] = {
+        {"python", OPTION_WORDS, &g.child.python},
+        {"node", OPTION_TEXT, &g.child.node},
+        {"processes", OPTION_COUNT, &g.child.processes},
+        {"django", OPTION_FLAG, &g.child.django},
+        {"attach", OPTION_COUNT, &g.child.attach},
+        {"threads", OPTION_COUNT, &g.child.threads},
+        {"preload", OPTION_FLAG, &g.child.preload},
+        {"max-tasks", OPTION_COUNT, &g.child.max_tasks},
+        {"max-rss", OPTION_TEXT, &g.child.max_rss},
+        {"set", OPTION_WORDS, &g.child.set},
+        {"start-timeout", OPTION_NUMBER, &o.start_timeout_s},
+        {"directory", OPTION_TEXT, &g.directory},
+        {"log-output", OPTION_TEXT, &g.log_output},
+        {"reload", OPTION_FLAG, &g.child.reload},
+        {"config", OPTION_TEXT, &o.config_path},
+        {"group", OPTION_WORDS, &g.groups},
+        {"concurrency", OPTION_COUNT, &g.concurrency},
+        {"prefetch", OPTION_COUNT, &g.prefetch},
+        {"name", OPTION_TEXT, &o.name},
+        {"heartbeat", OPTION_NUMBER, &o.heartbeat_s},
+        {"grace", OPTION_NUMBER, &o.grace_s},
+        {"shutdown", OPTION_NUMBER, &o.shutdown_s},
+        {"drain", OPTION_FLAG, &o.drain},
+        {"max-empty-runs", OPTION_COUNT, &g.max_empty_runs},
+        {"supervise", OPTION_FLAG, &g.supervise},
+        {"log", OPTION_TEXT, &g.log},
+        {"log-level", OPTION_TEXT, &g.level},
+    };
+    struct words groups = {0};
+    char *tasks = NULL, dir[PATH_MAX], directory[PATH_MAX];
+    signal(SIGHUP, SIG_IGN);
+    closed_streams_fill();
+    int status =
+        options_parse(c, rows, sizeof rows / sizeof *rows, &common, argc, argv);
+    g.child.logs_output = g.log_output == NULL;
+    if (status < 0)
+        status = directory_take(c, g.directory, &o, directory);
+    if (status < 0)
+        status = given_check(c, &common, &g, &o);
+    if (status < 0 && child_flags_are_given(&g.child)) {
+        o.tasks = tasks = child_flags_write(&g.child);
+        if (tasks == NULL)
+            status =
+                usage_fail(c, "--python, --node, --set: names must be UTF-8");
+    }
+    unsetenv("STINT_PYTHON"); /* a task may run another environment's stint */
+    if (status < 0) {
+        struct log_print how = {.most = log_level_find(g.level)};
+        log_form_find(g.log, &how.is_json);
+        words_split(&g.groups, &groups);
+        words_add(&groups, NULL);
+        o.url = common.url;
+        o.name_space = common.name_space;
+        o.groups = g.groups.n ? groups.at : NULL;
+        o.concurrency = g.concurrency > 0 ? (int)g.concurrency : 0;
+        o.prefetch = (int)g.prefetch;
+        o.max_empty_runs = (int)g.max_empty_runs;
+        o.watch = g.child.reload ? watch_find(g.child.node, dir) : NULL;
+        o.log_output = (enum stint_log_output)log_output_find(g.log_output);
+        o.announce =
+            g.child.attach == INT64_MIN; /* else the application does */
+        o.log = log_print;
+        o.log_arg = &how;
+        o.log_runs = how.most == STINT_LOG_DEBUG;
+        status = g.supervise ? worker_supervise(&o) : worker_serve(&o);
+    }
+    words_free_copies(&groups);
+    words_free(&g.groups);
+    words_free(&g.child.python);
+    words_free(&g.child.set);
+    free(tasks);
+    words_free(&common.words);
+    return status;
+}

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: MIT */
+/* Changes all tasks that fit: counts them, asks the user, and goes on step by
+ * step. */
+#ifndef STINT_CLI_MATCHING_H
+#define STINT_CLI_MATCHING_H
+
+#include "input/filter.h"
+#include "task/changes.h"
+
+struct matching {
+    const struct change *change;
+    struct stint_act_options act; /* priority and reset; the rest is set here */
+    struct stint_search_options filter;
+    int dry_run, yes;
+};
+
+#define MATCHING_USAGE                                                         \
+    "  --matching        all tasks that fit, in the place of "                 \
+    "IDs:\n" FILTER_USAGE "  --dry-run         only count them\n"              \
+    "  --yes             do not ask; without it, stdin has to be a terminal\n"
+
+/* Returns -1 to go on. Otherwise nobody can be asked, and it returns the exit
+ * status. */
+int matching_check(const struct command *c, const struct matching *m);
+/* Returns the exit status: 1 if any task could not be changed, or the answer
+ * was no. */
+int matching_run(const struct common *common, struct matching *m);
+
+#endif

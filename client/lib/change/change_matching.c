@@ -1,0 +1,533 @@
+/* SPDX-License-Identifier: MIT */
+/* stint_act: changes all tasks that a search finds. It reads a page, then
+ * changes its tasks by many short calls at once, so that other clients get
+ * their turn. The scripts decide about tasks whose state has changed.
+ *
+ * A change has up to three phases:
+ * - Stopping or deleting a task may release or fail tasks that wait for it. So
+ *   these changes first doom all tasks that wait (lua/postpone_task.lua). If
+ *   the program dies then, these tasks run up to POSTPONE_MS later.
+ * - The walk goes through the sets of tasks, and misses some that move.
+ * - The sweep goes through all records, and misses none. It also changes the
+ *   doomed tasks that fit no more, and releases those that a requeue has held.
+ *
+ * All steps of a requeue have one mark, which the cursor carries: see requeue.h. */
+#include "change_task.h"
+
+#include <hiredis/hiredis.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "array.h"
+#include "err.h"
+#include "handle/parts.h"
+#include "look/search.h"
+#include "look/status.h"
+#include "requeue.h"
+#include "sized.h"
+
+#define ACT_MAX      500
+#define ORDERED_MAX  10000  /* tasks of a page whose order counts */
+#define ORDERED_SCAN 100000 /* that such a page looks at */
+#define FLIGHT       100    /* calls at once */
+#define POSTPONE_MS  600000 /* the other phases may take so long */
+
+/* See above. The cursor has the number. */
+enum act_phase { PHASE_DOOM, PHASE_WALK = 2, PHASE_SWEEP };
+
+struct act_task {
+    group_name group;
+    char id[STINT_ID_LEN + 1];
+    /* For a requeue: */
+    int follows;      /* it is requeued after its parents */
+    int is_held;      /* it is requeued already, and to be released */
+    int64_t order[3]; /* its place in its line: start, turn, last run */
+    struct client_answer answer;
+};
+
+struct acting {
+    struct change_order order;
+    enum act_phase phase;
+    int64_t began_ms; /* the first step, by Redis's clock */
+    struct stint_act_options o;
+    struct stint_acted sum;
+    struct search q;
+    char how[48]; /* of the search */
+    struct act_task *tasks;
+    size_t n, room, most;
+    int lacks_memory;
+    int is_under_way; /* a page was read, by this step or an earlier one */
+};
+
+static int act_is(const struct acting *a, enum change_id id)
+{
+    return a->order.change->id == id;
+}
+
+static int64_t act_doom_ms(const struct acting *a)
+{
+    return a->began_ms + POSTPONE_MS;
+}
+
+/* Has an earlier phase doomed or held the task? */
+static int act_has_marked(const struct task_state *st, void *arg)
+{
+    const struct acting *a = arg;
+    return act_is(a, CHANGE_REQUEUE)
+               ? st->lenient != 0 && requeue_has_marked(&a->order, st)
+               : a->order.change->frees && st->doomed_ms == act_doom_ms(a);
+}
+
+/* Is the task not yet as the change would make it? The sweep leaves out
+ * what the walk has met, even if the task looks as it did before. */
+static int act_is_due(const struct acting *a, const struct stint_status *t)
+{
+    const struct task_state *st = a->q.st;
+    int is_sweep = a->phase == PHASE_SWEEP;
+    switch (a->order.change->id) {
+    case CHANGE_REQUEUE: return !requeue_has_marked(&a->order, st);
+    case CHANGE_STOP: return !(is_sweep && st->stopping);
+    case CHANGE_ENABLE: return t->disabled;
+    case CHANGE_DISABLE: return !t->disabled;
+    case CHANGE_RUN_NOW:
+        return !t->disabled &&
+               !(is_sweep && (st->waits > 0 || st->next_ms <= a->q.now_ms ||
+                              st->start_ms >= a->began_ms));
+    case CHANGE_PRIORITY: return t->priority != a->o.priority;
+    default: return 1;
+    }
+}
+
+/* For its parents, or for the slots of its limits. */
+static int waits_for_others(const struct task_state *st)
+{
+    return st->waits > 0 || (st->n_limits > 0 && st->slot_ms == 0);
+}
+
+/* A limit may promise an order, and a page is what can be sorted. So the page of
+ * a requeue grows when it meets a task with limits. */
+static void act_note_order(struct acting *a, struct act_task *t)
+{
+    const struct task_state *st = a->q.st;
+    t->order[0] = st->begin_ms != 0 ? st->begin_ms : st->next_ms;
+    t->order[1] = st->turn;
+    t->order[2] = st->fence != 0 ? (int64_t)st->fence : INT64_MAX;
+    if (st->n_limits > 0) {
+        a->most = ORDERED_MAX;
+        a->q.o.scan = a->q.o.scan > ORDERED_SCAN ? a->q.o.scan : ORDERED_SCAN;
+    }
+}
+
+/* A stint_list_fn. Parts of a broadcast are not changed one by one. A task that
+ * is named by its id needs one phase: no other one waits for it. */
+static int act_collect(const struct stint_status *t, void *arg)
+{
+    struct acting *a = arg;
+    const struct task_state *st = a->q.st;
+    if (a->q.is_exact)
+        a->phase = PHASE_WALK;
+    int is_marked = act_has_marked(st, a);
+    if (strchr(t->id, '@') != NULL ||
+        (a->phase == PHASE_DOOM && (is_marked || !waits_for_others(st))) ||
+        !((a->phase == PHASE_SWEEP && is_marked) || act_is_due(a, t)))
+        return 0;
+    a->lacks_memory = ARRAY_RESERVE(&a->tasks, &a->room, a->n + 1) != 0;
+    if (a->lacks_memory)
+        return 1;
+    struct act_task *to = &a->tasks[a->n++];
+    *to = (struct act_task){0};
+    snprintf(to->group, sizeof(to->group), "%s", t->group_name);
+    snprintf(to->id, sizeof(to->id), "%s", t->id);
+    if (act_is(a, CHANGE_REQUEUE) && !a->o.dry_run) {
+        to->is_held = is_marked;
+        to->follows = is_marked || st->parents > 0;
+        act_note_order(a, to);
+    }
+    return a->n >= a->most;
+}
+
+/* ---- The calls --------------------------------------------------------------- */
+
+/* Fills the arguments; args_close them. Returns the script. */
+static enum script_id act_args(const struct acting *a, const struct act_task *t,
+                               struct args *args)
+{
+    if (a->phase != PHASE_DOOM) {
+        change_args(&a->order, t->id, args);
+        if (act_is(a, CHANGE_REQUEUE))
+            requeue_add_rule(&a->order, 0, args);
+        return a->order.change->script;
+    }
+    args_init(args);
+    args_add_str(args, t->id);
+    args_add_i64(args, act_doom_ms(a));
+    args_add_str(args, "doom");
+    return SCRIPT_POSTPONE_TASK;
+}
+
+static void act_send(struct acting *a, struct act_task *t)
+{
+    group_name part;
+    struct args args;
+    parts_route(a->q.s, t->group, t->id, part);
+    enum script_id script = act_args(a, t, &args);
+    script_call(&a->q.s->caller, script, part, &args, client_keep, &t->answer);
+    args_close(&args);
+}
+
+/* Repeats a call whose outcome is unknown. -1: Redis is lost, so the others
+ * need no try. */
+static int act_again(struct acting *a, struct act_task *t,
+                     struct stint_err *err)
+{
+    group_name part;
+    struct args args;
+    struct stint_err why = {0};
+    parts_route(a->q.s, t->group, t->id, part);
+    enum script_id script = act_args(a, t, &args);
+    t->answer = (struct client_answer){0};
+    t->answer.reply = client_call(a->q.s, script, part, &args, &why);
+    args_close(&args);
+    if (t->answer.reply == NULL && client_may_retry(why.code))
+        return err_set(err, why.code, "%s", why.text);
+    if (!change_is_done(a->order.change, &why))
+        t->answer.err = why;
+    return 0;
+}
+
+/* Dooming fails only if the task has changed meanwhile. That another task has
+ * the unique key of one, the walk has told. */
+static void act_count(struct acting *a, const char *group, const char *id,
+                      const struct stint_err *why)
+{
+    if (a->phase == PHASE_DOOM ||
+        (a->phase == PHASE_SWEEP && why != NULL && why->code == STINT_EXISTS))
+        return;
+    a->sum.matched++;
+    a->sum.done += why == NULL && !a->o.dry_run;
+    a->sum.failed += why != NULL;
+    if (a->o.on_task != NULL)
+        a->o.on_task(group, id, why, a->o.arg);
+}
+
+static void act_tell(struct acting *a, const struct act_task *t)
+{
+    act_count(a, t->group, t->id, t->answer.err.code ? &t->answer.err : NULL);
+}
+
+/* n of them at once. */
+static int act_flight(struct acting *a, struct act_task *t, size_t n,
+                      struct stint_err *err)
+{
+    int rc = 0;
+    for (size_t i = 0; i < n; i++)
+        act_send(a, &t[i]);
+    a->q.s->store->ops->wait(a->q.s->store);
+    for (size_t i = 0; i < n; i++) {
+        if (rc == 0 && t[i].answer.reply == NULL &&
+            client_may_retry(t[i].answer.err.code))
+            rc = act_again(a, &t[i], err);
+        if (rc == 0)
+            act_tell(a, &t[i]);
+        client_reply_free(t[i].answer.reply);
+    }
+    return rc;
+}
+
+/* Sorts the tasks of a requeue as they were queued. */
+static int act_compare(const void *a, const void *b)
+{
+    const struct act_task *x = a, *y = b;
+    for (size_t i = 0; i < sizeof(x->order) / sizeof(*x->order); i++)
+        if (x->order[i] != y->order[i])
+            return x->order[i] < y->order[i] ? -1 : 1;
+    return strcmp(x->id, y->id);
+}
+
+static void act_on_requeued(const struct stint_requeued *t, void *arg)
+{
+    act_count(arg, t->group_name, t->id, t->why);
+}
+
+static void act_ref(const struct acting *a, size_t i,
+                    char ref[static TASK_REF_CAP])
+{
+    group_name part;
+    parts_route(a->q.s, a->tasks[i].group, a->tasks[i].id, part);
+    requeue_join(ref, part, a->tasks[i].id);
+}
+
+/* Changes the tasks of the page in their order. */
+static int act_all(struct acting *a, struct stint_err *err)
+{
+    struct requeueing q = {.s = a->q.s,
+                           .order = &a->order,
+                           .search = &a->q,
+                           .seen = json_object(),
+                           .fn = act_on_requeued,
+                           .arg = a};
+    int rc = 0;
+    if (act_is(a, CHANGE_REQUEUE) && !a->o.dry_run && a->n > 1)
+        qsort(a->tasks, a->n, sizeof(*a->tasks), act_compare);
+    for (size_t i = 0, n; i < a->n && rc == 0; i += n) {
+        char ref[TASK_REF_CAP];
+        n = 1;
+        if (a->o.dry_run) {
+            act_tell(a, &a->tasks[i]);
+        } else if (a->tasks[i].follows) {
+            act_ref(a, i, ref);
+            rc = a->tasks[i].is_held
+                     ? requeue_release(a->q.s, &a->order, ref, err)
+                     : requeue_with_ancestors(&q, ref, err);
+        } else {
+            while (n < FLIGHT && i + n < a->n && !a->tasks[i + n].follows)
+                n++;
+            rc = act_flight(a, &a->tasks[i], n, err);
+        }
+    }
+    json_decref(q.seen);
+    return rc;
+}
+
+/* ---- A step ------------------------------------------------------------------- */
+
+static int act_read(struct acting *a, const struct stint_act_options *o,
+                    struct stint_err *err)
+{
+    a->o = (struct stint_act_options)STINT_ACT_OPTIONS_INIT;
+    if (sized_read(&a->o, o, "stint_act_options", err))
+        return -1;
+    const struct change *change = change_find(a->o.action);
+    if (change == NULL)
+        return err_set(err, STINT_INVALID, "action: must be " CHANGE_NAMES);
+    if (a->o.dependents && change->id != CHANGE_REQUEUE)
+        return err_set(err, STINT_INVALID,
+                       "dependents: is for the action requeue");
+    if (change_priority_check(a->o.priority, err))
+        return -1;
+    a->order = (struct change_order){
+        .change = change, .priority = a->o.priority, .reset = a->o.reset};
+    change_mark(&a->order);
+    if (a->o.limit == 0 || a->o.limit > ACT_MAX)
+        a->o.limit = ACT_MAX;
+    return 0;
+}
+
+/* ---- Phases ------------------------------------------------------------------- */
+
+/* No group begins so: our part of the cursor, then the search's. */
+#define MARK '@'
+
+/* Reads what act_cursor wrote. Returns the cursor of the search. */
+static const char *act_resume(struct acting *a)
+{
+    const char *at = a->o.cursor;
+    char *end;
+    a->phase = PHASE_WALK;
+    if (a->order.change->frees && !a->o.dry_run && (at == NULL || *at == '\0'))
+        a->phase = PHASE_DOOM;
+    if (at == NULL || *at != MARK || at[1] < '0' || at[1] > '3')
+        return at;
+    a->is_under_way = 1;
+    a->phase = at[1] == '1' ? PHASE_WALK : (enum act_phase)(at[1] - '0');
+    int64_t mark = strtoll(at + 2, &end, 10) & 0xffffffffffff;
+    snprintf(a->order.mark, sizeof(a->order.mark), "%" PRId64, mark);
+    if (*end == '.')
+        a->began_ms = strtoll(end + 1, &end, 10) & 0xffffffffffff;
+    return *end == MARK ? end + 1 : at;
+}
+
+/* NULL: out of memory. */
+static char *act_cursor(const struct acting *a)
+{
+    char text[SEARCH_CURSOR_CAP + 48];
+    snprintf(text, sizeof(text), "%c%d%s.%" PRId64 "%c%s", MARK, (int)a->phase,
+             a->order.mark, a->began_ms, MARK, a->q.cursor);
+    return strdup(text);
+}
+
+/* Sets what the search of the phase says besides its filter. */
+static void act_aim(struct acting *a)
+{
+    struct search_filter waiting = a->q.f;
+    if (a->phase == PHASE_DOOM && !search_filter_narrow(&waiting, "QUEUED"))
+        a->phase = PHASE_WALK;
+    if (a->phase == PHASE_DOOM) {
+        a->q.f = waiting;
+        a->q.how = " WAITING";
+    } else if (a->phase == PHASE_WALK) {
+        a->q.how = act_is(a, CHANGE_REQUEUE) ? " OLDEST" : NULL;
+    } else {
+        if (act_is(a, CHANGE_REQUEUE))
+            snprintf(a->how, sizeof(a->how), " RECORDS lenient=%s",
+                     a->order.mark);
+        else
+            snprintf(a->how, sizeof(a->how), " RECORDS doomed=%" PRId64,
+                     a->order.change->frees ? act_doom_ms(a) : 0);
+        a->q.how = a->how;
+        a->q.is_marked = act_has_marked;
+    }
+}
+
+static int act_open(struct acting *a, stint *s, const char *cursor,
+                    struct stint_err *err)
+{
+    struct stint_search_options f = STINT_SEARCH_OPTIONS_INIT;
+    if (sized_read(&f, a->o.filter, "stint_search_options", err))
+        return -1;
+    const char *empty = search_filter_empty(&f);
+    if (empty != NULL)
+        return err_set(err, STINT_INVALID,
+                       "%s: has no value, and would match every task", empty);
+    f.limit = 0;
+    f.cursor = cursor;
+    if (search_open(&a->q, s, &f, act_collect, a, err))
+        return -1;
+    if (!search_filter_narrow(&a->q.f, a->order.change->states))
+        return err_set(err, STINT_INVALID,
+                       "status: %s is for tasks that are "
+                       "%s",
+                       a->order.change->name, a->order.change->states);
+    if (a->q.o.scan > a->sum.scanned) /* by earlier phases of this step */
+        a->q.o.scan -= a->sum.scanned;
+    a->q.is_prefix = a->is_under_way;
+    a->most = a->o.limit - (a->o.dependents ? 0 : a->sum.matched);
+    act_aim(a);
+    if (a->began_ms == 0)
+        a->began_ms = client_redis_now_ms(s, err);
+    return a->began_ms < 0 ? -1 : 0;
+}
+
+/* Groups of a cluster that are away are reported after all others are done. */
+static int is_for_later(const struct acting *a, const struct stint_err *why)
+{
+    return a->phase == PHASE_DOOM && store_is_cluster(a->q.s->store) &&
+           (why->code == STINT_UNREACHABLE || why->code == STINT_UNKNOWN);
+}
+
+/* Finds the tasks of a page. -1: err; 1: `missing`, but some may be found. */
+static int act_find(struct acting *a, stint *s, const char *cursor,
+                    struct stint_err *missing, struct stint_err *err)
+{
+    a->n = 0;
+    if (act_open(a, s, cursor, err))
+        return -1;
+    int rc = search_page(&a->q, missing);
+    a->is_under_way = 1;
+    if (a->lacks_memory)
+        return err_set(err, STINT_NOMEM, "out of memory");
+    return rc != 0;
+}
+
+/* Does one page of a phase. -1: err; 1: err, but the tasks found are
+ * changed. */
+static int act_page(struct acting *a, stint *s, const char *cursor,
+                    struct stint_err *err)
+{
+    struct stint_err missing = {0};
+    int found = act_find(a, s, cursor, &missing, err);
+    if (found < 0)
+        return -1;
+    a->sum.scanned += a->q.scanned;
+    a->order.holds = a->phase == PHASE_WALK && !a->q.is_exact;
+    if (act_all(a, err))
+        return -1;
+    if (found == 0 || is_for_later(a, &missing))
+        return 0;
+    err_set(err, missing.code, "%s", missing.text);
+    return 1;
+}
+
+/* Is there more to do? */
+static int act_goes_on(struct acting *a)
+{
+    if (a->q.is_exact)
+        return 0;
+    if (a->q.cursor[0] != '\0')
+        return 1;
+    if (a->phase == PHASE_SWEEP || a->o.dry_run)
+        return 0;
+    a->phase = a->phase == PHASE_DOOM ? PHASE_WALK : PHASE_SWEEP;
+    return 1;
+}
+
+/* ---- With dependents ---------------------------------------------------------- */
+
+/* Adds all tasks that fit to `chosen`. */
+static int act_choose(struct acting *a, stint *s, json_t *chosen,
+                      struct stint_err *err)
+{
+    char at[SEARCH_CURSOR_CAP] = "", ref[TASK_REF_CAP];
+    uint64_t scanned = 0;
+    a->phase = PHASE_WALK;
+    do {
+        if (act_find(a, s, at, err, err))
+            return -1;
+        scanned += a->q.scanned;
+        if (a->n > 1)
+            qsort(a->tasks, a->n, sizeof(*a->tasks), act_compare);
+        for (size_t i = 0; i < a->n; i++) {
+            act_ref(a, i, ref);
+            if (json_object_set_new_nocheck(chosen, ref, json_false()))
+                return err_set(err, STINT_NOMEM, "out of memory");
+        }
+        if (json_object_size(chosen) > REQUEUE_CHOSEN_MAX)
+            return err_set(err, STINT_TOO_BIG,
+                           "over %d tasks match: narrow the filter, or leave "
+                           "out dependents",
+                           REQUEUE_CHOSEN_MAX);
+        memcpy(at, a->q.cursor, sizeof(at));
+    } while (*at != '\0');
+    a->sum.scanned = scanned;
+    return 0;
+}
+
+/* Takes one step, as a dependent may have ancestors on any page. */
+static int act_with_dependents(struct acting *a, stint *s,
+                               struct stint_err *err)
+{
+    struct requeueing q = {.s = s,
+                           .order = &a->order,
+                           .chosen = json_object(),
+                           .seen = json_object(),
+                           .fn = act_on_requeued,
+                           .arg = a};
+    unsigned dry = a->o.dry_run ? STINT_REQUEUE_DRY_RUN : 0u;
+    int rc = act_choose(a, s, q.chosen, err);
+    a->order.holds = 1;
+    if (rc == 0)
+        rc = requeue_chosen(&q, STINT_REQUEUE_DEPENDENTS | dry, err);
+    json_decref(q.chosen);
+    json_decref(q.seen);
+    return rc;
+}
+
+int stint_act(stint *s, const struct stint_act_options *o,
+              struct stint_acted *acted, char **cursor, struct stint_err *err)
+{
+    ERR_OWN(err);
+    if (s == NULL || o == NULL || cursor == NULL)
+        return err_null(err, "s, o, cursor");
+    *cursor = NULL;
+    if (acted != NULL && sized_check(acted, "stint_acted", err))
+        return -1;
+    struct acting a = {.sum = STINT_ACTED_INIT};
+    int rc = act_read(&a, o, err), begins = !a.o.dependents, more = 0;
+    if (rc == 0 && a.o.dependents)
+        rc = act_with_dependents(&a, s, err);
+    for (const char *at = rc == 0 ? act_resume(&a) : NULL; rc == 0 && begins;
+         at = NULL) {
+        rc = act_page(&a, s, at, err);
+        more = rc == 0 && act_goes_on(&a);
+        /* The next phase begins at once if the step has room. */
+        begins = more && a.q.cursor[0] == '\0' && a.q.scanned < a.q.o.scan &&
+                 a.sum.matched < a.o.limit;
+    }
+    if (more && (*cursor = act_cursor(&a)) == NULL)
+        rc = err_set(err, STINT_NOMEM, "out of memory");
+    sized_write(acted, &a.sum);
+    free(a.tasks);
+    return rc ? -1 : 0;
+}

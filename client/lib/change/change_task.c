@@ -1,0 +1,157 @@
+/* SPDX-License-Identifier: MIT */
+/* Changes one task by its id. The scripts decide what is possible. */
+#include "change_task.h"
+
+#include <hiredis/hiredis.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/random.h>
+
+#include "err.h"
+#include "handle/parts.h"
+#include "look/status.h"
+#include "time/clock.h"
+
+/* Does `text` end in one of the states? Each has a blank before it. */
+static int state_is_one_of(const char *text, const char *states)
+{
+    const char *word = strrchr(text, ' ');
+    const char *at = word != NULL ? strstr(states, word) : NULL;
+    size_t len = word != NULL ? strlen(word) : 0;
+    return at != NULL && (at[len] == ' ' || at[len] == '\0');
+}
+
+int change_is_done(const struct change *change, const struct stint_err *why)
+{
+    return (why->code == STINT_STATE &&
+            state_is_one_of(why->text, change->done)) ||
+           (why->code == STINT_NOT_FOUND && strcmp(change->done, " GONE") == 0);
+}
+
+void change_mark(struct change_order *order)
+{
+    uint64_t random;
+    if (getrandom(&random, sizeof(random), 0) != (ssize_t)sizeof(random))
+        random = (uint64_t)clock_mono_us() * UINT64_C(0x9e3779b97f4a7c15);
+    snprintf(order->mark, sizeof(order->mark), "%" PRIu64,
+             random & 0xffffffffffff);
+}
+
+void change_args(const struct change_order *order, const char *id,
+                 struct args *args)
+{
+    args_init(args);
+    args_add_str(args, id);
+    if (order->change->id == CHANGE_PRIORITY)
+        args_add_i64(args, order->priority);
+    if (order->change->id == CHANGE_REQUEUE) {
+        args_add_str(args, order->reset ? "1" : "0");
+        args_add_str(args, order->mark);
+    }
+}
+
+int change_priority_check(int priority, struct stint_err *err)
+{
+    if (priority >= -100 && priority <= 100)
+        return 0;
+    return err_set(err, STINT_INVALID,
+                   "priority: must be a whole number from -100 to 100");
+}
+
+static int change_once(struct stint *s, const struct change_order *order,
+                       const char *group, const char *id, char word[static 16],
+                       struct stint_err *err)
+{
+    group_name in;
+    struct stint_err why = {0};
+    struct args args;
+    size_t len;
+    if (status_locate(s, group, id, in, err))
+        return -1;
+    change_args(order, id, &args);
+    struct redisReply *r =
+        client_call(s, order->change->script, in, &args, &why);
+    args_close(&args);
+    if (r != NULL) {
+        snprintf(word, 16, "%s", reply_str(r, 1, &len));
+        client_reply_free(r);
+        return 0;
+    }
+    snprintf(word, 16, "AGAIN");
+    if (s->tries > 1 && change_is_done(order->change, &why))
+        return 0;
+    if (why.code == STINT_NOT_FOUND)
+        return err_set(err, why.code, "there is no task %.128s", id);
+    return err_set(err, why.code, "%s", why.text);
+}
+
+/* word: what the script answers. */
+static int change_order(struct stint *s, const struct change_order *order,
+                        const char *group, const char *id, char word[static 16],
+                        struct stint_err *err)
+{
+    ERR_OWN(err);
+    if (s == NULL || id == NULL)
+        return err_null(err, "s, id");
+    int rc = change_once(s, order, group, id, word, err);
+    if (rc && parts_look_again(s, group, err))
+        rc = change_once(s, order, group, id, word, err);
+    return rc;
+}
+
+/* A change that needs nothing but the id. */
+static int change_plainly(struct stint *s, enum change_id change,
+                          const char *group, const char *id,
+                          struct stint_err *err)
+{
+    char word[16];
+    struct change_order order = {.change = &changes[change]};
+    return change_order(s, &order, group, id, word, err);
+}
+
+int stint_stop_task(stint *s, const char *group, const char *id,
+                    struct stint_err *err)
+{
+    char word[16];
+    struct change_order order = {.change = &changes[CHANGE_STOP]};
+    if (change_order(s, &order, group, id, word, err))
+        return -1;
+    return strcmp(word, "STOPPING") == 0;
+}
+
+int stint_disable_task(stint *s, const char *group, const char *id,
+                       struct stint_err *err)
+{
+    return change_plainly(s, CHANGE_DISABLE, group, id, err);
+}
+
+int stint_enable_task(stint *s, const char *group, const char *id,
+                      struct stint_err *err)
+{
+    return change_plainly(s, CHANGE_ENABLE, group, id, err);
+}
+
+int stint_delete_task(stint *s, const char *group, const char *id,
+                      struct stint_err *err)
+{
+    return change_plainly(s, CHANGE_DELETE, group, id, err);
+}
+
+int stint_run_now(stint *s, const char *group, const char *id,
+                  struct stint_err *err)
+{
+    return change_plainly(s, CHANGE_RUN_NOW, group, id, err);
+}
+
+int stint_set_priority(stint *s, const char *group, const char *id,
+                       int priority, struct stint_err *err)
+{
+    ERR_OWN(err);
+    char word[16];
+    struct change_order order = {.change = &changes[CHANGE_PRIORITY],
+                                 .priority = priority};
+    if (change_priority_check(priority, err))
+        return -1;
+    return change_order(s, &order, group, id, word, err);
+}

@@ -1,0 +1,246 @@
+/* SPDX-License-Identifier: MIT */
+/* Walks up from a task to its ancestors, without recursion: chains may be long. */
+#include "requeue.h"
+
+#include <errno.h>
+#include <hiredis/hiredis.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "array.h"
+#include "err.h"
+#include "handle/parts.h"
+#include "links/parents.h"
+#include "redis/part.h"
+
+int requeue_has_marked(const struct change_order *order,
+                       const struct task_state *st)
+{
+    return st->again == strtoll(order->mark, NULL, 10);
+}
+
+void requeue_join(char ref[static TASK_REF_CAP], const char *part,
+                  const char *id)
+{
+    if (snprintf(ref, TASK_REF_CAP, "%s/%s", part, id) >= TASK_REF_CAP)
+        *ref = '\0';
+}
+
+const char *requeue_split(const char *ref, group_name part, group_name group)
+{
+    size_t len = strcspn(ref, "/");
+    snprintf(part, sizeof(group_name), "%.*s", (int)len, ref);
+    snprintf(group, sizeof(group_name), "%.*s", (int)part_group_len(part), ref);
+    return ref + len + (ref[len] == '/');
+}
+
+/* ---- Reading ------------------------------------------------------------- */
+
+/* A task on the way up. */
+struct step {
+    char ref[TASK_REF_CAP];
+    json_t *parents; /* PART/ID of each */
+    size_t n_seen;   /* of these */
+};
+
+static int parents_read(struct requeueing *q, struct step *t, const char *group,
+                        const struct redisReply *r, struct stint_err *err)
+{
+    size_t i, len;
+    if (!q->knows_parts) {
+        group_name *all = client_groups(q->s, &len, err);
+        if (all == NULL)
+            return -1;
+        free(all);
+        q->knows_parts = 1;
+    }
+    const char *text = reply_str(r, 2, &len);
+    json_t *task = task_text_load(text, len), *one;
+    int rc = task == NULL && errno == ENOMEM;
+    t->parents = json_array();
+    json_array_foreach (json_object_get(task, "depends_on"), i, one) {
+        char ref[TASK_REF_CAP];
+        const char *name = json_string_value(one);
+        if (name == NULL || !task_ref_is_valid(name, strlen(name)))
+            continue;
+        if (strchr(name, '/') != NULL)
+            snprintf(ref, sizeof(ref), "%s", name);
+        else
+            requeue_join(ref, group, name);
+        parents_place(q->s, ref, sizeof(ref));
+        rc |= json_array_append_new(t->parents, json_string(ref));
+    }
+    json_decref(task);
+    return rc ? err_set(err, STINT_NOMEM, "out of memory") : 0;
+}
+
+/* Is the ended task that the reply tells of among those to requeue? */
+static int parent_is_wanted(const struct requeueing *q, const char *ref,
+                            const struct redisReply *r, struct stint_err *err)
+{
+    group_name part, group;
+    struct status_box box = {0};
+    struct task_state st;
+    size_t len;
+    if (q->search == NULL)
+        return json_object_get(q->chosen, ref) != NULL;
+    const char *id = requeue_split(ref, part, group);
+    if (q->search->o.group != NULL && strcmp(q->search->o.group, group) != 0)
+        return 0;
+    const char *outcome = reply_str(r, 4, &len);
+    int rc = status_fill(&box, &st, group, id, r, 1);
+    if (rc == 0 && len > 0)
+        status_error(&box, outcome, len);
+    if (rc == 0)
+        rc = box.failed ? -1 : search_fits(&q->search->f, &box.pub, &st);
+    status_box_clear(&box);
+    return rc < 0 ? err_set(err, STINT_NOMEM, "out of memory") : rc;
+}
+
+/* Returns 1 if the task is to be requeued, 0 if not, -1: err. */
+static int step_read(struct requeueing *q, struct step *t, int is_parent,
+                     struct stint_err *err)
+{
+    group_name part, group;
+    struct task_state st;
+    size_t len;
+    const char *id = requeue_split(t->ref, part, group);
+    struct redisReply *r = status_call(q->s, part, "2", &id, 1, err);
+    if (r == NULL)
+        return -1;
+    const char *record = reply_str(r, 1, &len);
+    int is_read =
+        status_is_there(r, 2) && task_state_decode(&st, record, len) == 0;
+    int rc = !is_parent;
+    if (is_read && requeue_has_marked(q->order, &st))
+        rc = 0;
+    else if (is_read && is_parent && status_has_ended(st.status))
+        rc = parent_is_wanted(q, t->ref, r, err);
+    if (rc > 0 && is_read && st.parents > 0 &&
+        parents_read(q, t, group, r, err))
+        rc = -1;
+    client_reply_free(r);
+    return rc;
+}
+
+/* ---- Requeueing ---------------------------------------------------------- */
+
+void requeue_add_rule(const struct change_order *order, int needs_all,
+                      struct args *args)
+{
+    static const char *const words[2][2] = {{"requeued", "requeued hold"},
+                                            {"all", "all hold"}};
+    args_add_str(args, words[needs_all != 0][order->holds != 0]);
+}
+
+int requeue_release(stint *s, const struct change_order *order, const char *ref,
+                    struct stint_err *err)
+{
+    group_name part, group;
+    struct stint_err why = {0};
+    struct args args;
+    change_args(order, requeue_split(ref, part, group), &args);
+    args_add_str(&args, "requeued release");
+    struct redisReply *r =
+        client_call(s, SCRIPT_REQUEUE_TASK, part, &args, &why);
+    args_close(&args);
+    if (r == NULL && why.code != STINT_NOT_FOUND)
+        return err_set(err, why.code, "%s", why.text);
+    client_reply_free(r);
+    parents_deliver(s, part);
+    return 0;
+}
+
+static int step_requeue(const struct requeueing *q, const struct step *t,
+                        struct stint_err *err)
+{
+    group_name part, group;
+    struct stint_err why = {0};
+    struct args args;
+    size_t i, len;
+    json_t *one;
+    struct stint_requeued done = {
+        .id = requeue_split(t->ref, part, group),
+        .group_name = group,
+        .is_dependent = json_is_true(json_object_get(q->chosen, t->ref))};
+    change_args(q->order, done.id, &args);
+    /* A child must not run because the requeue of its parent was refused. */
+    int needs_all = done.is_dependent;
+    json_array_foreach (t->parents, i, one)
+        needs_all |=
+            json_is_false(json_object_get(q->seen, json_string_value(one)));
+    requeue_add_rule(q->order, needs_all, &args);
+    json_array_foreach (t->parents, i, one)
+        args_add_str(&args, json_string_value(one));
+    struct redisReply *r =
+        client_call(q->s, SCRIPT_REQUEUE_TASK, part, &args, &why);
+    args_close(&args);
+    if (r != NULL) {
+        done.runs_once = strcmp(reply_str(r, 1, &len), "ONCE") == 0;
+        int is_held = strcmp(reply_str(r, 2, &len), "HELD") == 0;
+        if (reply_n(r) > 2)
+            parents_deliver(q->s, part);
+        client_reply_free(r);
+        if (is_held && q->held != NULL &&
+            json_array_append_new(q->held, json_string_nocheck(t->ref)))
+            return err_set(err, STINT_NOMEM, "out of memory");
+    } else if (why.code != STINT_NOT_FOUND && why.code != STINT_STATE &&
+               why.code != STINT_EXISTS) {
+        return err_set(err, why.code, "%s", why.text);
+    } else if (q->s->tries <= 1 || !change_is_done(q->order->change, &why)) {
+        done.why = &why;
+        json_object_iter_set_new(q->seen, json_object_iter_at(q->seen, t->ref),
+                                 json_false());
+    }
+    q->fn(&done, q->arg);
+    return 0;
+}
+
+struct way {
+    struct step *steps;
+    size_t n, room;
+};
+
+static int way_add(struct requeueing *q, struct way *w, const char *ref,
+                   struct stint_err *err)
+{
+    if (json_object_get(q->seen, ref) != NULL ||
+        (w->n > 0 && !q->search && !json_object_get(q->chosen, ref)))
+        return 0;
+    if (ARRAY_RESERVE(&w->steps, &w->room, w->n + 1))
+        return err_set(err, STINT_NOMEM, "out of memory");
+    struct step *t = &w->steps[w->n];
+    *t = (struct step){0};
+    snprintf(t->ref, sizeof(t->ref), "%s", ref);
+    int rc = step_read(q, t, w->n > 0, err);
+    if (rc <= 0) {
+        json_decref(t->parents);
+        return rc;
+    }
+    w->n++;
+    return json_object_set_new_nocheck(q->seen, ref, json_true())
+               ? err_set(err, STINT_NOMEM, "out of memory")
+               : 0;
+}
+
+int requeue_with_ancestors(struct requeueing *q, const char *ref,
+                           struct stint_err *err)
+{
+    struct way w = {0};
+    int rc = way_add(q, &w, ref, err);
+    while (w.n > 0) {
+        struct step *t = &w.steps[w.n - 1];
+        const json_t *parent = json_array_get(t->parents, t->n_seen++);
+        if (rc == 0 && parent != NULL) {
+            rc = way_add(q, &w, json_string_value(parent), err);
+            continue;
+        }
+        if (rc == 0)
+            rc = step_requeue(q, t, err);
+        json_decref(t->parents);
+        w.n--;
+    }
+    free(w.steps);
+    return rc;
+}

@@ -1,0 +1,9 @@
+# SPDX-License-Identifier: MIT
+# The settings, limits, breakers and parts of groups.
+target_sources(stintcore PRIVATE
+  breakers.c
+  forget.c
+  limits.c
+  regroup.c
+  settings.c
+  stray_limits.c)

@@ -1,0 +1,125 @@
+/* SPDX-License-Identifier: MIT */
+/* Limits by key: lua/prelude_limits.lua has the rules. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "err.h"
+#include "handle/client.h"
+#include "handle/parts.h"
+#include "names/task_name.h"
+#include "sized.h"
+
+static int limit_check(const char *group, const char *limit,
+                       struct stint_err *err)
+{
+    if (group == NULL || !task_group_is_valid(group, strlen(group)))
+        return err_set(err, STINT_INVALID, "there is no such group name");
+    if (limit != NULL && !task_limit_is_valid(limit, strlen(limit)))
+        return err_set(err, STINT_INVALID,
+                       "a limit is NAME or NAME/KEY of A-Za-z0-9_.-");
+    return 0;
+}
+
+static void value_add(struct args *a, const char *name, int64_t n)
+{
+    if (n < 0)
+        return;
+    args_add_str(a, name);
+    args_add_i64(a, n);
+}
+
+int stint_set_limit(stint *s, const char *group, const char *limit,
+                    const struct stint_limit_options *o, struct stint_err *err)
+{
+    ERR_OWN(err);
+    struct stint_limit_options full = STINT_LIMIT_OPTIONS_INIT;
+    struct args a;
+    if (s == NULL || limit == NULL)
+        return err_null(err, "s, limit");
+    if (o != NULL && sized_read(&full, o, "stint_limit_options", err))
+        return -1;
+    if (limit_check(group, limit, err))
+        return -1;
+    if (!(full.per_s <= 1e9))
+        return err_set(err, STINT_INVALID, "per_s must be at most 31 days");
+    args_init(&a);
+    args_add_str(&a, limit);
+    value_add(&a, "running", full.running);
+    value_add(&a, "rate", full.rate);
+    value_add(&a, "per",
+              full.per_s < 0 ? -1 : (int64_t)(full.per_s * 1000 + 0.5));
+    value_add(&a, "burst", full.burst);
+    value_add(&a, "waiting", full.waiting);
+    int rc = client_register(s, group, err);
+    struct redisReply *r =
+        rc == 0 ? client_call(s, SCRIPT_SET_LIMIT, group, &a, err) : NULL;
+    args_close(&a);
+    client_reply_free(r);
+    return r != NULL ? 0 : -1;
+}
+
+/* ---- What is set, and who waits ------------------------------------------- */
+
+/* A value of "running=5 rate=100 per=60000"; -1: it has none. */
+static int64_t value_of(const char *text, const char *name)
+{
+    size_t len = strlen(name);
+    for (; *text != '\0'; text += strcspn(text, " "), text += *text == ' ')
+        if (strncmp(text, name, len) == 0 && text[len] == '=')
+            return strtoll(text + len + 1, NULL, 10);
+    return -1;
+}
+
+/* Tells of those in a reply of limits.lua; what fn returns. */
+static int limits_tell(const struct redisReply *r, stint_limit_fn fn, void *arg)
+{
+    size_t len;
+    int rc = 0;
+    for (size_t i = 2; rc == 0 && i + 5 < reply_n(r); i += 6) {
+        const char *set = reply_str(r, i + 1, &len);
+        int64_t per_ms = value_of(set, "per");
+        int64_t n_running = reply_i64(r, i + 3);
+        struct stint_limit t = {.name = reply_str(r, i, &len),
+                                .running = value_of(set, "running"),
+                                .rate = value_of(set, "rate"),
+                                .per_s =
+                                    per_ms < 0 ? -1 : (double)per_ms / 1000,
+                                .burst = value_of(set, "burst"),
+                                .waiting = value_of(set, "waiting"),
+                                .n_running = n_running,
+                                .n_waiting = reply_i64(r, i + 4),
+                                .n_ready = reply_i64(r, i + 2) - n_running,
+                                .n_started = reply_i64(r, i + 5)};
+        rc = fn(&t, arg);
+    }
+    return rc;
+}
+
+int stint_limits(stint *s, const char *group, const char *limit,
+                 stint_limit_fn fn, void *arg, struct stint_err *err)
+{
+    ERR_OWN(err);
+    char cursor[24] = "0";
+    int is_done = 0;
+    if (s == NULL || fn == NULL)
+        return err_null(err, "s, fn");
+    if (limit_check(group, limit, err))
+        return -1;
+    while (!is_done) {
+        struct args a;
+        size_t len;
+        args_init(&a);
+        args_add_str(&a, cursor);
+        if (limit != NULL)
+            args_add_str(&a, limit);
+        struct redisReply *r = client_call(s, SCRIPT_LIMITS, group, &a, err);
+        args_close(&a);
+        if (r == NULL)
+            return -1;
+        snprintf(cursor, sizeof(cursor), "%s", reply_str(r, 1, &len));
+        is_done = limits_tell(r, fn, arg) != 0 || strcmp(cursor, "0") == 0;
+        client_reply_free(r);
+    }
+    return 0;
+}

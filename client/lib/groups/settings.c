@@ -1,0 +1,208 @@
+/* SPDX-License-Identifier: MIT */
+/* A change is made in part 0, which everybody asks in the end, and then copied.
+ * Whoever copies looks at part 0 once more afterwards: so the last change wins in
+ * all parts, whoever else was at it. While the number of parts is changed, who
+ * does that gives new parts the settings before they open (regroup.c). A call
+ * that failed in the middle may be repeated. */
+#include "settings.h"
+
+#include <hiredis/hiredis.h>
+#include <string.h>
+
+#include "err.h"
+#include "handle/parts.h"
+#include "redis/part.h"
+#include "task/task.h"
+
+#define SPREAD_TRIES 20  /* of others' changes in a row */
+#define MISSING_MS   500 /* for a part, once another one could not be reached */
+
+/* One call of set_parts: verb, and what it is to take over. */
+static struct redisReply *settings_call(struct stint *s, const char *base,
+                                        const char *verb, const char *text,
+                                        struct stint_err *err)
+{
+    struct args a;
+    args_init(&a);
+    args_add_str(&a, verb);
+    args_add_str(&a, "-"); /* who, how many, how far: of close and open */
+    args_add_str(&a, "1");
+    args_add_str(&a, "1");
+    args_add_str(&a, text);
+    struct redisReply *r = client_call(s, SCRIPT_SET_PARTS, base, &a, err);
+    args_close(&a);
+    return r;
+}
+
+int settings_see(struct stint *s, const char *group,
+                 char text[static SETTINGS_CAP], struct stint_err *err)
+{
+    size_t len;
+    struct redisReply *r = settings_call(s, group, "settings", "", err);
+    if (r == NULL)
+        return -1;
+    int news = parts_learn(s, group, (int)reply_i64(r, 2), 1);
+    const char *set = reply_str(r, 8, &len);
+    int rc = news < 0 ? err_set(err, STINT_NOMEM, "out of memory") : 0;
+    if (rc == 0 && len >= SETTINGS_CAP)
+        rc = err_set(err, STINT_PROTOCOL,
+                     "the settings of group %.60s cannot "
+                     "be read",
+                     group);
+    if (rc == 0)
+        memcpy(text, set, len + 1);
+    client_reply_free(r);
+    return rc;
+}
+
+int settings_give(struct stint *s, const char *group, int part,
+                  const char *text, struct stint_err *err)
+{
+    group_name base;
+    part_name(base, group, part);
+    struct redisReply *r = settings_call(s, base, "take", text, err);
+    client_reply_free(r);
+    return r != NULL ? 0 : -1;
+}
+
+/* Of a cluster some parts may be away: the others are not to wait for them. */
+static int settings_give_all(struct stint *s, const char *group,
+                             const char *text, struct stint_err *err)
+{
+    int64_t timeout_ms = s->timeout_ms;
+    int rc = 0;
+    for (int k = 1; k < parts_of(s, group); k++) {
+        struct stint_err why = {0};
+        if (settings_give(s, group, k, text, &why) == 0)
+            continue;
+        rc = err_set(err, why.code, "%s", why.text); /* the first one stays */
+        if (!store_is_cluster(s->store) || !client_may_retry(why.code))
+            break;
+        if (s->timeout_ms > MISSING_MS)
+            s->timeout_ms = MISSING_MS;
+    }
+    s->timeout_ms = timeout_ms;
+    return rc;
+}
+
+int settings_spread(struct stint *s, const char *group, struct stint_err *err)
+{
+    char text[SETTINGS_CAP], after[SETTINGS_CAP];
+    int rc = settings_see(s, group, after, err);
+    for (int i = 0; rc == 0 && i < SPREAD_TRIES; i++) {
+        int parts = parts_of(s, group);
+        memcpy(text, after, sizeof(text));
+        if (parts == 1)
+            return 0;
+        rc = settings_give_all(s, group, text, err);
+        if (rc == 0)
+            rc = settings_see(s, group, after, err);
+        if (strcmp(text, after) == 0 && parts_of(s, group) == parts)
+            break;
+    }
+    return rc;
+}
+
+/* ---- Changing them --------------------------------------------------------- */
+
+/* Tells one part, in the words of the script. */
+static int part_tell(struct stint *s, enum script_id script, const char *group,
+                     int part, const struct args *args, struct stint_err *err)
+{
+    group_name base;
+    part_name(base, group, part);
+    struct redisReply *r = client_call(s, script, base, args, err);
+    client_reply_free(r);
+    return r != NULL ? 0 : -1;
+}
+
+static int group_check(struct stint *s, const char *group,
+                       struct stint_err *err)
+{
+    if (group == NULL || !task_group_is_valid(group, strlen(group)))
+        return err_set(err, STINT_INVALID, "there is no such group name");
+    return parts_refresh(s, group, err) < 0 ? -1 : 0;
+}
+
+static int pause_change(struct stint *s, enum script_id script,
+                        const char *group, struct stint_err *err)
+{
+    struct args none;
+    args_init(&none);
+    int rc = group_check(s, group, err) || client_register(s, group, err) ||
+             part_tell(s, script, group, 0, &none, err) ||
+             settings_spread(s, group, err);
+    args_close(&none);
+    return rc ? -1 : 0;
+}
+
+int stint_pause_group(stint *s, const char *group, struct stint_err *err)
+{
+    ERR_OWN(err);
+    if (s == NULL)
+        return err_null(err, "s");
+    return pause_change(s, SCRIPT_PAUSE_GROUP, group, err);
+}
+
+int stint_resume_group(stint *s, const char *group, struct stint_err *err)
+{
+    ERR_OWN(err);
+    if (s == NULL)
+        return err_null(err, "s");
+    return pause_change(s, SCRIPT_RESUME_GROUP, group, err);
+}
+
+int stint_keep_events(stint *s, const char *group, int64_t keep,
+                      struct stint_err *err)
+{
+    ERR_OWN(err);
+    if (s == NULL)
+        return err_null(err, "s");
+    struct args a;
+    args_init(&a);
+    args_add_i64(&a, keep);
+    int rc = group_check(s, group, err) ||
+             part_tell(s, SCRIPT_KEEP_EVENTS, group, 0, &a, err) ||
+             settings_spread(s, group, err);
+    /* What the others have over that goes at once, too. */
+    for (int k = 1; rc == 0 && k < parts_of(s, group); k++)
+        rc = part_tell(s, SCRIPT_KEEP_EVENTS, group, k, &a, err);
+    args_close(&a);
+    return rc ? -1 : 0;
+}
+
+int stint_set_breaker(stint *s, const char *group, int64_t failures,
+                      double window_s, struct stint_err *err)
+{
+    ERR_OWN(err);
+    if (s == NULL)
+        return err_null(err, "s");
+    int fits = window_s > 0 && window_s < 1e9; /* the script has the limits */
+    struct args a;
+    args_init(&a);
+    args_add_i64(&a, failures);
+    args_add_i64(&a, fits ? (int64_t)(window_s * 1000 + 0.5) : 0);
+    int rc = group_check(s, group, err) ||
+             part_tell(s, SCRIPT_SET_BREAKER, group, 0, &a, err) ||
+             client_register(s, group, err) || settings_spread(s, group, err);
+    args_close(&a);
+    return rc ? -1 : 0;
+}
+
+int stint_close_breaker(stint *s, const char *group, const char *function,
+                        struct stint_err *err)
+{
+    ERR_OWN(err);
+    if (s == NULL || function == NULL)
+        return err_null(err, "s, function");
+    if (!task_name_is_valid(function, strlen(function)))
+        return err_set(err, STINT_INVALID, "there is no such function name");
+    struct args a;
+    args_init(&a);
+    args_add_str(&a, function);
+    int rc = group_check(s, group, err);
+    for (int k = 0; rc == 0 && k < parts_of(s, group); k++)
+        rc = part_tell(s, SCRIPT_CLOSE_BREAKER, group, k, &a, err);
+    args_close(&a);
+    return rc;
+}

@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: MIT */
+/* Finds limits that tasks name in one group, but that are set in another. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "err.h"
+#include "handle/missing.h"
+#include "handle/parts.h"
+
+enum { UNSET_MAX = 1000 }; /* of all groups */
+
+/* A limit that tasks have named in a group without settings for it. */
+struct unset {
+    char name[STINT_NAME_LEN + 1];
+    group_name group, set_in; /* "": it is set nowhere */
+    int has_keys;             /* its own group has settings for some keys */
+};
+
+struct straying {
+    const char *group; /* whose limits are being listed */
+    struct unset unset[UNSET_MAX];
+    size_t n;
+};
+
+static int unset_gather(struct stint *s, const char *group, void *arg,
+                        struct stint_err *err)
+{
+    struct straying *g = arg;
+    struct args a;
+    size_t len;
+    args_init(&a);
+    args_add_str(&a, "unset");
+    struct redisReply *r = client_call(s, SCRIPT_LIMITS, group, &a, err);
+    args_close(&a);
+    if (r == NULL)
+        return -1;
+    for (size_t i = 2; i < reply_n(r) && g->n < UNSET_MAX; i++) {
+        struct unset *u = &g->unset[g->n++];
+        snprintf(u->name, sizeof(u->name), "%s", reply_str(r, i, &len));
+        snprintf(u->group, sizeof(u->group), "%s", group);
+    }
+    client_reply_free(r);
+    return 0;
+}
+
+static int setting_match(const struct stint_limit *t, void *arg)
+{
+    struct straying *g = arg;
+    size_t len = strcspn(t->name, "/");
+    for (struct unset *u = g->unset; u < g->unset + g->n; u++) {
+        if (strncmp(u->name, t->name, len) != 0 || u->name[len] != '\0')
+            continue;
+        if (strcmp(u->group, g->group) == 0)
+            u->has_keys = 1;
+        else if (*u->set_in == '\0')
+            snprintf(u->set_in, sizeof(u->set_in), "%s", g->group);
+    }
+    return 0;
+}
+
+static int settings_match(struct stint *s, const char *group, void *arg,
+                          struct stint_err *err)
+{
+    struct straying *g = arg;
+    g->group = group;
+    return stint_limits(s, group, NULL, setting_match, g, err);
+}
+
+int stint_stray_limits(stint *s, stint_stray_limit_fn fn, void *arg,
+                       struct stint_err *err)
+{
+    ERR_OWN(err);
+    if (s == NULL || fn == NULL)
+        return err_null(err, "s, fn");
+    struct straying *g = calloc(1, sizeof(*g));
+    if (g == NULL)
+        return err_set(err, STINT_NOMEM, "out of memory");
+    int rc = missing_each_group(s, NULL, unset_gather, g, err);
+    if (rc == 0 && g->n > 0)
+        rc = missing_each_group(s, NULL, settings_match, g, err);
+    for (struct unset *u = g->unset; rc == 0 && u < g->unset + g->n; u++)
+        if (*u->set_in != '\0' && !u->has_keys &&
+            fn(&(struct stint_stray_limit){u->name, u->group, u->set_in}, arg))
+            break;
+    free(g);
+    return rc;
+}

@@ -1,0 +1,8 @@
+# SPDX-License-Identifier: MIT
+# A handle: how it calls Redis, and what it knows of groups.
+target_sources(stintcore PRIVATE
+  ask.c
+  client.c
+  missing.c
+  parts.c
+  time_check.c)

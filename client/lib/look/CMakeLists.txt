@@ -1,0 +1,16 @@
+# SPDX-License-Identifier: MIT
+# Reads tasks: their status, lists, searches and waiting.
+target_sources(stintcore PRIVATE
+  cron_next.c
+  failures.c
+  follow_task.c
+  graph.c
+  ids_exist.c
+  listing.c
+  locate.c
+  search.c
+  search_ended.c
+  search_filter.c
+  status.c
+  wait.c
+  watch.c)

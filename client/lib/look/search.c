@@ -1,0 +1,368 @@
+/* SPDX-License-Identifier: MIT */
+/* Looking for tasks: part by part of group by group, in the order of their
+ * names, in bounded steps. Redis leaves out what certainly does not fit; what
+ * fits is decided here. In a listing the ended tasks come last: search_ended.c. */
+#include "search.h"
+
+#include <hiredis/hiredis.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "err.h"
+#include "handle/missing.h"
+#include "handle/parts.h"
+#include "redis/part.h"
+#include "sized.h"
+#include "status.h"
+
+#define STEP           150 /* tasks that Redis looks at in a call: about 1 ms */
+#define STEP_IDS       500 /* where ids or records alone say most */
+#define SCAN_SCHEDULED 100000 /* schedules are few, and cheap to tell */
+#define SCAN           2000
+#define ID_MADE_LEN    26 /* by task_id_make; nobody types half of one by chance */
+
+/* ---- The cursor ------------------------------------------------------------ */
+
+/* Reads "main~3,…". -1: it is none of ours. */
+static int cursor_read(const char *cursor, group_name group, int *part,
+                       char rest[static SEARCH_CURSOR_CAP])
+{
+    static const char known[] = "abcdefghijklmnopqrstuvwxyz"
+                                "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
+                                "_.:/~@,+-!";
+    size_t len = strlen(cursor), name = strcspn(cursor, ",");
+    if (len >= SEARCH_CURSOR_CAP || strspn(cursor, known) != len ||
+        name > STINT_NAME_LEN || cursor[name] != ',')
+        return -1;
+    snprintf(group, sizeof(group_name), "%.*s", (int)name, cursor);
+    const char *number = strchr(group, '~');
+    *part = number != NULL ? (int)strtol(number + 1, NULL, 10) : 0;
+    group[part_group_len(group)] = '\0';
+    if (*part < 0 || !task_group_is_valid(group, strlen(group)))
+        return -1;
+    snprintf(rest, SEARCH_CURSOR_CAP, "%s", cursor + name + 1);
+    if (*rest == '\0')
+        return 0;
+    const char *at = rest + strspn(rest, "0123456789");
+    const char *sub = *at == ',' && at > rest ? strchr(at + 1, ',') : NULL;
+    if (sub == NULL)
+        return -1;
+    at = sub + 1 + strspn(sub + 1, "0123456789.e+-");
+    return *at == ',' && strchr(at + 1, ',') == NULL ? 0 : -1;
+}
+
+static void cursor_set(struct search *q, const char *part, const char *rest)
+{
+    snprintf(q->cursor, sizeof(q->cursor), "%.*s,%.*s", STINT_NAME_LEN, part,
+             SEARCH_CURSOR_CAP - STINT_NAME_LEN - 2, rest);
+}
+
+/* ---- Tasks ------------------------------------------------------------------ */
+
+/* One that may fit: its state record is element i of the reply, then task, due
+ * and what came of it. -1: out of memory. */
+static int search_meet(struct search *q, const char *part, const char *id,
+                       const struct redisReply *r, size_t i)
+{
+    struct status_box b = {0};
+    struct task_state st;
+    size_t len;
+    int fits = -1;
+    if (status_fill(&b, &st, part, id, r, i) == 0) {
+        const char *outcome = reply_str(r, i + 3, &len);
+        b.pub.reason = status_reason(&b, &st, reply_i64(r, 0) / 1000);
+        status_error(&b, outcome, len);
+        fits = b.failed ? -1
+               : q->is_marked && q->is_marked(&st, q->arg)
+                   ? 1
+                   : search_fits(&q->f, &b.pub, &st);
+    }
+    if (fits == 1) {
+        q->st = &st;
+        q->now_ms = reply_i64(r, 0) / 1000;
+        q->stopped = q->fn(&b.pub, q->arg) != 0;
+        q->n++;
+        q->stopped |= q->o.limit != 0 && q->n >= q->o.limit;
+    }
+    status_box_clear(&b);
+    return fits;
+}
+
+int search_show(struct search *q, const char *part, const struct redisReply *r,
+                size_t i, struct stint_err *err)
+{
+    size_t len;
+    if (search_meet(q, part, reply_str(r, i, &len), r, i + 1) < 0)
+        return err_set(err, STINT_NOMEM, "out of memory");
+    if (q->stopped)
+        cursor_set(q, part, reply_str(r, i + SEARCH_ROW - 1, &len));
+    return 0;
+}
+
+int search_is_spent(struct search *q, const char *part, const char *rest)
+{
+    if (q->scanned < q->o.scan)
+        return 0;
+    cursor_set(q, part, rest);
+    q->stopped = 1;
+    return 1;
+}
+
+static void time_add(struct args *a, int64_t ms)
+{
+    if (ms >= 0)
+        args_add_i64(a, ms);
+    else
+        args_add_str(a, "");
+}
+
+enum { WORD_CAP = STINT_NAME_LEN + 3 };
+
+/* A JSON string that the task must have, unless the word is "". */
+static void word_add(struct args *a, char text[static WORD_CAP],
+                     const char *word)
+{
+    int n = snprintf(text, WORD_CAP, "\"%s\"", word);
+    for (int i = 0; i < n; i++)
+        if (text[i] >= 'A' && text[i] <= 'Z')
+            text[i] = (char)(text[i] - 'A' + 'a');
+    if (*word)
+        args_add_str(a, text);
+}
+
+struct redisReply *search_call(struct search *q, const char *part,
+                               const char *rest, uint64_t most,
+                               struct stint_err *err)
+{
+    const struct search_filter *f = &q->f;
+    char tag[WORD_CAP], batch[WORD_CAP], states[sizeof(f->states) + 64];
+    struct args a;
+    uint64_t step = *f->id || f->scheduled ? STEP_IDS : STEP;
+    if (step > most)
+        step = most;
+    if (q->scanned < q->o.scan && step > q->o.scan - q->scanned)
+        step = q->o.scan - q->scanned;
+    snprintf(states, sizeof(states), "%s%s%s", f->states,
+             *f->states && !q->is_listing && !f->whole_errors ? " BRIEF" : "",
+             q->how != NULL ? q->how : "");
+    args_init(&a);
+    args_add_i64(&a, (int64_t)step);
+    args_add_str(&a, rest);
+    args_add_str(&a, states);
+    args_add_str(&a, f->function);
+    args_add_str(&a, f->id);
+    time_add(&a, f->from_ms);
+    time_add(&a, f->until_ms);
+    args_add_str(&a, f->scheduled ? "1" : "");
+    args_add_str(&a, f->error);
+    args_add_str(&a, f->text);
+    if (f->name[0])
+        args_add_str(&a, f->name);
+    word_add(&a, tag, f->tag);
+    word_add(&a, batch, f->batch);
+    struct redisReply *r = client_call(q->s, SCRIPT_SEARCH, part, &a, err);
+    args_close(&a);
+    if (r != NULL)
+        q->scanned += reply_i64(r, 2) > 0 ? (uint64_t)reply_i64(r, 2) : 1;
+    return r;
+}
+
+/* rest: where to begin in it. */
+static int search_part(struct search *q, const char *part,
+                       char rest[static SEARCH_CURSOR_CAP],
+                       struct stint_err *err)
+{
+    size_t len;
+    do {
+        if (search_is_spent(q, part, rest))
+            return 0;
+        struct redisReply *r = search_call(q, part, rest, q->o.scan, err);
+        if (r == NULL)
+            return -1;
+        snprintf(rest, SEARCH_CURSOR_CAP, "%s", reply_str(r, 1, &len));
+        int rc = 0;
+        for (size_t i = SEARCH_FIRST;
+             i + SEARCH_ROW <= reply_n(r) && rc == 0 && !q->stopped;
+             i += SEARCH_ROW)
+            rc = search_show(q, part, r, i, err);
+        client_reply_free(r);
+        if (rc)
+            return -1;
+    } while (*rest != '\0' && !q->stopped);
+    return 0;
+}
+
+static int search_group(struct search *q, const char *group, int first,
+                        char rest[static SEARCH_CURSOR_CAP],
+                        struct stint_err *err)
+{
+    int rc = 0;
+    for (int k = first; k < parts_of(q->s, group) && rc == 0 && !q->stopped;
+         k++) {
+        group_name part;
+        part_name(part, group, k);
+        rc = search_part(q, part, rest, err);
+        *rest = '\0';
+    }
+    return rc;
+}
+
+/* ---- By an id ---------------------------------------------------------------- */
+
+/* The task of exactly that id, wherever it is. 1: there is one (which may not
+ * fit otherwise), 0, -1: err. */
+static int search_id(struct search *q, group_name *groups, size_t n,
+                     struct stint_err *err)
+{
+    int found = 0;
+    for (size_t i = 0; i < n && !q->stopped; i++) {
+        group_name part;
+        size_t len;
+        parts_route(q->s, groups[i], q->f.id, part);
+        struct redisReply *r = status_call(q->s, part, "2", &q->f.id, 1, err);
+        if (r == NULL)
+            return -1;
+        const char *task = reply_str(r, 2, &len);
+        int fits = 0;
+        q->scanned++;
+        if (len > 0 && strcmp(task, "-") != 0) {
+            found = q->is_exact = 1;
+            fits = search_meet(q, part, q->f.id, r, 1);
+        }
+        client_reply_free(r);
+        if (fits < 0)
+            return err_set(err, STINT_NOMEM, "out of memory");
+    }
+    return found;
+}
+
+/* ---- The call ----------------------------------------------------------------- */
+
+int search_open(struct search *q, stint *s,
+                const struct stint_search_options *o, stint_list_fn fn,
+                void *arg, struct stint_err *err)
+{
+    struct stint_search_options full = STINT_SEARCH_OPTIONS_INIT;
+    if (sized_read(&full, o, "stint_search_options", err))
+        return -1;
+    if (full.scan == 0)
+        full.scan = full.scheduled ? SCAN_SCHEDULED : SCAN;
+    *q = (struct search){.s = s, .o = full, .fn = fn, .arg = arg};
+    if (search_filter_read(&q->f, &full, err))
+        return -1;
+    if (search_filter_is_relative(&q->f)) {
+        int64_t now_ms = client_redis_now_ms(s, err);
+        if (now_ms < 0)
+            return -1;
+        search_filter_settle(&q->f, now_ms);
+    }
+    return 0;
+}
+
+static int by_name(const void *a, const void *b)
+{
+    return strcmp(a, b);
+}
+
+/* Where a page begins. */
+struct start {
+    group_name group; /* "": at the beginning */
+    int part;
+    char rest[SEARCH_CURSOR_CAP];
+};
+
+static int search_each(struct search *q, group_name *groups, size_t n,
+                       struct start *at, struct missing *m,
+                       struct stint_err *err)
+{
+    int rc = 0;
+    for (size_t i = 0; i < n && rc == 0 && !q->stopped; i++) {
+        int order = strcmp(groups[i], at->group);
+        if (order < 0)
+            continue;
+        if (order > 0)
+            *at->rest = '\0';
+        rc = missing_note(m, groups[i],
+                          search_group(q, groups[i], order == 0 ? at->part : 0,
+                                       at->rest, err),
+                          err);
+    }
+    return rc;
+}
+
+/* The tasks that have not ended, group by group; then the ended ones of all. */
+static int search_listing(struct search *q, group_name *groups, size_t n,
+                          struct start *at, struct missing *m,
+                          struct stint_err *err)
+{
+    const struct search_filter all = q->f;
+    group_name part;
+    if (search_is_ended(at->rest)) {
+        part_name(part, at->group, at->part);
+        return search_ended(q, groups, n, part, at->rest, m, err);
+    }
+    if (search_filter_narrow(&q->f, "QUEUED ASSIGNED RUNNING") &&
+        search_each(q, groups, n, at, m, err))
+        return -1;
+    q->f = all;
+    if (q->stopped || n == 0 ||
+        !search_filter_narrow(&q->f,
+                              "COMPLETED FAILED TIMEOUT STOPPED EXPIRED"))
+        return 0;
+    return search_ended(q, groups, n, groups[0], SEARCH_ENDED ",", m, err);
+}
+
+static int search_groups(struct search *q, group_name *groups, size_t n,
+                         struct stint_err *err)
+{
+    struct start at = {0};
+    struct missing m;
+    if (q->o.cursor != NULL && *q->o.cursor != '\0' &&
+        cursor_read(q->o.cursor, at.group, &at.part, at.rest))
+        return err_set(err, STINT_INVALID, "cursor: it is none of ours");
+    if (q->o.group != NULL && *at.group && strcmp(q->o.group, at.group) != 0)
+        return err_set(err, STINT_INVALID, "cursor: it is of another group");
+    if (*q->f.id && !*at.group && !q->is_prefix) {
+        int found = search_id(q, groups, n, err);
+        q->is_exact |= strlen(q->f.id) == ID_MADE_LEN;
+        if (found != 0 || q->is_exact)
+            return found < 0 ? -1 : 0;
+    }
+    missing_init(&m, q->s, q->o.group == NULL);
+    int rc = q->is_listing ? search_listing(q, groups, n, &at, &m, err)
+                           : search_each(q, groups, n, &at, &m, err);
+    return missing_end(&m, rc, err);
+}
+
+int search_page(struct search *q, struct stint_err *err)
+{
+    size_t n = 0;
+    group_name *groups = client_groups_wanted(q->s, q->o.group, &n, err);
+    if (groups == NULL)
+        return -1;
+    qsort(groups, n, sizeof(*groups), by_name);
+    int rc = search_groups(q, groups, n, err);
+    free(groups);
+    return rc;
+}
+
+int stint_search(stint *s, const struct stint_search_options *o,
+                 stint_list_fn fn, void *arg, char **cursor, uint64_t *scanned,
+                 struct stint_err *err)
+{
+    ERR_OWN(err);
+    if (s == NULL || fn == NULL || cursor == NULL)
+        return err_null(err, "s, fn, cursor");
+    struct search q = {0};
+    *cursor = NULL;
+    int rc = search_open(&q, s, o, fn, arg, err);
+    q.is_listing = 1;
+    if (rc == 0)
+        rc = search_page(&q, err);
+    if (scanned != NULL)
+        *scanned = q.scanned;
+    if (q.cursor[0] != '\0' && (*cursor = strdup(q.cursor)) == NULL)
+        return err_set(err, STINT_NOMEM, "out of memory");
+    return rc;
+}

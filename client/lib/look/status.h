@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: MIT */
+/* Makes statuses of tasks; for all calls that look at tasks. */
+#ifndef STINT_LIB_STATUS_H
+#define STINT_LIB_STATUS_H
+
+#include "handle/client.h"
+#include "task/task.h"
+
+struct box_text;
+
+/* A status and the memory of its strings; zeroed before use. */
+struct status_box {
+    struct stint_status pub; /* first: what the caller has */
+    struct stint_run_status *runs;
+    struct box_text *texts;
+    int failed; /* out of memory */
+};
+void status_box_clear(struct status_box *b);
+
+/* The elements of a reply: state record at i, task at i + 1, due at i + 2.
+ * Decodes the record into *st and fills b with all but runs and reason. -1: out
+ * of memory. */
+int status_fill(struct status_box *b, struct task_state *st, const char *group,
+                const char *id, const struct redisReply *r, size_t i);
+/* Sets the error from what a run has left. */
+void status_error(struct status_box *b, const char *payload, size_t len);
+/* Returns in a few words why the task is in its state; "": nothing to say. */
+const char *status_reason(struct status_box *b, const struct task_state *st,
+                          int64_t now_ms);
+
+int status_has_ended(const char *status);
+
+/* task_status for n ids (at most BATCH_TASKS_MAX) of a group: five elements
+ * each, from 1. how: see lua/task_status.lua. */
+struct redisReply *status_call(struct stint *s, const char *group,
+                               const char *how, const char *const *ids,
+                               size_t n, struct stint_err *err);
+
+/* Makes the status of a task of the part `in` from the reply to "runs 0".
+ * NULL: err. */
+struct stint_status *status_of_reply(struct stint *s, const char *in,
+                                     const char *id, unsigned flags,
+                                     const struct redisReply *r,
+                                     struct stint_err *err);
+
+/* Is the task at element i of a reply there (and not pruned)? */
+int status_is_there(const struct redisReply *r, size_t i);
+
+/* Finds the part of `group` that would have the task. If group is NULL, finds
+ * the one group that has it. In locate.c. Errors: NOT_FOUND; call
+ * parts_look_again then. INVALID: several groups have the id, and the text
+ * names two. */
+int status_locate(struct stint *s, const char *group, const char *id,
+                  group_name found, struct stint_err *err);
+
+/* Returns how many groups have the id, and the first two in `holders`. kept:
+ * also count ids that are kept after their task is gone. -1: err. If some
+ * groups of a cluster are away but another has the id, that is no error. */
+int status_holders(struct stint *s, const char *id, int kept,
+                   group_name holders[2], struct stint_err *err);
+
+#endif

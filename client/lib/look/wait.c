@@ -1,0 +1,325 @@
+/* SPDX-License-Identifier: MIT */
+/* Waiting for tasks to end. It looks at those that have not ended, watches the
+ * last of them, and sleeps until one of these ends. Each is looked for in its own
+ * group once that is known. Of a few ids all groups are asked first, in case that
+ * several have one; of many only until one is found, as that would take too
+ * long. */
+#include "wait.h"
+
+#include <hiredis/hiredis.h>
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "bounds.h"
+#include "err.h"
+#include "handle/missing.h"
+#include "handle/parts.h"
+#include "redis/part.h"
+#include "status.h"
+#include "time/clock.h"
+
+#define LOOK_MS      1000
+#define UNWATCHED_MS 5000 /* until on_end hears of a task that wakes nobody */
+#define WAIT_S_MAX   1e12 /* as good as for ever */
+
+enum { WAIT_LOST = -1, WAIT_ENDED = -2 };
+
+static const char GONE[] = "GONE"; /* deleted while somebody waited */
+
+struct waiting {
+    stint *s;
+    struct watch *watch;
+    const char *const *ids;
+    size_t n, ended, not_completed;
+    int *where;   /* index of its group, or one of the above */
+    int *holder;  /* the same, also when it has ended; NULL: they are many */
+    size_t twice; /* one that a second group has, too: its index + 1 */
+    int second;
+    unsigned short *slots; /* part_slot of each */
+    group_name *groups;
+    size_t n_groups;
+    stint_end_fn on_end; /* may be NULL */
+    void *arg;
+    int64_t limit_ms; /* of looking at them, see client_limit */
+};
+
+static void wait_end(struct waiting *w, size_t id, const char *status)
+{
+    w->where[id] = WAIT_ENDED;
+    w->ended++;
+    w->not_completed += strcmp(status, "COMPLETED") != 0;
+    if (w->on_end != NULL)
+        w->on_end(id, status, w->arg);
+}
+
+static void wait_hear(struct waiting *w, size_t id, int group,
+                      const struct redisReply *r, size_t at)
+{
+    struct task_state st;
+    size_t len, task_len;
+    const char *text = reply_str(r, at, &len);
+    reply_str(r, at + 1, &task_len);
+    if (task_len == 0 && (w->where[id] == WAIT_LOST ||
+                          (w->holder != NULL && w->holder[id] != group)))
+        return;
+    if (w->holder != NULL && w->holder[id] != WAIT_LOST &&
+        w->holder[id] != group) {
+        w->twice = id + 1;
+        w->second = group;
+        return;
+    }
+    if (w->holder != NULL)
+        w->holder[id] = group;
+    w->where[id] = group;
+    if (task_len == 0)
+        wait_end(w, id, GONE);
+    else if (task_state_decode(&st, text, len) == 0 &&
+             status_has_ended(st.status))
+        wait_end(w, id, st.status);
+}
+
+/* Asks one part of a group of `parts` for its ids that stand at `from`. */
+static int wait_ask_part(struct waiting *w, int group, int part, int parts,
+                         int from, struct stint_err *err)
+{
+    const char *ids[BATCH_TASKS_MAX];
+    size_t which[BATCH_TASKS_MAX], n = 0;
+    group_name base;
+    part_name(base, w->groups[group], part);
+    for (size_t i = 0; i < w->n; i++) {
+        int is_asked =
+            w->where[i] == from || (from == WAIT_LOST && w->holder != NULL);
+        if (is_asked && w->slots[i] % parts == part) {
+            ids[n] = w->ids[i];
+            which[n++] = i;
+        }
+        if (n == 0 || (n < BATCH_TASKS_MAX && i + 1 < w->n))
+            continue;
+        struct redisReply *r = status_call(w->s, base, "there", ids, n, err);
+        if (r == NULL)
+            return -1;
+        for (size_t k = 0; k < n; k++)
+            wait_hear(w, which[k], group, r, 1 + 5 * k);
+        client_reply_free(r);
+        n = 0;
+    }
+    return 0;
+}
+
+/* Asks the group for all ids that stand at `from`. */
+static int wait_ask(struct waiting *w, int group, int from,
+                    struct stint_err *err)
+{
+    int parts = parts_of(w->s, w->groups[group]), rc = 0;
+    client_limit(w->s, w->limit_ms);
+    for (int k = 0; k < parts && rc == 0; k++)
+        rc = wait_ask_part(w, group, k, parts, from, err);
+    client_limit(w->s, 0); /* what fn calls has its own time */
+    return rc;
+}
+
+/* Groups that are missing matter only if a task is in no other. */
+static int wait_locate(struct waiting *w, struct stint_err *err)
+{
+    struct missing m;
+    struct stint_err away = {0};
+    int rc = 0;
+    missing_init(&m, w->s, w->n_groups > 1);
+    for (size_t g = 0; g < w->n_groups && rc == 0; g++)
+        rc = missing_note(&m, w->groups[g], wait_ask(w, (int)g, WAIT_LOST, err),
+                          err);
+    (void)missing_end(&m, 0, &away);
+    if (rc < 0)
+        return -1;
+    if (w->twice > 0)
+        return err_set(err, STINT_INVALID,
+                       "groups %.50s and %.50s have a task "
+                       "%.40s: say which one is meant (--group)",
+                       w->groups[w->holder[w->twice - 1]], w->groups[w->second],
+                       w->ids[w->twice - 1]);
+    for (size_t i = 0; i < w->n; i++)
+        if (w->where[i] == WAIT_LOST && away.code != STINT_OK)
+            return err_set(err, away.code, "%s", away.text);
+        else if (w->where[i] == WAIT_LOST)
+            return err_set(err, STINT_NOT_FOUND, "there is no task %.128s",
+                           w->ids[i]);
+    return 0;
+}
+
+/* Picks the last open tasks of one part: mostly they end last. To watch all
+ * would slow down their workers. */
+static void wait_pick(struct waiting *w)
+{
+    struct watch *watch = w->watch;
+    size_t i = w->n;
+    while (w->where[i - 1] == WAIT_ENDED)
+        i--;
+    int group = w->where[i - 1], parts = parts_of(w->s, w->groups[group]);
+    int part = w->slots[i - 1] % parts;
+    part_name(watch->part, w->groups[group], part);
+    for (watch->n = 0; i-- > 0 && watch->n < WATCH_IDS_MAX;)
+        if (w->where[i] == group && w->slots[i] % parts == part)
+            watch->ids[watch->n++] = w->ids[i];
+}
+
+/* Sleeps until it is worth looking again, for ms at most. */
+static void wait_sleep(struct waiting *w, int64_t ms)
+{
+    size_t n_open = w->n - w->ended;
+    /* Many tasks share a look, as it costs more. */
+    int64_t rest_ms =
+        n_open / 8 < WATCH_PAUSE_MS ? (int64_t)(n_open / 8) : WATCH_PAUSE_MS;
+    wait_pick(w);
+    if (w->on_end != NULL && w->watch->n < n_open && ms > UNWATCHED_MS)
+        ms = UNWATCHED_MS;
+    if (rest_ms > 0)
+        client_sleep(w->s, rest_ms < ms ? rest_ms : ms);
+    if (rest_ms >= ms)
+        return;
+    client_limit(w->s, w->limit_ms);
+    watch_begin(w->watch);
+    client_limit(w->s, 0);
+    watch_sleep(w->watch, ms - rest_ms);
+}
+
+/* until_ms 0: for ever. */
+static int wait_loop(struct waiting *w, int64_t until_ms, stint_progress_fn fn,
+                     struct stint_err *err)
+{
+    int64_t most_ms = fn != NULL ? WATCH_PAUSE_MS : WATCH_RENEW_MS;
+    if (wait_locate(w, err))
+        return -1;
+    for (;;) {
+        if (fn != NULL)
+            fn(w->ended, w->n, w->arg);
+        if (w->ended == w->n)
+            return 0;
+        int64_t left = until_ms - clock_mono_ms();
+        if (until_ms != 0 && left <= 0)
+            return err_set(err, STINT_TIMEOUT, "%zu of %zu have not ended",
+                           w->n - w->ended, w->n);
+        wait_sleep(w, until_ms != 0 && left < most_ms ? left : most_ms);
+        for (size_t g = 0; g < w->n_groups; g++)
+            if (wait_ask(w, (int)g, (int)g, err))
+                return -1;
+    }
+}
+
+/* By when to have ended; 0: there is no such time. */
+static int64_t wait_until(const struct stint *s, double timeout_s)
+{
+    if (s->memory.server != NULL)
+        timeout_s = 0; /* nothing happens there while we wait */
+    return timeout_s >= 0 && timeout_s < WAIT_S_MAX
+               ? clock_mono_ms() + (int64_t)(timeout_s * 1000)
+               : 0;
+}
+
+/* By when to have looked: it has to look once. */
+static int64_t wait_limit(int64_t until_ms)
+{
+    int64_t least_ms = clock_mono_ms() + LOOK_MS;
+    return until_ms == 0 || until_ms > least_ms ? until_ms : least_ms;
+}
+
+/* Redis was away until the time was up: what was waited for did not happen. */
+static int wait_in_vain(const struct waiting *w, int64_t until_ms,
+                        struct stint_err *err)
+{
+    struct stint_err why = *err;
+    if (until_ms == 0 || clock_mono_ms() < until_ms ||
+        !client_may_retry(why.code))
+        return -1;
+    *err = (struct stint_err){0};
+    return err_set(err, STINT_TIMEOUT,
+                   "%zu of %zu have not ended, as far as is "
+                   "known: %.130s",
+                   w->n - w->ended, w->n, why.text);
+}
+
+static int wait_all(stint *s, const char *group, const char *const *ids,
+                    size_t n, double timeout_s, stint_end_fn on_end,
+                    stint_progress_fn fn, void *arg, size_t *n_not_completed,
+                    struct stint_err *err)
+{
+    ERR_OWN(err);
+    if (s == NULL || has_null(ids, n))
+        return err_null(err, "s, ids");
+    struct watch watch;
+    watch_init(&watch, s);
+    struct waiting w = {.s = s,
+                        .watch = &watch,
+                        .ids = ids,
+                        .n = n,
+                        .on_end = on_end,
+                        .arg = arg};
+    int rc = -1;
+    if (isnan(timeout_s))
+        return err_set(err, STINT_INVALID, "timeout_s is not a number");
+    int64_t until_ms = wait_until(s, timeout_s);
+    w.limit_ms = wait_limit(until_ms);
+    client_limit(s, w.limit_ms);
+    w.groups = client_groups_wanted(s, group, &w.n_groups, err);
+    client_limit(s, 0);
+    w.where = calloc(n + 1, sizeof(*w.where));
+    w.slots = calloc(n + 1, sizeof(*w.slots));
+    int is_few = n <= BATCH_TASKS_MAX && w.n_groups > 1;
+    w.holder = is_few ? calloc(n + 1, sizeof(*w.holder)) : NULL;
+    for (size_t i = 0; w.holder != NULL && i < n; i++)
+        w.holder[i] = WAIT_LOST;
+    for (size_t i = 0; w.where != NULL && w.slots != NULL && i < n; i++) {
+        w.where[i] = WAIT_LOST;
+        w.slots[i] = (unsigned short)part_slot(ids[i]);
+    }
+    if (w.where == NULL || w.slots == NULL || (is_few && w.holder == NULL))
+        err_set(err, STINT_NOMEM, "out of memory");
+    else if (w.groups != NULL)
+        rc = wait_loop(&w, until_ms, fn, err);
+    if (rc)
+        rc = wait_in_vain(&w, until_ms, err);
+    if (n_not_completed != NULL)
+        *n_not_completed = w.not_completed;
+    free(w.groups);
+    free(w.where);
+    free(w.holder);
+    free(w.slots);
+    return rc;
+}
+
+int wait_queued(struct watch *watch, const char *group, const char *id,
+                double timeout_s, struct stint_err *err)
+{
+    group_name in;
+    int where = WAIT_LOST;
+    unsigned short slot = (unsigned short)part_slot(id);
+    int64_t until_ms = wait_until(watch->s, timeout_s);
+    struct waiting w = {.s = watch->s,
+                        .watch = watch,
+                        .ids = &id,
+                        .n = 1,
+                        .where = &where,
+                        .slots = &slot,
+                        .groups = &in,
+                        .n_groups = 1,
+                        .limit_ms = wait_limit(until_ms)};
+    snprintf(in, sizeof(in), "%s", group);
+    return wait_loop(&w, until_ms, NULL, err) ? wait_in_vain(&w, until_ms, err)
+                                              : 0;
+}
+
+int stint_wait(stint *s, const char *group, const char *const *ids, size_t n,
+               double timeout_s, stint_progress_fn fn, void *arg,
+               size_t *n_not_completed, struct stint_err *err)
+{
+    return wait_all(s, group, ids, n, timeout_s, NULL, fn, arg, n_not_completed,
+                    err);
+}
+
+int stint_wait_each(stint *s, const char *group, const char *const *ids,
+                    size_t n, double timeout_s, stint_end_fn on_end,
+                    stint_progress_fn fn, void *arg, struct stint_err *err)
+{
+    return wait_all(s, group, ids, n, timeout_s, on_end, fn, arg, NULL, err);
+}

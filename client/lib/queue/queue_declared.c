@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: MIT */
+/* Redis compares the bytes of a declared task. These differ with the key that
+ * encrypts it, the order of its members and the language that wrote it. So the
+ * client compares the meaning, and tells Redis by the rule `same`. */
+#include "queue.h"
+
+#include <errno.h>
+#include <hiredis/hiredis.h>
+#include <string.h>
+
+#include "err.h"
+#include "handle/parts.h"
+#include "look/status.h"
+
+/* Returns the reply of task_status. NULL: err. */
+static struct redisReply *stored_read(stint *s, const stint_task *t,
+                                      struct stint_err *err)
+{
+    group_name part;
+    struct stint_err why = {0};
+    const char *id = t->id;
+    struct redisReply *r = NULL;
+    if (parts_refresh(s, t->group, &why) >= 0) {
+        parts_route(s, t->group, id, part);
+        r = status_call(s, part, "1", &id, 1, &why);
+    }
+    if (r == NULL) /* UNKNOWN would mean that the task may be queued */
+        err_set(err, why.code == STINT_UNKNOWN ? STINT_UNREACHABLE : why.code,
+                "%s", why.text);
+    return r;
+}
+
+static int declared_compare(stint *s, stint_task *t, struct stint_err *err)
+{
+    struct task_state st;
+    size_t len, record_len;
+    struct redisReply *r = stored_read(s, t, err);
+    if (r == NULL)
+        return -1;
+    const char *record = reply_str(r, 1, &record_len);
+    const char *text = reply_str(r, 2, &len);
+    int rc =
+        status_is_there(r, 2) && task_state_decode(&st, record, record_len) == 0
+            ? task_means_same(t->text, t->text_len, text, len)
+            : 0;
+    client_reply_free(r);
+    if (rc < 0)
+        return err_set(err, STINT_NOMEM, "out of memory");
+    return task_note_same(t, rc > 0 ? st.edited : -1, err);
+}
+
+int queue_declared_compare(struct queueing *q, struct stint_err *err)
+{
+    for (size_t i = 0; i < q->n; i++)
+        if (q->tasks[i]->is_declared &&
+            declared_compare(q->s, q->tasks[i], err))
+            return -1;
+    return 0;
+}

@@ -1,0 +1,523 @@
+/* SPDX-License-Identifier: MIT */
+/* The third step of queueing. A window is the next stretch of the tasks; all of
+ * it must be in Redis before the next one begins, so memory is bounded. Its
+ * tasks go out in batches, one call each, many at a time, each to the part of
+ * the group where its tasks belong.
+ *
+ * A batch whose answer got lost is sent again with a flag: an equal task that
+ * is there counts as queued then. Redis refuses a batch that assumes a wrong
+ * number of parts and writes nothing; its tasks are dealt out anew. */
+#include "queue.h"
+
+#include <hiredis/hiredis.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "array.h"
+#include "bounds.h"
+#include "err.h"
+#include "handle/parts.h"
+#include "links/batch_join.h"
+#include "links/parents.h"
+#include "redis/part.h"
+#include "time/clock.h"
+
+#define FLIGHT_MAX 4    /* full batches in flight */
+#define WINDOW_MAX 8192 /* tasks in flight to several groups or parts */
+#define BYTES_MAX  ((size_t)FLIGHT_MAX * BATCH_BYTES_MAX)
+#define NEWS_MAX   8 /* new numbers of parts heard before we take a rest */
+
+enum task_state_of_window {
+    TASK_NEW,
+    TASK_UNKNOWN, /* was sent and may be in Redis */
+    TASK_DONE
+};
+
+/* Tasks for one call. */
+struct batch {
+    const char *group; /* borrowed from the first task */
+    int part, parts;   /* where it goes: part number `part` of `parts` */
+    int again;         /* its tasks are UNKNOWN */
+    int is_open;       /* takes more tasks */
+    size_t n, bytes, parents;
+    size_t first, last; /* a chain through window.next */
+    char head[16];      /* the first argument of the call */
+    char *tickets;      /* the same if its tasks name batches, or NULL; owned */
+    struct client_answer answer;
+};
+
+struct window {
+    struct queueing *q;
+    size_t room, n;       /* tasks, counted from q->done on */
+    unsigned char *state; /* of each task */
+    size_t *next;         /* the task behind it in its batch */
+    struct batch *batches;
+    size_t n_batches, batches_room;
+    size_t most;           /* batches in flight; few once a connection was
+                              lost with many */
+    size_t heard;          /* batches queued by the last sending */
+    struct stint_err last; /* why some must be sent again */
+};
+
+static const struct stint_task *window_task(const struct window *w, size_t i)
+{
+    return w->q->tasks[w->q->done + i];
+}
+
+static size_t task_bytes(const struct stint_task *t)
+{
+    return t->text_len + sizeof(*t) + strlen(t->rules) +
+           (t->depends != NULL ? strlen(t->depends) : 0);
+}
+
+static size_t task_parents(const struct stint_task *t)
+{
+    size_t n = t->depends != NULL;
+    for (const char *p = t->depends; p != NULL && *p != '\0'; p++)
+        n += *p == ' ';
+    return n;
+}
+
+static int has_other_rule(const char *rules, const char *before,
+                          const char *key)
+{
+    const char *own = batch_rule(rules, key), *other = batch_rule(before, key);
+    size_t len = own != NULL ? strcspn(own, " ") : 0;
+    return own != NULL && (other == NULL || strcspn(other, " ") != len ||
+                           memcmp(own, other, len) != 0);
+}
+
+/* How many of a call's bytes the task takes: also a share for each limit, and
+ * for each batch that the task before it does not name, and one if it has a
+ * unique key or parents. */
+static size_t task_weight(const struct window *w, const struct batch *b,
+                          const struct stint_task *t)
+{
+    if (*t->rules == '\0' && t->depends == NULL)
+        return task_bytes(t);
+    const char *before = b->n > 0 ? window_task(w, b->last)->rules : "";
+    size_t n = has_other_rule(t->rules, before, "batch=") +
+               has_other_rule(t->rules, before, "behind=");
+    for (const char *p = batch_rule(t->rules, "limit="); p != NULL;
+         p = batch_rule(p + 1, "limit="))
+        n++;
+    size_t is_tied = t->depends != NULL || batch_rule(t->rules, "unique=");
+    return task_bytes(t) + n * (BATCH_BYTES_MAX / BATCH_NAMES_MAX) +
+           is_tied * (BATCH_BYTES_MAX / BATCH_TIED_MAX);
+}
+
+/* ---- Batches ------------------------------------------------------------ */
+
+/* "rules after=PART/ID after=…", owned by the caller. NULL: out of memory. */
+static char *rules_with_parents(struct stint *s, const struct stint_task *t)
+{
+    size_t n = task_parents(t), used;
+    const char *at = t->depends;
+    char ref[TASK_REF_CAP];
+    size_t cap =
+        strlen(t->rules) + strlen(t->depends) + (7 + PARTS_SUFFIX_MAX) * n + 1;
+    char *text = malloc(cap);
+    if (text == NULL)
+        return NULL;
+    used = (size_t)snprintf(text, cap, "%s", t->rules);
+    while (task_parent_next(&at, ref)) {
+        parents_place(s, ref, sizeof(ref));
+        used += (size_t)snprintf(text + used, cap - used, " after=%s", ref);
+    }
+    return text;
+}
+
+static int batch_prepare(const struct window *w, struct batch *b,
+                         struct stint_err *err)
+{
+    const stint_task *tasks[BATCH_TASKS_MAX];
+    group_name base;
+    size_t n = 0;
+    if (b->parts > 1)
+        snprintf(b->head, sizeof(b->head), "%d %d", b->again, b->parts);
+    else
+        snprintf(b->head, sizeof(b->head), "%d", b->again);
+    for (size_t k = 0, i = b->first; k < b->n; k++, i = w->next[i])
+        if (*window_task(w, i)->rules != '\0')
+            tasks[n++] = window_task(w, i);
+    if (n == 0)
+        return 0;
+    part_name(base, b->group, b->part);
+    return batch_join(w->q->s, base, tasks, n, b->head, &b->tickets, err);
+}
+
+static void batch_send(const struct window *w, struct batch *b)
+{
+    struct args a;
+    group_name base;
+    char *rules[BATCH_TASKS_MAX];
+    size_t n_rules = 0;
+    args_init(&a);
+    args_add_str(&a, b->tickets != NULL ? b->tickets : b->head);
+    for (size_t k = 0, i = b->first; k < b->n; k++, i = w->next[i]) {
+        const struct stint_task *t = window_task(w, i);
+        args_add_str(&a, t->id);
+        args_add_str(&a, t->function);
+        args_add_str(&a, t->start);
+        args_add_str(&a, t->stop);
+        const char *told =
+            w->q->watch_rule != NULL ? w->q->watch_rule : t->rules;
+        if (t->depends != NULL)
+            told = rules[n_rules++] = rules_with_parents(w->q->s, t);
+        if (told != NULL)
+            args_add_str(&a, told);
+        else
+            a.failed = 1;
+        args_add(&a, t->text, t->text_len);
+    }
+    part_name(base, b->group, b->part);
+    script_call(&w->q->s->caller, SCRIPT_QUEUE_TASK, base, &a, client_keep,
+                &b->answer);
+    args_close(&a);
+    if (w->q->watch_rule != NULL)
+        w->q->on_sent(base, w->q->arg);
+    w->q->watch_rule = NULL;
+    while (n_rules > 0)
+        free(rules[--n_rules]);
+}
+
+/* Those that were not queued, as another task has their unique key. */
+static void batch_note_duplicates(const struct window *w, const struct batch *b)
+{
+    const struct redisReply *r = b->answer.reply;
+    size_t len, k = 0, at = b->first;
+    for (size_t i = 1; i + 3 < reply_n(r); i += 4) {
+        for (; k < (size_t)reply_i64(r, i) && k + 1 < b->n; k++)
+            at = w->next[at];
+        stint_task *t = w->q->tasks[w->q->done + at];
+        t->duplicate = strcmp(reply_str(r, i + 1, &len), "KEPT") == 0
+                           ? "kept"
+                           : "replaced";
+        snprintf(t->holder, sizeof(t->holder), "%s", reply_str(r, i + 3, &len));
+    }
+}
+
+static int is_duplicate(const char *word)
+{
+    return strcmp(word, "KEPT") == 0 || strcmp(word, "REPLACED") == 0;
+}
+
+static int batch_is_queued(const struct batch *b)
+{
+    size_t len, n = reply_n(b->answer.reply);
+    return n > 0 &&
+           (n < 5 || is_duplicate(reply_str(b->answer.reply, 2, &len)));
+}
+
+/* Reads the answer to a batch. -1: a task was refused. */
+static int batch_judge(const struct window *w, const struct batch *b,
+                       struct stint_err *err)
+{
+    const struct redisReply *r = b->answer.reply;
+    struct queueing *q = w->q;
+    size_t len, n = reply_n(r), at = b->first;
+    if (n < 5)
+        return 0;
+    if (is_duplicate(reply_str(r, 2, &len))) {
+        batch_note_duplicates(w, b);
+        return 0;
+    }
+    for (size_t i = 1; i + 3 < n && q->errors != NULL; i += 4)
+        errors_add(q->errors, reply_str(r, i + 2, &len), "%s",
+                   reply_str(r, i + 3, &len));
+    size_t index = (size_t)reply_i64(r, 1);
+    for (size_t k = 0; k < index && k + 1 < b->n; k++)
+        at = w->next[at];
+    q->bad = q->done + at;
+    q->is_refused = 1;
+    const char *word = reply_str(r, 2, &len);
+    return err_set(err,
+                   strcmp(word, "EXISTS") == 0     ? STINT_EXISTS
+                   : strcmp(word, "NOTFOUND") == 0 ? STINT_NOT_FOUND
+                   : strcmp(word, "STATE") == 0    ? STINT_STATE
+                                                   : STINT_INVALID,
+                   "%.90s: %s %.120s", q->tasks[q->bad]->id,
+                   reply_str(r, 3, &len), reply_str(r, 4, &len));
+}
+
+static void batch_mark(struct window *w, const struct batch *b, int state)
+{
+    for (size_t k = 0, i = b->first; k < b->n; k++, i = w->next[i])
+        w->state[i] = (unsigned char)state;
+}
+
+/* No answer came. Only if Redis may have carried out the call does the next try
+ * accept an equal task. */
+static void batch_doubt(struct window *w, const struct batch *b)
+{
+    if (b->answer.err.code == STINT_UNKNOWN)
+        batch_mark(w, b, TASK_UNKNOWN);
+}
+
+/* Redis has another number of parts, or is changing it: "PARTS N", N 0. */
+static int batch_reroute(struct window *w, const struct batch *b,
+                         struct stint_err *err)
+{
+    const char *text = strchr(b->answer.err.text, ' ');
+    int n = text != NULL ? (int)strtol(text, NULL, 10) : 0;
+    if (n == 0) {
+        w->last = (struct stint_err){0};
+        err_set(&w->last, STINT_BUSY,
+                "the parts of group %.60s are being "
+                "changed; if that does not end, run stint group again",
+                b->group);
+        return parts_refresh(w->q->s, b->group, err) < 0 ? -1 : 0;
+    }
+    if (parts_learn(w->q->s, b->group, n, 1) < 0)
+        return err_set(err, STINT_NOMEM, "out of memory");
+    return 0;
+}
+
+/* Notes what became of the batch: its tasks are DONE, or must be sent again.
+ * -1: queueing has failed. */
+static int batch_hear(struct window *w, struct batch *b, struct stint_err *err)
+{
+    const struct stint_err *why = &b->answer.err;
+    if (b->answer.reply != NULL || why->code != STINT_UNREACHABLE)
+        w->q->sent = 1;
+    if (b->answer.reply != NULL) {
+        if (batch_judge(w, b, err))
+            return -1;
+        batch_mark(w, b, TASK_DONE);
+        w->heard++;
+        return 0;
+    }
+    w->q->away = b->group;
+    if (why->code == STINT_PARTS)
+        return batch_reroute(w, b, err);
+    if (!client_may_retry(why->code))
+        return err_set(err, why->code, "%s", why->text);
+    w->last = *why;
+    w->most = FLIGHT_MAX;
+    batch_doubt(w, b);
+    return 0;
+}
+
+/* ---- Windows ------------------------------------------------------------ */
+
+/* How many tasks from q->done on may be under way at once. A task whose parents
+ * are in other parts waits until they are in Redis. */
+static size_t window_size(const struct window *w)
+{
+    const struct queueing *q = w->q;
+    size_t bytes = 0, most = (size_t)FLIGHT_MAX * BATCH_TASKS_MAX, i;
+    for (i = 0; i < w->room && q->done + i < q->n; i++) {
+        const struct stint_task *t = window_task(w, i);
+        bytes += task_bytes(t);
+        if (most < w->room && (parts_of(q->s, t->group) > 1 ||
+                               strcmp(t->group, window_task(w, 0)->group) != 0))
+            most = w->room;
+        if (i > 0 && (i >= most || bytes > BYTES_MAX))
+            break;
+        if (t->generation > window_task(w, 0)->generation &&
+            parents_are_far(q->s, t))
+            break;
+    }
+    return i;
+}
+
+static struct batch *batch_new(struct window *w, const struct stint_task *t,
+                               int part)
+{
+    if (ARRAY_RESERVE(&w->batches, &w->batches_room, w->n_batches + 1))
+        return NULL;
+    struct batch *b = &w->batches[w->n_batches++];
+    *b = (struct batch){.group = t->group,
+                        .part = part,
+                        .parts = parts_of(w->q->s, t->group),
+                        .is_open = 1};
+    return b;
+}
+
+/* The open batch for that part of the group, or NULL. */
+static struct batch *batch_open(struct window *w, const char *group, int part)
+{
+    for (size_t k = w->n_batches; k-- > 0;) {
+        struct batch *b = &w->batches[k];
+        if (b->is_open && b->part == part && strcmp(b->group, group) == 0)
+            return b;
+    }
+    return NULL;
+}
+
+/* Finds the batch for task i. *found is NULL if task i, and with it all later
+ * ones for the same part, must wait for the next sending. -1: out of memory. */
+static int window_batch(struct window *w, size_t i, struct batch **found)
+{
+    const struct stint_task *t = window_task(w, i);
+    int parts = parts_of(w->q->s, t->group);
+    int part = part_of_id(t->id, parts);
+    struct batch *b = batch_open(w, t->group, part);
+    int again = w->state[i] == TASK_UNKNOWN;
+    if (b != NULL && !t->is_declared && b->parts == parts &&
+        b->again == again && b->n < BATCH_TASKS_MAX &&
+        b->bytes + task_weight(w, b, t) <= BATCH_BYTES_MAX &&
+        b->parents + task_parents(t) <= BATCH_PARENTS_MAX) {
+        *found = b;
+        return 0;
+    }
+    *found = NULL;
+    if (b != NULL)
+        b->is_open = 0; /* no later task may overtake this one */
+    if (w->n_batches >= w->most)
+        return 0;
+    b = batch_new(w, t, part);
+    if (b == NULL)
+        return -1;
+    b->again = again;
+    b->is_open = !t->is_declared; /* that is alone in its call */
+    *found = b;
+    return 0;
+}
+
+/* Deals the tasks that are not in Redis yet out to batches. */
+static int window_deal(struct window *w, struct stint_err *err)
+{
+    w->n_batches = 0;
+    for (size_t i = 0; i < w->n; i++) {
+        if (w->state[i] == TASK_DONE)
+            continue;
+        if (client_register(w->q->s, window_task(w, i)->group, err))
+            return -1;
+        struct batch *b;
+        if (window_batch(w, i, &b))
+            return err_set(err, STINT_NOMEM, "out of memory");
+        if (b == NULL)
+            continue;
+        b->bytes += task_weight(w, b, window_task(w, i));
+        if (b->n++ == 0)
+            b->first = i;
+        else
+            w->next[b->last] = i;
+        b->last = i;
+        b->parents += task_parents(window_task(w, i));
+    }
+    return 0;
+}
+
+/* Sends the batches and reads all answers, also behind one that has failed, so
+ * that what is in Redis is counted. The first error wins. */
+static int window_send(struct window *w, struct stint_err *err)
+{
+    size_t done = w->q->done;
+    int rc = 0;
+    for (size_t i = 0; i < w->n; i++)
+        done += w->state[i] == TASK_DONE;
+    for (size_t k = 0; k < w->n_batches && rc == 0; k++)
+        rc = batch_prepare(w, &w->batches[k], err);
+    for (size_t k = 0; k < w->n_batches; k++) {
+        if (rc == 0)
+            batch_send(w, &w->batches[k]);
+        free(w->batches[k].tickets);
+    }
+    if (rc)
+        return -1;
+    w->q->s->store->ops->wait(w->q->s->store);
+    w->heard = 0;
+    w->last = (struct stint_err){0};
+    for (size_t k = 0; k < w->n_batches; k++) {
+        struct batch *b = &w->batches[k];
+        size_t n = b->n;
+        if (rc == 0)
+            rc = batch_hear(w, b, err);
+        else if (batch_is_queued(b))
+            batch_mark(w, b, TASK_DONE);
+        else
+            batch_doubt(w, b);
+        if (rc == 0 && w->state[b->first] == TASK_DONE) {
+            done += n;
+            if (w->q->fn != NULL)
+                w->q->fn(done, w->q->n, w->q->arg);
+        }
+        client_reply_free(b->answer.reply);
+        b->answer.reply = NULL;
+    }
+    return rc;
+}
+
+/* Sets the state that the tasks have before the first sending. */
+static void window_begin(struct window *w)
+{
+    const struct queueing *q = w->q;
+    for (size_t i = 0; i < w->n; i++)
+        q->tasks[q->done + i]->duplicate = NULL;
+    for (size_t i = 0; i < w->n; i++)
+        w->state[i] =
+            q->again == QUEUEING_AGAIN ||
+                    (q->again == QUEUEING_AS_SENT && window_task(w, i)->sent)
+                ? TASK_UNKNOWN
+                : TASK_NEW;
+}
+
+/* Notes in the tasks which of them may be in Redis. */
+static void window_note(const struct window *w)
+{
+    for (size_t i = 0; i < w->n; i++)
+        w->q->tasks[w->q->done + i]->sent = w->state[i] != TASK_NEW;
+}
+
+static int window_is_done(const struct window *w)
+{
+    return memchr(w->state, TASK_NEW, w->n) == NULL &&
+           memchr(w->state, TASK_UNKNOWN, w->n) == NULL;
+}
+
+/* Sends until all of the window is in Redis, or the time is up. */
+static int window_queue(struct window *w, struct stint_err *err)
+{
+    int tries = 0, news = 0;
+    int64_t until_ms = clock_mono_ms() + w->q->s->timeout_ms;
+    window_begin(w);
+    for (;;) {
+        if (window_deal(w, err) || window_send(w, err))
+            return -1;
+        if (window_is_done(w))
+            return 0;
+        if (w->heard > 0) { /* there is progress, so there is more time */
+            until_ms = clock_mono_ms() + w->q->s->timeout_ms;
+            tries = news = 0;
+        }
+        if (w->last.code == STINT_OK && (w->heard > 0 || ++news < NEWS_MAX))
+            continue; /* more batches, or other parts: no reason to wait */
+        if (client_pause(w->q->s, ++tries, until_ms))
+            return err_set(err, w->last.code ? w->last.code : STINT_BUSY, "%s",
+                           w->last.code ? w->last.text
+                                        : "the group's parts keep changing");
+    }
+}
+
+static int window_init(struct window *w, struct queueing *q)
+{
+    *w = (struct window){.q = q,
+                         .room = q->n < WINDOW_MAX ? q->n : WINDOW_MAX,
+                         .most = SIZE_MAX};
+    w->state = calloc(w->room + 1, sizeof(*w->state));
+    w->next = calloc(w->room + 1, sizeof(*w->next));
+    return w->state != NULL && w->next != NULL ? 0 : -1;
+}
+
+int queue_send(struct queueing *q, struct stint_err *err)
+{
+    struct window w;
+    int rc =
+        window_init(&w, q) ? err_set(err, STINT_NOMEM, "out of memory") : 0;
+    while (rc == 0 && q->done < q->n) {
+        w.n = window_size(&w);
+        rc = window_queue(&w, err);
+        window_note(&w);
+        size_t done = 0;
+        while (done < w.n && w.state[done] == TASK_DONE)
+            done++;
+        q->done += done;
+    }
+    free(w.state);
+    free(w.next);
+    free(w.batches);
+    return rc;
+}

@@ -1,0 +1,4 @@
+# SPDX-License-Identifier: MIT
+# Checks names, and makes the ids of tasks.
+target_sources(stintcore PRIVATE
+  task_name.c)

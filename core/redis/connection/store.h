@@ -1,0 +1,165 @@
+/* SPDX-License-Identifier: MIT */
+/* A store is a connection to Redis, or to the primaries of a cluster. All that
+ * Stint says to Redis goes through this interface.
+ *
+ * A store calls back exactly once for each command: with the reply, or with
+ * NULL and an error (UNREACHABLE: not sent; UNKNOWN: sent, but no reply came,
+ * so it may have happened). Error replies of Redis are replies of type
+ * REDIS_REPLY_ERROR. Callbacks never run inside store_call, except without
+ * memory (NOMEM), when there is no place to note the call.
+ *
+ *   store_sync.c           blocking, for programs that make one call at a time
+ *   store_async.c          on an event loop, for workers, brokers, stint_async
+ *   store_cluster*.c       both, for the primaries of a cluster
+ *   client/lib/async/store_fiber.c   one call of a stint_async, over its connection
+ *   memory/store_memory.c      the server in memory, for tests
+ *
+ * The blocking store does not use the other one on a private loop: a lone call
+ * would take a tenth longer, and a fifth more processor time. */
+#ifndef STINT_CORE_STORE_H
+#define STINT_CORE_STORE_H
+
+#include <stdint.h>
+#include <stint/stint.h>
+
+struct redisReply;
+struct event_base;
+struct conf;
+struct store;
+
+typedef void (*store_reply_fn)(const struct redisReply *reply,
+                               const struct stint_err *err, void *arg);
+
+struct store_ops {
+    /* Borrowed: argv and what it points to, during the call. A call always
+     * succeeds; what goes wrong comes through fn. */
+    void (*call)(struct store *s, int argc, const char *const *argv,
+                 const size_t *argv_len, store_reply_fn fn, void *arg);
+    /* Sends the commands and runs callbacks until all are answered. NULL: this
+     * store does not block. */
+    void (*wait)(struct store *s);
+    /* Fails outstanding commands (callbacks run), closes and frees. */
+    void (*close)(struct store *s);
+    /* As call, but goes to the node of a cluster that has `key`. NULL: this is
+     * no cluster. */
+    void (*call_at)(struct store *s, const char *key, int argc,
+                    const char *const *argv, const size_t *argv_len,
+                    store_reply_fn fn, void *arg);
+    /* 1: a cluster. NULL: it is one if there is a call_at. */
+    int (*is_cluster)(const struct store *s);
+    /* Lets other calls run for ms, or less if this one is cancelled. NULL:
+     * there are no others, the caller sleeps. */
+    void (*pause)(struct store *s, int64_t ms);
+    /* For looking at many groups of a cluster: wait for a reply ms at most, and
+     * do not ask a node again that did not answer. 0: as usual. NULL: does not
+     * matter. */
+    void (*hurry)(struct store *s, int64_t ms);
+    /* Drops the connection (outstanding commands: UNKNOWN) and makes a new one.
+     * NULL: has none to drop. */
+    void (*reset)(struct store *s);
+    /* Asks for the map of the cluster soon. NULL: there is none. */
+    void (*refresh)(struct store *s);
+};
+
+struct store {
+    const struct store_ops *ops; /* implementations embed this struct first */
+    /* Set by the caller, by clock_mono_ms: `wait` fails what is not answered by
+     * then. 0: the deadline of the store. */
+    int64_t until_ms;
+    /* Set by the caller of a blocking store: a reply may take so much longer,
+     * as its command blocks. */
+    int64_t block_ms;
+};
+
+static inline void store_call(struct store *s, int argc,
+                              const char *const *argv, const size_t *argv_len,
+                              store_reply_fn fn, void *arg)
+{
+    s->ops->call(s, argc, argv, argv_len, fn, arg);
+}
+
+/* For commands that name no key: the one Redis, or in a cluster the node that
+ * has `key`, a C string. */
+static inline void store_call_at(struct store *s, const char *key, int argc,
+                                 const char *const *argv,
+                                 const size_t *argv_len, store_reply_fn fn,
+                                 void *arg)
+{
+    if (s->ops->call_at != NULL)
+        s->ops->call_at(s, key, argc, argv, argv_len, fn, arg);
+    else
+        s->ops->call(s, argc, argv, argv_len, fn, arg);
+}
+
+static inline int store_is_cluster(const struct store *s)
+{
+    return s->ops->is_cluster != NULL ? s->ops->is_cluster(s)
+                                      : s->ops->call_at != NULL;
+}
+
+static inline void store_hurry(struct store *s, int64_t ms)
+{
+    if (s->ops->hurry != NULL)
+        s->ops->hurry(s, ms);
+}
+
+static inline void store_async_reset(struct store *s)
+{
+    if (s->ops->reset != NULL)
+        s->ops->reset(s);
+}
+
+/* Call this if another connection noticed a failover: a store that only waits
+ * for a reply does not notice. */
+static inline void store_async_refresh(struct store *s)
+{
+    if (s->ops->refresh != NULL)
+        s->ops->refresh(s);
+}
+
+/* In a cluster a call goes where its first key is. One without a key (CONFIG,
+ * WAIT, PING...) goes to all primaries. The answer is the first failure or
+ * error if there is one, else the smallest of integers, else one of the
+ * replies; those to CONFIG must all be the same. If a slot has moved, or is
+ * being moved, the call fails with UNREACHABLE: nothing has happened, and the
+ * next try finds the new node. Never close the store of a cluster in a
+ * callback. */
+
+/* The error reply if they are not the same. */
+#define STORE_DIFFERS "ERR the primaries of the cluster are not set up alike"
+
+/* Opens a blocking store (store_open.c). It connects at once (AUTH, SELECT,
+ * CLIENT SETNAME), and again at the next call after a failure. A reply later
+ * than timeout_ms drops the connection (UNKNOWN). */
+struct store *store_sync_open(const struct conf *conf, int64_t timeout_ms,
+                              struct stint_err *err);
+/* The same without connecting: calls do, and fail with the errors of
+ * store_sync_open until one succeeds. NULL: NOMEM. */
+struct store *store_sync_open_later(const struct conf *conf, int64_t timeout_ms,
+                                    struct stint_err *err);
+
+/* Opens a store on a libevent base (store_open_async.c). It never blocks. It
+ * connects, and reconnects after 50 ms to 5 s (jittered; at least 1 s after
+ * refused credentials). on_state hears 1 when it is ready (after AUTH, SELECT
+ * and a HELLO that names no replica; Redis may still be LOADING, which the
+ * first call hears), and 0 with the reason when it is lost. Without a
+ * connection calls fail with UNREACHABLE. After an error reply READONLY,
+ * LOADING, MASTERDOWN or NOAUTH it connects anew. A reply later than
+ * deadline_ms drops the connection; 0: none does. */
+typedef void (*store_state_fn)(int connected, const struct stint_err *why,
+                               void *arg);
+struct store *store_async_open(const struct conf *conf, struct event_base *base,
+                               int64_t deadline_ms, store_state_fn on_state,
+                               void *arg, struct stint_err *err);
+/* The same, but in a cluster it connects only to the node that has `key`: for
+ * calls that block. With key NULL on_state hears of a cluster:
+ *   1          the map is known, all primaries were tried, one is connected;
+ *              again when a primary comes back: look at everything anew
+ *   1, reason  a primary is lost: its outstanding calls have failed
+ *   0, reason  no primary is left */
+struct store *store_async_open_at(const struct conf *conf,
+                                  struct event_base *base, int64_t deadline_ms,
+                                  const char *key, store_state_fn on_state,
+                                  void *arg, struct stint_err *err);
+
+#endif

@@ -1,0 +1,15 @@
+# SPDX-License-Identifier: MIT
+# The forms of a task: its options, its record, its JSON and its encryption.
+target_sources(stintcore PRIVATE
+  changes.c
+  durability.c
+  keyring.c
+  seal.c
+  step_value.c
+  task.c
+  task_edit.c
+  task_fields.c
+  task_meaning.c
+  task_shown.c
+  task_state.c
+  unique_key.c)

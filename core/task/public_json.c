@@ -1,0 +1,367 @@
+/* SPDX-License-Identifier: MIT */
+#include "public_json.h"
+
+#include <string.h>
+
+#include "keyring.h"
+#include "text/json_build.h"
+
+/* ---- Values of users -------------------------------------------------------- */
+
+/* How many levels a JSON text has. Counts without recursion, and too many where
+ * brackets stand within strings. */
+static int text_depth(const char *json)
+{
+    int depth = 0, most = 0;
+    for (; *json; json++) {
+        depth +=
+            (*json == '[' || *json == '{') - (*json == ']' || *json == '}');
+        most = depth > most ? depth : most;
+    }
+    return most;
+}
+
+static bool is_hidden(const struct task_json *how, const char *name)
+{
+    return how->hides && how->hides(how->arg, name);
+}
+
+static void members_hide(const struct task_json *how, json_t *v)
+{
+    const char *key;
+    json_t *child;
+    size_t i;
+    void *next;
+    if (json_is_array(v)) {
+        json_array_foreach (v, i, child)
+            members_hide(how, child);
+        return;
+    }
+    json_object_foreach_safe (v, next, key, child) {
+        if (is_hidden(how, key))
+            json_put(v, key, json_of_text(JSON_HIDDEN));
+        else
+            members_hide(how, child);
+    }
+}
+
+/* A field that is JSON text. */
+static void value_put(const struct task_json *how, json_t *o, const char *name,
+                      const char *json)
+{
+    json_t *v;
+    if (json && is_hidden(how, name))
+        v = json_of_text(JSON_HIDDEN);
+    else if (json && how->depth_max && text_depth(json) > how->depth_max)
+        v = json_of_text("(nested too deeply to be shown)");
+    else
+        v = json_of_value(json);
+    if (how->hides)
+        members_hide(how, v);
+    json_put(o, name, v);
+}
+
+static void text_put(const struct task_json *how, json_t *o, const char *name,
+                     const char *text)
+{
+    json_put(o, name,
+             json_of_text(text && is_hidden(how, name) ? JSON_HIDDEN : text));
+}
+
+/* ---- A signal ------------------------------------------------------------ */
+
+const char *signal_word(int what)
+{
+    static const char *const words[] = {[STINT_SIGNAL_WOKEN] = "WOKEN",
+                                        [STINT_SIGNAL_KEPT] = "KEPT",
+                                        [STINT_SIGNAL_AGAIN] = "AGAIN"};
+    return words[what];
+}
+
+json_t *signal_json(const char *id, int what)
+{
+    json_t *o = json_new_object();
+    json_put(o, "id", json_of_text(id));
+    json_put(o, "signal", json_of_text(signal_word(what)));
+    return o;
+}
+
+/* ---- A task ------------------------------------------------------------------ */
+
+static json_t *run_json(const struct stint_run_status *r,
+                        const struct task_json *how)
+{
+    json_t *o = json_new_object();
+    json_put(o, "run_id", json_of_text(r->run_id));
+    json_put(o, "status", json_of_text(r->status));
+    json_put(o, "worker", json_of_text(r->worker));
+    json_put(o, "start_time", json_of_time(r->start_time_ms));
+    json_put(o, "stop_time", json_of_time(r->stop_time_ms));
+    value_put(how, o, "result", r->result);
+    text_put(how, o, "output", r->output);
+    text_put(how, o, "error", r->error);
+    value_put(how, o, "evidence", r->evidence);
+    return o;
+}
+
+static void payload_put(const struct task_json *how, json_t *o,
+                        const struct stint_status *t)
+{
+    const struct {
+        const char *name, *json;
+    } of[] = {{"args", t->args}, {"vars", t->vars}};
+    json_t *cut = json_new_array();
+    for (size_t i = 0; i < sizeof of / sizeof *of; i++) {
+        bool big = how->payload_max && of[i].json &&
+                   strlen(of[i].json) > how->payload_max;
+        value_put(how, o, of[i].name, big ? NULL : of[i].json);
+        if (big)
+            json_add(cut, json_of_text(of[i].name));
+    }
+    if (json_array_size(cut))
+        json_put(o, "cut", json_incref(cut));
+    json_decref(cut);
+}
+
+static void progress_put(json_t *o, const struct stint_status *t)
+{
+    if (t->percent < 0 && !t->progress)
+        return;
+    json_t *p = json_new_object();
+    json_put(p, "percent",
+             t->percent >= 0 ? json_of_real(t->percent) : json_null());
+    json_put(p, "text", json_of_text(t->progress ? t->progress : ""));
+    json_put(o, "progress", p);
+}
+
+/* What it was queued with. */
+static void options_put(json_t *o, const struct stint_status *t)
+{
+    const char *name;
+    json_t *v, *options = json_loads(t->options, JSON_ALLOW_NUL, NULL);
+    json_object_foreach (options, name, v)
+        json_put(o, name, json_incref(v));
+    json_decref(options);
+}
+
+json_t *task_json(const struct stint_status *t, const struct task_json *how)
+{
+    json_t *o = json_new_object();
+    json_put(o, "id", json_of_text(t->id));
+    json_put(o, "function", json_of_text(t->function));
+    json_put(o, "task_name", json_of_text(t->task_name));
+    json_put(o, "group_name", json_of_text(t->group_name));
+    json_put(o, "status", json_of_text(t->status));
+    payload_put(how, o, t);
+    if (t->locked)
+        json_put(o, "locked", json_of_text(t->locked));
+    json_put(o, "start_time", json_of_time(t->start_time_ms));
+    json_put(o, "stop_time", json_of_time(t->stop_time_ms));
+    json_put(o, "next_run_time", json_of_time(t->next_run_time_ms));
+    json_put(o, "last_run_time", json_of_time(t->last_run_time_ms));
+    json_put(o, "times_run", json_of_number(t->times_run));
+    json_put(o, "times_failed", json_of_number(t->times_failed));
+    json_put(o, "worker", json_of_text(t->worker));
+    json_put(o, "reason", json_of_text(t->reason));
+    options_put(o, t);
+    progress_put(o, t);
+    if (how->flags & STINT_WITH_OUTPUT) {
+        value_put(how, o, "result", t->result);
+        text_put(how, o, "output", t->output);
+        if (t->state)
+            value_put(how, o, "state", t->state);
+    }
+    if (how->flags & (STINT_WITH_OUTPUT | TASK_JSON_ERROR))
+        text_put(how, o, "error", t->error);
+    if (how->flags & STINT_WITH_RUNS) {
+        json_t *runs = json_new_array();
+        for (size_t i = 0; i < t->n_runs; i++)
+            json_add(runs, run_json(&t->runs[i], how));
+        json_put(o, "runs", runs);
+    }
+    return o;
+}
+
+json_t *errors_json(const struct stint_errors *errors)
+{
+    json_t *o = json_new_object();
+    for (size_t i = 0; i < errors->n && i < STINT_ERRORS_MAX; i++)
+        if (!json_object_get(o, errors->at[i].field))
+            json_put(o, errors->at[i].field, json_of_text(errors->at[i].text));
+    return o;
+}
+
+/* ---- The rest ------------------------------------------------------------------ */
+
+json_t *worker_json(const struct stint_worker_status *w)
+{
+    json_t *o = json_new_object();
+    json_put(o, "name", json_of_text(w->name));
+    json_put(o, "host", json_of_text(w->host));
+    json_put(o, "pid", json_of_number(w->pid));
+    json_put(o, "groups", json_of_text(w->groups));
+    json_put(o, "status", json_of_text(w->status));
+    json_put(o, "concurrency", json_of_number(w->concurrency));
+    json_put(o, "running", json_of_number(w->running));
+    json_put(o, "version", json_of_text(w->version));
+    json_put(o, "started", json_of_time(w->started_ms));
+    json_put(o, "heartbeat_age_ms", json_of_number(w->heartbeat_age_ms));
+    json_put(o, "shown", json_of_text(w->shown));
+    json_put(o, "functions", json_of_text(w->functions));
+    json_put(o, "load", w->load < 0 ? json_null() : json_of_real(w->load));
+    json_put(o, "skew_ms", json_of_number(w->skew_ms));
+    json_put(o, "reconnects", json_of_number(w->reconnects));
+    json_put(o, "leases_lost", json_of_number(w->leases_lost));
+    json_put(o, "outbox", json_of_number(w->outbox));
+    json_put(o, "calls", json_of_number(w->calls));
+    json_put(o, "calls_us", json_of_number(w->calls_us));
+    json_put(o, "reaped", json_of_number(w->reaped));
+    json_put(o, "reaper_calls", json_of_number(w->reaper_calls));
+    json_put(o, "rss_kb", json_of_number(w->rss_kb));
+    json_t *runs = json_loads(w->runs ? w->runs : "[]", 0, NULL);
+    json_put(o, "runs",
+             json_is_array(runs) ? json_incref(runs) : json_new_array());
+    json_decref(runs);
+    json_t *troubles = json_new_array();
+    for (int64_t i = 0; i < w->n_troubles; i++)
+        json_add(troubles, json_of_text(w->troubles[i]));
+    json_put(o, "troubles", troubles);
+    return o;
+}
+
+static json_t *series_json(const int64_t *counts, size_t n)
+{
+    json_t *a = json_new_array();
+    for (size_t i = 0; i < n; i++)
+        json_add(a, json_of_number(counts[i]));
+    return a;
+}
+
+json_t *failure_json(const struct stint_failure *f, bool hides_error)
+{
+    json_t *o = json_new_object();
+    json_put(o, "function", json_of_text(f->function));
+    json_put(o, "error_digest", json_of_text(f->error_digest));
+    json_put(o, "error", json_of_text(hides_error ? JSON_HIDDEN : f->error));
+    json_put(o, "locked", json_boolean(f->locked));
+    json_put(o, "count", json_of_number(f->count));
+    json_put(o, "first_time", json_of_time(f->first_ms));
+    json_put(o, "last_time", json_of_time(f->last_ms));
+    json_put(o, "group_name", json_of_text(f->group_name));
+    json_put(o, "id", json_of_text(f->id));
+    json_put(o, "hours", series_json(f->hours, STINT_FAILURE_HOURS));
+    json_put(o, "days", series_json(f->days, STINT_FAILURE_DAYS));
+    return o;
+}
+
+json_t *event_json(const struct stint_event *e)
+{
+    json_t *o = json_new_object();
+    json_put(o, "cursor", json_of_text(e->cursor));
+    json_put(o, "group_name", json_of_text(e->group_name));
+    json_put(o, "at", json_of_time(e->at_ms));
+    json_put(o, "verb", json_of_text(e->verb));
+    json_put(o, "id", json_of_text(e->task_id));
+    json_put(o, "function", json_of_text(e->function));
+    json_put(o, "status", json_of_text(e->status));
+    json_put(o, "worker", json_of_text(e->worker));
+    json_put(o, "fence", json_of_number(e->fence));
+    return o;
+}
+
+int breaker_json_add(const struct stint_breaker *b, void *functions)
+{
+    json_t *o = json_new_object();
+    json_put(o, "function", json_of_text(b->function));
+    json_put(o, "state", json_of_text(b->is_open ? "open" : "closing"));
+    json_put(o, "since", json_of_time(b->since_ms));
+    json_put(o, "next_trial",
+             b->is_open ? json_of_time(b->next_ms) : json_null());
+    json_put(o, "tasks_held", json_of_number(b->n_held));
+    json_put(o, "digest", json_of_text(b->digest));
+    json_put(o, "task_id", json_of_text(b->task_id));
+    json_add(functions, o);
+    return 0;
+}
+
+json_t *breakers_json(int64_t failures, double window_s, json_t *functions)
+{
+    json_t *o = json_new_object();
+    json_put(o, "failures", json_of_number(failures));
+    json_put(o, "window", json_of_seconds((int64_t)(window_s * 1000 + 0.5)));
+    json_put(o, "functions", functions);
+    return o;
+}
+
+const char *finding_word(const struct stint_finding *f)
+{
+    static const char *const words[] = {"ok", "warning", "fault", "unknown"};
+    return words[f->state];
+}
+
+json_t *finding_json(const struct stint_finding *f)
+{
+    json_t *o = json_new_object();
+    json_put(o, "name", json_of_text(f->name));
+    json_put(o, "state", json_of_text(finding_word(f)));
+    json_put(o, "text", json_of_text(f->text));
+    json_put(o, "advice", json_of_text(f->advice));
+    return o;
+}
+
+json_t *batch_json(const struct stint_batch *b)
+{
+    json_t *o = json_new_object();
+    json_put(o, "batch", json_of_text(b->name));
+    json_put(o, "status", json_of_text(b->status));
+    json_put(o, "total", json_of_number(b->total));
+    json_put(o, "pending", json_of_number(b->pending));
+    json_put(o, "completed", json_of_number(b->completed));
+    json_put(o, "failed", json_of_number(b->failed));
+    json_put(o, "timeout", json_of_number(b->timeout));
+    json_put(o, "stopped", json_of_number(b->stopped));
+    json_put(o, "expired", json_of_number(b->expired));
+    json_put(o, "deleted", json_of_number(b->deleted));
+    json_put(o, "rate", json_of_real(b->rate));
+    json_put(o, "remaining_s",
+             b->remaining_s < 0
+                 ? json_null()
+                 : json_of_seconds((int64_t)(b->remaining_s * 1000)));
+    json_put(o, "created", json_of_time(b->created_ms));
+    json_put(o, "ended", json_of_time(b->ended_ms));
+    return o;
+}
+
+json_t *batch_deleted_json(const char *name)
+{
+    json_t *o = json_new_object();
+    json_put(o, "batch", json_of_text(name));
+    json_put(o, "status", json_of_text("deleted"));
+    return o;
+}
+
+json_t *limit_json(const struct stint_limit *t)
+{
+    json_t *o = json_new_object();
+    json_put(o, "limit", json_of_text(t->name));
+    json_put(o, "running", json_of_known(t->running));
+    json_put(o, "rate", json_of_known(t->rate));
+    json_put(o, "per",
+             t->per_s < 0 ? json_null()
+                          : json_of_seconds((int64_t)(t->per_s * 1000 + 0.5)));
+    json_put(o, "burst", json_of_known(t->burst));
+    json_put(o, "waiting", json_of_known(t->waiting));
+    json_put(o, "tasks_running", json_of_number(t->n_running));
+    json_put(o, "tasks_ready", json_of_number(t->n_ready));
+    json_put(o, "tasks_waiting", json_of_number(t->n_waiting));
+    json_put(o, "tasks_started", json_of_number(t->n_started));
+    return o;
+}
+
+void filter_json_hide(json_t *filter)
+{
+    static const char *const names[] = {"text", "error"};
+    for (size_t i = 0; i < 2 && keyring_path() != NULL; i++)
+        if (json_object_get(filter, names[i]) != NULL)
+            json_object_set_new(filter, names[i], json_string("(hidden)"));
+}

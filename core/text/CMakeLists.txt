@@ -1,0 +1,16 @@
+# SPDX-License-Identifier: MIT
+# Text: JSON, UTF-8, digests and the log.
+target_sources(stintcore PRIVATE
+  buf.c
+  crc32c.c
+  error_digest.c
+  json_flat.c
+  json_text.c
+  last_line.c
+  log.c
+  name_map.c
+  sha1.c
+  text_file.c
+  time_text.c
+  utf8.c
+  utf8_clean.c)

@@ -1,0 +1,6 @@
+# SPDX-License-Identifier: MIT
+# The reaper, which one elected worker or broker runs for the fleet.
+target_sources(stintreaper PRIVATE
+  duties.c
+  reaper.c
+  reaper_list.c)

@@ -1,0 +1,18 @@
+# SPDX-License-Identifier: MIT
+# A worker's calls to Redis.
+target_sources(stintworker PRIVATE
+  assign.c
+  batch.c
+  call.c
+  fleet_heartbeat.c
+  groups.c
+  heartbeat.c
+  left_tasks.c
+  live_output.c
+  namesakes.c
+  offer.c
+  parent_results.c
+  record.c
+  state.c
+  unwoken.c
+  wakeups.c)

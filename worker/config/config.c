@@ -1,0 +1,325 @@
+/* SPDX-License-Identifier: MIT */
+/* Reads {"groups": […], "concurrency": N, "tasks": {NAME: {…}}}; config_task.c
+ * reads the entries of "tasks". Unknown keys are errors: otherwise a misspelt
+ * one would silently mean the default. */
+#include "config.h"
+
+#include <dlfcn.h>
+#include <errno.h>
+#include <jansson.h>
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "err.h"
+#include "run/base/string_list.h"
+#include "sized.h"
+#include "task/task.h"
+#include "text/json_text.h"
+#include "text/text_file.h"
+#include "trusted.h"
+
+void config_init(struct config *c)
+{
+    memset(c, 0, sizeof(*c));
+    c->casts = CONCURRENCY_MAX;
+}
+
+int config_add_group(struct config *c, const char *name, struct stint_err *err)
+{
+    if (!task_group_is_valid(name, strlen(name)))
+        return err_set(err, STINT_INVALID,
+                       "groups: \"%.60s\" is no name of a "
+                       "group (1 to 128 of A-Za-z0-9_.-)",
+                       name);
+    if (c->n_groups == GROUPS_MAX)
+        return err_set(err, STINT_INVALID, "groups: more than %d", GROUPS_MAX);
+    memcpy(c->groups[c->n_groups++], name, strlen(name) + 1);
+    return 0;
+}
+
+const struct task_type *config_find(const struct config *c, const char *name,
+                                    size_t len)
+{
+    for (int i = 0; i < c->n_types; i++)
+        if (strlen(c->types[i].name) == len &&
+            memcmp(c->types[i].name, name, len) == 0)
+            return &c->types[i];
+    return NULL;
+}
+
+const struct function *config_find_function(const char *name, void *config)
+{
+    const struct task_type *t = config_find(config, name, strlen(name));
+    return t != NULL && t->function.fn != NULL ? &t->function : NULL;
+}
+
+static struct task_type *config_add_type(struct config *c, const char *name,
+                                         struct stint_err *err)
+{
+    size_t len = strlen(name);
+    if (!task_name_is_valid(name, len)) {
+        err_set(err, STINT_INVALID,
+                "tasks: \"%.60s\" is no name of a "
+                "function (1 to 128 of A-Za-z0-9_.:/-)",
+                name);
+        return NULL;
+    }
+    if (config_find(c, name, len) != NULL) {
+        err_set(err, STINT_EXISTS, "tasks: %s is there twice", name);
+        return NULL;
+    }
+    if (c->n_types == FUNCTIONS_MAX) {
+        err_set(err, STINT_INVALID, "tasks: more than %d", FUNCTIONS_MAX);
+        return NULL;
+    }
+    if (c->types == NULL)
+        c->types = calloc(FUNCTIONS_MAX, sizeof(*c->types));
+    if (c->types == NULL) {
+        err_set(err, STINT_NOMEM, "out of memory");
+        return NULL;
+    }
+    struct task_type *t = &c->types[c->n_types++];
+    memcpy(t->name, name, len + 1);
+    return t;
+}
+
+/* The options in the form of an entry of "tasks". */
+static json_t *function_spec(const struct stint_function_options *o,
+                             struct stint_err *err)
+{
+    json_error_t e;
+    const char *settings = o->settings != NULL ? o->settings : "{}";
+    json_t *spec =
+        json_read(settings, strlen(settings), JSON_REJECT_DUPLICATES, &e);
+    if (spec == NULL && errno != ENOMEM) {
+        err_set(err, STINT_INVALID, "settings: %.100s", e.text);
+        return NULL;
+    }
+    errno = 0;
+    if (o->isolation == STINT_PROCESS)
+        json_object_set_new(spec, "isolation", json_string("process"));
+    if (o->timeout_s != 0)
+        json_object_set_new(spec, "timeout", json_real(o->timeout_s));
+    if (o->processes != 0)
+        json_object_set_new(spec, "processes", json_integer(o->processes));
+    if (spec == NULL || errno == ENOMEM) {
+        json_decref(spec);
+        err_set(err, STINT_NOMEM, "out of memory");
+        return NULL;
+    }
+    return spec;
+}
+
+int config_add_function(struct config *c, const char *name, stint_handler_fn fn,
+                        void *arg, const struct stint_function_options *options,
+                        struct stint_err *err)
+{
+    struct stint_function_options o = STINT_FUNCTION_OPTIONS_INIT;
+    if (sized_read(&o, options, "stint_function_options", err))
+        return -1;
+    if (fn == NULL)
+        return err_set(err, STINT_INVALID, "there is no function");
+    if (o.isolation != STINT_THREAD && o.isolation != STINT_PROCESS)
+        return err_set(err, STINT_INVALID, "isolation: no such one");
+    if (isnan(o.timeout_s))
+        return err_set(err, STINT_INVALID, "timeout_s is not a number");
+    json_t *spec = function_spec(&o, err);
+    if (spec == NULL)
+        return -1;
+    int rc = -1;
+    struct task_type *t = config_add_type(c, name, err);
+    if (t != NULL) {
+        t->function = (struct function){fn, arg};
+        rc = config_read_task(c, t, spec, err);
+        if (rc < 0)
+            c->n_types--; /* takes it back */
+        if (rc < 0)
+            memset(t, 0, sizeof(*t));
+    }
+    json_decref(spec);
+    return rc < 0 ? err_wrap(err, "%.128s", name) : 0;
+}
+
+const void *config_how(const struct task_type *t)
+{
+    switch (t->runs_on) {
+    case EXECUTOR_PROGRAM: return &t->program;
+    case EXECUTOR_CHILDREN:
+    case EXECUTOR_FORKS: return t->pool;
+    default: return &t->function;
+    }
+}
+
+int config_count(const struct config *c, enum executor_kind kind)
+{
+    int n = c->any.pool != NULL && kind == EXECUTOR_CHILDREN;
+    for (int i = 0; i < c->n_types; i++)
+        n += c->types[i].runs_on == kind;
+    return n;
+}
+
+int config_add_reported(struct config *c, const char *name,
+                        const json_t *settings, struct stint_err *err)
+{
+    if (config_find(c, name, strlen(name)) != NULL)
+        return 0;
+    struct task_type *t = config_add_type(c, name, err);
+    if (t == NULL)
+        return -1;
+    *t = c->any;
+    memcpy(t->name, name, strlen(name) + 1);
+    return config_read_reported(t, settings, err) < 0
+               ? err_wrap(err, "%s", name)
+               : 0;
+}
+
+static int config_read_any(struct config *c, const json_t *spec,
+                           struct stint_err *err)
+{
+    if (c->any.pool != NULL)
+        return err_set(err, STINT_INVALID, "tasks: * is there twice");
+    if ((json_object_get(spec, "child") == NULL &&
+         json_object_get(spec, "attach") == NULL) ||
+        json_object_get(spec, "module") != NULL)
+        return err_set(err, STINT_INVALID, "tasks: * must be a child");
+    if (config_read_task(c, &c->any, spec, err) < 0)
+        return err_wrap(err, "tasks: *");
+    c->any.pool->reports = c->awaits_functions = 1;
+    return 0;
+}
+
+static int config_read_types(struct config *c, const json_t *tasks,
+                             struct stint_err *err)
+{
+    const char *name;
+    json_t *spec;
+    if (!json_is_object(tasks))
+        return err_set(err, STINT_INVALID, "tasks must be an object");
+    json_object_foreach ((json_t *)(uintptr_t)tasks, name, spec) {
+        if (strcmp(name, "*") == 0) {
+            if (config_read_any(c, spec, err) < 0)
+                return -1;
+            continue;
+        }
+        struct task_type *t = config_add_type(c, name, err);
+        if (t == NULL)
+            return -1;
+        if (config_read_task(c, t, spec, err) < 0)
+            return err_wrap(err, "tasks: %s", t->name);
+        if (t->pool != NULL && t->pool->attach_fd > 0)
+            return err_set(err, STINT_INVALID,
+                           "tasks: %s: attach is only for *", t->name);
+    }
+    return 0;
+}
+
+int config_add_tasks(struct config *c, const char *json, struct stint_err *err)
+{
+    json_error_t e;
+    json_t *tasks = json_read(json, strlen(json), JSON_REJECT_DUPLICATES, &e);
+    if (tasks == NULL)
+        return errno == ENOMEM
+                   ? err_set(err, STINT_NOMEM, "out of memory")
+                   : err_set(err, STINT_INVALID, "tasks: %.100s", e.text);
+    int rc = config_read_types(c, tasks, err);
+    json_decref(tasks);
+    return rc;
+}
+
+static int config_read_groups(struct config *c, const json_t *groups,
+                              struct stint_err *err)
+{
+    if (!json_is_array(groups) || json_array_size(groups) == 0)
+        return err_set(err, STINT_INVALID, "groups must be a list of names");
+    for (size_t i = 0; i < json_array_size(groups); i++) {
+        const char *s = json_string_value(json_array_get(groups, i));
+        if (config_add_group(c, s != NULL ? s : "", err) < 0)
+            return -1;
+    }
+    return 0;
+}
+
+static int config_read(struct config *c, const json_t *root,
+                       struct stint_err *err)
+{
+    const char *key;
+    json_t *v;
+    if (!json_is_object(root))
+        return err_set(err, STINT_INVALID, "must be a JSON object");
+    json_object_foreach ((json_t *)(uintptr_t)root, key, v) {
+        int rv = 0;
+        if (strcmp(key, "groups") == 0) {
+            rv = config_read_groups(c, v, err);
+        } else if (strcmp(key, "tasks") == 0) {
+            rv = config_read_types(c, v, err);
+        } else if (strcmp(key, "concurrency") == 0) {
+            json_int_t n = json_integer_value(v);
+            if (n < 1 || n > CONCURRENCY_MAX)
+                rv = err_set(err, STINT_INVALID,
+                             "concurrency must be an "
+                             "integer from 1 to %d",
+                             CONCURRENCY_MAX);
+            c->concurrency = (int)n;
+        } else {
+            rv = err_set(err, STINT_INVALID, "unknown key \"%.60s\"", key);
+        }
+        if (rv < 0)
+            return -1;
+    }
+    return 0;
+}
+
+int config_load(struct config *c, const char *path, struct stint_err *err)
+{
+    json_error_t e;
+    char why[TEXT_FILE_WHY];
+    size_t len;
+    int fd = trusted_open(path, err);
+    if (fd < 0)
+        return -1;
+    char *text = text_file_load(fd, CONFIG_BYTES_MAX, &len, why);
+    int is_short = text == NULL && errno == ENOMEM;
+    close(fd);
+    if (text == NULL && !is_short)
+        return err_set(err, STINT_INVALID, "%.80s: %s", path, why);
+    json_t *root =
+        is_short ? NULL : json_read(text, len, JSON_REJECT_DUPLICATES, &e);
+    is_short |= root == NULL && errno == ENOMEM;
+    free(text);
+    if (is_short)
+        return err_set(err, STINT_NOMEM, "out of memory");
+    if (root == NULL)
+        return err_set(err, STINT_INVALID, "%.80s:%d: %.100s", path, e.line,
+                       e.text);
+    int rv = config_read(c, root, err);
+    json_decref(root);
+    return rv < 0 ? err_wrap(err, "%.80s", path) : 0;
+}
+
+void config_free(struct config *c)
+{
+    if (c == NULL)
+        return;
+    config_close(c);
+    free(c);
+}
+
+void config_close(struct config *c)
+{
+    for (int i = 0; i < c->n_types; i++) {
+        string_list_free(c->types[i].program.argv);
+        confine_close(&c->types[i].program.confine);
+    }
+    free(c->types);
+    for (int i = 0; i < c->n_pools; i++) {
+        string_list_free(c->pools[i]->argv);
+        confine_close(&c->pools[i]->confine);
+        free(c->pools[i]->settings);
+        free(c->pools[i]);
+    }
+    for (int i = 0; i < c->n_modules; i++)
+        dlclose(c->modules[i]);
+    config_init(c);
+}

@@ -1,0 +1,11 @@
+# SPDX-License-Identifier: MIT
+# Decides what a worker does next.
+target_sources(stintworker PRIVATE
+  collect.c
+  drain.c
+  leave.c
+  offers.c
+  rooms.c
+  share.c
+  stop.c
+  tick.c)

@@ -1,0 +1,11 @@
+# SPDX-License-Identifier: MIT
+# The tasks that a worker holds.
+target_sources(stintworker PRIVATE
+  common_signal.c
+  execute.c
+  gathering.c
+  held.c
+  outcome.c
+  sealed.c
+  step.c
+  zones.c)

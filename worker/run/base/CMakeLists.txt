@@ -1,0 +1,8 @@
+# SPDX-License-Identifier: MIT
+# Small tools for descriptors, /proc and lists of strings.
+target_sources(stintworker PRIVATE
+  echo.c
+  proc_file.c
+  quantity.c
+  quiet_write.c
+  string_list.c)

@@ -1,0 +1,581 @@
+/* SPDX-License-Identifier: MIT */
+/* Keeps a process at each place of a pool: it is started, says hello, is idle
+ * or has runs, ends, and the next one follows. A process that dies fails one
+ * run at most. What is due depends on the state of the place, see pools.h. */
+#include <event2/event.h>
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "err.h"
+#include "pools.h"
+#include "run/again.h"
+#include "run/base/proc_file.h"
+#include "run/collection.h"
+#include "text/log.h"
+#include "time/clock.h"
+
+#define PING_MS 10000
+#define PONG_MS 10000
+
+/* ---- The timer ----------------------------------------------------------- */
+
+void pools_set_timer(struct pools *ps, int64_t now_ms)
+{
+    int64_t wait_ms = ps->next_ms - now_ms;
+    if (ps->next_ms == INT64_MAX)
+        return;
+    if (wait_ms < 0)
+        wait_ms = 0;
+    struct timeval tv = {wait_ms / 1000, wait_ms % 1000 * 1000};
+    evtimer_add(ps->timer, &tv);
+}
+
+void pools_look_at(struct pools *ps, int64_t due_ms)
+{
+    if (due_ms >= ps->next_ms)
+        return;
+    ps->next_ms = due_ms;
+    pools_set_timer(ps, clock_mono_ms());
+}
+
+void place_set_due(struct place *p, int64_t due_ms)
+{
+    p->due_ms = due_ms;
+    pools_look_at(p->pool->pools, due_ms);
+}
+
+void pools_wake(const struct pools *ps)
+{
+    if (ps->o.on_child != NULL)
+        ps->o.on_child(ps->o.arg);
+}
+
+/* ---- Places -------------------------------------------------------------- */
+
+int place_is_unused(const struct place *p)
+{
+    return p->state == PLACE_EMPTY && p->due_ms == INT64_MAX;
+}
+
+const char *pool_name(const struct pool *pool)
+{
+    if (pool->how->attach_fd > 0)
+        return "the application";
+    return pool->how->argv != NULL ? pool->how->argv[0] : "C functions";
+}
+
+static void idle_remove(struct place *p)
+{
+    struct place **at = &p->pool->idle;
+    while (*at != p)
+        at = &(*at)->next_idle;
+    *at = p->next_idle;
+}
+
+static void idle_add(struct place *p)
+{
+    p->state = PLACE_IDLE;
+    p->is_pinged = 0;
+    p->next_idle = p->pool->idle;
+    p->pool->idle = p;
+    place_set_due(p, resident_is_attached(&p->resident)
+                         ? INT64_MAX
+                         : clock_mono_ms() + PING_MS);
+}
+
+/* What is in its pipes was written under the runs that it has so far. So this
+ * comes before a run that changes where the output goes. */
+static void output_settle(struct place *p, const struct pool_run *e)
+{
+    struct resident *r = &p->resident;
+    if (r->also != NULL || (r->is_echoed && !e->run->is_echoed))
+        resident_drain(r);
+}
+
+static void place_hold(struct place *p, struct pool_run *e)
+{
+    output_settle(p, e);
+    p->resident.also = NULL;
+    p->resident.n_unechoed += !e->run->is_echoed;
+    e->next = p->run;
+    p->run = e;
+    p->n_held++;
+    p->pool->n_held++;
+    if (e->next != NULL)
+        e->had_company = e->next->had_company = 1;
+}
+
+static void place_let_go(struct place *p, struct pool_run *e)
+{
+    struct pool_run **at = &p->run;
+    while (*at != e)
+        at = &(*at)->next;
+    *at = e->next;
+    if (p->resident.is_echoed && !e->run->is_echoed)
+        resident_drain(&p->resident);
+    p->resident.n_unechoed -= !e->run->is_echoed;
+    p->n_held--;
+    p->pool->n_held--;
+}
+
+/* For max_tasks of the run's function. */
+static void place_count(struct place *p, const struct run *run)
+{
+    if (run->settings.max_tasks == 0)
+        return;
+    if (p->counts == NULL)
+        p->counts = json_object();
+    json_int_t n =
+        json_integer_value(json_object_get(p->counts, run->function)) + 1;
+    json_object_set_new(p->counts, run->function, json_integer(n));
+    if (n >= run->settings.max_tasks)
+        place_retire(p, NULL);
+}
+
+/* The place is BUSY before the run is sent, as sending may break the
+ * process. */
+static void place_take(struct place *p, struct pool_run *e)
+{
+    int64_t now_ms = clock_mono_ms();
+    if (p->state == PLACE_IDLE)
+        idle_remove(p);
+    p->state = PLACE_BUSY;
+    e->is_concurrent = sharing_is_concurrent(p, e);
+    p->takes_more = e->is_concurrent && !sharing_is_alone(e);
+    place_hold(p, e);
+    pool_run_set_due(e, p, now_ms + e->run->timeout_ms);
+    if (pool_run_begin(e, p, now_ms) == 0) {
+        place_count(p, e->run);
+        return;
+    }
+    place_let_go(p, e);
+    pool_run_is_over(e, RUN_FAILED);
+    if (p->run == NULL)
+        idle_add(p);
+}
+
+/* The timer starts them: a start that fails calls on_done. */
+static void pool_grow(struct pool *pool)
+{
+    for (struct place *p = sharing_find_unused(pool); p != NULL;
+         p = sharing_find_unused(pool))
+        place_set_due(p, clock_mono_ms());
+}
+
+void pool_feed(struct pool *pool)
+{
+    while (pool->first != NULL) {
+        struct pool_run *e = pool->first;
+        struct place *p = sharing_find_place(pool, e);
+        if (p == NULL) {
+            pool_grow(pool);
+            return;
+        }
+        queue_remove(pool, e);
+        place_take(p, e);
+    }
+}
+
+int pool_is_needed(const struct pool *pool)
+{
+    return !pool->pools->is_retiring || pool->first != NULL;
+}
+
+void place_rest(struct place *p)
+{
+    idle_add(p);
+    if (pool_is_needed(p->pool))
+        pool_feed(p->pool);
+    else
+        place_vacate(p);
+}
+
+void place_tell(struct place *p, const char *type, int64_t n)
+{
+    struct buf *frame = &p->pool->pools->frame;
+    json_t *o = json_pack("{s:s}", "type", type);
+    if (n > 0)
+        json_object_set_new(o, "n", json_integer(n));
+    check(frame_write(frame, o) == 0);
+    resident_send(&p->resident, frame);
+}
+
+void place_dismiss(struct place *p)
+{
+    int64_t grace_ms = p->pool->pools->o.grace_ms;
+    if (p->state == PLACE_IDLE)
+        idle_remove(p);
+    p->state = PLACE_LEAVING;
+    p->was_told = 1;
+    place_tell(p, "exit", 0);
+    place_set_due(p,
+                  clock_mono_ms() + (grace_ms > EXIT_MS ? grace_ms : EXIT_MS));
+}
+
+void place_kill(struct place *p)
+{
+    p->state = PLACE_LEAVING;
+    p->due_ms = INT64_MAX;
+    resident_kill(&p->resident);
+}
+
+void place_vacate(struct place *p)
+{
+    struct pool *pool = p->pool;
+    if (p->state == PLACE_IDLE) {
+        place_dismiss(p);
+    } else if (p->state == PLACE_STARTING && !pool_is_needed(pool)) {
+        p->was_told = 1;
+        place_kill(p);
+    } else if (p->state == PLACE_EMPTY && !pool_is_needed(pool)) {
+        p->due_ms = INT64_MAX;
+    }
+    if (pool->template != NULL)
+        template_feed(pool);
+}
+
+void place_retire(struct place *p, const char *why)
+{
+    if (p->is_retired || resident_is_attached(&p->resident) ||
+        (p->state != PLACE_IDLE && p->state != PLACE_BUSY))
+        return;
+    if (why != NULL)
+        log_info(p->pool->pools->o.log, log_event("retire"),
+                 log_n("pid", p->resident.kid.pid), log_text("text", why));
+    p->is_retired = 1;
+    p->takes_more = 0;
+    if (p->state == PLACE_IDLE)
+        place_dismiss(p);
+}
+
+/* max_rss_bytes: of the function that it has just run; 0: none. */
+static int place_is_spent(const struct place *p, int64_t max_rss_bytes)
+{
+    const struct child_pool *how = p->pool->how;
+    if (resident_has_ended(&p->resident) || resident_is_attached(&p->resident))
+        return 0;
+    if (how->max_tasks > 0 && p->n_runs >= how->max_tasks)
+        return 1;
+    if (max_rss_bytes == 0)
+        max_rss_bytes = how->max_rss_bytes;
+    return max_rss_bytes > 0 &&
+           proc_file_rss(p->resident.kid.pid) > max_rss_bytes;
+}
+
+/* One of its runs was answered. */
+static void place_take_back(struct place *p, int64_t max_rss_bytes)
+{
+    p->n_runs++;
+    p->n_failures = 0;
+    p->pool->answered_ms = clock_mono_ms();
+    if (p->state != PLACE_BUSY)
+        return;
+    if (place_is_spent(p, max_rss_bytes))
+        place_retire(p, NULL);
+    if (p->run != NULL) {
+        place_review(p);
+        pool_feed(p->pool);
+        return;
+    }
+    resident_ignore(&p->resident);
+    if (resident_has_ended(&p->resident)) /* the answer was read after that */
+        p->state = PLACE_LEAVING;
+    else if (p->is_retired)
+        place_dismiss(p);
+    else
+        place_rest(p);
+}
+
+/* ---- The end of a process ------------------------------------------------ */
+
+/* Did the process end before it can have read its run? Then the run goes to
+ * another one. But a process that never answered a run may be the fault of the
+ * run. */
+static int run_is_untouched(const struct place *p)
+{
+    const struct pool_run *e = p->run;
+    return !e->had_company && p->resident.unread && p->n_runs > 0 &&
+           !e->is_heard && e->ending == RUN_COMPLETED &&
+           p->resident.fault[0] == '\0';
+}
+
+void place_lose_runs(struct place *p)
+{
+    struct pool_run *e, *next;
+    for (e = p->run; e != NULL; e = next) {
+        next = e->next;
+        if (e->answer != NULL) {
+            place_hear_kept(p, e);
+        } else if (e->is_given_up) {
+            place_let_go(p, e);
+            pool_run_return(e);
+        }
+    }
+    e = p->run;
+    if (e != NULL && run_is_untouched(p)) {
+        place_let_go(p, e);
+        p->resident.also = NULL;
+        e->place = NULL;
+        e->is_concurrent = 0;
+        queue_put_back(p->pool, e);
+    }
+    sharing_judge(p);
+    for (e = p->run; e != NULL; e = p->run) {
+        place_let_go(p, e);
+        pool_run_lose(e, &p->resident,
+                      p->resident.fault[0] != '\0'
+                          ? "the child broke the protocol: "
+                          : "");
+    }
+}
+
+/* A process that had a run is replaced at once; one that failed idle, after a
+ * pause. */
+void place_on_gone(struct resident *r)
+{
+    struct place *p = (struct place *)r;
+    enum place_state state = p->state;
+    int had_run = p->run != NULL || p->n_runs > 0;
+    char text[300];
+    json_decref(p->functions);
+    json_decref(p->concurrent);
+    json_decref(p->counts);
+    p->functions = p->concurrent = p->counts = NULL;
+    if (p == p->pool->template)
+        template_forget_ask(p->pool);
+    pools_wake(p->pool->pools);
+    if (state == PLACE_STARTING) {
+        place_fail_start(p);
+        return;
+    }
+    if (state == PLACE_IDLE)
+        idle_remove(p);
+    p->state = PLACE_EMPTY;
+    place_lose_runs(p);
+    resident_ignore(r);
+    echo_end(r->home->echo, &r->lines[PIPE_ERR]);
+    place_describe_end(p, text, sizeof(text));
+    if (had_run || (p->was_told && !p->is_retired)) {
+        if (!p->was_told)
+            log_info(p->pool->pools->o.log, log_event("child"),
+                     log_text("program", pool_name(p->pool)),
+                     log_text("error", text));
+        p->n_failures = 0;
+        place_start(p);
+        pool_feed(p->pool);
+    } else {
+        place_back_off(p, text);
+    }
+}
+
+/* The attached process has closed its socket or broken the protocol. Its runs
+ * may go on, or may have ended it: they stay RUNNING, and Redis recovers them as
+ * those of a lost worker. */
+static void place_desert(struct place *p)
+{
+    struct pools *ps = p->pool->pools;
+    int is_well = p->run == NULL && p->resident.fault[0] == '\0';
+    log_at(ps->o.log, is_well ? STINT_LOG_INFO : STINT_LOG_ERROR,
+           log_event("child"), log_text("program", pool_name(p->pool)),
+           log_text("error", p->resident.fault[0] != '\0'
+                                 ? p->resident.fault
+                                 : "it has closed its socket"));
+    (void)resident_close(&p->resident, 1);
+    p->state = PLACE_EMPTY;
+    ps->is_deserted = 1;
+    pools_wake(ps);
+}
+
+/* ---- Deadlines ----------------------------------------------------------- */
+
+static void place_ping(struct place *p, int64_t now_ms)
+{
+    p->is_pinged = 1;
+    place_set_due(p, now_ms + PONG_MS);
+    place_tell(p, "ping", ++p->n_pings);
+}
+
+void place_due(struct place *p, int64_t now_ms)
+{
+    struct resident *r = &p->resident;
+    p->due_ms = INT64_MAX;
+    switch (p->state) {
+    case PLACE_EMPTY: place_start(p); break;
+    case PLACE_FORKING: break;
+    case PLACE_STARTING: place_starting_due(p, now_ms); break;
+    case PLACE_TEMPLATE: resident_break(r, "it does not fork"); break;
+    case PLACE_IDLE:
+        if (p->is_pinged)
+            resident_break(r, "no answer to a ping within 10 s");
+        else
+            place_ping(p, now_ms);
+        break;
+    case PLACE_BUSY: place_runs_due(p, now_ms); break;
+    case PLACE_LEAVING:
+        if (resident_is_attached(r))
+            place_desert(p);
+        else if (r->at_eof && !p->was_told)
+            resident_break(r, "it closed its socket");
+        else
+            resident_kill(r);
+        break;
+    }
+}
+
+/* ---- Frames -------------------------------------------------------------- */
+
+void place_on_silent(struct resident *r)
+{
+    struct place *p = (struct place *)r;
+    if (p->state == PLACE_IDLE)
+        idle_remove(p);
+    if (p->state != PLACE_STARTING || resident_is_attached(r))
+        p->state = PLACE_LEAVING;
+    place_set_due(p, clock_mono_ms() + (resident_is_attached(r) ? 0 : EXIT_MS));
+}
+
+void place_on_caught_up(struct resident *r)
+{
+    pool_feed(((struct place *)r)->pool);
+}
+
+static void place_on_pong(struct place *p)
+{
+    p->n_pongs++;
+    if (p->state != PLACE_IDLE || !p->is_pinged)
+        return;
+    p->is_pinged = 0;
+    place_set_due(p, clock_mono_ms() + PING_MS);
+}
+
+/* The frames that name a run. */
+static const struct heard {
+    const char *type;
+    int is_answer; /* it ends that run */
+    int is_step;
+    pool_run_hear_fn *hear;
+} heards[] = {
+    {"done", 1, 0, pool_run_on_done},
+    {"failed", 1, 0, pool_run_on_failed},
+    {"again", 1, 1, pool_run_on_again},
+    {"save", 0, 1, pool_run_on_save},
+    {"progress", 0, 0, pool_run_on_progress},
+    {"output", 0, 0, pool_run_on_output},
+};
+
+static const struct heard *heard_find(const char *type)
+{
+    for (size_t i = 0; i < sizeof(heards) / sizeof(*heards); i++)
+        if (strcmp(type, heards[i].type) == 0)
+            return &heards[i];
+    return NULL;
+}
+
+static void place_hear_answer(struct place *p, struct pool_run *e,
+                              const struct heard *h, const json_t *frame,
+                              const char *json)
+{
+    int64_t max_rss_bytes = e->run->settings.max_rss_bytes;
+    if (!e->is_displaced)
+        json_object_del(p->pool->displaced, e->run->id);
+    place_let_go(p, e);
+    if (e->is_given_up)
+        pool_run_return(e);
+    else
+        h->hear(e, frame, json);
+    place_take_back(p, max_rss_bytes);
+}
+
+void place_hear_kept(struct place *p, struct pool_run *e)
+{
+    struct stint_err err = {0};
+    const char *type;
+    char *json = e->answer;
+    json_t *frame = frame_parse(json, strlen(json), &type, &err);
+    check(frame != NULL); /* it was parsed before */
+    e->answer = NULL;
+    place_hear_answer(p, e, heard_find(type), frame, json);
+    json_decref(frame);
+    free(json);
+}
+
+/* The next process may do better, but the next run must not come at once. */
+static void place_hear_unrun(struct place *p, const struct pool_run *e,
+                             const json_t *frame)
+{
+    const char *why = json_string_value(json_object_get(frame, "error"));
+    if (why == NULL || e->run->is_secret)
+        why = "a run did not reach it";
+    pool_pause(p->pool, e->run->function, why);
+    place_retire(p, NULL);
+}
+
+static void place_hear(struct place *p, const struct heard *h,
+                       const json_t *frame, const char *json)
+{
+    const char *name = json_string_value(json_object_get(frame, "run"));
+    struct collection *call = p->run != NULL ? p->run->run->collection : NULL;
+    struct pool_run *e = name != NULL ? p->run : NULL;
+    while (e != NULL && strcmp(name, e->name) != 0)
+        e = e->next;
+    struct member *m =
+        e == NULL && call != NULL ? collection_find(call, name) : NULL;
+    if (m != NULL)
+        e = p->run; /* a call has its process to itself */
+    if (e == NULL || e->answer != NULL) {
+        resident_break(&p->resident,
+                       "it speaks of a run that it does not have");
+        return;
+    }
+    e->is_heard = 1;
+    if (e->is_given_up) {
+        if (h->is_answer && m == NULL)
+            place_hear_answer(p, e, h, frame, json);
+        return;
+    }
+    if (h->hear == pool_run_on_failed &&
+        json_is_true(json_object_get(frame, "unrun")))
+        place_hear_unrun(p, e, frame);
+    if (h->hear == pool_run_on_failed && m == NULL &&
+        json_is_true(json_object_get(frame, "unsure")))
+        sharing_judge_unsure(e);
+    if (h->is_step && call != NULL)
+        resident_break(&p->resident, AGAIN_COLLECTS);
+    else if (m != NULL)
+        pool_run_on_member(e, m, h->type, frame, json);
+    else if (!h->is_answer)
+        h->hear(e, frame, json);
+    else if (!place_keeps_answer(e, frame, json))
+        place_hear_answer(p, e, h, frame, json);
+}
+
+/* Then its words may quote what is encrypted. */
+static int place_has_secret(const struct place *p)
+{
+    const struct pool_run *e = p->run;
+    while (e != NULL && !e->run->is_secret)
+        e = e->next;
+    return e != NULL;
+}
+
+void place_on_frame(struct resident *r, const char *type, struct json_t *frame,
+                    const char *json)
+{
+    struct place *p = (struct place *)r;
+    const struct heard *h = heard_find(type);
+    if (h != NULL) {
+        place_hear(p, h, frame, json);
+    } else if (strcmp(type, "hello") == 0) {
+        place_on_hello(p, frame, json);
+    } else if (strcmp(type, "pong") == 0) {
+        place_on_pong(p);
+    } else if (strcmp(type, "retire") == 0) {
+        const char *why = json_string_value(json_object_get(frame, "reason"));
+        place_retire(
+            p, why != NULL && !place_has_secret(p) ? why : "it asks for that");
+    } else if (strcmp(type, "forked") == 0 && p == p->pool->template) {
+        template_on_forked(p->pool, frame);
+    }
+}

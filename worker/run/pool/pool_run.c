@@ -1,0 +1,482 @@
+/* SPDX-License-Identifier: MIT */
+/* One run in a process that stays: writes the frames about it, reads those that
+ * answer, and makes its result. Its output is in the capture of its process,
+ * unless it is concurrent. */
+#include <event2/event.h>
+#include <inttypes.h>
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+
+#include "err.h"
+#include "pools.h"
+#include "run/again.h"
+#include "run/collection.h"
+#include "run/ending.h"
+#include "run/process/reap.h"
+#include "run/result.h"
+#include "task/step_value.h"
+#include "text/utf8.h"
+
+#define STDERR_SHOWN 2000 /* reported with a failed run */
+
+struct pool_run *pool_run_new(struct pool *pool, struct run *run,
+                              int64_t now_ms)
+{
+    struct pools *ps = pool->pools;
+    struct pool_run *e = ps->spare;
+    if (e != NULL)
+        ps->spare = e->next;
+    else
+        e = malloc(sizeof(*e));
+    check(e != NULL); /* two kilobytes, once for each slot */
+    e->prev = e->next = NULL;
+    e->pool = pool;
+    e->run = run;
+    e->place = NULL;
+    e->came_ms = now_ms;
+    e->ending = RUN_COMPLETED;
+    e->is_heard = e->is_concurrent = e->had_company = e->is_displaced = 0;
+    e->is_unrun = e->lingers = e->has_programs = e->is_given_up = 0;
+    e->cancel_ping = e->n_looks = 0;
+    e->answer = NULL;
+    e->line = (struct echo_line){0};
+    capture_init(&e->output);
+    e->progress = (struct run_progress){0};
+    e->error[0] = '\0';
+    snprintf(e->name, sizeof(e->name), "%s@%" PRIu64 "%s", run->id, run->fence,
+             run->collection != NULL ? "+" : "");
+    run->slot = e;
+    return e;
+}
+
+/* ---- Queues -------------------------------------------------------------- */
+
+static void queue_note(const struct pool_run *e, int is_waiting)
+{
+    e->pool->n_waiting += is_waiting ? 1 : -1;
+    if (e->run->collection != NULL)
+        e->run->collection->is_waiting = is_waiting;
+}
+
+void queue_add(struct pool *pool, struct pool_run *e)
+{
+    queue_note(e, 1);
+    e->prev = pool->last;
+    if (pool->last != NULL)
+        pool->last->next = e;
+    else
+        pool->first = e;
+    pool->last = e;
+}
+
+void queue_put_back(struct pool *pool, struct pool_run *e)
+{
+    queue_note(e, 1);
+    e->prev = NULL;
+    e->next = pool->first;
+    if (pool->first != NULL)
+        pool->first->prev = e;
+    else
+        pool->last = e;
+    pool->first = e;
+}
+
+void queue_remove(struct pool *pool, struct pool_run *e)
+{
+    queue_note(e, 0);
+    if (e->prev != NULL)
+        e->prev->next = e->next;
+    else
+        pool->first = e->next;
+    if (e->next != NULL)
+        e->next->prev = e->prev;
+    else
+        pool->last = e->prev;
+    e->prev = e->next = NULL;
+}
+
+void pool_run_is_over(struct pool_run *e, enum run_outcome outcome)
+{
+    struct pools *ps = e->pool->pools;
+    e->ending = outcome == RUN_FAILED ? RUN_COMPLETED : outcome;
+    e->place = NULL;
+    e->next = ps->over;
+    ps->over = e;
+    event_active(ps->timer, 0, 0);
+}
+
+/* ---- Frames to its process ----------------------------------------------- */
+
+/* A frame "run" up to its task. */
+static int head_write(struct buf *frame, const char *name,
+                      const struct run *run, int64_t later_ms)
+{
+    return buf_printf(frame,
+                      "{\"type\":\"run\",\"run\":\"%s\",\"timeout\":%" PRId64
+                      ".%03d,\"deadline\":%" PRId64 ",\"task\":",
+                      name, run->timeout_ms / 1000,
+                      (int)(run->timeout_ms % 1000),
+                      run->deadline_wall_ms + later_ms);
+}
+
+/* The task of a call, and "runs". Leaves out those that were stopped while the
+ * call waited for its process. */
+static int members_write(struct buf *frame, const struct collection *c)
+{
+    const char *comma = "";
+    if (buf_printf(frame,
+                   "{\"id\":\"%s\",\"function\":\"%s\",\"args\":[],\"vars\":{}}"
+                   ",\"runs\":[",
+                   c->run.id, c->run.function) < 0)
+        return -1;
+    for (const struct member *m = c->members; m < c->members + c->n; m++) {
+        if (m->state != MEMBER_OPEN)
+            continue;
+        if (buf_add_str(frame, comma) < 0 ||
+            head_write(frame, m->name, m->run, c->run.late_ms) < 0 ||
+            buf_add(frame, m->run->json, m->run->json_len) < 0 ||
+            buf_add_str(frame, "}") < 0)
+            return -1;
+        comma = ",";
+    }
+    return buf_add_str(frame, "]");
+}
+
+/* The task is JSON text already, and is copied. */
+static int run_write(const struct pool_run *e, struct buf *frame)
+{
+    const struct run *run = e->run;
+    if (frame_begin(frame) < 0 || head_write(frame, e->name, run, 0) < 0)
+        return -1;
+    int rc = run->collection != NULL ? members_write(frame, run->collection)
+                                     : buf_add(frame, run->json, run->json_len);
+    const char *end = run->collection != NULL ? "}"
+                      : e->is_concurrent
+                          ? ",\"steps\":true,\"concurrent\":true}"
+                          : ",\"steps\":true}";
+    return rc < 0 || buf_add_str(frame, end) < 0 ? -1 : frame_end(frame);
+}
+
+static void cancel_send(struct pool_run *e, const char *name,
+                        const struct run *run, enum run_outcome why)
+{
+    const char *reason = why == RUN_TIMEOUT ? "timeout"
+                         : run->is_recalled ? "shutdown"
+                                            : "stopped";
+    struct buf *frame = &e->pool->pools->frame;
+    check(frame_begin(frame) == 0 &&
+          buf_printf(frame,
+                     "{\"type\":\"cancel\",\"run\":\"%s\",\"reason\":\"%s\"}",
+                     name, reason) == 0 &&
+          frame_end(frame) == 0);
+    resident_send(&e->place->resident, frame);
+}
+
+static void member_on_cancel(struct member *m)
+{
+    struct pool_run *e = m->collection->run.slot;
+    if (e->place != NULL)
+        cancel_send(e, m->name, m->run, m->end.outcome);
+}
+
+/* Its timeout counts from now on. May come twice, see run_is_untouched. */
+static void pool_run_count_from(struct pool_run *e, int64_t now_ms)
+{
+    e->run->late_ms += now_ms - e->came_ms;
+    e->run->deadline_wall_ms += now_ms - e->came_ms;
+    e->came_ms = now_ms;
+}
+
+int pool_run_begin(struct pool_run *e, struct place *place, int64_t now_ms)
+{
+    struct buf *frame = &e->pool->pools->frame;
+    if (place->functions != NULL &&
+        json_object_get(place->functions, e->run->function) == NULL) {
+        snprintf(e->error, sizeof(e->error), "the child does not know %s",
+                 e->run->function);
+        e->is_unrun = 1;
+        return -1;
+    }
+    if (e->run->collection != NULL && !place->collects) {
+        snprintf(e->error, sizeof(e->error),
+                 "the child cannot take many tasks in one call: upgrade it, or "
+                 "remove \"collect\"");
+        e->is_unrun = 1;
+        return -1;
+    }
+    if (e->run->collection != NULL)
+        e->run->collection->on_cancel = member_on_cancel;
+    pool_run_count_from(e, now_ms);
+    if (run_write(e, frame) < 0) {
+        snprintf(e->error, sizeof(e->error),
+                 "the task, with the results of "
+                 "its parents, is over %d bytes",
+                 FRAME_BYTES_MAX);
+        return -1;
+    }
+    e->place = place;
+    if (!e->had_company)
+        resident_listen(&place->resident);
+    if (!e->had_company && e->is_concurrent)
+        place->resident.also = &e->output;
+    resident_send(&place->resident, frame);
+    return 0;
+}
+
+void pool_run_cancel(struct pool_run *e, enum run_outcome why)
+{
+    const struct collection *c = e->run->collection;
+    e->ending = why;
+    cancel_send(e, e->name, c != NULL ? c->members[0].run : e->run, why);
+}
+
+/* ---- Frames about it ----------------------------------------------------- */
+
+void pool_run_on_progress(struct pool_run *e, const struct json_t *frame,
+                          const char *json)
+{
+    (void)json;
+    const struct executor_options *o = &e->pool->pools->o;
+    const json_t *percent = json_object_get(frame, "percent");
+    const char *text = json_string_value(json_object_get(frame, "text"));
+    double p = json_number_value(percent);
+    p = !json_is_number(percent) || !(p >= 0) ? -1 : p > 100 ? 100 : p;
+    run_progress_set(&e->progress, p, text != NULL ? text : "");
+    if (o->on_progress != NULL)
+        o->on_progress(e->run, o->arg);
+}
+
+static void output_echo(struct pool_run *e, const struct run *run,
+                        const json_t *text)
+{
+    if (json_is_string(text) && run->is_echoed)
+        echo_add(e->pool->pools->o.echo, &e->line, json_string_value(text),
+                 json_string_length(text));
+}
+
+static void output_add(struct pool_run *e, const json_t *text)
+{
+    output_echo(e, e->run, text);
+    if (json_is_string(text))
+        capture_add(e->is_concurrent ? &e->output
+                                     : resident_capture(&e->place->resident),
+                    PIPE_OUT, json_string_value(text),
+                    json_string_length(text));
+}
+
+void pool_run_on_output(struct pool_run *e, const struct json_t *frame,
+                        const char *json)
+{
+    (void)json;
+    output_add(e, json_object_get(frame, "text"));
+}
+
+void pool_run_on_member(struct pool_run *e, struct member *m, const char *type,
+                        const struct json_t *frame, const char *json)
+{
+    char error[ERROR_BYTES_MAX + 1];
+    int is_failed = strcmp(type, "failed") == 0;
+    if (strcmp(type, "progress") == 0) {
+        pool_run_on_progress(e, frame, json);
+        return;
+    }
+    const json_t *text =
+        json_object_get(frame, is_failed ? "traceback" : "text");
+    output_echo(e, m->run, text);
+    if (json_is_string(text))
+        member_log(m, json_string_value(text), json_string_length(text));
+    if (e->ending != RUN_COMPLETED || !(is_failed || strcmp(type, "done") == 0))
+        return;
+    struct run_result r = is_failed ? result_of_failed(frame, error)
+                                    : result_of_done(json, error);
+    member_answer(m, &r);
+}
+
+void pool_run_on_save(struct pool_run *e, const struct json_t *frame,
+                      const char *json)
+{
+    (void)frame;
+    const struct executor_options *o = &e->pool->pools->o;
+    struct stint_err why = {0};
+    size_t len;
+    const char *state = frame_value(json, "state", &len);
+    if (state == NULL)
+        resident_break(&e->place->resident, "a save without a state");
+    else if (step_value_check(STEP_STATE, state, len, &why) < 0)
+        resident_break(&e->place->resident, why.text);
+    else
+        o->on_save(e->run, state, len, o->arg);
+}
+
+void pool_run_saved(struct pool_run *e, int64_t n)
+{
+    struct buf *frame = &e->pool->pools->frame;
+    check(frame_write(frame, json_pack("{s:s, s:s, s:I}", "type", "saved",
+                                       "run", e->name, "n", (json_int_t)n)) ==
+          0);
+    resident_send(&e->place->resident, frame);
+}
+
+/* NULL: it has no output. */
+static struct capture *output_get(struct pool_run *e, struct resident *r)
+{
+    if (e->is_concurrent)
+        return &e->output;
+    return r != NULL && r->has_capture ? &r->capture : NULL;
+}
+
+int pool_run_news(struct pool_run *e, struct run_news *news)
+{
+    struct resident *r = e->place != NULL ? &e->place->resident : NULL;
+    return run_progress_news(&e->progress, output_get(e, r), news);
+}
+
+/* ---- Its end ------------------------------------------------------------- */
+
+static void pool_run_free(struct pool_run *e)
+{
+    struct pools *ps = e->pool->pools;
+    e->next = ps->spare;
+    ps->spare = e;
+}
+
+/* Calls on_done. r has its output; NULL: there is none. */
+static void pool_run_deliver(struct pool_run *e, struct resident *r,
+                             struct run_result *result)
+{
+    struct pools *ps = e->pool->pools;
+    struct run *run = e->run;
+    struct buf output;
+    result->is_unrun |= e->is_unrun;
+    if (e->ending != RUN_COMPLETED) { /* whatever the process answered */
+        result->outcome = e->ending;
+        result->is_unrun = 0;
+        ending_describe(run, e->ending, e->error);
+    }
+    buf_init(&output, OUTPUT_BYTES_MAX);
+    if (r != NULL && r->also == &e->output)
+        r->also = NULL;
+    echo_end(ps->o.echo, &e->line);
+    struct capture *capture = output_get(e, r);
+    if (capture != NULL) {
+        capture_end(capture);
+        capture_output(capture, &output);
+    }
+    capture_close(&e->output);
+    result->is_displaced = e->is_displaced;
+    result->output = output.len > 0 ? output.data : NULL;
+    result->output_len = output.len;
+    result->error = e->error[0] != '\0' ? e->error : NULL;
+    run->slot = NULL;
+    ps->o.on_done(run, result, ps->o.arg);
+    buf_close(&output);
+    if (r != NULL && !e->is_concurrent)
+        resident_ignore(r);
+    if (!e->is_given_up)
+        pool_run_free(e);
+}
+
+void pool_run_give_up(struct pool_run *e)
+{
+    struct run_result result = {.overstays = 1};
+    e->is_given_up = 1;
+    pool_run_deliver(e, &e->place->resident, &result);
+}
+
+void pool_run_return(struct pool_run *e)
+{
+    const struct executor_options *o = &e->pool->pools->o;
+    o->on_return(e->run, o->arg);
+    pool_run_free(e);
+}
+
+void pool_run_on_done(struct pool_run *e, const struct json_t *frame,
+                      const char *json)
+{
+    (void)frame;
+    struct run_result result = result_of_done(json, e->error);
+    if (!e->had_company)
+        resident_drain(&e->place->resident);
+    pool_run_deliver(e, &e->place->resident, &result);
+}
+
+void pool_run_on_again(struct pool_run *e, const struct json_t *frame,
+                       const char *json)
+{
+    struct run_result result = {.outcome = RUN_CONTINUED};
+    struct stint_err why = {0};
+    if (again_of_frame(&result.again, frame, json, &why) < 0) {
+        snprintf(e->error, sizeof(e->error), "%s", why.text);
+        result.outcome = RUN_FAILED;
+    }
+    resident_drain(&e->place->resident);
+    pool_run_deliver(e, &e->place->resident, &result);
+}
+
+void pool_run_on_failed(struct pool_run *e, const struct json_t *frame,
+                        const char *json)
+{
+    (void)json;
+    struct resident *r = &e->place->resident;
+    struct run_result result = result_of_failed(frame, e->error);
+    struct buf tail;
+    resident_drain(r);
+    output_add(e, json_object_get(frame, "traceback"));
+    buf_init(&tail, STDERR_SHOWN);
+    if (r->has_capture)
+        capture_stderr(&r->capture, STDERR_SHOWN, &tail);
+    result.stderr_tail = tail.len > 0 ? tail.data : NULL;
+    pool_run_deliver(e, r, &result);
+    buf_close(&tail);
+}
+
+/* How its process ended. */
+static void loss_describe(struct resident *r,
+                          char text[static ERROR_BYTES_MAX + 1])
+{
+    struct run_result result = {0};
+    if (r->fault[0] != '\0')
+        snprintf(text, ERROR_BYTES_MAX + 1, "%s", r->fault);
+    else if (r->status == -1)
+        snprintf(text, ERROR_BYTES_MAX + 1, REAP_UNKNOWN);
+    else if (r->status == 0)
+        snprintf(text, ERROR_BYTES_MAX + 1, "exit status 0, without an answer");
+    else
+        capture_judge(resident_capture(r), r->status, &result, text);
+}
+
+static void loss_note(struct pool_run *e, struct resident *r,
+                      const char *prefix)
+{
+    char text[ERROR_BYTES_MAX + 1];
+    loss_describe(r, text);
+    size_t len = utf8_cut(text, strlen(text), ERROR_BYTES_MAX - strlen(prefix));
+    snprintf(e->error, sizeof(e->error), "%s%.*s", prefix, (int)len, text);
+}
+
+void pool_run_lose(struct pool_run *e, struct resident *r, const char *prefix)
+{
+    struct run_result result = {.outcome = RUN_FAILED};
+    loss_note(e, r, prefix);
+    if (r->status != -1) {
+        capture_add_evidence(resident_capture(r), r->status, &result);
+        result.max_rss_kb = r->usage.ru_maxrss;
+    }
+    pool_run_deliver(e, r, &result);
+}
+
+void pool_run_give_back(struct pool_run *e, struct resident *r)
+{
+    loss_note(e, r, "the child did not start: ");
+    e->is_unrun = 1;
+    pool_run_is_over(e, RUN_FAILED);
+}
+
+void pool_run_end(struct pool_run *e, enum run_outcome outcome)
+{
+    struct run_result result = {.outcome = outcome};
+    pool_run_deliver(e, NULL, &result);
+}

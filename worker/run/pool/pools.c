@@ -1,0 +1,369 @@
+/* SPDX-License-Identifier: MIT */
+/* Runs tasks in processes that stay (PROTOCOL.md). Functions with the same
+ * settings share a pool. A pool has a fixed number of places, and each place
+ * has one process after another, started before there is work. A run goes to an
+ * idle process, joins other runs, or waits in the queue of its pool; its
+ * timeout counts from the moment the process gets it.
+ *
+ * Each place has one deadline (due_ms), and one timer serves all. */
+#include "pools.h"
+
+#include <event2/event.h>
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "err.h"
+#include "run/base/string_list.h"
+#include "run/environment.h"
+#include "time/clock.h"
+
+#define CLOSE_MS 1000 /* at the worker's end, from "exit" to SIGKILL */
+
+/* ---- The executor -------------------------------------------------------- */
+
+static void over_deliver(struct pools *ps)
+{
+    struct pool_run *e = ps->over;
+    ps->over = NULL;
+    while (e != NULL) {
+        struct pool_run *next = e->next;
+        pool_run_end(e, RUN_FAILED); /* unless e->ending says otherwise */
+        e = next;
+    }
+}
+
+static int64_t pools_tick(struct executor *e, int64_t now_mono_ms)
+{
+    struct pools *ps = (struct pools *)e;
+    int64_t next_ms = INT64_MAX;
+    if (now_mono_ms < ps->next_ms)
+        return ps->next_ms;
+    for (int i = 0; i < ps->n_pools; i++)
+        for (int k = 0; k < ps->pools[i].n_all; k++) {
+            struct place *p = &ps->pools[i].places[k];
+            if (p->due_ms <= now_mono_ms)
+                place_due(p, now_mono_ms);
+        }
+    for (int i = 0; i < ps->n_pools; i++)
+        for (int k = 0; k < ps->pools[i].n_all; k++)
+            if (ps->pools[i].places[k].due_ms < next_ms)
+                next_ms = ps->pools[i].places[k].due_ms;
+    for (int i = 0; i < ps->n_pools; i++) {
+        int64_t until_ms = pool_pause_tick(&ps->pools[i], now_mono_ms);
+        if (until_ms < next_ms)
+            next_ms = until_ms;
+    }
+    ps->next_ms = next_ms;
+    pools_set_timer(ps, now_mono_ms);
+    return next_ms;
+}
+
+static void pools_on_timer(evutil_socket_t fd, short what, void *arg)
+{
+    struct pools *ps = arg;
+    (void)fd, (void)what;
+    over_deliver(ps);
+    pools_tick(&ps->executor, clock_mono_ms());
+    pools_set_timer(ps, clock_mono_ms());
+}
+
+/* A run that was taken before has come to a pool that retires: starts a process
+ * for it. */
+static void pool_recall(struct pool *pool)
+{
+    for (int k = 0; k < pool->n_places && pool->first != NULL; k++)
+        if (place_is_unused(&pool->places[k])) {
+            place_start(&pool->places[k]);
+            break;
+        }
+}
+
+static struct pool *pool_find(const struct pools *ps, const void *how)
+{
+    struct pool *pool = ps->pools;
+    while (pool->how != how)
+        pool++;
+    return pool;
+}
+
+static void pools_room(struct executor *e, struct room_query *q)
+{
+    pool_room(pool_find((struct pools *)e, q->how), q);
+}
+
+static void pools_start(struct executor *e, struct run *run)
+{
+    struct pools *ps = (struct pools *)e;
+    struct pool *pool = pool_find(ps, run->how);
+    queue_add(pool, pool_run_new(pool, run, clock_mono_ms()));
+    pool_feed(pool);
+    if (ps->is_retiring)
+        pool_recall(pool);
+}
+
+static void pools_stop(struct executor *e, struct run *run, int at_once)
+{
+    struct pool_run *r = run->slot;
+    (void)e;
+    if (r == NULL)
+        return;
+    struct place *p = r->place;
+    if (p == NULL) {
+        if (r->ending != RUN_COMPLETED || r->error[0] != '\0')
+            return; /* it is over already */
+        queue_remove(r->pool, r);
+        pool_run_is_over(r, RUN_STOPPED);
+        return;
+    }
+    if (p->state == PLACE_EMPTY)
+        return; /* its attached process is gone */
+    if (at_once)
+        place_cut(r, clock_mono_ms());
+    else if (r->ending == RUN_COMPLETED && r->answer == NULL)
+        place_cancel(r, RUN_STOPPED, clock_mono_ms());
+}
+
+static int pools_news(struct executor *e, struct run *run,
+                      struct run_news *news)
+{
+    (void)e;
+    return run->slot != NULL ? pool_run_news(run->slot, news) : 0;
+}
+
+static void pools_saved(struct executor *e, struct run *run, int64_t n)
+{
+    (void)e;
+    pool_run_saved(run->slot, n);
+}
+
+static void pools_free(struct pools *ps)
+{
+    for (int i = 0; i < ps->n_pools; i++) {
+        struct pool *pool = &ps->pools[i];
+        for (int k = 0; k < pool->n_all; k++) {
+            resident_ignore(&pool->places[k].resident);
+            json_decref(pool->places[k].functions);
+            json_decref(pool->places[k].concurrent);
+            json_decref(pool->places[k].counts);
+        }
+        json_decref(pool->hello.functions);
+        json_decref(pool->hello.concurrent);
+        json_decref(pool->pause.functions);
+        free(pool->places);
+        json_decref(pool->displaced);
+    }
+    while (ps->spare != NULL) {
+        struct pool_run *e = ps->spare;
+        ps->spare = e->next;
+        free(e);
+    }
+    nursery_stop(&ps->nursery);
+    if (ps->timer != NULL)
+        event_free(ps->timer);
+    string_list_free(ps->home.env);
+    buf_close(&ps->frame);
+    buf_close(&ps->news.stderr_tail);
+    json_decref(ps->news.functions);
+    json_decref(ps->news.settings);
+    free(ps->pools);
+    free(ps);
+}
+
+/* Closes processes that have ended; must: all. 1: all are gone. */
+static int places_close(struct pools *ps, int must)
+{
+    int gone = 1;
+    for (int i = 0; i < ps->n_pools; i++)
+        for (int k = 0; k < ps->pools[i].n_all; k++)
+            gone &= resident_close(&ps->pools[i].places[k].resident, must);
+    return gone;
+}
+
+static void places_dismiss(struct pools *ps)
+{
+    for (int i = 0; i < ps->n_pools; i++)
+        for (int k = 0; k < ps->pools[i].n_all; k++) {
+            struct place *p = &ps->pools[i].places[k];
+            if (p == ps->pools[i].template)
+                template_forget_ask(&ps->pools[i]);
+            if (p->state == PLACE_IDLE || p->state == PLACE_TEMPLATE ||
+                resident_is_attached(&p->resident))
+                place_tell(p, "exit", 0);
+            else if (p->run != NULL || p->state == PLACE_STARTING)
+                resident_kill(&p->resident);
+        }
+}
+
+/* Ends runs that the worker has not ended. */
+static void runs_end(struct pools *ps)
+{
+    over_deliver(ps);
+    for (int i = 0; i < ps->n_pools; i++) {
+        struct pool *pool = &ps->pools[i];
+        for (int k = 0; k < pool->n_all; k++) {
+            for (struct pool_run *e = pool->places[k].run; e; e = e->next)
+                e->ending = RUN_STOPPED;
+            pool->places[k].state = PLACE_EMPTY;
+            place_lose_runs(&pool->places[k]);
+        }
+        while (pool->first != NULL) {
+            struct pool_run *e = pool->first;
+            queue_remove(pool, e);
+            e->ending = RUN_STOPPED;
+            pool_run_end(e, RUN_STOPPED);
+        }
+    }
+}
+
+static void pools_close(struct executor *e)
+{
+    struct pools *ps = (struct pools *)e;
+    const struct timespec pause = {0, 1000000};
+    int64_t end_ms = clock_mono_ms() + CLOSE_MS;
+    places_dismiss(ps);
+    while (!places_close(ps, clock_mono_ms() >= end_ms))
+        nanosleep(&pause, NULL);
+    runs_end(ps);
+    pools_free(ps);
+}
+
+void children_executor_retire(struct executor *e)
+{
+    struct pools *ps = (struct pools *)e;
+    ps->is_retiring = 1;
+    for (int i = 0; i < ps->n_pools; i++)
+        for (int k = 0; k < ps->pools[i].n_all; k++)
+            place_vacate(&ps->pools[i].places[k]);
+}
+
+void children_executor_ready(struct executor *e)
+{
+    struct pools *ps = (struct pools *)e;
+    for (int i = 0; i < ps->n_pools && !ps->is_ready; i++)
+        if (ps->pools[i].how->attach_fd > 0)
+            place_tell(ps->pools[i].places, "ready", 0);
+    ps->is_ready = 1;
+}
+
+int children_executor_is_deserted(const struct executor *e)
+{
+    return ((const struct pools *)e)->is_deserted;
+}
+
+int children_executor_news(struct executor *e, struct child_news *news)
+{
+    struct pools *ps = (struct pools *)e;
+    const struct buf *tail = &ps->news.stderr_tail;
+    if (!ps->news.is_new)
+        return 0;
+    ps->news.is_new = 0;
+    news->functions = ps->news.functions;
+    news->settings = ps->news.settings;
+    news->error = ps->news.error[0] != '\0' ? ps->news.error : NULL;
+    news->stderr_tail = tail->len > 0 ? tail->data : "";
+    return 1;
+}
+
+int children_executor_is_gone(const struct executor *e)
+{
+    const struct pools *ps = (const struct pools *)e;
+    int gone = ps->over == NULL;
+    for (int i = 0; i < ps->n_pools; i++) {
+        const struct pool *pool = &ps->pools[i];
+        gone &= pool->first == NULL;
+        for (int k = 0; k < pool->n_all; k++)
+            gone &= pool->places[k].state == PLACE_EMPTY;
+    }
+    return gone;
+}
+
+/* ---- The start ----------------------------------------------------------- */
+
+static int pool_init(struct pools *ps, struct pool *pool,
+                     const struct child_pool *how, struct stint_err *err)
+{
+    int n = how->processes > 0 ? how->processes : ps->o.n_threads;
+    enum echo_mode mode =
+        how->log_output != ECHO_UNSET ? how->log_output : ps->o.log_output;
+    pool->pools = ps;
+    pool->how = how;
+    pool->places = calloc((size_t)n + 1, sizeof(*pool->places));
+    pool->displaced = pool->places != NULL ? json_object() : NULL;
+    if (pool->displaced == NULL) {
+        free(pool->places);
+        return err_set(err, STINT_NOMEM, "out of memory");
+    }
+    pool->n_places = n;
+    pool->n_all = n + how->preloads;
+    pool->template = how->preloads ? &pool->places[n] : NULL;
+    for (int i = 0; i < pool->n_all; i++) {
+        struct place *p = &pool->places[i];
+        p->pool = pool;
+        p->due_ms = INT64_MAX;
+        p->resident.home = &ps->home;
+        p->resident.how = how;
+        p->resident.is_echoed = mode >= ECHO_ON;
+    }
+    return 0;
+}
+
+static int pools_init(struct pools *ps, struct stint_err *err)
+{
+    const struct executor_options *o = &ps->o;
+    struct resident_home *home = &ps->home;
+    int n_functions = 0;
+    *home = (struct resident_home){.base = o->base,
+                                   .children = o->children,
+                                   .log = o->log,
+                                   .echo = o->echo,
+                                   .grace_ms = o->grace_ms,
+                                   .nursery = &ps->nursery,
+                                   .env = env_child(o->worker),
+                                   .on_frame = place_on_frame,
+                                   .on_silent = place_on_silent,
+                                   .on_caught_up = place_on_caught_up,
+                                   .on_gone = place_on_gone};
+    snprintf(home->worker, sizeof(home->worker), "%s", o->worker);
+    ps->timer = evtimer_new(o->base, pools_on_timer, ps);
+    ps->pools = calloc((size_t)o->n_pools + 1, sizeof(*ps->pools));
+    if (home->env == NULL || ps->timer == NULL || ps->pools == NULL)
+        return err_set(err, STINT_NOMEM, "out of memory");
+    for (int i = 0; i < o->n_pools; i++, ps->n_pools++) {
+        n_functions += child_pool_is_of_functions(o->pools[i]);
+        if (pool_init(ps, &ps->pools[i], o->pools[i], err) < 0)
+            return -1;
+    }
+    return n_functions == 0 ? 0
+                            : nursery_start(&ps->nursery, o->worker, home->env,
+                                            o->find, o->find_arg, err);
+}
+
+struct executor *children_executor_new(const struct executor_options *o,
+                                       struct stint_err *err)
+{
+    static const struct executor_ops ops = {
+        "children",  pools_start, pools_stop,  pools_tick,
+        pools_close, pools_news,  pools_saved, pools_room};
+    struct pools *ps = calloc(1, sizeof(*ps));
+    if (ps == NULL) {
+        err_set(err, STINT_NOMEM, "out of memory");
+        return NULL;
+    }
+    ps->executor.ops = &ops;
+    ps->o = *o;
+    ps->next_ms = INT64_MAX;
+    buf_init(&ps->frame, FRAME_HEAD + FRAME_BYTES_MAX);
+    buf_init(&ps->news.stderr_tail, NEWS_BYTES);
+    if (pools_init(ps, err) < 0) {
+        pools_free(ps);
+        return NULL;
+    }
+    for (int i = 0; i < ps->n_pools; i++)
+        for (int k = 0; k < ps->pools[i].n_places; k++)
+            if (o->pools[i]->at_first == 0 || k < o->pools[i]->at_first)
+                place_start(&ps->pools[i].places[k]);
+    return &ps->executor;
+}

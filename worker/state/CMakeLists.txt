@@ -1,0 +1,5 @@
+# SPDX-License-Identifier: MIT
+# What a worker knows.
+target_sources(stintworker PRIVATE
+  trouble.c
+  worker.c)
