@@ -5,7 +5,8 @@ target_sources(stintcore PRIVATE
   err.c
   notify.c
   sized.c
-  system_trust.c)
+  system_trust.c
+  version.c)
 
 add_subdirectory(names)
 add_subdirectory(redis)

@@ -216,7 +216,7 @@ static void reaper_send(struct reaper *r, enum script_id id, const char *group,
     script_call(r->caller, id, group, args, fn, arg);
 }
 
-static void call_failed(const struct reaper_group *g, enum script_id id,
+static void step_failed(const struct reaper_group *g, enum script_id id,
                         const struct stint_err *err)
 {
     log_debug(g->reaper->log, log_event("call"),
@@ -245,7 +245,7 @@ static void reaper_on_duty(const struct redisReply *reply,
             g->missed = 1;
         g->due = 0;
         g->look_mono_ms = now_ms + 200;
-        call_failed(g, g->doing, err);
+        step_failed(g, g->doing, err);
         return;
     }
     if (g->doing == SCRIPT_SAMPLE)
@@ -305,7 +305,7 @@ static void reaper_on_delivered(const struct redisReply *reply,
     struct message *m = arg;
     struct reaper *r = m->from->reaper;
     if (reply == NULL) {
-        call_failed(m->from, SCRIPT_DELIVER, err);
+        step_failed(m->from, SCRIPT_DELIVER, err);
         m->from->look_mono_ms = r->clock() + 200;
         message_end(m);
         return;
@@ -359,7 +359,7 @@ static void reaper_on_messages(const struct redisReply *reply,
     struct reaper_group *g = arg;
     g->look_mono_ms = g->reaper->clock() + g->reaper->period_ms;
     if (reply == NULL)
-        call_failed(g, SCRIPT_MESSAGES, err);
+        step_failed(g, SCRIPT_MESSAGES, err);
     for (size_t i = 1; i < reply_n(reply); i++) {
         size_t len;
         const char *text = reply_str(reply, i, &len);
@@ -477,7 +477,7 @@ static void reaper_on_rewound(const struct redisReply *reply,
     reaper_heard(g->reaper);
     g->look_mono_ms = now_ms;
     if (reply == NULL) {
-        call_failed(g, SCRIPT_REWIND, err);
+        step_failed(g, SCRIPT_REWIND, err);
         g->rewind_mono_ms = now_ms + REWIND_AGAIN_MS;
         return;
     }
@@ -574,7 +574,7 @@ static void reaper_on_wake(const struct redisReply *reply,
     g->busy = 0;
     reaper_heard(r);
     if (reply == NULL) {
-        call_failed(g, SCRIPT_WAKE, err);
+        step_failed(g, SCRIPT_WAKE, err);
         g->missed = 1;
         g->look_mono_ms = now_ms + r->period_ms;
         return;

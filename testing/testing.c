@@ -306,14 +306,13 @@ static int bed_connect(struct bed *b, const char *name_space,
     return 0;
 }
 
-void testing_detach(stint_worker *sw)
+/* Takes the worker off its server in memory. */
+static void testing_detach(stint_worker *sw)
 {
     struct bed *b = sw->bed;
     /* If a handler left its call by longjmp, `driven` is still set. */
     struct bed *outer = driven != b ? driven : NULL;
     struct worker *w = &sw->w;
-    if (b == NULL)
-        return;
     driven = b;
     connections_close(sw);
     if (b->executor != NULL)
@@ -346,6 +345,7 @@ static int bed_attach(stint_worker *sw, stint *s, struct stint_err *err)
         return -1;
     }
     sw->bed = b;
+    sw->leave_bed = testing_detach;
     driven = b;
     bed_fill(b);
     int rc = bed_executors(b, err) || bed_connect(b, client_name_space(s), err)

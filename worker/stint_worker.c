@@ -251,7 +251,8 @@ void stint_worker_free(stint_worker *sw)
 {
     if (sw == NULL)
         return;
-    testing_detach(sw);
+    if (sw->bed != NULL)
+        sw->leave_bed(sw);
     if (sw->news_fd >= 0)
         close(sw->news_fd);
     for (int i = 0; i < 2; i++)

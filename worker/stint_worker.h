@@ -117,6 +117,7 @@ struct stint_worker {
     int has_run;  /* it can run once only */
     int is_stuck; /* a function never returned: what it uses is never freed */
     struct bed *bed; /* testing.c; NULL: no test drives it */
+    void (*leave_bed)(stint_worker *sw); /* set together with bed */
 };
 
 /* loop.c. Connects, makes the executors and adds the worker's events to
@@ -179,9 +180,6 @@ void announce_begin(stint_worker *sw);
 void announce_ready(stint_worker *sw);
 void announce_reload(stint_worker *sw, int is_over);
 int64_t announce_tick(stint_worker *sw, int64_t now_ms);
-
-/* testing.c. Leaves its server in memory, if it is on one. */
-void testing_detach(stint_worker *sw);
 
 /* ---- For the supervisor: stint_worker.c ---------------------------------- */
 

@@ -17,15 +17,6 @@
 
 #define FLEET_MS 1000 /* of a cluster: for the part with the fleet's keys */
 
-#define TEXT_OF(x)  TEXT_OF_(x)
-#define TEXT_OF_(x) #x
-
-const char *stint_version(void)
-{
-    return TEXT_OF(STINT_VERSION_MAJOR) "." TEXT_OF(
-        STINT_VERSION_MINOR) "." TEXT_OF(STINT_VERSION_PATCH);
-}
-
 /* Reads all but where Redis is. */
 static int settings_read(struct client_settings *to,
                          const struct stint_options *full,

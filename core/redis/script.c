@@ -161,8 +161,9 @@ static void script_on_reply(const struct redisReply *reply,
     w.fn(NULL, &err, w.arg);
 }
 
-void script_call(struct script_caller *c, enum script_id id, const char *group,
-                 const struct args *args, script_done_fn fn, void *arg)
+void script_call_at(struct script_caller *c, enum script_id id,
+                    const char *group, int64_t now_ms, const struct args *args,
+                    script_done_fn fn, void *arg)
 {
     char key[KEY_CAP], name[64];
     struct stint_err err = {0};
@@ -175,7 +176,7 @@ void script_call(struct script_caller *c, enum script_id id, const char *group,
     args_add_str(&a, "1");
     args_add_str(&a, key);
     args_add_str(&a, SCRIPT_PROTOCOL);
-    args_add_str(&a, "0");
+    args_add_i64(&a, now_ms);
     for (int i = 0; i < args->n; i++)
         args_add(&a, args->argv[i], args->len[i]);
     struct script_wait *w = script_wait_new(c, key, fn, arg);
@@ -193,6 +194,12 @@ void script_call(struct script_caller *c, enum script_id id, const char *group,
         store_call(c->store, a.n, a.argv, a.len, script_on_reply, w);
     }
     args_close(&a);
+}
+
+void script_call(struct script_caller *c, enum script_id id, const char *group,
+                 const struct args *args, script_done_fn fn, void *arg)
+{
+    script_call_at(c, id, group, 0, args, fn, arg);
 }
 
 void script_command(struct script_caller *c, const struct args *args,

@@ -135,6 +135,10 @@ char *script_text(enum script_id id);
  * behind protocol and time, which this function puts before them. */
 void script_call(struct script_caller *c, enum script_id id, const char *group,
                  const struct args *args, script_done_fn fn, void *arg);
+/* As script_call, but the script takes now_ms for the time. 0: Redis's clock. */
+void script_call_at(struct script_caller *c, enum script_id id,
+                    const char *group, int64_t now_ms, const struct args *args,
+                    script_done_fn fn, void *arg);
 
 /* Sends another command; the first argument is its name. */
 void script_command(struct script_caller *c, const struct args *args,

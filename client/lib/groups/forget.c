@@ -17,20 +17,18 @@
 #include "handle/client.h"
 #include "handle/parts.h"
 #include "links/parents.h"
-#include "redis/lua_scripts.h"
 #include "redis/part.h"
 #include "task/task.h"
 
 /* In ms, and its µs are below 2^53 as Lua needs it: in the year 2255. */
-#define END_OF_TIME "9007199254740"
+#define END_OF_TIME INT64_C(9007199254740)
 /* Others are looked at for what they have to tell the group, if they are not more:
  * their clients and reapers tell it, too. */
 #define OTHERS_MAX 100
 
-/* Sends one command; -1: err. *n (may be NULL): the number it answers with; of
- * prune how many were moved, and *more (may be NULL). */
+/* Sends one command; -1: err. *n (may be NULL): the number it answers with. */
 static int forget_ask(struct stint *s, const struct args *a, int64_t *n,
-                      int *more, struct stint_err *err)
+                      struct stint_err *err)
 {
     struct client_answer answer = {0};
     script_command(&s->caller, a, client_keep, &answer);
@@ -42,36 +40,31 @@ static int forget_ask(struct stint *s, const struct args *a, int64_t *n,
         client_reply_free(answer.reply);
         return -1;
     }
-    if (more != NULL) {
-        *n = reply_i64(answer.reply, 1);
-        *more = reply_i64(answer.reply, 2) == 1;
-    } else if (n != NULL) {
+    if (n != NULL)
         *n = answer.reply->integer;
-    }
     client_reply_free(answer.reply);
     return 0;
 }
 
-/* script_call always says "now"; so the call is made by hand. */
-static int forget_step(struct stint *s, const char *base, int64_t *moved,
+/* Calls prune once on the part `name`, at the end of time. */
+static int forget_step(struct stint *s, const char *name, int64_t *moved,
                        int *more, struct stint_err *err)
 {
-    const struct lua_script *prune = &lua_scripts[SCRIPT_PRUNE];
-    char name[64];
+    struct client_answer answer = {0};
     struct args a;
-    snprintf(name, sizeof(name), "stint_%s", prune->name);
     args_init(&a);
-    args_add_str(&a, s->caller.no_functions ? "EVALSHA" : "FCALL");
-    args_add_str(&a, s->caller.no_functions ? prune->sha1 : name);
-    args_add_str(&a, "1");
-    args_add_str(&a, base);
-    args_add_str(&a, SCRIPT_PROTOCOL);
-    args_add_str(&a, END_OF_TIME);
     args_add_i64(&a, REAP_TASKS_MAX);
     args_add_str(&a, "0"); /* ended tasks to be kept */
-    int rc = forget_ask(s, &a, moved, more, err);
+    script_call_at(&s->caller, SCRIPT_PRUNE, name, END_OF_TIME, &a, client_keep,
+                   &answer);
+    s->store->ops->wait(s->store);
     args_close(&a);
-    return rc;
+    if (answer.reply == NULL)
+        return err_set(err, answer.err.code, "%s", answer.err.text);
+    *moved = reply_i64(answer.reply, 1);
+    *more = reply_i64(answer.reply, 2) == 1;
+    client_reply_free(answer.reply);
+    return 0;
 }
 
 struct forgotten {
@@ -105,7 +98,7 @@ static int forget_rest(struct stint *s, const char *name, const char *base,
         snprintf(key[i], sizeof(key[i]), "%s:%s", base, kinds[i]);
         args_add_str(&a, key[i]);
     }
-    int rc = forget_ask(s, &a, NULL, NULL, err);
+    int rc = forget_ask(s, &a, NULL, err);
     args_close(&a);
     return rc;
 }
@@ -122,7 +115,7 @@ static int forget_name(struct stint *s, const char *group,
     args_add_str(&a, "ZREM");
     args_add_str(&a, groups);
     args_add_str(&a, group);
-    int rc = forget_ask(s, &a, NULL, NULL, err);
+    int rc = forget_ask(s, &a, NULL, err);
     args_close(&a);
     if (row != NULL)
         row->registered = 0;
@@ -130,17 +123,16 @@ static int forget_name(struct stint *s, const char *group,
 }
 
 /* Ended tasks of a part, in bounded steps; all of them are added to *n. */
-static int forget_part(struct stint *s, const char *base, int64_t retained,
+static int forget_part(struct stint *s, const char *name, int64_t retained,
                        uint64_t *n, struct stint_err *err)
 {
     int64_t moved = 0;
     int more = 1;
     s->caller.lacks[SCRIPT_PRUNE] = 1; /* forget_step does not try again */
-    script_supply(&s->caller, SCRIPT_PRUNE, base);
     /* Ids kept without a task are not among `retained`. */
     for (int64_t steps = 4 * retained / REAP_TASKS_MAX + 4000;
          more && steps > 0; steps--) {
-        if (forget_step(s, base, &moved, &more, err))
+        if (forget_step(s, name, &moved, &more, err))
             return -1;
         *n += (uint64_t)moved;
     }
@@ -157,7 +149,7 @@ static int forget_parts(struct stint *s, const char *group, int parts, int rest,
         part_name(name, group, k);
         snprintf(base, sizeof(base), "{%s:%s}", s->caller.base, name);
         rc = rest ? forget_rest(s, name, base, err)
-                  : forget_part(s, base, retained, n, err);
+                  : forget_part(s, name, retained, n, err);
     }
     return rc;
 }
@@ -193,7 +185,7 @@ static int group_is_telling(struct stint *s, const char *group,
                      kinds[i]);
             args_add_str(&a, key[i]);
         }
-        int rc = forget_ask(s, &a, &n, NULL, err);
+        int rc = forget_ask(s, &a, &n, err);
         args_close(&a);
         if (rc)
             return -1;
