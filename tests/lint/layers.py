@@ -1,40 +1,112 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""The worker has layers (worker/state/worker.h). A file includes headers of its own
-layer and of those below it only. Run: layers.py SOURCE."""
+"""Holds all includes of the C source against the two tables in the section
+"Folders" of docs/architecture.md. Run: layers.py SOURCE.
+
+The first table names the components, and what each may include of the others.
+The second names every folder. A file may include the headers of its own folder,
+and those of the folders below it in that table."""
 import pathlib
+import posixpath
 import re
 import sys
+from collections.abc import Iterator
 
-# From the lowest to the highest. "worker.h": what all layers above it share.
-LAYERS = ('run', 'worker.h', 'held', 'calls', 'decide', 'top')
-SHARED = ('config', 'config_task', 'trouble', 'trusted', 'worker')
-
-
-def rank(folder, stem):
-    if folder in LAYERS:
-        return LAYERS.index(folder)
-    return LAYERS.index('worker.h' if stem in SHARED else 'top')
+PAGE = 'docs/architecture.md'
+INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]*["<]([^">]+)[">]', re.M)
 
 
-def main():
-    worker = pathlib.Path(sys.argv[1]) / 'worker'
-    headers = {}
-    for path in worker.rglob('*.h'):
-        name = path.relative_to(worker).as_posix()
-        # run/ is in the include path: its headers are named without it.
-        headers[name.removeprefix('run/')] = rank(path.parent.name, path.stem)
-    bad = n = 0
-    for path in sorted(worker.rglob('*.[ch]')):
-        own = rank(path.parent.name, path.stem)
-        for name in re.findall(r'^#include "([^"]+)"', path.read_text(), re.M):
-            n += name in headers
-            if headers.get(name, 0) > own:
-                print(f'{path.relative_to(sys.argv[1])} is below {name}')
-                bad += 1
-    assert n > 100, 'where are the includes?'
-    print(f'{n} includes of the worker: {bad} point upwards')
-    return bad > 0
+def table(page: str, head: str) -> list[list[list[str]]]:
+    """Returns the rows of a table. A cell is the list of its `paths`."""
+    rows = page[page.index(f'\n| {head} |'):].split('\n\n')[0].splitlines()[3:]
+    return [[re.findall(r'`([^`]+)`', cell) for cell in row.split('|')[1:-1]]
+            for row in rows]
+
+
+def covers(place: str, path: str) -> bool:
+    """A place is a file, a folder/ with its own files, or a whole tree/**."""
+    if place.endswith('/**'):
+        return path.startswith(place[:-2])
+    return place in (path, posixpath.dirname(path) + '/')
+
+
+class Layers:
+    def __init__(self, page: str) -> None:
+        self.allowed = {row[0][0]: row[1] for row in table(page, 'component')}
+        self.rank = {folder: -i for i, row in enumerate(table(page, 'folder'))
+                     for folder in row[0]}
+
+    def component(self, path: str) -> str | None:
+        return next((c for c in self.allowed if covers(c, path)), None)
+
+    def headers(self, path: str, name: str, files: dict[str, str]) -> list[str]:
+        """Returns the files that an include may mean; none for the system's."""
+        beside = posixpath.normpath(posixpath.join(posixpath.dirname(path), name))
+        if beside in files:
+            return [beside]
+        roots = [c.removesuffix('/**') for c in self.allowed]
+        found = (posixpath.normpath(f'{root}/{name}') for root in roots)
+        return [header for header in found if header in files]
+
+    def fault(self, path: str, header: str) -> str | None:
+        """Says why a file may not include a header."""
+        own, other = (posixpath.dirname(p) + '/' for p in (path, header))
+        if own == other or other not in self.rank:
+            return None
+        if self.rank[other] >= self.rank[own]:
+            return f'{other} does not stand below {own}'
+        component = self.component(path)
+        assert component is not None
+        if any(covers(place, header) for place in (component, *self.allowed[component])):
+            return None
+        return f'{component} may not include it'
+
+    def faults(self, files: dict[str, str]) -> Iterator[str]:
+        folders = {posixpath.dirname(path) + '/' for path in files}
+        for folder in sorted(self.rank.keys() - folders):
+            yield f'{PAGE} names {folder}, which has no C files'
+        for path, text in files.items():
+            if posixpath.dirname(path) + '/' not in self.rank or not self.component(path):
+                yield f'{path}: {PAGE} does not name its folder'
+                continue
+            for include in INCLUDE.finditer(text):
+                name, is_quoted = include[1], include[0].endswith('"')
+                headers = self.headers(path, name, files) if is_quoted or '/' in name else []
+                if is_quoted and not headers:
+                    yield f'{path}: "{name}" is neither beside it nor a path in a component'
+                for header in headers:
+                    if why := self.fault(path, header):
+                        yield f'{path} includes {header}, but {why}'
+
+
+def check_itself(layers: Layers, files: dict[str, str]) -> None:
+    """Plants each kind of wrong include in the real source."""
+    empty = dict.fromkeys(files, '')
+    known = set(layers.faults(empty))
+    for path, include, why in (
+            ('core/text/new.c', '"task/task.h"', 'does not stand below'),
+            ('core/text/new.c', '<task/task.h>', 'does not stand below'),
+            ('reaper/new.c', '"../worker/calls/calls.h"', 'does not stand below'),
+            ('worker/run/pool/new.c', '"run/program/template.h"', 'does not stand below'),
+            ('client/lib/new.c', '"state/worker.h"', 'may not include'),
+            ('broker/api/new.c', '"redis/script.h"', 'may not include'),
+            ('worker/held/new.c', '"executor.h"', 'neither beside it'),
+            ('worker/attic/new.c', '<stdio.h>', 'does not name')):
+        found = set(layers.faults({**empty, path: f'#include {include}\n'})) - known
+        assert len(found) == 1 and why in min(found), (path, include, found)
+
+
+def main() -> bool:
+    root = pathlib.Path(sys.argv[1])
+    layers = Layers((root / PAGE).read_text())
+    files = {path.relative_to(root).as_posix(): path.read_text()
+             for component in layers.allowed
+             for path in sorted((root / component.removesuffix('/**')).rglob('*.[ch]'))}
+    assert len(files) > 400, 'where are the sources?'
+    check_itself(layers, files)
+    faults = list(layers.faults(files))
+    print(*faults, f'{len(files)} files: {len(faults)} faults', sep='\n')
+    return bool(faults)
 
 
 if __name__ == '__main__':
