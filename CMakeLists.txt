@@ -260,6 +260,7 @@ add_executable(stint-cli
   core/err.c
   core/system_trust.c
   core/task/changes.c
+  core/task/keyed_digest.c
   core/task/keyring.c
   core/task/seal.c
   core/task/unique_key.c

@@ -5,8 +5,8 @@
 
 #include "api.h"
 #include "api_json.h"
+#include "task/keyed_digest.h"
 #include "task/public_json.h"
-#include "task/seal.h"
 #include "task/unique_key.h"
 
 /* Returns `given` with the values of `old` where it says JSON_HIDDEN. Both are
@@ -41,7 +41,7 @@ static bool key_is_default(const json_t *o, const char *function)
         return false;
     bool is_made = !unique_key_make(made, function, json_object_get(o, "args"),
                                     json_object_get(o, "vars")) &&
-                   !(keys.n > 0 && seal_digest(&keys, made));
+                   !keyed_digest(&keys, made);
     keyring_close(&keys);
     return is_made && !strcmp(key, made);
 }

@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "err.h"
+#include "task/keyed_digest.h"
 #include "task/public_json.h"
-#include "task/seal.h"
 #include "text/json_build.h"
 #include "text/json_text.h"
 #include "text/sha1.h"
@@ -89,7 +89,7 @@ static void error_hash(struct look *l, const struct stint_failure *f,
     char key[KEY_CAP];
     snprintf(key, sizeof(key), "%s %s", f->error_digest, f->function);
     sha1_hex(key, strlen(key), hash);
-    l->lacks_memory |= l->keys.n > 0 && seal_digest(&l->keys, hash) != 0;
+    l->lacks_memory |= keyed_digest(&l->keys, hash) != 0;
     hash[HASH_LEN] = '\0';
 }
 

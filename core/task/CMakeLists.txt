@@ -3,6 +3,7 @@
 target_sources(stintcore PRIVATE
   changes.c
   durability.c
+  keyed_digest.c
   keyring.c
   seal.c
   step_value.c

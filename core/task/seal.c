@@ -114,16 +114,6 @@ json_t *seal_make(const struct keyring *k, const char *context, const char *id,
     return o;
 }
 
-int seal_digest(const struct keyring *k, char hex[static 41])
-{
-    unsigned char mac[MAC];
-    if (mac_make(mac, k->unique, hex, strlen(hex)))
-        return -1;
-    for (size_t i = 0; i < 20; i++)
-        snprintf(hex + 2 * i, 3, "%02x", mac[i]);
-    return 0;
-}
-
 /* ---- Opening ------------------------------------------------------------- */
 
 static enum fault box_read(struct box *b, const char *base64)

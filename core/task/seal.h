@@ -27,8 +27,4 @@ int seal_open(const struct keyring *k, const char *context, json_t *o,
 /* Returns the key that encrypts o, if k lacks it; else 0. */
 int64_t seal_lacked_key(const struct keyring *k, const json_t *o);
 
-/* Replaces a digest by one that only holders of the keys can compute. -1: out
- * of memory. */
-int seal_digest(const struct keyring *k, char hex[static 41]);
-
 #endif

@@ -12,6 +12,7 @@
 
 #include "bounds.h"
 #include "err.h"
+#include "keyed_digest.h"
 #include "redis/part.h"
 #include "seal.h"
 #include "sized.h"
@@ -281,7 +282,7 @@ static int task_find_key(char key[static STINT_ID_LEN + 1],
         snprintf(key, STINT_ID_LEN + 1, "%s", f->unique);
     else if (f->unique != NULL || f->hold_ms > 0)
         return unique_key_make(key, f->function, f->args, f->vars) ||
-                       (keys->n > 0 && seal_digest(keys, key))
+                       keyed_digest(keys, key)
                    ? -1
                    : 0;
     return 0;

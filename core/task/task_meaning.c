@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "err.h"
+#include "keyed_digest.h"
 #include "seal.h"
 #include "task.h"
 #include "unique_key.h"
@@ -91,7 +92,7 @@ int unique_key_follow(char key[static 41], const char *old, const char *before,
         return -1;
     int bad = key_make(made, before) || key_make(key, after);
     if (!bad && keys.n > 0 && strncmp(old, made, sizeof(made) - 1) != 0)
-        bad = seal_digest(&keys, made) || seal_digest(&keys, key);
+        bad = keyed_digest(&keys, made) || keyed_digest(&keys, key);
     keyring_close(&keys);
     if (bad)
         return err_set(err, STINT_NOMEM, "out of memory");

@@ -10,7 +10,7 @@
 
 #include "err.h"
 #include "held/held.h"
-#include "task/seal.h"
+#include "task/keyed_digest.h"
 #include "text/error_digest.h"
 #include "text/json_text.h"
 
@@ -130,8 +130,7 @@ static void status_add_digest(const struct worker *w, struct held *h,
     char digest[41];
     size_t len = strlen(h->status);
     error_digest(r->error, digest);
-    if (w->keys.n > 0)
-        check(seal_digest(&w->keys, digest) == 0);
+    check(keyed_digest(&w->keys, digest) == 0);
     snprintf(h->status + len, sizeof(h->status) - len, " #%.*s",
              ERROR_DIGEST_LEN, digest);
 }
