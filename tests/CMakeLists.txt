@@ -531,6 +531,7 @@ set(system_tests
   test_pool_start
   test_preload
   test_shutdown
+  test_verbs
   test_why
   test_zoneless)
 foreach(name IN LISTS system_tests)

@@ -12,6 +12,7 @@ deploy=$here/../../deploy
 exits "users.acl is what lua/ needs" 0 "$deploy/acl"
 mkdir "$tmp/tree"
 cp -r "$deploy/../lua" "$tmp/tree/lua"
+cp -r "$deploy/../schema" "$tmp/tree/schema"
 mkdir "$tmp/tree/deploy"
 cp "$deploy/acl" "$deploy/users.acl" "$tmp/tree/deploy"
 # altered FILE SED: the same tree with a change
@@ -34,7 +35,7 @@ altered lua/stats.lua "\$i redis.call(string.upper('hscan'), base)"
 exits "one that cannot be read" 1 "$tmp/altered/deploy/acl"
 altered lua/stats.lua "\$i local call = redis.call"
 exits "nor under another name" 1 "$tmp/altered/deploy/acl"
-altered deploy/acl 's/"set_limit"/"limits"/'
+altered schema/verbs/groups.toml 's/^duties = \["change"\]/duties = []/'
 exits "a function that no role has" 1 "$tmp/altered/deploy/acl" --write
 contains "is named" "no role may call set_limit" "$errout"
 altered deploy/users.acl "/stint-monitor/s/+info/+info +slowlog|get/"

@@ -17,8 +17,8 @@ const LIVE = ['QUEUED', 'ASSIGNED', 'RUNNING'];
 const REFUSALS = ['NOTFOUND', 'STATE', 'EXISTS'];
 
 // As core/task/changes.c. done: the states in which a repeated call finds its task.
-/** @type {Record<string, {verb: string, states: string[], done?: string[],
- *     frees?: boolean, isDue?: (task: any, options: any) => boolean}>} */
+/** @type {Record<string, {verb: import('./verbs.js').Verb, states: string[],
+ *     done?: string[], frees?: boolean, isDue?: (task: any, options: any) => boolean}>} */
 export const CHANGES = {
     'stop': {verb: 'stop_task', states: LIVE, done: ['STOPPED'], frees: true},
     'requeue': {verb: 'requeue_task', states: ENDED, done: LIVE},

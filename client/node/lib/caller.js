@@ -167,8 +167,9 @@ export class Caller {
         }
     }
 
-    // Repeats a call until there is a reply. Sets seen.isRepeated if Redis may
-    // have carried it out more than once.
+    /** Repeats a call until there is a reply. Sets seen.isRepeated if Redis may
+     * have carried it out more than once.
+     * @param {import('./verbs.js').Verb} verb */
     call(verb, group, args, seen = {}) {
         return this.timed().#call(verb, group, args, seen);
     }

@@ -7,7 +7,7 @@ const SPREAD_TRIES = 20; // of others' changes in a row
 /** @param {import('./caller.js').Caller} caller
  * @param {import('./groups.js').Groups} groups
  * @param {string} group
- * @param {string} verb
+ * @param {import('./verbs.js').Verb} verb
  * @param {string[]} args */
 export async function settingsChange(caller, groups, group, verb, args = []) {
     if (typeof group !== 'string')

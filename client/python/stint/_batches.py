@@ -17,6 +17,7 @@ from ._script import Failed
 from ._status import ENDED, State
 from ._task import Task
 from ._text import time_write
+from ._verbs import Verb
 
 HOME = "main"  # the group that keeps all batches
 COUNTS = ("pending", "completed", "failed", "timeout", "stopped", "expired",
@@ -47,7 +48,7 @@ class Batch:
         self.link, self.name = link, name
         self.parts: list[str] = []
 
-    def _home(self, verb: str, *args: str) -> list[Any]:
+    def _home(self, verb: Verb, *args: str) -> list[Any]:
         try:
             return self.link.caller.call(verb, HOME, self.name, *args)[1:]
         except Failed as why:
@@ -106,7 +107,7 @@ class Batch:
                  for one in words for id, st in self._search(part, one)}
         return sorted(found, key=found.__getitem__)
 
-    def _each(self, states: str, verb: str, *args: str) -> None:
+    def _each(self, states: str, verb: Verb, *args: str) -> None:
         """Leaves out members that have changed meanwhile. Raises the first
         other refusal when all others are done."""
         refused = None

@@ -6,9 +6,10 @@ from typing import Any
 
 from ._link import Link
 from ._text import part_name, time_write
+from ._verbs import Verb
 
 
-def call_parts(link: Link, verb: str, group: str,
+def call_parts(link: Link, verb: Verb, group: str,
                *args: str) -> list[list[Any]]:
     link.groups_wanted(group)
     return [link.call(verb, part_name(group, k), *args)

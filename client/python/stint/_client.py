@@ -28,6 +28,7 @@ from ._seal import keys_load
 from ._step_value import signal_encode
 from ._task import GROUP, Task, options_read
 from ._text import part_name
+from ._verbs import Verb
 from ._watch import Watch
 from ._why import Why
 
@@ -494,7 +495,7 @@ class Client:
 
     # ---- Changing -----------------------------------------------------------
 
-    def _change(self, verb: str, group: str | None, id: str,
+    def _change(self, verb: Verb, group: str | None, id: str,
                 done: tuple[str, ...], *more: str) -> str:
         """Returns the script's word. A repeated call that finds the task in a
         state of `done` has succeeded before."""

@@ -8,6 +8,7 @@ from typing import Any
 from ._errors import Error, NotFound
 from ._link import Link
 from ._text import part_name, time_write
+from ._verbs import Verb
 
 Rows = list[dict[str, Any]]
 
@@ -80,7 +81,7 @@ def stats(link: Link, group: str) -> dict[str, Any]:
             "paused": any(int(r[18]) for r in rows)}
 
 
-def setting_change(link: Link, verb: str, group: str, *args: str) -> None:
+def setting_change(link: Link, verb: Verb, group: str, *args: str) -> None:
     """Changes part 0, and copies its settings until they stay the same. So the
     last change wins in all parts."""
     link.groups_wanted(str(group))

@@ -17,6 +17,7 @@ from ._open import Cluster, Opened, connect
 from ._script import Caller, Failed, Library
 from ._task import GROUP, Task
 from ._text import part_name, part_of_id
+from ._verbs import Verb
 
 REGISTER_AGAIN_S = 10.0
 
@@ -64,7 +65,7 @@ class Link:
             if pool is not None:
                 pool.disconnect()
 
-    def call(self, verb: str, group: str | None, *args: Any) -> list[Any]:
+    def call(self, verb: Verb, group: str | None, *args: Any) -> list[Any]:
         """Calls a script. Raises Error."""
         try:
             return self.caller.call(verb, group, *args)

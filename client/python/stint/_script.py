@@ -17,6 +17,7 @@ from ._errors import Error, error
 from ._evalsha import Scripts
 from ._generated import SCRIPT_LIBRARY
 from ._primary import Primary
+from ._verbs import Verb
 
 PROTOCOL = "1"
 
@@ -213,7 +214,7 @@ class Caller:
         self.command("SCRIPT LOAD", self._scripts.text(verb))
         return self.command("EVALSHA", self._scripts.sha1(verb), *words)
 
-    def _fcall(self, verb: str, group: str | None, args: Any) -> list[Any]:
+    def _fcall(self, verb: Verb, group: str | None, args: Any) -> list[Any]:
         reply = text_of(self._send(verb, (1, self.key(group), PROTOCOL, "0",
                                           *args)))
         if not isinstance(reply, list) or not reply:
@@ -236,7 +237,7 @@ class Caller:
             if not self._lacks_functions(why):
                 raise
 
-    def once(self, verb: str, group: str | None, *args: Any) -> list[Any]:
+    def once(self, verb: Verb, group: str | None, *args: Any) -> list[Any]:
         """Tries a call once. Raises Failed; after NOSCRIPT try again."""
         if not self._is_loaded and not _memory.active:
             self.load(None)
@@ -248,7 +249,7 @@ class Caller:
                 self.load(group)
             raise
 
-    def call(self, verb: str, group: str | None, *args: Any) -> list[Any]:
+    def call(self, verb: Verb, group: str | None, *args: Any) -> list[Any]:
         """Repeats a call until there is a reply. Raises Failed."""
         with self.deadline.call():
             self.deadline.tries = 0

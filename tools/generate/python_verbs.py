@@ -1,0 +1,12 @@
+# SPDX-License-Identifier: MIT
+"""Writes the type by which mypy checks the names of verbs."""
+import prose
+import verbs
+from source import Source
+
+
+def write(source: Source) -> str:
+    names = ', '.join(f'"{verb.name}"' for verb in verbs.load(source))
+    return ('"""The verbs: the functions that Stint has in Redis."""\n'
+            'from typing import Literal\n\n'
+            f'Verb = Literal[\n{prose.wrap(names, 79, "    ", "    ")}]\n')
