@@ -6,8 +6,9 @@ How a run is interrupted depends on where it runs:
 - The main thread gets SIGURG. Its handler raises Cancelled, which ends
   time.sleep and the like. Processes without a handler ignore SIGURG.
 - Another thread gets Cancelled at its next line of Python. A call that blocks
-  does not end. Within logging and our output it comes afterwards: _shield.py.
-- An asyncio task is cancelled."""
+  does not end.
+- An asyncio task is cancelled.
+Within logging and our output, a thread gets Cancelled later (_shield.py)."""
 from __future__ import annotations
 
 import asyncio
@@ -77,6 +78,11 @@ class Gate:
 def by_signal(_: Gate) -> None:
     """The handler of SIGURG has to call `raise_if_due`."""
     signal.pthread_kill(threading.main_thread().ident or 0, signal.SIGURG)
+
+
+def in_the_main_thread() -> Way:
+    Shield()
+    return by_signal
 
 
 def in_this_thread() -> Way:

@@ -84,13 +84,10 @@ class Session:
         loop.on_open = partial(self._queue.put, True)
         self._frames = Frames()
         self._reading = threading.Lock()  # held while the reader runs
-        self._main = threading.main_thread().ident
-        self._sending = 0  # frames that the main thread is sending
         self._quits = False  # Ctrl-C was pressed
         self._prepare_hello()
         _leftovers.install()
-        if threads:
-            _shield.install()
+        _shield.install()
         if not self.is_guest:
             signal.signal(signal.SIGURG, self._raise_if_due)
 
@@ -126,17 +123,12 @@ class Session:
         if run is not None:
             o = dict(o, run=run.run_id)
         data = frame(_json.dumps(o, JSON_DEPTH_MAX + 1))
-        in_main = threading.get_ident() == self._main
         _shield.enter()
-        self._sending += in_main
         try:
             with self._lock:
                 if run is None or not run._is_over:
                     self._write(data)
         finally:
-            if in_main:
-                self._sending -= 1
-                self._raise_if_due()
             _shield.leave()
 
     def _send_of_run(self, run: Run, o: Frame) -> None:
@@ -171,9 +163,10 @@ class Session:
     # ---- Cancelling ---------------------------------------------------------
 
     def _raise_if_due(self, *_: object) -> None:
-        """Raises Cancelled in the main thread, but never within a frame."""
+        """Raises Cancelled in the main thread, but not behind a shield."""
         alone = self._alone
-        if alone and alone.gate.way is _gate.by_signal and self._sending == 0:
+        if (alone and alone.gate.way is _gate.by_signal
+                and not _shield.puts_off(alone.gate.catch_up)):
             alone.gate.raise_if_due()
 
     def _cancel(self, active: _Active, reason: str) -> None:
@@ -354,7 +347,7 @@ class Session:
             out = self._do(active, _gate.in_this_thread())
         else:
             _run.set_current(active.run)
-            out = self._do(active, _gate.by_signal)
+            out = self._do(active, _gate.in_the_main_thread())
             _run.set_current(None)
         self._answer(active, out)
         if self._quits:

@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: MIT
 """Puts off the interruption of a thread while it holds a lock that runs share.
 
-An exception from another thread can arrive between `acquire` and `try`, and
-then nobody releases the lock. So a thread calls `enter` before it takes such a
-lock, and `leave` after it has released it. logging has no hooks for that, so
-`install` wraps its functions. Outside a run the wrappers change nothing."""
+An exception from a signal or another thread can arrive between `acquire` and
+`try`, and then nobody releases the lock. So a thread calls `enter` before it
+takes such a lock, and `leave` after it has released it. logging has no hooks
+for that, so `install` wraps its functions. Outside a run the wrappers change
+nothing."""
 from __future__ import annotations
 
 import functools
@@ -33,6 +34,16 @@ def enter() -> None:
     if shield is not None:
         with shield.lock:
             shield.depth += 1
+
+
+def puts_off(interrupt: Callable[[], None]) -> bool:
+    """For a signal's handler. Returns True if this thread holds such a lock.
+    Then `leave` calls the function."""
+    shield: Shield | None = getattr(_here, "shield", None)
+    if shield is None or not shield.depth:
+        return False
+    shield.put_off = interrupt
+    return True
 
 
 def leave() -> None:

@@ -198,16 +198,16 @@ class Slow:
 
 @task
 def logs(where):
-    handler = logging.StreamHandler()
+    run, handler = current_run(), logging.StreamHandler()
     log = logging.Logger("log")
     log.addHandler(handler)
     owner, name = {"handler": (handler, "lock"), "flush": (handler, "lock"),
                    "module": (logging, "_lock"),
-                   "output": (current_run()._send.__self__, "_lock")}[where]
+                   "output": (run._send.__self__, "_lock")}[where]
     plain, lock = getattr(owner, name), threading.RLock()
     setattr(owner, name, Slow(lock))
     try:
-        {"flush": handler.flush, "output": lambda: print(end="text")}.get(
+        {"flush": handler.flush, "output": lambda: run.log("text")}.get(
             where, lambda: log.error("text"))()
         while True:
             time.sleep(0.01)
@@ -339,6 +339,15 @@ class InEachMode:
 
 
 class WithDef(InEachMode):
+    def test_a_cancel_leaves_no_lock_of_logging_or_of_the_output_taken(self):
+        for where in "handler", "flush", "module", "output":
+            with self.subTest(where):
+                self.d = self.start()
+                answer = self.cancel("logs", where)
+                while answer["type"] == "output":
+                    answer = self.d.get()
+                self.assertIs(answer["result"], False)
+
     def test_a_plain_decorator_around_async_def(self):
         self.assertEqual(self.ask("decorated", 0)["result"], "t")
         self.assertEqual(self.cancel("decorated", 60)["error"],
@@ -385,15 +394,6 @@ class DefOnThreads(WithDef, Case):
                 self.begin("meets", id=id)
             self.assertEqual([self.d.get()["result"] for _ in range(8)],
                              [10] * 8)
-
-    def test_a_cancel_leaves_no_lock_of_logging_or_of_the_output_taken(self):
-        for where in "handler", "flush", "module", "output":
-            with self.subTest(where):
-                self.d = self.start()
-                answer = self.cancel("logs", where)
-                while answer["type"] == "output":
-                    answer = self.d.get()
-                self.assertIs(answer["result"], False)
 
 
 class AsyncAlone(WithAsync, Case):
