@@ -118,7 +118,7 @@ def done(value: Any, codec: Codec) -> Frame:
     if value is None:
         return {"type": "done"}
     try:
-        data = value if codec.is_plain else codec.encode(value)
+        data = value if codec.is_plain else codec.encode_result(value)
         size = len(_json.dumps(data).encode("utf-8"))
     except _json.Unfit as why:
         raise _final(TypeError("the result %s" % why)) from None

@@ -94,8 +94,7 @@ class Signature:
     def _encode(self, p: Parameter, value: Any) -> Any:
         codec = self._codecs[p.name]
         data = codec.encode(value)
-        if data is value and value is not p.default and (
-                self._is_sure or not codec.is_plain):
+        if data is value and value is not p.default:
             codec.check(data)
         return data
 

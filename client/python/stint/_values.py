@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: MIT
 """Turns values into plain JSON and back by their annotation, with pydantic.
 
-What JSON holds by itself travels as it is. Any other value travels only if its
-annotation brings back the same value, so that no type changes silently.
+Under an annotation that JSON holds by itself, a value travels as it is, and
+nobody checks it: Python does not either. A value that is no JSON travels only
+if its annotation brings back the same value, so that no type changes silently.
 pydantic is imported only when a value needs it."""
 from __future__ import annotations
 
@@ -14,6 +15,7 @@ import json
 import sys
 import types
 import typing
+from collections.abc import Iterator
 from functools import cached_property
 from typing import Any
 
@@ -23,9 +25,11 @@ from ._json import Unfit
 NEEDS = "needs a package: pip install 'pydantic>=2.10'"
 
 _SCALARS = (Any, object, None, type(None), bool, int, float, str, Ellipsis)
+_UNIONS = (typing.Union, getattr(types, "UnionType", typing.Union))
 _LISTS = (list, tuple, abc.Sequence, abc.MutableSequence, abc.Collection,
-          abc.Iterable, typing.Union, getattr(types, "UnionType", list))
+          abc.Iterable, *_UNIONS)
 _DICTS = (dict, abc.Mapping, abc.MutableMapping)
+_MANY = (list, set, frozenset)
 _CONFIG = {"ser_json_bytes": "base64", "val_json_bytes": "base64"}
 
 
@@ -50,6 +54,13 @@ def _is_plain(kind: Any, outer: tuple[Any, ...] = ()) -> bool:
     return all(_is_plain(one, (*outer, kind)) for one in args)
 
 
+def _has_choice(kind: Any) -> bool:
+    """Does the annotation have a union of more than a type and None?"""
+    args = [one for one in typing.get_args(kind) if one is not type(None)]
+    return (typing.get_origin(kind) in _UNIONS and len(args) > 1) or any(
+        map(_has_choice, args))
+
+
 def _members(v: Any) -> Any:
     """Returns what a model or a dataclass consists of, or else the value."""
     if dataclasses.is_dataclass(v):
@@ -72,6 +83,36 @@ def _is_same(a: Any, b: Any) -> bool:
     if isinstance(x, list) and isinstance(y, list):
         return len(x) == len(y) and all(map(_is_same, x, y))
     return bool(x == y)
+
+
+def _changes(a: Any, b: Any) -> Iterator[tuple[type, type]]:
+    """Yields the types at each place where two values have different ones."""
+    x, y = _members(a), _members(b)
+    if isinstance(x, dict) and isinstance(y, dict):
+        for key in x.keys() & y.keys():
+            yield from _changes(x[key], y[key])
+        if isinstance(b, dict):
+            yield from _changes(list(x), list(y))
+    elif isinstance(x, _MANY) and isinstance(y, _MANY):
+        for one, other in zip(x, y):
+            yield from _changes(one, other)
+    elif type(a) is not type(b):
+        yield type(a), type(b)
+
+
+def _refuse_text_for_bytes(given: Any, read: Any) -> None:
+    """Text for a date means that date. Text for bytes would become others."""
+    if (str, bytes) in _changes(given, read):
+        raise Unfit("holds text where its annotation has bytes: pass "
+                    "text.encode(), or annotate str")
+
+
+def _not_brought_back(value: Any, read: Any) -> Unfit:
+    for was, arrives in _changes(value, read):
+        return Unfit("holds a %s that would arrive as a %s: convert it "
+                     "yourself, or annotate only one of the two"
+                     % (was.__name__, arrives.__name__))
+    return Unfit("holds a value that its annotation would not bring back")
 
 
 def _pydantic() -> Any:
@@ -99,25 +140,19 @@ class Codec:
     def __init__(self, kind: Any = Any) -> None:
         self._kind = kind
         self.is_plain = _is_plain(kind)
+        self._has_choice = _has_choice(kind)
 
-    def _adapt(self, **config: Any) -> Any:
-        """Returns None if pydantic is missing, or does not know the type."""
-        pydantic = _pydantic()
+    @cached_property
+    def _adapter(self) -> Any:
+        """None if pydantic is not needed, missing, or does not know it."""
+        pydantic = None if self.is_plain else _pydantic()
         if pydantic is None:
             return None
         try:  # in a list, since a class by itself takes no config
             return pydantic.TypeAdapter(
-                types.GenericAlias(list, self._kind), config=config)
+                types.GenericAlias(list, self._kind), config=_CONFIG)
         except pydantic.PydanticUserError:
             return None
-
-    @cached_property
-    def _adapter(self) -> Any:
-        return None if self.is_plain else self._adapt(**_CONFIG)
-
-    @cached_property
-    def _checker(self) -> Any:
-        return self._adapt(coerce_numbers_to_str=True)
 
     @cached_property
     def _lacks_package(self) -> bool:
@@ -129,14 +164,8 @@ class Codec:
 
     def check(self, data: Any) -> None:
         """Refuses JSON that is no value of the annotation."""
-        if not self.is_plain:
-            self._read(data)
-        elif type(data) is not self._kind and self._kind is not Any \
-                and self._checker is not None:
-            try:
-                self._checker.validate_python([data])
-            except ValueError as e:
-                raise _misfit(e) from None
+        if self._adapter is not None:
+            _refuse_text_for_bytes(data, self._read(data))
 
     def encode(self, value: Any) -> Any:
         """Returns the value as plain JSON."""
@@ -149,26 +178,49 @@ class Codec:
             if self._adapter is None:
                 raise Unfit("%s. Its annotation %s" % (why, NEEDS)) from None
         try:
-            return self._write(self._adapter.validate_python([value]))
+            boxed = self._adapter.validate_python([value])
+            _refuse_text_for_bytes(value, boxed[0])
+            return self._write(boxed)
         except Unfit:
             raise
         except ValueError as e:
             raise _misfit(e) from None
 
+    def encode_result(self, value: Any) -> Any:
+        """A result that is plain JSON need not fit: the task's work is done."""
+        data = self.encode(value)
+        if data is value and self._adapter is not None:
+            try:
+                read = self._read(data)
+            except Unfit:
+                return data
+            _refuse_text_for_bytes(data, read)
+        return data
+
     def _write(self, boxed: list[Any]) -> Any:
+        read = boxed[0]
         for by_alias in True, False:  # a model may read only one of them
             data = json.loads(self._adapter.dump_json(
                 boxed, by_alias=by_alias, round_trip=True, warnings="error"))[0]
             _json.check(data)
             try:
-                if _is_same(boxed[0], self._read(data)):
-                    return data
+                read = self._read(data)
             except Unfit:
-                pass
-        raise Unfit("holds a value that its annotation would not bring back")
+                continue
+            if _is_same(boxed[0], read):
+                return data
+        raise _not_brought_back(boxed[0], read)
+
+    def _fits_as_it_is(self, data: Any) -> bool:
+        """Text stays text under `Path | str`; pydantic would take the first."""
+        try:
+            return self._has_choice and _is_same(
+                self._adapter.validate_python([data], strict=True)[0], data)
+        except ValueError:
+            return False
 
     def _read(self, data: Any) -> Any:
-        if self._adapter is None:
+        if self._adapter is None or self._fits_as_it_is(data):
             return data
         try:
             return self._adapter.validate_json(json.dumps([data]))[0]

@@ -10,7 +10,7 @@ import unittest
 from datetime import date, datetime, timedelta, timezone
 from decimal import Decimal
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Optional, TypedDict
+from typing import TYPE_CHECKING, Any, Optional, TypedDict, Union
 from uuid import UUID
 from zoneinfo import ZoneInfo
 
@@ -62,6 +62,7 @@ CASES = [
     (Order, Order(orderId=ID, due=date(2026, 1, 2)),
      {"orderId": str(ID), "due": "2026-01-02"}),
     (Optional[UUID], None, None),
+    (Union[int, UUID], ID, str(ID)),
     (dict[int, list[date]], {1: [date(2026, 1, 2)]}, {"1": ["2026-01-02"]}),
 ]
 got = []
@@ -129,8 +130,8 @@ class Values(unittest.TestCase):
                 self.assertRaises(stint.Refused, echo_of(kind).delay, value)
 
     def test_wrong_values_fail_in_the_caller_and_stay_secret(self):
-        for kind, value in ((datetime, "a secret"), (int, "a secret"),
-                            (list[int], ["a secret"]), (Size, "a secret"),
+        for kind, value in ((datetime, "a secret"), (Size, "a secret"),
+                            (list[date], ["a secret"]),
                             (Order, {"orderId": "a secret"}), (UUID, NOW),
                             (UUID, None)):
             with self.subTest(kind), self.assertRaisesRegex(
@@ -139,11 +140,46 @@ class Values(unittest.TestCase):
             self.assertNotIn("a secret", str(why.exception))
 
     def test_plain_annotations_change_nothing(self):
-        for kind, value in ((int, "7"), (str, 7), (float, 1),
+        for kind, value in ((int, "7"), (str, 7), (float, 1), (str, None),
+                            (int, 1.5), (int, "seven"), (list[int], ["a"]),
                             (tuple[int, int], [1, 2]), (Row, {"a": 1, "b": 2})):
             back = echo_of(kind).delay(value).get()
             self.assertEqual((back, type(back)), (value, type(value)))
         mixed.delay(1, n=None).get()
+
+    def test_plain_json_stays_if_the_annotation_takes_it_as_it_is(self):
+        for kind, value in ((Union[str, Path], "a"), (Union[Path, str], "a"),
+                            (Union[bytes, str], "abcd"),
+                            (Union[date, str], "2026-01-02"),
+                            (Union[UUID, str], str(ID)),
+                            (Union[Size, str], "s"), (Union[Decimal, int], 1),
+                            (Union[Decimal, float], 0.5),
+                            (Union[Line, dict], {"price": 1, "photo": ""})):
+            with self.subTest(kind):
+                back = echo_of(kind).delay(value).get()
+                self.assertEqual((back, type(back)), (value, type(value)))
+
+    def test_a_value_that_would_arrive_as_another_type_is_told_so(self):
+        for kind in Union[str, Path], Union[Path, str]:
+            self.assertRaisesRegex(
+                stint.Refused, "a PosixPath that would arrive as a str: conv",
+                echo_of(kind).delay, Path("a"))
+
+    def test_text_is_not_taken_for_bytes(self):
+        for kind, value in ((bytes, "abcd"), (list[bytes], [b"a", "abcd"]),
+                            (set[bytes], ["abcd"]),
+                            (dict[bytes, int], {"abcd": 1}),
+                            (Line, {"price": 1, "photo": "abcd"})):
+            with self.subTest(kind):
+                self.assertRaisesRegex(stint.Refused, "text where its",
+                                       echo_of(kind).delay, value)
+
+        @task
+        def text() -> bytes:
+            return "abcd"
+
+        self.assertRaisesRegex(stint.TaskFailed, "text where its",
+                               text.delay().get)
 
     def test_a_result_that_does_not_fit_fails_once(self):
         self.assertRaisesRegex(stint.TaskFailed, "the result does not fit",
