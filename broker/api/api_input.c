@@ -94,8 +94,7 @@ bool input_time(struct http_call *c, const char *name, const char *text)
 
 bool query_time(struct http_call *c, const char *name)
 {
-    const char *text = call_query(c, name);
-    return !text || !strcmp(text, "0") || input_time(c, name, text);
+    return input_time(c, name, call_query(c, name));
 }
 
 /* ---- The query ------------------------------------------------------------ */

@@ -76,7 +76,7 @@ TEST(test_refused)
     }
 }
 
-/* What a person types: 1970 is never meant. */
+/* What a person types: a number in 1970 is never meant, except 0. */
 TEST(test_typed)
 {
     static const struct {
@@ -89,7 +89,8 @@ TEST(test_typed)
         {"2026-12-25 10:30", "write 2026-12-25T10:30:00Z"},
         {"2026-12-25T10:30:15", "write 2026-12-25T10:30:15Z"},
         {"1000", "1000 is no time: write +60s"},
-        {"0", "0 is no time"},
+        {"1", "1 is no time"},
+        {"0", NULL}, /* as for programs */
         {"20261399", "ten digits of seconds"},
         {"999999999", "ten digits of seconds"},
         {"10000000000", "ten digits of seconds"},

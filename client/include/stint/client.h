@@ -112,8 +112,8 @@ typedef struct stint_task stint_task;
 
 /* For programs whose users type times: refuses a number that is no plausible
  * time, such as 20261225 or 1000, which would be in 1970 (seconds since the
- * epoch have ten digits from 2001 to 2286), and a date without a zone. Any other
- * text is fine here: whoever takes it says what is wrong with it. Errors:
+ * epoch have ten digits from 2001 to 2286), and a date without a zone. 0 and any
+ * other text are fine here: whoever takes it says what is wrong with it. Errors:
  * INVALID; the text shows how to write a date. */
 STINT_API STINT_CHECKED int stint_time_check(const char *text,
                                              struct stint_err *err);

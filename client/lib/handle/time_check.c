@@ -38,7 +38,7 @@ int stint_time_check(const char *text, struct stint_err *err)
     int is_number = n > 0 && text[n] == '\0';
 
     if (time_text_read(text, &ms, &relative) == 0 &&
-        (!is_number || time_has_ten_digits(ms)))
+        (!is_number || ms == 0 || time_has_ten_digits(ms)))
         return 0;
     if (date_guess(text, date) == 0)
         return err_set(err, STINT_INVALID, "%.40s is no time: write %s", text,
