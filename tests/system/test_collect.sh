@@ -128,7 +128,7 @@ for kind in "${!how[@]}"; do
         exits "one is stopped" 0 "$STINT" stop-task "${ids[1]}"
         equal "the others go on" "COMPLETED 3 STOPPED COMPLETED 3" "$(ends)"
         queue noop ok ok
-        if [ "$kind" = node ]; then
+        if [ "$kind" = node ] || [ "$kind" = python ]; then
             until_true 10 "a function for one task gives them back" \
                 grep -q "release id=${ids[1]} .*it needs" "$tmp/$kind.log"
             exits "until they are stopped" 0 "$STINT" stop-task "${ids[@]}"

@@ -23,9 +23,6 @@ from ._run import Run
 def _invoke(run: Run, handler: Handler) -> Any:
     if handler.collects:
         return handler.fn(list(run.runs or [run]))
-    if run.runs:
-        raise TypeError("the worker collects tasks of %s: it needs "
-                        "@task(collect=True)" % run.function)
     args, vars = handler.signature.decode(run.args, run.vars)
     return handler.fn(*args, **vars)
 

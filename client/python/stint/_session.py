@@ -232,6 +232,10 @@ class Session:
         if run.function not in handlers:
             self._unrun(run, "there is no function %s here" % run.function)
             return
+        if run.runs and not handlers[run.function].collects:
+            self._unrun(run, "the worker collects tasks of %s: it needs "
+                        "@task(collect=True)" % run.function)
+            return
         active = _Active(run, handlers[run.function])
         run._overlaps = self.is_guest or o.get("concurrent") is True
         if o.get("concurrent") is not True:
