@@ -68,7 +68,7 @@ run cpu c
 run nowhere n
 worker one
 one=$worker_pid
-wait_for s g m c n
+wait_for s g m c
 equal "a run sees its directory, umask, limits and variables" "$tmp/dir
 0027
 100
@@ -81,8 +81,10 @@ contains "set-user-ID programs work if wanted" "NoNewPrivs:	0" \
 equal "too much memory fails" FAILED "$(field status m)"
 contains "and it was told so" "memory exhausted" "$(text output m)"
 contains "too much CPU time is SIGXCPU" "SIGXCPU" "$(text error c)"
-equal "a step that fails is named" \
-    "cannot run true: cwd /nope: No such file or directory" "$(text error n)"
+until_true 10 "a step that fails is named" grep -q \
+    "release id=n .*cannot run true: cwd /nope: No such file or directory" \
+    "$tmp/one.log"
+exits "its task waits until it is stopped" 0 "$STINT" stop-task n
 
 # ---- Daemons -----------------------------------------------------------------
 

@@ -66,6 +66,31 @@ until_true 30 "and why says so" \
     why_says unknown "it cannot run typo: the child does not know it"
 leave
 
+# ---- Programs that cannot be started ----------------------------------------------
+
+echo '{"tasks": {"tool": {"exec": ["./tool", "{args}"]},
+                 "many": {"exec": ["./tool"], "collect": {"tasks": 2}},
+                 "named": {"exec": ["{args.0}"]},
+                 "alone": {"child": ["./child"], "processes": 1}}}' >worker.json
+queue kid alone '["pid"]'
+queue single tool '[1]'
+queue member many '[]'
+queue wrong named '["./none"]'
+queue right named '["true"]'
+serve programs --config worker.json
+ends FAILED wrong
+ends COMPLETED right
+until_true 10 "the worker says why" logged programs \
+    "it cannot run tool: cannot run ./tool: No such file or directory"
+until_true 10 "a call goes back, too" logged programs "release id=member"
+printf '#!/bin/sh\n' >new && chmod +x new && mv new tool
+printf '#!/bin/sh\nexec python3 stint.py\n' >new && chmod +x new && mv new child
+ends COMPLETED single member kid
+for id in single member kid; do
+    equal "$id has lost no attempt" 0 "$(field times_failed $id)"
+done
+leave
+
 # ---- Settings -------------------------------------------------------------------
 
 exits "--threads needs Python" 2 "$STINT" worker --node stint.py --threads 2

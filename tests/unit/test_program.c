@@ -222,20 +222,28 @@ TEST(test_cannot_start)
     char *missing[] = {(char *)"touch", (char *)"{args.3}", NULL};
     char *var[] = {(char *)"echo", (char *)"a{vars.none}", NULL};
     char *nothing[] = {(char *)"no-such-program-here", NULL};
-    char *path[] = {(char *)"/no/such/program", NULL};
+    char *path[] = {(char *)"/no/such/program", (char *)"{args.0}", NULL};
+    char *chosen[] = {(char *)"/no/{vars.size}", NULL};
     struct fixture f;
 
     setup(&f);
     run_argv(&f, missing, 60000);
     assert_int_equal(f.outcome, RUN_FAILED);
     assert_string_equal(f.error, "args.3 is missing");
+    assert_false(f.evidence.is_unrun);
+    run_argv(&f, chosen, 60000);
+    assert_string_equal(f.error, "cannot run /no/10x10: "
+                                 "No such file or directory");
+    assert_false(f.evidence.is_unrun);
     run_argv(&f, var, 60000);
     assert_string_equal(f.error, "vars.none is missing");
     run_argv(&f, nothing, 60000);
     assert_int_equal(f.outcome, RUN_FAILED);
     assert_string_equal(f.error, "cannot run no-such-program-here: "
                                  "No such file or directory");
+    assert_true(f.evidence.is_unrun);
     run_argv(&f, path, 60000);
+    assert_true(f.evidence.is_unrun);
     assert_int_equal(f.outcome, RUN_FAILED);
     assert_string_equal(f.error, "cannot run /no/such/program: "
                                  "No such file or directory");
@@ -289,6 +297,7 @@ TEST(test_long_argument)
     assert_int_equal(f.outcome, RUN_FAILED);
     assert_non_null(strstr(f.error, "cannot run true: an argument is longer"));
     assert_non_null(strstr(f.error, "from its standard input"));
+    assert_false(f.evidence.is_unrun);
     free(text);
     teardown(&f);
 }

@@ -104,12 +104,13 @@ void rooms_look(struct worker *w)
     const struct child_pool *pool = NULL;
     struct room_query q;
     int claims = 0, has_trouble = 0;
+    int has_processes = c->n_pools > 0 || c->executors[EXECUTOR_PROGRAM];
     r->is_tight = r->narrowest = r->n_full = r->n_down = 0;
     r->widest = r->least = ROOM_DOWN;
     r->look++;
     if (c->awaits_functions && room_ask(w, &c->any, &q))
         has_trouble = trouble_note(w, &q);
-    for (int i = 0; i < c->n_types && c->n_pools > 0; i++) {
+    for (int i = 0; i < c->n_types && has_processes; i++) {
         struct task_type *t = &c->types[i];
         t->room = INT_MAX;
         if (room_ask(w, t, &q)) {

@@ -2,6 +2,7 @@
 # Small tools for descriptors, /proc and lists of strings.
 target_sources(stintworker PRIVATE
   echo.c
+  pause.c
   proc_file.c
   quantity.c
   quiet_write.c

@@ -10,41 +10,23 @@
 #include "pools.h"
 #include "time/clock.h"
 
-#define BRISK_MS     20
-#define PAUSE_MS     1000
-#define PAUSE_MAX_MS 30000
+#define BRISK_MS 20
 
 /* ---- Pauses -------------------------------------------------------------- */
 
-static void pause_begin(struct pool *pool)
-{
-    int64_t now_ms = clock_mono_ms(), length_ms = 2 * pool->pause.length_ms;
-    if (length_ms == 0 || now_ms > pool->pause.until_ms + PAUSE_MAX_MS)
-        length_ms = PAUSE_MS;
-    pool->pause.length_ms = length_ms < PAUSE_MAX_MS ? length_ms : PAUSE_MAX_MS;
-    pool->pause.until_ms = now_ms + pool->pause.length_ms;
-    pool->pause.functions = json_object();
-    pools_look_at(pool->pools, pool->pause.until_ms);
-}
-
 void pool_pause(struct pool *pool, const char *function, const char *why)
 {
-    if (pool->pause.functions == NULL)
-        pause_begin(pool);
-    json_object_set_new(pool->pause.functions, function, json_true());
-    snprintf(pool->pause.why, sizeof(pool->pause.why), "%s", why);
+    pause_add(&pool->pause, function, why, clock_mono_ms());
+    pools_look_at(pool->pools, pause_due_ms(&pool->pause));
 }
 
 int64_t pool_pause_tick(struct pool *pool, int64_t now_ms)
 {
-    if (pool->pause.functions == NULL)
-        return INT64_MAX;
-    if (now_ms < pool->pause.until_ms)
-        return pool->pause.until_ms;
-    json_decref(pool->pause.functions);
-    pool->pause.functions = NULL;
-    pools_wake(pool->pools);
-    return INT64_MAX;
+    if (now_ms >= pause_due_ms(&pool->pause)) {
+        pause_end(&pool->pause);
+        pools_wake(pool->pools);
+    }
+    return pause_due_ms(&pool->pause);
 }
 
 /* ---- Room ---------------------------------------------------------------- */
@@ -107,9 +89,7 @@ static const char *lack_find(const struct pool *pool,
     if (pool->hello.has_come && q->collects && !pool->hello.collects)
         return "the child cannot take many tasks in one call: upgrade it, or "
                "remove \"collect\"";
-    if (json_object_get(pool->pause.functions, q->function) != NULL)
-        return pool->pause.why;
-    return NULL;
+    return pause_why(&pool->pause, q->function);
 }
 
 void pool_room(struct pool *pool, struct room_query *q)

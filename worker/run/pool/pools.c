@@ -151,7 +151,7 @@ static void pools_free(struct pools *ps)
         }
         json_decref(pool->hello.functions);
         json_decref(pool->hello.concurrent);
-        json_decref(pool->pause.functions);
+        pause_end(&pool->pause);
         free(pool->places);
         json_decref(pool->displaced);
     }

@@ -14,12 +14,12 @@
 
 #include "nursery.h"
 #include "resident.h"
+#include "run/base/pause.h"
 #include "run/executor.h"
 #include "run/run_progress.h"
 
-#define NEWS_BYTES  4000 /* of the stderr of a child that did not start */
-#define TROUBLE_CAP 400
-#define EXIT_MS     5000 /* from exit, or the end of its socket, to SIGKILL */
+#define NEWS_BYTES 4000 /* of the stderr of a child that did not start */
+#define EXIT_MS    5000 /* from exit, or the end of its socket, to SIGKILL */
 
 struct member;
 struct place;
@@ -111,12 +111,8 @@ struct pool {
         struct json_t *functions, *concurrent;
         int collects;
     } hello;
-    struct {                      /* after runs that were "unrun" */
-        struct json_t *functions; /* an object; NULL: no pause */
-        int64_t until_ms, length_ms;
-        char why[TROUBLE_CAP];
-    } pause;
-    struct { /* see room_query */
+    struct pause pause; /* after runs that were "unrun" */
+    struct {            /* see room_query */
         int64_t look;
         int alone, shared, n_live, is_brisk;
     } room;

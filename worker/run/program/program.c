@@ -9,7 +9,10 @@
  * 4. At its end (slot_on_exit) what lies in the pipes is read. Their EOF may
  *    never come, as other processes may have them open.
  * 5. When children.c finds nothing left of it (slot_on_gone), the run is
- *    done. */
+ *    done.
+ *
+ * If the program does not start, and its task is not the cause, the run is
+ * "unrun" and its function pauses. */
 #define _GNU_SOURCE /* pipe2 */
 #include <errno.h>
 #include <event2/event.h>
@@ -17,6 +20,7 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <jansson.h>
+#include <limits.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -29,6 +33,7 @@
 #include "bounds.h"
 #include "err.h"
 #include "program_steps.h"
+#include "run/base/pause.h"
 #include "run/base/quiet_write.h"
 #include "run/base/string_list.h"
 #include "run/base/watch.h"
@@ -72,6 +77,7 @@ struct slot {
     int has_read;   /* it was */
     struct capture capture;
     struct echo_line lines[PIPE_ERR + 1];
+    int is_unrun; /* see run_result */
     int has_steps;
     struct program_steps steps;
     char run_entry[STINT_ID_LEN + 40]; /* STINT_RUN_ID=… */
@@ -84,6 +90,7 @@ struct programs {
     char *worker;
     char **env; /* for the children */
     struct slot *running;
+    struct pause pause;
     int64_t next_ms;
     char scratch[READ_BYTES];
 };
@@ -269,6 +276,7 @@ static void blind_tell(struct slot *s, struct run_result *r)
 static void outcome_find(struct slot *s, struct run_result *r)
 {
     r->outcome = RUN_FAILED;
+    r->is_unrun = s->is_unrun;
     if (s->kid.pid == 0)
         return;
     r->outcome = s->ending;
@@ -393,6 +401,39 @@ static void events_add(struct slot *s)
     }
 }
 
+/* Has the task caused this error of execve, or of the search for its program? */
+static int is_fault_of_task(const struct slot *s, int error)
+{
+    int is_shortage = error == ENOMEM || error == EAGAIN || error == EMFILE ||
+                      error == ENFILE;
+
+    return error == E2BIG ||
+           (!is_shortage && template_lets_task_choose(s->run->how));
+}
+
+/* Linux takes 32 pages of 4 KiB for an argument, whatever `ulimit` says. */
+static const char *start_fault(int error)
+{
+    return error == E2BIG ? "an argument is longer than 128 KiB, or all "
+                            "together are too long: let the program read the "
+                            "task from its standard input"
+                          : strerror(error);
+}
+
+/* Notes errno as why the program did not start. step: as of child_start. The
+ * error of an unrun task goes to others, so it has none of the task's values. */
+static int start_fail(struct slot *s, const char *name, const char *step)
+{
+    const struct program *program = s->run->how;
+    int error = errno;
+
+    s->is_unrun = step != NULL || !is_fault_of_task(s, error);
+    snprintf(s->error, sizeof(s->error), "cannot run %.200s: %.200s%s%s",
+             s->is_unrun ? program->argv[0] : name, step ? step : "",
+             step ? ": " : "", start_fault(error));
+    return -1;
+}
+
 /* Makes argv, environment and path of the program. -1: slot->error is set. */
 static int child_fill(struct slot *s, char ***argv, char ***env, char **path)
 {
@@ -409,20 +450,7 @@ static int child_fill(struct slot *s, char ***argv, char ***env, char **path)
     if (*path)
         *env = env_fill(p->env, p->worker, s->run_entry, s->run,
                         &program->confine);
-    if (*env)
-        return 0;
-    snprintf(s->error, sizeof(s->error), "cannot run %.200s: %s", (*argv)[0],
-             strerror(errno));
-    return -1;
-}
-
-/* Linux takes 32 pages of 4 KiB for an argument, whatever `ulimit` says. */
-static const char *start_fault(int error)
-{
-    return error == E2BIG ? "an argument is longer than 128 KiB, or all "
-                            "together are too long: let the program read the "
-                            "task from its standard input"
-                          : strerror(error);
+    return *env ? 0 : start_fail(s, (*argv)[0], NULL);
 }
 
 /* -1: there is no child, and slot->error is set. */
@@ -438,10 +466,7 @@ static int slot_start(struct slot *s, struct child *c)
         stdin_watch(s, c);
         return 0;
     }
-    snprintf(s->error, sizeof(s->error), "cannot run %.200s: %.200s%s%s",
-             c->argv[0], step ? step : "", step ? ": " : "",
-             start_fault(errno));
-    return -1;
+    return start_fail(s, c->argv[0], step);
 }
 
 static int slot_run(struct slot *s)
@@ -455,6 +480,7 @@ static int slot_run(struct slot *s)
     int rc = children_prepare(s->programs->o.children, &s->kid,
                               &program->confine.cgroup, &err);
 
+    s->is_unrun = rc < 0;
     if (rc < 0)
         snprintf(s->error, sizeof(s->error), "%s", err.text);
     else
@@ -483,6 +509,10 @@ static void programs_start(struct executor *e, struct run *run)
     if (slot_run(s) < 0) {
         for (int i = 0; i < N_PIPES; i++)
             fd_close(&s->pipes[i].fd);
+        if (s->is_unrun)
+            pause_add(&p->pause, run->function, s->error, clock_mono_ms());
+        if (pause_due_ms(&p->pause) < p->next_ms)
+            p->next_ms = pause_due_ms(&p->pause);
         children_forgo(p->o.children, &s->kid);
         return;
     }
@@ -536,7 +566,9 @@ static int64_t programs_tick(struct executor *e, int64_t now_mono_ms)
 
     if (now_mono_ms < p->next_ms)
         return p->next_ms;
-    p->next_ms = INT64_MAX;
+    if (now_mono_ms >= pause_due_ms(&p->pause))
+        pause_end(&p->pause);
+    p->next_ms = pause_due_ms(&p->pause);
     for (struct slot *s = p->running; s; s = s->next) {
         if (s->timeout_ms <= now_mono_ms)
             slot_end(s, RUN_TIMEOUT, now_mono_ms, 0);
@@ -561,8 +593,16 @@ static int programs_news(struct executor *e, struct run *run,
     return s ? capture_news(&s->capture, news->output) : 0;
 }
 
+static void programs_room(struct executor *e, struct room_query *q)
+{
+    q->n = INT_MAX;
+    q->lack = pause_why(&((struct programs *)e)->pause, q->function);
+    q->is_down = q->lack != NULL;
+}
+
 static void programs_free(struct programs *p)
 {
+    pause_end(&p->pause);
     string_list_free(p->env);
     free(p->worker);
     free(p);
@@ -590,7 +630,7 @@ struct executor *program_executor_new(const struct executor_options *o,
 {
     static const struct executor_ops ops = {
         "program",      programs_start, programs_stop, programs_tick,
-        programs_close, programs_news,  NULL,          NULL};
+        programs_close, programs_news,  NULL,          programs_room};
     struct programs *p = calloc(1, sizeof(*p));
 
     if (!p) {

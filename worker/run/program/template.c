@@ -233,6 +233,16 @@ static int task_parse(const struct program *p, struct run *run,
     return run->task ? 0 : err_set(err, STINT_INVALID, "the task is not JSON");
 }
 
+int template_lets_task_choose(const struct program *p)
+{
+    const char *at = p->argv[0];
+    struct token t;
+
+    for (token_read(&at, &t); t.kind == TOKEN_LITERAL; token_read(&at, &t))
+        continue;
+    return t.kind != TOKEN_END;
+}
+
 char **template_fill(const struct program *p, struct run *run,
                      struct stint_err *err)
 {

@@ -17,5 +17,7 @@ struct program;
  * is an error. */
 char **template_fill(const struct program *p, struct run *run,
                      struct stint_err *err);
+/* Returns whether a task's values go into the name of the program. */
+int template_lets_task_choose(const struct program *p);
 
 #endif
