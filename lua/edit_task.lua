@@ -38,7 +38,7 @@ if not is_valid then
     return redis.error_reply('INVALID a time, a rule or the task is out of range')
 end
 new.next, new.begin = tonumber(start), new.begin or start
-new.limits, new.disabled = r.limits, r.disabled
+new.limits, new.disabled, new.meaning = r.limits, r.disabled, nil
 if task == new.task and not declared.differs(r, new, declared.EDITABLE)
     and (not new.is_restarted or new.next == r.next and new.begin == r.begin) then
     return {num(now_us), 'UNCHANGED'}

@@ -7,6 +7,10 @@
 -- the current one is due, as the worker knows only the old cronline. edited: a mark of
 -- the last change. redo: the task was changed during its run. If that run ends the task,
 -- however it does so, the task begins anew at this time. Only a later stop_task prevents it.
+-- meaning: the client's digest of the declared JSON, which is the same with every key.
+-- prior: of a task with `redo`, the declaration that its run began with, as
+-- FINGERPRINT,BEGIN,EXPIRE. outdated: the task got other arguments during its run, so the
+-- state of that run is dropped when the run ends.
 
 declared.EDITABLE = {'repeats', 'period', 'drift', 'retry', 'delay', 'backoff', 'cap',
                      'level', 'cron', 'missed', 'onward', 'expire'}
@@ -77,7 +81,7 @@ function declared.take_over(w, id, r, new)
     end
     declared.copy(r, new, declared.EDITABLE)
     r.begin = new.is_restarted and new.begin or r.begin
-    r.limits, r.disabled = new.limits, new.disabled
+    r.limits, r.disabled, r.meaning = new.limits, new.disabled, new.meaning
     declared.store_task(w, id, r, new.task)
     if r.expire then
         wake(w, tonumber(r.expire) + 1)
@@ -85,9 +89,14 @@ function declared.take_over(w, id, r, new)
 end
 
 -- QUEUED, ASSIGNED -> QUEUED. new: a record with the new rules, and also: task; next, its
--- first run; match, the first of its cronline from now on; is_restarted, by a start_time.
+-- first run; match, the first of its cronline from now on; is_restarted, by a start_time;
+-- has_other_work: the function, args or vars differ, so the task begins at its first step.
 function declared.change_waiting(w, id, r, task, new, now)
-    local due, name = declared.next_due(r, task, new, now) or r.next, asked_as(r, task)
+    local usual = new.has_other_work and r.awaits and math.min(r.next, now) or r.next
+    if new.has_other_work then
+        steps.restart(w, id, r)
+    end
+    local due, name = declared.next_due(r, task, new, now) or usual, asked_as(r, task)
     local turn = r.status == 'QUEUED' and turn_in(place(w.base, r, task), id)
     leave(w, id, r, task)
     if r.limits and (r.limits ~= new.limits or (r.slot or r.keeps) and due ~= r.next) then
@@ -107,13 +116,24 @@ function declared.change_waiting(w, id, r, task, new, now)
 end
 
 -- If the run is the last one, the task begins anew behind it, even instead of a retry.
+-- A declaration that equals the one with which the run began takes all that back.
 function declared.change_running(w, id, r, task, new, now)
     local due = declared.next_due(r, task, new, now)
+    local fingerprint, begin, expire = match(r.prior or '', '^(%x+),(%d+),(%d*)$')
+    local is_undone = fingerprint and fingerprint == declared.fingerprint(new, new.task)
+    if is_undone then
+        new.is_restarted, new.begin, new.expire = true, begin, expire ~= '' and expire or nil
+    end
     declared.take_over(w, id, r, new)
-    local is_last = r.repeats ~= '0' and (r.run or 0) + 1 >= tonumber(r.repeats or 1)
-    r.redo = num(declared.first_due(new))
-    r.renew = is_last and r.redo or nil
-    r.moved = due and num(due) or r.moved
+    if is_undone then
+        r.redo, r.renew, r.moved, r.prior, r.outdated = nil, nil, nil, nil, nil
+    else
+        local is_last = r.repeats ~= '0' and (r.run or 0) + 1 >= tonumber(r.repeats or 1)
+        r.redo = num(declared.first_due(new))
+        r.renew = is_last and r.redo or nil
+        r.moved = due and num(due) or r.moved
+        r.outdated = new.has_other_work and '1' or r.outdated
+    end
     save(w, id, r)
     tell(w, id, r, function_of(new.task))
 end
@@ -146,38 +166,54 @@ end
 
 -- ---- For queue_task -----------------------------------------------------------
 
--- The rules without declare=, match= and same=, and the record that they ask for; or as they are.
+-- Returns the rules without those that only a declaration has, and the record that they ask
+-- for. If they are no valid declaration, it returns them as they are.
 function declared.read_rules(text, stop)
     local from = match(' ' .. text, ' declare=([-+]?%d+)')
-    if not from or #from > 17 or #stop > 17 then
+    if not from or #from > 17 or #stop > 17 or #(match(text, 'meaning=(%S*)') or '') > 40 then
         return text
     end
     local new = decode('QUEUED 0 - - 0 0 0 ' .. text)
     new.from, new.till, new.off = from, find(stop, '^[-+]') and stop, new.disabled
     new.same = match(text, 'same=(%d+)')
-    for _, rule in ipairs({'declare=[-+]?%d+ ?', 'match=%d+ ?', 'same=%d+ ?'}) do
+    new.has_other_work = find(text, 'anew=1', 1, true) ~= nil
+    for _, rule in ipairs({'declare=[-+]?%d+ ?', 'match=%d+ ?', 'same=%d+ ?', 'anew=1 ?',
+                           'meaning=%x+ ?'}) do
         text = string.gsub(text, rule, '')
     end
     return text, new
 end
 
 function declared.note(r, new)
-    r.from, r.till, r.off = new.from, new.till, new.off
+    r.from, r.till, r.off, r.meaning = new.from, new.till, new.off, new.meaning
 end
 
--- What prune keeps of a declared task, so that the same declaration is known. That of a
--- large task is never known: to read it whole would take too long.
-function declared.digest(r, task)
-    if #task > 65536 then
-        return digest_of(task)
-    end
-    local rules = {redis.sha1hex(task), r.from, r.off or '', r.limits or '', r.cast or ''}
+declared.HASHED_MAX = 65536 -- to hash a longer task would take too long
+
+-- A declaration as one text. content: a digest of its JSON.
+function declared.describe(r, content)
+    local rules = {content, r.from or '', r.off or '', r.limits or '', r.cast or ''}
     for _, names in ipairs({declared.EDITABLE, declared.OTHERS}) do
         for _, name in ipairs(names) do
             rules[#rules + 1] = name == 'expire' and r.till or r[name] or ''
         end
     end
-    return digest_of(table.concat(rules, ' '))
+    return table.concat(rules, ' ')
+end
+
+-- Equal only for equal declarations. A false value if the task is too long to tell.
+function declared.fingerprint(r, task)
+    local content = r.meaning or #task <= declared.HASHED_MAX and redis.sha1hex(task)
+    return content and sub(redis.sha1hex(declared.describe(r, content)), 1, 16)
+end
+
+-- What prune keeps of a declared task, so that the same declaration is known. That of a
+-- large task is never known: to read it whole would take too long.
+function declared.digest(r, task)
+    if #task > declared.HASHED_MAX then
+        return digest_of(task)
+    end
+    return digest_of(declared.describe(r, redis.sha1hex(task)))
 end
 
 function declared.has_start(r, new, now)
@@ -200,13 +236,23 @@ function declared.obstacle(r, new)
     end
 end
 
--- The task means the same, but another key encrypts it. Then the old key may be deleted.
-function declared.change_key(base, id, r, task, new, now)
+-- The task means the same. If another key encrypts it, it is stored with that key, so that
+-- the old key may be deleted. A record without the digest of its meaning gets it.
+function declared.keep(base, id, r, task, new, now)
+    local json = #function_of(task) + 2
+    local has_other_key = steps.seal_of(task, json) ~= steps.seal_of(new.task, json)
+    new.meaning = new.meaning or r.meaning
+    if not has_other_key and new.meaning == r.meaning then
+        return
+    end
     local w = writer(base, 'queue_task')
-    if r.status == 'QUEUED' then
+    r.meaning = new.meaning
+    if has_other_key and r.status == 'QUEUED' then
         declared.change_waiting(w, id, r, task, new, now)
     else
-        declared.store_task(w, id, r, new.task)
+        if has_other_key then
+            declared.store_task(w, id, r, new.task)
+        end
         save(w, id, r)
     end
     flush(w, now)
@@ -227,17 +273,21 @@ function declared.replace(base, id, task, new, now, now_us)
     if new.off == r.off then
         new.disabled = r.disabled
     end
-    if (task == new.task or new.same == (r.edited or '0')) and not new.is_restarted
+    local is_same_json = (task == new.task or new.same == (r.edited or '0'))
+        or new.meaning and new.meaning == r.meaning
+    new.has_other_work = new.has_other_work and not is_same_json
+    if is_same_json and not new.is_restarted
         and r.limits == new.limits and r.off == new.off
         and not declared.differs(r, new, declared.EDITABLE)
         and not declared.differs(r, new, declared.OTHERS) then
-        local json = #function_of(task) + 2
-        if steps.seal_of(task, json) ~= steps.seal_of(new.task, json) then
-            declared.change_key(base, id, r, task, new, now)
-        end
+        declared.keep(base, id, r, task, new, now)
         return {num(now_us), '0', 'KEPT', 'id', id}
     end
     local w = writer(base, 'queue_task')
+    if r.status == 'RUNNING' and not r.redo then
+        local fingerprint = declared.fingerprint(r, task)
+        r.prior = fingerprint and format('%s,%s,%s', fingerprint, r.begin, r.expire or '')
+    end
     declared.note(r, new)
     declared.copy(r, new, declared.OTHERS)
     r.edited = num(now_us)

@@ -79,6 +79,9 @@ local function requeue(w, id, r, due, task, turn)
         end
         due, r.moved = due < tonumber(r.begin) and tonumber(r.moved) or due, nil
     end
+    if r.outdated then -- its state is of other arguments
+        steps.restart(w, id, r)
+    end
     if r.renew then -- what a worker had was replaced
         due, r.renew, r.start, r.stop = tonumber(r.renew), nil, 0, 0
         steps.restart(w, id, r)
@@ -89,7 +92,7 @@ local function requeue(w, id, r, due, task, turn)
     if r.limits then
         limits.line_up(w, id, r, score_of(due, turn))
     end
-    r.status, r.next, r.redo = 'QUEUED', due, nil
+    r.status, r.next, r.redo, r.prior, r.outdated = 'QUEUED', due, nil, nil, nil
     if not r.of then
         r.worker = '-'
     end
@@ -168,15 +171,20 @@ local function finish(w, id, r, status, now, payload, cron)
     if r.batch then
         batches.end_member(w, r, status)
     end
+    if status == 'EXPIRED' and r.apart and r.failed == r.past then
+        payload = '{"error":"its call of many tasks failed, perhaps because of another task, '
+            .. 'and its stop_time passed before it could be tried alone"}'
+    end
     local keep = payload and payload ~= '' and not r.discard
     if not keep then
         forget_output(w, id, r)
     end
     r.status, r.stop = status, now
     r.parked, r.wait, r.live, r.parts, r.open = nil, nil, nil, nil, nil
-    if r.renew then -- the state is of what was replaced
+    if r.renew or r.outdated then -- the state is of what was replaced
         steps.restart(w, id, r)
     end
+    r.prior, r.outdated = nil, nil
     r.born, r.renew, r.moved, r.zoned, r.lenient = nil, nil, nil, nil, nil
     r.doomed = r.is_swept and r.doomed
     if r.unique and not r.hold then

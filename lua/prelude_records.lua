@@ -24,7 +24,7 @@
 -- for others, when it was queued (us); unique, hold, since, dup, renew, origin: of unique
 -- tasks, see prelude_unique.lua.
 -- saved, sent, heard, woken, awaits: see prelude_steps.lua.
--- from, till, off, moved, edited, redo: see prelude_declared.lua.
+-- from, till, off, moved, edited, redo, meaning, prior, outdated: see prelude_declared.lua.
 -- doomed: see postpone_task.lua. lenient: see requeue_task.lua. apart, asked: see release.lua.
 -- many: its parents hear of it by messages, see link_later in prelude_families.lua.
 -- turn: of a task with limits, the turn that it was queued with, for a later requeue.
@@ -38,7 +38,8 @@
 local FIELDS = {'begin', 'expire', 'repeats', 'period', 'drift', 'retry',
                 'delay', 'backoff', 'cap', 'level', 'disabled', 'ttl',
                 'missed', 'planned', 'trial', 'from', 'till', 'off', 'moved', 'edited',
-                'redo', 'origin', 'doomed', 'lenient', 'apart', 'asked', 'turn', 'many',
+                'redo', 'meaning', 'prior', 'outdated',
+                'origin', 'doomed', 'lenient', 'apart', 'asked', 'turn', 'many',
                 'discard', 'crashes', 'cron', 'anyway', 'cast', 'seal', 'run',
                 'failed', 'lost', 'away', 'calm', 'parked', 'parents', 'wait',
                 'kids', 'stopping', 'live', 'parts', 'open', 'ran', 'bad',

@@ -98,18 +98,19 @@ function steps.continue(w, id, r, t, payload, now, turn)
         error({err = 'INVALID report: no length of a state'})
     end
     local outcome = sub(payload, from + length)
-    if length ~= '0' and not r.renew then
+    local is_replaced = r.renew or r.outdated -- then the task begins at its first step
+    if length ~= '0' and not is_replaced then
         put(w, 'HSET', steps.key(w.base, id), 'state',
             sub(payload, from, from + length - 1))
         r.saved, r.seal = '1', r.seal or steps.seal_of(payload, from)
     end
     steps.forget_signal(w, id, r)
     r.begin, r.stop = r.begin or num(r.next), now
-    r.awaits = not r.renew and t.awaits or nil
+    r.awaits = not is_replaced and t.awaits or nil
     if r.awaits == steps.SIGNAL and steps.unheard(r) > 0 then
         steps.hear(r)
     end
-    local due = r.woken and now or now + t.ms
+    local due = (r.woken or r.outdated) and now or now + t.ms
     if r.stopping then
         r.next = due
         finish(w, id, r, 'STOPPED', now, outcome)

@@ -160,13 +160,16 @@ local function obstacle(q, i, r)
         return 'broadcasts are not replaced'
     elseif r.batch ~= q.batches[i] then
         return 'what replaces it must be of the same batch'
-    elseif r.stopping then
-        return 'it is being stopped'
     elseif q.parents[i] and (r.kids or is_running) then
         return 'what replaces it can depend on no others'
     elseif is_running and r.limits ~= q.lines[i] then -- it has slots in these
         return 'a worker has it, so its limits stay'
     end
+end
+
+-- Has the stop_time passed while the task waited? Then it will never run.
+local function is_overdue(r, now)
+    return (r.status == 'QUEUED' or r.status == 'ASSIGNED') and (deadline(r) or now) < now
 end
 
 -- What a task of the call says goes to an earlier one with the same key.
@@ -202,7 +205,11 @@ function unique.find_holders(base, now, q, refuse)
         local text = id and (how == REFUSE and 'it has this key' or q.kids[i]
                             and 'it has this key, and others depend on this one')
         local word = 'KEPT'
-        if id and not text and how == REPLACE and not ENDED[r.status] then
+        -- KEPT says that the holder does the work, unless the key is a throttle (`hold`).
+        if id and not text and r.stopping and (how == REPLACE or not r.hold) then
+            text = 'it is being stopped'
+        elseif id and not text and not ENDED[r.status]
+            and (how == REPLACE or not r.hold and is_overdue(r, now)) then
             local parent = q.known[format('%s/%s', q.own, id)]
             if parent then -- of a task of this call: only the new record is written
                 r.kids, parent.kids = '1', true

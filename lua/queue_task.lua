@@ -15,7 +15,8 @@
 -- declare=START_TIME, a rule of the only task: a task of that id is KEPT if it is the same,
 -- else REPLACED (prelude_declared.lua). With a cronline, match= is its first from now on.
 -- same=EDITED: the caller has read the task when its record had that `edited` (or 0), and
--- its JSON means the same, whatever the bytes
+-- its JSON means the same, whatever the bytes. meaning=HEX: a digest of what its JSON means.
+-- anew=1: its function, args or vars differ from the stored ones, so its state is dropped
 -- Returns now_us, then for each refused task: index (from 0), code, field, text.
 -- If none is refused: index, KEPT or REPLACED, 'id' and the id of the task that has
 -- the key, for each one that was not queued for its unique key

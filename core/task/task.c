@@ -528,15 +528,20 @@ int task_note_key(struct stint_task *t, const char key[static 41],
     return 0;
 }
 
-int task_note_same(struct stint_task *t, int64_t edited, struct stint_err *err)
+int task_note_comparison(struct stint_task *t, const struct task_comparison *c,
+                         int64_t edited, struct stint_err *err)
 {
     struct rules r;
-    char *old = strstr(t->rules, " same="); /* of an earlier try; it is last */
+    char *old = strstr(t->rules, " meaning="); /* of an earlier try, and last */
     if (old != NULL)
         *old = '\0';
+    if (*c->meaning == '\0')
+        return 0;
     if (rules_extend(&r, t, err))
         return -1;
-    rule_i64(&r, "same", edited, -1);
+    rule_add(&r, "meaning", c->meaning);
+    rule_i64(&r, "same", c->is_same ? edited : -1, -1);
+    rule_i64(&r, "anew", c->has_other_work, 0);
     return 0;
 }
 

@@ -55,14 +55,23 @@ struct stint_task *task_from_object(json_t *object, const char *flat_args,
 struct stint_task *task_from_stored(json_t *object, struct stint_errors *errors,
                                     struct stint_err *err);
 
-/* Do two tasks, as Redis keeps them, mean the same? 0 also if one cannot be
- * decrypted. -1: out of memory. In task_meaning.c. */
-int task_means_same(const char *a, size_t a_len, const char *b, size_t b_len);
+/* How a declared task compares with the stored one. */
+struct task_comparison {
+    char meaning[41];   /* a digest that is equal with every key, or "" */
+    int is_same;        /* 0 also if the stored one cannot be decrypted */
+    int has_other_work; /* the function, args or vars are not known to be equal */
+};
+/* stored: as Redis keeps it, or NULL if there is none. Errors: SYSTEM, NOMEM. In
+ * task_meaning.c. */
+int task_compare(struct task_comparison *c, const struct stint_task *t,
+                 const char *stored, size_t len, struct stint_err *err);
 /* Gives an edited task the rule `unique`, with a key that was made. */
 int task_note_key(struct stint_task *t, const char key[static 41],
                   struct stint_err *err);
-/* Gives a declared task the rule `same`, or takes it away (edited -1). */
-int task_note_same(struct stint_task *t, int64_t edited, struct stint_err *err);
+/* Gives a declared task the rules `meaning`, `same` and `anew`, in place of those
+ * that it has. edited: from the record of the stored task. */
+int task_note_comparison(struct stint_task *t, const struct task_comparison *c,
+                         int64_t edited, struct stint_err *err);
 
 /* Reads the keys of STINT_KEY_FILE, if that is set. Errors: SYSTEM, NOMEM. */
 int task_keys_load(struct keyring *keys, struct stint_err *err);

@@ -10,6 +10,8 @@
 #include "task.h"
 #include "unique_key.h"
 
+enum { MEANING_DIGITS = 20 };
+
 /* As json_equal, but 1 equals 1.0: JavaScript writes both as 1. The depth is
  * bounded by that of the parser. */
 static int values_are_equal(json_t *a,
@@ -54,16 +56,47 @@ static json_t *meaning_read(const char *text, size_t len)
     return o;
 }
 
-int task_means_same(const char *a, size_t a_len, const char *b, size_t b_len)
+/* Makes the digest as a unique key is made, with the whole task as the only
+ * argument. It takes the function out of `meaning`. */
+static int meaning_digest(char digest[static 41], json_t *meaning,
+                          const char *function, struct stint_err *err)
 {
-    if (a_len == b_len && memcmp(a, b, a_len) == 0)
-        return 1;
-    json_t *one = meaning_read(a, a_len);
-    json_t *other = one != NULL ? meaning_read(b, b_len) : NULL;
-    int rc = other != NULL     ? values_are_equal(one, other)
-             : errno == ENOMEM ? -1
-                               : 0;
-    json_decref(one);
+    struct keyring keys;
+    if (task_keys_load(&keys, err))
+        return -1;
+    json_object_del(meaning, "function");
+    json_t *args = json_pack("[O]", meaning);
+    int bad = args == NULL || unique_key_make(digest, function, args, NULL) ||
+              (keys.n > 0 && keyed_digest(&keys, digest));
+    json_decref(args);
+    keyring_close(&keys);
+    digest[MEANING_DIGITS] = '\0';
+    return bad ? err_set(err, STINT_NOMEM, "out of memory") : 0;
+}
+
+static int member_is_equal(json_t *a, json_t *b, const char *name)
+{
+    json_t *one = json_object_get(a, name), *other = json_object_get(b, name);
+    return one == other || values_are_equal(one, other);
+}
+
+int task_compare(struct task_comparison *c, const struct stint_task *t,
+                 const char *stored, size_t len, struct stint_err *err)
+{
+    json_t *own = meaning_read(t->text, t->text_len);
+    *c = (struct task_comparison){0};
+    if (own == NULL) /* its key has gone since: Redis compares the bytes */
+        return errno == ENOMEM ? err_set(err, STINT_NOMEM, "out of memory") : 0;
+    json_t *other = stored != NULL ? meaning_read(stored, len) : NULL;
+    int is_short_of_memory = stored != NULL && other == NULL && errno == ENOMEM;
+    c->is_same = other != NULL && values_are_equal(own, other);
+    c->has_other_work = !member_is_equal(own, other, "function") ||
+                        !member_is_equal(own, other, "args") ||
+                        !member_is_equal(own, other, "vars");
+    int rc = is_short_of_memory
+                 ? err_set(err, STINT_NOMEM, "out of memory")
+                 : meaning_digest(c->meaning, own, t->function, err);
+    json_decref(own);
     json_decref(other);
     return rc;
 }

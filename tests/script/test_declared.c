@@ -186,6 +186,107 @@ TEST(test_the_same_under_another_key_runs_nothing_again)
            "seal=9 declare=+0 same=5", SEALED("9"));
 }
 
+/* The caller cannot decrypt the stored task, so it sends no `same`. */
+TEST(test_the_same_under_a_key_that_the_caller_lacks_runs_nothing_again)
+{
+    EXPECT(CREATED, "queue_task", "0", "a", "f", "+0", "", "seal=7 declare=+0",
+           SEALED("7"));
+    rules_assign("w1", 1, 0, "f f@7");
+    rules_report("a", "COMPLETED");
+    EXPECT(UNCHANGED, "queue_task", "0", "a", "f", "+0", "",
+           "seal=7 declare=+0 meaning=ab same=0", SEALED("7"));
+    EXPECT(UNCHANGED, "queue_task", "0", "a", "f", "+0", "",
+           "seal=8 declare=+0 meaning=ab anew=1", SEALED("8"));
+    ASSERT_NO_WRITE(EXPECT(UNCHANGED, "queue_task", "0", "a", "f", "+0", "",
+                           "seal=8 declare=+0", SEALED("8")));
+    assert_string_equal(rules_status("a"), "COMPLETED");
+    EXPECT(CHANGED, "queue_task", "0", "a", "f", "+0", "",
+           "seal=7 declare=+0 meaning=cd anew=1", SEALED("7"));
+}
+
+TEST(test_a_change_without_a_digest_drops_the_old_one)
+{
+    declare("+0", "meaning=ab", 1);
+    assert_string_equal(declare("+0", "", 2), CHANGED);
+    assert_string_equal(declare("+0", "meaning=ab", 1), CHANGED);
+}
+
+TEST(test_a_change_that_is_taken_back_during_the_run_runs_nothing_again)
+{
+    declare("+0", "", 1);
+    assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
+    rules_now += 10;
+    assert_string_equal(declare("+500", "anew=1 retry=1", 2), CHANGED);
+    assert_string_equal(declare("+0", "anew=1", 3), CHANGED);
+    assert_string_equal(declare("+0", "anew=1", 1), CHANGED);
+    assert_string_equal(rules_field("a", "outdated"), "");
+    assert_int_equal(rules_number("a", "begin"), RULES_START);
+    assert_string_equal(rules_report("a", "COMPLETED"), "OK");
+    assert_string_equal(rules_status("a"), "COMPLETED");
+    REDIS("f {\"args\":[1]}", "HGET {stint:main}:task a");
+    ASSERT_NO_WRITE(assert_string_equal(declare("+0", "", 1), UNCHANGED));
+}
+
+TEST(test_a_series_keeps_its_times_if_a_change_is_taken_back)
+{
+    declare("+0", "repeats=0 period=100", 1);
+    assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
+    declare("+5000", "repeats=0 period=100", 1);
+    declare("+0", "repeats=0 period=100", 1);
+    assert_string_equal(rules_report("a", "COMPLETED"), "OK");
+    assert_int_equal(rules_number("a", "next"), RULES_START + 100);
+}
+
+TEST(test_only_the_declaration_of_this_run_takes_a_change_back)
+{
+    declare("+0", "", 1);
+    for (int arg = 2; arg > 0; arg--) {
+        assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
+        declare("+0", "", 3);
+        declare("+0", "", arg);
+        assert_string_equal(rules_report("a", "COMPLETED"), "OK");
+        assert_string_equal(rules_status("a"), "QUEUED");
+    }
+}
+
+static void step_end(void)
+{
+    EXPECT("OK", "report", "w1", "a", rules_ticket("a"),
+           "CONTINUED !signal9000", "1:5");
+}
+
+TEST(test_other_arguments_between_two_steps_begin_at_the_first)
+{
+    declare("+0", "", 1);
+    assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
+    step_end();
+    assert_string_equal(declare("+0", "retry=1", 1), CHANGED);
+    REDIS("5", "HGET {stint:main}:step:a state");
+    assert_string_equal(rules_assign("w1", 1, 0, "f"), "");
+    assert_string_equal(declare("+0", "anew=1", 2), CHANGED);
+    REDIS("0", "EXISTS {stint:main}:step:a");
+    assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
+}
+
+TEST(test_a_series_drops_the_state_of_a_run_with_other_arguments)
+{
+    for (int fails = 0; fails < 2; fails++) {
+        rules_clean(NULL);
+        declare("+0", "repeats=0 retry=1 delay=0", 1);
+        assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
+        declare("+0", "repeats=0 retry=1 delay=0 anew=1", 2);
+        EXPECT("OK", "save_state", "a", rules_ticket("a"), "1", "4");
+        if (fails)
+            assert_string_equal(rules_report("a", "FAILED"), "OK");
+        else
+            step_end();
+        REDIS("0", "EXISTS {stint:main}:step:a");
+        assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
+        step_end();
+        REDIS("5", "HGET {stint:main}:step:a state");
+    }
+}
+
 TEST(test_a_pruned_task_is_declared_again)
 {
     static const struct {

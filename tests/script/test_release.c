@@ -162,4 +162,22 @@ TEST(test_a_task_stays_apart_until_it_succeeds)
     assert_string_equal(rules_field("a", "apart"), "");
 }
 
+/* Neither assign nor the reaper lets it start after its stop_time. */
+TEST(test_a_task_that_expires_before_it_is_tried_alone_says_so)
+{
+    for (int by_reaper = 0; by_reaper < 2; by_reaper++) {
+        rules_clean(NULL);
+        rules_queue_at("a", "f", "+0", "+10", "");
+        assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
+        rules_now += 11;
+        release_for("w1", "apart");
+        if (by_reaper)
+            EXPECT("1 0", "expire", "9");
+        assert_string_equal(rules_assign("w1", 1, 0, "f"), "");
+        assert_string_equal(rules_status("a"), "EXPIRED");
+        assert_non_null(strstr(rules_redis("HGET {stint:main}:run a"),
+                               "before it could be tried alone"));
+    }
+}
+
 RULES_MAIN()

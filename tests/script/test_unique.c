@@ -239,6 +239,31 @@ TEST(test_what_cannot_be_replaced_says_why)
                         "0 EXISTS unique task a: it is being stopped");
 }
 
+TEST(test_a_task_that_is_being_stopped_is_not_kept_for_another)
+{
+    rules_bring("a", "RUNNING", "unique=k");
+    EXPECT("STOPPING", "stop_task", "a");
+    ASSERT_NO_WRITE(
+        assert_string_equal(queue("b", "+0", "unique=k", ""),
+                            "0 EXISTS unique task a: it is being stopped"));
+    assert_string_equal(rules_report("a", "STOPPED"), "OK");
+    assert_string_equal(queue("b", "+0", "unique=k hold=99", ""), "");
+    assert_string_equal(rules_assign("w1", 1, 0, "f"), "b");
+    EXPECT("STOPPING", "stop_task", "b");
+    assert_string_equal(queue("c", "+0", "unique=k", ""), "0 KEPT id b");
+}
+
+TEST(test_a_task_past_its_stop_time_is_replaced_and_not_kept)
+{
+    rules_queue_at("a", "f", "+0", "+10", "unique=k");
+    rules_now += 10;
+    assert_string_equal(queue("b", "+0", "unique=k", "2"), "0 KEPT id a");
+    rules_now += 1;
+    assert_string_equal(queue("b", "+0", "unique=k", "2"), "0 REPLACED id a");
+    REDIS("f {\"args\":[2]}", "HGET {stint:main}:task a");
+    assert_string_equal(rules_run_once("a", "COMPLETED"), "OK");
+}
+
 TEST(test_parents_are_replaced_too)
 {
     rules_queue("p", "level=1");

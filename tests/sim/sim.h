@@ -297,7 +297,13 @@ struct sim_task {
     int64_t redo_ms;   /* changed during this run, which must not end it: it
                            begins anew then; 0: it was not */
     uint64_t declared; /* a digest of its declaration; 0: none, or edited */
-    int replacement;   /* the number of the last one that named its own id */
+    int is_outdated;   /* it got other arguments during this run */
+    struct {
+        uint64_t declared;
+        int64_t begin_ms, expire_ms;
+        int is_to_stop;
+    } prior;         /* with redo_ms: as the task was before the first change */
+    int replacement; /* the number of the last one that named its own id */
     int is_missed, is_final; /* that is what its last report said */
     const char *judged;      /* status of the report accepted in this call,
                                  NULL: none */

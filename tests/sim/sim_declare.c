@@ -125,11 +125,45 @@ static uint64_t declaration_digest(const char *const *a)
     return digest | UINT64_C(1) << 63;
 }
 
+/* The client says `anew` if it has seen other arguments, or could not read them. */
+static int has_other_work(const struct sim_task *t, const char *rules)
+{
+    const char *new = strstr(rules, " meaning=");
+    const char *old = strstr(t->text, " meaning=");
+    return strstr(rules, " anew=1") != NULL &&
+           (old == NULL || strncmp(old, new, strcspn(new + 1, " ") + 1) != 0);
+}
+
+static void model_note_prior(struct sim_task *t)
+{
+    t->prior.declared = t->declared;
+    t->prior.begin_ms = t->begin_ms;
+    t->prior.expire_ms = t->expire_ms;
+    t->prior.is_to_stop = t->is_to_stop;
+}
+
+/* The script says that the task is declared as it was when its run began. */
+static void model_take_back(struct sim *s, struct sim_task *t)
+{
+    if (t->prior.declared != 0 && t->prior.declared != t->declared)
+        sim_fail(s, "%s was changed during its run, and forgets it", t->id);
+    t->begin_ms = t->prior.begin_ms;
+    t->expire_ms = t->prior.expire_ms;
+    t->is_to_stop = t->prior.is_to_stop;
+    t->redo_ms = t->moved_ms = t->is_outdated = 0;
+}
+
 static void model_declare(struct sim *s, const char *id, const char *const *a)
 {
     struct sim_task *t = sim_task_find(s, id);
     if (t->declared == declaration_digest(a) && !(s->faults & FAULT_LATE))
         sim_fail(s, "%s is declared as it was, and counts as changed", t->id);
+    if (t->redo_ms == 0)
+        model_note_prior(t);
+    if (has_other_work(t, a[2]) && t->rec.status[0] == 'R')
+        t->is_outdated = 1;
+    else if (has_other_work(t, a[2]))
+        sim_steps_restart(t);
     t->declared = declaration_digest(a);
     int64_t from = rule_get(a[2], "declare=", 0);
     int is_restarted = from != rule_get(t->text, " from=", 0);
@@ -158,6 +192,8 @@ static void model_declare(struct sim *s, const char *id, const char *const *a)
 /* A task that begins anew has had no run. */
 void sim_declare_changed(struct sim *s, struct sim_task *t)
 {
+    if (t->redo_ms != 0 && sim_is_held(&t->rec) && !strstr(t->text, " redo="))
+        model_take_back(s, t);
     if (t->redo_ms == 0 || sim_is_held(&t->rec))
         return;
     t->redo_ms = 0;

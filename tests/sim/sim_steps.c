@@ -141,6 +141,8 @@ int64_t sim_steps_continued(const struct sim *s, struct sim_task *t)
     if (again->state != NULL)
         t->steps.state = strtoll(again->state, NULL, 10);
     t->steps.data = 0;
+    if (t->is_outdated)
+        return sim_redis_ms(s);
     t->steps.awaits = again->for_signal;
     steps_hear(&t->steps);
     return sim_redis_ms(s) + (t->steps.data != 0 ? 0 : again->after_ms);
@@ -159,8 +161,9 @@ void sim_steps_changed(struct sim *s, struct sim_task *t)
         t->rec.status[0] == 'Q' && !sim_is_held(&t->before) &&
         t->rec.next_ms < t->before.next_ms)
         sim_fail(s, "%s is requeued, and does not wait for its signal", t->id);
-    if (t->is_renewed && !sim_is_held(&t->rec))
+    if ((t->is_renewed || t->is_outdated) && !sim_is_held(&t->rec))
         sim_steps_restart(t);
+    t->is_outdated = t->is_outdated && sim_is_held(&t->rec);
     /* A new start_time, declared during the run, comes first. */
     if (t->rec.heard > t->before.heard && t->rec.next_ms > sim_redis_ms(s) &&
         t->rec.next_ms != t->moved_ms)

@@ -33,6 +33,9 @@ args_of() {
 says() { # TEXT ID
     [[ $("$STINT" task-status --runs "$2") == *"$1"* ]]
 }
+is_at_first_step() { # ID
+    [ "$(redis-cli -s "$STINT_HOME/redis/redis.sock" EXISTS "{stint:main}:step:$1")" = 0 ]
+}
 leave() {
     kill -TERM "$1"
     ended "$1" 20
@@ -81,6 +84,8 @@ until_true 20 "another waits for a signal" says CONTINUED waits
 s key rotate
 equal "the declaration means the same" "job unchanged" \
     "$("$STINT" queue-task say --id job --replace --vars '{"b": [1], "a": 1}')"
+equal "also on a host that lacks the new key" "job unchanged" \
+    "$(STINT_KEY_FILE=keys.old "$STINT" queue-task say --id job --replace --vars '{"a": 1, "b": [1]}')"
 s signal waits --data 42
 until_true 20 "a signal waits for a worker with its key" says "has key" waits
 s queue-task say --id p --group-name side
@@ -94,8 +99,18 @@ worker new
 exits "for a worker that has the key" 0 "$STINT" wait waits reads
 equal "both have what they need" "42 7" \
     "$(field result waits --output) $(field result reads --output)"
+for id in {c,py,js}-steps; do
+    s queue-task steps --id "$id" --replace --args '[1]'
+    until_true 20 "$id is between two steps" says CONTINUED "$id"
+done
 leave "$old"
 leave "$worker_pid"
+
+s queue-task steps --id c-steps --replace --args '[1]' --timeout 5
+is_at_first_step c-steps && fail "another option drops the state"
+s queue-task steps --id c-steps --replace --args '[2]'
+is_at_first_step c-steps || fail "other arguments keep the state"
+s delete-task c-steps
 
 # ---- A call that fails as a whole --------------------------------------------------
 
@@ -113,6 +128,7 @@ cat >changes.py <<'END'
 import stint
 c = stint.Client()
 print(c.schedule("job", "say", vars={"b": [1.0], "a": 1}))
+c.schedule("py-steps", "steps", [2])
 def add(id, **options):
     return {"function": "f", "id": id, "group_name": "python", **options}
 c.queue_tasks([add("then", after_batch="py"), add("kid", depends_on=["then"])])
@@ -130,6 +146,7 @@ cat >changes.mjs <<END
 import {Client} from '$root/client/node/index.js';
 const c = new Client();
 console.log(await c.schedule('job', 'say', {vars: {b: [1], a: 1}}));
+await c.schedule('js-steps', 'steps', {args: [2]});
 const add = (id, options) => ({function: 'f', id, group_name: 'node', ...options});
 await c.queueTasks([add('then', {after_batch: 'js'}), add('kid', {depends_on: ['then']})]);
 await c.queueTasks([add('m', {batch: 'js', depends_on: ['kid']})])
@@ -147,12 +164,15 @@ cat >worker.json <<'END'
 {"concurrency": 2, "tasks": {"f": {"exec": ["sh", "-c", "echo $0 >>ran", "{id}"]}}}
 END
 try_package() { # GROUP BATCH COMMAND...
+    cp keys keys.before
     s key rotate
+    s queue-task say --id job --replace --vars '{"a": 1, "b": [1]}'
     s limit one --running 1 --group "$1"
-    exits "$1" 0 "${@:3}"
+    STINT_KEY_FILE=keys.before exits "$1 lacks the newest key" 0 "${@:3}"
     equal "compares meanings, refuses a cycle, and reaches all" "unchanged
 a cycle: it would wait for its own batch $2
 24 24" "$out"
+    is_at_first_step "$2-steps" || fail "$1: other arguments keep the state"
     s batch "$2" --close
     : >ran
     worker "$1" --group "$1"

@@ -239,6 +239,7 @@ static void member_part(const struct worker *w, struct member *m,
         return;
     log_info(w->log, log_event("release"), log_text("id", h->run.id),
              log_text("function", h->run.function),
+             log_text("error", h->run.is_secret ? NULL : r->error),
              log_text("text", "its call has failed, so it is tried alone"));
     snprintf(h->release, sizeof(h->release), "%s apart", h->record.ticket);
     h->is_released = 1;

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* Redis compares the bytes of a declared task. These differ with the key that
  * encrypts it, the order of its members and the language that wrote it. So the
- * client compares the meaning, and tells Redis by the rule `same`. */
+ * client compares the meaning, and tells Redis by the rule `same`. A client
+ * that lacks the key of the stored task cannot do that, so Redis also keeps a
+ * digest of the meaning. */
 #include "queue.h"
 
 #include <errno.h>
@@ -32,21 +34,19 @@ static struct redisReply *stored_read(stint *s, const stint_task *t,
 
 static int declared_compare(stint *s, stint_task *t, struct stint_err *err)
 {
-    struct task_state st;
+    struct task_state st = {0};
+    struct task_comparison c;
     size_t len, record_len;
     struct redisReply *r = stored_read(s, t, err);
     if (r == NULL)
         return -1;
     const char *record = reply_str(r, 1, &record_len);
     const char *text = reply_str(r, 2, &len);
-    int rc =
-        status_is_there(r, 2) && task_state_decode(&st, record, record_len) == 0
-            ? task_means_same(t->text, t->text_len, text, len)
-            : 0;
+    int is_there = status_is_there(r, 2) &&
+                   task_state_decode(&st, record, record_len) == 0;
+    int rc = task_compare(&c, t, is_there ? text : NULL, len, err);
     client_reply_free(r);
-    if (rc < 0)
-        return err_set(err, STINT_NOMEM, "out of memory");
-    return task_note_same(t, rc > 0 ? st.edited : -1, err);
+    return rc < 0 ? -1 : task_note_comparison(t, &c, st.edited, err);
 }
 
 int queue_declared_compare(struct queueing *q, struct stint_err *err)

@@ -4,11 +4,12 @@
 import {isDeepStrictEqual} from 'node:util';
 
 import {Refused} from './errors.js';
-import {sealReady} from './seal.js';
+import {keysLoad, sealReady} from './seal.js';
 import {isThere, objectRead, stateRead} from './status.js';
-import {taskMake} from './task.js';
+import {taskMake, valueDigest} from './task.js';
 
 const TIES = ['depends_on', 'batch', 'after_batch', 'unique', 'unique_for'];
+const MEANING_DIGITS = 20;
 
 // Throws Refused.
 export function declaration(id, fn, options, keys) {
@@ -30,11 +31,16 @@ function meaningOf(text) {
     const fn = text.split(' ', 1)[0], o = {...objectRead(text.slice(fn.length + 1), fn)};
     for (const name of ['sealed', 'traceparent', 'limits']) // the rules compare the limits
         delete o[name];
-    return [fn, o];
+    return {fn, options: o};
 }
 
-/** Tells Redis if the task means what it has in other bytes, as
- * client/lib/queue/queue_declared.c does.
+/** @param {ReturnType<typeof meaningOf>} meaning */
+function workOf({fn, options}) {
+    return [fn, options.args, options.vars, options.locked];
+}
+
+/** Tells Redis what the task means, and how it compares with the stored one, as
+ * queue_declared.c of the C library does.
  * @param {import('./caller.js').Caller} caller
  * @param {import('./groups.js').Groups} groups
  * @param {{id: string, group: string, text: string, rules: string}} task */
@@ -42,8 +48,15 @@ export async function meaningCompare(caller, groups, task) {
     await Promise.all([groups.refresh(task.group), sealReady()]);
     const [, record, text] = await caller.call(
         'task_status', groups.route(task.group, task.id), ['1', task.id]);
-    if (isThere(text) && isDeepStrictEqual(meaningOf(text), meaningOf(task.text)))
+    const own = meaningOf(task.text), stored = isThere(text) && meaningOf(text);
+    if (own.options.locked) // its key has gone since: Redis compares the bytes
+        return;
+    const digest = valueDigest([own.fn, [own.options], {}], keysLoad());
+    task.rules += ` meaning=${digest.slice(0, MEANING_DIGITS)}`;
+    if (isDeepStrictEqual(stored, own))
         task.rules += ` same=${stateRead(record).rules['edited'] ?? 0}`;
+    else if (!stored || !isDeepStrictEqual(workOf(stored), workOf(own)))
+        task.rules += ' anew=1';
 }
 
 // Returns what became of a declaration that is queued.

@@ -31,6 +31,13 @@ export function idMake() {
     return id;
 }
 
+/** Returns the SHA-1 of a value as canonical JSON; with keys, a digest of that.
+ * @param {unknown} value @param {import('./seal.js').Keys | null} keys */
+export function valueDigest(value, keys) {
+    const sha1 = createHash('sha1').update(jsonSorted(value)).digest('hex');
+    return keys ? sealDigest(keys, sha1) : sha1;
+}
+
 // The SHA-1 of [function, args, vars] as canonical JSON, or its own key; null: it
 // is not unique.
 function uniqueKey(f, keys, args = f.args ?? '[]') {
@@ -38,9 +45,7 @@ function uniqueKey(f, keys, args = f.args ?? '[]') {
         return f.unique;
     if (!f.unique && !f.unique_for)
         return null;
-    const all = [f.function, jsonRead(args), jsonRead(f.vars ?? '{}')];
-    const sha1 = createHash('sha1').update(jsonSorted(all)).digest('hex');
-    return keys ? sealDigest(keys, sha1) : sha1;
+    return valueDigest([f.function, jsonRead(args), jsonRead(f.vars ?? '{}')], keys);
 }
 
 // Writes KEY=NUMBER for what differs from the defaults, and unique=KEY.

@@ -11,10 +11,11 @@ from ._errors import Refused
 from ._link import Link
 from ._seal import keys_load, unseal
 from ._status import State
-from ._task import Task
+from ._task import Task, unique_key
 
 Declared = Literal["created", "changed", "unchanged"]
 _TIES = ("depends_on", "batch", "after_batch", "unique", "unique_for")
+_MEANING_DIGITS = 20
 
 
 def declaration(id: str, options: Mapping[str, Any]) -> Task:
@@ -33,8 +34,9 @@ def _whole(text: str) -> float:
     return int(float(text)) if float(text).is_integer() else float(text)
 
 
-def _meaning(text: str) -> str | None:
-    """Returns a text that is equal for equal tasks; None: it cannot be read."""
+def _meaning(text: str) -> tuple[str, dict[str, Any]] | None:
+    """Returns the function and the options, which are equal for equal tasks;
+    None: the task cannot be read."""
     function, _, rest = text.partition(" ")
     try:
         o = dict(json.loads(rest))
@@ -46,19 +48,33 @@ def _meaning(text: str) -> str | None:
         return None
     for name in ("traceparent", "limits"):  # the rules compare the limits
         o.pop(name, None)
-    return json.dumps([function, json.loads(json.dumps(o), parse_float=_whole)],
-                      sort_keys=True)
+    return function, json.loads(json.dumps(o), parse_float=_whole)
+
+
+def _are_equal(a: object, b: object) -> bool:
+    """Compares as JSON, in which True is not 1."""
+    return json.dumps(a, sort_keys=True) == json.dumps(b, sort_keys=True)
+
+
+def _work(function: str, options: Mapping[str, Any]) -> list[Any]:
+    return [function, options.get("args"), options.get("vars")]
 
 
 def meaning_compare(link: Link, task: Task) -> None:
-    """Tells Redis if the task means what it has in other bytes, as
-    client/lib/queue/queue_declared.c does."""
+    """Tells Redis what the task means, and how it compares with the stored one,
+    as queue_declared.c of the C library does."""
     link.refresh(task.group)
     record, text = link.call("task_status", link.route(task.group, task.id),
                              "1", task.id)[1:3]
-    stored = _meaning(text)
-    if stored is not None and stored == _meaning(task.text.decode()):
+    own, stored = _meaning(task.text.decode()), _meaning(text)
+    if own is None:  # its key has gone since: Redis compares the bytes
+        return
+    digest = unique_key(own[0], json.dumps([own[1]]), "{}", keys_load())
+    task.rules += " meaning=" + digest[:_MEANING_DIGITS]
+    if _are_equal(own, stored):
         task.rules += " same=%d" % State(record).rule("edited")
+    elif stored is None or not _are_equal(_work(*own), _work(*stored)):
+        task.rules += " anew=1"
 
 
 def declared(task: Task) -> Declared:
