@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Reads one entry of "tasks": {"exec": […]}, {"child": […]} or {"module":
  * PATH}, with settings. The table `keys` has all keys but those of
- * run/confine.h, which limit a process. */
+ * run/sandbox/confine.h, which limit a process. */
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <jansson.h>

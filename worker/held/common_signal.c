@@ -6,7 +6,7 @@
  *
  * Two signs tell such a run from one that failed by itself:
  * - it died by a signal, or says so by an exit status over 128;
- * - the guard (run/guard.c) got SIGTERM or SIGINT. Nobody has a reason to
+ * - the guard (guard.c) got SIGTERM or SIGINT. Nobody has a reason to
  *   signal the guard alone. Then every failure counts, as programs that handle
  *   the signal exit with any status.
  *
