@@ -26,7 +26,7 @@ static int locked_read(struct replay *r, struct step *st,
                        const struct buf *lines, struct stint_err *err)
 {
     (void)lines;
-    int rc = step_read(r, st, err);
+    int rc = step_load(r, st, err);
     if (rc <= 0)
         return rc;
     struct spool_cursor c = st->from;
@@ -63,7 +63,7 @@ static int locked_release(struct replay *r, struct step *st,
                           const struct buf *lines, struct stint_err *err)
 {
     (void)lines;
-    int rc = step_read(r, st, err); /* more may have been queued meanwhile */
+    int rc = step_load(r, st, err); /* more may have been queued meanwhile */
     return rc == 0 ? aside_release(r, err) : rc;
 }
 

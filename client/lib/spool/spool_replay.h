@@ -73,7 +73,7 @@ int replay_run(struct replay *r, int64_t wait_ms, struct stint_err *err);
 
 /* spool_step.c. Reads the next frames, with `lock` held, and removes segments
  * that are done. 0: nothing is left. */
-int step_read(struct replay *r, struct step *st, struct stint_err *err);
+int step_load(struct replay *r, struct step *st, struct stint_err *err);
 void step_close(struct step *st);
 
 /* spool_send.c. Sends the step. Adds what Redis refuses to `lines`. *sent:

@@ -211,7 +211,7 @@ static int step_begin(struct replay *r, struct step *st,
     return 0;
 }
 
-int step_read(struct replay *r, struct step *st, struct stint_err *err)
+int step_load(struct replay *r, struct step *st, struct stint_err *err)
 {
     for (;;) {
         struct spool_list list;
