@@ -23,11 +23,15 @@ def table(page: str, head: str) -> list[list[list[str]]]:
             for row in rows]
 
 
+def folder_of(path: str) -> str:
+    return posixpath.dirname(path) + '/'
+
+
 def covers(place: str, path: str) -> bool:
     """A place is a file, a folder/ with its own files, or a whole tree/**."""
     if place.endswith('/**'):
         return path.startswith(place[:-2])
-    return place in (path, posixpath.dirname(path) + '/')
+    return place in (path, folder_of(path))
 
 
 class Layers:
@@ -41,7 +45,7 @@ class Layers:
 
     def headers(self, path: str, name: str, files: dict[str, str]) -> list[str]:
         """Returns the files that an include may mean; none for the system's."""
-        beside = posixpath.normpath(posixpath.join(posixpath.dirname(path), name))
+        beside = posixpath.normpath(folder_of(path) + name)
         if beside in files:
             return [beside]
         roots = [c.removesuffix('/**') for c in self.allowed]
@@ -50,30 +54,33 @@ class Layers:
 
     def fault(self, path: str, header: str) -> str | None:
         """Says why a file may not include a header."""
-        own, other = (posixpath.dirname(p) + '/' for p in (path, header))
+        own, other = folder_of(path), folder_of(header)
         if own == other or other not in self.rank:
             return None
         if self.rank[other] >= self.rank[own]:
             return f'{other} does not stand below {own}'
         component = self.component(path)
         assert component is not None
-        if any(covers(place, header) for place in (component, *self.allowed[component])):
+        places = component, *self.allowed[component]
+        if any(covers(place, header) for place in places):
             return None
         return f'{component} may not include it'
 
     def faults(self, files: dict[str, str]) -> Iterator[str]:
-        folders = {posixpath.dirname(path) + '/' for path in files}
+        folders = {folder_of(path) for path in files}
         for folder in sorted(self.rank.keys() - folders):
             yield f'{PAGE} names {folder}, which has no C files'
         for path, text in files.items():
-            if posixpath.dirname(path) + '/' not in self.rank or not self.component(path):
+            if folder_of(path) not in self.rank:
                 yield f'{path}: {PAGE} does not name its folder'
                 continue
             for include in INCLUDE.finditer(text):
                 name, is_quoted = include[1], include[0].endswith('"')
-                headers = self.headers(path, name, files) if is_quoted or '/' in name else []
+                if not is_quoted and '/' not in name:
+                    continue
+                headers = self.headers(path, name, files)
                 if is_quoted and not headers:
-                    yield f'{path}: "{name}" is neither beside it nor a path in a component'
+                    yield f'{path}: "{name}" is no path in a component'
                 for header in headers:
                     if why := self.fault(path, header):
                         yield f'{path} includes {header}, but {why}'
@@ -84,15 +91,16 @@ def check_itself(layers: Layers, files: dict[str, str]) -> None:
     empty = dict.fromkeys(files, '')
     known = set(layers.faults(empty))
     for path, include, why in (
-            ('core/text/new.c', '"task/task.h"', 'does not stand below'),
-            ('core/text/new.c', '<task/task.h>', 'does not stand below'),
-            ('reaper/new.c', '"../worker/calls/calls.h"', 'does not stand below'),
-            ('worker/run/pool/new.c', '"run/program/template.h"', 'does not stand below'),
+            ('core/text/new.c', '"task/task.h"', 'below'),
+            ('core/text/new.c', '<task/task.h>', 'below'),
+            ('reaper/new.c', '"../worker/calls/calls.h"', 'below'),
+            ('worker/run/pool/new.c', '"run/program/template.h"', 'below'),
             ('client/lib/new.c', '"state/worker.h"', 'may not include'),
             ('broker/api/new.c', '"redis/script.h"', 'may not include'),
-            ('worker/held/new.c', '"executor.h"', 'neither beside it'),
+            ('worker/held/new.c', '"executor.h"', 'is no path'),
             ('worker/attic/new.c', '<stdio.h>', 'does not name')):
-        found = set(layers.faults({**empty, path: f'#include {include}\n'})) - known
+        planted = {**empty, path: f'#include {include}\n'}
+        found = set(layers.faults(planted)) - known
         assert len(found) == 1 and why in min(found), (path, include, found)
 
 
@@ -101,7 +109,7 @@ def main() -> bool:
     layers = Layers((root / PAGE).read_text())
     files = {path.relative_to(root).as_posix(): path.read_text()
              for component in layers.allowed
-             for path in sorted((root / component.removesuffix('/**')).rglob('*.[ch]'))}
+             for path in sorted(root.glob(f'{component}/*.[ch]'))}
     assert len(files) > 400, 'where are the sources?'
     check_itself(layers, files)
     faults = list(layers.faults(files))

@@ -169,7 +169,8 @@ def main():
     root, bad = pathlib.Path(sys.argv[1]), 0
     check_itself()
     files = sorted((root / 'lua').glob('*.lua'))
-    sources = [f for d in ('core', 'client', 'worker', 'broker', 'reaper', 'testing')
+    sources = [f for d in ('core', 'client', 'worker', 'broker',
+                           'reaper', 'testing')
                for f in sorted((root / d).rglob('*.c'))]
     assert len(files) > 30 and len(sources) > 100, 'where are the sources?'
     for faults, paths in ((lua_faults, files), (c_faults, sources)):

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """Refuses a member that would wait for its own batch, by whatever way, as
-client/lib/queue/queue_cycle.c does. A node is GROUP/ID, or main/@NAME for a batch."""
+client/lib/queue/queue_cycle.c does. A node is GROUP/ID, or main/@NAME for a
+batch."""
 from __future__ import annotations
 
 import re

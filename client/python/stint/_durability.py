@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
-"""Keeps promises about disks and replicas, as client/lib/queue/queue_check.c and
-queue_confirm.c do. Refuses those that Redis's settings cannot keep."""
+"""Keeps promises about disks and replicas, as client/lib/queue/queue_check.c
+and queue_confirm.c do. Refuses those that Redis's settings cannot keep."""
 from __future__ import annotations
 
 import os

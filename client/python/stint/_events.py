@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
-"""Reads events, with the order and the cursors of client/lib/events/events.c. A round
-merges what all streams had before it began, so that no later event belongs
-between two that it has yielded."""
+"""Reads events, with the order and the cursors of client/lib/events/events.c. A
+round merges what all streams had before it began, so that no later event
+belongs between two that it has yielded."""
 from __future__ import annotations
 
 import heapq

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
-"""Requeues parents before their children, as client/lib/change/requeue.c does."""
+"""Requeues parents before their children, as client/lib/change/requeue.c
+does."""
 from __future__ import annotations
 
 import contextlib

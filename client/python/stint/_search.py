@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
-"""Finds tasks, as client/lib/look/search.c does. Redis leaves out those that cannot
-fit; the client decides about the rest."""
+"""Finds tasks, as client/lib/look/search.c does. Redis leaves out those that
+cannot fit; the client decides about the rest."""
 from __future__ import annotations
 
 import heapq

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
-"""Says why a task does not run, in the sentences of client/lib/diagnose/why.c."""
+"""Says why a task does not run, in the sentences of
+client/lib/diagnose/why.c."""
 from __future__ import annotations
 
 import re
