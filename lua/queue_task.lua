@@ -109,7 +109,7 @@ local function parent_of(name)
         known[name] = parent_of(ref)
         return known[name]
     end
-    p = {ref = ref, id = group == own and id, due = false, child = 0}
+    p = {ref = ref, id = group == own and id, is_fresh = false, child = 0}
     known[ref], ask[#ask + 1] = p, p.id and p or nil
     return p
 end
@@ -377,23 +377,28 @@ if asked then
 end
 
 local has_batches = #ask > 0 and redis.call('EXISTS', base .. ':batched') == 1
-local names = {}
-for k, p in ipairs(ask) do
-    names[k] = p.id
+local names, task_key, may_lack_parent = {}, base .. ':task', false
+for k = 1, #ask do
+    names[k] = ask[k].id
 end
 for k, record in ipairs(fetch(base .. ':state', names)) do
     local p = ask[k]
-    if not record and (not seen[p.id] or old[seen[p.id]]) then
-        p.due = redis.call('ZSCORE', queued_key, p.id)
-    end
-    record = record or not p.due and kept_record(base, hours, p.id)
-    if record then
-        p.record, p.status = record, match(record, '^%u+')
+    -- A task without a record is QUEUED. Redis would take long to print its score.
+    if not record and (not seen[p.id] or old[seen[p.id]])
+        and redis.call('HSTRLEN', task_key, p.id) > 1 then
+        p.is_fresh = true
+    else
+        record = record or kept_record(base, hours, p.id)
+        if record then
+            p.record, p.status = record, match(record, '^%u+')
+        else
+            may_lack_parent = true
+        end
     end
 end
-for i = 1, next(parents) and n or 0 do
+for i = 1, may_lack_parent and n or 0 do
     for _, p in ipairs(not old[i] and parents[i] or NONE) do
-        if not p.due and not p.record and p.id and (seen[p.id] or i) >= i then
+        if not p.is_fresh and not p.record and p.id and (seen[p.id] or i) >= i then
             refuse(i, 'NOTFOUND', 'depends_on',
                    seen[p.id] == i and 'names the task itself'
                    or 'there is no task ' .. shown(p.ref))
@@ -470,9 +475,10 @@ local function add_child(p, score, child)
     end
     p.links = {score, child}
     linked[#linked + 1] = p
-    local record = p.record or p.due and (
-        has_batches and encode(fresh(p.due, small_task(base, p.id)))
-        or 'QUEUED 0 - - ' .. whole(p.due) .. ' 0 0')
+    local due = p.is_fresh and redis.call('ZSCORE', queued_key, p.id)
+    local record = p.record or due and (
+        has_batches and encode(fresh(due, small_task(base, p.id)))
+        or 'QUEUED 0 - - ' .. whole(due) .. ' 0 0')
     if record and not p.kids and not find(record, ' kids=1', 1, true) then
         local at = #states
         states[at + 1], states[at + 2] = p.id, record .. ' kids=1'
@@ -505,16 +511,19 @@ local function wait_for(i, r)
     r.wait, r.born, r.many = num(#open), num(now_us + i - 1), #open > LINKS_MAX and '1' or nil
     local waits = list(w, 'SADD', base .. ':parents:' .. ids[i])
     local score, child = untold(r.born), own .. '/' .. ids[i]
-    for k, p in ipairs(open) do
-        waits[k] = p.ref
-        if p.id and not r.many then
-            add_child(p, score, child)
-        elseif not r.many then
-            link(w, now, ids[i], r, p.ref)
-        end
+    for k = 1, #open do
+        waits[k] = open[k].ref
     end
     if r.many then
         link_later(w, now, ids[i], waits, '@' .. r.born)
+        return
+    end
+    for _, p in ipairs(open) do
+        if p.id then
+            add_child(p, score, child)
+        else
+            link(w, now, ids[i], r, p.ref)
+        end
     end
 end
 
