@@ -731,6 +731,8 @@ foreach(name test_pip test_npm)
                PROPERTY FIXTURES_REQUIRED packages)
   set_property(TEST install/${name}_all APPEND PROPERTY LABELS long)
 endforeach()
+set_property(TEST system/test_nestjs system/test_node_libraries system/test_python_apps
+             PROPERTY FIXTURES_REQUIRED packages)
 install_test(test_bare_root test_bare_root)
 set_tests_properties(install/test_bare_root PROPERTIES FIXTURES_REQUIRED packages
   LABELS "install;plain;long" SKIP_RETURN_CODE 77) # it needs root

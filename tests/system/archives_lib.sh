@@ -26,6 +26,21 @@ archives_install() {
     rm "$tmp/install.log"
 }
 
+# built_find PATTERN: sets $built to that package, which has the program
+built_find() {
+    # shellcheck disable=SC2034
+    built=$(compgen -G "${STINT%/*}/dist/$1") ||
+        fail "there is no $1. The test install/build makes it."
+}
+
+# program_is_below FOLDER: of the only worker that is at work
+program_is_below() {
+    local pid
+    pid=$("$STINT" workers --json | grep ACTIVE | json_field pid)
+    contains "the worker is the package's own program" "$(realpath "$1")/" \
+        "$(readlink "/proc/$pid/exe")"
+}
+
 free_port() {
     python3 -c 'import socket
 print(socket.create_server(("127.0.0.1", 0)).getsockname()[1])'

@@ -4,17 +4,15 @@
 # behind archives_lib.sh.
 
 # npm_install FOLDER [PACKAGE...]: installs the archive there, with these and with
-# what the folder's package.json names. The archive has no program: $STINT is that.
+# what the folder's package.json names.
 npm_install() {
+    built_find 'stint-[0-9]*.tgz'
+    # shellcheck disable=SC2154
     {
-        mkdir -p "$1" "$tmp/checkout/client" &&
-            cp -r "$root/lua" "$tmp/checkout" &&
-            cp -r "$root/client/node" "$tmp/checkout/client" && cd "$1" &&
-            STINT_BUILD_PROGRAM=no npm pack "$tmp/checkout/client/node" &&
-            rm -r "$tmp/checkout" &&
+        mkdir -p "$1" && cd "$1" &&
             { [ -e package.json ] || echo '{"private": true}' >package.json; } &&
             npm install --no-audit --no-fund --ignore-scripts --prefer-offline \
-                ./stint-*.tgz "${@:2}"
-    } >"$tmp/install.log" 2>&1 || fail "building and installing the archive"
+                "$built" "${@:2}"
+    } >"$tmp/install.log" 2>&1 || fail "installing the archive"
     rm "$tmp/install.log"
 }

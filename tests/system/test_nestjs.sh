@@ -17,7 +17,7 @@ redis_up
 redis_wait
 postgres_up
 PORT=$(free_port)
-export PORT PATH=${STINT%/*}:$PATH
+export PORT
 
 ask() {
     curl -sf --noproxy '*' "http://127.0.0.1:$PORT/orders$1" "${@:2}"
@@ -37,8 +37,8 @@ terminate() {
     ended "$1" 30
 }
 worker_up() {
-    launch worker "$STINT" worker --node dist/worker.js --concurrency 20 --processes 1 \
-        --shutdown 0.5 --grace 60
+    launch worker node_modules/.bin/stint worker --node dist/worker.js --concurrency 20 \
+        --processes 1 --shutdown 0.5 --grace 60
     worker_pid=$launched
 }
 # confirm ID SECONDS [OPTIONS AS JSON]: queues a task for order 1 that takes so long
@@ -76,6 +76,7 @@ until_true 30 "it listens" listens
 worker_up
 id=$(ask '' --json '{"item": "tea"}' -H 'x-request-id: r1' | json_field task)
 completes "$id" 0
+program_is_below node_modules/stint
 contains "the order is confirmed" '"confirmed":"2' "$(ask /1)"
 until_true 10 "its lines are on the worker's output, with task and request" \
     has_logged worker "\"stint_task_id\":\"$id\"" '"request_id":"r1"' leaving
@@ -144,6 +145,7 @@ launch inside env WORKER=inside node dist/main.js
 web=$launched
 confirm inside 2
 until_true 30 "a task runs in the web process" has_logged inside '"inside"' "\"pid\":$web,"
+program_is_below node_modules/stint
 terminate "$web"
 completes inside 0
 equal "the run ends, and then onModuleDestroy runs" "confirming,leaving,the pool is closed" \

@@ -16,16 +16,13 @@ unset DJANGO_SETTINGS_MODULE PYTHONDONTWRITEBYTECODE
 pip_install() {
     /usr/bin/python3 -m pip --python "$tmp/venv/bin/python" install --no-compile "$@"
 }
+built_find 'stint_queue-*-manylinux*.whl'
 {
-    mkdir -p "$tmp/checkout/client" && cp -r "$root/lua" "$tmp/checkout" &&
-        cp -r "$root/client/python" "$tmp/checkout/client" &&
-        /usr/bin/python3 -m venv --without-pip "$tmp/venv" &&
-        STINT_BUILD_PROGRAM=no /usr/bin/python3 -m pip wheel --no-deps --no-build-isolation \
-            --wheel-dir "$tmp/dist" "$tmp/checkout/client/python" &&
-        pip_install "$(echo "$tmp"/dist/*.whl)[types]" -r "$examples/django/requirements.txt"
-} >"$tmp/install.log" 2>&1 || fail "building and installing the wheel"
-rm -r "$tmp/install.log" "$tmp/checkout"
-export VIRTUAL_ENV=$tmp/venv PATH=$tmp/venv/bin:${STINT%/*}:$PATH
+    /usr/bin/python3 -m venv --without-pip "$tmp/venv" &&
+        pip_install "${built}[types]" -r "$examples/django/requirements.txt"
+} >"$tmp/install.log" 2>&1 || fail "installing the wheel"
+rm "$tmp/install.log"
+export VIRTUAL_ENV=$tmp/venv PATH=$tmp/venv/bin:$PATH
 redis_up
 redis_wait
 postgres_up
@@ -46,7 +43,7 @@ R FLUSHALL >/dev/null
 
 # worker_up OPTIONS...: its stdout goes to out.log
 worker_up() {
-    "$STINT" worker --shutdown 0.5 --grace 60 "$@" \
+    "$tmp/venv/bin/stint" worker --shutdown 0.5 --grace 60 "$@" \
         >>"$tmp/out.log" 2>>"$tmp/worker.log" </dev/null &
     worker_pid=$!
     pids+=("$worker_pid")
@@ -102,6 +99,7 @@ survives() {
     shift
     some 10 warm
     all_complete 10 warm
+    program_is_below "$tmp/venv"
     postgres_down
     postgres_up
     before=$(logged "$ends")
@@ -232,6 +230,7 @@ R FLUSHALL >/dev/null
 rm "$tmp/out.log" "$tmp/worker.log"
 cp -r "$examples/fastapi" "$tmp/fastapi"
 cd "$tmp/fastapi" || fail "no example"
+# Not earlier: Sentry would import these packages at each start of Django.
 pip_install --quiet -r requirements.txt >"$tmp/install.log" 2>&1 || fail "installing"
 sql "$(<schema.sql)"
 port=$(free_port)
@@ -261,6 +260,7 @@ equal "the stop hook has run" '{"event": "pool closed", "request": ""}' \
 
 start web env WORKER=inside uvicorn app:app --port "$port"
 counted r2
+program_is_below "$tmp/venv"
 stop_started
 equal "the application has run the task itself" 1 \
     "$(logged "\"counted $id\", \"request\": \"r2\"" web)"
