@@ -42,6 +42,7 @@ set(unit_tests
   test_last_line
   test_json_text
   test_log
+  test_pool_ahead
   test_program
   test_reaper
   test_releases

@@ -31,13 +31,30 @@ touch go3
 until_true 30 "all end" completed 136
 leave "$one"
 
+# Quick runs are taken ahead. Slow ones that follow them go back.
+{
+    seq -f '{"id":"q%g","function":"alone","args":["pid"]}' 200
+    seq -f '{"id":"z%g","function":"alone","args":["wait","go5"],"timeout":900}' 40
+} | "$STINT" queue-task --file - >/dev/null || fail "queueing"
+serve ahead --python x --concurrency 64 --processes 2
+until_true 60 "the quick runs end" completed 336
+until_true 10 "two slow ones begin" noted "run z" 2
+most_are_queued() {
+    [ "$(count_status QUEUED)" -ge 37 ]
+}
+until_true 10 "at most one waits in the worker" most_are_queued
+touch go5
+until_true 30 "all end" completed 376
+equal "each has run once" 40 "$(count_notes "run z")"
+leave
+
 # A full pool does not hold up other functions, and they do not hide its tasks.
 cat >worker.json <<END
 {"concurrency": 8,
  "tasks": {"alone": {"child": ["python3", "stint.py"], "processes": 1},
            "noop": {"module": "$NOOP_MODULE"}}}
 END
-total=136
+total=376
 for prefetch in 0 4; do
     queue_many 20 "c$prefetch-" alone "[\"wait\", \"gate$prefetch\"]"
     queue_many 500 "n$prefetch-" noop '[]'

@@ -39,7 +39,8 @@ static int room_of(const struct worker *w, const struct room_query *q,
         return ROOM_DOWN;
     if (q->n + q->n_taken >= w->config->concurrency)
         return INT_MAX; /* the slots are the tighter bound */
-    n += q->is_brisk ? w->slots.ahead : 0;
+    if (q->is_brisk)
+        n += q->n_ahead > w->slots.ahead ? q->n_ahead : w->slots.ahead;
     return n > 0 ? n : 0;
 }
 

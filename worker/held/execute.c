@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Has executors run the tasks in hand, and hears from them how runs end. */
 #include <jansson.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -89,6 +90,7 @@ void held_run(struct worker *w, struct held *h)
         return;
     }
     struct executor *e = held_executor(h);
+    h->run.may_go_back = h->type->room != INT_MAX && !h->is_cast;
     if (h->type->collect.tasks == 0)
         e->ops->start(e, &h->run);
     else if (h->type->runs_on == EXECUTOR_PROGRAM &&
@@ -189,7 +191,7 @@ void held_on_done(struct run *run, const struct run_result *result, void *arg)
                  log_n("concurrency", w->config->concurrency),
                  log_text("text", "its function does not return"));
     }
-    w->slots.n_ended++;
+    w->slots.n_ended += !result->is_unrun;
     w->record.n_runs += !result->is_unrun;
     w->held.n_live -= h->live_ms > 0;
     h->live_ms = 0;

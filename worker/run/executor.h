@@ -122,6 +122,7 @@ struct run {
     struct run_settings settings;
     int is_secret;   /* its task is encrypted */
     int is_echoed;   /* its output goes to the worker's, too */
+    int may_go_back; /* it is "unrun" if it waits long for a process */
     int is_recalled; /* it is stopped because the worker shuts down */
 };
 
@@ -139,6 +140,7 @@ struct room_query {
     int is_down;       /* none, and no end of a run changes that */
     int is_loading;    /* no process is ready, and their start takes long */
     int is_brisk;      /* its processes have just ended runs */
+    int n_ahead;       /* so many more may wait then: its runs are quick */
     const char *fault; /* why its processes do not start; borrowed, or NULL */
     const char *lack;  /* why they cannot run this function; the same */
 };

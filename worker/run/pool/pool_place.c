@@ -269,7 +269,6 @@ static void place_take_back(struct place *p, int64_t max_rss_bytes)
 {
     p->n_runs++;
     p->n_failures = 0;
-    p->pool->answered_ms = clock_mono_ms();
     if (p->state != PLACE_BUSY)
         return;
     if (place_is_spent(p, max_rss_bytes))
@@ -480,6 +479,7 @@ static void place_hear_answer(struct place *p, struct pool_run *e,
     int64_t max_rss_bytes = e->run->settings.max_rss_bytes;
     if (!e->is_displaced)
         json_object_del(p->pool->displaced, e->run->id);
+    pool_note_answer(p->pool, e, clock_mono_ms());
     place_let_go(p, e);
     if (e->is_given_up)
         pool_run_return(e);

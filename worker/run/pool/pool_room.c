@@ -3,14 +3,22 @@
  * would only wait here while another worker is idle.
  *
  * A process that starts has no room until its hello: that may take minutes. But
- * an unused place has, as only runs that wait make the pool grow. */
+ * an unused place has, as only runs that wait make the pool grow.
+ *
+ * Quick runs end sooner than Redis answers, so a pool takes those ahead: one
+ * more for each quick run, and half as many after a slow one. If they turn out
+ * to be slow, it gives back those that wait. */
 #include <jansson.h>
 #include <stdio.h>
 
 #include "pools.h"
 #include "time/clock.h"
 
-#define BRISK_MS 20
+#define BRISK_MS  20  /* since the last answer, while all processes are busy */
+#define RESTED_MS 200 /* the same while one is idle: it may wait for Redis */
+#define QUICK_MS  10
+#define AHEAD_MAX 64
+#define WAIT_MS   500 /* of a run in the queue, then the pool gives runs back */
 
 /* ---- Pauses -------------------------------------------------------------- */
 
@@ -59,18 +67,24 @@ static struct census census_take(const struct pool *pool)
     return c;
 }
 
+static int runs_of_a_process(const struct pool *pool)
+{
+    return pool->how->concurrency > 1 ? pool->how->concurrency : 1;
+}
+
 /* Overlapping runs could keep all processes busy for ever. So one run that needs
  * a process to itself may wait for them: the queue lets none pass it. */
 static void room_count(struct pool *pool)
 {
     const struct census c = census_take(pool);
-    int each = pool->how->concurrency > 1 ? pool->how->concurrency : 1;
+    int each = runs_of_a_process(pool);
+    int64_t quiet_ms = clock_mono_ms() - pool->answered_ms;
     int spare = sharing_spare(pool), n_free = c.n_idle + c.n_unused;
     int waiting =
         pool->n_waiting > c.n_coming ? pool->n_waiting - c.n_coming : 0;
     int more = spare < c.n_unused ? spare : c.n_unused;
     pool->room.n_live = c.n_idle + c.n_busy;
-    pool->room.is_brisk = clock_mono_ms() - pool->answered_ms <= BRISK_MS;
+    pool->room.is_brisk = quiet_ms <= (c.n_idle > 0 ? RESTED_MS : BRISK_MS);
     pool->room.alone = n_free - waiting;
     pool->room.shared = c.shared + (c.n_idle + more) * each - waiting;
     if (n_free == 0 && pool->n_waiting == 0 && c.n_sharing > 0 && each > 1)
@@ -105,8 +119,49 @@ void pool_room(struct pool *pool, struct room_query *q)
     q->n_taken = pool->n_held + pool->n_waiting;
     q->is_loading = pool->noted_ms != 0 && pool->room.n_live == 0;
     q->is_brisk = pool->room.is_brisk;
+    q->n_ahead = q->collects ? 0 : pool->n_ahead;
     q->n = !q->collects && (json_is_true(concurrent) ||
                             json_object_get(concurrent, q->function) != NULL)
                ? pool->room.shared
                : pool->room.alone;
+}
+
+/* ---- Taking ahead -------------------------------------------------------- */
+
+void pool_note_answer(struct pool *pool, const struct pool_run *e,
+                      int64_t now_ms)
+{
+    if (now_ms - pool->answered_ms > WAIT_MS)
+        pool->n_ahead = 0;
+    pool->answered_ms = now_ms;
+    if (now_ms - e->came_ms > QUICK_MS)
+        pool->n_ahead /= 2;
+    else if (!e->is_concurrent && pool->n_ahead < AHEAD_MAX)
+        pool->n_ahead++;
+}
+
+int64_t pool_surplus_due_ms(const struct pool *pool)
+{
+    return pool->n_waiting > 1 ? pool->first->came_ms + WAIT_MS : INT64_MAX;
+}
+
+/* It keeps the runs that new processes will take, and the one that may wait. */
+int64_t pool_surplus_tick(struct pool *pool, int64_t now_ms)
+{
+    if (now_ms < pool_surplus_due_ms(pool))
+        return pool_surplus_due_ms(pool);
+    const struct census c = census_take(pool);
+    int n_kept = 1 + (c.n_coming + c.n_unused) * runs_of_a_process(pool);
+    for (struct pool_run *e = pool->last, *prev;
+         e != NULL && pool->n_waiting > n_kept; e = prev) {
+        prev = e->prev;
+        if (!e->run->may_go_back)
+            continue;
+        queue_remove(pool, e);
+        snprintf(e->error, sizeof(e->error), "slower runs have all processes");
+        e->is_unrun = 1;
+        pool_run_is_over(e, RUN_FAILED);
+    }
+    pool->n_ahead = 0;
+    return pool->n_waiting > 1 ? now_ms + WAIT_MS : INT64_MAX;
 }

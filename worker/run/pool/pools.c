@@ -53,8 +53,11 @@ static int64_t pools_tick(struct executor *e, int64_t now_mono_ms)
                 next_ms = ps->pools[i].places[k].due_ms;
     for (int i = 0; i < ps->n_pools; i++) {
         int64_t until_ms = pool_pause_tick(&ps->pools[i], now_mono_ms);
+        int64_t surplus_ms = pool_surplus_tick(&ps->pools[i], now_mono_ms);
         if (until_ms < next_ms)
             next_ms = until_ms;
+        if (surplus_ms < next_ms)
+            next_ms = surplus_ms;
     }
     ps->next_ms = next_ms;
     pools_set_timer(ps, now_mono_ms);
@@ -100,6 +103,7 @@ static void pools_start(struct executor *e, struct run *run)
     struct pool *pool = pool_find(ps, run->how);
     queue_add(pool, pool_run_new(pool, run, clock_mono_ms()));
     pool_feed(pool);
+    pools_look_at(ps, pool_surplus_due_ms(pool));
     if (ps->is_retiring)
         pool_recall(pool);
 }

@@ -104,7 +104,8 @@ struct pool {
     struct json_t *displaced;      /* points by task id, see pool_sharing.c */
     int n_waiting;                 /* in the queue */
     int64_t answered_ms;           /* when a run last ended */
-    int64_t noted_ms;              /* when the log last said that it starts */
+    int n_ahead;             /* quick runs that may wait, see pool_room.c */
+    int64_t noted_ms;        /* when the log last said that it starts */
     char fault[TROUBLE_CAP]; /* why the last start failed; "": it did not */
     struct {                 /* of the last hello; as in struct place */
         int has_come;
@@ -231,6 +232,13 @@ void pool_room(struct pool *pool, struct room_query *q);
 void pool_pause(struct pool *pool, const char *function, const char *why);
 /* Ends the pause if it is over. Returns when it will be. */
 int64_t pool_pause_tick(struct pool *pool, int64_t now_ms);
+/* Learns from a run that was answered how many to take ahead. */
+void pool_note_answer(struct pool *pool, const struct pool_run *e,
+                      int64_t now_ms);
+/* When runs will have waited too long; INT64_MAX: never. */
+int64_t pool_surplus_due_ms(const struct pool *pool);
+/* Gives these back. Returns when to call it again. */
+int64_t pool_surplus_tick(struct pool *pool, int64_t now_ms);
 
 /* ---- pool_sharing.c ------------------------------------------------------ */
 
