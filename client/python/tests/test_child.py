@@ -556,8 +556,8 @@ class Ending(ChildCase):
             import os, signal, stint, sys, threading, time
             signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
             def signals():
-                main = "/proc/self/task/%%d/stat" %% os.getpid()
-                while not (os.path.exists("go") and ") S " in open(main).read()):
+                at = "/proc/self/task/%%d/stat" %% os.getpid()
+                while not (os.path.exists("go") and ") S " in open(at).read()):
                     time.sleep(0.05)
                 signal.pthread_kill(threading.get_ident(), signal.%s)
             threading.Thread(target=signals, daemon=True).start()

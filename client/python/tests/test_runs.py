@@ -340,7 +340,10 @@ class InEachMode:
 
 class WithDef(InEachMode):
     def test_a_cancel_leaves_no_lock_of_logging_or_of_the_output_taken(self):
-        for where in "handler", "flush", "module", "output":
+        places = ["handler", "output"]
+        if sys.version_info < (3, 13):  # later ones have `with` and a C lock
+            places += ["flush", "module"]
+        for where in places:
             with self.subTest(where):
                 self.d = self.start()
                 answer = self.cancel("logs", where)
