@@ -25,7 +25,7 @@ static int64_t scheduled_of(const struct snapshot_group *g)
     X("tasks_due", g->stats.due, "Of the queued tasks: due now.")              \
     X("tasks_scheduled", scheduled_of(g), "Of the queued tasks: due later.")   \
     X("tasks_unknown", g->stats.unknown,                                       \
-      "Due tasks of a function that no worker knew.")                          \
+      "Due tasks of a function that no worker knew or had room for.")          \
     X("tasks_disabled", g->stats.disabled, "Queued tasks that are disabled.")  \
     X("tasks_waiting", g->stats.waiting, "Queued tasks that wait for others.") \
     X("tasks_broadcast", g->stats.broadcasts,                                  \

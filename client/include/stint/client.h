@@ -649,7 +649,7 @@ STINT_API STINT_CHECKED int stint_command(stint *s, const char *verb,
 struct stint_stats {
     const char *group;
     int64_t queued;  /* not assigned: due and scheduled, without the next two */
-    int64_t unknown; /* of functions a worker met and could not run */
+    int64_t unknown; /* of functions a worker lacked or had no room for */
     int64_t disabled;
     int64_t assigned, running;
     int64_t due; /* of queued: due now */

@@ -134,7 +134,7 @@ struct groups_seen {
     char paused[STINT_NAME_LEN + 1];
     size_t n_paused;
     int64_t paused_due;
-    char unknown[STINT_NAME_LEN + 1]; /* functions nobody could run */
+    char unknown[STINT_NAME_LEN + 1]; /* tasks that workers set aside */
     int64_t unknown_n;
 };
 
@@ -182,11 +182,10 @@ static int look_groups(struct doctor *d, struct finding *f)
                     seen.paused, seen.paused_due, seen.n_paused);
     else if (seen.unknown_n > 0)
         finding_say(f, WARNING,
-                    "add the function to a worker's configuration; "
-                    "stint why ID names it, or a key or time zone that "
-                    "workers lack",
-                    "group %s has %" PRId64 " tasks of functions no worker "
-                    "knows",
+                    "stint why ID tells whether workers lack the function, a "
+                    "key or a time zone, or are only busy",
+                    "group %s has %" PRId64 " tasks of functions that no "
+                    "worker knows, or has a free process for",
                     seen.unknown, seen.unknown_n);
     else
         finding_say(f, OK, NULL,
