@@ -12,7 +12,7 @@ import {hooksStart, hooksStop} from './hooks.cjs';
 import {groupOf, namesCheck} from './names.cjs';
 import {ownProgram} from './program.cjs';
 import {registry} from './registry.cjs';
-import {runsSuspect, uncaughtJudge} from './uncaught.js';
+import {handledWatch, runsSuspect, uncaughtJudge} from './uncaught.js';
 
 const FLAGS = ['concurrency', 'group', 'name', 'namespace', 'prefetch', 'heartbeat',
                'grace', 'shutdown', 'log', 'log_level'];
@@ -31,6 +31,7 @@ function errorsGuard() {
     if (isGuarding)
         return;
     isGuarding = true;
+    handledWatch(children);
     process.emit = new Proxy(process.emit, {apply(emit, self, args) {
         const [event, err, origin] = args;
         if (event !== 'uncaughtException')

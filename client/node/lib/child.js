@@ -104,6 +104,12 @@ export class Child {
         return this.#runs.size === 0;
     }
 
+    /** Is the run under way here?
+     * @param {Run | undefined} run */
+    has(run) {
+        return this.#going(run) !== undefined;
+    }
+
     /** @param {object | string} frame */
     send(frame) {
         if (!this.#isOver)

@@ -9,7 +9,7 @@ import {traceback} from './failure.js';
 import {hooksStart, hooksStop} from './hooks.cjs';
 import {outputFlushed} from './output.js';
 import {registry} from './registry.cjs';
-import {uncaughtJudge} from './uncaught.js';
+import {handledWatch, uncaughtJudge} from './uncaught.js';
 
 const FLUSH_MS = 2000; // should nobody read the pipes any more
 
@@ -53,6 +53,7 @@ function childStart(socket, options) {
                 await child.flushed();
             await leave(fault === undefined ? status : 1, graceMs);
         }});
+    handledWatch([child]);
     process.on('uncaughtException', (err, origin) => {
         const isException = origin !== 'unhandledRejection';
         const isBlamed = uncaughtJudge([child], err, !isException);

@@ -47,3 +47,18 @@ export function runsSuspect(children, err, isBlamed = false) {
     for (const child of children)
         child.suspectAll(err, isBlamed ? BLAMED_MS : UNBLAMED_MS);
 }
+
+/** A listener for unhandledRejection, such as Sentry's, keeps a rejection from failing
+ * a run. But if a run has asked a connection, its callback may be cut off all the same.
+ * @param {Iterable<Child>} children all of this process, now and later */
+export function handledWatch(children) {
+    process.emit = new Proxy(process.emit, {apply(emit, self, args) {
+        const isHandled = Reflect.apply(emit, self, args);
+        if (isHandled && args[0] === 'unhandledRejection') {
+            const {run, isConnection} = callerGuess();
+            if (isConnection && [...children].some((child) => child.has(run)))
+                runsSuspect([...children], args[1]);
+        }
+        return isHandled;
+    }});
+}

@@ -19,6 +19,8 @@ if (process.env.HURRIES) { // the runner's limits of 10 s and more are over at o
     const plain = setTimeout;
     globalThis.setTimeout = (call, ms) => plain(call, ms < 10000 ? ms : 0);
 }
+if (process.env.LISTENS)
+    process.on('unhandledRejection', () => {});
 const gate = new EventTarget();
 const outside = once(gate, 'outside');
 outside.then(() => { throw new Error('nobody\\'s'); });
@@ -98,6 +100,15 @@ test('an error in the callback of a shared thread fails the run that asked it', 
     await d.result('open', ['thread']);
     const {error, unsure} = await d.result('posts');
     assert.deepEqual([error, unsure], ['Error: answered', undefined]);
+    await d.end();
+});
+
+test('a listener for rejections leaves no run waiting for its callback', async () => {
+    const d = await started(true, {HURRIES: '1', LISTENS: '1'});
+    assert.equal((await d.result('hasty')).type, 'done');
+    await d.result('open', ['thread']);
+    const {error, unsure} = await d.result('posts');
+    assert.deepEqual([error, unsure], ['Error: answered', true]);
     await d.end();
 });
 
