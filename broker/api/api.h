@@ -94,17 +94,19 @@ API_HANDLER(requeue);
 API_HANDLER(group_purge);
 /* api_tasks.c */
 API_HANDLER(task);
-API_HANDLER(task_delete);
 API_HANDLER(task_wait);
 API_HANDLER(task_why);
 API_HANDLER(task_graph);
+API_HANDLER(task_signal);
+/* begin generated: actions (schema/actions.toml) */
 API_HANDLER(task_stop);
 API_HANDLER(task_requeue);
+API_HANDLER(task_delete);
 API_HANDLER(task_enable);
 API_HANDLER(task_disable);
 API_HANDLER(task_priority);
 API_HANDLER(task_run_now);
-API_HANDLER(task_signal);
+/* end generated: actions */
 /* api_timeline.c */
 API_HANDLER(task_timeline);
 /* api_copy.c */

@@ -6,6 +6,7 @@
 
 #include "api.h"
 #include "api_json.h"
+#include "task/changes.h"
 #include "task/public_json.h"
 
 /* ---- Looking --------------------------------------------------------------- */
@@ -135,9 +136,6 @@ static json_t *changed(struct http_call *c, bool running)
     return o;
 }
 
-typedef int (*change_fn)(stint *s, const char *group, const char *id,
-                         struct stint_err *err);
-
 /* A change that needs nothing but the id. */
 static int task_change(stint *s, struct http_call *c, change_fn change,
                        struct stint_err *err)
@@ -153,14 +151,16 @@ static int task_change(stint *s, struct http_call *c, change_fn change,
     return rc < 0 ? -1 : 0;
 }
 
-int api_task_delete(stint *s, struct http_call *c, struct stint_err *err)
-{
-    return task_change(s, c, stint_delete_task, err);
-}
-
+/* begin generated: actions (schema/actions.toml) */
+/* clang-format off */
 int api_task_stop(stint *s, struct http_call *c, struct stint_err *err)
 {
     return task_change(s, c, stint_stop_task, err);
+}
+
+int api_task_delete(stint *s, struct http_call *c, struct stint_err *err)
+{
+    return task_change(s, c, stint_delete_task, err);
 }
 
 int api_task_enable(stint *s, struct http_call *c, struct stint_err *err)
@@ -177,6 +177,8 @@ int api_task_run_now(stint *s, struct http_call *c, struct stint_err *err)
 {
     return task_change(s, c, stint_run_now, err);
 }
+/* clang-format on */
+/* end generated: actions */
 
 struct requeued {
     int64_t n_dependents;

@@ -5,41 +5,84 @@ import {h, say, toast} from './dom.js';
 import {post, remove, seg} from './api.js';
 import {confirm, number, progress} from './dialog.js';
 import {count, tasks} from './format.js';
-import {ENDED} from './parts.js';
 
 const TYPED_FROM = 100; /* to delete or stop so many, the reader types their number */
 const DEPENDENTS = 'the tasks that failed because of them';
 
-/* word → how it is called, and which tasks it fits */
+/* The actions by name, in the order of their buttons. */
 export const ACTIONS = {
-    requeue: {label: 'Requeue', past: 'requeued', ended: true},
-    'run-now': {label: 'Run now', past: 'made due now', waiting: true},
-    stop: {label: 'Stop', past: 'stopped', danger: true, open: true},
-    enable: {label: 'Enable', past: 'enabled', open: true},
-    disable: {label: 'Disable', past: 'disabled', open: true},
-    priority: {label: 'Priority…', past: 'given the priority', open: true},
-    delete: {label: 'Delete', past: 'deleted', danger: true},
+    /* begin generated: actions (schema/actions.toml) */
+    'requeue': {
+        label: 'Requeue',
+        past: 'requeued',
+        method: 'POST',
+        states: ['COMPLETED', 'FAILED', 'TIMEOUT', 'STOPPED', 'EXPIRED'],
+        skips: {},
+    },
+    'run-now': {
+        label: 'Run now',
+        past: 'made due now',
+        method: 'POST',
+        states: ['QUEUED'],
+        skips: {disabled: true},
+    },
+    'stop': {
+        label: 'Stop',
+        past: 'stopped',
+        method: 'POST',
+        states: ['QUEUED', 'ASSIGNED', 'RUNNING'],
+        skips: {},
+        warning: 'What is running gets SIGTERM, then SIGKILL, and is not tried again.',
+    },
+    'enable': {
+        label: 'Enable',
+        past: 'enabled',
+        method: 'POST',
+        states: ['QUEUED', 'ASSIGNED', 'RUNNING'],
+        skips: {disabled: false},
+    },
+    'disable': {
+        label: 'Disable',
+        past: 'disabled',
+        method: 'POST',
+        states: ['QUEUED', 'ASSIGNED', 'RUNNING'],
+        skips: {disabled: true},
+    },
+    'priority': {
+        label: 'Priority…',
+        past: 'given the priority',
+        method: 'POST',
+        states: ['QUEUED', 'ASSIGNED', 'RUNNING'],
+        skips: {},
+    },
+    'delete': {
+        label: 'Delete',
+        past: 'deleted',
+        method: 'DELETE',
+        states: ['QUEUED', 'COMPLETED', 'FAILED', 'TIMEOUT', 'STOPPED', 'EXPIRED'],
+        skips: {},
+        warning: 'Runs, output and results go with it.',
+    },
+    /* end generated: actions */
 };
 
 /* Can the action be done with a task in this state? */
 export function fits(action, status) {
-    if (action === 'delete') return status !== 'RUNNING' && status !== 'ASSIGNED';
-    if (ACTIONS[action].waiting) return status === 'QUEUED';
-    return ENDED.includes(status) === Boolean(ACTIONS[action].ended);
+    return ACTIONS[action].states.includes(status);
 }
 
 /* One task, without a question. */
 export function act(action, task, {dependents, dry_run, ...extra} = {}) {
     const fields = {group_name: task.group_name, dependents, dry_run};
     const path = `/tasks/${seg(task.id)}`;
-    if (action === 'delete') return remove(path, fields);
+    if (ACTIONS[action].method === 'DELETE') return remove(path, fields);
     return post(`${path}/${action}`, extra, fields);
 }
 
 /* What the action needs to know: null if the reader left. `offer`: the words for
  * the dependents that a requeue can include. */
 async function ask(action, what, sure, many = 1, offer = null) {
-    const {label, danger} = ACTIONS[action];
+    const {label, warning} = ACTIONS[action];
     if (action === 'priority') {
         const n = await number(`Priority of ${what}`,
             'Priority, from -100 to 100; higher goes first', 0, -100, 100, 'Set');
@@ -57,12 +100,9 @@ async function ask(action, what, sure, many = 1, offer = null) {
             'Goes back to QUEUED and runs again.', verb, {more});
         return yes ? {reset: reset.checked, dependents: also.checked || undefined} : null;
     }
-    if (!danger && !sure) return {};
-    const told = {
-        delete: 'Runs, output and results go with it.',
-        stop: 'What is running gets SIGTERM, then SIGKILL, and is not tried again.',
-    }[action] ?? '';
-    const yes = await confirm(`${verb} ${what}?`, told, verb,
+    if (!warning && !sure) return {};
+    const danger = Boolean(warning);
+    const yes = await confirm(`${verb} ${what}?`, warning ?? '', verb,
         {danger, typed: danger && many >= TYPED_FROM ? String(many) : null});
     return yes ? {} : null;
 }

@@ -44,12 +44,8 @@ function copyButton(id) {
 
 /* Which actions make sense for it as it is now. */
 function fitting(task) {
-    const ended = ENDED.includes(task.status);
-    return Object.keys(ACTIONS).filter((name) => {
-        if (name === 'enable') return task.disabled === true;
-        if (name === 'disable') return !ended && task.disabled !== true;
-        return fits(name, task.status);
-    });
+    return Object.keys(ACTIONS).filter((name) => fits(name, task.status)
+        && !Object.entries(ACTIONS[name].skips).some(([key, value]) => task[key] === value));
 }
 
 function progressOf(task) {
@@ -247,7 +243,7 @@ class View {
                 if (!await actOnOne(name, task)) return;
                 if (name === 'delete') location.hash = lastList;
                 else await this.look();
-            }, {class: ACTIONS[name].danger ? 'danger' : ''})),
+            }, {class: ACTIONS[name].warning ? 'danger' : ''})),
         waits(task) && button('Edit…', 'admin', async () => {
             if (await edit(this.task)) await this.look();
         }),

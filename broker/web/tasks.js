@@ -177,7 +177,7 @@ class List {
         fill(this.actions, Object.entries(ACTIONS)
             .filter(([action]) => states.some((status) => fits(action, status)))
             .map(([action, a]) => button(a.label, 'admin', () => this.act(action),
-                {class: a.danger ? 'small danger' : 'small'})));
+                {class: a.warning ? 'small danger' : 'small'})));
     }
 
     /* Fills one page in at most `most` calls. `anew`: the reader asked for it, and

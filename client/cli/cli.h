@@ -88,9 +88,6 @@ COMMAND_DECLARE(completion);
 
 /* The commands that change tasks: see core/task/changes.h. */
 int cmd_change_run(const struct command *c, int argc, char **argv);
-extern const char cmd_stop_task_usage[], cmd_requeue_task_usage[],
-    cmd_enable_task_usage[], cmd_disable_task_usage[], cmd_delete_task_usage[],
-    cmd_set_priority_usage[], cmd_run_now_usage[];
 
 /* ---- Options ----------------------------------------------------------- */
 

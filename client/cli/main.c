@@ -7,12 +7,11 @@
 #include <signal.h>
 #include <string.h>
 
+#include "change_commands.h"
 #include "launcher.h"
 
 #define COMMAND(word, name, help)                                              \
     {word, cmd_##name##_run, help, cmd_##name##_usage, NULL, 0}
-#define CHANGE(word, name, id, help)                                           \
-    {word, cmd_change_run, help, cmd_##name##_usage, NULL, id}
 
 static const struct command commands[] = {
     COMMAND("queue-task", queue_task, "queue a task, or a file of tasks"),
@@ -23,15 +22,7 @@ static const struct command commands[] = {
     COMMAND("why", why, "why a task does not run"),
     COMMAND("graph", graph, "the tasks one depends on, and the others"),
     COMMAND("batch", batch, "show, follow, close or change a batch"),
-    CHANGE("stop-task", stop_task, CHANGE_STOP, "stop tasks"),
-    CHANGE("requeue-task", requeue_task, CHANGE_REQUEUE,
-           "bring ended tasks back"),
-    CHANGE("enable-task", enable_task, CHANGE_ENABLE, "let disabled tasks run"),
-    CHANGE("disable-task", disable_task, CHANGE_DISABLE, "hold tasks back"),
-    CHANGE("delete-task", delete_task, CHANGE_DELETE, "remove tasks"),
-    CHANGE("set-priority", set_priority, CHANGE_PRIORITY,
-           "put tasks ahead of others or behind"),
-    CHANGE("run-now", run_now, CHANGE_RUN_NOW, "make tasks due now"),
+    CHANGE_COMMANDS,
     COMMAND("signal", signal, "wake a task that waits for a signal"),
     COMMAND("worker", worker, "run a worker"),
     COMMAND("broker", broker, "serve the dashboard, HTTP, metrics"),

@@ -15,6 +15,11 @@ const {useSentry} = require('./lib/sentry.cjs');
 const imported = import('./index.js');
 const defining = imported.then(() => import('./lib/define.js'));
 
+// begin generated: actions (schema/actions.toml)
+const ACTION_METHODS = ['stopTask', 'requeueTask', 'deleteTask', 'enableTask',
+                        'disableTask', 'setPriority', 'runNow'];
+// end generated: actions
+
 class Client {
     #client;
 
@@ -27,13 +32,12 @@ class Client {
         for (const name of ['queueTask', 'queueTasks', 'taskStatus', 'wait',
                             'queueAndWait', 'batch', 'closeBatch', 'stopBatch',
                             'requeueBatch', 'deleteBatch',
-                            'why', 'runNow', 'setPriority', 'act', 'command',
+                            'why', 'act', 'command',
                             'pauseGroup', 'resumeGroup', 'keepEvents', 'parts', 'graph',
                             'setParts', 'setBreaker', 'closeBreaker', 'breakers',
-                            'list', 'stats', 'workers', 'stopTask',
+                            'list', 'stats', 'workers',
                             'setLimit', 'deleteLimit', 'limits',
-                            'requeueTask', 'enableTask', 'disableTask',
-                            'deleteTask', 'signalTask', 'schedule', 'close'])
+                            'signalTask', 'schedule', 'close', ...ACTION_METHODS])
             this.prototype[name] = async function (...args) {
                 return (await this.#client)[name](...args);
             };

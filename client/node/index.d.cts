@@ -482,6 +482,12 @@ export interface TaskEvent {
     fence: number;
 }
 
+// begin generated: action-names (schema/actions.toml)
+/** What `act` can do to tasks. */
+export type Action = 'stop' | 'requeue' | 'delete' | 'enable' | 'disable' | 'priority' |
+    'run-now';
+// end generated: action-names
+
 export class Client {
     constructor(connection?: RedisConnection | string,
                 options?: {namespace?: string; timeout?: number; unref?: boolean});
@@ -520,11 +526,24 @@ export class Client {
     graph(id: string, options?: OfGroup & {limit?: number}): Promise<{tasks: {
         id: string; group_name: string; function: string; task_name: string;
         status: Ending; parents: string[]}[]}>;
+    // begin generated: actions (schema/actions.toml)
+    /** Deletes a task that is QUEUED or has ended. Its runs are deleted with it, and its
+     * id is free again. Tasks that depend on a QUEUED task fail. */
+    deleteTask(id: string, options?: OfGroup): Promise<void>;
+    /** Lets a disabled task run. It is no error if the task is enabled already. */
+    enableTask(id: string, options?: OfGroup): Promise<void>;
+    /** Keeps a task from starting until it is enabled. A run that has started goes on. It
+     * is no error if the task is disabled already. */
+    disableTask(id: string, options?: OfGroup): Promise<void>;
+    /** Makes a QUEUED task due now. The times of a cronline and the grid of prevent_drift
+     * stay as they are, so this run is an extra one. The task still waits for its limits.
+     * It is an error if the task is disabled or waits for other tasks, but not if it is
+     * due already. */
     runNow(id: string, options?: OfGroup): Promise<void>;
+    // end generated: actions
     setPriority(id: string, priority: number, options?: OfGroup): Promise<void>;
     /** Changes all tasks that fit; the filter {} means all. */
-    act(action: 'stop' | 'requeue' | 'delete' | 'enable' | 'disable' | 'priority' |
-        'run-now', filter: Filter,
+    act(action: Action, filter: Filter,
         options?: {priority?: number; reset?: boolean; dependents?: boolean; dry_run?: boolean}):
         Promise<Record<'matched' | 'done' | 'failed' | 'scanned', number>>;
     /** Returns the workers that got it. Throws NOTFOUND if there is none. */
@@ -572,9 +591,6 @@ export class Client {
     /** AGAIN: the task has had a signal with this key. */
     signalTask(id: string, data?: unknown, options?: OfGroup & {key?: string}):
         Promise<'WOKEN' | 'KEPT' | 'AGAIN'>;
-    enableTask(id: string, options?: OfGroup): Promise<void>;
-    disableTask(id: string, options?: OfGroup): Promise<void>;
-    deleteTask(id: string, options?: OfGroup): Promise<void>;
     /** Ends a connection that the client made itself. */
     close(): Promise<void>;
 }

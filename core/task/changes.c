@@ -3,25 +3,85 @@
 
 #include <string.h>
 
-#define LIVE  "QUEUED ASSIGNED RUNNING"
-#define ENDED "COMPLETED FAILED TIMEOUT STOPPED EXPIRED"
-
+/* begin generated: table (schema/actions.toml) */
+/* clang-format off */
 const struct change changes[CHANGES] = {
-    {CHANGE_STOP, "stop", SCRIPT_STOP_TASK, LIVE, " STOPPED", 1, "STOPPED",
-     "stopped"},
-    {CHANGE_REQUEUE, "requeue", SCRIPT_REQUEUE_TASK, ENDED,
-     " QUEUED ASSIGNED RUNNING", 0, "QUEUED", "queued again"},
-    {CHANGE_DELETE, "delete", SCRIPT_DELETE_TASK, "QUEUED " ENDED, " GONE", 1,
-     "DELETED", "deleted"},
-    {CHANGE_ENABLE, "enable", SCRIPT_ENABLE_TASK, LIVE, "", 0, "ENABLED",
-     "enabled"},
-    {CHANGE_DISABLE, "disable", SCRIPT_DISABLE_TASK, LIVE, "", 0, "DISABLED",
-     "disabled"},
-    {CHANGE_PRIORITY, "priority", SCRIPT_SET_PRIORITY, LIVE, "", 0, "CHANGED",
-     "given that priority"},
-    {CHANGE_RUN_NOW, "run-now", SCRIPT_RUN_NOW, "QUEUED",
-     " ASSIGNED RUNNING COMPLETED FAILED TIMEOUT", 0, "QUEUED", "made due now"},
+    {.id = CHANGE_STOP,
+     .name = "stop",
+     .script = SCRIPT_STOP_TASK,
+     .states = "QUEUED ASSIGNED RUNNING",
+     .done = " STOPPED",
+     .frees = 1,
+     .postpones = "doom",
+     .word = "STOPPED",
+     .became = "stopped"},
+    {.id = CHANGE_REQUEUE,
+     .name = "requeue",
+     .script = SCRIPT_REQUEUE_TASK,
+     .states = "COMPLETED FAILED TIMEOUT STOPPED EXPIRED",
+     .done = " QUEUED ASSIGNED RUNNING",
+     .frees = 0,
+     .postpones = NULL,
+     .word = "QUEUED",
+     .became = "queued again"},
+    {.id = CHANGE_DELETE,
+     .name = "delete",
+     .script = SCRIPT_DELETE_TASK,
+     .states = "QUEUED COMPLETED FAILED TIMEOUT STOPPED EXPIRED",
+     .done = " GONE",
+     .frees = 1,
+     .postpones = "doom",
+     .word = "DELETED",
+     .became = "deleted"},
+    {.id = CHANGE_ENABLE,
+     .name = "enable",
+     .script = SCRIPT_ENABLE_TASK,
+     .states = "QUEUED ASSIGNED RUNNING",
+     .done = "",
+     .frees = 0,
+     .postpones = NULL,
+     .word = "ENABLED",
+     .became = "enabled"},
+    {.id = CHANGE_DISABLE,
+     .name = "disable",
+     .script = SCRIPT_DISABLE_TASK,
+     .states = "QUEUED ASSIGNED RUNNING",
+     .done = "",
+     .frees = 0,
+     .postpones = "line",
+     .word = "DISABLED",
+     .became = "disabled"},
+    {.id = CHANGE_PRIORITY,
+     .name = "priority",
+     .script = SCRIPT_SET_PRIORITY,
+     .states = "QUEUED ASSIGNED RUNNING",
+     .done = "",
+     .frees = 0,
+     .postpones = NULL,
+     .word = "CHANGED",
+     .became = "given that priority"},
+    {.id = CHANGE_RUN_NOW,
+     .name = "run-now",
+     .script = SCRIPT_RUN_NOW,
+     .states = "QUEUED",
+     .done = " ASSIGNED RUNNING COMPLETED FAILED TIMEOUT",
+     .frees = 0,
+     .postpones = NULL,
+     .word = "QUEUED",
+     .became = "made due now"},
 };
+
+int change_skips(const struct change *change, const struct stint_status *task)
+{
+    switch (change->id) {
+    case CHANGE_ENABLE: return task->disabled == 0;
+    case CHANGE_DISABLE: return task->disabled != 0;
+    case CHANGE_RUN_NOW: return task->disabled != 0;
+    default: return 0;
+    }
+}
+/* clang-format on */
+/* end generated: table */
 
 const struct change *change_find(const char *name)
 {

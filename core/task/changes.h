@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: MIT */
-/* What people do to a task that is queued: the one list of it, for the library,
- * the command line and HTTP. To add a change, add a row to changes.c, a script
- * to lua/ and a function to client/lib/change/change_task.c. */
+/* What people do to a task that is queued: the table of schema/actions.toml, for
+ * the library, the command line and HTTP. */
 #ifndef STINT_CORE_CHANGES_H
 #define STINT_CORE_CHANGES_H
 
+#include <stint/client.h>
+
 #include "redis/script.h"
 
+/* begin generated: names (schema/actions.toml) */
+/* clang-format off */
 enum change_id {
     CHANGE_STOP,
     CHANGE_REQUEUE,
@@ -18,6 +21,11 @@ enum change_id {
     CHANGES
 };
 
+/* All names, for messages. */
+#define CHANGE_NAMES "stop, requeue, delete, enable, disable, priority or run-now"
+/* clang-format on */
+/* end generated: names */
+
 struct change {
     enum change_id id;
     const char *name; /* in stint_act_options, and in HTTP */
@@ -26,16 +34,20 @@ struct change {
     /* A repeated call may fail because the first one has worked. Then the task is
      * in one of these states, a blank before each; " GONE": it is deleted. */
     const char *done;
-    int frees;          /* 1: may release or fail the tasks that depend on it */
-    const char *word;   /* printed behind the id: "STOPPED" */
-    const char *became; /* "3 tasks stopped" */
+    int frees; /* 1: may release or fail the tasks that depend on it */
+    const char *postpones; /* the word for postpone_task; NULL: it needs none */
+    const char *word;      /* printed behind the id: "STOPPED" */
+    const char *became;    /* "3 tasks stopped" */
 };
 
 extern const struct change changes[CHANGES];
 
-/* All names, for messages. */
-#define CHANGE_NAMES                                                           \
-    "stop, requeue, delete, enable, disable, priority or run-now"
+/* A public function that changes a task, and needs only its id. */
+typedef int (*change_fn)(stint *s, const char *group, const char *id,
+                         struct stint_err *err);
+
+/* Does a change of many tasks leave this one out? */
+int change_skips(const struct change *change, const struct stint_status *task);
 
 /* NULL: there is none of that name (or name is NULL). */
 const struct change *change_find(const char *name);

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """The actions of schema/actions.toml, which explains their keys."""
 import dataclasses
+from typing import Any
 
 import prose
 from source import SchemaError, Source
@@ -19,11 +20,10 @@ class Action:
     help: str
     prints: str
     past: str
-    label: str
+    button: dict[str, Any]
     done_in: list[str] = dataclasses.field(default_factory=list)
-    frees: bool = False
-    skips: str = ''
-    dangerous: bool = False
+    skips: dict[str, int] = dataclasses.field(default_factory=dict)
+    postpones: str = ''
     method: str = 'POST'
     returns: bool = False
     operand: str = ''
@@ -32,10 +32,18 @@ class Action:
     def __post_init__(self) -> None:
         wrong = (set(self.states) - {*LIVE, *ENDED} or
                  set(self.done_in) - {*LIVE, *ENDED, 'GONE'} or
-                 {self.skips} - {'', 'enabled', 'disabled'})
+                 {self.postpones} - {'', 'doom', 'line'} or
+                 set(self.button) - {'label', 'place', 'warning', 'past'})
         if wrong:
-            raise SchemaError(f'schema/actions.toml: [{self.name}]: '
-                              f'"{min(wrong)}" is not allowed there')
+            self.refuse(f'"{min(wrong)}" is not allowed')
+        if not {'label', 'place'} <= set(self.button):
+            self.refuse('the button needs a label and a place')
+        if self.is_plain and not self.skips and not self.done_in:
+            self.refuse('it needs `skips`, or `done_in` if it changes the '
+                        "task's status")
+
+    def refuse(self, why: str) -> None:
+        raise SchemaError(f'schema/actions.toml: [{self.name}]: {why}')
 
     @property
     def about(self) -> str:

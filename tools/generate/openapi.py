@@ -7,6 +7,7 @@ generator also gives the whole document one layout."""
 import json
 from typing import Any
 
+import openapi_actions
 from source import Source
 
 PATH = 'broker/api/openapi.json'
@@ -34,4 +35,5 @@ def lay_out(value: Any, depth: int = 0, used: int = 0) -> str:
 
 def write(source: Source) -> str:
     document = json.loads(source.text(PATH))
+    openapi_actions.update(source, document, MARK)
     return lay_out(document) + '\n'

@@ -1,11 +1,18 @@
 # SPDX-License-Identifier: MIT
 """The table of everything that the generator writes."""
 import acl
+import c_actions
 import c_verbs
+import cli_actions
+import docs_actions
 import docs_verbs
+import http_actions
+import node_actions
 import node_verbs
 import openapi
+import python_actions
 import python_verbs
+import web_actions
 from output import Output
 
 OUTPUTS: list[Output] = [
@@ -18,5 +25,29 @@ OUTPUTS: list[Output] = [
     Output('docs/reference/verbs.md', docs_verbs.write),
     Output('deploy/users.acl', acl.users),
     Output('docs/acl.md', acl.table, 'users'),
+    Output('core/task/changes.h', c_actions.names, 'names'),
+    Output('core/task/changes.c', c_actions.table, 'table'),
+    Output('client/include/stint/client.h', c_actions.declarations, 'actions'),
+    Output('client/lib/change/change_task.c', c_actions.functions, 'functions'),
+    Output(c_actions.SYMBOLS, c_actions.symbols),
+    Output('client/cli/change_commands.h', cli_actions.commands),
+    Output('client/cli/commands/change_usage.c', cli_actions.usages),
+    Output('client/cli/commands/cmd_change.c', cli_actions.by_id, 'functions'),
+    Output('broker/api/api.h', http_actions.declarations, 'actions'),
+    Output('broker/api/api_tasks.c', http_actions.handlers, 'actions'),
+    Output('broker/server/routes.c', http_actions.routes, 'actions'),
+    Output('broker/web/actions.js', web_actions.write, 'actions'),
+    Output('client/python/stint/_actions.py', python_actions.table),
+    Output('client/python/stint/_client.py', python_actions.methods, 'actions'),
+    Output('client/python/stint/aio.py', python_actions.awaited, 'actions'),
+    Output('client/node/lib/actions.js', node_actions.table),
+    Output('client/node/lib/client.js', node_actions.methods, 'actions'),
+    Output('client/node/index.cjs', node_actions.method_names, 'actions'),
+    Output('client/node/index.d.cts', node_actions.types, 'actions'),
+    Output('client/node/index.d.cts', node_actions.names, 'action-names'),
+    Output('docs/stint.1', docs_actions.synopsis, 'action-synopsis'),
+    Output('docs/stint.1', docs_actions.commands, 'actions'),
+    Output('docs/libstint.3', docs_actions.functions, 'actions'),
+    Output('docs/scheduling.md', docs_actions.table, 'actions'),
     Output(openapi.PATH, openapi.write),
 ]

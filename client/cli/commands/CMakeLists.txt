@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 # The commands that need no folder of their own.
 target_sources(stint-cli PRIVATE
+  change_usage.c
   cmd_batch.c
   cmd_broker.c
   cmd_change.c

@@ -1,70 +1,25 @@
 /* SPDX-License-Identifier: MIT */
-/* stint stop-task, requeue-task, enable-task, disable-task, delete-task,
- * set-priority and run-now: change the tasks whose IDs are given and print a line
- * about each, or with --matching change all tasks that fit. */
+/* The commands of the actions, such as stint stop-task. They change the tasks whose
+ * IDs are given and print a line about each, or with --matching change all tasks
+ * that fit. */
 #include "matching.h"
 
 #include <string.h>
 
 #include "record.h"
 
-#define WHICH_USAGE                                                            \
-    "  --group-name G    the group of the tasks (looked up in "                \
-    "all)\n" MATCHING_USAGE
-
-const char cmd_stop_task_usage[] =
-    "usage: stint stop-task ID... [options]\n"
-    "       stint stop-task --matching [options]\n\n" WHICH_USAGE "\n"
-    "A task that is QUEUED or ASSIGNED is STOPPED at once. Of one that is\n"
-    "RUNNING the worker is told to kill it: it is STOPPING, then STOPPED, and\n"
-    "not tried again. Exit status 1 if any could not be stopped; the others\n"
-    "are stopped all the same.\n";
-
-const char cmd_requeue_task_usage[] =
-    "usage: stint requeue-task ID... [options]\n"
-    "       stint requeue-task --matching [options]\n\n"
-    "  --dependents      also the tasks that failed because of it\n"
-    "  --reset           count its successful runs anew, drop its "
-    "state\n" WHICH_USAGE "\n"
-    "An ended task is QUEUED again, due now. Its failures are counted anew.\n"
-    "It waits for parents that have not ended, or are requeued with it.\n"
-    "One whose stop_time has passed runs once, and is not repeated. Exit\n"
-    "status 1 if any has not ended.\n";
-
-const char cmd_enable_task_usage[] =
-    "usage: stint enable-task ID... [options]\n"
-    "       stint enable-task --matching [options]\n\n" WHICH_USAGE "\n"
-    "What was queued with --disabled, or disabled since, may run. Fine if it\n"
-    "may already. Exit status 1 if any has ended.\n";
-
-const char cmd_disable_task_usage[] =
-    "usage: stint disable-task ID... [options]\n"
-    "       stint disable-task --matching [options]\n\n" WHICH_USAGE "\n"
-    "The task does not run until it is enabled; a run that is going on ends\n"
-    "as it would. Fine if it is disabled already. Exit status 1 if any has\n"
-    "ended.\n";
-
-const char cmd_delete_task_usage[] =
-    "usage: stint delete-task ID... [options]\n"
-    "       stint delete-task --matching [options]\n\n" WHICH_USAGE "\n"
-    "Removes a task that is QUEUED or has ended, with its runs; its id is\n"
-    "free again. What depends on a QUEUED one fails. Exit status 1 if any\n"
-    "runs or is not there.\n";
-
-const char cmd_set_priority_usage[] =
-    "usage: stint set-priority ID... N [options]\n"
-    "       stint set-priority --matching N [options]\n\n" WHICH_USAGE "\n"
-    "N is from -100 to 100, higher first; a negative one comes behind --. A\n"
-    "QUEUED task changes its place at once; of one that a worker has, the "
-    "next\n"
-    "run does. Exit status 1 if any has ended.\n";
-
-const char cmd_run_now_usage[] =
-    "usage: stint run-now ID... [options]\n"
-    "       stint run-now --matching [options]\n\n" WHICH_USAGE "\n"
-    "A QUEUED task that is due later is due now. The times of a cronline, and\n"
-    "the grid of --prevent-drift, stay as they are. Exit status 1 if any is\n"
-    "not QUEUED, is disabled, or waits for other tasks.\n";
+/* begin generated: functions (schema/actions.toml) */
+/* clang-format off */
+/* The function of each action that needs only the id. */
+static const change_fn by_id[CHANGES] = {
+    [CHANGE_STOP] = stint_stop_task,
+    [CHANGE_DELETE] = stint_delete_task,
+    [CHANGE_ENABLE] = stint_enable_task,
+    [CHANGE_DISABLE] = stint_disable_task,
+    [CHANGE_RUN_NOW] = stint_run_now,
+};
+/* clang-format on */
+/* end generated: functions */
 
 /* What a command does, and to which tasks. */
 struct plan {
@@ -73,22 +28,13 @@ struct plan {
     int dependents;
 };
 
-/* Changes one task. -1: err; 1: it is still being stopped. */
+/* Changes one task, except for a requeue. -1: err; 1: it is still being stopped. */
 static int task_change(stint *s, const struct plan *p, const char *id,
                        struct stint_err *err)
 {
-    switch (p->m.change->id) {
-    case CHANGE_STOP: return stint_stop_task(s, p->group, id, err);
-    case CHANGE_DELETE: return stint_delete_task(s, p->group, id, err);
-    case CHANGE_ENABLE: return stint_enable_task(s, p->group, id, err);
-    case CHANGE_DISABLE: return stint_disable_task(s, p->group, id, err);
-    case CHANGE_PRIORITY:
+    if (p->m.change->id == CHANGE_PRIORITY)
         return stint_set_priority(s, p->group, id, p->m.act.priority, err);
-    case CHANGE_RUN_NOW: return stint_run_now(s, p->group, id, err);
-    case CHANGE_REQUEUE: /* see requeue_all */
-    case CHANGES: break;
-    }
-    return -1;
+    return by_id[p->m.change->id](s, p->group, id, err);
 }
 
 static void result_print(bool json, const char *id, const char *word,

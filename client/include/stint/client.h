@@ -471,25 +471,32 @@ STINT_API STINT_CHECKED int stint_requeue_tasks(stint *s, const char *group,
                                                 stint_requeued_fn fn, void *arg,
                                                 struct stint_err *err);
 
-/* A disabled task does not run until it is enabled; a run that is going on
- * ends as it would. Fine if it is so already. */
-STINT_API STINT_CHECKED int stint_disable_task(stint *s, const char *group,
-                                               const char *id,
-                                               struct stint_err *err);
-STINT_API STINT_CHECKED int stint_enable_task(stint *s, const char *group,
-                                              const char *id,
+/* begin generated: actions (schema/actions.toml) */
+/* clang-format off */
+/* Deletes a task that is QUEUED or has ended. Its runs are deleted with it, and
+ * its id is free again. Tasks that depend on a QUEUED task fail. */
+STINT_API STINT_CHECKED int stint_delete_task(stint *s, const char *group, const char *id,
                                               struct stint_err *err);
+/* Lets a disabled task run. It is no error if the task is enabled already. */
+STINT_API STINT_CHECKED int stint_enable_task(stint *s, const char *group, const char *id,
+                                              struct stint_err *err);
+/* Keeps a task from starting until it is enabled. A run that has started goes
+ * on. It is no error if the task is disabled already. */
+STINT_API STINT_CHECKED int stint_disable_task(stint *s, const char *group, const char *id,
+                                               struct stint_err *err);
+/* Makes a QUEUED task due now. The times of a cronline and the grid of
+ * prevent_drift stay as they are, so this run is an extra one. The task still
+ * waits for its limits. It is an error if the task is disabled or waits for
+ * other tasks, but not if it is due already. */
+STINT_API STINT_CHECKED int stint_run_now(stint *s, const char *group, const char *id,
+                                          struct stint_err *err);
+/* clang-format on */
+/* end generated: actions */
 /* -100 to 100, higher first. A task that is QUEUED changes its place at once; of
  * one that a worker has, the next run does. Errors besides: INVALID. */
 STINT_API STINT_CHECKED int stint_set_priority(stint *s, const char *group,
                                                const char *id, int priority,
                                                struct stint_err *err);
-/* A task that is QUEUED and due later is due now; fine if it is due already.
- * Times of a cronline and the grid of prevent_drift stay: the run is one more.
- * STATE also for one that is disabled or waits for others. */
-STINT_API STINT_CHECKED int stint_run_now(stint *s, const char *group,
-                                          const char *id,
-                                          struct stint_err *err);
 /* Wakes a task that waits for a signal. Any other task keeps the signal for
  * its next wait. data: JSON of up to 64 KiB; for NULL and null the run gets
  * true. key: 1 to 128 bytes, or NULL; a signal with the key of one of the
@@ -500,17 +507,11 @@ STINT_API STINT_CHECKED int stint_signal_task(stint *s, const char *group,
                                               const char *id, const char *data,
                                               const char *key,
                                               struct stint_err *err);
-/* Removes a task that is QUEUED or has ended, with its runs; its id is free
- * again. What depends on a QUEUED one fails. */
-STINT_API STINT_CHECKED int stint_delete_task(stint *s, const char *group,
-                                              const char *id,
-                                              struct stint_err *err);
 
 /* Changing all tasks that fit a search, a bounded step at a time. */
 struct stint_act_options {
     size_t size;
-    const char
-        *action; /* stop requeue delete enable disable priority run-now */
+    const char *action; /* its name in the manual's table, such as "run-now" */
     const struct stint_search_options *filter; /* NULL: all tasks. Its limit and
                            cursor are not looked at */
     int priority;                              /* for priority */
@@ -538,9 +539,8 @@ struct stint_acted {
 };
 #define STINT_ACTED_INIT {sizeof(struct stint_acted), 0, 0, 0, 0}
 /* One step: looks at up to filter->scan tasks and changes those that fit and are
- * in a state in which the action means something (stop: not ended; requeue:
- * ended; delete: QUEUED or ended; the others: not ended; run-now: QUEUED and
- * enabled), as the call for one task does; what is so already is left out.
+ * in a state in which the action means something, as the call for one task does;
+ * what is so already is left out.
  * `acted` may be NULL, and *cursor is as that of stint_search: call again with
  * it until it is NULL. Then it has reached every task that fitted throughout,
  * also those that moved. With stop and delete, no task that fits runs or fails

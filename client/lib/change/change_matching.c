@@ -86,14 +86,13 @@ static int act_is_due(const struct acting *a, const struct stint_status *t)
 {
     const struct task_state *st = a->q.st;
     int is_sweep = a->phase == PHASE_SWEEP;
+    if (change_skips(a->order.change, t))
+        return 0;
     switch (a->order.change->id) {
     case CHANGE_REQUEUE: return !requeue_has_marked(&a->order, st);
     case CHANGE_STOP: return !(is_sweep && st->stopping);
-    case CHANGE_ENABLE: return t->disabled;
-    case CHANGE_DISABLE: return !t->disabled;
     case CHANGE_RUN_NOW:
-        return !t->disabled &&
-               !(is_sweep && (st->waits > 0 || st->next_ms <= a->q.now_ms ||
+        return !(is_sweep && (st->waits > 0 || st->next_ms <= a->q.now_ms ||
                               st->start_ms >= a->began_ms));
     case CHANGE_PRIORITY: return t->priority != a->o.priority;
     default: return 1;

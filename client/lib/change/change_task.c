@@ -120,10 +120,12 @@ int stint_stop_task(stint *s, const char *group, const char *id,
     return strcmp(word, "STOPPING") == 0;
 }
 
-int stint_disable_task(stint *s, const char *group, const char *id,
-                       struct stint_err *err)
+/* begin generated: functions (schema/actions.toml) */
+/* clang-format off */
+int stint_delete_task(stint *s, const char *group, const char *id,
+                      struct stint_err *err)
 {
-    return change_plainly(s, CHANGE_DISABLE, group, id, err);
+    return change_plainly(s, CHANGE_DELETE, group, id, err);
 }
 
 int stint_enable_task(stint *s, const char *group, const char *id,
@@ -132,10 +134,10 @@ int stint_enable_task(stint *s, const char *group, const char *id,
     return change_plainly(s, CHANGE_ENABLE, group, id, err);
 }
 
-int stint_delete_task(stint *s, const char *group, const char *id,
-                      struct stint_err *err)
+int stint_disable_task(stint *s, const char *group, const char *id,
+                       struct stint_err *err)
 {
-    return change_plainly(s, CHANGE_DELETE, group, id, err);
+    return change_plainly(s, CHANGE_DISABLE, group, id, err);
 }
 
 int stint_run_now(stint *s, const char *group, const char *id,
@@ -143,6 +145,8 @@ int stint_run_now(stint *s, const char *group, const char *id,
 {
     return change_plainly(s, CHANGE_RUN_NOW, group, id, err);
 }
+/* clang-format on */
+/* end generated: functions */
 
 int stint_set_priority(stint *s, const char *group, const char *id,
                        int priority, struct stint_err *err)

@@ -3,7 +3,8 @@
 import {randomBytes} from 'node:crypto';
 
 import {abortable} from './abort.js';
-import {act, changeIsDone, CHANGES, priorityWord} from './act.js';
+import {act, changeIsDone, priorityWord} from './act.js';
+import {ACTIONS} from './actions.js';
 import {Batch} from './batches.js';
 import {breakersRead} from './breaker.js';
 import {Caller, replyMs} from './caller.js';
@@ -654,7 +655,7 @@ export class Client {
     // Returns false while the task's worker kills it.
     async stopTask(id, options = {}) {
         return await this.#change('stop_task', id, options, [],
-                                  ['STOPPED']) !== 'STOPPING';
+                                  ACTIONS.stop.doneIn) !== 'STOPPING';
     }
 
     // Queues an ended task again; options.reset sets its counters to 0. Returns
@@ -663,7 +664,7 @@ export class Client {
     async requeueTask(id, options = {}) {
         const args = [options.reset ? '1' : '0', String(randomBytes(6).readUIntBE(0, 6))];
         const word = await this.#change('requeue_task', id, options, args,
-                                        ['QUEUED', 'ASSIGNED', 'RUNNING']);
+                                        ACTIONS.requeue.doneIn);
         if (options.dependents) {
             const part = await this.#locate(this.#groups, groupOf(options), id);
             const more = await dependentsFind(this.#caller, [`${part}/${id}`]);
@@ -682,10 +683,6 @@ export class Client {
                             [key, await signalEncode(id, data)], []);
     }
 
-    async runNow(id, options = {}) {
-        await this.#change('run_now', id, options, [], CHANGES['run-now'].done);
-    }
-
     async setPriority(id, priority, options = {}) {
         await this.#change('set_priority', id, options, [priorityWord(priority)], []);
     }
@@ -695,16 +692,25 @@ export class Client {
         return act(this.#caller, this.#groups, action, filter, options);
     }
 
-    async disableTask(id, options = {}) {
-        await this.#change('disable_task', id, options, [], []);
-    }
-
-    async enableTask(id, options = {}) {
-        await this.#change('enable_task', id, options, [], []);
-    }
-
-    // Removes a task that is queued or has ended.
+    // begin generated: actions (schema/actions.toml)
+    // Deletes a task that is QUEUED or has ended.
     async deleteTask(id, options = {}) {
-        await this.#change('delete_task', id, options, [], ['GONE']);
+        await this.#change('delete_task', id, options, [], ACTIONS['delete'].doneIn);
     }
+
+    // Lets a disabled task run.
+    async enableTask(id, options = {}) {
+        await this.#change('enable_task', id, options, [], ACTIONS['enable'].doneIn);
+    }
+
+    // Keeps a task from starting until it is enabled.
+    async disableTask(id, options = {}) {
+        await this.#change('disable_task', id, options, [], ACTIONS['disable'].doneIn);
+    }
+
+    // Makes a QUEUED task due now.
+    async runNow(id, options = {}) {
+        await this.#change('run_now', id, options, [], ACTIONS['run-now'].doneIn);
+    }
+    // end generated: actions
 }

@@ -10,6 +10,7 @@ from itertools import islice
 from typing import TYPE_CHECKING, Any
 
 from . import _batches, _fleet, _matching, _memory, _search, _status, _trace
+from ._actions import ACTIONS
 from ._breaker import breakers_read, call_parts
 from ._cycle import cycle_check
 from ._declare import Declared, declaration, declared, meaning_compare
@@ -525,7 +526,7 @@ class Client:
         """Stops a task. Returns "STOPPED", or "STOPPING" while its worker kills
         it. Like the calls below it raises NotFound, and StateError if the
         task's state does not allow it."""
-        word = self._change("stop_task", group, id, ("STOPPED",))
+        word = self._change("stop_task", group, id, ACTIONS["stop"].done_in)
         return "STOPPING" if word == "STOPPING" else "STOPPED"
 
     def requeue_task(self, id: str, *, reset: bool = False,
@@ -535,7 +536,7 @@ class Client:
         0. Returns True if its stop_time has passed: then it runs once and does
         not repeat. `dependents`: also the tasks that failed because of it."""
         once = self._change(
-            "requeue_task", group, id, ("QUEUED", "ASSIGNED", "RUNNING"),
+            "requeue_task", group, id, ACTIONS["requeue"].done_in,
             "1" if reset else "0", str(secrets.randbits(48))) == "ONCE"
         if dependents:
             ref = "%s/%s" % (self._locate(group, id), id)
@@ -558,20 +559,15 @@ class Client:
             dry_run: bool = False,
             **filter: Unpack[_search.Filter]) -> dict[str, int]:
         """Changes all tasks that `search` finds, as --matching does. Returns
-        the counts matched, done and failed. `action`: stop, requeue, delete,
-        enable, disable, priority or run-now."""
-        if action not in _matching.ACTIONS:
-            raise Refused({"action": "must be " + ", ".join(_matching.ACTIONS)})
-        change = getattr(self, _matching.ACTIONS[action][0])
+        the counts matched, done and failed. `action` is the name of an action,
+        such as "stop", "requeue" or "run-now"."""
+        if action not in ACTIONS:
+            raise Refused({"action": "must be " + ", ".join(ACTIONS)})
+        change = getattr(self, ACTIONS[action].verb)
         if action == "priority":
             change = partial(change, priority=priority)
         return _matching.act(self._link, action, filter,
                              None if dry_run else change, reset, dependents)
-
-    def run_now(self, id: str, *, group: str | None = None) -> None:
-        """Makes a QUEUED task due now. A schedule keeps its times."""
-        self._change("run_now", group, id,
-                     ("ASSIGNED", "RUNNING", "COMPLETED", "FAILED", "TIMEOUT"))
 
     def set_priority(self, id: str, priority: int, *,
                      group: str | None = None) -> None:
@@ -579,14 +575,31 @@ class Client:
         options_read({"function": "f", "priority": priority}, 0)
         self._change("set_priority", group, id, (), "%d" % priority)
 
-    def disable_task(self, id: str, *, group: str | None = None) -> None:
-        """Holds a task back until it is enabled."""
-        self._change("disable_task", group, id, ())
+    # begin generated: actions (schema/actions.toml)
+    def delete_task(self, id: str, *, group: str | None = None) -> None:
+        """Deletes a task that is QUEUED or has ended. Its runs are deleted with
+        it, and its id is free again. Tasks that depend on a QUEUED task
+        fail."""
+        action = ACTIONS["delete"]
+        self._change(action.verb, group, id, action.done_in)
 
     def enable_task(self, id: str, *, group: str | None = None) -> None:
-        """Lets a disabled task run."""
-        self._change("enable_task", group, id, ())
+        """Lets a disabled task run. It is no error if the task is enabled
+        already."""
+        action = ACTIONS["enable"]
+        self._change(action.verb, group, id, action.done_in)
 
-    def delete_task(self, id: str, *, group: str | None = None) -> None:
-        """Removes a task that is QUEUED or has ended, with its runs."""
-        self._change("delete_task", group, id, ("GONE",))
+    def disable_task(self, id: str, *, group: str | None = None) -> None:
+        """Keeps a task from starting until it is enabled. A run that has
+        started goes on. It is no error if the task is disabled already."""
+        action = ACTIONS["disable"]
+        self._change(action.verb, group, id, action.done_in)
+
+    def run_now(self, id: str, *, group: str | None = None) -> None:
+        """Makes a QUEUED task due now. The times of a cronline and the grid of
+        prevent_drift stay as they are, so this run is an extra one. The task
+        still waits for its limits. It is an error if the task is disabled or
+        waits for other tasks, but not if it is due already."""
+        action = ACTIONS["run-now"]
+        self._change(action.verb, group, id, action.done_in)
+    # end generated: actions

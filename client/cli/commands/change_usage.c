@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: MIT */
+/* Generated from schema/ by tools/generate. Do not edit. */
+/* clang-format off */
+/* What --help prints for the commands of the actions. */
+#include "change_commands.h"
+#include "matching.h"
+
+const char cmd_stop_task_usage[] =
+    "usage: stint stop-task ID... [options]\n"
+    "       stint stop-task --matching [options]\n"
+    "\n"
+    "  --group-name G    the group of the tasks (looked up in all)\n"
+    MATCHING_USAGE
+    "\n"
+    "Stops a task. A task that is QUEUED or ASSIGNED is STOPPED at once. If it is\n"
+    "RUNNING, its worker ends all its processes, and then it is STOPPED. It is\n"
+    "not retried or repeated. The exit status is 1 if any task could not be\n"
+    "changed; the others are changed all the same.\n";
+
+const char cmd_requeue_task_usage[] =
+    "usage: stint requeue-task ID... [options]\n"
+    "       stint requeue-task --matching [options]\n"
+    "\n"
+    "  --dependents      also the tasks that failed because of it\n"
+    "  --reset           count its successful runs anew, drop its state\n"
+    "  --group-name G    the group of the tasks (looked up in all)\n"
+    MATCHING_USAGE
+    "\n"
+    "Queues an ended task again. The task is due now, and its failures are\n"
+    "counted anew. It waits for parents that have not ended, or that are requeued\n"
+    "with it. If its stop_time has passed, it runs once and is not repeated. If\n"
+    "it has ended between two steps, it goes on waiting. The exit status is 1 if\n"
+    "any task could not be changed; the others are changed all the same.\n";
+
+const char cmd_delete_task_usage[] =
+    "usage: stint delete-task ID... [options]\n"
+    "       stint delete-task --matching [options]\n"
+    "\n"
+    "  --group-name G    the group of the tasks (looked up in all)\n"
+    MATCHING_USAGE
+    "\n"
+    "Deletes a task that is QUEUED or has ended. Its runs are deleted with it,\n"
+    "and its id is free again. Tasks that depend on a QUEUED task fail. The exit\n"
+    "status is 1 if any task could not be changed; the others are changed all the\n"
+    "same.\n";
+
+const char cmd_enable_task_usage[] =
+    "usage: stint enable-task ID... [options]\n"
+    "       stint enable-task --matching [options]\n"
+    "\n"
+    "  --group-name G    the group of the tasks (looked up in all)\n"
+    MATCHING_USAGE
+    "\n"
+    "Lets a disabled task run. It is no error if the task is enabled already. The\n"
+    "exit status is 1 if any task could not be changed; the others are changed\n"
+    "all the same.\n";
+
+const char cmd_disable_task_usage[] =
+    "usage: stint disable-task ID... [options]\n"
+    "       stint disable-task --matching [options]\n"
+    "\n"
+    "  --group-name G    the group of the tasks (looked up in all)\n"
+    MATCHING_USAGE
+    "\n"
+    "Keeps a task from starting until it is enabled. A run that has started goes\n"
+    "on. It is no error if the task is disabled already. The exit status is 1 if\n"
+    "any task could not be changed; the others are changed all the same.\n";
+
+const char cmd_set_priority_usage[] =
+    "usage: stint set-priority ID... N [options]\n"
+    "       stint set-priority --matching N [options]\n"
+    "\n"
+    "  --group-name G    the group of the tasks (looked up in all)\n"
+    MATCHING_USAGE
+    "\n"
+    "Changes the priority of a task. A priority is a whole number from -100 to\n"
+    "100, and higher ones go first. A QUEUED task changes its place at once. If a\n"
+    "worker has the task, its next run has the new priority. Write a negative\n"
+    "number behind --. The exit status is 1 if any task could not be changed; the\n"
+    "others are changed all the same.\n";
+
+const char cmd_run_now_usage[] =
+    "usage: stint run-now ID... [options]\n"
+    "       stint run-now --matching [options]\n"
+    "\n"
+    "  --group-name G    the group of the tasks (looked up in all)\n"
+    MATCHING_USAGE
+    "\n"
+    "Makes a QUEUED task due now. The times of a cronline and the grid of\n"
+    "prevent_drift stay as they are, so this run is an extra one. The task still\n"
+    "waits for its limits. It is an error if the task is disabled or waits for\n"
+    "other tasks, but not if it is due already. The exit status is 1 if any task\n"
+    "could not be changed; the others are changed all the same.\n";

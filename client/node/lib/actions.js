@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: MIT
+// Generated from schema/ by tools/generate. Do not edit.
+/** The actions by name. schema/actions.toml explains their members.
+ * @type {Record<string, {verb: import('./verbs.js').Verb, states: string[],
+ *     doneIn: string[], skips: object, postpones?: string}>} */
+export const ACTIONS = {
+    'stop': {
+        verb: 'stop_task',
+        states: ['QUEUED', 'ASSIGNED', 'RUNNING'],
+        doneIn: ['STOPPED'],
+        skips: {},
+        postpones: 'doom',
+    },
+    'requeue': {
+        verb: 'requeue_task',
+        states: ['COMPLETED', 'FAILED', 'TIMEOUT', 'STOPPED', 'EXPIRED'],
+        doneIn: ['QUEUED', 'ASSIGNED', 'RUNNING'],
+        skips: {},
+    },
+    'delete': {
+        verb: 'delete_task',
+        states: ['QUEUED', 'COMPLETED', 'FAILED', 'TIMEOUT', 'STOPPED', 'EXPIRED'],
+        doneIn: ['GONE'],
+        skips: {},
+        postpones: 'doom',
+    },
+    'enable': {
+        verb: 'enable_task',
+        states: ['QUEUED', 'ASSIGNED', 'RUNNING'],
+        doneIn: [],
+        skips: {disabled: false},
+    },
+    'disable': {
+        verb: 'disable_task',
+        states: ['QUEUED', 'ASSIGNED', 'RUNNING'],
+        doneIn: [],
+        skips: {disabled: true},
+        postpones: 'line',
+    },
+    'priority': {
+        verb: 'set_priority',
+        states: ['QUEUED', 'ASSIGNED', 'RUNNING'],
+        doneIn: [],
+        skips: {},
+    },
+    'run-now': {
+        verb: 'run_now',
+        states: ['QUEUED'],
+        doneIn: ['ASSIGNED', 'RUNNING', 'COMPLETED', 'FAILED', 'TIMEOUT'],
+        skips: {disabled: true},
+    },
+};

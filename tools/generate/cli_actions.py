@@ -1,0 +1,63 @@
+# SPDX-License-Identifier: MIT
+"""Writes the commands of the actions. Shell completion reads their help."""
+import actions
+import prose
+from c_actions import enum, string, unformatted
+from source import Source
+
+WIDTH = 76
+
+
+def about(action: actions.Action) -> str:
+    negative = ' Write a negative number behind --.' if action.operand else ''
+    return (f'{action.about}{negative} The exit status is 1 if any task could '
+            'not be changed; the others are changed all the same.')
+
+
+def usage(action: actions.Action) -> list[str]:
+    """Returns the pieces of C that make the text of --help."""
+    operand = action.operand and action.operand + ' '
+    front = [f'usage: stint {action.command} ID... {operand}[options]',
+             f'       stint {action.command} --matching {operand}[options]', '',
+             *(f'  --{name:<16}{text}'
+               for name, text in action.options.items()),
+             '  --group-name G    the group of the tasks (looked up in all)']
+    back = ['', *prose.wrap(about(action), WIDTH).splitlines()]
+    return [*(string(line + '\n') for line in front), 'MATCHING_USAGE',
+            *(string(line + '\n') for line in back)]
+
+
+def usages(source: Source) -> str:
+    return ('/* What --help prints for the commands of the actions. */\n'
+            '#include "change_commands.h"\n#include "matching.h"\n' + ''.join(
+                f'\nconst char cmd_{action.verb}_usage[] =\n    ' +
+                '\n    '.join(usage(action)) + ';\n'
+                for action in actions.load(source)))
+
+
+def commands(source: Source) -> str:
+    rows = actions.load(source)
+    texts = ''.join(f'extern const char cmd_{action.verb}_usage[];\n'
+                    for action in rows)
+    table = ', \\\n'.join(
+        f'    {{"{action.command}", cmd_change_run, {string(action.help)}, '
+        f'cmd_{action.verb}_usage, NULL, {enum(action)}}}' for action in rows)
+    return f'''\
+/* The commands of the actions, as rows of the table in main.c. */
+#ifndef STINT_CLI_CHANGE_COMMANDS_H
+#define STINT_CLI_CHANGE_COMMANDS_H
+
+{texts}
+#define CHANGE_COMMANDS \\
+{table}
+
+#endif
+'''
+
+
+def by_id(source: Source) -> str:
+    rows = ''.join(f'    [{enum(action)}] = stint_{action.verb},\n'
+                   for action in actions.load(source) if not action.takes_more)
+    return unformatted(
+        '/* The function of each action that needs only the id. */\n'
+        f'static const change_fn by_id[CHANGES] = {{\n{rows}}};\n')
