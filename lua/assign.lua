@@ -226,6 +226,10 @@ local function hand_out(id, score, text, task)
         finish(w, id, r, 'EXPIRED', now)
         tell_as(w, verb)
         more = true
+    elseif r and r.limits and limits.is_tightened(w, r) then
+        r.parked = nil
+        requeue(w, id, r, r.next, task, limits.step_back(w, id, r))
+        more = true
     else
         local t = is_known(task, r)
         local b = breakers and t and breakers[t.fn]
@@ -383,13 +387,19 @@ for at, key in ipairs(sources) do
     elseif breakers then
         limit = room_in(key)
     end
-    local ids, scores = first_of(key, sources[key] and bound_of(at) or later, limit)
+    local newest = limit > 0 and breakers and breakers[key] and breakers[key].newest
+    local ids, scores
+    if newest then
+        ids, scores = {newest.id}, {newest.score}
+    else
+        ids, scores = first_of(key, sources[key] and bound_of(at) or later, limit)
+    end
     fit(ids)
     if ids[1] then
         local n = hand_out_all({ids = ids, scores = scores, states = fetch(state.key, ids),
                                 tasks = fetch(base .. ':task', ids)})
         state.is_ours = true -- it was read as a hash
-        if n_gone > 0 then
+        if n_gone > 0 or newest then
             for i = 1, n do
                 put(w, 'ZREM', key, ids[i])
             end

@@ -18,7 +18,9 @@ if not r.disabled then
     r.disabled = '1'
     if r.status ~= 'RUNNING' then
         put(w, kind .. 'REM', before, id)
-        requeue(w, id, r, r.next, task, kind == 'Z' and turn_in(before, id))
+        r.doomed = r.wait and r.doomed -- it holds up its line no longer
+        requeue(w, id, r, r.next, task, r.slot and limits.step_back(w, id, r)
+                or kind == 'Z' and turn_in(before, id))
     else
         save(w, id, r)
         tell(w, id, r, function_of(task))

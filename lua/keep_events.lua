@@ -18,4 +18,5 @@ else
     redis.call('XTRIM', base .. ':events', 'MAXLEN', '~', num(keep))
 end
 redis.call('HSET', base .. ':settings', 'events', num(keep))
+note_settings(base, now)
 return {num(now_us), 'OK'}

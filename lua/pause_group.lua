@@ -12,4 +12,5 @@ if not since then
     put(w, 'HSET', base .. ':settings', 'paused', since)
     flush(w, now)
 end
+note_settings(base, now)
 return {num(now_us), since}

@@ -1,11 +1,14 @@
--- postpone_task: a task that waits for others, or for a limit, is due no sooner than
--- at the time given. Whoever stops or deletes many tasks says so first, so that none
+-- postpone_task: a task that waits for others, or for a limit, does not start before the
+-- time given. Whoever stops, deletes or disables many tasks says so first, so that none
 -- of them runs because another one, for which it waits, went before it. Its start_time
 -- stays.
 -- FLAGS: allow-oom
--- ARGV[3] id  ARGV[4] ms since the epoch  ARGV[5] "doom": the task gets that time as its
--- mark `doomed`, even if it is disabled. Until then, a parent that does not complete makes
--- it STOPPED and not FAILED. It keeps the mark, by which the caller finds it
+-- ARGV[3] id  ARGV[4] ms since the epoch
+-- ARGV[5] "doom": the task gets that time as its mark `doomed`, even if it is disabled. Until
+-- then, a parent that does not complete makes it STOPPED and not FAILED. It keeps the mark,
+-- by which the caller finds it. In the line of a limit it stays where it is, so that no
+-- later task passes it. "line": the same, but only for a task in a line. Absent: the task
+-- is due at that time
 -- Returns now_us, OK. Refuses: NOTFOUND, STATE (it does not wait for others, or
 -- is disabled), INVALID
 local base, id, at = KEYS[1], ARGV[3], ARGV[4]
@@ -20,18 +23,19 @@ end
 local is_in_line = r.status == 'QUEUED' and r.limits and not r.slot
     and not r.parked and not r.disabled and not r.wait
 local dooms = ARGV[5] == 'doom'
-if not r.wait and not is_in_line or r.disabled and not dooms then
+local stays = is_in_line and (dooms or ARGV[5] == 'line')
+if not is_in_line and (not r.wait or ARGV[5] == 'line') or r.disabled and not dooms then
     return redis.error_reply('STATE it does not wait for others')
 end
 local w = writer(base, 'postpone_task')
-if r.next < tonumber(at) then
+if r.next < tonumber(at) and not stays then
     r.next = tonumber(at)
     if is_in_line then
         limits.line_up(w, id, r, at)
     end
     put(w, 'ZADD', (place(base, r)), at, id)
 end
-r.doomed = dooms and at or r.doomed
+r.doomed = (dooms or stays) and at or r.doomed
 save(w, id, r)
 flush(w, now)
 return {num(now_us), 'OK'}

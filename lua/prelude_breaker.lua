@@ -20,21 +20,22 @@ local TICK, DOUBLING, RAMP = 100, 2000, 20000
 -- holds up others at a limit with running=1 gets all their trials, and half an hour's
 -- worth; only a few if it was failing before the breaker opened.
 local SPARED_MAX, SPARED_AHEAD, SPARED_FAILING = 1440, 30, 3
+local NEWEST_STEP = 40 -- held tasks among which a trial looks for the newest
 
 breaker.HELD = '2' -- the field `parked` of a task that it holds
 
--- A record is "STATE SINCE AT ROOM DIGEST ID[ LAST]". At AT tasks were last let go, and ROOM
+-- A record is "STATE SINCE AT ROOM DIGEST ID[ LAST[ +]]". At AT tasks were last let go, and ROOM
 -- more may follow them; LAST is the latest trial. The failure of task ID opened the breaker.
--- Returns nil for other text.
+-- With +, the next trial is of the newest task. Returns nil for other text.
 local function decode_breaker(text, now)
-    local state, since, at, room, digest, id, last = match(
-        text, '^(%l+) (%d+) (%d+) (%d+) (%x+) (%S+) ?(%S*)$')
+    local state, since, at, room, digest, id, last, plus = match(
+        text, '^(%l+) (%d+) (%d+) (%d+) (%x+) (%S+) ?(%S*) ?(%+?)$')
     if state ~= 'open' and state ~= 'closing' then
         return nil
     end
     local b = {is_open = state == 'open', since = tonumber(since), at = tonumber(at),
                room = tonumber(room), digest = digest, id = id,
-               last = last ~= '' and last or nil}
+               last = last ~= '' and last or nil, wants_newest = plus ~= ''}
     b.is_over = not b.is_open and (now >= b.since + RAMP or now < b.since)
     b.next = b.at + (b.is_open
         and math.min(math.max(b.at - b.since, PAUSE_MIN), PAUSE_MAX) or TICK)
@@ -75,6 +76,7 @@ end
 local function save_breaker(w, fn, b)
     local text = table.concat({b.is_open and 'open' or 'closing', num(b.since), num(b.at),
                                num(b.room), b.digest, b.id, b.last}, ' ')
+        .. (b.last and b.wants_newest and ' +' or '')
     put(w, 'HSET', w.base .. ':breakers', fn, text)
     return text
 end
@@ -259,6 +261,30 @@ local function oldest_set(sets, known)
     return oldest
 end
 
+-- Every second trial is of the newest task that has not failed in one. Otherwise a row of
+-- broken tasks would hold up a good one for a pause each. Returns its set, id and score.
+local function newest_untried(w, sets, known, now)
+    local n, newest = 0, nil
+    for _ in pairs(sets) do
+        n = n + 1
+    end
+    for key, name in pairs(sets) do
+        local found = known[name] and redis.call('ZRANGE', key, '(' .. num(now + 1), '-inf',
+            'BYSCORE', 'REV', 'LIMIT', '0', num(math.ceil(NEWEST_STEP / n)), 'WITHSCORES') or {}
+        for i = 1, #found, 2 do
+            local at = tonumber(found[i + 1])
+            if newest and (at < newest.at or at == newest.at and key > newest.key) then
+                break
+            elseif not find(redis.call('HGET', w.base .. ':state', found[i]) or '',
+                            ' spared=', 1, true) then
+                newest = {key = key, id = found[i], score = found[i + 1], at = at}
+                break
+            end
+        end
+    end
+    return newest
+end
+
 -- Returns the records, also under the key of each of their sets; nil: there are none.
 function breaker.begin(w, now, levels, known)
     local all = read_breakers(w.base, now, levels)
@@ -273,7 +299,10 @@ function breaker.begin(w, now, levels, known)
             b.at = now
             b.room = b.is_open and 1 or math.floor(2 ^ ((now - b.since) / DOUBLING))
         end
-        b.source = b.is_open and b.room > 0 and oldest_set(b.sets, known)
+        if b.is_open and b.room > 0 then
+            b.newest = b.wants_newest and newest_untried(w, b.sets, known, now)
+            b.source = b.newest and b.newest.key or oldest_set(b.sets, known)
+        end
         for key in pairs(b.sets) do
             all[key] = all[fn]
         end
@@ -298,7 +327,7 @@ function breaker.admit(w, b, id, r, task, turn)
         return true
     elseif b.room > 0 and (r.parked or not b.is_open) then
         b.room, b.is_changed, r.trial = b.room - 1, true, num(b.since)
-        b.last = b.is_open and id or nil
+        b.last, b.wants_newest = b.is_open and id or nil, not b.wants_newest
         return true
     end
     r.parked, r.trial = breaker.HELD, nil

@@ -18,7 +18,7 @@ local function is_limited(r, name)
         if one == limit and kind == 'slots' then
             return r.slot or r.keeps -- see free_kept_slots
         elseif one == limit then
-            return r.status == 'QUEUED' and not r.slot and r.keeps
+            return r.status == 'QUEUED' and not r.slot and r.keeps and not r.disabled
                 or #names > 1 and limits.line_of(r)
         end
     end

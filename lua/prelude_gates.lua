@@ -203,7 +203,7 @@ local function look_at_sought(w, id, now)
     local r = record_in(w, id)
     if r and r.status == 'QUEUED' and r.parked and r.slot then
         stand_aside(w, id, r, now)
-        r.slot, r.sought, r.keeps = nil, nil, '1'
+        r.slot, r.sought, r.under, r.stood, r.keeps = nil, nil, nil, nil, '1'
         redis.call('HSET', w.base .. ':state', id, encode(r))
     end
 end
@@ -249,11 +249,18 @@ local function note_unset(w, name, now)
     end
 end
 
--- The first of a line goes into the queue.
-local function pass(w, line, names, id, now)
-    local base = w.base
+-- The first of a line goes into the queue. A doomed task (postpone_task.lua) stays, and
+-- holds up those behind it: then this returns until when.
+local function pass(w, head, now)
+    local base, line, names, id = w.base, head.line, head.names, head.id
     local key, r = base .. ':line:' .. line, record_in(w, id)
     if r and r.status == 'QUEUED' and place(base, r) == key then
+        if r.doomed and tonumber(r.doomed) > now then
+            return tonumber(r.doomed)
+        end
+        local turn = turn_of(head.score)
+        r.under = limits.settings_of(w, r.limits)
+        r.stood = r.keeps and 'first' or turn > 0 and num(turn) or nil
         r.slot, r.keeps = num(now), nil
         for _, name in ipairs(names) do
             redis.call('ZADD', base .. ':slots:' .. name, '0', id)
@@ -295,8 +302,7 @@ local function look_at_line(w, line, now)
             end
             return head.names[i], before
         end
-        pass(w, line, head.names, head.id, now)
-        due = first[3] and now
+        due = pass(w, head, now) or first[3] and now
     end
     if due then
         redis.call('ZADD', w.base .. ':gates', num(due), '=' .. line)

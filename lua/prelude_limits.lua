@@ -11,7 +11,12 @@
 -- A task has all of its slots or none, and waits for no limit while it has them. So no
 -- change of a limit can make two tasks wait for each other. A task that has passed and
 -- must pass again keeps its place instead (keeps=1): it stands in the line LIMITS!, and
--- with the score 0 in :naming of each limit, before all that have not begun.
+-- with the score 0 in :naming of each limit, before all that have not begun. While it
+-- is disabled it stands nowhere, but the record goes on saying keeps=1.
+--
+-- A task that has slots and has not begun may have to go back into its line. For that
+-- its record says `under` which settings it passed, and where it `stood`: its turn, or
+-- "first" if it kept its place.
 
 do -- Lua has room for 200 names: others end with this file
 
@@ -117,15 +122,18 @@ function limits.count_waiting(base, name)
         + redis.call('ZCARD', base .. ':naming:' .. name)
 end
 
--- How many count against `waiting`: not those that will get a free slot. Where nothing
+-- Returns how many tasks count against `waiting`, and how many new ones would get a slot at
+-- once. If tasks wait although slots are free, new ones would wait as well. Where nothing
 -- else is set all tasks have a slot, and wait until they begin.
 function limits.count_backlog(w, name)
     local l, slots = limits.of(w, name), w.base .. ':slots:' .. name
     local n = limits.count_waiting(w.base, name)
     if l.running then
-        return n - math.max(0, l.running - redis.call('ZCARD', slots))
+        local free = l.running - redis.call('ZCARD', slots)
+        local over = math.min(math.max(-free, 0), redis.call('ZCOUNT', slots, '0', '0'))
+        return n + over, n == 0 and free or 0
     end
-    return n + (l.rate and 0 or redis.call('ZCOUNT', slots, '0', '0'))
+    return n + (l.rate and 0 or redis.call('ZCOUNT', slots, '0', '0')), 0
 end
 
 -- Do due tasks wait behind the RUNNING task, at a limit with running=1?
@@ -141,14 +149,16 @@ function limits.holds_up(w, r, now)
 end
 
 -- The turn of a new task: behind all of the same ms (text) that name one of its limits.
-function limits.next_turn(w, id, r, due)
+-- Those that have passed in this ms are in the queue, and may come back.
+function limits.next_turn(w, id, r, due, now)
     w.last_turns = w.last_turns or {}
     local names, turn = limits.names(r.limits), 0
     for _, name in ipairs(names) do
         local last = w.last_turns[name .. ' ' .. due]
         turn = math.max(turn, last and turn_after(last.turn, last.id, id) or math.max(
             next_turn(w.base .. ':line:' .. name, due, id),
-            next_turn(w.base .. ':naming:' .. name, due, id)))
+            next_turn(w.base .. ':naming:' .. name, due, id),
+            tonumber(due) == now and next_turn(shelf(w.base, {level = r.level}), due, id) or 0))
     end
     local own = {turn = turn, id = id}
     for _, name in ipairs(names) do
@@ -179,7 +189,63 @@ function limits.free_slots(w, id, r)
         limits.touch(w, '+' .. name)
     end
     limits.end_seeking(w, id, r)
-    r.slot, r.keeps = nil, nil
+    r.slot, r.keeps, r.under, r.stood = nil, nil, nil, nil
+end
+
+-- The field `under`: RUNNING,RATE,PER,BURST of each limit, or nil if none restricts anything.
+function limits.settings_of(w, line)
+    w.unders = w.unders or {}
+    if w.unders[line] == nil then
+        local all, is_set = limits.names(line), false
+        for i, name in ipairs(all) do
+            local l = limits.of(w, name)
+            all[i] = format('%d,%d,%d,%d', l.running or 0, l.rate or 0, l.per or 0, l.burst or 0)
+            is_set = is_set or l.running or l.rate
+        end
+        w.unders[line] = is_set and table.concat(all, '+') or false
+    end
+    return w.unders[line] or nil
+end
+
+-- Is the value lower than it was? was: text; 0 is no limit.
+local function is_lower(value, was)
+    return value and (was == '0' or value < tonumber(was))
+end
+
+-- Has one of its limits become stricter since the task got its slots?
+function limits.is_tightened(w, r)
+    if not r.slot or r.under == limits.settings_of(w, r.limits) then
+        return false
+    end
+    local read = string.gmatch(r.under or '', '(%d+),(%d+),(%d+),(%d+)')
+    for _, name in ipairs(limits.names(r.limits)) do
+        local l, running, rate, per, burst = limits.of(w, name), read()
+        if is_lower(l.running, running or '0') or is_lower(l.rate, rate or '0')
+            or l.rate and (l.per > tonumber(per) or is_lower(l.burst, burst)) then
+            return true
+        end
+    end
+    return false
+end
+
+local function is_strict(w, r)
+    for _, name in ipairs(limits.names(r.limits)) do
+        if limits.of(w, name).running == 1 then
+            return true
+        end
+    end
+    return false
+end
+
+-- The task gives up its slots or its line, but not its place in the order. Returns the
+-- turn that it had in its line, if it has passed.
+function limits.step_back(w, id, r)
+    local has_begun = r.status == 'RUNNING' or r.failed ~= r.past
+    local keeps = r.keeps or r.stood == 'first' or r.slot and has_begun and is_strict(w, r)
+    local turn = r.slot and (tonumber(r.stood or 0) or 0)
+    limits.free_slots(w, id, r)
+    r.keeps = keeps and '1' or nil
+    return turn
 end
 
 -- The task is about to be parked, as a worker lacks its function or key. It gives back
@@ -201,8 +267,11 @@ end
 -- the gate anew. A parked task keeps its place, and so does a retry with running=1.
 -- r.is_new: it stood nowhere before.
 function limits.line_up(w, id, r, score)
-    if r.disabled or r.wait then
+    if r.wait then
         limits.free_slots(w, id, r)
+        return
+    elseif r.disabled then
+        limits.step_back(w, id, r)
         return
     elseif r.slot and r.status ~= 'RUNNING' and (r.sought or not r.parked) then
         return -- it has not begun
@@ -213,6 +282,7 @@ function limits.line_up(w, id, r, score)
         r.keeps = limits.of(w, name).running == 1 and '1' or r.keeps
     end
     r.slot, r.keeps = nil, r.parked and '1' or r.keeps
+    r.under, r.stood = nil, nil
     for _, name in ipairs(names) do
         if #names > 1 or r.keeps then
             put(w, 'ZADD', w.base .. ':naming:' .. name, r.keeps and '0' or score, id)
@@ -231,6 +301,7 @@ end
 
 -- A run begins.
 function limits.note_start(w, id, r, now)
+    r.under, r.stood = nil, nil
     for _, name in ipairs(limits.names(r.limits)) do
         put(w, 'ZADD', w.base .. ':slots:' .. name, num(now), id)
         if limits.of(w, name).rate then

@@ -19,7 +19,7 @@
 -- of a broadcast: parts, open, ran, bad, gone (lost with their workers), match
 -- (the next of a cronline, told by a part that ran); of a part of one: of;
 -- limits: what it names, sorted, with + between; slot: since when it has a slot in each
--- (ms); keeps, sought: see prelude_limits.lua; spared: see prelude_breaker.lua;
+-- (ms); keeps, sought, under, stood: see prelude_limits.lua; spared: see prelude_breaker.lua;
 -- again: the mark of the call that queued it again; born: of a task that waits
 -- for others, when it was queued (us); unique, hold, since, dup, renew, origin: of unique
 -- tasks, see prelude_unique.lua.
@@ -46,7 +46,7 @@ local FIELDS = {'begin', 'expire', 'repeats', 'period', 'drift', 'retry',
                 'saved', 'sent', 'heard', 'woken', 'awaits',
                 'gone', 'blame', 'match', 'of', 'again', 'born', 'onward',
                 'past', 'late', 'limits', 'slot', 'keeps', 'unique', 'hold', 'since',
-                'sought', 'spared',
+                'sought', 'spared', 'under', 'stood',
                 'dup', 'renew', 'batch', 'counted', 'watch', 'zoned'}
 local KNOWN = {} -- the index of each
 for i = 1, #FIELDS do

@@ -1,7 +1,7 @@
 -- The settings of a group. Part 0 has them. No script sees
 -- two parts, so each other part has a copy, which set_parts takes over.
 
-local SETTINGS = {'paused', 'events', 'breaker', 'window'}
+local SETTINGS = {'paused', 'events', 'breaker', 'window', 'version'}
 
 -- 'paused=MS events=N', without what is not set.
 local function settings_text(base)
@@ -13,6 +13,21 @@ local function settings_text(base)
         end
     end
     return table.concat(set, ' ')
+end
+
+-- Part 0 of a group in parts numbers its changes, so that a part can tell a copy that comes
+-- late. The number is a time, so it grows even if a failover has lost the last one.
+local function note_settings(base, now)
+    if not find(base, '~%d+}$') and redis.call('EXISTS', base .. ':parts') == 1 then
+        local last = tonumber(redis.call('HGET', base .. ':settings', 'version') or 0)
+        redis.call('HSET', base .. ':settings', 'version', num(math.max(now, last + 1)))
+    end
+end
+
+-- Is that copy older than the settings that the part has?
+local function is_late_copy(base, text)
+    return tonumber(match(text, 'version=(%d+)') or 0)
+        < tonumber(redis.call('HGET', base .. ':settings', 'version') or 0)
 end
 
 -- How many parts workers may ever have served. In those that the group has no more

@@ -188,12 +188,17 @@ end
 -- A limit may say how many tasks may wait for it.
 local function check_waiting(w, i)
     for _, name in ipairs(limits.names(lines[i])) do
-        local l, wait = limits.of(w, name), to_wait[name]
-        if l.waiting and not wait then
-            wait = limits.count_backlog(w, name)
+        local l, count = limits.of(w, name), to_wait[name]
+        if l.waiting and not count then
+            count = {}
+            count.waiting, count.free = limits.count_backlog(w, name)
+            to_wait[name] = count
         end
-        to_wait[name] = (wait or 0) + 1
-        if l.waiting and to_wait[name] > l.waiting then
+        if count and count.free > 0 and tonumber(when(ARGV[6 * i]) or 0) <= now then
+            count.free = count.free - 1
+        elseif count and count.waiting < l.waiting then
+            count.waiting = count.waiting + 1
+        elseif count then
             refuse(i, 'STATE', 'limits', num(l.waiting) .. ' tasks wait for '
                    .. name .. ' already')
         end
@@ -450,7 +455,7 @@ local alone = {turn = 0} -- the row of who has none
 local function row_of(start, key, id, r)
     local due = when(start)
     if r and limits.line_of(r) then
-        return {turn = limits.next_turn(w, id, r, due)}
+        return {turn = limits.next_turn(w, id, r, due, now)}
     elseif n > 1 and named[start] == 1 and sub(due, -3) ~= '000' then
         alone.id, alone.score = id, due
         return alone

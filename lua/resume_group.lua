@@ -9,4 +9,5 @@ if since then
     end_pause(w, now)
     flush(w, now)
 end
+note_settings(base, now)
 return {num(now_us), since or '0'}

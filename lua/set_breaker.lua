@@ -20,4 +20,5 @@ if failures == 0 then
     breaker.switch_off(w, now)
 end
 flush(w, now)
+note_settings(base, now)
 return {num(now_us), 'OK'}

@@ -1,6 +1,7 @@
 -- set_limit: how many tasks that name a limit may run, start and wait. Tasks that wait
 -- for it may pass at once: some are let through here, the others by those who look at
--- :gates.
+-- :gates. If the limit has become stricter, assign and start send the tasks that have a
+-- slot back into their lines.
 -- FLAGS: allow-oom
 -- ARGV[3] NAME, for each of its keys, or NAME/KEY, for that one
 -- ARGV[4...] two a value: running, rate (starts), per (ms), burst or waiting, and how

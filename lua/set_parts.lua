@@ -5,7 +5,7 @@
 -- there by; what is closed can be closed by somebody else, who then owns it.
 -- FLAGS: allow-oom
 -- ARGV[3] see, close or open; settings: see, with those of the group; take: the
--- part takes these over  ARGV[4] the caller's token
+-- part takes these over, unless it is open and has newer ones  ARGV[4] the caller's token
 -- ARGV[5] close, open: the number to be  ARGV[6] close: how many parts are
 -- touched  ARGV[7] take: the settings; open: those that the part has to have
 -- (absent: any); close: who changed it last, as see told (absent: anybody)
@@ -69,12 +69,14 @@ elseif verb == 'open' then
         end
         note_change()
         if want == '1' then
+            redis.call('HDEL', base .. ':settings', 'version')
             redis.call('DEL', key)
         else
             redis.call('SET', key, want)
         end
     end
-elseif verb == 'take' and (owner or part < tonumber(number)) then
+elseif verb == 'take' and (owner or part < tonumber(number)
+                           and not is_late_copy(base, ARGV[7])) then
     take_settings(base, now, ARGV[7])
 end
 local reply = {num(now_us), word, number, closed, reach, num(tasks),

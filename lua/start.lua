@@ -1,4 +1,5 @@
 -- start: ASSIGNED -> RUNNING, of tasks the worker had prefetched.
+-- A task is released, and is STALE, if one of its limits has become stricter.
 -- FLAGS: allow-oom
 -- ARGV[3] worker  ARGV[4...] two a task: id, ticket ('fence token');
 -- behind it ' @FUNCTION', which an older worker does not tell
@@ -45,6 +46,11 @@ for i, id in ipairs(ids) do
             word = 'EXPIRED'
             r.token, r.worker = '-', '-'
             finish(w, id, r, 'EXPIRED', now)
+        elseif r.limits and limits.is_tightened(w, r) then
+            r.token = '-'
+            local verb = tell_as(w, 'release')
+            requeue(w, id, r, r.next, nil, limits.step_back(w, id, r))
+            tell_as(w, verb)
         else
             word = 'OK'
             tally(t, r.next, now)

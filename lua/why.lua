@@ -63,6 +63,8 @@ local function doing(other)
         return other.parked == breaker.HELD and 'breaker' or 'parked'
     elseif other.slot then
         return 'ready'
+    elseif tonumber(other.doomed or 0) > now then
+        return 'doomed'
     end
     return other.next <= now and 'limit' or other.awaits and 'step' or 'retry'
 end
@@ -72,6 +74,11 @@ if r and limits.line_of(r) and r.next <= now then
     local head = limits.head_of(w, limits.line_of(r), id,
                                 redis.call('ZSCORE', key, id) or r.next)
     local i, what, at, by = limits.obstacle(w, head, now)
+    local first = redis.call('ZRANGE', key, '0', '0')[1]
+    if not i and first
+        and doing(decode(redis.call('HGET', base .. ':state', first) or '')) == 'doomed' then
+        i, what, by = 1, 'order', first
+    end
     if i then
         reply[11], reply[12] = head.names[i], what
         reply[13] = num(redis.call('ZRANK', key, id) or 0)

@@ -59,6 +59,7 @@ struct task_state {
     int64_t doomed_ms;      /* see lua/postpone_task.lua; 0: it is not */
     int64_t lenient;        /* see lua/requeue_task.lua; 0: it is not */
     int64_t turn;           /* with limits: among those queued in its ms */
+    int keeps;              /* with limits: it comes before the others */
     int apart;              /* a function that collects gets it alone */
     int64_t parents, waits; /* depends_on: named, open */
     int64_t born_us;     /* of one that waits: later than that of its parents */

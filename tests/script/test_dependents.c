@@ -588,6 +588,97 @@ TEST(test_a_key_is_requeued_in_its_order)
         assert_int_equal(atoi(taken.ids[i] + 1), i * 7 % 60);
 }
 
+/* 300 tasks of a key, in two lines. Task number i has the id t(i * 7 % 300). */
+static void queue_key(void)
+{
+    freeReplyObject(redisCommand(
+        redis, "FCALL stint_set_limit 1 {stint:main} 1 0 one running 1"));
+    for (int i = 0; i < 300; i++)
+        add("{'function':'f','id':'t%d','limits':['one'%s],'retry_failed':1,"
+            "'retry_delay':0}",
+            i * 7 % 300, i % 2 ? ",'x'" : "");
+    queue_batch();
+}
+
+static void report(const char *id, const char *outcome)
+{
+    char fence[32];
+    redisReply *r = redisCommand(redis, "HGET {stint:main}:state %s", id);
+    assert_int_equal(sscanf(r->str, "RUNNING %28s", fence), 1);
+    freeReplyObject(r);
+    memcpy(fence + strlen(fence), " t", 3);
+    freeReplyObject(redisCommand(
+        redis, "FCALL stint_report 1 {stint:main} 1 0 w1 %s %s %s {}", id,
+        fence, outcome));
+}
+
+/* The worker completes one task, which has to be the next in the order. */
+static int run_next(void)
+{
+    int n = taken.n;
+    take_of("main");
+    if (taken.n == n)
+        return 0;
+    assert_int_equal(atoi(taken.ids[n] + 1), n * 7 % 300);
+    report(taken.ids[n], "COMPLETED");
+    return 1;
+}
+
+static void act_beside_a_worker(const char *action, const char *states)
+{
+    struct stint_search_options filter =
+        FILTER(.group = "main", .status = states, .scan = 20);
+    struct stint_act_options o = STINT_ACT_OPTIONS_INIT;
+    char *cursor = NULL, *next = NULL;
+    o.action = action;
+    o.filter = &filter;
+    do {
+        o.cursor = cursor;
+        assert_int_equal(stint_act(s, &o, NULL, &next, &err), 0);
+        free(cursor);
+        run_next();
+    } while ((cursor = next) != NULL);
+}
+
+TEST(test_no_task_of_a_key_passes_those_that_go)
+{
+    static const char *const actions[] = {"stop", "delete", "disable"};
+    for (size_t i = 0; i < sizeof(actions) / sizeof(*actions); i++) {
+        freeReplyObject(redisCommand(redis, "FLUSHALL"));
+        taken.n = 0;
+        queue_key();
+        act_beside_a_worker(actions[i], "QUEUED");
+        assert_false(run_next());
+        assert_in_range(taken.n, 0, 20);
+    }
+}
+
+/* The first task waits for its retry, so its time is the latest. */
+TEST(test_a_key_is_enabled_in_its_order)
+{
+    queue_key();
+    taken.n = 0;
+    take_of("main");
+    freeReplyObject(
+        redisCommand(redis, "FCALL stint_disable_task 1 {stint:main} 1 0 t0"));
+    assert_int_equal(act("disable", FILTER(.group = "main"), 0).done, 299);
+    report("t0", "FAILED");
+    act_beside_a_worker("enable", NULL);
+    while (run_next())
+        continue;
+    assert_int_equal(taken.n, 300);
+}
+
+/* The parent is due later, so its child comes first on the page. */
+TEST(test_a_requeued_ancestor_counts_once)
+{
+    add("{'function':'f','id':'p','start_time':'+1h'}");
+    add("{'function':'f','id':'c','depends_on':['p']}");
+    queue_batch();
+    assert_int_equal(stint_stop_task(s, "main", "p", &err), 0);
+    assert_int_equal(act("requeue", FILTER(.group = "main"), 0).done, 2);
+}
+
 static void on_requeued(const struct stint_requeued *t, void *arg)
 {
     (void)arg;

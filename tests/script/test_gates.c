@@ -62,7 +62,7 @@ TEST(test_lowered_while_a_retry_waits)
     rules_queue("t3", "limit=api");
     limit("api", "1");
     rules_now += 1000;
-    run_in_order("t3 t1 t2");
+    run_in_order("t1 t2 t3");
     nothing_is_left();
 }
 
@@ -98,6 +98,93 @@ TEST(test_a_key_is_lowered_to_1)
     rules_report("r1", "COMPLETED");
     rules_report("r2", "COMPLETED");
     run_in_order("early late");
+}
+
+/* The ids fall, so only their turns keep these tasks in order. */
+static void queue_backlog(const char *rules)
+{
+    for (char id[] = "f"; *id >= 'a'; --*id)
+        rules_queue(id, rules);
+}
+
+TEST(test_a_new_limit_reaches_tasks_that_have_slots)
+{
+    queue_backlog("limit=api/k");
+    assert_string_equal(rules_assign("w1", 1, 1, "f"), "f e");
+    limit("api", "1");
+    EXPECT("STALE", "start", "w1", "e", rules_ticket("e"));
+    TAKES("");
+    rules_report("f", "COMPLETED");
+    run_in_order("e d c b a");
+    nothing_is_left();
+}
+
+TEST(test_each_stricter_value_reaches_tasks_that_have_slots)
+{
+    static const char *const rows[][3] = {
+        {"running", "2", "f e"}, {"rate", "3", "f e d"}, {"burst", "1", "f"}};
+
+    for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+        rules_clean(NULL);
+        EXPECT("OK", "set_limit", "api", "running", "9", "rate", "9", "per",
+               "1000");
+        queue_backlog("limit=api limit=x");
+        EXPECT("OK", "set_limit", "api", rows[i][0], rows[i][1]);
+        TAKES(rows[i][2]);
+        TAKES("");
+    }
+}
+
+TEST(test_a_wider_limit_takes_no_slot_away)
+{
+    limit("api", "2");
+    queue_backlog("limit=api");
+    assert_string_equal(rules_assign("w1", 0, 1, "f"), "f");
+    limit("api", "3");
+    EXPECT("OK", "start", "w1", "f", rules_ticket("f"));
+    TAKES("e d");
+}
+
+TEST(test_a_retry_that_loses_its_slot_keeps_its_place)
+{
+    limit("one", "1");
+    queue_backlog("limit=one retry=1 delay=1000");
+    fails("f");
+    rules_now += 1000;
+    limit("one", "1");
+    assert_string_not_equal(rules_field("f", "slot"), "");
+    EXPECT("OK", "set_limit", "one", "rate", "9", "per", "1");
+    run_in_order("f e d c b a");
+}
+
+/* ---- Changes of many tasks ------------------------------------------------ */
+
+TEST(test_no_task_passes_a_doomed_one)
+{
+    limit("one", "1");
+    queue_backlog("limit=one");
+    rules_queue("g", "limit=one limit=x");
+    EXPECT("OK", "postpone_task", "e", "1000000000900", "doom");
+    EXPECT("OK", "postpone_task", "d", "1000000000900", "line");
+    run_in_order("f");
+    assert_non_null(strstr(ASK("why", "g"), " e doomed"));
+    assert_non_null(strstr(ASK("why", "e"), " e doomed"));
+    ASK("stop_task", "e");
+    TAKES("");
+    rules_now += 900; /* the caller has died */
+    run_in_order("d c b a g");
+    nothing_is_left();
+}
+
+/* Each gets its slot just before it is disabled. */
+TEST(test_a_disabled_task_keeps_its_turn)
+{
+    limit("one", "1");
+    queue_backlog("limit=one");
+    for (char id[] = "f"; *id >= 'a'; --*id)
+        ASK("disable_task", id);
+    REDIS("f e d c b a", "ZRANGE {stint:main}:held 0 -1");
+    nothing_is_left();
 }
 
 /* ---- Order ---------------------------------------------------------------- */
@@ -194,22 +281,29 @@ TEST(test_a_slot_is_not_kept_for_ever)
 
 TEST(test_tasks_of_an_unknown_function_count_as_waiting)
 {
-    static const struct {
-        const char *running;
-        int accepted;
-    } rows[] = {{"0", 2}, {"1", 3}, {"2", 4}};
+    static const char *const running[] = {"0", "1", "2"};
 
-    for (size_t k = 0; k < sizeof(rows) / sizeof(*rows); k++) {
+    for (size_t k = 0; k < sizeof(running) / sizeof(*running); k++) {
         const char *name = rules_text("api%zu", k);
         int n = 0;
-        ASK("set_limit", name, "running", rows[k].running, "waiting", "2");
+        ASK("set_limit", name, "running", running[k], "waiting", "2");
         while (n < 9 &&
                *ASK("queue_task", "0", rules_text("t%zu-%d", k, n), "h", "+0",
-                    "", rules_text("limit=api%zu", k), "{}") == '\0')
-            if (n++ % 2 == 0)
-                TAKES("");
-        assert_int_equal(n, rows[k].accepted);
+                    "", rules_text("limit=api%zu", k), "{}") == '\0') {
+            n++;
+            TAKES("");
+        }
+        assert_int_equal(n, 2);
     }
+}
+
+TEST(test_only_due_tasks_count_on_free_slots)
+{
+    ASK("set_limit", "api", "running", "2", "waiting", "1");
+    EXPECT_START("1 STATE limits ", "queue_task", "0", "a", "f", "+9", "",
+                 "limit=api", "{}", "b", "f", "+9", "", "limit=api", "{}");
+    EXPECT("", "queue_task", "0", TASK("a", "limit=api"),
+           TASK("b", "limit=api"), TASK("c", "limit=api"));
 }
 
 /* ---- why ------------------------------------------------------------------ */

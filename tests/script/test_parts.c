@@ -204,14 +204,26 @@ TEST(test_settings)
     assert_string_equal(rules_assign("w1", 2, 0, "f"), "a b");
 }
 
+TEST(test_a_late_copy_changes_nothing)
+{
+    rules_redis("SET {stint:main}:parts 2");
+    EXPECT("OK", "set_breaker", "3", "1000");
+    EXPECT("OK", "set_breaker", "0");
+    ASSERT_NO_WRITE(ASK(TAKE("breaker=3 window=1000 version=1000000000000")));
+    ASSERT_NO_WRITE(ASK(TAKE("")));
+    ASK(TAKE("breaker=4 window=1000 version=1000000000002"));
+    REDIS("4", "HGET {stint:main}:settings breaker");
+}
+
 /* Part 0 opens only with the settings that the others have taken over. */
 TEST(test_open_with_settings)
 {
     EXPECT("OK 1 0 1 0 0 0", "set_parts", "close", "t1", "4", "4");
     EXPECT_START("1", "pause_group", "");
     EXPECT("CHANGED 1 1 4 0 0 0", "set_parts", "open", "t1", "4", "4", "");
-    const char *set = rules_text(
-        "paused=%s", rules_redis("HGET {stint:main}:settings paused"));
+    const char *set =
+        rules_text("paused=%s version=1000000000000",
+                   rules_redis("HGET {stint:main}:settings paused"));
     EXPECT("OK 1 1 4 0 0 0", "set_parts", "open", "t1", "4", "4", set);
     EXPECT("OK 4 0 4 0 0 0", "set_parts", "open", "t1", "4", "4", "");
 }

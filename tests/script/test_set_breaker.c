@@ -72,6 +72,23 @@ TEST(test_what_ran_meanwhile_loses_no_attempt)
     assert_string_equal(rules_status("e"), "STOPPED");
 }
 
+TEST(test_broken_tasks_do_not_hold_up_a_good_one)
+{
+    trip();
+    for (char id[] = "a"; *id <= 'l'; ++*id)
+        rules_queue(id, "");
+    rules_queue("well", "");
+    TAKES("");
+    rules_now += 1000;
+    TAKES("a");
+    rules_report("a", DOWN);
+    TAKES("");
+    rules_now += 1000;
+    TAKES("well");
+    rules_report("well", WELL);
+    assert_false(is_open());
+}
+
 TEST(test_trials_take_turns_and_slow_down)
 {
     trip();
@@ -125,9 +142,9 @@ TEST(test_neither_a_lost_trial_nor_the_clock_blocks)
     rules_now += 1000;
     TAKES("a");
     rules_now += 1000;
-    TAKES("b");
-    rules_now -= HOUR;
     TAKES("c");
+    rules_now -= HOUR;
+    TAKES("b");
 }
 
 TEST(test_held_tasks_keep_their_order_but_no_shared_slot)
@@ -210,14 +227,14 @@ TEST(test_a_final_error_uses_up_no_trial)
         rules_queue(id, "");
     TAKES("");
     rules_now += 1000;
-    for (char id[] = "a"; *id <= 'b'; ++*id) {
+    for (char id[] = "a"; *id <= 'd'; *id += 3) { /* the oldest, the newest */
         TAKES(id);
         rules_redis("DEL {stint:main}:wake:f");
         rules_report(id, "FAILED !never #aa @f");
         REDIS("1", "EXISTS {stint:main}:wake:f");
     }
-    TAKES("c");
-    rules_report("c", DOWN);
+    TAKES("b");
+    rules_report("b", DOWN);
     TAKES("");
 }
 
@@ -271,10 +288,8 @@ TEST(test_held_tasks_count_as_waiting)
 {
     trip();
     ASK("set_limit", "api", "running", "2", "waiting", "1");
-    for (char id[] = "a"; *id <= 'c'; ++*id) {
-        rules_queue(id, "limit=api");
-        TAKES("");
-    }
+    rules_queue("a", "limit=api");
+    TAKES("");
     EXPECT_START("0 STATE limits ", "queue_task", "0", "d", "f", "+0", "",
                  "limit=api", "{}");
 }

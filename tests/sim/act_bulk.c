@@ -48,6 +48,7 @@ void act_bulk(struct sim_client *c)
     f.scan = (size_t)dice_between(&c->dice, 1, 12);
     if (strcmp(o.action, "delete") == 0 && dice_chance(&c->dice, 500))
         f.status = "QUEUED"; /* as a purge does it */
-    struct sim_removal *r = sim_removal_begin(s, named, &o);
-    sim_removal_end(s, r, bulk_run(c, &o));
+    c->removal = sim_removal_begin(s, named, &o);
+    sim_removal_end(s, c->removal, bulk_run(c, &o));
+    c->removal = NULL;
 }

@@ -109,9 +109,6 @@ static void sim_begin(struct sim *s, const struct sim_options *o)
     if (s->faults & (FAULT_ROLLBACK | FAULT_FAILOVER))
         /* Commands could be forgotten, and that a change of parts has ended. */
         s->features &= ~(FEATURE_FLEET | FEATURE_PARTS);
-    if (s->faults & FAULT_LATE && s->features & FEATURE_PAUSE &&
-        !(s->finds & FIND_COPIES))
-        s->features &= ~FEATURE_PARTS;
     s->begin_ms = s->now_ms;
     s->redis_off_ms = SIM_EPOCH_MS;
     uint64_t *cron = sim_dice(s, FEATURE_CRON_AT);

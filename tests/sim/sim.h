@@ -156,10 +156,7 @@ enum sim_feature {
 #define SIM_UNMENDED(X)                                                        \
     X(FIND_RERUN, "rerun",                                                     \
       "a task runs with what another life of its "                             \
-      "parent has come to so far")                                             \
-    X(FIND_COPIES, "copies",                                                   \
-      "a part takes over settings by a call that "                             \
-      "comes late, and keeps them")
+      "parent has come to so far")
 
 enum sim_find_at {
 #define SIM_FIND_AT(name, word, text) name##_AT,
@@ -765,6 +762,9 @@ void sim_starve_begin(struct sim *s);
  * is_done: so the client was told. */
 struct sim_removal *sim_removal_begin(struct sim *s, int named,
                                       const struct stint_act_options *o);
+/* Its client sends that command. */
+void sim_removal_sends(struct sim *s, struct sim_removal *r, int argc,
+                       const char *const *argv, const size_t *len);
 void sim_removal_look(struct sim *s); /* after the records were read */
 void sim_removal_end(struct sim *s, struct sim_removal *r, int is_done);
 void sim_removal_taken(struct sim *s, const struct sim_task *t);
@@ -848,6 +848,9 @@ const char *sim_limits_draw(const struct sim *s, uint64_t *dice);
 int sim_limits_are_crowded(const struct sim *s);
 /* After the records were read. */
 void sim_limits_look(struct sim *s, const struct sim_call_view *c);
+/* Has a limit become stricter since the task got its slots? key: of its group. */
+int sim_limits_are_tightened(struct sim *s, const char *key,
+                             const struct sim_task *t);
 /* It waits in a line, or did, and only its place changed. */
 int sim_limits_is_gate(const struct sim_task *t);
 

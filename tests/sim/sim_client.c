@@ -75,6 +75,8 @@ static void client_call_store(struct store *base, int argc,
     check(ask != NULL);
     *ask = (struct client_ask){c, fn, arg};
     c->n_asked++;
+    if (c->removal != NULL)
+        sim_removal_sends(c->sim, c->removal, argc, argv, argv_len);
     store_call(sim_store_base(c->sim->client_store), argc, argv, argv_len,
                client_on_reply, ask);
 }

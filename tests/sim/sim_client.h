@@ -22,11 +22,12 @@ struct sim_client {
     uint64_t dice; /* its own: others do not change its course */
     struct sim_task *tasks[BATCH_MAX]; /* it is about */
     int n;
-    struct sim_life *life; /* the same */
-    struct fiber *fiber;   /* NULL: not begun, or over */
-    int n_asked;           /* calls without an answer */
-    int is_shut_out;       /* the batch has refused its tasks */
-    int is_resting;        /* it lets time pass */
+    struct sim_life *life;       /* the same */
+    struct fiber *fiber;         /* NULL: not begun, or over */
+    struct sim_removal *removal; /* its change of many tasks, or NULL */
+    int n_asked;                 /* calls without an answer */
+    int is_shut_out;             /* the batch has refused its tasks */
+    int is_resting;              /* it lets time pass */
 };
 
 /* A client that begins at that time. dice: where its own begin. */

@@ -29,10 +29,12 @@ void sim_group_call(struct sim *s, const struct sim_call_view *c)
         if (s->from_dead)
             s->is_paused[sim_group_named(c->group)] = 0;
     }
-    /* A part takes over the settings of part 0. */
-    if (strcmp(c->verb, "set_parts") == 0 && strcmp(c->argv[0], "take") == 0)
-        group_set(s, c->group,
-                  c->argc > 4 && strstr(c->argv[4], "paused=") != NULL);
+    /* A part takes over the settings of part 0, unless it has newer ones. */
+    if (strcmp(c->verb, "set_parts") == 0 && strcmp(c->argv[0], "take") == 0) {
+        redisReply *r = sim_redis_ask(s, "HGET %s:settings paused", c->key);
+        group_set(s, c->group, r->type == REDIS_REPLY_STRING);
+        sim_redis_free(s, r);
+    }
 }
 
 void sim_group_taken(struct sim *s, const struct sim_task *t)

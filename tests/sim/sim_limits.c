@@ -82,6 +82,38 @@ static void limit_read(struct sim *s, const char *key, const char *name,
     sim_redis_free(s, r);
 }
 
+/* 0 is no limit. */
+static int is_lower(int64_t value, int64_t was)
+{
+    return value != 0 && (was == 0 || value < was);
+}
+
+int sim_limits_are_tightened(struct sim *s, const char *key,
+                             const struct sim_task *t)
+{
+    const char *names = strstr(t->text, " limits=");
+    const char *under = strstr(t->text, " under=");
+    int is_tightened = 0;
+    names = names != NULL ? strchr(names, '=') : "";
+    under = under != NULL ? strchr(under, '=') : NULL;
+    for (size_t n; *names == '=' || *names == '+'; names += n + 1) {
+        char name[32], set[96], *end;
+        int64_t was[4] = {0}; /* running, rate, per, burst */
+        n = strcspn(names + 1, "+ ");
+        snprintf(name, sizeof(name), "%.*s", (int)n, names + 1);
+        limit_read(s, key, name, set);
+        for (int i = 0; i < 4 && under != NULL; i++, under = end)
+            was[i] = strtoll(under + 1, &end, 10);
+        int64_t rate = sim_limits_value(set, "rate=");
+        is_tightened |=
+            is_lower(sim_limits_value(set, "running="), was[0]) ||
+            is_lower(rate, was[1]) ||
+            (rate != 0 && (sim_limits_value(set, "per=") > was[2] ||
+                           is_lower(sim_limits_value(set, "burst="), was[3])));
+    }
+    return is_tightened;
+}
+
 /* Starts of this call; the last ones are kept. */
 static void limit_started(struct sim *s, struct sim_limit *l, const char *name)
 {
@@ -190,7 +222,7 @@ static void line_passed(struct sim *s, int group, unsigned line, unsigned by)
 
 static void lines_look(struct sim *s, const struct sim_call_view *c)
 {
-    uint32_t waiting = 0, passed = 0; /* a bit a line */
+    uint32_t waiting = 0, passed = 0, doomed = 0; /* a bit a line */
     for (int i = 0; i < s->n_tasks; i++) {
         struct sim_task *t = &s->tasks[i];
         unsigned line = line_of(t, c->group);
@@ -203,11 +235,13 @@ static void lines_look(struct sim *s, const struct sim_call_view *c)
         if ((slot_ms != 0 && slot_ms != t->slot_ms) || is_through)
             passed |= 1u << (t->was_retry ? line | RETRIES : line & ~RETRIES);
         waiting |= (uint32_t)is_at_gate(s, t) << line;
+        doomed |= (uint32_t)(t->rec.doomed_ms > sim_redis_ms(s)) << line;
         t->slot_ms = slot_ms;
         t->was_retry = line >= RETRIES;
     }
     for (unsigned line = 1; line < SIM_LINES; line++) {
-        if (!((waiting & ~passed) >> line & 1) || s->back_at_ms != 0) {
+        if (!((waiting & ~passed & ~doomed) >> line & 1) ||
+            s->back_at_ms != 0) {
             s->lines[c->group][line] = (struct sim_line){0};
             continue;
         }

@@ -112,6 +112,8 @@ static void check_passed(const struct model *m, const struct sim_task *t)
     const struct sim_place *p = &t->place;
     if (p->due_ms > m->now_ms)
         sim_fail(m->s, "model: %s got its slots before it is due", t->id);
+    if (t->rec.doomed_ms > m->now_ms)
+        sim_fail(m->s, "model: %s got its slots, but is doomed", t->id);
     for (int k = 0; k < SIM_LIMITS; k++)
         if (has(p->names, k) && m->rules[k].running &&
             count_slots(m, k) > m->rules[k].running)
@@ -129,9 +131,11 @@ static void check_passed(const struct model *m, const struct sim_task *t)
 /* ---- What waits ----------------------------------------------------------- */
 
 /* A reason that needs no other task that waits. */
-static int has_own_reason(const struct model *m, const struct sim_place *p)
+static int has_own_reason(const struct model *m, const struct sim_task *t)
 {
-    if (p->stage == STAGE_PARKED || p->due_ms > m->now_ms)
+    const struct sim_place *p = &t->place;
+    if (p->stage == STAGE_PARKED || p->due_ms > m->now_ms ||
+        t->rec.doomed_ms > m->now_ms)
         return 1;
     for (int k = 0; k < SIM_LIMITS; k++)
         if (has(p->names, k) && count_room(m, k) <= 0)
@@ -144,6 +148,9 @@ static int may_wait_for(const struct model *m, const struct sim_place *p,
                         const struct sim_place *o)
 {
     if (share_strict_limit(m, o, p) && !p->keeps && !comes_first(p, o))
+        return 1;
+    if (o->stage == STAGE_WAITING && o->names == p->names &&
+        o->keeps == p->keeps && o->due_ms <= p->due_ms)
         return 1;
     if (o->stage == STAGE_PARKED || o->due_ms > m->now_ms ||
         __builtin_popcount(o->names) < 2)
@@ -159,8 +166,8 @@ static void check_waiting(const struct model *m)
 {
     int has_reason[SIM_TASKS_MAX], is_new = 1;
     for (int i = 0; i < m->n; i++)
-        has_reason[i] = is_waiting(&m->tasks[i]->place) &&
-                        has_own_reason(m, &m->tasks[i]->place);
+        has_reason[i] =
+            is_waiting(&m->tasks[i]->place) && has_own_reason(m, m->tasks[i]);
     while (is_new) {
         is_new = 0;
         for (int i = 0; i < m->n; i++)
@@ -211,7 +218,7 @@ static int follow(const struct model *m, struct sim_task *t, unsigned names)
     int has_run = !is_made && was.stage == STAGE_RUNNING && is_changed;
     if (!has_passed)
         p->keeps = strstr(t->text, " keeps=") != NULL;
-    else if (has_run || is_made || was.stage == STAGE_AWAY)
+    else if (has_run || is_made)
         p->keeps = has_run && is_retry(t) && share_strict_limit(m, p, p);
     if (is_made && p->stage != STAGE_AWAY)
         p->arrival = ++s->n_arrivals;

@@ -19,12 +19,6 @@
 int sim_progress_keeps_rules(const struct sim *s)
 {
     uint64_t dice = s->seed;
-    /* Parts may keep the setting of a breaker that came late: FIND_COPIES. */
-    int may_have_parts =
-        s->features & FEATURE_PARTS || !(s->features & FEATURE_LIMITS);
-    if (s->features & FEATURE_BREAKER && s->faults & FAULT_LATE &&
-        may_have_parts && !(s->finds & FIND_COPIES))
-        return 0;
     return s->features & (FEATURE_LIMITS | FEATURE_BREAKER) &&
            dice_chance(&dice, 500);
 }

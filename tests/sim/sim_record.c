@@ -42,7 +42,7 @@ static const struct {
     {"close_offer", 0, 0},
     {"assign", S_QUEUED, S_QUEUED | S_HELD | S_EXPIRED},
     {"assign", S_ASSIGNED, S_EXPIRED},
-    {"start", S_ASSIGNED, S_RUNNING | S_EXPIRED},
+    {"start", S_ASSIGNED, S_RUNNING | S_EXPIRED | S_QUEUED},
     {"report", S_RUNNING, S_QUEUED | S_ENDED},
     {"release", S_HELD, S_QUEUED | S_STOPPED},
     {"heartbeat", S_HELD, S_QUEUED | S_STOPPED},

@@ -11,7 +11,8 @@
 #include "bounds.h"
 #include "command.h"
 #include "err.h"
-#include "sim.h"
+#include "links/parents.h"
+#include "sim_client.h"
 
 #define ARGS_MAX    4096
 #define WAITERS_MAX 128
@@ -192,6 +193,11 @@ struct sim_again {
     int64_t sent_ms;
 };
 
+static void act_deliver_home(struct sim_client *c)
+{
+    parents_deliver(&c->s, sim_groups[0]);
+}
+
 static void again_on_time(struct sim *s, void *arg)
 {
     const struct sim_again *a = arg;
@@ -201,6 +207,10 @@ static void again_on_time(struct sim *s, void *arg)
         return;
     sim_redis_free(s, sim_redis_call(s, "again", AGAIN_ARGS,
                                      (const char *const *)a->argv, a->len));
+    /* Whoever delivers a message also delivers the answers. The home of batches
+     * may have no reaper that would do it. */
+    if (!(s->groups & 1) && redis_group(a->argv[3]) == 0)
+        sim_client_new(s, s->now_ms, act_deliver_home, s->seed);
 }
 
 /* A message: who delivered it did not hear so, and another has asked

@@ -9,9 +9,12 @@
 #include "sim.h"
 
 struct removal_task {
-    int is_due; /* it has matched so far, and is not changed yet */
-    int is_in;  /* it matched, was QUEUED, and is to be removed */
-    int waited; /* for its parents */
+    int is_due;  /* it has matched so far, and is not changed yet */
+    int is_in;   /* it matched, was QUEUED, and is to be removed */
+    int waited;  /* for its parents */
+    int is_sent; /* the change has asked to stop or delete it */
+    int is_gone; /* it is STOPPED or deleted */
+    int is_ours; /* by the change, and not by somebody else before */
     int n_lives;
     int64_t edited;
     char text[SIM_RECORD_MAX]; /* its record */
@@ -90,10 +93,10 @@ static int removal_freed(const struct sim *s, const struct sim_removal *r,
     for (int i = 0; i < t->n_parents; i++) {
         const struct sim_task *p = t->parents[i];
         /* A doomed task is also STOPPED if its parent fails by itself. */
-        if (r->tasks[p - s->tasks].is_in &&
-            (p->deleted ||
-             (p->ended != NULL && strcmp(p->ended, "STOPPED") == 0 &&
-              (p->rec.doomed_ms == 0 || removal_freed(s, r, p)))))
+        const struct removal_task *of = &r->tasks[p - s->tasks];
+        if (of->is_in && of->is_gone &&
+            (p->deleted || p->rec.doomed_ms == 0 ? of->is_ours
+                                                 : removal_freed(s, r, p)))
             return 1;
     }
     return 0;
@@ -109,11 +112,32 @@ void sim_removal_taken(struct sim *s, const struct sim_task *t)
                      t->id);
 }
 
+void sim_removal_sends(struct sim *s, struct sim_removal *r, int argc,
+                       const char *const *argv, const size_t *len)
+{
+    enum { VERB = 1, ID = 6 };
+    if (argc <= ID || (strcmp(argv[VERB], "stint_stop_task") != 0 &&
+                       strcmp(argv[VERB], "stint_delete_task") != 0))
+        return;
+    for (int i = 0; i < s->n_tasks; i++)
+        r->tasks[i].is_sent |= strlen(s->tasks[i].id) == len[ID] &&
+                               memcmp(s->tasks[i].id, argv[ID], len[ID]) == 0;
+}
+
+static void removal_follow(struct sim_removal *r, struct removal_task *m,
+                           const struct sim_task *t)
+{
+    m->is_due = m->is_due && is_due(r, t);
+    m->is_ours = m->is_gone ? m->is_ours : m->is_sent;
+    m->is_gone =
+        t->deleted || (t->ended != NULL && strcmp(t->ended, "STOPPED") == 0);
+}
+
 void sim_removal_look(struct sim *s)
 {
     for (struct sim_removal *r = s->removals; r != NULL; r = r->next)
         for (int i = 0; i < s->n_tasks; i++)
-            r->tasks[i].is_due = r->tasks[i].is_due && is_due(r, &s->tasks[i]);
+            removal_follow(r, &r->tasks[i], &s->tasks[i]);
     for (int i = 0; i < s->n_tasks; i++) {
         const struct sim_task *t = &s->tasks[i];
         if (t->changed == s->n_calls && t->before.waits > 0 &&

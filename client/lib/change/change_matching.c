@@ -4,9 +4,11 @@
  * their turn. The scripts decide about tasks whose state has changed.
  *
  * A change has up to three phases:
- * - Stopping or deleting a task may release or fail tasks that wait for it. So
- *   these changes first doom all tasks that wait (lua/postpone_task.lua). If
- *   the program dies then, these tasks run up to POSTPONE_MS later.
+ * - The first prepares. Stopping, deleting or disabling a task may release or
+ *   fail tasks that wait for it. So these changes doom all tasks that wait
+ *   (lua/postpone_task.lua). If the program dies then, these tasks run up to
+ *   POSTPONE_MS later. Enabling begins with the tasks that keep their place at a
+ *   limit: the walk meets the others in their order.
  * - The walk goes through the sets of tasks, and misses some that move.
  * - The sweep goes through all records, and misses none. It also changes the
  *   doomed tasks that fit no more, and releases those that a requeue has held.
@@ -35,7 +37,7 @@
 #define POSTPONE_MS  600000 /* the other phases may take so long */
 
 /* See above. The cursor has the number. */
-enum act_phase { PHASE_DOOM, PHASE_WALK = 2, PHASE_SWEEP };
+enum act_phase { PHASE_FIRST, PHASE_WALK = 2, PHASE_SWEEP };
 
 struct act_task {
     group_name group;
@@ -66,6 +68,16 @@ static int act_is(const struct acting *a, enum change_id id)
     return a->order.change->id == id;
 }
 
+static int act_dooms(const struct acting *a)
+{
+    return a->order.change->frees || act_is(a, CHANGE_DISABLE);
+}
+
+static int act_is_dooming(const struct acting *a)
+{
+    return a->phase == PHASE_FIRST && act_dooms(a);
+}
+
 static int64_t act_doom_ms(const struct acting *a)
 {
     return a->began_ms + POSTPONE_MS;
@@ -77,7 +89,7 @@ static int act_has_marked(const struct task_state *st, void *arg)
     const struct acting *a = arg;
     return act_is(a, CHANGE_REQUEUE)
                ? st->lenient != 0 && requeue_has_marked(&a->order, st)
-               : a->order.change->frees && st->doomed_ms == act_doom_ms(a);
+               : act_dooms(a) && st->doomed_ms == act_doom_ms(a);
 }
 
 /* Is the task not yet as the change would make it? The sweep leaves out
@@ -99,10 +111,13 @@ static int act_is_due(const struct acting *a, const struct stint_status *t)
     }
 }
 
-/* For its parents, or for the slots of its limits. */
-static int waits_for_others(const struct task_state *st)
+/* Is the first phase for this task? */
+static int act_prepares(const struct acting *a, const struct task_state *st)
 {
-    return st->waits > 0 || (st->n_limits > 0 && st->slot_ms == 0);
+    if (act_is(a, CHANGE_ENABLE))
+        return st->keeps;
+    return st->waits > 0 ? a->order.change->frees
+                         : st->n_limits > 0 && st->slot_ms == 0;
 }
 
 /* A limit may promise an order, and a page is what can be sorted. So the page of
@@ -129,7 +144,7 @@ static int act_collect(const struct stint_status *t, void *arg)
         a->phase = PHASE_WALK;
     int is_marked = act_has_marked(st, a);
     if (strchr(t->id, '@') != NULL ||
-        (a->phase == PHASE_DOOM && (is_marked || !waits_for_others(st))) ||
+        (a->phase == PHASE_FIRST && (is_marked || !act_prepares(a, st))) ||
         !((a->phase == PHASE_SWEEP && is_marked) || act_is_due(a, t)))
         return 0;
     a->lacks_memory = ARRAY_RESERVE(&a->tasks, &a->room, a->n + 1) != 0;
@@ -153,7 +168,7 @@ static int act_collect(const struct stint_status *t, void *arg)
 static enum script_id act_args(const struct acting *a, const struct act_task *t,
                                struct args *args)
 {
-    if (a->phase != PHASE_DOOM) {
+    if (!act_is_dooming(a)) {
         change_args(&a->order, t->id, args);
         if (act_is(a, CHANGE_REQUEUE))
             requeue_add_rule(&a->order, 0, args);
@@ -162,7 +177,7 @@ static enum script_id act_args(const struct acting *a, const struct act_task *t,
     args_init(args);
     args_add_str(args, t->id);
     args_add_i64(args, act_doom_ms(a));
-    args_add_str(args, "doom");
+    args_add_str(args, a->order.change->frees ? "doom" : "line");
     return SCRIPT_POSTPONE_TASK;
 }
 
@@ -201,7 +216,7 @@ static int act_again(struct acting *a, struct act_task *t,
 static void act_count(struct acting *a, const char *group, const char *id,
                       const struct stint_err *why)
 {
-    if (a->phase == PHASE_DOOM ||
+    if (act_is_dooming(a) ||
         (a->phase == PHASE_SWEEP && why != NULL && why->code == STINT_EXISTS))
         return;
     a->sum.matched++;
@@ -258,6 +273,17 @@ static void act_ref(const struct acting *a, size_t i,
     requeue_join(ref, part, a->tasks[i].id);
 }
 
+/* Was the task requeued as an ancestor of an earlier one of the page? */
+static int act_has_seen(const struct acting *a, const struct requeueing *q,
+                        size_t i)
+{
+    char ref[TASK_REF_CAP];
+    if (json_object_size(q->seen) == 0)
+        return 0;
+    act_ref(a, i, ref);
+    return json_object_get(q->seen, ref) != NULL;
+}
+
 /* Changes the tasks of the page in their order. */
 static int act_all(struct acting *a, struct stint_err *err)
 {
@@ -280,8 +306,9 @@ static int act_all(struct acting *a, struct stint_err *err)
             rc = a->tasks[i].is_held
                      ? requeue_release(a->q.s, &a->order, ref, err)
                      : requeue_with_ancestors(&q, ref, err);
-        } else {
-            while (n < FLIGHT && i + n < a->n && !a->tasks[i + n].follows)
+        } else if (!act_has_seen(a, &q, i)) {
+            while (n < FLIGHT && i + n < a->n && !a->tasks[i + n].follows &&
+                   !act_has_seen(a, &q, i + n))
                 n++;
             rc = act_flight(a, &a->tasks[i], n, err);
         }
@@ -325,8 +352,9 @@ static const char *act_resume(struct acting *a)
     const char *at = a->o.cursor;
     char *end;
     a->phase = PHASE_WALK;
-    if (a->order.change->frees && !a->o.dry_run && (at == NULL || *at == '\0'))
-        a->phase = PHASE_DOOM;
+    if ((act_dooms(a) || act_is(a, CHANGE_ENABLE)) && !a->o.dry_run &&
+        (at == NULL || *at == '\0'))
+        a->phase = PHASE_FIRST;
     if (at == NULL || *at != MARK || at[1] < '0' || at[1] > '3')
         return at;
     a->is_under_way = 1;
@@ -351,11 +379,11 @@ static char *act_cursor(const struct acting *a)
 static void act_aim(struct acting *a)
 {
     struct search_filter waiting = a->q.f;
-    if (a->phase == PHASE_DOOM && !search_filter_narrow(&waiting, "QUEUED"))
+    if (a->phase == PHASE_FIRST && !search_filter_narrow(&waiting, "QUEUED"))
         a->phase = PHASE_WALK;
-    if (a->phase == PHASE_DOOM) {
+    if (a->phase == PHASE_FIRST) {
         a->q.f = waiting;
-        a->q.how = " WAITING";
+        a->q.how = act_dooms(a) ? " WAITING" : NULL;
     } else if (a->phase == PHASE_WALK) {
         a->q.how = act_is(a, CHANGE_REQUEUE) ? " OLDEST" : NULL;
     } else {
@@ -364,7 +392,7 @@ static void act_aim(struct acting *a)
                      a->order.mark);
         else
             snprintf(a->how, sizeof(a->how), " RECORDS doomed=%" PRId64,
-                     a->order.change->frees ? act_doom_ms(a) : 0);
+                     act_dooms(a) ? act_doom_ms(a) : 0);
         a->q.how = a->how;
         a->q.is_marked = act_has_marked;
     }
@@ -402,7 +430,7 @@ static int act_open(struct acting *a, stint *s, const char *cursor,
 /* Groups of a cluster that are away are reported after all others are done. */
 static int is_for_later(const struct acting *a, const struct stint_err *why)
 {
-    return a->phase == PHASE_DOOM && store_is_cluster(a->q.s->store) &&
+    return a->phase == PHASE_FIRST && store_is_cluster(a->q.s->store) &&
            (why->code == STINT_UNREACHABLE || why->code == STINT_UNKNOWN);
 }
 
@@ -448,7 +476,7 @@ static int act_goes_on(struct acting *a)
         return 1;
     if (a->phase == PHASE_SWEEP || a->o.dry_run)
         return 0;
-    a->phase = a->phase == PHASE_DOOM ? PHASE_WALK : PHASE_SWEEP;
+    a->phase = a->phase == PHASE_FIRST ? PHASE_WALK : PHASE_SWEEP;
     return 1;
 }
 

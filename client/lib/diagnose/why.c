@@ -318,6 +318,7 @@ static void why_other(struct explaining *e)
         {"ready", "waits for a worker"},
         {"parked", "waits for a worker that can run it"},
         {"breaker", "is held by its breaker"},
+        {"doomed", "is about to be stopped, deleted or disabled"},
         {"limit", "waits for a limit"},
         {"step", "waits for its next step"},
         {"retry", "waits for its retry"}};

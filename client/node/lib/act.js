@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Changes all tasks that a search finds, as client/lib/change/change_matching.c does.
-// Stopping or deleting a task may release or fail others that are to go, too. So
-// these changes first doom the tasks that wait: see lua/postpone_task.lua.
+// Stopping, deleting or disabling a task may release or fail others that are to go,
+// too. So these changes first doom the tasks that wait: see lua/postpone_task.lua.
 import {randomBytes} from 'node:crypto';
 
 import {StintError} from './errors.js';
@@ -18,14 +18,15 @@ const REFUSALS = ['NOTFOUND', 'STATE', 'EXISTS'];
 
 // As core/task/changes.c. done: the states in which a repeated call finds its task.
 /** @type {Record<string, {verb: import('./verbs.js').Verb, states: string[],
- *     done?: string[], frees?: boolean, isDue?: (task: any, options: any) => boolean}>} */
+ *     done?: string[], dooms?: string, isDue?: (task: any, options: any) => boolean}>} */
 export const CHANGES = {
-    'stop': {verb: 'stop_task', states: LIVE, done: ['STOPPED'], frees: true},
+    'stop': {verb: 'stop_task', states: LIVE, done: ['STOPPED'], dooms: 'doom'},
     'requeue': {verb: 'requeue_task', states: ENDED, done: LIVE},
     'delete': {verb: 'delete_task', states: ['QUEUED', ...ENDED], done: ['GONE'],
-               frees: true},
+               dooms: 'doom'},
     'enable': {verb: 'enable_task', states: LIVE, isDue: (t) => t.disabled},
-    'disable': {verb: 'disable_task', states: LIVE, isDue: (t) => !t.disabled},
+    'disable': {verb: 'disable_task', states: LIVE, isDue: (t) => !t.disabled,
+                dooms: 'line'},
     'priority': {verb: 'set_priority', states: LIVE,
                  isDue: (t, options) => t.priority !== options.priority},
     'run-now': {verb: 'run_now', states: ['QUEUED'], isDue: (t) => !t.disabled,
@@ -75,6 +76,11 @@ function mayWait({st}) {
     return st.status === 'QUEUED' && ('wait' in st.rules || 'limits' in st.rules);
 }
 
+// The search finds disabled tasks in their order, except those that keep their place.
+function keepersFirst(a, b) {
+    return Number('keeps' in b.st.rules) - Number('keeps' in a.st.rules);
+}
+
 /** @param {import('./caller.js').Caller} caller
  * @param {import('./groups.js').Groups} groups
  * @param {string} action */
@@ -85,7 +91,7 @@ export async function act(caller, groups, action, given, options) {
                              `action: must be ${Object.keys(CHANGES).join(', ')}`);
     if (options.dependents && action !== 'requeue')
         throw new StintError('INVALID', 'dependents: is for the action requeue');
-    const {verb, states, done, frees, isDue} = CHANGES[action];
+    const {verb, states, done, dooms, isDue} = CHANGES[action];
     const args = action === 'priority' ? [priorityWord(options.priority)]
         : action === 'requeue'
             ? [options.reset ? '1' : '0', String(randomBytes(6).readUIntBE(0, 6))] : [];
@@ -109,7 +115,7 @@ export async function act(caller, groups, action, given, options) {
             if (!task.id.includes('@') && (isDue?.(task, options) ?? true))
                 found.set(`${part}/${task.id}`, {part, id: task.id, st});
     }
-    const rows = [...found.values()].sort(byQueueing);
+    const rows = [...found.values()].sort(action === 'enable' ? keepersFirst : byQueueing);
     const refs = rows.map(({part, id}) => `${part}/${id}`);
     const more = options.dependents
         ? await dependentsFind(caller, refs.filter((_, i) => rows[i].st.rules.kids)) : [];
@@ -117,9 +123,9 @@ export async function act(caller, groups, action, given, options) {
     sum.matched = rows.length + dependents.length;
     if (options.dry_run)
         return sum;
-    if (frees) {
+    if (dooms) {
         const until = String(await caller.nowMs() + POSTPONE_MS);
-        await attemptAll(caller, rows.filter(mayWait), 'postpone_task', [until, 'doom']);
+        await attemptAll(caller, rows.filter(mayWait), 'postpone_task', [until, dooms]);
     }
     sum.failed = action === 'requeue'
         ? (await requeueAll(caller, groups, refs, args, dependents,

@@ -12,6 +12,7 @@ const NO_DEADLINE_MS = 315576000000;
 const LACKS = {running: 'as many run as may', rate: 'as many have started as may',
                order: 'an earlier task comes first'};
 const DOINGS = {running: 'is running', ready: 'waits for a worker',
+                doomed: 'is about to be stopped, deleted or disabled',
                 parked: 'waits for a worker that can run it',
                 breaker: 'is held by its breaker', limit: 'waits for a limit',
                 step: 'waits for its next step', retry: 'waits for its retry'};

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
-"""Changes all tasks that a search finds. Stopping or deleting a task releases
-or fails those that wait for it, so these are doomed first: see
+"""Changes all tasks that a search finds. Stopping, deleting or disabling a task
+releases or fails those that wait for it, so these are doomed first: see
 lua/postpone_task.lua."""
 from __future__ import annotations
 
@@ -22,6 +22,7 @@ ACTIONS = {"stop": ("stop_task", _OPEN), "requeue": ("requeue_task", ENDED),
            "enable": ("enable_task", _OPEN), "disable": ("disable_task", _OPEN),
            "priority": ("set_priority", _OPEN),
            "run-now": ("run_now", ("QUEUED",))}
+_DOOMS = {"stop": "doom", "delete": "doom", "disable": "line"}
 _DISABLED = {"enable": True, "disable": False, "run-now": False}
 
 
@@ -43,11 +44,15 @@ def act(link: Link, action: str, filter: Mapping[str, Any],
     if dependents and action != "requeue":
         raise Refused({"dependents": "is for the action requeue"})
     filter = {**filter, "status": filter.get("status", ",".join(states))}
-    found = {(t["group_name"], t["id"]): (order_of(st, t["id"]), _may_wait(st))
+    found = {(t["group_name"], t["id"]): (order_of(st, t["id"]), _may_wait(st),
+                                          "keeps" in st.rules)
              for t, st in search(link, filter, sweeps=True)
              if st.status in states and "@" not in t["id"]
              and _DISABLED.get(action) in (None, t["disabled"])}
-    keys = sorted(found, key=found.__getitem__)
+    if action == "enable":  # the search finds the others in their order
+        keys = sorted(found, key=lambda key: not found[key][2])
+    else:
+        keys = sorted(found, key=found.__getitem__)
     refs = ["%s/%s" % (link.route(group, id), id) for group, id in keys]
     more = dependents_find(link, refs) if dependents else []
     counts = {"matched": len(keys) + len(more), "done": 0, "failed": 0}
@@ -56,12 +61,12 @@ def act(link: Link, action: str, filter: Mapping[str, Any],
     if action == "requeue":
         failed = len(requeue_all(link, refs, reset, more))
         return {**counts, "done": counts["matched"] - failed, "failed": failed}
-    if action in ("stop", "delete"):
+    if action in _DOOMS:
         until = link.now_ms() + POSTPONE_MS
         for group, id in (key for key in keys if found[key][1]):
             with contextlib.suppress(NotFound, StateError):
                 link.call("postpone_task", link.route(group, id), id, until,
-                          "doom")
+                          _DOOMS[action])
     for group, id in keys:
         try:
             change(id, group=group)

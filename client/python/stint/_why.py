@@ -20,6 +20,7 @@ _LACKS = {"running": "as many run as may",
           "rate": "as many have started as may",
           "order": "an earlier task comes first"}
 _DOINGS = {"running": "is running", "ready": "waits for a worker",
+           "doomed": "is about to be stopped, deleted or disabled",
            "parked": "waits for a worker that can run it",
            "breaker": "is held by its breaker", "limit": "waits for a limit",
            "step": "waits for its next step", "retry": "waits for its retry"}
