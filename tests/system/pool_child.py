@@ -176,6 +176,8 @@ def serve():
             note("ready", os.getpid())
     while os.path.exists("stopping"):
         time.sleep(0.05)
+    if "LAST_WORDS" in os.environ:
+        print(os.environ["LAST_WORDS"], flush=True)
     note("exit", os.getpid())
 
 

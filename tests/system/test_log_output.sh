@@ -91,4 +91,14 @@ for mode in on all; do
 done
 lacks on secret
 once all "stderr secret" "last secret" "traceback secret"
+
+# A logger with a buffer writes the lines of a run after that run has ended.
+for mode in on all; do
+    LAST_WORDS="late secret" serve late-$mode --python x --concurrency 1 --log-output $mode
+    queue late-$mode alone '["say", "secret", "go"]'
+    ends COMPLETED late-$mode
+    leave
+done
+lacks late-on secret
+once late-all "late secret"
 passed

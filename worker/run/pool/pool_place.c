@@ -90,7 +90,7 @@ static void idle_add(struct place *p)
 static void output_settle(struct place *p, const struct pool_run *e)
 {
     struct resident *r = &p->resident;
-    if (r->also != NULL || (r->is_echoed && !e->run->is_echoed))
+    if (r->also != NULL || r->is_hushed || (r->is_echoed && !e->run->is_echoed))
         resident_drain(r);
 }
 
@@ -98,6 +98,7 @@ static void place_hold(struct place *p, struct pool_run *e)
 {
     output_settle(p, e);
     p->resident.also = NULL;
+    p->resident.is_hushed = 0;
     p->resident.n_unechoed += !e->run->is_echoed;
     e->next = p->run;
     p->run = e;
@@ -113,8 +114,10 @@ static void place_let_go(struct place *p, struct pool_run *e)
     while (*at != e)
         at = &(*at)->next;
     *at = e->next;
-    if (p->resident.is_echoed && !e->run->is_echoed)
+    if (p->resident.is_echoed && !e->run->is_echoed) {
         resident_drain(&p->resident);
+        p->resident.is_hushed = 1; /* a logger may write its lines later */
+    }
     p->resident.n_unechoed -= !e->run->is_echoed;
     p->n_held--;
     p->pool->n_held--;

@@ -80,7 +80,7 @@ static int output_read(struct resident *r, int which)
         fd_close(&r->out_fd[which]);
         return 0;
     }
-    if (r->is_echoed && r->n_unechoed == 0)
+    if (r->is_echoed && r->n_unechoed == 0 && !r->is_hushed)
         echo_add(r->home->echo, &r->lines[which], data, (size_t)n);
     if (r->also != NULL)
         capture_add(r->also, which, data, (size_t)n);
@@ -318,6 +318,7 @@ void resident_open(struct resident *r)
     }
     watch_add(&r->on_socket);
     r->has_events = r->is_up = 1;
+    r->is_hushed = 0;
     resident_listen(r);
     if (!resident_is_attached(r))
         children_add(r->home->children, &r->kid);

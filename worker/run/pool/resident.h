@@ -68,6 +68,7 @@ struct resident {
     struct capture *also; /* gets what it writes, too; NULL: nothing does */
     int is_echoed;        /* what it writes goes to the worker's output */
     int n_unechoed;       /* but not while it has runs that must stay out */
+    int is_hushed;        /* nor from the end of one until another run begins */
     struct echo_line lines[PIPE_ERR + 1];
     pid_t peer; /* an attached process; 0: none, or not known */
     /* -- its own -- */
