@@ -281,8 +281,10 @@ function limits.line_up(w, id, r, score)
         put(w, 'ZREM', w.base .. ':slots:' .. name, id)
         r.keeps = limits.of(w, name).running == 1 and '1' or r.keeps
     end
+    if r.slot then -- even nil makes the table of a new task grow
+        r.under, r.stood = nil, nil
+    end
     r.slot, r.keeps = nil, r.parked and '1' or r.keeps
-    r.under, r.stood = nil, nil
     for _, name in ipairs(names) do
         if #names > 1 or r.keeps then
             put(w, 'ZADD', w.base .. ':naming:' .. name, r.keeps and '0' or score, id)
