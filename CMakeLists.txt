@@ -262,6 +262,7 @@ add_executable(stint-cli
   core/task/changes.c
   core/task/keyed_digest.c
   core/task/keyring.c
+  core/task/option_table.c
   core/task/seal.c
   core/task/unique_key.c
   core/text/json_text.c

@@ -747,7 +747,7 @@ foreach(name format tidy shell)
     LABELS "lint;plain" SKIP_RETURN_CODE 77)
 endforeach()
 if(PYTHON_PROGRAM)
-  foreach(name layers limits luacheck options rules)
+  foreach(name layers limits luacheck rules)
     add_test(NAME lint/${name} COMMAND ${PYTHON_PROGRAM}
              ${CMAKE_CURRENT_SOURCE_DIR}/lint/${name}.py ${PROJECT_SOURCE_DIR})
     set_tests_properties(lint/${name} PROPERTIES LABELS lint)
@@ -764,7 +764,7 @@ endforeach()
 
 # ---- Tests that show a sanitizer nothing new ----------------------------------
 
-set(plain_tests lint/layers lint/limits lint/luacheck lint/options lint/rules system/test_clock
+set(plain_tests lint/layers lint/limits lint/luacheck lint/rules system/test_clock
   system/test_acl system/test_completion system/test_guard system/test_headers
   system/test_install_clients system/test_operations_doc system/test_runbooks
   system/test_subproject system/test_brevity system/test_recipes

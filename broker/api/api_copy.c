@@ -6,6 +6,7 @@
 #include "api.h"
 #include "api_json.h"
 #include "task/keyed_digest.h"
+#include "task/option_table.h"
 #include "task/public_json.h"
 #include "task/unique_key.h"
 
@@ -66,9 +67,9 @@ static json_t *original_read(const struct stint_status *t)
         json_put(o, "stop_time", json_of_time(t->stop_time_ms));
     if (key_is_default(o, t->function))
         json_put(o, "unique", json_true());
-    json_object_del(o, "batch");
-    json_object_del(o, "after_batch");
-    json_object_del(o, "traceparent");
+    for (size_t i = 0; i < FIELDS_N; i++)
+        if (!option_table[i].is_copied)
+            json_object_del(o, option_table[i].name);
     return o;
 }
 
@@ -86,11 +87,11 @@ static void unset_drop(json_t *o)
     if ((!unique || json_is_false(unique)) &&
         json_number_value(json_object_get(o, "unique_for")) <= 0)
         json_object_del(o, "on_duplicate");
-    if (!json_object_get(o, "depends_on") && !json_object_get(o, "after_batch"))
-        json_object_del(o, "on_dependency");
+    for (size_t i = 0; i < FIELDS_N; i++)
+        if (!task_field_has_needs(&option_table[i], o))
+            json_object_del(o, option_table[i].name);
     if (json_object_get(o, "cronline"))
         return;
-    json_object_del(o, "timezone");
     json_object_del(o, "missed");
     const json_t *repeats = json_object_get(o, "repeats");
     if (!repeats || json_integer_value(repeats) == 1)
@@ -101,13 +102,10 @@ static void unset_drop(json_t *o)
  * or argument may print them, and a unique key may be their digest. */
 static bool only_timing_changes(const json_t *body)
 {
-    static const char *const names[] = {
-        "id",      "start_time",   "stop_time",  "priority",
-        "timeout", "cronline",     "timezone",   "repeats",
-        "period",  "retry_failed", "retry_delay"};
     size_t n = 0;
-    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
-        n += json_object_get(body, names[i]) != NULL;
+    for (size_t i = 0; i < FIELDS_N; i++)
+        n += option_table[i].is_harmless &&
+             json_object_get(body, option_table[i].name) != NULL;
     return n == json_object_size(body);
 }
 

@@ -13,10 +13,13 @@ const box = (name, label) => h('label', {class: 'check'},
 
 /* How the text of a field becomes the value that is sent. */
 const KINDS = {
+    // begin generated: kinds
     args: 'json', vars: 'json', timeout: 'number', repeats: 'number', period: 'number',
     retry_failed: 'number', retry_delay: 'number', retry_backoff: 'number',
-    priority: 'number', sync_output: 'number', result_ttl: 'number', tags: 'words',
-    depends_on: 'words', limits: 'words', unique_for: 'number',
+    retry_max_delay: 'number', priority: 'number', result_ttl: 'number',
+    max_crashes: 'number', depends_on: 'words', sync_output: 'number', tags: 'words',
+    limits: 'words', unique_for: 'number',
+    // end generated: kinds
 };
 
 export function valueOf(control, errors) {

@@ -63,8 +63,12 @@ const APART = new Set(['id', 'function', 'status', 'args', 'vars', 'result', 'ou
     'next_run_time', 'last_run_time', 'times_run', 'times_failed', 'worker', 'reason',
     'tags', 'cut', 'locked']);
 
-const SECONDS = new Set(['timeout', 'period', 'retry_delay', 'retry_max_delay',
-    'result_ttl', 'sync_output', 'unique_for']);
+const SECONDS = new Set([
+    // begin generated: seconds
+    'timeout', 'period', 'retry_delay', 'retry_max_delay', 'result_ttl', 'sync_output',
+    'unique_for',
+    // end generated: seconds
+]);
 
 function options(task) {
     const value = (name, v) => {

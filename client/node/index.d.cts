@@ -255,45 +255,112 @@ export class Cancelled extends Error {
 export type Time = string | number | Date;
 
 export interface TaskOptions extends OfGroup {
+    // begin generated: options
+    /** The named arguments of the function, as a JSON object. */
     vars?: Record<string, unknown>;
+    /** The id of the task. A second task with the same id in the same group is refused.
+     * Default: a new id. */
     id?: string;
+    /** A label for the task, which lists show and searches find. Default: the name of the
+     * function. */
     task_name?: string;
     /** @deprecated Use `group`. */
     group_name?: string;
+    /** The task does not start before this time. Write `now`, `+45s`, `-2h`, an RFC 3339
+     * date with its zone, or seconds since the epoch. Default: now. */
     start_time?: Time;
+    /** The task does not start after this time, and becomes EXPIRED instead. */
     stop_time?: Time;
+    /** How many seconds a run may take before its worker ends it. Default: the timeout of
+     * the function, or 60. */
     timeout?: number;
+    /** How many successful runs the task has. With 0, it repeats without end. Default: 1,
+     * or 0 with a cronline. */
     repeats?: number;
+    /** How many seconds pass from the start of one run to the start of the next. Default:
+     * 60. */
     period?: number;
+    /** Runs start a whole number of periods after `start_time`, even if an earlier run
+     * was late. */
     prevent_drift?: boolean;
-    cronline?: string;
-    timezone?: string;
+    /** How many times in a row a failed run is tried again. With -1, it is tried again
+     * without end. Default: 0. */
     retry_failed?: number;
+    /** How many seconds pass from the end of a failed run to its first retry. Default:
+     * the period. */
     retry_delay?: number;
+    /** Each further retry waits this many times as long as the one before it. Default:
+     * 1. */
     retry_backoff?: number;
+    /** The longest delay, in seconds, to which `retry_backoff` lets retries grow.
+     * Default: 3600. */
     retry_max_delay?: number;
-    sync_output?: number;
+    /** The task starts before the other due tasks of the same priority. */
     immediate?: boolean;
+    /** Due tasks with a higher priority start first. It ranges from -100 to 100. Default:
+     * 0. */
     priority?: number;
-    depends_on?: string[];
-    tags?: string[];
-    batch?: string;
-    after_batch?: string;
-    on_dependency?: 'fail' | 'run';
-    missed?: 'one' | 'all' | 'none';
-    on_failure?: 'next' | 'end';
-    limits?: string[];
-    /** Its key; true: made of function, args and vars. */
-    unique?: string | boolean;
-    unique_for?: number;
-    on_duplicate?: 'keep' | 'refuse' | 'replace';
-    broadcast?: boolean;
+    /** The task does not start until it is enabled. */
     disabled?: boolean;
+    /** How many seconds the task is kept after it has ended. With the default of one day,
+     * a task that has failed is kept for 14 days. Default: 86400. */
     result_ttl?: number;
+    /** Stint keeps neither the results nor the runs of the task. */
     discard_results?: boolean;
+    /** The task runs whenever this cron expression matches, instead of once every period.
+     * See `stint cron --help`. */
+    cronline?: string;
+    /** The time zone in which the cronline is read, such as `Europe/Rome`. Default:
+     * UTC. */
+    timezone?: string;
+    /** The task becomes FAILED when this many of its runs in a row are lost with their
+     * worker. With -1, it is always run again. Default: 3. */
     max_crashes?: number;
+    /** The task waits until the tasks with these ids are COMPLETED. Write `GROUP/ID` for
+     * a task of another group. */
+    depends_on?: string[];
+    /** What the task does if a task or batch that it waits for does not complete. With
+     * `fail` it fails too, and with `run` it runs anyway. Default: `fail`. */
+    on_dependency?: 'fail' | 'run';
+    /** The task runs once on every live worker of its group. */
+    broadcast?: boolean;
+    /** The worker publishes the output of a running task every so many seconds. With 0,
+     * it does so only when the run ends. Default: 0. */
+    sync_output?: number;
+    /** How safely Redis must have stored the task before queueing returns. 1 means in
+     * memory, 2 on disk, 3 also on a replica, and `replicas=N` on N replicas. Default:
+     * 1. */
     durability?: 1 | 2 | 3 | string;
+    /** Up to 16 words by which you can find the task. */
+    tags?: string[];
+    /** The W3C Trace Context of the code that queues the task. The runs of the task join
+     * that trace. Default: the caller's trace; on the command line, `TRACEPARENT`. */
     traceparent?: string;
+    /** How many runs make up for the matches of a cronline that passed while no worker
+     * was free. Default: `one`. */
+    missed?: 'one' | 'all' | 'none';
+    /** The task becomes a member of the batch with this name. */
+    batch?: string;
+    /** The task waits until this batch is closed and all its members have ended. */
+    after_batch?: string;
+    /** What a repeating task does when a run has failed and no retries are left. With
+     * `next` it goes on to its next run, and with `end` it ends. Default: `end`, or
+     * `next` with a cronline. */
+    on_failure?: 'end' | 'next';
+    /** The task waits until each of these limits has room for it. A task can name up to
+     * three; see `stint limit --help`. */
+    limits?: string[];
+    /** While the task owns this key, no other task with the same key is queued in its
+     * group. If you name no key, Stint makes one of the function and its arguments. */
+    unique?: string | boolean;
+    /** How many seconds the task owns its unique key, whether it has ended or not.
+     * Default: until the task has ended. */
+    unique_for?: number;
+    /** What happens if another task owns the unique key. `keep` returns the id of that
+     * task, `refuse` fails, and `replace` gives that task the new arguments, options and
+     * times. Default: `keep`. */
+    on_duplicate?: 'keep' | 'refuse' | 'replace';
+    // end generated: options
 }
 
 export interface Task extends TaskOptions {
@@ -308,52 +375,179 @@ export type Status = 'QUEUED' | 'ASSIGNED' | 'RUNNING' | 'COMPLETED' |
 export type Ending = Status | 'GONE';
 
 export interface RunStatus {
+    // begin generated: run
+    /** The id of the run: the id of its task, `@`, and the fence of its assignment. */
     run_id: string;
+    /** RUNNING, or how the run ended: COMPLETED, FAILED, TIMEOUT, STOPPED, LOST with its
+     * worker, or CONTINUED after a step. A worker's share of a broadcast can also be
+     * QUEUED, ASSIGNED or EXPIRED. */
     status: string;
+    /** The worker that ran it. */
     worker: string;
+    /** When the run started, or null if it has not. */
     start_time: string | null;
+    /** When the run ended, or null if it has not. */
     stop_time: string | null;
+    /** The result of the run, or null. */
     result: any;
+    /** What the run has printed, or null. */
     output: string | null;
+    /** Why the run failed, or null. */
     error: string | null;
+    /** What the worker saw of a program that failed: any of `exit_status`, `signal`,
+     * `max_rss_kb`, `stderr` and `worker_end`. Otherwise it is null. */
     evidence: Record<string, any> | null;
+    // end generated: run
 }
 
-/** The options as they were given, or their defaults. */
-type KeptOptions = Required<Omit<TaskOptions, 'vars' | 'id' | 'task_name' |
-    'group' | 'group_name' | 'start_time' | 'stop_time' | Unset>> &
-    {[Option in Unset]: Required<TaskOptions>[Option] | null};
-/** null: that of the function or 60; the period; none. */
-type Unset = 'timeout' | 'retry_delay' | 'cronline' | 'timezone' | 'traceparent';
-
 /** Times are RFC 3339 in UTC, or null. */
-export interface TaskStatus extends KeptOptions {
+export interface TaskStatus {
+    // begin generated: status
+    /** The id of the task. */
     id: string;
+    /** The name of the function that the task runs. */
     function: string;
+    /** The label of the task, or else the name of its function. */
     task_name: string;
+    /** The group of the task. */
     group_name: string;
+    /** The state of the task: QUEUED, ASSIGNED or RUNNING, or one of the end states
+     * COMPLETED, FAILED, TIMEOUT, STOPPED and EXPIRED. */
     status: Status;
+    /** The positional arguments. They are null if `locked` or `cut` says so. The broker
+     * shows `(hidden)` for values that the caller may not see. */
     args: any[];
+    /** The named arguments. They can be null or hidden, as `args` can. */
     vars: Record<string, any>;
-    start_time: string | null;
-    stop_time: string | null;
-    next_run_time: string | null;
-    last_run_time: string | null;
-    times_run: number;
-    times_failed: number;
-    worker: string;
-    reason: string;
-    /** Why args, vars or what runs left cannot be decrypted, and are null. */
+    /** Says why the arguments, or what the runs have left, cannot be decrypted. Those
+     * fields are null then. It is there only if something cannot be decrypted. */
     locked?: string;
-    /** Of a RUNNING task that says how far it is. */
+    /** The time before which the task does not start. */
+    start_time: string | null;
+    /** The time after which the task does not start, or null if there is none. */
+    stop_time: string | null;
+    /** When the next or the current run is due. It means nothing once the task has
+     * ended. */
+    next_run_time: string | null;
+    /** When the last run started, or null if the task has never run. */
+    last_run_time: string | null;
+    /** How many runs have succeeded. */
+    times_run: number;
+    /** How many runs have failed since the last success. */
+    times_failed: number;
+    /** The worker that has the task, or had it last. It is empty if there was none. */
+    worker: string;
+    /** A few words on why the task is in its state, such as `waiting for a worker`. It
+     * may be empty. */
+    reason: string;
+    /** How far the run says it is, as `percent` and `text`. It is there only while a run
+     * reports its progress. */
     progress?: {percent: number | null; text: string};
-    /** With `output`. */
-    state?: any;
+    /** The result of the last run, or null. It is there only if you ask for the
+     * output. */
     result?: any;
+    /** What the last run has printed, or null. It is there only if you ask for the
+     * output. */
     output?: string | null;
+    /** The state that a run has saved for the next one. It is there only if you ask for
+     * the output, and a run has saved a state. */
+    state?: any;
+    /** Why the last run failed, or why the task ended without one. Otherwise it is null.
+     * It is there only if you ask for the output. */
     error?: string | null;
-    /** With `runs`: newest first. */
+    /** The runs that Redis still has, newest first. It is there only if you ask for the
+     * runs. */
     runs?: RunStatus[];
+    /** How many seconds a run may take before its worker ends it. Default: the timeout of
+     * the function, or 60. */
+    timeout: number | null;
+    /** How many successful runs the task has. With 0, it repeats without end. Default: 1,
+     * or 0 with a cronline. */
+    repeats: number;
+    /** How many seconds pass from the start of one run to the start of the next. Default:
+     * 60. */
+    period: number;
+    /** Runs start a whole number of periods after `start_time`, even if an earlier run
+     * was late. */
+    prevent_drift: boolean;
+    /** How many times in a row a failed run is tried again. With -1, it is tried again
+     * without end. Default: 0. */
+    retry_failed: number;
+    /** How many seconds pass from the end of a failed run to its first retry. Default:
+     * the period. */
+    retry_delay: number | null;
+    /** Each further retry waits this many times as long as the one before it. Default:
+     * 1. */
+    retry_backoff: number;
+    /** The longest delay, in seconds, to which `retry_backoff` lets retries grow.
+     * Default: 3600. */
+    retry_max_delay: number;
+    /** The task starts before the other due tasks of the same priority. */
+    immediate: boolean;
+    /** Due tasks with a higher priority start first. It ranges from -100 to 100. Default:
+     * 0. */
+    priority: number;
+    /** The task does not start until it is enabled. */
+    disabled: boolean;
+    /** How many seconds the task is kept after it has ended. With the default of one day,
+     * a task that has failed is kept for 14 days. Default: 86400. */
+    result_ttl: number;
+    /** Stint keeps neither the results nor the runs of the task. */
+    discard_results: boolean;
+    /** The task runs whenever this cron expression matches, instead of once every period.
+     * See `stint cron --help`. */
+    cronline: string | null;
+    /** The time zone in which the cronline is read, such as `Europe/Rome`. Default:
+     * UTC. */
+    timezone: string | null;
+    /** The task becomes FAILED when this many of its runs in a row are lost with their
+     * worker. With -1, it is always run again. Default: 3. */
+    max_crashes: number;
+    /** The task waits until the tasks with these ids are COMPLETED. Write `GROUP/ID` for
+     * a task of another group. */
+    depends_on: string[];
+    /** What the task does if a task or batch that it waits for does not complete. With
+     * `fail` it fails too, and with `run` it runs anyway. Default: `fail`. */
+    on_dependency: 'fail' | 'run';
+    /** The task runs once on every live worker of its group. */
+    broadcast: boolean;
+    /** The worker publishes the output of a running task every so many seconds. With 0,
+     * it does so only when the run ends. Default: 0. */
+    sync_output: number;
+    /** How safely Redis must have stored the task before queueing returns. 1 means in
+     * memory, 2 on disk, 3 also on a replica, and `replicas=N` on N replicas. Default:
+     * 1. */
+    durability: 1 | 2 | 3 | string;
+    /** Up to 16 words by which you can find the task. */
+    tags: string[];
+    /** The W3C Trace Context of the code that queues the task. The runs of the task join
+     * that trace. Default: the caller's trace; on the command line, `TRACEPARENT`. */
+    traceparent: string | null;
+    /** How many runs make up for the matches of a cronline that passed while no worker
+     * was free. Default: `one`. */
+    missed: 'one' | 'all' | 'none';
+    /** The task becomes a member of the batch with this name. */
+    batch: string | null;
+    /** The task waits until this batch is closed and all its members have ended. */
+    after_batch: string | null;
+    /** What a repeating task does when a run has failed and no retries are left. With
+     * `next` it goes on to its next run, and with `end` it ends. Default: `end`, or
+     * `next` with a cronline. */
+    on_failure: 'end' | 'next';
+    /** The task waits until each of these limits has room for it. A task can name up to
+     * three; see `stint limit --help`. */
+    limits: string[];
+    /** While the task owns this key, no other task with the same key is queued in its
+     * group. If you name no key, Stint makes one of the function and its arguments. */
+    unique: string | boolean;
+    /** How many seconds the task owns its unique key, whether it has ended or not.
+     * Default: until the task has ended. */
+    unique_for: number;
+    /** What happens if another task owns the unique key. `keep` returns the id of that
+     * task, `refuse` fails, and `replace` gives that task the new arguments, options and
+     * times. Default: `keep`. */
+    on_duplicate: 'keep' | 'refuse' | 'replace';
+    // end generated: status
 }
 
 export interface GroupStats {

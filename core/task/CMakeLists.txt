@@ -5,10 +5,12 @@ target_sources(stintcore PRIVATE
   durability.c
   keyed_digest.c
   keyring.c
+  option_table.c
   seal.c
   step_value.c
   task.c
   task_edit.c
+  task_encode.c
   task_fields.c
   task_meaning.c
   task_shown.c

@@ -88,19 +88,21 @@ json_t *signal_json(const char *id, int what)
 
 /* ---- A task ------------------------------------------------------------------ */
 
-static json_t *run_json(const struct stint_run_status *r,
+static json_t *run_json(const struct stint_run_status *t,
                         const struct task_json *how)
 {
     json_t *o = json_new_object();
-    json_put(o, "run_id", json_of_text(r->run_id));
-    json_put(o, "status", json_of_text(r->status));
-    json_put(o, "worker", json_of_text(r->worker));
-    json_put(o, "start_time", json_of_time(r->start_time_ms));
-    json_put(o, "stop_time", json_of_time(r->stop_time_ms));
-    value_put(how, o, "result", r->result);
-    text_put(how, o, "output", r->output);
-    text_put(how, o, "error", r->error);
-    value_put(how, o, "evidence", r->evidence);
+    /* begin generated: run */
+    json_put(o, "run_id", json_of_text(t->run_id));
+    json_put(o, "status", json_of_text(t->status));
+    json_put(o, "worker", json_of_text(t->worker));
+    json_put(o, "start_time", json_of_time(t->start_time_ms));
+    json_put(o, "stop_time", json_of_time(t->stop_time_ms));
+    value_put(how, o, "result", t->result);
+    text_put(how, o, "output", t->output);
+    text_put(how, o, "error", t->error);
+    value_put(how, o, "evidence", t->evidence);
+    /* end generated: run */
     return o;
 }
 
@@ -121,6 +123,8 @@ static void payload_put(const struct task_json *how, json_t *o,
     if (json_array_size(cut))
         json_put(o, "cut", json_incref(cut));
     json_decref(cut);
+    if (t->locked)
+        json_put(o, "locked", json_of_text(t->locked));
 }
 
 static void progress_put(json_t *o, const struct stint_status *t)
@@ -147,14 +151,13 @@ static void options_put(json_t *o, const struct stint_status *t)
 json_t *task_json(const struct stint_status *t, const struct task_json *how)
 {
     json_t *o = json_new_object();
+    /* begin generated: task */
     json_put(o, "id", json_of_text(t->id));
     json_put(o, "function", json_of_text(t->function));
     json_put(o, "task_name", json_of_text(t->task_name));
     json_put(o, "group_name", json_of_text(t->group_name));
     json_put(o, "status", json_of_text(t->status));
     payload_put(how, o, t);
-    if (t->locked)
-        json_put(o, "locked", json_of_text(t->locked));
     json_put(o, "start_time", json_of_time(t->start_time_ms));
     json_put(o, "stop_time", json_of_time(t->stop_time_ms));
     json_put(o, "next_run_time", json_of_time(t->next_run_time_ms));
@@ -163,6 +166,7 @@ json_t *task_json(const struct stint_status *t, const struct task_json *how)
     json_put(o, "times_failed", json_of_number(t->times_failed));
     json_put(o, "worker", json_of_text(t->worker));
     json_put(o, "reason", json_of_text(t->reason));
+    /* end generated: task */
     options_put(o, t);
     progress_put(o, t);
     if (how->flags & STINT_WITH_OUTPUT) {

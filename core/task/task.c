@@ -16,7 +16,7 @@
 #include "redis/part.h"
 #include "seal.h"
 #include "sized.h"
-#include "task_fields.h"
+#include "task_encode.h"
 #include "text/buf.h"
 #include "text/json_flat.h"
 #include "text/json_text.h"
@@ -25,58 +25,6 @@
 
 /* ---- Rules -------------------------------------------------------------- */
 
-struct rules {
-    char *text;
-    size_t len, cap;
-};
-
-static void rule_add(struct rules *r, const char *key, const char *value)
-{
-    int n = snprintf(r->text + r->len, r->cap - r->len, "%s%s=%s",
-                     r->len > 0 ? " " : "", key, value);
-    check(n > 0 && (size_t)n < r->cap - r->len);
-    r->len += (size_t)n;
-}
-
-static void rule_i64(struct rules *r, const char *key, int64_t value,
-                     int64_t usual)
-{
-    char text[24];
-    if (value == usual)
-        return;
-    snprintf(text, sizeof(text), "%" PRId64, value);
-    rule_add(r, key, text);
-}
-
-/* By hand: printf would write the locale's decimal point. */
-static void rule_backoff(struct rules *r, int64_t value)
-{
-    char text[32];
-    if (value == BACKOFF_UNIT)
-        return;
-    int n = snprintf(text, sizeof(text), "%" PRId64 ".%05" PRId64,
-                     value / BACKOFF_UNIT, value % BACKOFF_UNIT);
-    while (text[n - 1] == '0')
-        text[--n] = '\0';
-    if (text[n - 1] == '.')
-        text[--n] = '\0';
-    rule_add(r, "backoff", text);
-}
-
-/* The priority, and half a step above it when immediate. */
-static void rule_level(struct rules *r, int64_t priority, int immediate)
-{
-    char text[24];
-    if (!immediate) {
-        rule_i64(r, "level", priority, 0);
-        return;
-    }
-    int64_t twice = 2 * priority + 1;
-    snprintf(text, sizeof(text), "%s%" PRId64 ".5", twice < 0 ? "-" : "",
-             (twice < 0 ? -twice : twice) / 2);
-    rule_add(r, "level", text);
-}
-
 /* key: its unique key; "": none. seal: the id of the key that encrypts it; 0:
  * none. -1: out of memory. */
 static int task_write_rules(struct stint_task *t, const struct task_fields *f,
@@ -84,44 +32,10 @@ static int task_write_rules(struct stint_task *t, const struct task_fields *f,
 {
     char text[RULES_CAP] = "";
     struct rules r = {text, 0, sizeof(text)};
-    int64_t repeats = f->repeats >= 0       ? f->repeats
-                      : f->cronline != NULL ? 0
-                                            : 1;
-    rule_i64(&r, "repeats", repeats, 1);
-    rule_i64(&r, "period", f->period_ms, 60000);
-    rule_i64(&r, "drift", f->prevent_drift, 0);
-    rule_i64(&r, "retry", f->retry_failed, 0);
-    rule_i64(&r, "delay", f->delay_ms, -1);
-    rule_backoff(&r, f->backoff);
-    rule_i64(&r, "cap", f->cap_ms, 3600000);
-    rule_level(&r, f->priority, f->immediate);
-    rule_i64(&r, "disabled", f->disabled, 0);
-    rule_i64(&r, "ttl", f->ttl_ms, 86400000);
-    rule_i64(&r, "discard", f->discard_results, 0);
-    rule_i64(&r, "crashes", f->max_crashes, 3);
-    rule_i64(&r, "cron", f->cronline != NULL, 0);
-    if (f->missed != NULL && strcmp(f->missed, "one") != 0)
-        rule_add(&r, "missed", strcmp(f->missed, "all") == 0 ? "1" : "2");
-    rule_i64(&r, "anyway",
-             f->on_dependency != NULL && strcmp(f->on_dependency, "run") == 0,
-             0);
-    rule_i64(&r, "cast", f->broadcast, 0);
-    rule_i64(&r, "seal", seal, 0);
-    rule_i64(&r, "onward",
-             f->on_failure != NULL ? strcmp(f->on_failure, "next") == 0
-                                   : f->cronline != NULL,
-             0);
-    for (size_t i = 0; i < json_array_size(f->limits); i++)
-        rule_add(&r, "limit", json_string_value(json_array_get(f->limits, i)));
-    if (*key != '\0')
-        rule_add(&r, "unique", key);
-    rule_i64(&r, "hold", f->hold_ms, 0);
-    if (f->on_duplicate != NULL && strcmp(f->on_duplicate, "keep") != 0)
-        rule_add(&r, "dup", strcmp(f->on_duplicate, "refuse") == 0 ? "1" : "2");
-    if (f->after_batch != NULL)
-        rule_add(&r, "behind", f->after_batch);
-    if (f->batch != NULL)
-        rule_add(&r, "batch", f->batch);
+    struct task_fields all = *f;
+    all.unique = *key != '\0' ? key : NULL;
+    all.seal = seal;
+    rules_add_options(&r, &all);
     t->rules = strdup(text);
     return t->rules != NULL ? 0 : -1;
 }
@@ -146,12 +60,6 @@ static int rules_extend(struct rules *r, struct stint_task *t,
 static void time_write(char text[static 24], const struct task_time *t)
 {
     snprintf(text, 24, t->relative ? "%+" PRId64 : "%" PRId64, t->ms);
-}
-
-static json_t *durability_json(const struct durability *d)
-{
-    return d->level > 1 ? json_integer(d->level)
-                        : json_sprintf("replicas=%d", d->replicas);
 }
 
 static json_t *task_arguments(const struct task_fields *f)
@@ -188,37 +96,7 @@ static json_t *task_seal(const struct stint_task *t, const struct keyring *keys,
 /* Takes the arguments, and adds the options. NULL: out of memory. */
 static json_t *task_rest(const struct task_fields *f, json_t *rest)
 {
-    int bad = rest == NULL;
-    if (!bad && f->task_name && strcmp(f->task_name, f->function) != 0)
-        bad |=
-            json_object_set_new(rest, "task_name", json_string(f->task_name));
-    if (!bad && f->timeout && f->timeout_ms != 60000)
-        bad |= json_object_set(rest, "timeout", f->timeout);
-    if (!bad && json_array_size(f->depends_on) > 0)
-        bad |= json_object_set(rest, "depends_on", f->depends_on);
-    if (!bad && f->cronline)
-        bad |= json_object_set_new(rest, "cronline", json_string(f->cronline));
-    if (!bad && f->timezone)
-        bad |= json_object_set_new(rest, "timezone", json_string(f->timezone));
-    if (!bad && json_array_size(f->tags) > 0)
-        bad |= json_object_set(rest, "tags", f->tags);
-    if (!bad && json_array_size(f->limits) > 0)
-        bad |= json_object_set(rest, "limits", f->limits);
-    if (!bad && f->traceparent)
-        bad |= json_object_set_new(rest, "traceparent",
-                                   json_string(f->traceparent));
-    if (!bad && (f->durability.level > 1 || f->durability.replicas > 0))
-        bad |= json_object_set_new(rest, "durability",
-                                   durability_json(&f->durability));
-    if (!bad && f->sync_ms > 0)
-        bad |= json_object_set_new(rest, "sync_output",
-                                   json_real((double)f->sync_ms / 1000));
-    if (!bad && f->after_batch)
-        bad |= json_object_set_new(rest, "after_batch",
-                                   json_string(f->after_batch));
-    if (!bad && f->batch) /* last: then it needs no record */
-        bad |= json_object_set_new(rest, "batch", json_string(f->batch));
-    if (bad) {
+    if (rest != NULL && task_members_add(rest, f)) {
         json_decref(rest);
         return NULL;
     }
@@ -280,7 +158,7 @@ static int task_find_key(char key[static STINT_ID_LEN + 1],
     *key = '\0';
     if (f->unique != NULL && *f->unique != '\0')
         snprintf(key, STINT_ID_LEN + 1, "%s", f->unique);
-    else if (f->unique != NULL || f->hold_ms > 0)
+    else if (f->unique != NULL || f->unique_for_ms > 0)
         return unique_key_make(key, f->function, f->args, f->vars) ||
                        keyed_digest(keys, key)
                    ? -1
@@ -513,7 +391,7 @@ int stint_task_declare(stint_task *t, struct stint_err *err)
     struct rules r;
     if (rules_extend(&r, t, err))
         return -1;
-    rule_add(&r, "declare", t->start);
+    rules_add(&r, "declare", t->start);
     t->is_declared = 1;
     return 0;
 }
@@ -524,7 +402,7 @@ int task_note_key(struct stint_task *t, const char key[static 41],
     struct rules r;
     if (rules_extend(&r, t, err))
         return -1;
-    rule_add(&r, "unique", key);
+    rules_add(&r, "unique", key);
     return 0;
 }
 
@@ -539,9 +417,9 @@ int task_note_comparison(struct stint_task *t, const struct task_comparison *c,
         return 0;
     if (rules_extend(&r, t, err))
         return -1;
-    rule_add(&r, "meaning", c->meaning);
-    rule_i64(&r, "same", c->is_same ? edited : -1, -1);
-    rule_i64(&r, "anew", c->has_other_work, 0);
+    rules_add(&r, "meaning", c->meaning);
+    rules_add_count(&r, "same", c->is_same ? edited : -1, -1);
+    rules_add_count(&r, "anew", c->has_other_work, 0);
     return 0;
 }
 
@@ -595,8 +473,8 @@ int task_cron_start(struct stint_task *t, int64_t now_ms, struct stint_err *err)
          cron_after(t->cronline, t->timezone, now_ms - 1, &next, err)) ||
         rules_extend(&r, t, err))
         return -1;
-    rule_i64(&r, "match", next, -1);
-    rule_i64(&r, "begin", start, -1);
+    rules_add_count(&r, "match", next, -1);
+    rules_add_count(&r, "begin", start, -1);
     snprintf(t->start, sizeof(t->start), "%" PRId64, first);
     return 0;
 }

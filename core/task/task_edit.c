@@ -9,23 +9,15 @@
 #include <string.h>
 
 #include "err.h"
+#include "option_table.h"
 #include "seal.h"
 #include "text/json_text.h"
 #include "text/time_text.h"
 
-static const char *const editable[] = {
-    "args",        "vars",          "start_time",      "stop_time",
-    "timeout",     "priority",      "immediate",       "retry_failed",
-    "retry_delay", "retry_backoff", "retry_max_delay", "repeats",
-    "period",      "prevent_drift", "cronline",        "timezone",
-    "missed",      "on_failure"};
-
 static int is_editable(const char *name)
 {
-    for (size_t i = 0; i < sizeof(editable) / sizeof(*editable); i++)
-        if (strcmp(name, editable[i]) == 0)
-            return 1;
-    return 0;
+    const struct field *d = task_field_find(name);
+    return d != NULL && d->is_editable;
 }
 
 static int has(const json_t *o, const char *name)

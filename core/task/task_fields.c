@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* What a task may say. One table names every field, its kind, its range and
- * the sentence for whoever gets it wrong; readers by kind do the rest. Nothing
- * stops at the first fault: people want to hear all of them at once. */
+/* Checks the options of a task by option_table.c, with a reader for each kind
+ * of value. It goes on after a fault, so that users learn of all faults at once. */
 #include "task_fields.h"
 
 #include <errno.h>
@@ -16,102 +15,10 @@
 #include "time/cron.h"
 #include "time/zone.h"
 
-#define AT(member)   offsetof(struct task_fields, member)
-#define SECONDS_TEXT "must be a number of seconds >= 0"
-#define TIME_SENTENCE                                                          \
-    "must be a time: now, +45s, -2h, RFC 3339 with a zone, "                   \
-    "or seconds since the epoch"
 #define TIME_RANGE "must be a time in the years 1970 to 9999"
 #define TIME_DIGITS                                                            \
     "as a number it needs all ten digits of seconds since the epoch; "         \
     "write +60s for a delay"
-#define FLAG_TEXT "must be true or false"
-
-static const struct field fields[] = {
-    {"function", FIELD_FUNCTION, AT(function), 0, 0,
-     "must be 1 to 128 of A-Za-z0-9_.:/-", NULL, NULL},
-    {"args", FIELD_ARRAY, AT(args), 0, 0, "must be a JSON array", NULL, NULL},
-    {"vars", FIELD_OBJECT, AT(vars), 0, 0, "must be a JSON object", NULL, NULL},
-    {"id", FIELD_ID, AT(id), 0, 0, "must be 1 to 128 of A-Za-z0-9_.:-", NULL,
-     NULL},
-    {"task_name", FIELD_LABEL, AT(task_name), 0, 0,
-     "must be 1 to 128 bytes of text without control characters", NULL, NULL},
-    {"group_name", FIELD_GROUP, AT(group_name), 0, 0,
-     "must be 1 to 128 of A-Za-z0-9_.-", NULL, NULL},
-    {"start_time", FIELD_TIME, AT(start_time), 0, 0, TIME_SENTENCE, NULL, NULL},
-    {"stop_time", FIELD_TIME, AT(stop_time), 0, 0, TIME_SENTENCE, NULL, NULL},
-    {"timeout", FIELD_TIMEOUT, AT(timeout_ms), 0, TEN_YEARS_S,
-     "must be a number of seconds > 0, at most ten years", NULL, NULL},
-    {"repeats", FIELD_COUNT, AT(repeats), 0, COUNT_MAX,
-     "must be a whole number >= 0 (0: without end)", "1", "repeats"},
-    {"period", FIELD_SECONDS, AT(period_ms), 0, LONG_S, SECONDS_TEXT, "60",
-     "period"},
-    {"prevent_drift", FIELD_FLAG, AT(prevent_drift), 0, 1, FLAG_TEXT, "false",
-     "drift"},
-    {"retry_failed", FIELD_COUNT, AT(retry_failed), -1, COUNT_MAX,
-     "must be a whole number >= -1 (-1: without end)", "0", "retry"},
-    {"retry_delay", FIELD_SECONDS, AT(delay_ms), 0, LONG_S, SECONDS_TEXT, NULL,
-     "delay"},
-    {"retry_backoff", FIELD_FACTOR, AT(backoff), 1, 100,
-     "must be a number from 1 to 100", "1", "backoff"},
-    {"retry_max_delay", FIELD_SECONDS, AT(cap_ms), 0, LONG_S, SECONDS_TEXT,
-     "3600", "cap"},
-    {"immediate", FIELD_FLAG, AT(immediate), 0, 1, FLAG_TEXT, "false", "level"},
-    {"priority", FIELD_COUNT, AT(priority), -100, 100,
-     "must be a whole number from -100 to 100", "0", "level"},
-    {"disabled", FIELD_FLAG, AT(disabled), 0, 1, FLAG_TEXT, "false",
-     "disabled"},
-    {"result_ttl", FIELD_SECONDS, AT(ttl_ms), 0, LONG_S, SECONDS_TEXT, "86400",
-     "ttl"},
-    {"discard_results", FIELD_FLAG, AT(discard_results), 0, 1, FLAG_TEXT,
-     "false", "discard"},
-    {"cronline", FIELD_CRON, AT(cronline), 0, 0,
-     "must be five fields: minute hour day month weekday", NULL, NULL},
-    {"timezone", FIELD_ZONE, AT(timezone), 0, 0,
-     "must be the name of a time zone, such as Europe/Rome", NULL, NULL},
-    {"max_crashes", FIELD_COUNT, AT(max_crashes), -1, COUNT_MAX,
-     "must be a whole number >= 1 (-1: without end)", "3", "crashes"},
-    {"depends_on", FIELD_IDS, AT(depends_on), 0, 0,
-     "must be an array of up to 1000 ids, ID or GROUP/ID", "[]", NULL},
-    {"on_dependency", FIELD_DEPENDENCY, AT(on_dependency), 0, 0,
-     "must be fail or run", "\"fail\"", "anyway"},
-    {"broadcast", FIELD_FLAG, AT(broadcast), 0, 1, FLAG_TEXT, "false", "cast"},
-    {"sync_output", FIELD_SECONDS, AT(sync_ms), 0, TEN_YEARS_S, SECONDS_TEXT,
-     "0", NULL},
-    {"durability", FIELD_DURABILITY, AT(durability), 0, 0,
-     "must be 1, 2, 3 or replicas=N with N from 1 to 100", "1", NULL},
-    {"tags", FIELD_TAGS, AT(tags), 0, 0,
-     "must be an array of up to 16 words, each 1 to 64 of A-Za-z0-9_.:/-", "[]",
-     NULL},
-    {"traceparent", FIELD_TRACE, AT(traceparent), 0, 0,
-     "must be 00-TRACE-SPAN-FLAGS as W3C Trace Context has it", NULL, NULL},
-    {"missed", FIELD_MISSED, AT(missed), 0, 0, "must be one, all or none",
-     "\"one\"", "missed"},
-    {"batch", FIELD_BATCH, AT(batch), 0, 0, "must be 1 to 64 of A-Za-z0-9_.:-",
-     NULL, NULL},
-    {"after_batch", FIELD_BATCH, AT(after_batch), 0, 0,
-     "must be 1 to 64 of A-Za-z0-9_.:-", NULL, NULL},
-    {"on_failure", FIELD_FAILURE, AT(on_failure), 0, 0, "must be next or end",
-     "\"end\"", "onward"},
-    {"limits", FIELD_LIMITS, AT(limits), 0, 0,
-     "must be an array of up to three limits, each NAME or NAME/KEY of "
-     "A-Za-z0-9_.-",
-     "[]", NULL},
-    {"unique", FIELD_UNIQUE, AT(unique), 0, 0,
-     "must be true, or 1 to 128 visible characters of ASCII", "false",
-     "unique"},
-    {"unique_for", FIELD_SECONDS, AT(hold_ms), 0, LONG_S, SECONDS_TEXT, "0",
-     "hold"},
-    {"on_duplicate", FIELD_DUPLICATE, AT(on_duplicate), 0, 0,
-     "must be keep, refuse or replace", "\"keep\"", "dup"},
-};
-
-#define FIELDS_N (sizeof(fields) / sizeof(*fields))
-
-const struct field *task_field_at(size_t i)
-{
-    return i < FIELDS_N ? &fields[i] : NULL;
-}
 
 /* ---- Readers: 0, or -1 for a wrong value -------------------------------- */
 
@@ -164,11 +71,13 @@ static int seconds_read(const json_t *v, const struct field *d, int64_t *ms)
     return 0;
 }
 
-static int timeout_read(json_t *v, const struct field *d, struct task_fields *f)
+/* Keeps the number as it was written. 60 s is the default, and is not kept. */
+static int timeout_read(json_t *v, const struct field *d, json_t **out)
 {
-    if (seconds_read(v, d, &f->timeout_ms) || !(json_number_value(v) > 0))
+    int64_t ms;
+    if (seconds_read(v, d, &ms) || !(json_number_value(v) > 0))
         return -1;
-    f->timeout = v;
+    *out = ms != 60000 ? v : NULL;
     return 0;
 }
 
@@ -187,7 +96,7 @@ static int factor_read(const json_t *v, const struct field *d, int64_t *n)
     double value = json_number_value(v);
     if (!json_is_number(v) || !(value >= d->min) || !(value <= d->max))
         return -1;
-    *n = (int64_t)(value * BACKOFF_UNIT + 0.5);
+    *n = (int64_t)(value * FACTOR_UNIT + 0.5);
     return 0;
 }
 
@@ -219,7 +128,7 @@ static int time_read(const json_t *v, struct task_time *t)
     return t->ms == 0 || time_has_ten_digits(t->ms) ? 0 : -1;
 }
 
-static int flag_read(const json_t *v, int *flag)
+static int flag_read(const json_t *v, int64_t *flag)
 {
     *flag = json_is_true(v);
     return json_is_boolean(v) ? 0 : -1;
@@ -287,18 +196,6 @@ static int word_read(const json_t *v, enum field_kind kind, const char **out,
     struct cron cron;
     if (kind == FIELD_CRON && cron_parse(&cron, s, why))
         return -1;
-    if (kind == FIELD_DEPENDENCY && strcmp(s, "fail") != 0 &&
-        strcmp(s, "run") != 0)
-        return -1;
-    if (kind == FIELD_MISSED && strcmp(s, "one") != 0 &&
-        strcmp(s, "all") != 0 && strcmp(s, "none") != 0)
-        return -1;
-    if (kind == FIELD_FAILURE && strcmp(s, "next") != 0 &&
-        strcmp(s, "end") != 0)
-        return -1;
-    if (kind == FIELD_DUPLICATE && strcmp(s, "keep") != 0 &&
-        strcmp(s, "refuse") != 0 && strcmp(s, "replace") != 0)
-        return -1;
     if (kind == FIELD_ZONE) {
         struct zone *z = zone_open(s, why);
         if (z == NULL)
@@ -307,6 +204,17 @@ static int word_read(const json_t *v, enum field_kind kind, const char **out,
     }
     *out = s;
     return 0;
+}
+
+static int choice_read(const json_t *v, const struct field *d, const char **out)
+{
+    for (const char *const *word = d->choices; *word != NULL; word++)
+        if (json_string_length(v) == strlen(*word) &&
+            strcmp(json_string_value(v), *word) == 0) {
+            *out = *word;
+            return 0;
+        }
+    return -1;
 }
 
 static int unique_read(const json_t *v, const char **out)
@@ -350,7 +258,7 @@ static int field_read(struct task_fields *f, const struct field *d, json_t *v,
     case FIELD_ARRAY:
     case FIELD_OBJECT: return tree_read(v, d->kind, at);
     case FIELD_TIME: return time_read(v, at);
-    case FIELD_TIMEOUT: return timeout_read(v, d, f);
+    case FIELD_TIMEOUT: return timeout_read(v, d, at);
     case FIELD_SECONDS: return seconds_read(v, d, at);
     case FIELD_COUNT: return count_read(v, d, at);
     case FIELD_FACTOR: return factor_read(v, d, at);
@@ -359,11 +267,8 @@ static int field_read(struct task_fields *f, const struct field *d, json_t *v,
     case FIELD_TAGS: return tags_read(v, at);
     case FIELD_LIMITS: return limits_read(v, at);
     case FIELD_CRON:
-    case FIELD_ZONE:
-    case FIELD_MISSED:
-    case FIELD_DEPENDENCY:
-    case FIELD_DUPLICATE:
-    case FIELD_FAILURE: return word_read(v, d->kind, at, why);
+    case FIELD_ZONE: return word_read(v, d->kind, at, why);
+    case FIELD_CHOICE: return choice_read(v, d, at);
     case FIELD_DURABILITY: return durability_read(v, at);
     case FIELD_UNIQUE: return unique_read(v, at);
     }
@@ -371,14 +276,6 @@ static int field_read(struct task_fields *f, const struct field *d, json_t *v,
 }
 
 /* ---- The object --------------------------------------------------------- */
-
-static const struct field *field_find(const char *name)
-{
-    for (size_t i = 0; i < FIELDS_N; i++)
-        if (strcmp(fields[i].name, name) == 0)
-            return &fields[i];
-    return NULL;
-}
 
 /* Is it of the right kind, but too far? */
 static int field_is_over(const struct field *d, const json_t *v)
@@ -419,41 +316,33 @@ static void field_refuse(const struct field *d, const json_t *v,
 static void fields_compare(const struct task_fields *f, const json_t *object,
                            struct stint_errors *errors)
 {
-    if (f->timezone != NULL && json_object_get(object, "cronline") == NULL)
-        errors_add(errors, "timezone", "has no meaning without a cronline");
     if (f->missed != NULL && strcmp(f->missed, "one") != 0 &&
         (json_object_get(object, "cronline") == NULL || f->broadcast))
         errors_add(errors, "missed", "needs a cronline, and no broadcast");
     if (f->batch != NULL && f->after_batch != NULL &&
         strcmp(f->batch, f->after_batch) == 0)
         errors_add(errors, "after_batch", "must not be the batch of the task");
-    if (f->on_dependency != NULL &&
-        json_object_get(object, "after_batch") == NULL &&
-        json_object_get(object, "depends_on") == NULL)
-        errors_add(errors, "on_dependency",
-                   "has no meaning without depends_on or after_batch");
     if (f->on_failure != NULL && strcmp(f->on_failure, "next") == 0 &&
-        json_object_get(object, "cronline") == NULL &&
-        (f->repeats == -1 || f->repeats == 1))
+        json_object_get(object, "cronline") == NULL && f->repeats == 1)
         errors_add(errors, "on_failure",
                    "next has no meaning for a task that does not repeat: see "
                    "retry_failed");
-    if (f->on_duplicate != NULL && f->unique == NULL && f->hold_ms == 0)
+    if (f->on_duplicate != NULL && f->unique == NULL && f->unique_for_ms == 0)
         errors_add(errors, "on_duplicate",
                    "has no meaning without unique or unique_for");
     if (f->max_crashes == 0)
-        errors_add(errors, "max_crashes",
-                   "must be a whole number >= 1 (-1: without end)");
+        errors_add(errors, "max_crashes", "%s",
+                   task_field_find("max_crashes")->text);
     if (f->broadcast && json_array_size(f->limits) > 0)
         errors_add(errors, "limits", "have no meaning for a broadcast");
     if (f->broadcast && f->id != NULL && strlen(f->id) > 120)
         errors_add(errors, "id", "must be up to 120 characters with broadcast");
 }
 
-static int field_take(struct task_fields *f, const char *key, json_t *v,
-                      struct stint_errors *errors)
+static int field_take(struct task_fields *f, const json_t *object,
+                      const char *key, json_t *v, struct stint_errors *errors)
 {
-    const struct field *d = field_find(key);
+    const struct field *d = task_field_find(key);
     struct stint_err why = {0};
     if (d == NULL) {
         errors_add(errors, key, "unknown option");
@@ -465,6 +354,8 @@ static int field_take(struct task_fields *f, const char *key, json_t *v,
                json_is_deeper(v, JSON_DEPTH_MAX)) {
         errors_add(errors, d->name, "must not be nested deeper than %d",
                    JSON_DEPTH_MAX);
+    } else if (!task_field_has_needs(d, object)) {
+        errors_add(errors, d->name, "%s", d->needs_text);
     }
     return 0;
 }
@@ -474,22 +365,16 @@ int task_fields_read(struct task_fields *f, json_t *object,
 {
     const char *key;
     json_t *v;
-    *f = (struct task_fields){.period_ms = 60000,
-                              .delay_ms = -1,
-                              .cap_ms = 3600000,
-                              .ttl_ms = 86400000,
-                              .timeout_ms = 60000,
-                              .repeats = -1,
-                              .max_crashes = 3,
-                              .backoff = BACKOFF_UNIT,
-                              .durability = {1, 0}};
+    *f = task_defaults;
     if (json_object_get(object, "function") == NULL)
         errors_add(errors, "function", "is required");
     json_object_foreach (object, key, v) {
-        if (field_take(f, key, v, errors))
+        if (field_take(f, object, key, v, errors))
             return -1;
     }
     fields_compare(f, object, errors);
+    if (f->cronline != NULL)
+        task_cronline_defaults_set(f, object);
     return 0;
 }
 
@@ -548,48 +433,35 @@ static int put_tree(json_t *object, const char *name, const char *text,
     return put(object, name, v);
 }
 
-static int put_texts(json_t *object, const struct stint_task_options *o)
+/* A member that is as STINT_TASK_OPTIONS_INIT has it is not given. */
+static int put_member(json_t *object, const struct field *d,
+                      const struct stint_task_options *o,
+                      struct stint_errors *errors)
 {
-    return put_text(object, "function", o->function) ||
-           put_text(object, "id", o->id) ||
-           put_text(object, "task_name", o->task_name) ||
-           put_text(object, "group_name", o->group_name) ||
-           put_text(object, "start_time", o->start_time) ||
-           put_text(object, "stop_time", o->stop_time) ||
-           put_text(object, "cronline", o->cronline) ||
-           put_text(object, "timezone", o->timezone) ||
-           put_text(object, "missed", o->missed) ||
-           put_text(object, "on_dependency", o->on_dependency) ||
-           put_text(object, "batch", o->batch) ||
-           put_text(object, "after_batch", o->after_batch) ||
-           put_text(object, "durability", o->durability) ||
-           put_text(object, "traceparent", o->traceparent) ||
-           put_text(object, "on_failure", o->on_failure) ||
-           put_text(object, "on_duplicate", o->on_duplicate);
-}
-
-static int put_rules(json_t *object, const struct stint_task_options *o)
-{
-    return put_number(object, "timeout", o->timeout_s, 60) ||
-           put_count(object, "repeats", o->repeats, -1) ||
-           put_number(object, "period", o->period_s, 60) ||
-           put_flag(object, "prevent_drift", o->prevent_drift) ||
-           put_count(object, "retry_failed", o->retry_failed, 0) ||
-           put_number(object, "retry_delay", o->retry_delay_s, -1) ||
-           put_number(object, "retry_backoff", o->retry_backoff, 1) ||
-           put_number(object, "retry_max_delay", o->retry_max_delay_s, 3600) ||
-           put_flag(object, "immediate", o->immediate) ||
-           put_count(object, "priority", o->priority, 0) ||
-           put_flag(object, "disabled", o->disabled) ||
-           put_number(object, "result_ttl", o->result_ttl_s, 86400) ||
-           put_flag(object, "discard_results", o->discard_results) ||
-           put_count(object, "max_crashes", o->max_crashes, 3) ||
-           put_flag(object, "broadcast", o->broadcast) ||
-           put_number(object, "sync_output", o->sync_output_s, 0) ||
-           put_number(object, "unique_for", o->unique_for_s, 0) ||
-           (o->unique != NULL && *o->unique != '\0'
-                ? put_text(object, "unique", o->unique)
-                : put_flag(object, "unique", o->unique != NULL));
+    static const struct stint_task_options unset = STINT_TASK_OPTIONS_INIT;
+    const void *at = (const char *)o + d->public_at;
+    const void *usual = (const char *)&unset + d->public_at;
+    const char *const *text = at;
+    switch (d->form) {
+    case FORM_TEXT: return put_text(object, d->name, *text);
+    case FORM_JSON:
+    case FORM_LIST: return put_tree(object, d->name, *text, errors);
+    case FORM_NUMBER:
+        return put_number(object, d->name, *(const double *)at,
+                          *(const double *)usual);
+    case FORM_COUNT:
+        return d->public_size == sizeof(int)
+                   ? put_count(object, d->name, *(const int *)at,
+                               *(const int *)usual)
+                   : put_count(object, d->name, *(const int64_t *)at,
+                               *(const int64_t *)usual);
+    case FORM_FLAG: return put_flag(object, d->name, *(const int *)at);
+    case FORM_KEY:
+        return *text != NULL && **text == '\0'
+                   ? put_flag(object, d->name, 1)
+                   : put_text(object, d->name, *text);
+    }
+    return -1;
 }
 
 json_t *task_fields_from_options(const struct stint_task_options *o,
@@ -597,14 +469,10 @@ json_t *task_fields_from_options(const struct stint_task_options *o,
 {
     errno = 0; /* for put */
     json_t *object = json_object();
-    if (object == NULL || put_texts(object, o) ||
-        put_tree(object, "args", o->args, errors) ||
-        put_tree(object, "vars", o->vars, errors) ||
-        put_tree(object, "depends_on", o->depends_on, errors) ||
-        put_tree(object, "tags", o->tags, errors) ||
-        put_tree(object, "limits", o->limits, errors) || put_rules(object, o)) {
-        json_decref(object);
-        return NULL;
-    }
+    for (size_t i = 0; object != NULL && i < FIELDS_N; i++)
+        if (put_member(object, &option_table[i], o, errors)) {
+            json_decref(object);
+            return NULL;
+        }
     return object;
 }

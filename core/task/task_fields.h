@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The options of a task as users write them: a table checks each of them. Only
- * task.c and task_shown.c use this. */
+/* The checked options of one task. option_table.h describes each option. */
 #ifndef STINT_CORE_TASK_FIELDS_H
 #define STINT_CORE_TASK_FIELDS_H
 
@@ -9,6 +8,7 @@
 #include <stint/stint.h>
 
 #include "durability.h"
+#include "option_table.h"
 
 struct task_time {
     int64_t ms;
@@ -16,69 +16,67 @@ struct task_time {
     int given;
 };
 
-/* Strings and JSON borrow from the object read; NULL: not given. */
+/* Texts and JSON borrow from the object that was read, and are NULL if the
+ * option is not given. `unique` is "" for the default key. A factor counts in
+ * 1/FACTOR_UNIT. Seconds that have no default are -1 if they are not given. */
 struct task_fields {
     const char *flat_args; /* instead of args, see text/json_flat.h; or NULL */
-    const char *function, *id, *task_name, *group_name;
-    const char *cronline, *timezone, *missed, *on_dependency, *traceparent;
-    const char *on_failure, *on_duplicate;
-    const char *batch, *after_batch;
-    const char *unique; /* "": the default key */
-    json_t *args, *vars, *timeout, *depends_on, *tags, *limits;
-    json_t *context; /* no option: an edit keeps it, see docs/keys.md */
-    struct task_time start_time, stop_time;
-    int64_t period_ms, delay_ms, cap_ms, ttl_ms; /* delay -1: not given */
-    int64_t timeout_ms, sync_ms, hold_ms;
-    int64_t repeats, retry_failed, priority; /* repeats -1: not given */
+    json_t *context;       /* no option: an edit keeps it, see docs/keys.md */
+    int64_t seal;          /* the id of the key that encrypts it; 0: none */
+    /* begin generated: options */
+    const char *function;
+    json_t *args;
+    json_t *vars;
+    const char *id;
+    const char *task_name;
+    const char *group_name;
+    struct task_time start_time;
+    struct task_time stop_time;
+    json_t *timeout;
+    int64_t repeats;
+    int64_t period_ms;
+    int64_t prevent_drift;
+    int64_t retry_failed;
+    int64_t retry_delay_ms;
+    int64_t retry_backoff;
+    int64_t retry_max_delay_ms;
+    int64_t immediate;
+    int64_t priority;
+    int64_t disabled;
+    int64_t result_ttl_ms;
+    int64_t discard_results;
+    const char *cronline;
+    const char *timezone;
     int64_t max_crashes;
-    int64_t backoff; /* in 1/100000 */
+    json_t *depends_on;
+    const char *on_dependency;
+    int64_t broadcast;
+    int64_t sync_output_ms;
     struct durability durability;
-    int prevent_drift, immediate, disabled, discard_results, broadcast;
+    json_t *tags;
+    const char *traceparent;
+    const char *missed;
+    const char *batch;
+    const char *after_batch;
+    const char *on_failure;
+    json_t *limits;
+    const char *unique;
+    int64_t unique_for_ms;
+    const char *on_duplicate;
+    /* end generated: options */
 };
 
-#define BACKOFF_UNIT 100000
+#define FACTOR_UNIT 100000
 
-enum field_kind {
-    FIELD_FUNCTION,
-    FIELD_ID,
-    FIELD_LABEL,
-    FIELD_GROUP,
-    FIELD_ARRAY,
-    FIELD_OBJECT,
-    FIELD_TIME,
-    FIELD_TIMEOUT,
-    FIELD_SECONDS,
-    FIELD_COUNT,
-    FIELD_FACTOR,
-    FIELD_FLAG,
-    FIELD_IDS,
-    FIELD_CRON,
-    FIELD_ZONE,
-    FIELD_MISSED,
-    FIELD_DEPENDENCY,
-    FIELD_FAILURE,
-    FIELD_DURABILITY,
-    FIELD_TAGS,
-    FIELD_LIMITS,
-    FIELD_TRACE,
-    FIELD_BATCH,
-    FIELD_UNIQUE,
-    FIELD_DUPLICATE
-};
+/* A task for which no option is given. */
+extern const struct task_fields task_defaults;
+/* The options that become rules of the script queue_task, and those that go into
+ * the JSON, in the order in which they are written. Both lists end with NULL. */
+extern const struct field *const task_rule_order[];
+extern const struct field *const task_json_order[];
 
-/* A row of the table of all fields. */
-struct field {
-    const char *name;
-    enum field_kind kind;
-    size_t at; /* in struct task_fields */
-    double min, max;
-    const char *text;  /* the sentence when it is wrong */
-    const char *usual; /* JSON: what holds when it is not given; NULL: null */
-    const char *rule;  /* the key that it has in the state record; NULL: it is
-                         kept with what was queued, under its own name */
-};
-/* The i-th; NULL: there are no more. */
-const struct field *task_field_at(size_t i);
+/* Gives the options that `given` lacks the defaults of a task with a cronline. */
+void task_cronline_defaults_set(struct task_fields *f, const json_t *given);
 
 /* Reads every field of the object; adds a sentence for each wrong one. -1: out
  * of memory. */

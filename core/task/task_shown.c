@@ -8,16 +8,10 @@
 #include <string.h>
 
 #include "bounds.h"
+#include "option_table.h"
 #include "task.h"
-#include "task_fields.h"
 #include "text/buf.h"
 #include "text/json_text.h"
-
-/* Those before are members of a task's status by themselves. */
-static int field_is_option(const struct field *d)
-{
-    return d->kind > FIELD_TIME;
-}
 
 static size_t digits_len(const char *text, size_t len)
 {
@@ -87,21 +81,24 @@ static int seconds_add(struct buf *to, int64_t ms)
     return buf_add(to, text, (size_t)n);
 }
 
+/* A number that no word has stands for the last word. */
+static int choice_add(struct buf *to, const struct field *d, long index)
+{
+    long i = 0;
+    while (i != index && d->choices[i + 1] != NULL)
+        i++;
+    return buf_printf(to, "\"%s\"", d->choices[i]) < 0 ? -1 : 0;
+}
+
 /* A rule's value as the option has it. */
 static int rule_add(struct buf *to, const struct field *d, const char *value,
                     size_t len)
 {
-    int is_on = strtol(value, NULL, 10) != 0;
+    long n = strtol(value, NULL, 10);
     switch (d->kind) {
     case FIELD_SECONDS: return seconds_add(to, strtoll(value, NULL, 10));
-    case FIELD_FLAG: return buf_add_str(to, is_on ? "true" : "false");
-    case FIELD_DEPENDENCY:
-        return buf_add_str(to, is_on ? "\"run\"" : "\"fail\"");
-    case FIELD_FAILURE: return buf_add_str(to, is_on ? "\"next\"" : "\"end\"");
-    case FIELD_MISSED:
-        return buf_add_str(to, *value == '1' ? "\"all\"" : "\"none\"");
-    case FIELD_DUPLICATE:
-        return buf_add_str(to, *value == '1' ? "\"refuse\"" : "\"replace\"");
+    case FIELD_FLAG: return buf_add_str(to, n != 0 ? "true" : "false");
+    case FIELD_CHOICE: return choice_add(to, d, n);
     default: return buf_add(to, value, len);
     }
 }
@@ -136,7 +133,7 @@ char *task_options_write(const json_t *task, const struct task_state *st,
     buf_init(&b, 2 * PAYLOAD_BYTES_MAX);
     int rc = buf_add_str(&b, "{");
     for (size_t i = 0; rc == 0 && (d = task_field_at(i)) != NULL; i++)
-        if (field_is_option(d))
+        if (d->is_shown)
             rc = option_add(&b, d, task, st, record, len);
     if (rc == 0 && buf_add_str(&b, "}") == 0)
         return buf_take(&b);

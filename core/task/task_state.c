@@ -77,6 +77,63 @@ static void level_read(struct task_state *st, const char *value)
     st->priority = (int)n - (st->immediate && value[0] == '-');
 }
 
+/* A field of the record, and its member of struct task_state. */
+struct state_field {
+    const char *key;
+    size_t len;
+    enum { STATE_NUMBER, STATE_FLAG, STATE_TEXT } kind;
+    size_t at;
+};
+#define STATE_FIELD(key, kind, member)                                         \
+    {key, sizeof(key) - 1, STATE_##kind, offsetof(struct task_state, member)}
+
+static const struct state_field state_fields[] = {
+    /* begin generated: fields */
+    STATE_FIELD("begin", NUMBER, begin_ms),
+    STATE_FIELD("expire", NUMBER, expire_ms),
+    STATE_FIELD("repeats", NUMBER, repeats),
+    STATE_FIELD("period", NUMBER, period_ms),
+    STATE_FIELD("drift", FLAG, prevent_drift),
+    STATE_FIELD("disabled", FLAG, disabled),
+    STATE_FIELD("missed", NUMBER, missed),
+    STATE_FIELD("planned", NUMBER, planned_ms),
+    STATE_FIELD("edited", NUMBER, edited),
+    STATE_FIELD("doomed", NUMBER, doomed_ms),
+    STATE_FIELD("lenient", NUMBER, lenient),
+    STATE_FIELD("apart", FLAG, apart),
+    STATE_FIELD("turn", NUMBER, turn),
+    STATE_FIELD("discard", FLAG, discard),
+    STATE_FIELD("cron", FLAG, cron),
+    STATE_FIELD("anyway", FLAG, anyway),
+    STATE_FIELD("cast", FLAG, cast),
+    STATE_FIELD("seal", NUMBER, seal),
+    STATE_FIELD("run", NUMBER, times_run),
+    STATE_FIELD("failed", NUMBER, times_failed),
+    STATE_FIELD("lost", NUMBER, lost),
+    STATE_FIELD("parked", NUMBER, parked),
+    STATE_FIELD("parents", NUMBER, parents),
+    STATE_FIELD("wait", NUMBER, waits),
+    STATE_FIELD("stopping", FLAG, stopping),
+    STATE_FIELD("live", FLAG, live),
+    STATE_FIELD("parts", NUMBER, parts),
+    STATE_FIELD("open", NUMBER, open),
+    STATE_FIELD("saved", FLAG, saved),
+    STATE_FIELD("sent", NUMBER, sent),
+    STATE_FIELD("heard", NUMBER, heard),
+    STATE_FIELD("woken", FLAG, woken),
+    STATE_FIELD("awaits", NUMBER, awaits),
+    STATE_FIELD("again", NUMBER, again),
+    STATE_FIELD("born", NUMBER, born_us),
+    STATE_FIELD("onward", FLAG, onward),
+    STATE_FIELD("past", NUMBER, times_past),
+    STATE_FIELD("late", FLAG, late),
+    STATE_FIELD("slot", NUMBER, slot_ms),
+    STATE_FIELD("keeps", FLAG, keeps),
+    STATE_FIELD("batch", TEXT, is_member),
+    STATE_FIELD("zoned", FLAG, zoned),
+    /* end generated: fields */
+};
+
 static void state_rule(struct task_state *st, const char *key, size_t len,
                        const char *value)
 {
@@ -85,61 +142,16 @@ static void state_rule(struct task_state *st, const char *key, size_t len,
     if (len == 6 && memcmp(key, "limits", len) == 0)
         for (const char *p = value; *p != '\0'; p++)
             st->n_limits += p == value || *p == '+';
-    const struct {
-        const char *key;
-        int64_t *n;
-        int *flag;
-    } rules[] = {
-        {"begin", &st->begin_ms, NULL},
-        {"expire", &st->expire_ms, NULL},
-        {"repeats", &st->repeats, NULL},
-        {"period", &st->period_ms, NULL},
-        {"drift", NULL, &st->prevent_drift},
-        {"disabled", NULL, &st->disabled},
-        {"discard", NULL, &st->discard},
-        {"parked", &st->parked, NULL},
-        {"missed", &st->missed, NULL},
-        {"planned", &st->planned_ms, NULL},
-        {"batch", NULL, &st->is_member},
-        {"slot", &st->slot_ms, NULL},
-        {"run", &st->times_run, NULL},
-        {"failed", &st->times_failed, NULL},
-        {"lost", &st->lost, NULL},
-        {"seal", &st->seal, NULL},
-        {"cron", NULL, &st->cron},
-        {"cast", NULL, &st->cast},
-        {"live", NULL, &st->live},
-        {"saved", NULL, &st->saved},
-        {"woken", NULL, &st->woken},
-        {"sent", &st->sent, NULL},
-        {"heard", &st->heard, NULL},
-        {"awaits", &st->awaits, NULL},
-        {"zoned", NULL, &st->zoned},
-        {"stopping", NULL, &st->stopping},
-        {"anyway", NULL, &st->anyway},
-        {"onward", NULL, &st->onward},
-        {"past", &st->times_past, NULL},
-        {"late", NULL, &st->late},
-        {"parents", &st->parents, NULL},
-        {"wait", &st->waits, NULL},
-        {"again", &st->again, NULL},
-        {"edited", &st->edited, NULL},
-        {"doomed", &st->doomed_ms, NULL},
-        {"lenient", &st->lenient, NULL},
-        {"turn", &st->turn, NULL},
-        {"keeps", NULL, &st->keeps},
-        {"apart", NULL, &st->apart},
-        {"born", &st->born_us, NULL},
-        {"parts", &st->parts, NULL},
-        {"open", &st->open, NULL},
-    };
-    for (size_t i = 0; i < sizeof(rules) / sizeof(*rules); i++) {
-        if (strlen(rules[i].key) != len || memcmp(rules[i].key, key, len) != 0)
+    for (size_t i = 0; i < sizeof(state_fields) / sizeof(*state_fields); i++) {
+        const struct state_field *d = &state_fields[i];
+        if (d->len != len || memcmp(d->key, key, len) != 0)
             continue;
-        if (rules[i].n != NULL)
-            *rules[i].n = strtoll(value, NULL, 10);
+        void *at = (char *)st + d->at;
+        if (d->kind == STATE_NUMBER)
+            *(int64_t *)at = strtoll(value, NULL, 10);
         else
-            *rules[i].flag = strcmp(value, "0") != 0;
+            *(int *)at = d->kind == STATE_TEXT || strcmp(value, "0") != 0;
+        return;
     }
 }
 

@@ -30,40 +30,117 @@ struct task_state {
     char ticket[40];                 /* "fence token", as report shows it */
     char worker[STINT_NAME_LEN + 1]; /* "-": none */
     int64_t next_ms, start_ms, stop_ms;
-    int64_t times_run, times_failed, lost;
-    int64_t times_past; /* of times_failed: by earlier runs of the series */
-    int64_t begin_ms;   /* start_time; 0: next_ms of the record */
-    int64_t expire_ms;  /* stop_time; 0: none */
-    int64_t period_ms;  /* 60000 */
-    int64_t repeats;    /* 1 */
-    int priority, immediate;
-    int64_t seal; /* the id of the key that encrypts it; 0: none */
-    int prevent_drift, disabled, discard;
-    int64_t parked;     /* 0, or PARKED_... */
-    int64_t missed;     /* MISSED_... */
-    int64_t planned_ms; /* with that rule: the match of a run that has begun
-                           before; 0: it has not */
-    int cron, cast, live, stopping;
-    int saved, woken;       /* its runs get a state; the data of a signal */
-    int64_t sent, heard;    /* signals that came; that ended a wait */
-    int zoned;              /* a worker lacked the time zone of its cronline */
-    int64_t awaits;         /* AWAITS_TIME, AWAITS_SIGNAL or 0 */
-    int anyway;             /* it runs however its parents ended */
-    int onward;             /* a run that failed does not end the series */
-    int n_limits;           /* how many limits it names */
-    int is_member;          /* of a batch */
-    int64_t slot_ms;        /* since when it has their slots; 0: it waits */
-    int late;               /* queued again behind its stop_time */
-    int64_t again;          /* the mark of who requeued it; 0: none */
-    int64_t edited;         /* the mark of its last change; 0: none */
-    int64_t doomed_ms;      /* see lua/postpone_task.lua; 0: it is not */
-    int64_t lenient;        /* see lua/requeue_task.lua; 0: it is not */
-    int64_t turn;           /* with limits: among those queued in its ms */
-    int keeps;              /* with limits: it comes before the others */
-    int apart;              /* a function that collects gets it alone */
-    int64_t parents, waits; /* depends_on: named, open */
-    int64_t born_us;     /* of one that waits: later than that of its parents */
-    int64_t parts, open; /* of a running broadcast */
+    int priority, immediate; /* both from the field `level` */
+    int n_limits;            /* how many limits the task names */
+    /* A field that the record lacks is 0, but period_ms is 60000 and repeats 1. */
+    /* clang-format off */
+    /* begin generated: fields */
+    /* The option `start_time`, in ms since the epoch. Without it, the task's
+     * start time is the time when it is due. */
+    int64_t begin_ms;
+    /* The option `stop_time`, in ms since the epoch. */
+    int64_t expire_ms;
+    /* The option `repeats`. */
+    int64_t repeats;
+    /* The option `period`, in ms. */
+    int64_t period_ms;
+    /* The option `prevent_drift`. */
+    int prevent_drift;
+    /* The task is disabled. */
+    int disabled;
+    /* The option `missed`: 1 means `all`, and 2 means `none`. */
+    int64_t missed;
+    /* With the option `missed`: the match of the cronline that the current run
+     * belongs to. It is set once that run has begun. */
+    int64_t planned_ms;
+    /* The mark of the last declaration or edit that changed the task. */
+    int64_t edited;
+    /* A bulk change is about to stop or delete the task. Until this time, a
+     * parent that does not complete makes the task STOPPED instead of
+     * FAILED. */
+    int64_t doomed_ms;
+    /* The task was requeued with this mark, and waits for its batch again. A
+     * batch that had failed fails it only if members were requeued with the
+     * same mark. */
+    int64_t lenient;
+    /* The task was in a collected call that failed as a whole, so workers give
+     * it a call of its own. */
+    int apart;
+    /* The task's place among those that were queued in the same millisecond. A
+     * task with limits keeps it for a later requeue. */
+    int64_t turn;
+    /* The option `discard_results`. */
+    int discard;
+    /* The task has a cronline, so whoever reports a run names the time of the
+     * next one. */
+    int cron;
+    /* The option `on_dependency` is `run`. */
+    int anyway;
+    /* The option `broadcast`. */
+    int cast;
+    /* The id of the key that encrypts the task, or of another key that its next
+     * run needs. Workers ask for such a task as `FUNCTION@KEY`. */
+    int64_t seal;
+    /* How many runs have succeeded. */
+    int64_t times_run;
+    /* How many runs have failed since the last success. */
+    int64_t times_failed;
+    /* How many runs were lost with their worker since the last success, if the
+     * task is suspected of killing workers. */
+    int64_t lost;
+    /* The task is due, but set aside. 1 means that no worker could run it, and
+     * 2 that its function's breaker is open. */
+    int64_t parked;
+    /* How many parents the task has. */
+    int64_t parents;
+    /* How many of its parents have not ended. */
+    int64_t waits;
+    /* The task's worker has been told to stop the run. */
+    int stopping;
+    /* The hash `:run` holds output or progress of the run that is going on. */
+    int live;
+    /* How many copies the running broadcast has, one for each worker. */
+    int64_t parts;
+    /* How many of the copies have not ended. */
+    int64_t open;
+    /* A run has saved a state. */
+    int saved;
+    /* How many signals have been sent to the task. */
+    int64_t sent;
+    /* How many of the signals have ended a wait. */
+    int64_t heard;
+    /* The last signal that was heard began the current step. */
+    int woken;
+    /* What the task waits for between two steps: 1 means a time, and 2 a
+     * signal. */
+    int64_t awaits;
+    /* The mark of the call that last requeued the task. A repeated call with
+     * the same mark changes nothing. */
+    int64_t again;
+    /* When the task began to wait for its parents, in microseconds since the
+     * epoch. */
+    int64_t born_us;
+    /* The option `on_failure` is `next`. */
+    int onward;
+    /* How many of the failures belong to earlier runs of the series. These use
+     * up no retry. */
+    int64_t times_past;
+    /* The task was requeued after its `stop_time`, and runs once. */
+    int late;
+    /* Since when the task has a slot in each of its limits, in ms since the
+     * epoch. */
+    int64_t slot_ms;
+    /* The task waits for a retry, a step or a worker, and keeps its place at a
+     * limit that runs one task at a time. A disabled task gets that place again
+     * when it is enabled. */
+    int keeps;
+    /* 1 if the record has the field `batch`. */
+    int is_member;
+    /* A worker gave the task back because it lacked the time zone of the
+     * cronline. */
+    int zoned;
+    /* end generated: fields */
+    /* clang-format on */
 };
 /* text NULL or len 0: a task nobody has touched: QUEUED, all defaults.
  * -1: not a record. */

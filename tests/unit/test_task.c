@@ -242,6 +242,39 @@ static json_t *options_back(const char *json)
     return back;
 }
 
+static double unset_number(const struct field *d)
+{
+    static const struct stint_task_options unset = STINT_TASK_OPTIONS_INIT;
+    const void *at = (const char *)&unset + d->public_at;
+    if (d->form == FORM_NUMBER)
+        return *(const double *)at;
+    return d->public_size == sizeof(int) ? *(const int *)at
+                                         : (double)*(const int64_t *)at;
+}
+
+/* A member that is as STINT_TASK_OPTIONS_INIT has it counts as not given. So
+ * that value must be the default, or one that no user can ask for. */
+TEST(test_the_public_struct_begins_with_the_defaults)
+{
+    for (size_t i = 0; i < FIELDS_N; i++) {
+        const struct field *d = &option_table[i];
+        if (d->form != FORM_NUMBER && d->form != FORM_COUNT)
+            continue;
+        const char *usual = d->kind == FIELD_TIMEOUT ? "60" : d->usual;
+        if (unset_number(d) >= d->min &&
+            (usual == NULL || unset_number(d) != strtod(usual, NULL)))
+            fail_msg("STINT_TASK_OPTIONS_INIT is wrong for %s", d->name);
+    }
+}
+
+TEST(test_a_batch_may_be_named_0)
+{
+    static const char record[] = "QUEUED 0 - - 5 0 0 batch=0";
+    struct task_state st;
+    assert_int_equal(task_state_decode(&st, record, strlen(record)), 0);
+    assert_true(st.is_member);
+}
+
 /* Every option, at a value that is not its default, comes back as it was. */
 TEST(test_options_come_back)
 {
@@ -264,7 +297,7 @@ TEST(test_options_come_back)
     const struct field *d;
     assert_non_null(given);
     for (size_t i = 0; (d = task_field_at(i)) != NULL; i++) {
-        if (d->kind <= FIELD_TIME || d->kind == FIELD_LIMITS)
+        if (!d->is_shown || d->kind == FIELD_LIMITS)
             continue; /* a member of the status by itself; see below */
         if (json_object_get(given, d->name) == NULL)
             fail_msg("%s is not in this test", d->name);

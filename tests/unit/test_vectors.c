@@ -7,6 +7,7 @@
 #include "../test.h"
 #include "redis/part.h"
 #include "redis/url/conf.h"
+#include "task/option_table.h"
 #include "task/seal.h"
 #include "task/task.h"
 #include "text/time_text.h"
@@ -117,6 +118,21 @@ TEST(tasks_become_the_arguments_of_queue_task)
     size_t i;
     json_array_foreach (all, i, v)
         vector_check(v);
+    vectors_close(all);
+}
+
+/* So each option is tried in each language. */
+TEST(every_option_is_in_a_vector_that_is_accepted)
+{
+    json_t *all = vectors_load("queue_task.json"), *v, *seen = json_object();
+    size_t i;
+    json_array_foreach (all, i, v)
+        if (json_object_get(v, "errors") == NULL)
+            json_object_update(seen, json_object_get(v, "task"));
+    for (i = 0; i < FIELDS_N; i++)
+        if (json_object_get(seen, option_table[i].name) == NULL)
+            FAILED("no vector has the option %s", option_table[i].name);
+    json_decref(seen);
     vectors_close(all);
 }
 

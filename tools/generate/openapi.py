@@ -8,6 +8,7 @@ import json
 from typing import Any
 
 import openapi_actions
+import openapi_task
 from source import Source
 
 PATH = 'broker/api/openapi.json'
@@ -36,4 +37,7 @@ def lay_out(value: Any, depth: int = 0, used: int = 0) -> str:
 def write(source: Source) -> str:
     document = json.loads(source.text(PATH))
     openapi_actions.update(source, document, MARK)
+    for name, schema in openapi_task.schemas(source).items():
+        document['components']['schemas'][name] = {
+            MARK: 'schema/options.toml', **schema}
     return lay_out(document) + '\n'

@@ -9,7 +9,7 @@ from source import SchemaError, Source
 
 # How a line of comment is written, by the suffix of the file. JSON has none.
 COMMENTS = {
-    '.c': '/* %s */', '.h': '/* %s */', '.inc': '/* %s */',
+    '.c': '/* %s */', '.h': '/* %s */',
     '.js': '// %s', '.cjs': '// %s', '.cts': '// %s', '.mts': '// %s',
     '.py': '# %s', '.lua': '-- %s', '.md': '<!-- %s -->',
     '.1': '.\\" %s', '.3': '.\\" %s', '.5': '.\\" %s',

@@ -2,21 +2,49 @@
 """The table of everything that the generator writes."""
 import acl
 import c_actions
+import c_options
+import c_record
+import c_status
 import c_verbs
 import cli_actions
+import cli_options
 import docs_actions
+import docs_options
 import docs_verbs
 import http_actions
 import node_actions
+import node_options
 import node_verbs
 import openapi
 import python_actions
+import python_options
 import python_verbs
 import web_actions
+import web_options
 from output import Output
 
 OUTPUTS: list[Output] = [
     # From options.toml, record.toml and status.toml:
+    Output('core/task/option_table.c', c_options.tables),
+    Output('core/task/option_table.h', c_options.kinds, 'kinds'),
+    Output('core/task/task_fields.h', c_options.members, 'options'),
+    Output('core/task/task_state.h', c_record.members, 'fields'),
+    Output('core/task/task_state.c', c_record.table, 'fields'),
+    Output('core/task/public_json.c', c_status.task_json, 'task'),
+    Output('core/task/public_json.c', c_status.run_json, 'run'),
+    Output('client/lib/look/status.c', c_status.counts, 'counts'),
+    Output('client/cli/commands/task_options_help.h', cli_options.help_text),
+    Output('docs/stint.1', cli_options.man_page, 'options'),
+    Output('client/python/stint/_generated.py', python_options.tables),
+    Output('client/python/stint/_options.py', python_options.types),
+    Output('client/node/lib/generated.js', node_options.tables),
+    Output('client/node/index.d.cts', node_options.task_options, 'options'),
+    Output('client/node/index.d.cts', node_options.task_status, 'status'),
+    Output('client/node/index.d.cts', node_options.run_status, 'run'),
+    Output('broker/web/queue.js', web_options.kinds, 'kinds'),
+    Output('broker/web/task.js', web_options.seconds, 'seconds'),
+    Output('docs/reference/options.md', docs_options.options_page),
+    Output('docs/reference/status.md', docs_options.status_page),
 
     # From the verbs and the actions:
     Output('core/redis/script.h', c_verbs.write, 'verbs'),

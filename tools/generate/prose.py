@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 """Lays out the sentences of the schema for comments, help texts and pages."""
+import re
 import textwrap
 from collections.abc import Iterable, Sequence
 
@@ -16,9 +17,27 @@ def wrap(text: str, width: int, first: str = '', rest: str = '') -> str:
                          break_long_words=False)
 
 
+def lines(text: str, width: int, first: str, rest: str | None = None) -> str:
+    """As `wrap`, but ends with a newline. No line breaks at a no-break space,
+    which then becomes a blank."""
+    filled = textwrap.fill(text, width, initial_indent=first,
+                           subsequent_indent=first if rest is None else rest,
+                           break_on_hyphens=False, break_long_words=False)
+    return filled.replace('\xa0', ' ') + '\n'
+
+
+def block_comment(text: str, width: int, indent: str, start: str = '/*') -> str:
+    """Returns a comment of C or TypeScript."""
+    return lines(text + '\xa0*/', width, f'{indent}{start} ', f'{indent} * ')
+
+
+def sentences(text: str) -> list[str]:
+    return re.split(r'(?<=\.) ', line(text))
+
+
 def either(words: Sequence[str]) -> str:
     """Returns "a, b or c"."""
-    return ' or '.join(filter(None, [', '.join(words[:-1]), words[-1]]))
+    return ' or '.join(filter(None, [', '.join(words[:-1]), *words[-1:]]))
 
 
 def table(head: Sequence[str], rows: Iterable[Sequence[str]]) -> str:

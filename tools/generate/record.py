@@ -8,6 +8,12 @@ from source import SchemaError, Source
 # Lua keeps these in the same table as the fields.
 RESERVED = {'status', 'fence', 'token', 'worker', 'next', 'start', 'stop',
             'more', 'was_simple'}
+# The heading of each topic in the manual.
+TOPICS = {
+    'options': 'Options', 'runs': 'Runs', 'limits': 'Limits',
+    'unique': 'Unique tasks', 'dependencies': 'Dependencies and batches',
+    'steps': 'Steps', 'declarations': 'Declarations',
+    'broadcasts': 'Broadcasts'}
 CHANGERS = ('edit', 'declaration', 'own code')
 
 
@@ -33,6 +39,8 @@ def fault_of(field: Field, fields: list[Field]) -> str | None:
         return 'another field has the same key'
     if field.kind not in ('number', 'text', 'flag'):
         return 'kind must be number, text or flag'
+    if field.topic not in TOPICS:
+        return 'topic must be one of: ' + ', '.join(TOPICS)
     if field.rule and field.kind == 'text':
         return 'a rule must be a number or a flag'
     if (field.rule or field.changed_by) and field.changed_by not in CHANGERS:

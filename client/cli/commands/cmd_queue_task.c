@@ -9,81 +9,37 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "task/option_table.h"
+#include "task_options_help.h"
+
 const char cmd_queue_task_usage[] =
     "usage: stint queue-task FUNCTION [options]\n"
-    "       stint queue-task --file FILE [options]\n\n"
-    "  --args JSON           array of positional arguments ([])\n"
-    "  --vars JSON           object of named arguments ({})\n"
-    "  --id ID               the task's id (made)\n"
-    "  --replace             create the task of that id, or change it if it\n"
-    "                        differs, and say which; also with --file\n"
-    "  --task-name NAME      a label (the function)\n"
-    "  --group-name G        the group (main)\n"
-    "  --start-time T        not before: now, +45s, -60s, +2h, RFC 3339 or\n"
-    "                        seconds since the epoch (now)\n"
-    "  --stop-time T         not after (none)\n"
-    "  --timeout S           wall time of a run (60)\n"
-    "  --repeats N           successful runs wanted; 0: without end (1)\n"
-    "  --period S            from one start to the next (60)\n"
-    "  --prevent-drift       keep to the grid of the start time\n"
-    "  --cronline EXPR       when to run, instead of the period; see stint\n"
-    "                        cron --help. Repeats without end then\n"
-    "  --timezone Z          of the cronline, an IANA name (UTC)\n"
-    "  --retry-failed N      failures in a row tried again; -1: always (0)\n"
-    "  --retry-delay S       before a retry (the period)\n"
-    "  --retry-backoff X     factor for each further retry (1)\n"
-    "  --retry-max-delay S   longest delay that the factor makes (3600)\n"
-    "  --missed one|all|none how many of the runs that a cronline has missed\n"
-    "                        are made up for (one)\n"
-    "  --on-failure next|end what if a run of a series fails for good: its\n"
-    "                        next run comes all the same, or the series ends\n"
-    "                        (next with a cronline, else end)\n"
-    "  --max-crashes N       runs lost with their worker, then it has FAILED;\n"
-    "                        -1: tried always (3)\n"
-    "  --depends-on ID,...   run after these tasks; again for more. GROUP/ID\n"
-    "                        for one of another group\n"
-    "  --batch B             add it to this batch; also with --file\n"
-    "  --after-batch B       run when this batch is closed, and its tasks\n"
-    "                        have ended\n"
-    "  --on-dependency fail|run\n"
-    "                        what if one of them is not COMPLETED: fail, or\n"
-    "                        run all the same (fail)\n"
-    "  --unique [KEY]        not while another task has that key (function,\n"
-    "                        args and vars)\n"
-    "  --unique-for S        it has the key for so long, whether it has ended\n"
-    "                        or not (until it has ended)\n"
-    "  --on-duplicate keep|refuse|replace\n"
-    "                        if another task has the key: print its id, fail,\n"
-    "                        or give it the arguments and times of this one\n"
-    "                        (keep)\n"
-    "  --broadcast           a run on every live worker of the group\n"
-    "  --immediate           ahead of all due tasks of its priority\n"
-    "  --priority N          -100 to 100, higher first (0)\n"
-    "  --disabled            do not run until enabled\n"
-    "  --result-ttl S        keep the ended task so long (1 day; failures 14)\n"
-    "  --discard-results     keep no results\n"
-    "  --traceparent T       W3C Trace Context of who queues it (TRACEPARENT)\n"
-    "  --durability 1|2|3|replicas=N\n"
-    "                        answer when it is as safe as that: 1, 2 (on\n"
-    "                        Redis's disk), 3 (and on a replica) or\n"
-    "                        replicas=N; refused where Redis cannot (1)\n"
-    "  --sync-output S       show the output every S seconds while it runs;\n"
-    "                        0: at the end only (0)\n"
-    "  --tag T               a word to find it by; again for more\n"
-    "  --limit NAME[/KEY]    wait until this limit has room, see stint limit\n"
-    "                        --help; up to three\n"
-    "  --wait                print its result, or else its output, when it\n"
-    "                        has ended; exit status 0 only if COMPLETED\n"
-    "  --spool DIR           where tasks go, on disk, while Redis is away; "
-    "see\n"
-    "                        stint spool --help. Else STINT_SPOOL (none)\n"
-    "  --spool-max BYTES     how large it may grow (67108864)\n"
-    "  --file FILE           queue the tasks of this file (-: stdin): JSON\n"
-    "                        objects, an array of them, or CSV whose first "
-    "row\n"
-    "                        names the options (function, args.0, vars.NAME).\n"
-    "                        All are checked first. Tasks may depend on those\n"
-    "                        of later lines\n";
+    "       stint queue-task --file FILE [options]\n" TASK_OPTIONS_HELP
+    "\nHow to queue:\n"
+    "  --file FILE           Queue the tasks of this file, or with - those of "
+    "the\n"
+    "                        standard input. The file holds JSON objects, an "
+    "array\n"
+    "                        of them, or CSV whose first row names the "
+    "options\n"
+    "                        (function, args.0, vars.NAME). All tasks are "
+    "checked\n"
+    "                        first, and may depend on tasks of later lines. Of "
+    "the\n"
+    "                        options above, only --batch goes with --file.\n"
+    "  --replace             Create the task of that id, or change it if it "
+    "differs,\n"
+    "                        and say which. It also works with --file.\n"
+    "  --wait                Wait for the task, and print its result, or else "
+    "its\n"
+    "                        output. The exit status is 0 only if it is "
+    "COMPLETED.\n"
+    "  --spool DIR           Keep tasks in this directory while Redis is away. "
+    "See\n"
+    "                        stint spool --help. Default: STINT_SPOOL, or "
+    "none.\n"
+    "  --spool-max BYTES     How large the spool may grow. Default: "
+    "67108864.\n";
 
 /* ---- One task ---------------------------------------------------------- */
 
@@ -91,10 +47,8 @@ const char cmd_queue_task_usage[] =
  * command before the library has looked for other faults. */
 struct queue_options {
     struct stint_task_options task;
-    const char *timeout, *repeats, *period, *retry_failed, *retry_delay;
-    const char *retry_backoff, *retry_max_delay, *priority, *result_ttl;
-    const char *max_crashes, *sync_output, *unique_for;
-    struct words depends_on, tags, limits;
+    const char *numbers[FIELDS_N]; /* by the rows of option_table */
+    struct words lists[FIELDS_N];
     const char *file;
     int waits, replaces;
 };
@@ -116,89 +70,53 @@ static void field_fail(struct stint_errors *errors, const char *field,
     errors->n++;
 }
 
-/* What is no number becomes NAN, which the library refuses by the option's
- * name. */
-static void number_set(double *to, const char *text)
+static void *member_of(struct queue_options *q, const struct field *d)
 {
-    if (text && !number_parse(text, to))
-        *to = NAN;
+    return (char *)&q->task + d->public_at;
+}
+
+/* Returns NAN for what is no number, which the library refuses by the option's
+ * name. So it does for a number that is too small: the library might take that
+ * for "not given". */
+static double number_of(const struct field *d, const char *text)
+{
+    double number;
+    return number_parse(text, &number) && number >= d->min ? number : NAN;
 }
 
 /* The same with INT64_MIN. Above INT64_MAX is INT64_MAX: too much as well. */
-static void count_set(int64_t *to, const char *text)
+static int64_t count_of(const struct field *d, const char *text)
 {
-    double number;
-    if (!text || count_parse(text, to))
-        return;
-    *to = INT64_MIN;
-    if (!number_parse(text, &number) || number < -1e18 ||
-        floor(number) < number)
-        return;
-    *to = number < 1e18 ? (int64_t)number : INT64_MAX;
+    double number = number_of(d, text);
+    if (isnan(number) || floor(number) < number)
+        return INT64_MIN;
+    return number < 1e18 ? (int64_t)number : INT64_MAX;
 }
 
-static void numbers_set(struct queue_options *q)
+static void number_set(void *to, const struct field *d, const char *text)
 {
-    struct stint_task_options *o = &q->task;
-    int64_t priority = o->priority;
-    number_set(&o->timeout_s, q->timeout);
-    count_set(&o->repeats, q->repeats);
-    number_set(&o->period_s, q->period);
-    count_set(&o->retry_failed, q->retry_failed);
-    number_set(&o->retry_delay_s, q->retry_delay);
-    number_set(&o->retry_backoff, q->retry_backoff);
-    number_set(&o->retry_max_delay_s, q->retry_max_delay);
-    count_set(&priority, q->priority);
-    number_set(&o->result_ttl_s, q->result_ttl);
-    count_set(&o->max_crashes, q->max_crashes);
-    number_set(&o->sync_output_s, q->sync_output);
-    number_set(&o->unique_for_s, q->unique_for);
-    o->priority = priority < INT_MIN   ? INT_MIN
-                  : priority > INT_MAX ? INT_MAX
-                                       : (int)priority;
-    /* To the library -1 means "not given" here. */
-    if (q->repeats && o->repeats == -1)
-        o->repeats = INT64_MIN;
-    if (q->retry_delay && o->retry_delay_s < 0)
-        o->retry_delay_s = NAN;
+    int64_t n = count_of(d, text);
+    if (d->form == FORM_NUMBER)
+        *(double *)to = number_of(d, text);
+    else if (d->public_size == sizeof(int))
+        *(int *)to = n < INT_MIN ? INT_MIN : n > INT_MAX ? INT_MAX : (int)n;
+    else
+        *(int64_t *)to = n;
 }
 
-/* Takes out what the library could not name as the fault that it is. */
-static void texts_check(struct stint_task_options *o,
-                        struct stint_errors *errors)
+/* Takes out a text whose fault the library could not name as what it is. */
+static void text_check(const char **text, const struct field *d,
+                       struct stint_errors *errors)
 {
-    const struct {
-        const char *name, **text;
-        bool is_time;
-    } rows[] = {{"function", &o->function, false},
-                {"id", &o->id, false},
-                {"task_name", &o->task_name, false},
-                {"group_name", &o->group_name, false},
-                {"start_time", &o->start_time, true},
-                {"stop_time", &o->stop_time, true},
-                {"cronline", &o->cronline, false},
-                {"timezone", &o->timezone, false},
-                {"on_dependency", &o->on_dependency, false},
-                {"durability", &o->durability, false},
-                {"traceparent", &o->traceparent, false},
-                {"missed", &o->missed, false},
-                {"on_failure", &o->on_failure, false},
-                {"unique", &o->unique, false},
-                {"on_duplicate", &o->on_duplicate, false}};
-    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
-        struct stint_err why = {0};
-        const char *text = *rows[i].text;
-        json_t *is_utf8 = text ? json_string(text) : NULL;
-        if (text && !is_utf8)
-            field_fail(errors, rows[i].name, "not UTF-8");
-        else if (text && rows[i].is_time && stint_time_check(text, &why))
-            field_fail(errors, rows[i].name, why.text);
-        else
-            text = NULL;
-        if (text)
-            *rows[i].text = NULL;
-        json_decref(is_utf8);
+    struct stint_err why = {0};
+    if (!*text)
+        return;
+    json_t *is_utf8 = json_string(*text);
+    if (!is_utf8 || (d->kind == FIELD_TIME && stint_time_check(*text, &why))) {
+        field_fail(errors, d->name, is_utf8 ? why.text : "not UTF-8");
+        *text = NULL;
     }
+    json_decref(is_utf8);
 }
 
 /* "a,b" and "c" become ["a","b","c"]: free() it. NULL: no words. */
@@ -231,18 +149,21 @@ static stint_task *options_task(struct queue_options *q,
                                 struct stint_err *err)
 {
     struct stint_errors own = {0};
-    char *depends_on = list_write("depends_on", &q->depends_on, &own);
-    char *tags = list_write("tags", &q->tags, &own);
-    char *limits = list_write("limits", &q->limits, &own);
-    q->task.depends_on = depends_on;
-    q->task.tags = tags;
-    q->task.limits = limits;
-    numbers_set(q);
-    texts_check(&q->task, &own);
+    char *lists[FIELDS_N] = {0};
+    for (size_t i = 0; i < FIELDS_N; i++) {
+        const struct field *d = &option_table[i];
+        void *at = member_of(q, d);
+        if (d->form == FORM_LIST)
+            *(const char **)at = lists[i] =
+                list_write(d->name, &q->lists[i], &own);
+        else if (d->form == FORM_TEXT || d->form == FORM_KEY)
+            text_check(at, d, &own);
+        else if (q->numbers[i])
+            number_set(at, d, q->numbers[i]);
+    }
     stint_task *task = stint_task_new(&q->task, errors, err);
-    free(depends_on);
-    free(tags);
-    free(limits);
+    for (size_t i = 0; i < FIELDS_N; i++)
+        free(lists[i]);
     for (size_t i = 0; i < own.n; i++)
         field_fail(errors, own.at[i].field, own.at[i].text);
     if (task && own.n) {
@@ -401,58 +322,44 @@ static bool batch_is_valid(const char *name)
     return is_valid;
 }
 
+/* Says where the parser of the command line puts the i-th option of a task. */
+static struct option_row task_row(struct queue_options *q, size_t i)
+{
+    const struct field *d = &option_table[i];
+    switch (d->form) {
+    case FORM_LIST:
+        return (struct option_row){d->flag, OPTION_WORDS, &q->lists[i]};
+    case FORM_NUMBER:
+    case FORM_COUNT:
+        return (struct option_row){d->flag, OPTION_TEXT, &q->numbers[i]};
+    case FORM_FLAG:
+        return (struct option_row){d->flag, OPTION_FLAG, member_of(q, d)};
+    case FORM_KEY:
+        return (struct option_row){d->flag, OPTION_MAYBE, member_of(q, d)};
+    default: return (struct option_row){d->flag, OPTION_TEXT, member_of(q, d)};
+    }
+}
+
 int cmd_queue_task_run(const struct command *c, int argc, char **argv)
 {
     struct common common = {0};
     struct queue_options q;
     memcpy(&q, &no_options, sizeof q);
-    const struct option_row rows[] = {
-        {"args", OPTION_TEXT, &q.task.args},
-        {"vars", OPTION_TEXT, &q.task.vars},
-        {"id", OPTION_TEXT, &q.task.id},
-        {"task-name", OPTION_TEXT, &q.task.task_name},
-        {"group-name", OPTION_TEXT, &q.task.group_name},
-        {"start-time", OPTION_TEXT, &q.task.start_time},
-        {"stop-time", OPTION_TEXT, &q.task.stop_time},
-        {"timeout", OPTION_TEXT, &q.timeout},
-        {"repeats", OPTION_TEXT, &q.repeats},
-        {"period", OPTION_TEXT, &q.period},
-        {"prevent-drift", OPTION_FLAG, &q.task.prevent_drift},
-        {"retry-failed", OPTION_TEXT, &q.retry_failed},
-        {"retry-delay", OPTION_TEXT, &q.retry_delay},
-        {"retry-backoff", OPTION_TEXT, &q.retry_backoff},
-        {"retry-max-delay", OPTION_TEXT, &q.retry_max_delay},
-        {"immediate", OPTION_FLAG, &q.task.immediate},
-        {"priority", OPTION_TEXT, &q.priority},
-        {"disabled", OPTION_FLAG, &q.task.disabled},
-        {"result-ttl", OPTION_TEXT, &q.result_ttl},
-        {"discard-results", OPTION_FLAG, &q.task.discard_results},
-        {"cronline", OPTION_TEXT, &q.task.cronline},
-        {"timezone", OPTION_TEXT, &q.task.timezone},
-        {"max-crashes", OPTION_TEXT, &q.max_crashes},
-        {"depends-on", OPTION_WORDS, &q.depends_on},
-        {"tag", OPTION_WORDS, &q.tags},
-        {"limit", OPTION_WORDS, &q.limits},
-        {"batch", OPTION_TEXT, &q.task.batch},
-        {"after-batch", OPTION_TEXT, &q.task.after_batch},
-        {"on-dependency", OPTION_TEXT, &q.task.on_dependency},
-        {"broadcast", OPTION_FLAG, &q.task.broadcast},
-        {"sync-output", OPTION_TEXT, &q.sync_output},
-        {"durability", OPTION_TEXT, &q.task.durability},
-        {"traceparent", OPTION_TEXT, &q.task.traceparent},
-        {"missed", OPTION_TEXT, &q.task.missed},
-        {"on-failure", OPTION_TEXT, &q.task.on_failure},
-        {"unique", OPTION_MAYBE, &q.task.unique},
-        {"unique-for", OPTION_TEXT, &q.unique_for},
-        {"on-duplicate", OPTION_TEXT, &q.task.on_duplicate},
+    const struct option_row own[] = {
         {"replace", OPTION_FLAG, &q.replaces},
         {"wait", OPTION_FLAG, &q.waits},
         {"spool", OPTION_TEXT, &common.spool},
         {"spool-max", OPTION_COUNT, &common.spool_max},
         {"file", OPTION_TEXT, &q.file},
     };
-    int status =
-        options_parse(c, rows, sizeof rows / sizeof *rows, &common, argc, argv);
+    struct option_row rows[FIELDS_N + sizeof own / sizeof *own];
+    size_t n = 0;
+    for (size_t i = 0; i < FIELDS_N; i++)
+        if (option_table[i].flag)
+            rows[n++] = task_row(&q, i);
+    for (size_t i = 0; i < sizeof own / sizeof *own; i++)
+        rows[n++] = own[i];
+    int status = options_parse(c, rows, n, &common, argc, argv);
     if (status < 0 && common.words.n > (q.file ? 0 : 1))
         status = usage_fail(c, "unexpected word %s",
                             common.words.at[q.file ? 0 : 1]);
@@ -473,9 +380,8 @@ int cmd_queue_task_run(const struct command *c, int argc, char **argv)
         status = q.file
                      ? queue_file_run(&common, q.file, q.task.batch, q.replaces)
                      : task_run(&common, &q);
-    words_free(&q.depends_on);
-    words_free(&q.tags);
-    words_free(&q.limits);
+    for (size_t i = 0; i < FIELDS_N; i++)
+        words_free(&q.lists[i]);
     words_free(&common.words);
     return status;
 }

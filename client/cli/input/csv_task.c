@@ -9,48 +9,17 @@
 
 #include "bounds.h"
 #include "cli.h"
+#include "task/option_table.h"
 
 /* ---- Columns ------------------------------------------------------------------ */
 
-enum csv_kind { CSV_TEXT, CSV_NUMBER, CSV_FLAG, CSV_LIST, CSV_JSON, CSV_KEY };
-
 struct csv_column {
     char *name; /* owned, as it stands there; "": none */
-    enum csv_kind kind;
+    enum field_form form;
     enum { TO_TASK, TO_ARGS, TO_VARS } to;
     size_t place;    /* in args */
     const char *key; /* in the task or in vars; part of `own` */
     char *own;
-};
-
-/* Options that are not text. */
-static const struct {
-    const char *name;
-    enum csv_kind kind;
-} kinds[] = {
-    {"args", CSV_JSON},
-    {"vars", CSV_JSON},
-    {"timeout", CSV_NUMBER},
-    {"repeats", CSV_NUMBER},
-    {"period", CSV_NUMBER},
-    {"retry_failed", CSV_NUMBER},
-    {"retry_delay", CSV_NUMBER},
-    {"retry_backoff", CSV_NUMBER},
-    {"retry_max_delay", CSV_NUMBER},
-    {"priority", CSV_NUMBER},
-    {"result_ttl", CSV_NUMBER},
-    {"max_crashes", CSV_NUMBER},
-    {"sync_output", CSV_NUMBER},
-    {"unique_for", CSV_NUMBER},
-    {"unique", CSV_KEY},
-    {"prevent_drift", CSV_FLAG},
-    {"immediate", CSV_FLAG},
-    {"disabled", CSV_FLAG},
-    {"discard_results", CSV_FLAG},
-    {"broadcast", CSV_FLAG},
-    {"depends_on", CSV_LIST},
-    {"tags", CSV_LIST},
-    {"limits", CSV_LIST},
 };
 
 static void fault_add(struct stint_errors *errors, const char *field,
@@ -94,22 +63,6 @@ static char *option_name(const char *cell)
     return name;
 }
 
-/* Is there an option of that name? The library knows. */
-static bool option_is_known(const char *name)
-{
-    struct stint_errors errors = {0};
-    struct stint_err err = {0};
-    json_t *o = json_pack("{s:s, s:n}", "function", "f", name);
-    char *text = o ? json_dumps(o, JSON_COMPACT) : NULL;
-    stint_task *task =
-        text ? stint_task_from_json(text, strlen(text), &errors, &err) : NULL;
-    if (task)
-        stint_task_free(task);
-    json_decref(o);
-    free(text);
-    return task || (errors.n && strcmp(errors.at[0].text, "unknown option"));
-}
-
 /* args.0, vars.NAME, perhaps with :json; or an option. NULL: fine. */
 static const char *column_read(struct csv_column *col)
 {
@@ -117,14 +70,15 @@ static const char *column_read(struct csv_column *col)
     bool is_arg = !strncmp(col->own, "args.", 5);
     if (!is_arg && strncmp(col->own, "vars.", 5)) {
         col->key = col->own;
-        for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
-            if (!strcmp(kinds[i].name, col->own))
-                col->kind = kinds[i].kind;
-        return option_is_known(col->own) ? NULL : "unknown option";
+        const struct field *option = task_field_find(col->own);
+        if (!option)
+            return "unknown option";
+        col->form = option->form;
+        return NULL;
     }
     if (len > 10 && !strcmp(col->own + len - 5, ":json")) {
         col->own[len - 5] = '\0';
-        col->kind = CSV_JSON;
+        col->form = FORM_JSON;
     }
     col->key = col->own + 5;
     col->to = is_arg ? TO_ARGS : TO_VARS;
@@ -252,19 +206,20 @@ static json_t *cell_value(const struct csv_column *col, const char *cell,
     json_error_t error;
     json_t *value = NULL;
     snprintf(why, STINT_ERROR_LEN, "is not UTF-8: save the file as CSV UTF-8");
-    if (col->to != TO_TASK && col->kind == CSV_TEXT)
+    if (col->to != TO_TASK && col->form == FORM_TEXT)
         return json_string(cell); /* blanks within quotes are meant */
     char *text = trimmed(cell);
-    switch (col->kind) {
-    case CSV_TEXT: value = json_string(text); break;
-    case CSV_NUMBER: value = number_value(text); break;
-    case CSV_FLAG: value = flag_value(text); break;
-    case CSV_LIST: value = list_value(text); break;
-    case CSV_KEY: /* 1 and 0 are keys */
+    switch (col->form) {
+    case FORM_TEXT: value = json_string(text); break;
+    case FORM_COUNT:
+    case FORM_NUMBER: value = number_value(text); break;
+    case FORM_FLAG: value = flag_value(text); break;
+    case FORM_LIST: value = list_value(text); break;
+    case FORM_KEY: /* 1 and 0 are keys */
         value = text[0] >= '0' && text[0] <= '9' ? json_string(text)
                                                  : flag_value(text);
         break;
-    case CSV_JSON:
+    case FORM_JSON:
         value = json_loads(
             text, JSON_DECODE_ANY | JSON_ALLOW_NUL | JSON_REJECT_DUPLICATES,
             &error);

@@ -119,14 +119,10 @@ STINT_API STINT_CHECKED int stint_time_check(const char *text,
                                              struct stint_err *err);
 
 /* Make a task from options, or from one JSON object whose keys are the
- * options' names (function, args, vars, id, task_name, group_name, start_time,
- * stop_time, timeout, repeats, period, prevent_drift, retry_failed,
- * retry_delay, retry_backoff, retry_max_delay, immediate, priority, disabled,
- * result_ttl, discard_results, cronline, timezone, max_crashes, depends_on,
- * on_dependency, broadcast, sync_output, durability, tags, traceparent, missed,
- * batch, after_batch,
- * on_failure, limits, unique, unique_for, on_duplicate). An id is made if none is
- * given. On bad input: NULL, err INVALID and *errors with every wrong field. */
+ * options' names, as `stint queue-task --help` lists them, with underscores
+ * (function, args, start_time, retry_failed, tags, limits and so on). An id is made
+ * if none is given. On bad input: NULL, err INVALID and *errors with every wrong
+ * field. */
 STINT_API STINT_CHECKED stint_task *
 stint_task_new(const struct stint_task_options *o, struct stint_errors *errors,
                struct stint_err *err);

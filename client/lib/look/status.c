@@ -416,8 +416,10 @@ static void status_times(struct stint_status *p, const struct task_state *st)
     p->next_run_time_ms = st->next_ms;
     if (status_has_ended(st->status) && st->begin_ms == 0)
         p->next_run_time_ms = st->start_ms != 0 ? st->start_ms + 60000 : 0;
+    /* begin generated: counts */
     p->times_run = st->times_run;
     p->times_failed = st->times_failed;
+    /* end generated: counts */
     p->priority = st->priority;
     p->immediate = st->immediate;
     p->disabled = st->disabled;

@@ -12,7 +12,7 @@
 
 #include "err.h"
 #include "spool.h"
-#include "task/task_fields.h"
+#include "task/option_table.h"
 #include "text/json_text.h"
 #include "text/time_text.h"
 
@@ -28,15 +28,14 @@ static int set_time(json_t *o, const char *name, int64_t ms)
     return set(o, name, json_string(text));
 }
 
-/* Must the option be named? A cronline has other defaults for two. */
+/* Must the option be named? Some have another default with a cronline. */
 static int is_said(const struct field *d, const json_t *task,
                    const char *record)
 {
     char word[32];
     snprintf(word, sizeof(word), " %s=", d->rule);
     return strstr(record, word) != NULL ||
-           (json_object_get(task, "cronline") != NULL &&
-            (d->kind == FIELD_FAILURE || strcmp(d->name, "repeats") == 0));
+           (json_object_get(task, "cronline") != NULL && d->follows_cronline);
 }
 
 /* Adds the options behind the rules, as a task's status would show them. */

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: MIT
-// tests/lint/options.py --write makes this file from core/bounds.h,
-// core/task/task_fields.c and lua/prelude.lua. A field: kind, least, most,
-// the text for a wrong value, the default, and its key in a state record.
+// Generated from schema/ by tools/generate. Do not edit.
 export const WORD_BYTES_MAX = 128;
 export const ARGS_BYTES_MAX = 1048432;
 export const JSON_DEPTH_MAX = 64;
@@ -27,47 +25,72 @@ export const BATCH_NAMES_MAX = 40;
 export const BATCH_TIED_MAX = 100;
 export const CYCLE_NODES_MAX = 10000;
 export const CALL_DEADLINE_MS = 5000;
+export const TEN_YEARS_S = 315576000;
+export const LONG_S = 10000000000;
+export const COUNT_MAX = 1000000000000000;
 export const SCRIPT_LIBRARY = 3;
 
-/** @type {Record<string, [string, number, number, string, any, string?]>} */
+/** An option of a task.
+ * @typedef {object} Field
+ * @property {string} kind
+ * @property {string} error The message for a wrong value.
+ * @property {number} least
+ * @property {number} most
+ * @property {any} usual The default.
+ * @property {string[]} choices A record stores the index of the word.
+ * @property {string} rule Its key in a state record, or ''. */
+
+/** @type {Record<string, Field>} */
 export const FIELDS = {
-    function: ["FUNCTION", 0, 0, "must be 1 to 128 of A-Za-z0-9_.:/-", null, null],
-    args: ["ARRAY", 0, 0, "must be a JSON array", null, null],
-    vars: ["OBJECT", 0, 0, "must be a JSON object", null, null],
-    id: ["ID", 0, 0, "must be 1 to 128 of A-Za-z0-9_.:-", null, null],
-    task_name: ["LABEL", 0, 0, "must be 1 to 128 bytes of text without control characters", null, null],
-    group_name: ["GROUP", 0, 0, "must be 1 to 128 of A-Za-z0-9_.-", null, null],
-    start_time: ["TIME", 0, 0, "must be a time: now, +45s, -2h, RFC 3339 with a zone, or seconds since the epoch", null, null],
-    stop_time: ["TIME", 0, 0, "must be a time: now, +45s, -2h, RFC 3339 with a zone, or seconds since the epoch", null, null],
-    timeout: ["TIMEOUT", 0, 315576000, "must be a number of seconds > 0, at most ten years", null, null],
-    repeats: ["COUNT", 0, 1000000000000000, "must be a whole number >= 0 (0: without end)", 1, "repeats"],
-    period: ["SECONDS", 0, 10000000000, "must be a number of seconds >= 0", 60, "period"],
-    prevent_drift: ["FLAG", 0, 1, "must be true or false", false, "drift"],
-    retry_failed: ["COUNT", -1, 1000000000000000, "must be a whole number >= -1 (-1: without end)", 0, "retry"],
-    retry_delay: ["SECONDS", 0, 10000000000, "must be a number of seconds >= 0", null, "delay"],
-    retry_backoff: ["FACTOR", 1, 100, "must be a number from 1 to 100", 1, "backoff"],
-    retry_max_delay: ["SECONDS", 0, 10000000000, "must be a number of seconds >= 0", 3600, "cap"],
-    immediate: ["FLAG", 0, 1, "must be true or false", false, "level"],
-    priority: ["COUNT", -100, 100, "must be a whole number from -100 to 100", 0, "level"],
-    disabled: ["FLAG", 0, 1, "must be true or false", false, "disabled"],
-    result_ttl: ["SECONDS", 0, 10000000000, "must be a number of seconds >= 0", 86400, "ttl"],
-    discard_results: ["FLAG", 0, 1, "must be true or false", false, "discard"],
-    cronline: ["CRON", 0, 0, "must be five fields: minute hour day month weekday", null, null],
-    timezone: ["ZONE", 0, 0, "must be the name of a time zone, such as Europe/Rome", null, null],
-    max_crashes: ["COUNT", -1, 1000000000000000, "must be a whole number >= 1 (-1: without end)", 3, "crashes"],
-    depends_on: ["IDS", 0, 0, "must be an array of up to 1000 ids, ID or GROUP/ID", [], null],
-    on_dependency: ["DEPENDENCY", 0, 0, "must be fail or run", "fail", "anyway"],
-    broadcast: ["FLAG", 0, 1, "must be true or false", false, "cast"],
-    sync_output: ["SECONDS", 0, 315576000, "must be a number of seconds >= 0", 0, null],
-    durability: ["DURABILITY", 0, 0, "must be 1, 2, 3 or replicas=N with N from 1 to 100", 1, null],
-    tags: ["TAGS", 0, 0, "must be an array of up to 16 words, each 1 to 64 of A-Za-z0-9_.:/-", [], null],
-    traceparent: ["TRACE", 0, 0, "must be 00-TRACE-SPAN-FLAGS as W3C Trace Context has it", null, null],
-    missed: ["MISSED", 0, 0, "must be one, all or none", "one", "missed"],
-    batch: ["BATCH", 0, 0, "must be 1 to 64 of A-Za-z0-9_.:-", null, null],
-    after_batch: ["BATCH", 0, 0, "must be 1 to 64 of A-Za-z0-9_.:-", null, null],
-    on_failure: ["FAILURE", 0, 0, "must be next or end", "end", "onward"],
-    limits: ["LIMITS", 0, 0, "must be an array of up to three limits, each NAME or NAME/KEY of A-Za-z0-9_.-", [], null],
-    unique: ["UNIQUE", 0, 0, "must be true, or 1 to 128 visible characters of ASCII", false, "unique"],
-    unique_for: ["SECONDS", 0, 10000000000, "must be a number of seconds >= 0", 0, "hold"],
-    on_duplicate: ["DUPLICATE", 0, 0, "must be keep, refuse or replace", "keep", "dup"],
+    function: {kind: "FUNCTION", error: "must be 1 to 128 of A-Za-z0-9_.:/-", least: 0, most: 0, usual: null, choices: [], rule: ""},
+    args: {kind: "ARRAY", error: "must be a JSON array", least: 0, most: 0, usual: null, choices: [], rule: ""},
+    vars: {kind: "OBJECT", error: "must be a JSON object", least: 0, most: 0, usual: null, choices: [], rule: ""},
+    id: {kind: "ID", error: "must be 1 to 128 of A-Za-z0-9_.:-", least: 0, most: 0, usual: null, choices: [], rule: ""},
+    task_name: {kind: "LABEL", error: "must be 1 to 128 bytes of text without control characters", least: 0, most: 0, usual: null, choices: [], rule: ""},
+    group_name: {kind: "GROUP", error: "must be 1 to 128 of A-Za-z0-9_.-", least: 0, most: 0, usual: null, choices: [], rule: ""},
+    start_time: {kind: "TIME", error: "must be a time: now, +45s, -2h, RFC 3339 with a zone, or seconds since the epoch", least: 0, most: 0, usual: null, choices: [], rule: ""},
+    stop_time: {kind: "TIME", error: "must be a time: now, +45s, -2h, RFC 3339 with a zone, or seconds since the epoch", least: 0, most: 0, usual: null, choices: [], rule: ""},
+    timeout: {kind: "TIMEOUT", error: "must be a number of seconds > 0, at most ten years", least: 0, most: 315576000, usual: null, choices: [], rule: ""},
+    repeats: {kind: "COUNT", error: "must be a whole number >= 0 (0: without end)", least: 0, most: 1000000000000000, usual: 1, choices: [], rule: "repeats"},
+    period: {kind: "SECONDS", error: "must be a number of seconds >= 0", least: 0, most: 10000000000, usual: 60, choices: [], rule: "period"},
+    prevent_drift: {kind: "FLAG", error: "must be true or false", least: 0, most: 0, usual: false, choices: [], rule: "drift"},
+    retry_failed: {kind: "COUNT", error: "must be a whole number >= -1 (-1: without end)", least: -1, most: 1000000000000000, usual: 0, choices: [], rule: "retry"},
+    retry_delay: {kind: "SECONDS", error: "must be a number of seconds >= 0", least: 0, most: 10000000000, usual: null, choices: [], rule: "delay"},
+    retry_backoff: {kind: "FACTOR", error: "must be a number from 1 to 100", least: 1, most: 100, usual: 1, choices: [], rule: "backoff"},
+    retry_max_delay: {kind: "SECONDS", error: "must be a number of seconds >= 0", least: 0, most: 10000000000, usual: 3600, choices: [], rule: "cap"},
+    immediate: {kind: "FLAG", error: "must be true or false", least: 0, most: 0, usual: false, choices: [], rule: "level"},
+    priority: {kind: "COUNT", error: "must be a whole number from -100 to 100", least: -100, most: 100, usual: 0, choices: [], rule: "level"},
+    disabled: {kind: "FLAG", error: "must be true or false", least: 0, most: 0, usual: false, choices: [], rule: "disabled"},
+    result_ttl: {kind: "SECONDS", error: "must be a number of seconds >= 0", least: 0, most: 10000000000, usual: 86400, choices: [], rule: "ttl"},
+    discard_results: {kind: "FLAG", error: "must be true or false", least: 0, most: 0, usual: false, choices: [], rule: "discard"},
+    cronline: {kind: "CRON", error: "must be five fields: minute hour day month weekday", least: 0, most: 0, usual: null, choices: [], rule: ""},
+    timezone: {kind: "ZONE", error: "must be the name of a time zone, such as Europe/Rome", least: 0, most: 0, usual: null, choices: [], rule: ""},
+    max_crashes: {kind: "COUNT", error: "must be a whole number >= 1 (-1: without end)", least: -1, most: 1000000000000000, usual: 3, choices: [], rule: "crashes"},
+    depends_on: {kind: "IDS", error: "must be an array of up to 1000 ids, ID or GROUP/ID", least: 0, most: 0, usual: [], choices: [], rule: ""},
+    on_dependency: {kind: "CHOICE", error: "must be fail or run", least: 0, most: 0, usual: "fail", choices: ["fail", "run"], rule: "anyway"},
+    broadcast: {kind: "FLAG", error: "must be true or false", least: 0, most: 0, usual: false, choices: [], rule: "cast"},
+    sync_output: {kind: "SECONDS", error: "must be a number of seconds >= 0", least: 0, most: 315576000, usual: 0, choices: [], rule: ""},
+    durability: {kind: "DURABILITY", error: "must be 1, 2, 3 or replicas=N with N from 1 to 100", least: 0, most: 0, usual: 1, choices: [], rule: ""},
+    tags: {kind: "TAGS", error: "must be an array of up to 16 words, each 1 to 64 of A-Za-z0-9_.:/-", least: 0, most: 0, usual: [], choices: [], rule: ""},
+    traceparent: {kind: "TRACE", error: "must be 00-TRACE-SPAN-FLAGS as W3C Trace Context has it", least: 0, most: 0, usual: null, choices: [], rule: ""},
+    missed: {kind: "CHOICE", error: "must be one, all or none", least: 0, most: 0, usual: "one", choices: ["one", "all", "none"], rule: "missed"},
+    batch: {kind: "BATCH", error: "must be 1 to 64 of A-Za-z0-9_.:-", least: 0, most: 0, usual: null, choices: [], rule: ""},
+    after_batch: {kind: "BATCH", error: "must be 1 to 64 of A-Za-z0-9_.:-", least: 0, most: 0, usual: null, choices: [], rule: ""},
+    on_failure: {kind: "CHOICE", error: "must be next or end", least: 0, most: 0, usual: "end", choices: ["end", "next"], rule: "onward"},
+    limits: {kind: "LIMITS", error: "must be an array of up to three limits, each NAME or NAME/KEY of A-Za-z0-9_.-", least: 0, most: 0, usual: [], choices: [], rule: ""},
+    unique: {kind: "UNIQUE", error: "must be true, or 1 to 128 visible characters of ASCII", least: 0, most: 0, usual: false, choices: [], rule: "unique"},
+    unique_for: {kind: "SECONDS", error: "must be a number of seconds >= 0", least: 0, most: 10000000000, usual: 0, choices: [], rule: "hold"},
+    on_duplicate: {kind: "CHOICE", error: "must be keep, refuse or replace", least: 0, most: 0, usual: "keep", choices: ["keep", "refuse", "replace"], rule: "dup"},
 };
+// The defaults that differ for a task with a cronline.
+export const CRONLINE_DEFAULTS = {"repeats": 0, "on_failure": "next"};
+// Options that need one of some others, and the message if all are missing.
+export const NEEDS = [{"name": "timezone", "others": ["cronline"], "error": "has no meaning without a cronline"}, {"name": "on_dependency", "others": ["depends_on", "after_batch"], "error": "has no meaning without depends_on or after_batch"}];
+// The options that the stored JSON has after the arguments, in their order.
+export const STORED = ["task_name", "timeout", "depends_on", "cronline", "timezone", "tags", "limits", "traceparent", "durability", "sync_output", "after_batch", "batch"];
+// Those of them that the script queue_task is told, and under which key.
+export const ANNOUNCED = [["cronline", "cron"], ["limits", "limit"], ["after_batch", "behind"], ["batch", "batch"]];
+// The options that a status shows after its own fields.
+export const SHOWN = ["timeout", "repeats", "period", "prevent_drift", "retry_failed", "retry_delay", "retry_backoff", "retry_max_delay", "immediate", "priority", "disabled", "result_ttl", "discard_results", "cronline", "timezone", "max_crashes", "depends_on", "on_dependency", "broadcast", "sync_output", "durability", "tags", "traceparent", "missed", "batch", "after_batch", "on_failure", "limits", "unique", "unique_for", "on_duplicate"];
+// The counts of a status, and their keys in a state record.
+export const COUNTS = [["times_run", "run"], ["times_failed", "failed"]];

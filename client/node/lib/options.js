@@ -2,7 +2,7 @@
 // Checks the options of a task. generated.js has their table; core/task does
 // the same in C (tests/vectors).
 import {CronError, cronParse} from './cron.js';
-import {DEPENDS_MAX, FIELDS, TAGS_MAX, TASK_LIMITS_MAX,
+import {DEPENDS_MAX, FIELDS, NEEDS, TAGS_MAX, TASK_LIMITS_MAX,
         WORD_BYTES_MAX} from './generated.js';
 import {JsonError, jsonWrite} from './json.js';
 import {timeIsOut, timeRead} from './time.js';
@@ -128,7 +128,6 @@ const READERS = {
     FACTOR: (v, least, most) => rounded(v, least, most, 100000), FLAG: flag,
     IDS: list(`(${GROUP}/)?${ID}`, DEPENDS_MAX), CRON: cronline,
     ZONE: (v) => typeof v === 'string' && zoneIsKnown(v) ? v : undefined,
-    DEPENDENCY: matching('fail|run'), FAILURE: matching('next|end'),
     DURABILITY: durability, TAGS: list('[A-Za-z0-9_.:/-]{1,64}', TAGS_MAX),
     LIMITS: list('(?=.{1,128}$)[A-Za-z0-9_.-]+(/[A-Za-z0-9_.:@-]+)?',
                  TASK_LIMITS_MAX),
@@ -136,24 +135,20 @@ const READERS = {
     // W3C Trace Context, version 00: no id is all zeros.
     TRACE: matching('00-(?!0{32})[0-9a-f]{32}-(?!0{16})[0-9a-f]{16}-' +
                     '[0-9a-f]{2}'),
-    MISSED: matching('one|all|none'),
     UNIQUE: (v) => typeof v === 'boolean' ? v : matching('[!-~]{1,128}')(v),
-    DUPLICATE: matching('keep|refuse|replace')};
+    CHOICE: (v, _least, _most, choices) => choices.includes(v) ? v : undefined};
 
 // ---- All of them ------------------------------------------------------------
 
 // Refuses values that are right alone, but not together.
 function compare(f, given, errors) {
-    if (f.timezone !== undefined && given.cronline === undefined)
-        errors.timezone = 'has no meaning without a cronline';
+    for (const {name, others, error} of NEEDS)
+        if (f[name] !== undefined && others.every((other) => given[other] === undefined))
+            errors[name] = error;
     if ((f.missed ?? 'one') !== 'one' && (given.cronline === undefined || f.broadcast))
         errors.missed = 'needs a cronline, and no broadcast';
     if (f.batch !== undefined && f.batch === f.after_batch)
         errors.after_batch = 'must not be the batch of the task';
-    if (f.on_dependency !== undefined && given.depends_on === undefined &&
-        given.after_batch === undefined)
-        errors.on_dependency =
-            'has no meaning without depends_on or after_batch';
     if (f.on_failure === 'next' && given.cronline === undefined &&
         (f.repeats ?? 1) === 1)
         errors.on_failure = 'next has no meaning for a task that does not ' +
@@ -161,7 +156,7 @@ function compare(f, given, errors) {
     if (f.on_duplicate !== undefined && !f.unique && !f.unique_for)
         errors.on_duplicate = 'has no meaning without unique or unique_for';
     if (f.max_crashes === 0)
-        errors.max_crashes = FIELDS.max_crashes[3];
+        errors.max_crashes = FIELDS.max_crashes.error;
     if (f.broadcast && f.limits?.length > 0)
         errors.limits = 'have no meaning for a broadcast';
     if (f.broadcast && f.id?.length > 120)
@@ -190,11 +185,11 @@ export function valuesRead(given, errors = {}) {
             errors[name] = 'unknown option';
             continue;
         }
-        const [kind, least, most, text] = FIELDS[name];
+        const {kind, least, most, choices, error} = FIELDS[name];
         try {
-            f[name] = READERS[kind](value, least, most);
+            f[name] = READERS[kind](value, least, most, choices);
             if (f[name] === undefined)
-                errors[key] = text;
+                errors[key] = error;
         } catch (err) {
             if (!(err instanceof Wrong || err instanceof CronError ||
                   err instanceof JsonError))

@@ -2,7 +2,7 @@
 // Makes what `stint task-status --json` prints out of the records in Redis
 // (docs/keys.md). Redis keeps records short and a script may take 5 ms, so each
 // client writes them out: client/lib/look/status.c is the same in C.
-import {FIELDS} from './generated.js';
+import {COUNTS, FIELDS, SHOWN} from './generated.js';
 import {jsonRead} from './json.js';
 import {groupOfPart} from './parts.js';
 import {unseal} from './seal.js';
@@ -12,7 +12,6 @@ export const ENDED = ['COMPLETED', 'FAILED', 'TIMEOUT', 'STOPPED', 'EXPIRED'];
 export const STATUSES = ['QUEUED', 'ASSIGNED', 'RUNNING', ...ENDED];
 const EVIDENCE = ['exit_status', 'signal', 'max_rss_kb', 'stderr',
                   'worker_end'];
-const WORDS = {DEPENDENCY: ['fail', 'run'], FAILURE: ['end', 'next']};
 export const AWAITS_SIGNAL = 2; // as in lua/prelude_steps.lua
 const CAST_MAX = 1000; // parts of a broadcast, as in lua/prelude.lua
 
@@ -132,8 +131,10 @@ function queuedReason({rules, next}, fn, nowMs) {
             rules.seal ? ` and has key ${rules.seal}` : ''}`;
     if (rules.awaits === AWAITS_SIGNAL && next > nowMs)
         return 'waits for a signal';
-    return next <= nowMs ? 'waiting for a worker'
-        : `due in ${span(next - nowMs + 50)}`;
+    if (next > nowMs)
+        return `due in ${span(next - nowMs + 50)}`;
+    return 'limits' in rules && !rules.slot ? 'waiting for its limits'
+                                            : 'waiting for a worker';
 }
 
 function reasonOf(st, fn, error, nowMs) {
@@ -158,7 +159,7 @@ function reasonOf(st, fn, error, nowMs) {
 
 // The option as it was given, or its default.
 function optionOf(name, rules, task) {
-    const [kind, , , , usual, rule] = FIELDS[name];
+    const {kind, usual, choices, rule} = FIELDS[name];
     if (!rule)
         return task[name] ?? structuredClone(usual);
     const value = rules[rule];
@@ -167,14 +168,11 @@ function optionOf(name, rules, task) {
     if (rule === 'level') // the priority, and .5 for immediate
         return name === 'priority' ? Math.floor(value)
                                    : !Number.isInteger(value);
-    if (kind === 'MISSED')
-        return value === 1 ? 'all' : 'none';
-    if (kind === 'DUPLICATE')
-        return value === 1 ? 'refuse' : 'replace';
+    if (kind === 'CHOICE') // a number that no word has stands for the last word
+        return choices[value] ?? choices.at(-1);
     if (kind === 'FLAG')
         return value !== 0;
-    return WORDS[kind]?.[Number(value !== 0)] ??
-        (kind === 'SECONDS' ? value / 1000 : value);
+    return kind === 'SECONDS' ? value / 1000 : value;
 }
 
 // What a list shows of a task. part: the group or a part of it; text: what was
@@ -185,21 +183,21 @@ export function statusMake(id, part, st, text, error, nowMs) {
     const task = blank > 0 ? objectRead(text.slice(blank + 1), fn) : {};
     const next = !hasEnded(st.status) || st.rules.begin ? st.next
         : st.start && st.start + 60000;
+    /** @type {Record<string, any>} */
     const status = {
         id, function: fn, task_name: stringOr(task.task_name, fn),
         group_name: groupOfPart(part), status: st.status,
         args: task.args ?? [], vars: task.vars ?? {},
         start_time: time(st.rules.begin || st.next),
         stop_time: time(st.rules.expire), next_run_time: time(next),
-        last_run_time: time(st.start), times_run: st.rules.run ?? 0,
-        times_failed: st.rules.failed ?? 0,
+        last_run_time: time(st.start),
+        ...Object.fromEntries(COUNTS.map(([name, key]) => [name, st.rules[key] ?? 0])),
         worker: st.worker === '-' ? '' : st.worker,
         reason: reasonOf(st, fn, error, nowMs)};
     if (task.locked)
         Object.assign(status, {args: null, vars: null, locked: task.locked});
-    for (const name of Object.keys(FIELDS))
-        if (!Object.hasOwn(status, name))
-            status[name] = optionOf(name, st.rules, task);
+    for (const name of SHOWN)
+        status[name] = optionOf(name, st.rules, task);
     return status;
 }
 

@@ -5,17 +5,13 @@ import {createHash, randomBytes} from 'node:crypto';
 
 import {cronNextMs, cronParse} from './cron.js';
 import {Refused} from './errors.js';
-import {ARGS_BYTES_MAX, CONTEXT_BYTES_MAX, FIELDS} from './generated.js';
+import {ANNOUNCED, ARGS_BYTES_MAX, CONTEXT_BYTES_MAX, CRONLINE_DEFAULTS, FIELDS,
+        STORED} from './generated.js';
 import {jsonRead, jsonSorted, jsonWrite, realWrite} from './json.js';
 import {UNIQUE_ARGS} from './names.cjs';
 import {optionsRead, valuesRead} from './options.js';
 import {idJoin} from './parts.js';
 import {seal, sealDigest} from './seal.js';
-
-// Members of the stored JSON, in their order, besides args, vars and context.
-const STORED = ['task_name', 'timeout', 'depends_on', 'cronline', 'timezone',
-                'tags', 'limits', 'traceparent', 'durability', 'sync_output',
-                'after_batch', 'batch']; // batch last: then it needs no record
 
 // Makes a UUIDv7, which sorts by time to the microsecond, in base 32.
 export function idMake() {
@@ -48,36 +44,38 @@ function uniqueKey(f, keys, args = f.args ?? '[]') {
     return valueDigest([f.function, jsonRead(args), jsonRead(f.vars ?? '{}')], keys);
 }
 
-// Writes KEY=NUMBER for what differs from the defaults, and unique=KEY.
+/** @param {import('./generated.js').Field} field
+ * @param {any} value */
+function ruleValue({kind, choices}, value) {
+    switch (kind) {
+    case 'CHOICE':
+        return choices.indexOf(value);
+    case 'SECONDS':
+        return Math.round(value * 1000);
+    case 'FLAG':
+        return 1;
+    default:
+        return value;
+    }
+}
+
+// Writes KEY=VALUE for each rule that differs from its default.
 function rulesWrite(given) {
     const rules = [], {context: _context, ...f} = given;
-    if (f.cronline) {
-        rules.push('cron=1');
-        f.repeats ??= 0;
-        f.on_failure ??= 'next';
-    }
+    if (f.cronline) // the script is told only that there is one
+        Object.assign(f, {...CRONLINE_DEFAULTS, ...f, cronline: '1'});
     if (f.immediate) { // half a step above its priority
         f.immediate = false;
         f.priority = (f.priority ?? 0) + 0.5;
     }
     for (const name of Object.keys(f)) {
-        const [kind, , , , usual, rule] = FIELDS[name], value = f[name];
-        if (kind === 'UNIQUE' && value)
-            rules.push(`unique=${value}`);
-        else if (kind === 'DUPLICATE' && value !== usual)
-            rules.push(`dup=${value === 'refuse' ? 1 : 2}`);
-        else if (kind === 'MISSED' && value !== usual)
-            rules.push(`missed=${value === 'all' ? 1 : 2}`);
-        else if (rule && value !== usual)
-            rules.push(`${rule}=${
-                kind === 'SECONDS' ? Math.round(value * 1000)
-                    : typeof value === 'number' ? value : 1}`);
+        const field = FIELDS[name];
+        if (field.rule && f[name] !== field.usual)
+            rules.push(`${field.rule}=${ruleValue(field, f[name])}`);
     }
-    rules.push(...(f.limits ?? []).map((name) => `limit=${name}`));
-    if (f.after_batch)
-        rules.push(`behind=${f.after_batch}`);
-    if (f.batch)
-        rules.push(`batch=${f.batch}`);
+    for (const [name, key] of ANNOUNCED)
+        if (f[name] !== undefined)
+            rules.push(...[f[name]].flat().map((value) => `${key}=${value}`));
     return rules.join(' ');
 }
 
@@ -91,11 +89,11 @@ function argumentsWrite(f) {
 function textWrite(f) {
     const members = f.sealed ? [`"sealed":"${f.sealed}"`] : argumentsWrite(f);
     for (const name of STORED.filter((one) => f[one] != null)) {
-        const value = f[name], usual = FIELDS[name][4];
+        const value = f[name], {kind, usual} = FIELDS[name];
         const isUsual = value === usual ||
             value.length === 0 || (name === 'task_name' && value === f.function);
         if (!isUsual)
-            members.push(`"${name}":${name === 'sync_output'
+            members.push(`"${name}":${kind === 'SECONDS'
                 ? realWrite(value) : jsonWrite(value)}`);
     }
     return `${f.function} {${members.join(',')}}`;

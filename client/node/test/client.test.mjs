@@ -288,6 +288,11 @@ test(`with ${name}`, async (t) => {
         assert.equal((await c.taskStatus(id)).reason, 'disabled');
         await c.enableTask(id);
         assert.equal((await c.taskStatus(id)).reason, 'waiting for a worker');
+        await server.stintJson('limit', 'one', '--running', '1', '--group', 'limited');
+        const limited = {group: 'limited', limits: ['one']};
+        await c.queueTask('f', [], limited);
+        assert.equal((await c.taskStatus(await c.queueTask('f', [], limited))).reason,
+                     'waiting for its limits');
         assert.equal(await c.stopTask(id), true);
         same(await c.taskStatus(id, {output: true}),
              await server.stintJson('task-status', id, '--output'));

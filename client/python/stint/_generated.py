@@ -1,10 +1,8 @@
 # SPDX-License-Identifier: MIT
-# tests/lint/options.py --write makes this file from core/bounds.h,
-# core/task/task_fields.c and lua/prelude.lua. A field: kind, least, most,
-# the text for a wrong value, the default, and its key in a state record.
+# Generated from schema/ by tools/generate. Do not edit.
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, NamedTuple
 
 WORD_BYTES_MAX = 128
 ARGS_BYTES_MAX = 1048432
@@ -31,46 +29,74 @@ BATCH_NAMES_MAX = 40
 BATCH_TIED_MAX = 100
 CYCLE_NODES_MAX = 10000
 CALL_DEADLINE_MS = 5000
+TEN_YEARS_S = 315576000
+LONG_S = 10000000000
+COUNT_MAX = 1000000000000000
 SCRIPT_LIBRARY = 3
 
-FIELDS: dict[str, tuple[str, int, int, str, Any, Any]] = {
-    "function": ('FUNCTION', 0, 0, 'must be 1 to 128 of A-Za-z0-9_.:/-', None, None),
-    "args": ('ARRAY', 0, 0, 'must be a JSON array', None, None),
-    "vars": ('OBJECT', 0, 0, 'must be a JSON object', None, None),
-    "id": ('ID', 0, 0, 'must be 1 to 128 of A-Za-z0-9_.:-', None, None),
-    "task_name": ('LABEL', 0, 0, 'must be 1 to 128 bytes of text without control characters', None, None),
-    "group_name": ('GROUP', 0, 0, 'must be 1 to 128 of A-Za-z0-9_.-', None, None),
-    "start_time": ('TIME', 0, 0, 'must be a time: now, +45s, -2h, RFC 3339 with a zone, or seconds since the epoch', None, None),
-    "stop_time": ('TIME', 0, 0, 'must be a time: now, +45s, -2h, RFC 3339 with a zone, or seconds since the epoch', None, None),
-    "timeout": ('TIMEOUT', 0, 315576000, 'must be a number of seconds > 0, at most ten years', None, None),
-    "repeats": ('COUNT', 0, 1000000000000000, 'must be a whole number >= 0 (0: without end)', 1, 'repeats'),
-    "period": ('SECONDS', 0, 10000000000, 'must be a number of seconds >= 0', 60, 'period'),
-    "prevent_drift": ('FLAG', 0, 1, 'must be true or false', False, 'drift'),
-    "retry_failed": ('COUNT', -1, 1000000000000000, 'must be a whole number >= -1 (-1: without end)', 0, 'retry'),
-    "retry_delay": ('SECONDS', 0, 10000000000, 'must be a number of seconds >= 0', None, 'delay'),
-    "retry_backoff": ('FACTOR', 1, 100, 'must be a number from 1 to 100', 1, 'backoff'),
-    "retry_max_delay": ('SECONDS', 0, 10000000000, 'must be a number of seconds >= 0', 3600, 'cap'),
-    "immediate": ('FLAG', 0, 1, 'must be true or false', False, 'level'),
-    "priority": ('COUNT', -100, 100, 'must be a whole number from -100 to 100', 0, 'level'),
-    "disabled": ('FLAG', 0, 1, 'must be true or false', False, 'disabled'),
-    "result_ttl": ('SECONDS', 0, 10000000000, 'must be a number of seconds >= 0', 86400, 'ttl'),
-    "discard_results": ('FLAG', 0, 1, 'must be true or false', False, 'discard'),
-    "cronline": ('CRON', 0, 0, 'must be five fields: minute hour day month weekday', None, None),
-    "timezone": ('ZONE', 0, 0, 'must be the name of a time zone, such as Europe/Rome', None, None),
-    "max_crashes": ('COUNT', -1, 1000000000000000, 'must be a whole number >= 1 (-1: without end)', 3, 'crashes'),
-    "depends_on": ('IDS', 0, 0, 'must be an array of up to 1000 ids, ID or GROUP/ID', [], None),
-    "on_dependency": ('DEPENDENCY', 0, 0, 'must be fail or run', 'fail', 'anyway'),
-    "broadcast": ('FLAG', 0, 1, 'must be true or false', False, 'cast'),
-    "sync_output": ('SECONDS', 0, 315576000, 'must be a number of seconds >= 0', 0, None),
-    "durability": ('DURABILITY', 0, 0, 'must be 1, 2, 3 or replicas=N with N from 1 to 100', 1, None),
-    "tags": ('TAGS', 0, 0, 'must be an array of up to 16 words, each 1 to 64 of A-Za-z0-9_.:/-', [], None),
-    "traceparent": ('TRACE', 0, 0, 'must be 00-TRACE-SPAN-FLAGS as W3C Trace Context has it', None, None),
-    "missed": ('MISSED', 0, 0, 'must be one, all or none', 'one', 'missed'),
-    "batch": ('BATCH', 0, 0, 'must be 1 to 64 of A-Za-z0-9_.:-', None, None),
-    "after_batch": ('BATCH', 0, 0, 'must be 1 to 64 of A-Za-z0-9_.:-', None, None),
-    "on_failure": ('FAILURE', 0, 0, 'must be next or end', 'end', 'onward'),
-    "limits": ('LIMITS', 0, 0, 'must be an array of up to three limits, each NAME or NAME/KEY of A-Za-z0-9_.-', [], None),
-    "unique": ('UNIQUE', 0, 0, 'must be true, or 1 to 128 visible characters of ASCII', False, 'unique'),
-    "unique_for": ('SECONDS', 0, 10000000000, 'must be a number of seconds >= 0', 0, 'hold'),
-    "on_duplicate": ('DUPLICATE', 0, 0, 'must be keep, refuse or replace', 'keep', 'dup'),
+
+class Field(NamedTuple):
+    """An option of a task."""
+
+    kind: str
+    error: str  # the message for a wrong value
+    least: int = 0
+    most: int = 0
+    default: Any = None
+    choices: tuple[str, ...] = ()  # a record stores the index of the word
+    rule: str | None = None  # its key in a state record
+
+
+FIELDS = {
+    'function': Field('FUNCTION', 'must be 1 to 128 of A-Za-z0-9_.:/-'),
+    'args': Field('ARRAY', 'must be a JSON array'),
+    'vars': Field('OBJECT', 'must be a JSON object'),
+    'id': Field('ID', 'must be 1 to 128 of A-Za-z0-9_.:-'),
+    'task_name': Field('LABEL', 'must be 1 to 128 bytes of text without control characters'),
+    'group_name': Field('GROUP', 'must be 1 to 128 of A-Za-z0-9_.-'),
+    'start_time': Field('TIME', 'must be a time: now, +45s, -2h, RFC 3339 with a zone, or seconds since the epoch'),
+    'stop_time': Field('TIME', 'must be a time: now, +45s, -2h, RFC 3339 with a zone, or seconds since the epoch'),
+    'timeout': Field('TIMEOUT', 'must be a number of seconds > 0, at most ten years', most=315576000),
+    'repeats': Field('COUNT', 'must be a whole number >= 0 (0: without end)', most=1000000000000000, default=1, rule='repeats'),
+    'period': Field('SECONDS', 'must be a number of seconds >= 0', most=10000000000, default=60, rule='period'),
+    'prevent_drift': Field('FLAG', 'must be true or false', default=False, rule='drift'),
+    'retry_failed': Field('COUNT', 'must be a whole number >= -1 (-1: without end)', least=-1, most=1000000000000000, default=0, rule='retry'),
+    'retry_delay': Field('SECONDS', 'must be a number of seconds >= 0', most=10000000000, rule='delay'),
+    'retry_backoff': Field('FACTOR', 'must be a number from 1 to 100', least=1, most=100, default=1, rule='backoff'),
+    'retry_max_delay': Field('SECONDS', 'must be a number of seconds >= 0', most=10000000000, default=3600, rule='cap'),
+    'immediate': Field('FLAG', 'must be true or false', default=False, rule='level'),
+    'priority': Field('COUNT', 'must be a whole number from -100 to 100', least=-100, most=100, default=0, rule='level'),
+    'disabled': Field('FLAG', 'must be true or false', default=False, rule='disabled'),
+    'result_ttl': Field('SECONDS', 'must be a number of seconds >= 0', most=10000000000, default=86400, rule='ttl'),
+    'discard_results': Field('FLAG', 'must be true or false', default=False, rule='discard'),
+    'cronline': Field('CRON', 'must be five fields: minute hour day month weekday'),
+    'timezone': Field('ZONE', 'must be the name of a time zone, such as Europe/Rome'),
+    'max_crashes': Field('COUNT', 'must be a whole number >= 1 (-1: without end)', least=-1, most=1000000000000000, default=3, rule='crashes'),
+    'depends_on': Field('IDS', 'must be an array of up to 1000 ids, ID or GROUP/ID', default=[]),
+    'on_dependency': Field('CHOICE', 'must be fail or run', default='fail', choices=('fail', 'run'), rule='anyway'),
+    'broadcast': Field('FLAG', 'must be true or false', default=False, rule='cast'),
+    'sync_output': Field('SECONDS', 'must be a number of seconds >= 0', most=315576000, default=0),
+    'durability': Field('DURABILITY', 'must be 1, 2, 3 or replicas=N with N from 1 to 100', default=1),
+    'tags': Field('TAGS', 'must be an array of up to 16 words, each 1 to 64 of A-Za-z0-9_.:/-', default=[]),
+    'traceparent': Field('TRACE', 'must be 00-TRACE-SPAN-FLAGS as W3C Trace Context has it'),
+    'missed': Field('CHOICE', 'must be one, all or none', default='one', choices=('one', 'all', 'none'), rule='missed'),
+    'batch': Field('BATCH', 'must be 1 to 64 of A-Za-z0-9_.:-'),
+    'after_batch': Field('BATCH', 'must be 1 to 64 of A-Za-z0-9_.:-'),
+    'on_failure': Field('CHOICE', 'must be next or end', default='end', choices=('end', 'next'), rule='onward'),
+    'limits': Field('LIMITS', 'must be an array of up to three limits, each NAME or NAME/KEY of A-Za-z0-9_.-', default=[]),
+    'unique': Field('UNIQUE', 'must be true, or 1 to 128 visible characters of ASCII', default=False, rule='unique'),
+    'unique_for': Field('SECONDS', 'must be a number of seconds >= 0', most=10000000000, default=0, rule='hold'),
+    'on_duplicate': Field('CHOICE', 'must be keep, refuse or replace', default='keep', choices=('keep', 'refuse', 'replace'), rule='dup'),
 }
+# The defaults that differ for a task with a cronline.
+CRONLINE_DEFAULTS = {'repeats': 0, 'on_failure': 'next'}
+# Options that need one of some others, and the message if all are missing.
+NEEDS = {'timezone': (('cronline',), 'has no meaning without a cronline'), 'on_dependency': (('depends_on', 'after_batch'), 'has no meaning without depends_on or after_batch')}
+# The options that the stored JSON has after the arguments, in their order.
+STORED = ('task_name', 'timeout', 'depends_on', 'cronline', 'timezone', 'tags', 'limits', 'traceparent', 'durability', 'sync_output', 'after_batch', 'batch')
+# Those of them that the script queue_task is told, and under which key.
+ANNOUNCED = {'cronline': 'cron', 'limits': 'limit', 'after_batch': 'behind', 'batch': 'batch'}
+# The options that a status shows after its own fields.
+SHOWN = ('timeout', 'repeats', 'period', 'prevent_drift', 'retry_failed', 'retry_delay', 'retry_backoff', 'retry_max_delay', 'immediate', 'priority', 'disabled', 'result_ttl', 'discard_results', 'cronline', 'timezone', 'max_crashes', 'depends_on', 'on_dependency', 'broadcast', 'sync_output', 'durability', 'tags', 'traceparent', 'missed', 'batch', 'after_batch', 'on_failure', 'limits', 'unique', 'unique_for', 'on_duplicate')
+# The counts of a status, and their keys in a state record.
+COUNTS = {'times_run': 'run', 'times_failed': 'failed'}

@@ -9,7 +9,7 @@ import json
 import math
 from typing import Any
 
-from ._generated import FIELDS
+from ._generated import COUNTS, FIELDS, SHOWN
 from ._seal import unseal
 from ._task import FUNCTION
 from ._text import span, time_write
@@ -18,7 +18,6 @@ ENDED = ("COMPLETED", "FAILED", "TIMEOUT", "STOPPED", "EXPIRED")
 CAST_MAX = 1000  # parts of a broadcast, as in lua/prelude.lua
 _AWAITS_SIGNAL = 2  # as in lua/prelude_steps.lua
 _EVIDENCE = ("exit_status", "signal", "max_rss_kb", "stderr", "worker_end")
-_WORDS = {"DEPENDENCY": ("fail", "run"), "FAILURE": ("end", "next")}
 
 
 class State:
@@ -140,6 +139,8 @@ def _reason(st: State, function: str, error: str | None, now_ms: int) -> str:
             return "waits for a signal"
         if st.next_ms > now_ms:
             return "due in " + span(st.next_ms - now_ms + 50)
+        if "limits" in st.rules and not st.rule("slot"):
+            return "waiting for its limits"
         return "waiting for a worker"
     if st.status == "RUNNING" and st.rule("stopping"):
         return "being stopped"
@@ -156,7 +157,7 @@ def _reason(st: State, function: str, error: str | None, now_ms: int) -> str:
 
 def _option(name: str, st: State, task: dict[str, Any]) -> Any:
     """Returns the option as it was given, or its default."""
-    kind, _, _, _, usual, rule = FIELDS[name]
+    kind, _, _, _, usual, choices, rule = FIELDS[name]
     if rule is None:
         return task.get(name, copy.copy(usual))
     if rule not in st.rules:
@@ -164,16 +165,12 @@ def _option(name: str, st: State, task: dict[str, Any]) -> Any:
     if kind == "UNIQUE":
         return st.rules[rule]
     n = float(st.rules[rule])
-    if kind == "MISSED":
-        return "all" if n == 1 else "none"
-    if kind == "DUPLICATE":
-        return "refuse" if n == 1 else "replace"
+    if choices:  # a number that no word has stands for the last word
+        return choices[int(n) if 0 <= n < len(choices) else -1]
     if rule == "level":  # the priority, and .5 for immediate
         return math.floor(n) if name == "priority" else n % 1 != 0
     if kind == "FLAG":
         return n != 0
-    if kind in _WORDS:
-        return _WORDS[kind][n != 0]
     n = n / 1000 if kind == "SECONDS" else n
     return int(n) if n.is_integer() else n
 
@@ -196,15 +193,14 @@ def status_dict(id: str, part: str, st: State, text: str, now_ms: int,
         "start_time": _time(st.rule("begin") or st.next_ms),
         "stop_time": _time(st.rule("expire")),
         "next_run_time": _time(after_ms), "last_run_time": _time(st.start_ms),
-        "times_run": st.rule("run"), "times_failed": st.rule("failed"),
+        **{name: st.rule(key) for name, key in COUNTS.items()},
         "worker": "" if st.worker == "-" else st.worker,
         "reason": _reason(st, function, error, now_ms),
     }
     if "locked" in task:
         status.update(args=None, vars=None, locked=task["locked"])
-    for name in FIELDS:
-        if name not in status:
-            status[name] = _option(name, st, task)
+    for name in SHOWN:
+        status[name] = _option(name, st, task)
     return status
 
 

@@ -14,13 +14,18 @@ from typing import Any
 from . import _cron, _json, _text
 from ._errors import Refused
 from ._generated import (
+    ANNOUNCED,
     ARGS_BYTES_MAX,
     CONTEXT_BYTES_MAX,
+    CRONLINE_DEFAULTS,
     DEPENDS_MAX,
     FIELDS,
+    NEEDS,
+    STORED,
     TAGS_MAX,
     TASK_LIMITS_MAX,
     WORD_BYTES_MAX,
+    Field,
 )
 from ._seal import Keys
 
@@ -30,10 +35,6 @@ _ID = r"[A-Za-z0-9_.:-]{1,128}"
 _TIME_RANGE = "must be a time in the years 1970 to 9999"
 _TIME_DIGITS = ("as a number it needs all ten digits of seconds since the "
                 "epoch; write +60s for a delay")
-# Members of the stored JSON, in their order, besides args, vars and context.
-_STORED = ("task_name", "timeout", "depends_on", "cronline", "timezone", "tags",
-           "limits", "traceparent", "durability", "sync_output",
-           "after_batch", "batch")  # batch last: then it needs no record
 
 Options = dict[str, Any]
 _Reader = Callable[[Any, float, float], Any]
@@ -200,32 +201,33 @@ _READERS: dict[str, _Reader] = {
     "OBJECT": _json_text(dict), "TIME": _time, "TIMEOUT": _timeout,
     "SECONDS": _seconds, "COUNT": _count, "FACTOR": _factor, "FLAG": _flag,
     "IDS": _list("(%s/)?%s" % (GROUP.pattern, _ID), DEPENDS_MAX),
-    "CRON": _cronline, "ZONE": _zone, "DEPENDENCY": _matching("fail|run"),
-    "FAILURE": _matching("next|end"), "DURABILITY": _durability,
+    "CRON": _cronline, "ZONE": _zone, "DURABILITY": _durability,
     "TAGS": _list("[A-Za-z0-9_.:/-]{1,64}", TAGS_MAX),
     "LIMITS": _list("(?=.{1,128}$)[A-Za-z0-9_.-]+(/[A-Za-z0-9_.:@-]+)?",
                     TASK_LIMITS_MAX),
     "BATCH": _matching("[A-Za-z0-9_.:-]{1,64}"),
     "TRACE": _matching(  # W3C Trace Context, version 00: no id is all zeros
         r"00-(?!0{32})[0-9a-f]{32}-(?!0{16})[0-9a-f]{16}-[0-9a-f]{2}"),
-    "MISSED": _matching("one|all|none"),
-    "UNIQUE": _unique, "DUPLICATE": _matching("keep|refuse|replace"),
+    "UNIQUE": _unique,
 }
+# For each option: its reader, its range, and the message for a wrong value.
+_CHECKS = {name: (_matching("|".join(map(re.escape, field.choices)))
+                  if field.choices else _READERS[field.kind],
+                  field.least, field.most, field.error)
+           for name, field in FIELDS.items()}
 
 
 def _compare(f: Options, given: Mapping[str, Any],
              errors: dict[str, str]) -> None:
     """Refuses values that are right alone, but not together."""
-    if "timezone" in f and "cronline" not in given:
-        errors["timezone"] = "has no meaning without a cronline"
+    for name, (others, text) in NEEDS.items():
+        if name in f and given.keys().isdisjoint(others):
+            errors[name] = text
     if f.get("missed", "one") != "one" and \
             ("cronline" not in given or f.get("broadcast")):
         errors["missed"] = "needs a cronline, and no broadcast"
     if "batch" in f and f["batch"] == f.get("after_batch"):
         errors["after_batch"] = "must not be the batch of the task"
-    if "on_dependency" in f and not {"depends_on", "after_batch"} & set(given):
-        errors["on_dependency"] = ("has no meaning without depends_on or "
-                                   "after_batch")
     if f.get("on_failure") == "next" and "cronline" not in given and \
             f.get("repeats", 1) == 1:
         errors["on_failure"] = ("next has no meaning for a task that does not "
@@ -233,7 +235,7 @@ def _compare(f: Options, given: Mapping[str, Any],
     if "on_duplicate" in f and not f.get("unique") and not f.get("unique_for"):
         errors["on_duplicate"] = "has no meaning without unique or unique_for"
     if f.get("max_crashes") == 0:
-        errors["max_crashes"] = FIELDS["max_crashes"][3]
+        errors["max_crashes"] = FIELDS["max_crashes"].error
     if f.get("broadcast") and f.get("limits"):
         errors["limits"] = "have no meaning for a broadcast"
     if f.get("broadcast") and len(f.get("id", "")) > 120:
@@ -251,9 +253,9 @@ def _each_read(given: Mapping[str, Any], errors: dict[str, str]) -> Options:
         if field not in FIELDS:
             errors[str(name)] = "unknown option"
             continue
-        kind, least, most, text, _, _ = FIELDS[field]
+        read, least, most, text = _CHECKS[field]
         try:
-            f[field] = _READERS[kind](value, least, most)
+            f[field] = read(value, least, most)
         except Wrong as why:
             errors[name] = str(why) or text
         if field != name and given.get(field, value) != value:
@@ -317,32 +319,30 @@ def _context(values: Mapping[str, Any], index: int) -> str:
     return text
 
 
+def _rule_value(field: Field, value: Any) -> str:
+    if field.choices:
+        return str(field.choices.index(value))
+    if field.kind == "UNIQUE":
+        return str(value)
+    number = round(value * 1000) if field.kind == "SECONDS" else value
+    return ("%.5f" % number).rstrip("0").rstrip(".")
+
+
 def _rules(f: Options) -> str:
-    """Writes KEY=NUMBER for what differs from the defaults, and unique=KEY."""
-    if "cronline" in f:
-        f = {"repeats": 0, "on_failure": "next", **f}
+    """Writes KEY=VALUE for each rule that differs from its default."""
+    if "cronline" in f:  # the script is told only that there is one
+        f = {**CRONLINE_DEFAULTS, **f, "cronline": "1"}
     if f.get("immediate"):  # half a step above its priority
         f = {**f, "immediate": False, "priority": f.get("priority", 0) + 0.5}
-    rules = ["cron=1"] if "cronline" in f else []
+    rules = []
     for name, value in f.items():
-        kind, _, _, _, usual, rule = FIELDS[name]
-        if kind == "UNIQUE":
-            rules += ["unique=%s" % value] if value else []
-        elif kind == "DUPLICATE":
-            rules += ["dup=%d" % ("keep", "refuse", "replace").index(value)
-                      ] if value != usual else []
-        elif kind == "MISSED" and value != usual:
-            rules.append("missed=%d" % (1 if value == "all" else 2))
-        elif rule and value != usual:
-            number = (round(value * 1000) if kind == "SECONDS" else
-                      value if kind in ("COUNT", "FACTOR") else 1)
-            rules.append("%s=%s" % (rule, ("%.5f" % number).rstrip("0")
-                                    .rstrip(".")))
-    rules += ["limit=" + name for name in f.get("limits", [])]
-    if "after_batch" in f:
-        rules.append("behind=" + f["after_batch"])
-    if "batch" in f:
-        rules.append("batch=" + f["batch"])
+        field = FIELDS[name]
+        if field.rule and value != field.default:
+            rules.append("%s=%s" % (field.rule, _rule_value(field, value)))
+    for name in ANNOUNCED:
+        if name in f:
+            values = f[name] if isinstance(f[name], list) else [f[name]]
+            rules += ["%s=%s" % (ANNOUNCED[name], value) for value in values]
     return " ".join(rules)
 
 
@@ -355,8 +355,8 @@ def _stored(f: Options) -> bytes:
     """Writes what Redis keeps: the function, and the rest as JSON."""
     members = (['"sealed":"%s"' % f["sealed"]] if "sealed" in f
                else _arguments(f))
-    members += ['"%s":%s' % (name, _json.dumps(f[name])) for name in _STORED
-                if name in f and f[name] != FIELDS[name][4]
+    members += ['"%s":%s' % (name, _json.dumps(f[name])) for name in STORED
+                if name in f and f[name] != FIELDS[name].default
                 and (name != "task_name" or f[name] != f["function"])]
     return ("%s {%s}" % (f["function"], ",".join(members))).encode("utf-8")
 

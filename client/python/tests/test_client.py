@@ -168,6 +168,13 @@ class Queueing(WithServer):
                     self.assertEqual(mine[1]["next_run_time"],
                                      theirs[1]["next_run_time"])
 
+    def test_both_say_that_a_task_waits_for_its_limits(self):
+        self.server.stint("limit", "one", "--running", "1")
+        for id in "first", "second":
+            self.client.queue_task("f", id=id, limits=["one"])
+        self.assertEqual(self.assert_alike("second")["reason"],
+                         "waiting for its limits")
+
     def test_both_show_the_same(self):
         self.client.queue_task("f", **OPTIONS)
         got = self.assert_alike("all")
