@@ -306,6 +306,13 @@ TEST(test_only_due_tasks_count_on_free_slots)
            TASK("b", "limit=api"), TASK("c", "limit=api"));
 }
 
+TEST(test_tasks_beyond_a_lowered_limit_count_as_waiting)
+{
+    queue_backlog("limit=api");
+    ASK("set_limit", "api", "running", "1", "waiting", "5");
+    EXPECT_START("0 STATE limits ", "queue_task", "0", TASK("g", "limit=api"));
+}
+
 /* ---- why ------------------------------------------------------------------ */
 
 static void why_ends(const char *id, const char *end)

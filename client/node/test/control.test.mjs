@@ -158,6 +158,20 @@ test('why at a limit', {skip}, async () => {
     }
 });
 
+test('a key keeps its order', {skip}, async () => {
+    await server.stint('limit', 'turn', '--running', '1', '--group', 'turns');
+    // Redis notes each limit without settings that a task passes.
+    await client.queueTasks(['o1', 'o2', 'o3'].map((id, n) =>
+        ({id, function: 'f', group: 'turns', limits: ['turn', id], start_time: 1700000000 + n})));
+    await client.stopTask('o1');
+    await client.requeueTask('o1');
+    await client.act('disable', {group: 'turns'});
+    assert.doesNotMatch(await server.cli('ZRANGE', '{stint:turns}:unset', '0', '-1'), /o3/);
+    await client.act('enable', {group: 'turns'});
+    assert.match((await client.why('o1')).reason, /Task o2 keeps a slot/);
+    await client.act('delete', {group: 'turns'});
+});
+
 test('why names troubles', {skip}, async () => {
     const call = (verb, key, ...args) =>
         server.cli('FCALL', `stint_${verb}`, '1', key, '1', '0', ...args);

@@ -2,6 +2,7 @@
 """Search, why, events, groups and workers give what the program prints."""
 import json
 import re
+from unittest import mock
 
 import stint
 from test_calling import worker_start
@@ -32,6 +33,28 @@ class Control(WithServer):
         c.requeue_task("k2")
         self.assertEqual(c.task_status("k2")["reason"], "waits for 1 task")
         c.act("delete", function="kin")
+
+    def test_a_key_keeps_its_order(self):
+        c = self.client
+        c.set_limit("turn", running=1)
+        for n, id in enumerate(["o1", "o2", "o3"]):
+            c.queue_task("turn", id=id, limits=["turn"],
+                         start_time=1700000000 + n)
+        c.stop_task("o1")
+        c.requeue_task("o1")
+        ready, disable = [], c.disable_task
+
+        def disable_and_look(id, group):
+            disable(id, group=group)
+            ready.append(c.limits(limit="turn")[0]["tasks_ready"])
+
+        with mock.patch.object(c, "disable_task", disable_and_look):
+            c.act("disable", function="turn")
+        self.assertEqual(ready[1:], [0, 0])
+        c.act("enable", function="turn")
+        self.assertIn("Task o2 keeps a slot", c.why("o1")["reason"])
+        c.act("delete", function="turn")
+        c.delete_limit("turn")
 
     def test_dependents(self):
         c, ids = self.client, ["d1", "d2", "d3"]
