@@ -70,7 +70,7 @@ static int act_is(const struct acting *a, enum change_id id)
 
 static int act_dooms(const struct acting *a)
 {
-    return a->order.change->frees || act_is(a, CHANGE_DISABLE);
+    return a->order.change->postpones != NULL;
 }
 
 static int act_is_dooming(const struct acting *a)
@@ -177,7 +177,7 @@ static enum script_id act_args(const struct acting *a, const struct act_task *t,
     args_init(args);
     args_add_str(args, t->id);
     args_add_i64(args, act_doom_ms(a));
-    args_add_str(args, a->order.change->frees ? "doom" : "line");
+    args_add_str(args, a->order.change->postpones);
     return SCRIPT_POSTPONE_TASK;
 }
 

@@ -4,33 +4,16 @@
 // too. So these changes first doom the tasks that wait: see lua/postpone_task.lua.
 import {randomBytes} from 'node:crypto';
 
+import {ACTIONS} from './actions.js';
 import {StintError} from './errors.js';
 import {namesCheck} from './names.cjs';
 import {valuesRead} from './options.js';
 import {byQueueing, dependentsFind, requeueAll} from './requeue.js';
 import {filterRead, searchPages} from './search.js';
-import {ENDED} from './status.js';
 
 const POSTPONE_MS = 600000;
 const FLIGHT = 100; // calls at once
-const LIVE = ['QUEUED', 'ASSIGNED', 'RUNNING'];
 const REFUSALS = ['NOTFOUND', 'STATE', 'EXISTS'];
-
-// As core/task/changes.c. done: the states in which a repeated call finds its task.
-/** @type {Record<string, {verb: import('./verbs.js').Verb, states: string[],
- *     done?: string[], dooms?: string, isDue?: (task: any, options: any) => boolean}>} */
-export const CHANGES = {
-    'stop': {verb: 'stop_task', states: LIVE, done: ['STOPPED'], dooms: 'doom'},
-    'requeue': {verb: 'requeue_task', states: ENDED, done: LIVE},
-    'delete': {verb: 'delete_task', states: ['QUEUED', ...ENDED], done: ['GONE'],
-               dooms: 'doom'},
-    'enable': {verb: 'enable_task', states: LIVE, isDue: (t) => t.disabled},
-    'disable': {verb: 'disable_task', states: LIVE, isDue: (t) => !t.disabled,
-                dooms: 'line'},
-    'priority': {verb: 'set_priority', states: LIVE,
-                 isDue: (t, options) => t.priority !== options.priority},
-    'run-now': {verb: 'run_now', states: ['QUEUED'], isDue: (t) => !t.disabled,
-                done: ['ASSIGNED', 'RUNNING', 'COMPLETED', 'FAILED', 'TIMEOUT']}};
 
 /** @param {number} priority */
 export function priorityWord(priority) {
@@ -86,12 +69,14 @@ function keepersFirst(a, b) {
  * @param {string} action */
 export async function act(caller, groups, action, given, options) {
     namesCheck(options, ['priority', 'reset', 'dependents', 'dry_run']);
-    if (!Object.hasOwn(CHANGES, action))
+    if (!Object.hasOwn(ACTIONS, action))
         throw new StintError('INVALID',
-                             `action: must be ${Object.keys(CHANGES).join(', ')}`);
+                             `action: must be ${Object.keys(ACTIONS).join(', ')}`);
     if (options.dependents && action !== 'requeue')
         throw new StintError('INVALID', 'dependents: is for the action requeue');
-    const {verb, states, done, dooms, isDue} = CHANGES[action];
+    const {verb, states, doneIn, postpones} = ACTIONS[action];
+    const skips = Object.entries(
+        action === 'priority' ? {priority: options.priority} : ACTIONS[action].skips);
     const args = action === 'priority' ? [priorityWord(options.priority)]
         : action === 'requeue'
             ? [options.reset ? '1' : '0', String(randomBytes(6).readUIntBE(0, 6))] : [];
@@ -112,7 +97,7 @@ export async function act(caller, groups, action, given, options) {
     for await (const {rows, scanned} of searchPages(caller, groups, f)) {
         sum.scanned += scanned;
         for (const {part, task, st} of rows)
-            if (!task.id.includes('@') && (isDue?.(task, options) ?? true))
+            if (!task.id.includes('@') && skips.every(([key, value]) => task[key] !== value))
                 found.set(`${part}/${task.id}`, {part, id: task.id, st});
     }
     const rows = [...found.values()].sort(action === 'enable' ? keepersFirst : byQueueing);
@@ -123,14 +108,14 @@ export async function act(caller, groups, action, given, options) {
     sum.matched = rows.length + dependents.length;
     if (options.dry_run)
         return sum;
-    if (dooms) {
+    if (postpones) {
         const until = String(await caller.nowMs() + POSTPONE_MS);
-        await attemptAll(caller, rows.filter(mayWait), 'postpone_task', [until, dooms]);
+        await attemptAll(caller, rows.filter(mayWait), 'postpone_task', [until, postpones]);
     }
     sum.failed = action === 'requeue'
         ? (await requeueAll(caller, groups, refs, args, dependents,
             new Set(refs.filter((_, i) => !rows[i].st.rules.parents)))).length
-        : await attemptAll(caller, rows, verb, args, done);
+        : await attemptAll(caller, rows, verb, args, doneIn);
     sum.done = sum.matched - sum.failed;
     return sum;
 }

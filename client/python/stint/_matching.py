@@ -8,22 +8,13 @@ import contextlib
 from collections.abc import Callable, Mapping
 from typing import Any
 
+from ._actions import ACTIONS
 from ._batches import POSTPONE_MS
 from ._errors import Error, NotFound, Refused, StateError
 from ._link import Link
 from ._requeue import dependents_find, order_of, requeue_all
 from ._search import search
-from ._status import ENDED, State
-
-_OPEN = ("QUEUED", "ASSIGNED", "RUNNING")
-# The client's method for each action, and the states that it is for.
-ACTIONS = {"stop": ("stop_task", _OPEN), "requeue": ("requeue_task", ENDED),
-           "delete": ("delete_task", ("QUEUED", *ENDED)),
-           "enable": ("enable_task", _OPEN), "disable": ("disable_task", _OPEN),
-           "priority": ("set_priority", _OPEN),
-           "run-now": ("run_now", ("QUEUED",))}
-_DOOMS = {"stop": "doom", "delete": "doom", "disable": "line"}
-_DISABLED = {"enable": True, "disable": False, "run-now": False}
+from ._status import State
 
 
 def _may_wait(st: State) -> bool:
@@ -35,7 +26,7 @@ def act(link: Link, action: str, filter: Mapping[str, Any],
         change: Callable[..., Any] | None, reset: bool,
         dependents: bool) -> dict[str, int]:
     """change None: only counts."""
-    states = ACTIONS[action][1]
+    _, states, _, skips, postpones = ACTIONS[action]
     if not any(filter.values()):
         raise Refused({"filter": "is required"})
     for name, value in filter.items():
@@ -48,7 +39,7 @@ def act(link: Link, action: str, filter: Mapping[str, Any],
                                           "keeps" in st.rules)
              for t, st in search(link, filter, sweeps=True)
              if st.status in states and "@" not in t["id"]
-             and _DISABLED.get(action) in (None, t["disabled"])}
+             and all(t[field] != value for field, value in skips.items())}
     if action == "enable":  # the search finds the others in their order
         keys = sorted(found, key=lambda key: not found[key][2])
     else:
@@ -61,12 +52,12 @@ def act(link: Link, action: str, filter: Mapping[str, Any],
     if action == "requeue":
         failed = len(requeue_all(link, refs, reset, more))
         return {**counts, "done": counts["matched"] - failed, "failed": failed}
-    if action in _DOOMS:
+    if postpones:
         until = link.now_ms() + POSTPONE_MS
         for group, id in (key for key in keys if found[key][1]):
             with contextlib.suppress(NotFound, StateError):
                 link.call("postpone_task", link.route(group, id), id, until,
-                          _DOOMS[action])
+                          postpones)
     for group, id in keys:
         try:
             change(id, group=group)
