@@ -584,13 +584,14 @@ static void reaper_on_wake(const struct redisReply *reply,
     reaper_saw_clock(r, g->name, redis_us, now_ms);
     g->due = 0;
     int64_t wait_ms = r->period_ms;
-    for (size_t i = 1; i <= 4; i++) {
+    for (size_t i = WAKE_REPLY_EXPIRE; i <= WAKE_REPLY_FIRE; i++) {
         int64_t at_ms = reply_i64(reply, i);
         size_t len;
         reply_str(reply, i, &len);
         if (len == 0)
             continue; /* none */
-        if (i == 4 && at_ms <= redis_ms && now_ms < g->fire_mono_ms)
+        if (i == WAKE_REPLY_FIRE && at_ms <= redis_ms &&
+            now_ms < g->fire_mono_ms)
             continue;
         if (at_ms < redis_ms)
             g->due |= 1 << (i - 1);
@@ -600,17 +601,17 @@ static void reaper_on_wake(const struct redisReply *reply,
     int64_t held_ms = reaper_holds_until(g, now_ms) - now_ms;
     if (g->due & DUTY_RECOVER && held_ms > 0 && held_ms < wait_ms)
         wait_ms = held_ms;
-    if (reply_i64(reply, 5) > reaper_retains(g))
+    if (reply_i64(reply, WAKE_REPLY_RETAINED) > reaper_retains(g))
         g->due |= DUTY_PRUNE;
-    if (reply_i64(reply, 6) > 0)
+    if (reply_i64(reply, WAKE_REPLY_MESSAGES) > 0)
         g->due |= DUTY_DELIVER;
-    if (reply_i64(reply, 7) > 0)
+    if (reply_i64(reply, WAKE_REPLY_ENDINGS) > 0)
         g->due |= DUTY_SETTLE;
     size_t word_len, lease_len;
-    reply_str(reply, 2, &lease_len);
-    reaper_plan_sample(g, reply_str(reply, 8, &word_len), redis_ms, now_ms,
-                       &wait_ms);
-    reaper_had_parts(r, g, reply_i64(reply, 9));
+    reply_str(reply, WAKE_REPLY_RECOVER, &lease_len);
+    reaper_plan_sample(g, reply_str(reply, WAKE_REPLY_ACTIVITY, &word_len),
+                       redis_ms, now_ms, &wait_ms);
+    reaper_had_parts(r, g, reply_i64(reply, WAKE_REPLY_PARTS));
     if (lease_len == 0 && reaper_is_former(r, g))
         wait_ms = FORMER_AGAIN * r->period_ms;
     g->look_mono_ms = now_ms + wait_ms;

@@ -96,6 +96,46 @@ enum script_id {
     SCRIPT_N
 };
 
+/* begin generated: positions (schema/verbs/) */
+/* The positions in the reply of stats. */
+enum {
+    STATS_REPLY_QUEUED = 1,
+    STATS_REPLY_PARKED = 2,
+    STATS_REPLY_DISABLED = 3,
+    STATS_REPLY_ASSIGNED = 4,
+    STATS_REPLY_RUNNING = 5,
+    STATS_REPLY_DUE = 6,
+    STATS_REPLY_COMPLETED = 7,
+    STATS_REPLY_FAILED = 8,
+    STATS_REPLY_TIMEOUT = 9,
+    STATS_REPLY_STOPPED = 10,
+    STATS_REPLY_EXPIRED = 11,
+    STATS_REPLY_RETAINED = 12,
+    STATS_REPLY_OLDEST_DUE = 13,
+    STATS_REPLY_WORKERS = 14,
+    STATS_REPLY_NEXT_DUE = 15,
+    STATS_REPLY_WAITING = 16,
+    STATS_REPLY_BROADCASTS = 17,
+    STATS_REPLY_PAUSED = 18,
+    STATS_REPLY_EVENTS = 19,
+    STATS_REPLY_PARTS = 20,
+    STATS_REPLY_DORMANT = 21,
+};
+
+/* The positions in the reply of wake. */
+enum {
+    WAKE_REPLY_EXPIRE = 1,
+    WAKE_REPLY_RECOVER = 2,
+    WAKE_REPLY_PRUNE = 3,
+    WAKE_REPLY_FIRE = 4,
+    WAKE_REPLY_RETAINED = 5,
+    WAKE_REPLY_MESSAGES = 6,
+    WAKE_REPLY_ENDINGS = 7,
+    WAKE_REPLY_ACTIVITY = 8,
+    WAKE_REPLY_PARTS = 9,
+};
+/* end generated: positions */
+
 /* reply: an array with at least one element, or NULL and err. Every call can be
  * repeated safely. After NOSCRIPT call again: the scripts were missing, and are
  * being loaded. */

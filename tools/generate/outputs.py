@@ -77,5 +77,6 @@ OUTPUTS: list[Output] = [
     Output('docs/stint.1', docs_actions.commands, 'actions'),
     Output('docs/libstint.3', docs_actions.functions, 'actions'),
     Output('docs/scheduling.md', docs_actions.table, 'actions'),
+    Output('core/redis/script.h', c_verbs.positions, 'positions'),
     Output(openapi.PATH, openapi.write),
 ]

@@ -21,10 +21,16 @@ class Verb:
     words: dict[str, str]  # with those that it shares with other verbs
     key: str = 'group'
     refuses: list[str] = dataclasses.field(default_factory=list)
+    positions: list[str] = dataclasses.field(default_factory=list)
 
     def named_words(self) -> list[pattern.Word]:
         return [word for form in self.arguments + self.reply
                 for word in pattern.words(form) if word.name]
+
+    def reply_positions(self) -> dict[str, int]:
+        """Numbers the values of the reply. Redis's time is at position 0."""
+        return {word.name.upper(): i
+                for i, word in enumerate(pattern.words(self.reply[0]), 1)}
 
 
 def forms(given: str | list[str]) -> list[pattern.Pattern]:

@@ -26,14 +26,16 @@ static void on_stats(const struct redisReply *reply,
         call_failed(g->worker, g, err, "stats");
         return;
     }
-    g->count.left = reply_i64(reply, 1) + reply_i64(reply, 4) +
-                    reply_i64(reply, 5) +
-                    reply_i64(reply, 17);  /* queued, held, and broadcasts */
-    g->count.left -= reply_i64(reply, 21); /* these wait for a signal */
-    g->count.unknown = reply_i64(reply, 2);
-    g->count.waiting = reply_i64(reply, 16);
+    g->count.left = reply_i64(reply, STATS_REPLY_QUEUED) +
+                    reply_i64(reply, STATS_REPLY_ASSIGNED) +
+                    reply_i64(reply, STATS_REPLY_RUNNING) +
+                    reply_i64(reply, STATS_REPLY_BROADCASTS);
+    /* Dormant tasks wait for a signal. */
+    g->count.left -= reply_i64(reply, STATS_REPLY_DORMANT);
+    g->count.unknown = reply_i64(reply, STATS_REPLY_PARKED);
+    g->count.waiting = reply_i64(reply, STATS_REPLY_WAITING);
     g->count.ended = 0;
-    for (size_t i = 7; i < 12; i++)
+    for (size_t i = STATS_REPLY_COMPLETED; i <= STATS_REPLY_EXPIRED; i++)
         g->count.ended += reply_i64(reply, i);
     worker_wake(g->worker);
 }

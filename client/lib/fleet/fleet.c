@@ -361,24 +361,31 @@ int stint_command(stint *s, const char *verb,
  * each part; all other counts are summed. */
 static void stats_add(struct stint_stats *t, const struct redisReply *r)
 {
-    int64_t *const counts[] = {&t->queued,    &t->unknown, &t->disabled,
-                               &t->assigned,  &t->running, &t->due,
-                               &t->completed, &t->failed,  &t->timeout,
-                               &t->stopped,   &t->expired, &t->retained};
-    for (size_t i = 0; i < sizeof(counts) / sizeof(counts[0]); i++)
-        *counts[i] += reply_i64(r, 1 + i);
-    int64_t oldest = reply_i64(r, 13), now_ms = reply_i64(r, 0) / 1000;
+    t->queued += reply_i64(r, STATS_REPLY_QUEUED);
+    t->unknown += reply_i64(r, STATS_REPLY_PARKED);
+    t->disabled += reply_i64(r, STATS_REPLY_DISABLED);
+    t->assigned += reply_i64(r, STATS_REPLY_ASSIGNED);
+    t->running += reply_i64(r, STATS_REPLY_RUNNING);
+    t->due += reply_i64(r, STATS_REPLY_DUE);
+    t->completed += reply_i64(r, STATS_REPLY_COMPLETED);
+    t->failed += reply_i64(r, STATS_REPLY_FAILED);
+    t->timeout += reply_i64(r, STATS_REPLY_TIMEOUT);
+    t->stopped += reply_i64(r, STATS_REPLY_STOPPED);
+    t->expired += reply_i64(r, STATS_REPLY_EXPIRED);
+    t->retained += reply_i64(r, STATS_REPLY_RETAINED);
+    int64_t oldest = reply_i64(r, STATS_REPLY_OLDEST_DUE);
+    int64_t now_ms = reply_i64(r, 0) / 1000;
     if (oldest != 0 && now_ms - oldest > t->oldest_due_ms)
         t->oldest_due_ms = now_ms - oldest;
-    if (reply_i64(r, 14) > t->workers)
-        t->workers = reply_i64(r, 14);
-    t->waiting += reply_i64(r, 16);
-    t->broadcasts += reply_i64(r, 17);
-    if (reply_i64(r, 18) > t->paused)
-        t->paused = reply_i64(r, 18);
+    if (reply_i64(r, STATS_REPLY_WORKERS) > t->workers)
+        t->workers = reply_i64(r, STATS_REPLY_WORKERS);
+    t->waiting += reply_i64(r, STATS_REPLY_WAITING);
+    t->broadcasts += reply_i64(r, STATS_REPLY_BROADCASTS);
+    if (reply_i64(r, STATS_REPLY_PAUSED) > t->paused)
+        t->paused = reply_i64(r, STATS_REPLY_PAUSED);
     size_t len;
-    reply_str(r, 19, &len);
-    t->events = len > 0 ? reply_i64(r, 19) : -1;
+    reply_str(r, STATS_REPLY_EVENTS, &len);
+    t->events = len > 0 ? reply_i64(r, STATS_REPLY_EVENTS) : -1;
 }
 
 /* *counted: see parts.h; NULL: it is not part 0. */

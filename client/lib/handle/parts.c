@@ -67,7 +67,7 @@ int parts_learn_counted(struct stint *s, const char *group,
                         const struct redisReply *r)
 {
     struct group_known *row = parts_row(s, group);
-    int most = (int)reply_i64(r, 20);
+    int most = (int)reply_i64(r, STATS_REPLY_PARTS);
     if (row == NULL)
         return parts_of(s, group);
     row->counted = most <= PARTS_MAX ? most : PARTS_MAX;

@@ -38,6 +38,7 @@ import {signalEncode} from './step_value.js';
 import {cronStart, taskMake, taskSeal, taskTrace} from './task.js';
 import {timeWrite} from './time.js';
 import {traceQueue} from './trace.js';
+import {STATS_REPLY as AT} from './verbs.js';
 import {Watches} from './watch.js';
 import {whyRead} from './why.js';
 
@@ -45,9 +46,10 @@ const LIST_STEP = 200; // tasks a call
 // The counts of a group, in the order of the reply of stats.lua.
 const WORKER_COUNTS = ['reconnects', 'leases_lost', 'outbox', 'calls',
     'calls_us', 'reaped', 'reaper_calls', 'rss_kb'];
-const COUNTS = ['queued', 'unknown', 'disabled', 'assigned', 'running', 'due',
-                'completed', 'failed', 'timeout', 'stopped', 'expired',
-                'retained'];
+const COUNTS = {
+    queued: AT.QUEUED, unknown: AT.PARKED, disabled: AT.DISABLED, assigned: AT.ASSIGNED,
+    running: AT.RUNNING, due: AT.DUE, completed: AT.COMPLETED, failed: AT.FAILED,
+    timeout: AT.TIMEOUT, stopped: AT.STOPPED, expired: AT.EXPIRED, retained: AT.RETAINED};
 
 function notFound(id) {
     return new StintError('NOTFOUND', `there is no task ${id}`);
@@ -446,7 +448,7 @@ export class Client {
         const rows = [];
         for (const name of await this.#groups.wanted(groupOf(options))) {
             const row = {
-                group: name, ...Object.fromEntries(COUNTS.map((key) => [key, 0])),
+                group: name, ...Object.fromEntries(Object.keys(COUNTS).map((key) => [key, 0])),
                 workers: 0, waiting: 0, broadcasts: 0, oldest_due_ms: 0,
                 paused: false};
             // A group that had more parts keeps their counts there.
@@ -455,15 +457,16 @@ export class Client {
                 const reply = await this.#caller.call('stats',
                                                       partName(name, k), []);
                 const n = reply.map(Number);
-                parts = Math.max(parts, n[20] ?? 0);
-                COUNTS.forEach((key, i) => { row[key] += n[1 + i]; });
-                if (n[13] !== 0)
+                parts = Math.max(parts, n[AT.PARTS] ?? 0);
+                for (const [key, at] of Object.entries(COUNTS))
+                    row[key] += n[at];
+                if (n[AT.OLDEST_DUE] !== 0)
                     row.oldest_due_ms = Math.max(row.oldest_due_ms,
-                                                 replyMs(reply) - n[13]);
-                row.workers = Math.max(row.workers, n[14]);
-                row.waiting += n[16];
-                row.broadcasts += n[17];
-                row.paused ||= n[18] > 0;
+                                                 replyMs(reply) - n[AT.OLDEST_DUE]);
+                row.workers = Math.max(row.workers, n[AT.WORKERS]);
+                row.waiting += n[AT.WAITING];
+                row.broadcasts += n[AT.BROADCASTS];
+                row.paused ||= n[AT.PAUSED] > 0;
             }
             rows.push(row);
         }
@@ -539,9 +542,10 @@ export class Client {
         const rows = (await this.#callParts('stats', {group}, []))
             .map((reply) => reply.map(Number));
         const breaker = await this.breakers({group});
-        return {group, parts: rows.length, paused: rows[0][18] > 0,
-                each: rows.map((n, part) => ({part, queued: n[1], assigned: n[4],
-                                              running: n[5], retained: n[12]})),
+        return {group, parts: rows.length, paused: rows[0][AT.PAUSED] > 0,
+                each: rows.map((n, part) => ({
+                    part, queued: n[AT.QUEUED], assigned: n[AT.ASSIGNED],
+                    running: n[AT.RUNNING], retained: n[AT.RETAINED]})),
                 ...breaker.failures > 0 && {breaker}};
     }
 

@@ -15,4 +15,28 @@
  *     'fleet_audit' | 'fleet_add_audit' | 'fsck' | 'repair' | 'fsck_keys' |
  *     'repair_keys' | 'repair_parents' | 'fsck_batches' | 'repair_batch' |
  *     'quarantine'} Verb */
-export {};
+
+// The positions in the reply of stats.
+export const STATS_REPLY = {
+    QUEUED: 1,
+    PARKED: 2,
+    DISABLED: 3,
+    ASSIGNED: 4,
+    RUNNING: 5,
+    DUE: 6,
+    COMPLETED: 7,
+    FAILED: 8,
+    TIMEOUT: 9,
+    STOPPED: 10,
+    EXPIRED: 11,
+    RETAINED: 12,
+    OLDEST_DUE: 13,
+    WORKERS: 14,
+    NEXT_DUE: 15,
+    WAITING: 16,
+    BROADCASTS: 17,
+    PAUSED: 18,
+    EVENTS: 19,
+    PARTS: 20,
+    DORMANT: 21,
+};

@@ -8,6 +8,7 @@ from typing import Any
 from ._errors import Error, NotFound
 from ._link import Link
 from ._text import part_name, time_write
+from ._verbs import StatsReply as At
 from ._verbs import Verb
 
 Rows = list[dict[str, Any]]
@@ -16,11 +17,12 @@ SPREAD_TRIES = 20  # of others' changes in a row
 _NUMBERS = ("pid", "concurrency", "running", "skew_ms", "reconnects",
             "leases_lost", "outbox", "calls", "calls_us", "reaped",
             "reaper_calls", "rss_kb")
-# Their places in the reply of stats.lua.
-_COUNTS = {"queued": 1, "due": 6, "unknown": 2, "disabled": 3, "waiting": 16,
-           "broadcasts": 17, "assigned": 4, "running": 5, "completed": 7,
-           "failed": 8, "timeout": 9, "stopped": 10, "expired": 11,
-           "retained": 12}
+_COUNTS = {"queued": At.QUEUED, "due": At.DUE, "unknown": At.PARKED,
+           "disabled": At.DISABLED, "waiting": At.WAITING,
+           "broadcasts": At.BROADCASTS, "assigned": At.ASSIGNED,
+           "running": At.RUNNING, "completed": At.COMPLETED,
+           "failed": At.FAILED, "timeout": At.TIMEOUT, "stopped": At.STOPPED,
+           "expired": At.EXPIRED, "retained": At.RETAINED}
 
 
 def _worker(name: str, left_ms: int, record: str) -> dict[str, Any]:
@@ -71,14 +73,15 @@ def command(link: Link, verb: str, worker: str | None, group: str | None,
 def stats(link: Link, group: str) -> dict[str, Any]:
     rows = [link.call("stats", group)]
     # Parts that the group had before keep their counts.
-    parts = max([link.parts_of(group), *map(int, rows[0][20:21])])
+    parts = max([link.parts_of(group), *map(int, rows[0][At.PARTS:][:1])])
     rows += [link.call("stats", part_name(group, k)) for k in range(1, parts)]
-    ages = [int(r[0]) // 1000 - int(r[13]) for r in rows if int(r[13])]
+    ages = [int(r[0]) // 1000 - int(r[At.OLDEST_DUE])
+            for r in rows if int(r[At.OLDEST_DUE])]
     return {"group": group,
             **{key: sum(int(r[i]) for r in rows) for key, i in _COUNTS.items()},
-            "workers": max(int(r[14]) for r in rows),
+            "workers": max(int(r[At.WORKERS]) for r in rows),
             "oldest_due_ms": max([0, *ages]),
-            "paused": any(int(r[18]) for r in rows)}
+            "paused": any(int(r[At.PAUSED]) for r in rows)}
 
 
 def setting_change(link: Link, verb: Verb, group: str, *args: str) -> None:

@@ -18,3 +18,28 @@ Verb = Literal[
     "fleet_audit", "fleet_add_audit", "fsck", "repair", "fsck_keys",
     "repair_keys", "repair_parents", "fsck_batches", "repair_batch",
     "quarantine"]
+
+
+class StatsReply:
+    """The positions in the reply of stats."""
+    QUEUED = 1
+    PARKED = 2
+    DISABLED = 3
+    ASSIGNED = 4
+    RUNNING = 5
+    DUE = 6
+    COMPLETED = 7
+    FAILED = 8
+    TIMEOUT = 9
+    STOPPED = 10
+    EXPIRED = 11
+    RETAINED = 12
+    OLDEST_DUE = 13
+    WORKERS = 14
+    NEXT_DUE = 15
+    WAITING = 16
+    BROADCASTS = 17
+    PAUSED = 18
+    EVENTS = 19
+    PARTS = 20
+    DORMANT = 21
