@@ -2,17 +2,17 @@
 -- chance (math.random), numbers become text by num() (tostring), and payloads stay as
 -- they are (cjson).
 std = {read_globals = {
-    'error', 'ipairs', 'next', 'pairs', 'tonumber', 'type', 'unpack',
+    'error', 'ipairs', 'next', 'pairs', 'require', 'tonumber', 'type', 'unpack',
     bit = {fields = {'band', 'bxor'}},
     math = {fields = {'abs', 'ceil', 'floor', 'huge', 'max', 'min'}},
-    redis = {fields = {'call', 'error_reply', 'pcall', 'register_function', 'sha1hex'}},
+    redis = {fields = {'call', 'error_reply', 'pcall', 'sha1hex'}},
     string = {fields = {'byte', 'char', 'find', 'format', 'gmatch', 'gsub', 'lower', 'reverse',
                         'match', 'rep', 'sub'}},
     table = {fields = {'concat', 'insert', 'remove', 'sort'}},
 }}
 ignore = {
     '211/now', -- enter() returns it first
-    '43.',     -- verbs and preludes stand in one file: a name may be used again
+    '43.',     -- a function may use a name of its file again
     '542',     -- a branch that only has a comment
 }
 max_line_length = false

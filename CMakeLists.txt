@@ -85,19 +85,15 @@ set(CMAKE_BUILD_RPATH_USE_ORIGIN ON) # no path of the build in programs
 
 # ---- The rules, embedded -----------------------------------------------------
 
-# The verbs are those of enum script_id, in its order; lua/join names the preludes.
+# The verbs are those of enum script_id, in its order.
 file(STRINGS core/redis/script.h lua_verbs REGEX "^    SCRIPT_[A-Z_]+,$")
 list(TRANSFORM lua_verbs REPLACE "^ *SCRIPT_(.*),$" "\\1")
 list(TRANSFORM lua_verbs TOLOWER)
-file(READ lua/join lua_join)
-string(REGEX MATCHALL "prelude(_[a-z]+)*|testing/[a-z]+" lua_files "${lua_join}")
-list(TRANSFORM lua_files REPLACE ".+" "${PROJECT_SOURCE_DIR}/lua/\\0.lua")
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS
-             core/redis/script.h lua/join)
+file(GLOB_RECURSE lua_files CONFIGURE_DEPENDS lua/*.lua lua/*.awk testing/lua/*.lua)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS core/redis/script.h)
 set(lua_made ${PROJECT_BINARY_DIR}/lua/library.lua
              ${PROJECT_BINARY_DIR}/lua/testing.lua)
 foreach(verb IN LISTS lua_verbs)
-  list(APPEND lua_files ${PROJECT_SOURCE_DIR}/lua/${verb}.lua)
   list(APPEND lua_made ${PROJECT_BINARY_DIR}/lua/${verb}.lua)
 endforeach()
 string(REPLACE ";" "," lua_verbs_arg "${lua_verbs}")

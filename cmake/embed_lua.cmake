@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: MIT
-# Turns the Lua files, joined by lua/join, into C. Run by the build as a script:
+# Turns the Lua files, linked by lua/join, into C. Run by the build as a script:
 #   cmake -D VERBS=queue_task,assign,... -D IN=lua -D OUT=build/lua -P this
 #
 # Writes into OUT:
-#   library.lua  the Redis function library: prelude and one function a verb
-#   VERB.lua     prelude and verb, for EVALSHA
-#   scripts.c    all of them as strings, for core/redis/lua_scripts.h
+#   library.lua  the Redis function library: all modules, and one function a verb
+#   VERB.lua     a verb and the modules that it needs, for EVALSHA
+#   scripts.c    the library and each script's SHA1, for core/redis/lua_scripts.h
 #
 # Texts only ever travel inside quoted strings: Lua is full of semicolons and
 # brackets, which would come apart in a CMake list.
@@ -13,19 +13,18 @@
 string(REPLACE "," ";" verbs "${VERBS}")
 file(MAKE_DIRECTORY "${OUT}")
 
-# join(out PART): as lua/join prints it
+# join(out PART [DIR]): as lua/join prints it
 function(join out part)
-  execute_process(COMMAND sh "${IN}/join" ${part} OUTPUT_VARIABLE text
+  execute_process(COMMAND sh "${IN}/join" ${part} ${ARGN} OUTPUT_VARIABLE text
                   RESULT_VARIABLE status)
   if(NOT status EQUAL 0)
     message(FATAL_ERROR "lua/join ${part} failed")
   endif()
   set(${out} "${text}" PARENT_SCOPE)
 endfunction()
-join(prelude prelude)
-join(prelude_fsck prelude_fsck) # of fsck and repair only
 join(library library)
 join(testing testing)
+join(_ scripts "${OUT}")
 
 # The library's name for itself, which lua/join has put into it.
 string(REGEX MATCH "\nlocal LIBRARY = '[0-9]+ ([0-9a-f]+)'" _ "${library}")
@@ -64,26 +63,10 @@ string(APPEND c
   "const size_t lua_library_len = sizeof(lua_library) - 1;\n"
   "const char lua_library_sha1[] = \"${library_sha1}\";\n\n")
 
-string(REPLACE "@LIBRARY_SHA1@" "${library_sha1}" prelude "${prelude}\n")
-set(prelude_fsck "${prelude}${prelude_fsck}\n")
-foreach(name prelude prelude_fsck)
-  c_string(string "${${name}}")
-  string(APPEND c "static const char ${name}[] =\n${string};\n")
-endforeach()
-
 set(table "")
 foreach(verb IN LISTS verbs)
-  file(READ "${IN}/${verb}.lua" text)
-  # A function, as in the library: its local names are not among the prelude's.
-  set(text "return (function(KEYS, ARGV)\n${text}\nend)(KEYS, ARGV)\n")
-  set(front prelude)
-  if(verb MATCHES "^(fsck|repair)(_|$)")
-    set(front prelude_fsck)
-  endif()
-  write_if_changed("${OUT}/${verb}.lua" "${${front}}${text}")
   file(SHA1 "${OUT}/${verb}.lua" sha1)
-  c_string(string "${text}")
-  string(APPEND table "    {\"${verb}\", \"${sha1}\", ${front},\n${string}},\n")
+  string(APPEND table "    {\"${verb}\", \"${sha1}\"},\n")
 endforeach()
 string(APPEND c
   "\nconst struct lua_script lua_scripts[] = {\n${table}};\n"

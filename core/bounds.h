@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Every limit of the program, with its reason. Lua's twins stand at the top
- * of lua/prelude.lua. Not named limits.h: headers of others ask for the
+ * of lua/base/bounds.lua. Not named limits.h: headers of others ask for the
  * system's by that name.
  *
  * docs/limits.md is made of what stands below "Manual" here and in

@@ -45,7 +45,7 @@ enum duty {
 #define ASKS_SHARE    50
 
 #define FORMER_AGAIN       10 /* periods, for parts without tasks and workers */
-#define SAMPLE_MS          10000 /* the shortest step of lua/sample.lua */
+#define SAMPLE_MS          10000 /* the shortest step of sample.lua */
 #define SAMPLE_IDLE_MS     60000 /* of a group that looks as it did */
 #define SAMPLES_PER_SECOND 50    /* of all groups */
 

@@ -462,7 +462,10 @@ set(system_tests
   test_woken
   test_hand_over
   test_kills
+  test_fast_paths
   test_keys_doc
+  test_linker
+  test_lua_json
   test_languages
   test_steps
   test_inside_runs
@@ -766,6 +769,7 @@ endforeach()
 
 set(plain_tests lint/layers lint/limits lint/luacheck lint/rules system/test_clock
   system/test_acl system/test_completion system/test_guard system/test_headers
+  system/test_fast_paths system/test_linker system/test_lua_json
   system/test_install_clients system/test_operations_doc system/test_runbooks
   system/test_subproject system/test_brevity system/test_recipes
   system/test_nestjs system/test_node_libraries

@@ -8,6 +8,7 @@ target_sources(stintcore PRIVATE
   memory_link.c
   part.c
   script.c
+  script_text.c
   store_open.c
   store_open_async.c)
 

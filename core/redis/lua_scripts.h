@@ -7,12 +7,10 @@
 
 #include <stddef.h>
 
-/* One verb. EVALSHA runs its prelude and its body as one text. */
+/* One verb. script_text() returns its script for EVALSHA. */
 struct lua_script {
-    const char *name;    /* the verb: "queue_task" */
-    const char *sha1;    /* of that text, 40 lower-case hex digits */
-    const char *prelude; /* shared with other verbs */
-    const char *body;
+    const char *name; /* the verb: "queue_task" */
+    const char *sha1; /* of its script, 40 lower-case hex digits */
 };
 
 /* In the order of the enum in script.h. */

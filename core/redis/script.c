@@ -5,9 +5,9 @@
  * own library. Only the one that misses it is loaded: others may have a newer
  * one.
  *
- * Without functions each verb is a script with the whole prelude, 13 MB in all.
- * So a caller asks which ones Redis lacks, and sends each right before its first
- * call. */
+ * Without functions each verb is a script with its own copy of the modules that
+ * it needs, several MB in all. So a caller asks which scripts Redis lacks, and
+ * sends each right before its first call. */
 #include "script.h"
 
 #include <hiredis/hiredis.h>
@@ -285,16 +285,6 @@ static void script_wait_fail(struct script_wait *w, const struct stint_err *err)
     struct script_wait over = *w;
     free(w);
     over.fn(NULL, err, over.arg);
-}
-
-char *script_text(enum script_id id)
-{
-    const struct lua_script *script = &lua_scripts[id];
-    size_t cap = strlen(script->prelude) + strlen(script->body) + 1;
-    char *text = malloc(cap);
-    if (text != NULL)
-        snprintf(text, cap, "%s%s", script->prelude, script->body);
-    return text;
 }
 
 static void script_on_exists(const struct redisReply *reply,

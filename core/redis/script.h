@@ -16,7 +16,7 @@
  * callers, too. */
 #define SCRIPT_LIBRARY 3
 
-/* SCRIPT_VERB is lua/VERB.lua. The build makes lua_scripts[] of this list. */
+/* SCRIPT_VERB is VERB.lua. The build makes lua_scripts[] of this list. */
 enum script_id {
     /* begin generated: verbs (schema/verbs/) */
     SCRIPT_QUEUE_TASK,

@@ -24,7 +24,7 @@ struct stint_task {
     char start[24]; /* ms since the epoch, or "+n"/"-n" ms from Redis's now */
     char stop[24];  /* the same, "" for none */
     char *rules;    /* "key=value key=value…" of what differs from the
-                        defaults; see lua/prelude.lua for the keys; "": none;
+                        defaults; see schema/record.toml for the keys; "": none;
                         owned */
     char *depends;  /* parents, "ID" or "GROUP/ID", a blank between; owned,
                        or NULL */

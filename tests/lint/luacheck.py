@@ -1,28 +1,30 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""luacheck of the rules as Redis gets them, joined: so names of the preludes
-are known. Tells which file of lua/ a line is of. Run: luacheck.py SOURCE."""
+"""Runs luacheck on each module of lua/, and checks that every function has room
+to grow. Run: luacheck.py SOURCE."""
 import pathlib
 import re
 import subprocess
 import sys
 
-root = pathlib.Path(sys.argv[1])
-joined = subprocess.run(["sh", root / "lua/join"], text=True, check=True,
-                        stdout=subprocess.PIPE).stdout
-joined = re.sub("[0-9a-f]{40}", "@LIBRARY_SHA1@",
-                joined.replace("#!lua", "--", 1), count=1)
-places = sorted((joined[:joined.index(path.read_text())].count("\n"), path)
-                for path in root.glob("lua/*.lua"))
+# Lua allows a function 60 names from outside, and 200 of its own.
+UPVALUES_MAX, SLOTS_MAX = 40, 150
+FUNCTION = re.compile(r"<.*:(\d+),\d+>.*\n.* (\d+) slots?, (\d+) upvalues?")
 
-found = subprocess.run(
-    ["luacheck", "--config", root / ".luacheckrc", "--formatter", "plain",
-     "--codes", "-"], input=joined, text=True, stdout=subprocess.PIPE)
-for row in found.stdout.splitlines():
-    at = re.match(r"stdin:(\d+)(.*)", row)
-    if at is None:
-        print(row)
-        continue
-    begin, path = [p for p in places if p[0] < int(at[1])][-1]
-    print(f"{path.relative_to(root)}:{int(at[1]) - begin}{at[2]}")
-sys.exit(found.returncode)
+root = pathlib.Path(sys.argv[1])
+files = sorted(path.relative_to(root) for path in root.glob("lua/**/*.lua"))
+status = subprocess.call(
+    ["luacheck", "--formatter", "plain", "--codes", *files], cwd=root)
+
+n_functions = 0
+for file in files:
+    listing = subprocess.check_output(["luac5.1", "-p", "-l", file], cwd=root,
+                                      text=True, errors="replace")
+    for line, slots, upvalues in FUNCTION.findall(listing):
+        n_functions += 1
+        if int(upvalues) > UPVALUES_MAX or int(slots) > SLOTS_MAX:
+            print(f"{file}:{line}: split this function: it uses {upvalues} "
+                  f"names from outside, and {slots} slots for its own")
+            status = 1
+assert n_functions > len(files) > 100, "where are the functions?"
+sys.exit(status)

@@ -7,9 +7,10 @@ name: habits of the sources that keep data as they are. Run: rules.py SOURCE.
 - enter() gets the base, by which it refuses a client that follows ASK; but for
   what workers alone call.
 - What `..` joins is text: of a number it would keep 14 digits. So each operand
-  is a literal, num(...), or one of the names listed here: these are text.
+  is a literal, num(...), a key, a field of a record, or a name in lua_texts.
 - No error reply carries what a client sent: its first word is a code, and a
   line feed would end it.
+- Only base/keys.lua spells the names of keys.
 - Nothing walks through a whole key that may be large.
 - C gives Redis commands as arguments with lengths, never as a format.
 
@@ -19,25 +20,13 @@ import pathlib
 import re
 import sys
 
-# Of Lua: operands of `..` that are text, or fields of decoded records and
-# arguments, which come as text. p., r., f. and w. are records and writers.
-TEXT = set('''
-    base cmd cursor fence_text field fn found% FIELDS% argv% ARGV% COUNT% group
-    head id is k key kind known% l level levels% n name names% now_text of% offset
-    failed found home number of other parent parked payload records ref stops to word
-    rest s seen status tail text ticket token v verb wanted
-    at at% dues% ids% next_at score s.head s.name
-    due entry entry% fence line prefix p.id p.record p.ref sample_of@ t.kind t.status values% who ring.name
-    table.concat@ l% KEYS% mark waiter
-    worker own from born format_there PROTOCOL SUSPECTS
-    following p.base p.workers% redis.call@%
-    f.base h.keys p.status r.bad r.born r.fence r.lost r.more r.ran r.status r.token r.worker
-    r.wait s.worker w.base
-    record rules task
-    limit line_name@ head.line before lines% r.limits set
-    num@ format@ quoted@ fate@ function_of@ shown@ sub@ match@ string.gsub@ string.match@
-    redis.call@ whole@ when@ start turn
-'''.split())  # noqa: E501
+import tomllib
+
+HERE = pathlib.Path(__file__).parent
+# Operands of `..` that are text. A decoded record has its fields as text.
+TEXT = set(re.findall(r'(?m)^[^#\n]+', (HERE / 'lua_texts').read_text()))
+TEXT |= {f'r.{name}' for name in tomllib.loads(
+    (HERE / '../../schema/record.toml').read_text())}
 # Of these, what an error reply may hold. The rest of it is ours, and of key,
 # kind and is only what a key is made of.
 IN_ERRORS = {'LITERAL', 'num@', 'PROTOCOL', 'r.status', 'key', 'kind', 'is',
@@ -55,6 +44,7 @@ def lua_bare(text):
     text = re.sub(r'--\[\[.*?\]\]', '', text, flags=re.S)
     text = re.sub(r"'(?:\\.|[^'\\\n])*'|\"(?:\\.|[^\"\\\n])*\"|--[^\n]*",
                   lambda m: '' if m[0].startswith('--') else ' LITERAL ', text)
+    text = re.sub(r'\bkeys\.[A-Z_]+', 'LITERAL', text)
     return re.sub(r'\s+', ' ', text.replace('...', ' ')).strip()
 
 
@@ -89,17 +79,20 @@ def lua_until_closed(text):
 
 def lua_faults(name, text):
     bare = lua_bare(text)
-    if not name.startswith('prelude'):
+    if '\n-- FLAGS:' in text:  # a verb
         if len(re.findall(r'\benter ?\(', bare)) != 1:
             yield 'enter() is called once, and tells the time'
-        if name[:-4] not in WORKERS_CALL and 'has_key(base,' not in bare and \
+        if name[:-4] not in WORKERS_CALL and 'request.new(' not in bare and \
                 not re.search(r'\benter ?\(ARGV, (base|KEYS\[1\])\)', bare):
             yield 'enter() gets the base: clients may follow ASK'
-    if "'TIME'" in text and (name != 'prelude.lua' or
+    if "'TIME'" in text and (name != 'protocol.lua' or
                              text.count("'TIME'") != 1):
         yield 'TIME is for enter() only'
     for operand in sorted(lua_operands(text) - TEXT):
-        yield f'".. {operand}": is it text? see the list of rules.py'
+        yield f'".. {operand}": is it text? see tests/lint/lua_texts'
+    code = re.sub(r'--[^\n]*', '', text) if name != 'keys.lua' else ''
+    for key in re.findall(r"':[a-z]{2,}:?'", code):
+        yield f'{key}: only base/keys.lua spells keys'
     for command in WHOLE:
         if f"'{command}'" in text:
             yield f'{command} takes as long as the key is big'
@@ -122,12 +115,14 @@ def c_faults(name, text):
 
 
 GOOD = """-- a verb
+-- FLAGS:
 local base = KEYS[1]
 local now, now_us = enter(ARGV, base)
 if not base then
     return redis.error_reply('STATE it is ' .. r.status)
 end
-return {num(now_us), base .. ':x:' .. num(now) .. ' ' .. (r.more or '')}
+return {num(now_us), base .. keys.RUN .. ':x:' .. num(now) ..
+        ' ' .. (r.batch or '')}
 """
 BAD = (
     ("enter(ARGV, base)", "enter(ARGV, base) enter(ARGV, base)"),
@@ -143,6 +138,7 @@ BAD = (
     ("return redis.error_reply('STATE it is ' .. r.status)",
      "error({err = 'STATE ' .. sub(ref, 1, 9)})"),
     ("-- a verb\n", "redis.call('SMEMBERS', base)\n"),
+    ("keys.RUN", "':run'"),
 )
 BAD_C = (
     'redisCommand(c, "GET %s", key);',
@@ -168,7 +164,7 @@ def check_itself():
 def main():
     root, bad = pathlib.Path(sys.argv[1]), 0
     check_itself()
-    files = sorted((root / 'lua').glob('*.lua'))
+    files = sorted((root / 'lua').rglob('*.lua'))
     sources = [f for d in ('core', 'client', 'worker', 'broker',
                            'reaper', 'testing')
                for f in sorted((root / d).rglob('*.c'))]

@@ -12,18 +12,18 @@
 static const struct {
     const char *is, *small; /* as they stand in lua/ */
 } bounds[] = {
-    {"local STEP = 250 ", "local STEP = 2 "},
+    {"bounds.STEP = 250", "bounds.STEP = 2"},
     {"local CHILDREN_STEP = 150 ", "local CHILDREN_STEP = 2 "},
     {"local LEVELS_READ = 64 ", "local LEVELS_READ = 2 "},
     {"local LEVELS_STEP = 500 ", "local LEVELS_STEP = 2 "},
     {"local SETS_COUNTED = 1000", "local SETS_COUNTED = 3"},
     {"local EVENT_TASKS = 250 ", "local EVENT_TASKS = 2 "},
     {"local EXPIRE_STEP = 50 ", "local EXPIRE_STEP = 2 "},
-    {"local BYTES_MAX = 524288 ", "local BYTES_MAX = 150 "}, /* of assign */
-    {"local LARGE = 2048 ", "local LARGE = 50 "},
+    {"assignment.BYTES_MAX = 524288", "assignment.BYTES_MAX = 150"},
+    {"bounds.LARGE = 2048", "bounds.LARGE = 50"},
     {"local BATCH = 100 ", "local BATCH = 2 "}, /* of search */
     {"local PROBES = 100 ", "local PROBES = 3 "},
-    {"local ROOM = 262144", "local ROOM = 300"}, /* of all that only look */
+    {"bounds.ROOM = 262144", "bounds.ROOM = 300"},
     {"local KEPT_STEP = 100 ", "local KEPT_STEP = 2 "},
     {"local GATES_STEP = 20 ", "local GATES_STEP = 2 "},
     {"local LINES_STEP = 50 ", "local LINES_STEP = 2 "},

@@ -268,13 +268,13 @@ static redisReply *real_fsck(struct sim_server *v, const char *base,
         "  for i = 5, #r do faults[#faults + 1] = r[i] end\n"
         "until key == '0'\n"
         "return faults\n";
-    const struct lua_script *fsck = &lua_scripts[SCRIPT_FSCK];
-    size_t cap = strlen(fsck->prelude) + strlen(fsck->body) + sizeof(head) +
-                 sizeof(tail);
+    char *fsck = script_text(SCRIPT_FSCK);
+    check(fsck != NULL);
+    size_t cap = strlen(fsck) + sizeof(head) + sizeof(tail);
     char *text = malloc(cap);
     check(text != NULL);
-    int n =
-        snprintf(text, cap, "%s%s%s%s", head, fsck->prelude, fsck->body, tail);
+    int n = snprintf(text, cap, "%s%s%s", head, fsck, tail);
+    free(fsck);
     check(n > 0 && (size_t)n < cap);
     redisReply *r = server_do(v, "EVAL %b 1 %s %s %lld", text, (size_t)n, base,
                               SCRIPT_PROTOCOL, (long long)now_ms);

@@ -13,7 +13,7 @@ archives_install() {
     # shellcheck disable=SC2086
     {
         mkdir "$tmp/checkout" &&
-            cp -r "$root"/{client,lua} "$tmp/checkout" && cd "$tmp/checkout" &&
+            cp -r "$root"/{client,lua,testing} "$tmp/checkout" && cd "$tmp/checkout" &&
             python3 -m venv "$tmp/venv" && PATH=$tmp/venv/bin:$PATH &&
             pip install --no-compile build &&
             python3 -m build client/python --outdir dist &&

@@ -22,18 +22,18 @@ altered() {
     sed -i "$2" "$tmp/altered/$1"
     cmp -s "$tmp/tree/$1" "$tmp/altered/$1" && fail "nothing altered in $1"
 }
-altered lua/stats.lua "s/'HMGET'/'ZLEXCOUNT'/"
+altered lua/verbs/look/stats.lua "s/'HMGET'/'ZLEXCOUNT'/"
 exits "a command nobody has heard of" 1 "$tmp/altered/deploy/acl"
 contains "is named" "does ZLEXCOUNT read or write" "$errout"
-altered lua/stats.lua "\$i redis.call('SSCAN', base .. ':task', '0')"
+altered lua/verbs/look/stats.lua "\$i redis.call('SSCAN', base .. ':task', '0')"
 exits "a command that a role lacks" 1 "$tmp/altered/deploy/acl"
 contains "is named, with the role" "stint-monitor lacks +sscan" "$out"
-altered lua/prelude_moves.lua "s/put(w, 'ZREM', w.base .. ':stops:'/put(w, 'ZPOPMAX', w.base .. ':stops:'/"
-exits "one in the prelude, by a writer" 1 "$tmp/altered/deploy/acl"
+altered lua/task/moves.lua "s/put(w, 'ZREM', w.base .. keys.STOPS/put(w, 'ZPOPMAX', w.base .. keys.STOPS/"
+exits "one in a module, by a writer" 1 "$tmp/altered/deploy/acl"
 contains "is named, too" "ZPOPMAX" "$errout"
-altered lua/stats.lua "\$i redis.call(string.upper('hscan'), base)"
+altered lua/verbs/look/stats.lua "\$i redis.call(string.upper('hscan'), base)"
 exits "one that cannot be read" 1 "$tmp/altered/deploy/acl"
-altered lua/stats.lua "\$i local call = redis.call"
+altered lua/verbs/look/stats.lua "\$i local call = redis.call"
 exits "nor under another name" 1 "$tmp/altered/deploy/acl"
 altered schema/verbs/groups.toml 's/^duties = \["change"\]/duties = []/'
 exits "a function that no role has" 1 "$tmp/altered/deploy/acl" --write
@@ -196,7 +196,7 @@ stint-admin set_priority run_now search pause_group resume_group postpone_task
 END
 sed -n 's/^stint-client/stint-durable/p' "$tmp/may" >>"$tmp/may"
 functions=$(as operator FUNCTION LIST | sed -n 's/^stint_//p' | sort)
-equal "functions" "$(find "$here/../../lua" -maxdepth 1 -name '*.lua' ! -name 'prelude*' | grep -c .)" \
+equal "functions" "$(find "$here/../../lua/verbs" -name '*.lua' | grep -c .)" \
     "$(echo "$functions" | grep -c .)"
 for role in $roles; do
     for f in $functions; do

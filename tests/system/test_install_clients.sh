@@ -16,7 +16,7 @@ done
 # A checkout: a repository with the files that there are now.
 mkdir "$tmp/checkout"
 tar c -C "$root" --exclude=__pycache__ --exclude=library.lua --exclude=lua.cjs \
-    --exclude='*.egg-info' client lua package.json pyproject.toml \
+    --exclude='*.egg-info' client lua testing package.json pyproject.toml \
     README.md LICENSE | tar x -C "$tmp/checkout"
 G() {
     git -C "$tmp/checkout" -c user.name=test -c user.email=test@localhost "$@" \

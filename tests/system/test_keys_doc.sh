@@ -5,21 +5,13 @@
 doc=$here/../../docs/keys.md
 lua=$here/../../lua
 
-# The names in a table of Lua: from its first line to the first that ends it.
-table_of() { # FILE, TABLE, PATTERN
-    sed -n "/^local $2 = {/,/}\$/p" "$lua/$1" | grep -oE "$3" | tr -d "':{ ="
-}
 missing() { # names on stdin
     while read -r name; do
         grep -qE "[\`:]${name}[\`:]" "$doc" || echo "$name"
     done
 }
-names=$({
-    table_of prelude_fsck.lua KEYS_KNOWN "':[a-z]+'"
-    table_of prelude_fsck.lua KEYS_FLEET "':[a-z]+'"
-    table_of prelude_fsck.lua KEYS_NAMED '[a-z]+ = \{'
-    table_of prelude_records.lua FIELDS "'[a-z]+'"
-})
+names=$(grep -oP "^keys\.\w+ = ':\K[a-z]+" "$lua/base/keys.lua"
+    sed -n '/^fields.KEYS = {/,/^}/p' "$lua/base/fields.lua" | grep -oP "'\K[a-z]+")
 [ "$(wc -l <<<"$names")" -gt 80 ] || fail "only these names: $names"
 equal "all keys and fields are there" "" "$(missing <<<"$names")"
 

@@ -114,8 +114,8 @@ asked() { # FUNCTION ARGUMENTS
 contains "the old node sends them away" "ASK $slot" \
     "$(node "$from" FCALL stint_task_status 1 "$base" 1 0 there t1 2>&1)"
 # What workers alone call is not asked: they do not follow ASK.
-functions=$(grep -LE '^local (now|_), now_us = enter\(ARGV\)' "$here"/../../lua/*.lua |
-    sed -E 's,.*/,,; s/\.lua//; /^prelude/d')
+functions=$(grep -LF 'protocol.enter(ARGV)' "$here"/../../lua/verbs/*/*.lua |
+    sed -E 's,.*/,,; s/\.lua//')
 functions+=" queue_task"
 [ "$(wc -w <<<"$functions")" -gt 30 ] || fail "only $functions"
 for f in $functions; do

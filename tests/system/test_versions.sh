@@ -43,7 +43,7 @@ all_completed() { # N
 
 # It has a field that we do not know, and answers with more.
 newer="s/^local LIBRARY = '3 /local LIBRARY = '7 /
-s/^local FIELDS = {'begin',/local FIELDS = {'begin', 'zzz',/"
+s/^fields.\(KEYS\|NAMES\) = {/&'zzz',/"
 load "$newer"
 queue newer 200
 worker old

@@ -130,7 +130,7 @@ def most_values(form):
 
 def source_faults(verb):
     """Finds arguments and refusals that no call of this test meets."""
-    text, = (text for path in ROOT.glob(f"lua/**/{verb.name}.lua")
+    text, = (text for path in ROOT.glob(f"lua/verbs/*/{verb.name}.lua")
              if "-- FLAGS:" in (text := path.read_text()))
     last = max(map(int, re.findall(r"ARGV\[(\d+)", text)), default=2)
     if last - 2 > max(map(most_values, verb.arguments)):

@@ -255,7 +255,7 @@ static void tallies_add(struct tallies *to, struct tally one)
         to->of[to->n++] = one;
 }
 
-/* What a result makes of the counters: judge() in lua/prelude_series.lua, in
+/* What a result makes of the counters: judge() in lua/task/series.lua, in
  * other words. Where another call may have come between there are several. */
 static void tally_judge(struct tallies *to, struct tally now,
                         const struct holding *h, const struct task *t)

@@ -12,6 +12,7 @@ import docs_actions
 import docs_options
 import docs_verbs
 import http_actions
+import lua_fields
 import node_actions
 import node_options
 import node_verbs
@@ -25,6 +26,7 @@ from output import Output
 
 OUTPUTS: list[Output] = [
     # From options.toml, record.toml and status.toml:
+    Output('lua/base/fields.lua', lua_fields.write),
     Output('core/task/option_table.c', c_options.tables),
     Output('core/task/option_table.h', c_options.kinds, 'kinds'),
     Output('core/task/task_fields.h', c_options.members, 'options'),

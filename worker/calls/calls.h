@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The middle layer: calls to Redis, one function each; call_VERB calls
- * lua/VERB.lua. A reply that does not come is an unknown outcome: reports
+ * VERB.lua. A reply that does not come is an unknown outcome: reports
  * return to the outbox, and the group's next heartbeat lists what we hold, so
  * Redis finds out what became of an assign. */
 #ifndef STINT_WORKER_CALLS_H

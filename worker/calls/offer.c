@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Offers a free slot to a group, and takes the task that is handed over for it:
- * lua/prelude_offers.lua. An offer keeps its slot until it ends in one of three
+ * features/offers.lua. An offer keeps its slot until it ends in one of three
  * ways:
  *
  * - its task comes as a signal;

@@ -5,7 +5,7 @@
  * Work: a group has one marker, which says when its earliest task is due. So a
  * new task wakes one worker. A worker that finds more than it takes puts the
  * marker back, which wakes the next. If a worker dies with a marker, the reaper
- * puts it back (lua/wake.lua).
+ * puts it back (wake.lua).
  *
  * Signals: one may hold the task for an offer (offer.c). All others make the
  * worker send its heartbeat at once. That brings what there is to do, so a lost

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Tasks whose cronline is in a time zone that this host lacks. The worker could
  * not tell when they run next, so it releases them unrun, and Redis parks them
- * for other workers (lua/release.lua). For a while it then asks for no task
+ * for other workers (release.lua). For a while it then asks for no task
  * that is parked so. After that it tries them again, as it may have the zones of
  * some.
  *

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Looks at batches and changes them: lua/prelude_batches.lua has the rules. No
+/* Looks at batches and changes them: lua/features/batches.lua has the rules. No
  * key lists the members, so a change searches the groups of the batch. */
 #include <stdio.h>
 #include <stdlib.h>

@@ -6,7 +6,7 @@
  * A change has up to three phases:
  * - The first prepares. Stopping, deleting or disabling a task may release or
  *   fail tasks that wait for it. So these changes doom all tasks that wait
- *   (lua/postpone_task.lua). If the program dies then, these tasks run up to
+ *   (postpone_task.lua). If the program dies then, these tasks run up to
  *   POSTPONE_MS later. Enabling begins with the tasks that keep their place at a
  *   limit: the walk meets the others in their order.
  * - The walk goes through the sets of tasks, and misses some that move.

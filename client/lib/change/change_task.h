@@ -16,7 +16,7 @@ struct change_order {
     int priority;               /* CHANGE_PRIORITY */
     int reset;                  /* CHANGE_REQUEUE: count successful runs anew */
     char mark[CHANGE_MARK_CAP]; /* CHANGE_REQUEUE: see change_mark */
-    int holds; /* CHANGE_REQUEUE: more tasks follow, see lua/requeue_task.lua */
+    int holds; /* CHANGE_REQUEUE: more tasks follow, see requeue_task.lua */
 };
 
 /* Gives the order a random mark. A repeated call with the same mark requeues a

@@ -18,7 +18,7 @@ struct fsck {
     size_t n_groups;
 };
 
-/* Tells of a fault. What: as lua/repair.lua says it; NULL: nothing was done. */
+/* Tells of a fault. What: as repair.lua says it; NULL: nothing was done. */
 void fsck_tell(struct fsck *f, const char *group, const char *fault,
                const char *what);
 /* The faults of a reply from its element `at` on: one string each, or two in a
@@ -37,7 +37,7 @@ int fsck_batches(struct fsck *f, const char *base, struct stint_err *err);
 int fsck_keys(struct fsck *f, struct stint_err *err);
 
 /* Whom a task waits for, anew from what was queued. *what: as of
- * lua/repair.lua. -1: err. */
+ * repair.lua. -1: err. */
 int repair_parents(struct fsck *f, const char *base, const char *id,
                    const char **what, struct stint_err *err);
 

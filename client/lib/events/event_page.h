@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Events that were read from several streams and are being put in order. An
- * entry of a stream is written by prelude_events.lua; here it becomes the events
+ * entry of a stream is written by features/events.lua; here it becomes the events
  * that it stands for. */
 #ifndef STINT_LIB_EVENT_PAGE_H
 #define STINT_LIB_EVENT_PAGE_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* How a group was: samples of what is counted since the start, as the rules
- * took them (lua/sample.lua), and what lies between two of them. */
+ * took them (sample.lua), and what lies between two of them. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -15,7 +15,7 @@
 #define RATE_LATE_MS 15000 /* a sample may be so much older */
 #define RATE_SAMPLES 16    /* more than a minute of them */
 
-/* The rings, as in prelude_measures.lua. */
+/* The rings, as in lua/features/measures.lua. */
 static const struct {
     const char *name;
     int n;
@@ -58,7 +58,7 @@ static int sample_bucket(struct sample *s, const char *text, const char **rest)
     return 0;
 }
 
-/* The words of sample_of in lua/prelude_measures.lua, behind the time. -1: it
+/* The words of sample_of in lua/features/measures.lua, behind the time. -1: it
  * is none. */
 static int sample_read(struct sample *s, const char *text)
 {

@@ -145,7 +145,7 @@ static struct function_measure *measures_row(struct measures *m,
     return &m->at[i];
 }
 
-/* One field: KIND or KIND FUNCTION, see prelude_measures.lua. What is not known
+/* One field: KIND or KIND FUNCTION, see features/measures.lua. What is not known
  * is of a newer version. */
 static void row_add(struct function_measure *f, const char *kind, size_t len,
                     int64_t n)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Counts by buckets of time, as lua/prelude_measures.lua keeps them. */
+/* Counts by buckets of time, as lua/features/measures.lua keeps them. */
 #ifndef STINT_LIB_MEASURES_H
 #define STINT_LIB_MEASURES_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Circuit breakers: lua/prelude_breaker.lua has the rules. */
+/* Circuit breakers: lua/features/breaker.lua has the rules. */
 #ifndef STINT_LIB_BREAKERS_H
 #define STINT_LIB_BREAKERS_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Limits by key: lua/prelude_limits.lua has the rules. */
+/* Limits by key: lua/features/limits.lua has the rules. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

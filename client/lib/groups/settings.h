@@ -8,7 +8,7 @@
 
 enum { SETTINGS_CAP = 200 };
 
-/* Those of part 0, as lua/prelude_settings.lua writes them. The handle knows
+/* Those of part 0, as lua/features/settings.lua writes them. The handle knows
  * then how many parts there are. */
 int settings_see(struct stint *s, const char *group,
                  char text[static SETTINGS_CAP], struct stint_err *err);

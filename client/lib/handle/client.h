@@ -89,7 +89,7 @@ struct redisReply *client_call(struct stint *s, enum script_id id,
                                const char *group, const struct args *args,
                                struct stint_err *err);
 
-/* Calls fleet_list (see lua/fleet_list.lua) for a page of the "groups" or
+/* Calls fleet_list (see fleet_list.lua) for a page of the "groups" or
  * "workers"; "none": only what comes before these. */
 enum { FLEET_AT = 64 };
 struct redisReply *client_fleet(struct stint *s, const char *what,

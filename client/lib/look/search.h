@@ -8,7 +8,7 @@
 #include "handle/missing.h"
 #include "search_filter.h"
 
-/* PART,KIND,SUB,AT,ID: see lua/search.lua. */
+/* PART,KIND,SUB,AT,ID: see search.lua. */
 #define SEARCH_CURSOR_CAP (4 * STINT_NAME_LEN + 64)
 /* How KIND,SUB, of a place among the ended tasks begins. */
 #define SEARCH_ENDED "11,,"
@@ -28,7 +28,7 @@ struct search {
     char cursor[SEARCH_CURSOR_CAP]; /* "": at the end */
     int stopped;                    /* enough, and cursor says where */
     /* For a change of all that fit: */
-    const char *how; /* words behind the states in lua/search.lua, or NULL */
+    const char *how; /* words behind the states in search.lua, or NULL */
     int (*is_marked)(const struct task_state *st, void *arg); /* then it fits */
     int is_exact;   /* a task has the id of the filter: only such tasks fit */
     int is_prefix;  /* none had it at first, so none is looked for */

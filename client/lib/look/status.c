@@ -111,7 +111,7 @@ void stint_status_free(struct stint_status *t)
     free(t);
 }
 
-#define CAST_MAX 1000 /* as in lua/prelude.lua */
+#define CAST_MAX 1000 /* as in lua/base/bounds.lua */
 
 /* ---- Runs --------------------------------------------------------------- */
 

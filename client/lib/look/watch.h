@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Sleeps until Redis says that a task has ended: lua/prelude_watch.lua. A
+/* Sleeps until Redis says that a task has ended: lua/features/watch.lua. A
  * wake-up is a hint, and the caller looks at its tasks after each. So nothing
  * here fails: if Redis cannot wake us, the sleep is a short pause. */
 #ifndef STINT_LIB_WATCH_H
@@ -8,7 +8,7 @@
 #include "handle/client.h"
 
 enum {
-    WATCH_IDS_MAX = 100,    /* as in lua/watch.lua */
+    WATCH_IDS_MAX = 100,    /* as in watch.lua */
     WATCH_RENEW_MS = 20000, /* the longest sleep */
     WATCH_PAUSE_MS = 250,   /* the longest pause */
     WATCH_NAME_CAP = 21

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Changes all tasks that a search finds, as client/lib/change/change_matching.c does.
 // Stopping, deleting or disabling a task may release or fail others that are to go,
-// too. So these changes first doom the tasks that wait: see lua/postpone_task.lua.
+// too. So these changes first doom the tasks that wait: see postpone_task.lua.
 import {randomBytes} from 'node:crypto';
 
 import {ACTIONS} from './actions.js';

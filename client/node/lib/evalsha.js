@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Cuts the library of functions into scripts, for a Redis without functions.
-// Each script has the text that cmake/embed_lua.cmake gives it, so the package
+// Each script has the text that lua/link.awk gives it, so the package
 // and the C programs share what either has loaded.
 import {createHash} from 'node:crypto';
 
@@ -19,13 +19,17 @@ export class Scripts {
     text(verb) {
         const library = this.#library;
         const head = `${FUNCTION}${verb}', callback=function(KEYS, ARGV)\n`;
-        const prelude = library.slice(library.indexOf('\n') + 1,
-                                      library.indexOf(FUNCTION));
         const start = library.indexOf(head) + head.length;
         const body = library.slice(start,
                                    library.indexOf('\nend, flags={', start));
-        return `${prelude}return (function(KEYS, ARGV)\n${body}\n` +
-            'end)(KEYS, ARGV)\n';
+        const [loader, ...modules] = library
+            .slice(library.indexOf('\n') + 1, library.indexOf(FUNCTION))
+            .split(/^(?=sources\[)/m);
+        // The body lists the modules that it needs, each in quotes.
+        const needed = modules.filter((text) =>
+            body.includes(text.slice(text.indexOf('\''), text.indexOf(']'))));
+        return `${loader}${needed.join('')}return (function(KEYS, ARGV)\n` +
+            `${body}\nend)(KEYS, ARGV)\n`;
     }
 
     /** @param {string} verb */

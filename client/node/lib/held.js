@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // A run in the hands of testing(). It gets the frame that a worker would send,
-// and its frames become commands of lua/testing/worker.lua.
+// and its frames become commands of testing/lua/worker.lua.
 import {OUTPUT_BYTES_MAX} from './generated.js';
 import {answerFrame} from './invoke.js';
 import {jsonRead, jsonWrite} from './json.js';

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The server of testing(): the rules and lua/testing/, run by Lua 5.1 in
+// The server of testing(): the rules and testing/lua/, run by Lua 5.1 in
 // WebAssembly. While a test is active, all clients call it instead of Redis.
 import {createHash} from 'node:crypto';
 

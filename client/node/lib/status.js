@@ -12,8 +12,8 @@ export const ENDED = ['COMPLETED', 'FAILED', 'TIMEOUT', 'STOPPED', 'EXPIRED'];
 export const STATUSES = ['QUEUED', 'ASSIGNED', 'RUNNING', ...ENDED];
 const EVIDENCE = ['exit_status', 'signal', 'max_rss_kb', 'stderr',
                   'worker_end'];
-export const AWAITS_SIGNAL = 2; // as in lua/prelude_steps.lua
-const CAST_MAX = 1000; // parts of a broadcast, as in lua/prelude.lua
+export const AWAITS_SIGNAL = 2; // as in lua/features/steps.lua
+const CAST_MAX = 1000; // parts of a broadcast, as in lua/base/bounds.lua
 
 export function hasEnded(status) {
     return ENDED.includes(status);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Sleeps until Redis says that a task has ended: lua/prelude_watch.lua. The
+// Sleeps until Redis says that a task has ended: lua/features/watch.lua. The
 // program's connection must not block, so all that wait in one part of a group
 // share a listener: one more connection, and one inbox. A wake-up is a hint,
 // and the caller looks at its tasks after each. If Redis cannot wake us, the
@@ -12,7 +12,7 @@ import {StintError} from './errors.js';
 import {CALL_DEADLINE_MS} from './generated.js';
 import {memory} from './memory.js';
 
-const IDS_MAX = 100; // as in lua/watch.lua
+const IDS_MAX = 100; // as in watch.lua
 const RENEW_MS = 20000; // the longest sleep
 const PAUSE_MS = 250; // the longest pause
 const IDLE_MS = 200; // an unused listener keeps the process alive so long

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 """Changes all tasks that a search finds. Stopping, deleting or disabling a task
 releases or fails those that wait for it, so these are doomed first: see
-lua/postpone_task.lua."""
+postpone_task.lua."""
 from __future__ import annotations
 
 import contextlib

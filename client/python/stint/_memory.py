@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The server of testing(): the rules and lua/testing/, run by lupa. While a
+"""The server of testing(): the rules and testing/lua/, run by lupa. While a
 test is `active`, all clients of the process call it instead of Redis."""
 from __future__ import annotations
 

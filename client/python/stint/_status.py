@@ -15,8 +15,8 @@ from ._task import FUNCTION
 from ._text import span, time_write
 
 ENDED = ("COMPLETED", "FAILED", "TIMEOUT", "STOPPED", "EXPIRED")
-CAST_MAX = 1000  # parts of a broadcast, as in lua/prelude.lua
-_AWAITS_SIGNAL = 2  # as in lua/prelude_steps.lua
+CAST_MAX = 1000  # parts of a broadcast, as in lua/base/bounds.lua
+_AWAITS_SIGNAL = 2  # as in lua/features/steps.lua
 _EVIDENCE = ("exit_status", "signal", "max_rss_kb", "stderr", "worker_end")
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Sleeps until Redis says that a task has ended: lua/prelude_watch.lua. A
+"""Sleeps until Redis says that a task has ended: lua/features/watch.lua. A
 wake-up is a hint, and the caller looks at its tasks after each. So nothing here
 fails: if Redis cannot wake us, the sleep is a short pause."""
 from __future__ import annotations
@@ -11,7 +11,7 @@ from . import _memory
 from ._link import Link
 from ._script import Failed, text_of
 
-IDS_MAX = 100  # as in lua/watch.lua
+IDS_MAX = 100  # as in watch.lua
 RENEW_S = 20.0  # the longest sleep
 PAUSE_S = 0.25  # the longest pause
 

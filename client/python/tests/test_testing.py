@@ -82,7 +82,7 @@ class Scenarios(unittest.TestCase):
                 self.play(t, one["steps"])
 
     def test_the_store_has_all_commands(self):
-        store = (ROOT / "lua/testing/store.lua").read_text()
+        store = (ROOT / "testing/lua/store.lua").read_text()
         rules = Path(os.environ["STINT_LIBRARY"]).read_text()
         for name in set(re.findall(
                 r"(?:call\(|(?:put|list)\([\w.]+, )'([A-Z]+)'", rules)):

@@ -1,0 +1,165 @@
+-- Decides what assign does with each due task. Usually the worker gets it. A task may also
+-- expire, be parked, go back to wait for its limits, or fail because its data is damaged.
+local bounds = require 'base.bounds'
+local keys = require 'base.keys'
+local payloads = require 'base.payloads'
+local reads = require 'base.reads'
+local records = require 'base.records'
+local turns = require 'base.turns'
+local put = require('base.writer').put
+local moves = require 'task.moves'
+local breaker = require 'features.breaker'
+local broadcasts = require 'features.broadcasts'
+local damage = require 'features.damage'
+local events = require 'features.events'
+local limits = require 'features.limits'
+local assignment = require 'assigning.assignment'
+local alike = require 'fast.alike'
+
+local byte, find = string.byte, string.find
+
+local FIRE_STEP = 5 -- how many due broadcasts a call starts
+local QUOTE = byte('"')
+
+-- The record of a task that has one only because it has a turn. It says nothing new.
+local UNTOUCHED = '^QUEUED 0 %- %- %d+ 0 0$'
+
+local hand_out = {}
+
+-- Returns the decoded record of a due task, or a false value if it needs none.
+local function record_of(text, score, task)
+    if text then
+        return not find(text, UNTOUCHED) and records.decode(text)
+    end
+    -- Only the payload may know the task's batch. Its last but one byte rules most tasks out.
+    return task and byte(task, -2) == QUOTE and payloads.batch_of(task)
+        and records.fresh(score, task)
+end
+
+-- Fails a task whose payload or record is lost, so that somebody notices.
+local function fail_damaged(a, id, score, r, task)
+    if not r or not records.ENDED[r.status] then
+        local why = task and r and r.status == 'BROKEN' and 'its state record cannot be read'
+            or 'what was queued is gone'
+        damage.lose(a.w, id, r or records.fresh(score), a.now, a.now_us, task, why)
+    end
+end
+
+local function expire(a, id, r, task)
+    moves.leave(a.w, id, r, task)
+    r.token, r.worker = '-', '-'
+    local verb = events.tell_as(a.w, 'expire')
+    moves.finish(a.w, id, r, 'EXPIRED', a.now)
+    events.tell_as(a.w, verb)
+end
+
+-- Moves a task that this worker cannot run to the queue of its function.
+local function park(a, id, score, r, task)
+    r.parked = '1'
+    limits.park(a.w, id, r, a.now)
+    moves.requeue(a.w, id, r, r.next, task, turns.turn_of(score))
+end
+
+-- A task has to pass its limits after it was parked, and a suspect that a breaker has held
+-- has to go back to the other suspects. Returns true in these cases.
+local function must_queue_again(r)
+    return r.limits and not r.slot or r.suspect_losses and r.parked == breaker.HELD
+end
+
+-- Gives a sound task to the worker, or queues it elsewhere. If fast/alike.lua may copy the
+-- result to other tasks, this returns the task's tally, its new record and its event.
+local function take_or_move(a, id, score, r, task)
+    local tally = assignment.tally_for(a, task, r)
+    local b = a.breakers and tally and a.breakers[tally.fn]
+    r = r or (b or not tally) and records.fresh(score)
+    if not tally then
+        park(a, id, score, r, task)
+    elseif b and not breaker.admit(a.w, b, id, r, task, turns.turn_of(score)) then
+        -- The breaker has parked it.
+    elseif r and must_queue_again(r) then
+        r.parked, r.sought_by = nil, r.limits and a.worker
+        moves.requeue(a.w, id, r, r.next, task, turns.turn_of(score))
+    else
+        local record, event = assignment.take(a, id, task, r, score, tally)
+        return not b and (not r or r.was_simple) and tally, record, event
+    end
+    a.has_more = true -- This task has taken no slot, so another one might.
+end
+
+-- Deals with one due task, and returns what take_or_move returns.
+local function decide(a, id, score, text, task)
+    local r = record_of(text, score, task)
+    if r and r.limits then
+        limits.charge(a.w, r)
+    end
+    if not task or task == damage.LOST or r and r.status == 'BROKEN' then
+        fail_damaged(a, id, score, r, task)
+    elseif r and (r.status ~= 'QUEUED' or r.limits and not r.slot and not r.parked) then
+        -- The record says that the task does not belong in this queue, so it only leaves it.
+    elseif r and (records.deadline(r) or a.now) < a.now then
+        expire(a, id, r, task)
+        a.has_more = true
+    elseif r and r.limits and limits.is_tightened(a.w, r) then -- It has to pass them again.
+        r.parked = nil
+        moves.requeue(a.w, id, r, r.next, task, limits.step_back(a.w, id, r))
+        a.has_more = true
+    else
+        return take_or_move(a, id, score, r, task)
+    end
+end
+
+-- Deals with the tasks in `due` (see assigning/pick.lua), from the first on. Returns how many
+-- it has dealt with, and the caller removes these from their queue.
+function hand_out.tasks(a, due)
+    local ids, scores, states, i = due.ids, due.scores, due.states, 1
+    while ids[i] and not a.w.is_spent do
+        if not a.expired[ids[i]] then
+            local tally, record, event = decide(a, ids[i], scores[i], states[i], due.tasks[i])
+            if tally and states[i + 1] == states[i]
+                and (states[i] or scores[i + 1] == scores[i]) then
+                i = alike.take(a, due, i, tally, record, event)
+            end
+        end
+        i = i + 1
+    end
+    return i - 1
+end
+
+-- Gives the worker its copies of broadcasts. It skips those that the worker cannot run.
+local function take_copies(a)
+    local w, base = a.w, a.base
+    local most = math.min(a.n_copies, bounds.COPIES_STEP)
+    for _, id in ipairs(broadcasts.due_parts(w, a.worker, a.now, most)) do
+        local r, task = reads.look_up(base, id)
+        -- The copies of a large broadcast have only a stub as their own payload.
+        task = r and r.copy_of and redis.call('HGET', base .. keys.TASK, r.copy_of) or task
+        a.bytes = a.bytes + #(task or '')
+        if a.bytes > assignment.BYTES_MAX and #a.reply > 3 then
+            break
+        end
+        put(w, 'ZREM', base .. keys.CAST_OF .. a.worker, id)
+        if r and r.status == 'QUEUED' then
+            local tally = assignment.tally_for(a, task, r)
+            if tally then
+                assignment.take(a, id, task, r, nil, tally, true)
+                a.n_copies = a.n_copies - 1
+            else
+                moves.finish(w, id, r, 'SKIPPED', a.now)
+            end
+        end
+    end
+end
+
+-- Gives the worker its copies of broadcasts, and then makes the copies of broadcasts that
+-- have become due. The worker gets those with its next call.
+function hand_out.broadcasts(a)
+    if a.is_plain then
+        return
+    end
+    take_copies(a)
+    if not a.rests and broadcasts.fire_due(a.w, a.now, a.now_us, FIRE_STEP) > 0 then
+        a.has_more = true
+    end
+end
+
+return hand_out

@@ -1,0 +1,149 @@
+-- The phase of assign that reads due tasks from the queues. It passes them to
+-- assigning/hand_out.lua as `due`: four parallel lists of ids, scores, states (the records,
+-- as text) and tasks (the payloads). Then it removes from the queue what was dealt with.
+--
+-- Besides the worker's slots, two budgets end a call early: assignment.BYTES_MAX, and the
+-- work on limits, which sets w.is_spent (features/limits.lua).
+local keys = require 'base.keys'
+local num = require('base.numbers').num
+local ranges = require 'base.ranges'
+local reads = require 'base.reads'
+local put = require('base.writer').put
+local breaker = require 'features.breaker'
+local assignment = require 'assigning.assignment'
+local hand_out = require 'assigning.hand_out'
+
+local match = string.match
+
+local PAGE = 100        -- how many tasks a collecting worker reads at once
+local PICK_PAST = 500   -- how many tasks of other functions it looks past
+local PARK_PAST = 100   -- the same while a breaker parks its tasks, which costs more
+
+local pick = {}
+
+local function has_budget(a)
+    return a.bytes <= assignment.BYTES_MAX and not a.w.is_spent
+end
+
+-- Returns how many more tasks the worker may take from a queue.
+local function room_in(a, key)
+    local b, room = a.breakers and a.breakers[key], a.n_wanted - a.taken
+    return b and math.min(room, breaker.room(b, key)) or room
+end
+
+-- In a group with large tasks, drops the ids whose payloads do not fit into the call. A
+-- worker that has no task yet always gets the first.
+local function drop_what_does_not_fit(a, ids)
+    for i = 1, a.has_large and #ids or 0 do
+        a.bytes = a.bytes + redis.call('HSTRLEN', a.base .. keys.TASK, ids[i])
+        if a.bytes > assignment.BYTES_MAX and (i > 1 or a.taken > 0) then
+            for j = #ids, i, -1 do
+                ids[j] = nil
+            end
+            break
+        end
+    end
+end
+
+-- ---- A worker that takes any of its functions -------------------------------------
+
+-- Returns the highest score that may be taken from queue number `at`. That is usually "due
+-- now". But parked tasks come before the other queues of their priority, and must not
+-- overtake tasks there that have been due for longer.
+local function highest_score(a, at)
+    local priority = a.queues[at].fn and match(a.queues[at].level, '^(%-?%d+)z?:')
+    local time = a.now
+    for k = at + 1, priority and #a.queues or 0 do
+        local other = a.queues[k]
+        if match(other.level or '0', '^%-?%d+') == priority then
+            time = math.min(time, tonumber(ranges.first_score(other.key) or time))
+        end
+    end
+    return '(' .. num(time + 1)
+end
+
+local function take_from(a, at)
+    local w, key = a.w, a.queues[at].key
+    local limit = a.queues[at].has_suspects and 1 or room_in(a, key)
+    -- An open breaker may want its newest task as a trial, instead of the first.
+    local newest = limit > 0 and a.breakers and a.breakers[key] and a.breakers[key].newest
+    local ids, scores
+    if newest then
+        ids, scores = {newest.id}, {newest.score}
+    else
+        ids, scores = ranges.first_of(key, highest_score(a, at), limit)
+    end
+    drop_what_does_not_fit(a, ids)
+    if not ids[1] then
+        return
+    end
+    local n = hand_out.tasks(a, {ids = ids, scores = scores,
+                                 states = reads.fetch(a.states.key, ids),
+                                 tasks = reads.fetch(a.base .. keys.TASK, ids)})
+    a.states.is_ours = true -- It was just read as a hash, so flush need not check its type.
+    if newest or (a.n_expired or 0) > 0 then
+        for i = 1, n do
+            put(w, 'ZREM', key, ids[i])
+        end
+    else -- They are exactly the first n of the queue, and removing by rank is quicker.
+        w.heads[#w.heads + 1] = {key, n}
+    end
+end
+
+-- Takes the first due tasks of each queue in turn, until the worker has enough.
+function pick.in_order(a)
+    for at = 1, #a.queues do
+        if a.taken >= a.n_wanted or not has_budget(a) then
+            break
+        end
+        take_from(a, at)
+    end
+end
+
+-- ---- A worker that collects tasks of one function ---------------------------------
+
+-- Reads a page of due tasks from the rank `from` on, and hands out those of the function.
+-- Returns how many it has read. All of them count as bytes, because only the payload tells
+-- the function of a task.
+local function collect_page(a, key, from, fn)
+    local found = redis.call('ZRANGEBYSCORE', key, '-inf', '(' .. num(a.now + 1),
+                             'WITHSCORES', 'LIMIT', num(from), num(PAGE))
+    local ids, room, prefix = {}, room_in(a, key), fn .. ' '
+    for i = 2, #found, 2 do
+        ids[i / 2] = found[i - 1]
+    end
+    drop_what_does_not_fit(a, ids)
+    local tasks = reads.fetch(a.base .. keys.TASK, ids)
+    local due, n = {ids = {}, scores = {}, tasks = {}}, 0
+    for i, id in ipairs(ids) do
+        local task = tasks[i] or ''
+        a.bytes = a.bytes + (a.has_large and 0 or #task)
+        if n < room and string.sub(task, 1, #prefix) == prefix and not a.expired[id] then
+            n = n + 1
+            due.ids[n], due.scores[n], due.tasks[n] = id, found[2 * i], task
+        end
+    end
+    due.states = reads.fetch(a.states.key, due.ids)
+    for k = 1, hand_out.tasks(a, due) do
+        put(a.w, 'ZREM', key, due.ids[k])
+    end
+    return #ids
+end
+
+-- Takes due tasks of the worker's first function, and leaves all others where they are.
+function pick.of_one_function(a)
+    local fn, n_read = a.argv[7], 0
+    local most_skipped = a.breakers and a.breakers[fn] and PARK_PAST or PICK_PAST
+    for _, queue in ipairs(a.queues) do
+        local from = 0
+        while room_in(a, queue.key) > 0 and n_read - a.taken < most_skipped and has_budget(a) do
+            local n = collect_page(a, queue.key, from, fn)
+            from, n_read = from + n, n_read + n
+            if n < PAGE then
+                break
+            end
+        end
+    end
+end
+
+return pick

@@ -1,0 +1,98 @@
+-- The first phases of assign: they find the queues from which the worker may take tasks.
+-- task/priorities.lua explains levels and parked tasks.
+local keys = require 'base.keys'
+local ranges = require 'base.ranges'
+local reads = require 'base.reads'
+local priorities = require 'task.priorities'
+local breaker = require 'features.breaker'
+local expiry = require 'features.expiry'
+local gates = require 'features.gates'
+
+local match = string.match
+
+local EXPIRE_STEP = 50 -- how many tasks a call expires; each costs as much as one handed out
+local NONE = {}
+
+local queues = {}
+
+-- Sets a.is_paused, a.has_large, a.has_settings and a.is_plain. A group is plain if all its
+-- work is in the main queue. Most groups are, and one command shows it.
+function queues.survey(a)
+    local base = a.base
+    local n = redis.call('EXISTS', base .. keys.SUSPECTS, base .. keys.CAST_OF .. a.worker,
+                         base .. keys.LEVELS, base .. keys.EXPIRY, base .. keys.BROADCAST,
+                         base .. keys.BREAKERS, base .. keys.GATES,
+                         base .. keys.LARGE, base .. keys.SETTINGS)
+    if n > 0 then
+        a.has_large = reads.has_large(base)
+        a.has_settings = redis.call('EXISTS', base .. keys.SETTINGS) == 1
+        a.is_paused = a.has_settings and reads.paused_since(base)
+    end
+    a.is_plain = n == (a.has_large and 1 or 0) + (a.has_settings and 1 or 0)
+    if not a.has_settings then
+        a.w.told = false -- Events are off then, and features/events.lua need not ask.
+    end
+end
+
+-- Does what the passing of time has made due. Tasks whose limits have room now enter the
+-- queues. Tasks that are past their stop_time expire, and a.expired has their ids: they stay
+-- in the queues until the flush, so the later phases have to skip them.
+function queues.catch_up(a)
+    a.expired = NONE
+    if a.is_plain then
+        return
+    end
+    a.has_gates = redis.call('EXISTS', a.base .. keys.GATES) == 1
+    if a.has_gates then
+        gates.open_gates(a.w, a.now) -- This writes at once, so the later phases see the tasks.
+    end
+    a.expired, a.n_expired = expiry.expire_due(a.w, a.now, EXPIRE_STEP)
+    a.has_more = a.n_expired == EXPIRE_STEP
+end
+
+-- Removes the levels that are parked for a time zone, as this worker lacks one. The worker
+-- may have used up their marker, so a.passed_on notes the markers to set again for others.
+local function leave_zoned_levels(a, levels)
+    a.passed_on = {}
+    for i = #levels - 1, 1, -2 do
+        local fn = match(levels[i], '^[^:]*z:(.+)$')
+        if fn then
+            a.passed_on[a.base .. keys.WAKE_OF .. fn] = a.known[fn]
+                and ranges.first_score(a.base .. keys.QUEUED_OF .. levels[i]) or nil
+            table.remove(levels, i) -- the level
+            table.remove(levels, i) -- its priority
+        end
+    end
+end
+
+-- Sets a.queues to the sorted sets that the worker may take from, in the order in which it
+-- does. Each has its `key`, its `level` if it is one, and `fn` if it holds parked tasks.
+-- Sets a.breakers if the group has circuit breakers that are open or closing.
+function queues.put_in_order(a)
+    local main = {key = a.base .. keys.QUEUED}
+    if a.is_plain then
+        a.queues = {main}
+        return
+    end
+    local levels, order = priorities.levels_of(a.base, a.argv, 7), {}
+    if a.known['!zone'] then
+        leave_zoned_levels(a, levels)
+    end
+    a.breakers = a.has_settings and breaker.begin(a.w, a.now, levels, a.known)
+    if not a.has_suspect and a.n_run > 0 then
+        order[1] = {key = a.base .. keys.SUSPECTS, has_suspects = true}
+    end
+    for i = #levels - 1, 1, -2 do -- from the highest priority down
+        local level, fn = levels[i], match(levels[i], ':(.+)$')
+        if main and tonumber(levels[i + 1]) < 0 then -- The main queue has the priority 0.
+            order[#order + 1], main = main, nil
+        end
+        if not fn or a.known[fn] then
+            order[#order + 1] = {key = a.base .. keys.QUEUED_OF .. level, level = level, fn = fn}
+        end
+    end
+    order[#order + 1] = main
+    a.queues = order
+end
+
+return queues

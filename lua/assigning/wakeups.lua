@@ -1,0 +1,117 @@
+-- The last phase of assign: sets the markers for the work that is left.
+--
+-- Idle workers block on markers (see wake in base/writer.lua). A marker wakes only one worker,
+-- and is used up then. So every call of assign sets the markers again, each to the time when
+-- the first task of its queues is due. That wakes the next worker, and so on.
+local keys = require 'base.keys'
+local num = require('base.numbers').num
+local first_score = require('base.ranges').first_score
+local placement = require 'task.placement'
+local breaker = require 'features.breaker'
+
+local NONE = {}
+
+local wakeups = {}
+
+-- pass_on() writes after the flush. This makes the flush check the types of its keys first.
+function wakeups.announce_keys(a)
+    local demands = a.w.demands
+    demands[a.base .. keys.WAKE] = 'zset'
+    if a.is_plain then
+        return
+    end
+    demands[a.base .. keys.WAKE_OF .. placement.SUSPECTS] = 'zset'
+    for key in pairs(a.passed_on or NONE) do
+        demands[key] = 'zset'
+    end
+    for _, queue in ipairs(a.queues) do
+        if queue.fn then
+            demands[a.base .. keys.WAKE_OF .. queue.fn] = 'zset'
+        end
+    end
+end
+
+-- Sets a marker to `time` (text), unless it has an earlier time.
+local function set_marker(key, time)
+    redis.call('ZADD', key, 'LT', time, 'w')
+end
+
+-- Returns the earlier of two times. The first may be nil.
+local function earlier(time, other)
+    return time and time < other and time or other
+end
+
+-- Sets the markers of the worker's queues. Returns when their first task is due that is not
+-- parked.
+local function mark_queues(a)
+    local next_due
+    for _, queue in ipairs(a.queues) do
+        local time = not queue.has_suspects and first_score(queue.key)
+        if time and a.breakers and a.breakers[queue.key] then
+            time = breaker.due(a.breakers[queue.key], time)
+        end
+        if time then
+            a.has_more = a.has_more or a.n_wanted > 0 and tonumber(time) <= a.now
+            if queue.fn then
+                set_marker(a.base .. keys.WAKE_OF .. queue.fn, time)
+            else
+                set_marker(a.base .. keys.WAKE, time)
+                next_due = earlier(next_due, tonumber(time))
+            end
+        end
+    end
+    return next_due
+end
+
+-- Some sets hold times at which assign has a duty: to expire a task, start a broadcast or
+-- open a gate. Sets the marker for the first time in such a set, `delay` ms later. Returns
+-- that time or `next_due`, whichever is earlier.
+local function mark_duty(a, name, delay, next_due)
+    local score = first_score(a.base .. name)
+    if not score then
+        return next_due
+    end
+    local time = score + delay
+    -- If the time has come, this worker calls again by itself, unless it rests.
+    if time > a.now or a.rests then
+        set_marker(a.base .. keys.WAKE, num(time))
+    end
+    return earlier(next_due, time)
+end
+
+-- The worker's copies of broadcasts have no marker. If one is due and the worker has room
+-- for it, the worker gets a signal. A worker without room asks again when it has some.
+local function mark_copies(a, next_due)
+    local time = tonumber(first_score(a.base .. keys.CAST_OF .. a.worker) or nil)
+    if time and time > a.now then
+        return earlier(next_due, time)
+    elseif time and a.n_copies > 0 then
+        redis.call('ZADD', a.base .. keys.SIGNAL_OF .. a.worker, '0', 's')
+    end
+    return next_due
+end
+
+-- Sets all markers. Returns when the worker should call again, or nil if nothing is waiting.
+function wakeups.pass_on(a)
+    for key, time in pairs(a.passed_on or NONE) do
+        set_marker(key, time)
+    end
+    local suspect_due = not a.is_plain and first_score(a.base .. keys.SUSPECTS)
+    if suspect_due then
+        set_marker(a.base .. keys.WAKE_OF .. placement.SUSPECTS, suspect_due)
+    end
+    local next_due = mark_queues(a)
+    if not a.is_plain or a.w.is_gated then
+        next_due = mark_duty(a, keys.EXPIRY, 1, next_due) -- A task may start at its stop_time.
+        next_due = mark_duty(a, keys.BROADCAST, 0, next_due)
+    end
+    if a.has_gates or a.w.is_gated then
+        next_due = mark_duty(a, keys.GATES, 0, next_due)
+    end
+    if not a.is_plain then
+        next_due = mark_copies(a, next_due)
+    end
+    return next_due
+end
+
+return wakeups

@@ -1,0 +1,25 @@
+-- The bounds that several modules share. Redis serves no other client while a script
+-- runs, so a call does a bounded amount of work and leaves the rest to the next call.
+local bounds = {}
+
+-- The largest task, in bytes.
+bounds.PAYLOAD_MAX = 1048576
+
+-- A task of more bytes than this is large. A call may read many small tasks without
+-- counting their bytes.
+bounds.LARGE = 2048
+
+-- A verb that only looks stops when it has read this many bytes, and tells its caller
+-- where to go on. Redis needs 1.6 ms to pass a MiB through a script.
+bounds.ROOM = 262144
+
+-- How many entries a call handles when it tidies up beside its main job.
+bounds.STEP = 250
+
+-- How many workers a broadcast can reach. Each of them gets a copy of the task.
+bounds.COPIES_MAX = 1000
+
+-- How many copies of broadcasts a worker takes in one call.
+bounds.COPIES_STEP = 50
+
+return bounds

@@ -1,0 +1,70 @@
+-- SPDX-License-Identifier: MIT
+-- Generated from schema/ by tools/generate. Do not edit.
+-- The fields of a task's state record. schema/record.toml says what each one means.
+-- A field has a name in the source, and a shorter key in Redis.
+local fields = {}
+
+-- The keys, in the order in which a record holds them.
+fields.KEYS = {
+    'begin', 'expire', 'repeats', 'period', 'drift', 'retry', 'delay', 'backoff', 'cap',
+    'level', 'disabled', 'ttl', 'missed', 'planned', 'trial', 'from', 'till', 'off',
+    'moved', 'edited', 'redo', 'meaning', 'prior', 'outdated', 'origin', 'doomed',
+    'lenient', 'apart', 'asked', 'turn', 'many', 'discard', 'crashes', 'cron', 'anyway',
+    'cast', 'seal', 'run', 'failed', 'lost', 'away', 'calm', 'parked', 'parents',
+    'wait', 'kids', 'stopping', 'live', 'parts', 'open', 'ran', 'bad', 'saved', 'sent',
+    'heard', 'woken', 'awaits', 'gone', 'blame', 'match', 'of', 'again', 'born',
+    'onward', 'past', 'late', 'limits', 'slot', 'keeps', 'unique', 'hold', 'since',
+    'sought', 'spared', 'under', 'stood', 'dup', 'renew', 'batch', 'counted', 'watch',
+    'zoned'
+}
+
+-- The names, in the same order.
+fields.NAMES = {
+    'start_time', 'stop_time', 'repeats', 'period', 'prevent_drift', 'retry_failed',
+    'retry_delay', 'retry_backoff', 'retry_max_delay', 'level', 'disabled',
+    'result_ttl', 'missed', 'planned', 'trial', 'declared_start', 'declared_stop',
+    'declared_disabled', 'moved_due', 'edit_mark', 'restart_at', 'meaning',
+    'prior_declaration', 'has_outdated_state', 'origin', 'doomed_until',
+    'batch_requeue_mark', 'runs_alone', 'key_was_missing', 'turn', 'has_many_parents',
+    'discard_results', 'max_crashes', 'has_cronline', 'run_if_parent_failed',
+    'broadcast', 'seal', 'times_run', 'times_failed', 'suspect_losses', 'losses',
+    'blameless_losses', 'parked', 'parents', 'open_parents', 'has_children', 'stopping',
+    'has_live_output', 'copies', 'open_copies', 'copies_run', 'copies_failed',
+    'has_state', 'signals_sent', 'signals_heard', 'woken', 'awaits', 'copies_lost',
+    'blame', 'next_match', 'copy_of', 'requeue_mark', 'waiting_since',
+    'continue_after_failure', 'earlier_failures', 'late', 'limits', 'slot',
+    'holds_slot', 'unique', 'unique_for', 'unique_since', 'sought_by', 'free_failures',
+    'passed_under', 'turn_in_line', 'on_duplicate', 'renew_at', 'batch', 'counted',
+    'watch', 'zone_was_missing'
+}
+
+-- The keys that change nothing in how a task is queued, assigned or completed.
+fields.SIMPLE = {
+    begin = true, retry = true, delay = true, backoff = true, cap = true, level = true,
+    crashes = true, seal = true
+}
+
+-- The name of each field that a client may pass to queue_task, by its key.
+fields.RULES = {
+    begin = 'start_time', repeats = 'repeats', period = 'period',
+    drift = 'prevent_drift', retry = 'retry_failed', delay = 'retry_delay',
+    backoff = 'retry_backoff', cap = 'retry_max_delay', level = 'level',
+    disabled = 'disabled', ttl = 'result_ttl', missed = 'missed',
+    discard = 'discard_results', crashes = 'max_crashes', cron = 'has_cronline',
+    anyway = 'run_if_parent_failed', cast = 'broadcast', seal = 'seal',
+    onward = 'continue_after_failure', hold = 'unique_for', dup = 'on_duplicate'
+}
+
+-- The names of the fields that an edit or a new declaration sets anew.
+fields.EDITABLE = {
+    'stop_time', 'repeats', 'period', 'prevent_drift', 'retry_failed', 'retry_delay',
+    'retry_backoff', 'retry_max_delay', 'level', 'missed', 'has_cronline',
+    'continue_after_failure'
+}
+
+-- The names of the fields that only a new declaration sets anew.
+fields.DECLARED = {
+    'result_ttl', 'discard_results', 'max_crashes'
+}
+
+return fields

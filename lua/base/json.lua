@@ -1,0 +1,59 @@
+-- Reads one member of a JSON object without decoding the object. cjson would have to go
+-- through all arguments of a task, and the testing modes do not have it.
+--
+-- Clients write the options of a task behind its arguments. So this module parses the object
+-- backwards, member by member, and gives up after REACH bytes. It works on a reversed copy,
+-- because Lua can search only forwards. All positions below are in that copy.
+local find, match, reverse, sub = string.find, string.match, string.reverse, string.sub
+
+local REACH = 4096
+local DEPTH = {['}'] = 1, [']'] = 1, ['{'] = -1, ['['] = -1}
+
+local json = {}
+
+-- Returns the position behind the string whose first quote is at `at`, or nil if it is cut off.
+local function skip_string(text, at)
+    repeat -- A quote is escaped if an odd number of backslashes follows it.
+        local quote, last = find(text, '"\\*', at + 1)
+        if not quote then
+            return nil
+        end
+        at = last
+    until (last - quote) % 2 == 0
+    return at + 1
+end
+
+-- Returns the position behind the value that begins at `at`, or nil if it is cut off.
+local function skip_value(text, at)
+    local depth = 0
+    repeat
+        at = find(text, depth == 0 and '[]}":]' or '[][{}"]', at)
+        local mark = at and sub(text, at, at)
+        if mark == '"' then
+            at = skip_string(text, at)
+        elseif DEPTH[mark] then
+            depth, at = depth + DEPTH[mark], at + 1
+        end -- Otherwise it is the colon, so the value was a number or a word.
+    until not at or depth == 0
+    return at
+end
+
+-- Returns the value of the object's own member `name` if it is a string, with its escapes and
+-- without its quotes. Returns nil if there is no such member near the end of the object.
+function json.string_member(object, name)
+    local text, wanted = reverse(sub(object, -REACH)), reverse(name)
+    local value = match(text, '^%s*}%s*()')
+    while value do
+        local behind_value = skip_value(text, value)
+        local key = behind_value and match(text, '^%s*:%s*()"', behind_value)
+        local behind_key = key and skip_string(text, key)
+        if not behind_key then
+            return nil
+        elseif sub(text, key + 1, behind_key - 2) == wanted then
+            return match(reverse(sub(text, value, behind_value - 1)), '^"(.*)"$')
+        end
+        value = match(text, '^%s*,%s*()', behind_key)
+    end
+end
+
+return json

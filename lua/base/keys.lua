@@ -1,0 +1,103 @@
+-- The names of all keys. docs/keys.md describes the keys that others may read.
+--
+-- A key is a base and one of these suffixes: base .. keys.STATE. The base is KEYS[1],
+-- either {stint:GROUP} for a group or {stint} for the fleet. Its braces keep all keys of
+-- a group in one slot of a cluster. A name that ends in _OF takes a further word, which
+-- its comment names first: base .. keys.RUNNING_OF .. worker.
+--
+-- Tasks share a few hashes, because a hash for each task would double the memory and
+-- halve the speed. Queues are sorted sets: streams know no start times, and lists cannot
+-- find a task by its id. The suffixes are constants because a function for each key
+-- would cost a call for each use.
+local keys = {}
+
+keys.NONE = ':' -- never exists: see has_key in base/protocol.lua
+
+-- What is known about tasks
+keys.TASK = ':task'                 -- hash: id -> what was queued (base/payloads.lua)
+keys.STATE = ':state'               -- hash: id -> state record (base/records.lua)
+keys.RUN = ':run'                   -- hash: id -> what came of the last run
+keys.RUN_OF = ':run:'               -- ID, list: the earlier runs of a task
+keys.EXPIRY = ':expiry'             -- zset: id -> stop_time, of tasks that have not started
+keys.STEP_OF = ':step:'             -- ID, hash: the state and the signals of a task
+keys.UNIQUE = ':unique'             -- hash: unique key -> the id of the task that has it
+
+-- Where tasks are. Each task is in exactly one of these (task/placement.lua)
+keys.QUEUED = ':queued'             -- zset: QUEUED with priority 0
+keys.QUEUED_OF = ':queued:'         -- LEVEL, zset: QUEUED with another priority, or parked
+keys.HELD = ':held'                 -- zset: QUEUED and disabled
+keys.WAITING = ':waiting'           -- zset: QUEUED until its parents have ended
+keys.LINE_OF = ':line:'             -- LIMITS, zset: QUEUED until its limits have room
+keys.SUSPECTS = ':suspects'         -- zset: QUEUED, and may have killed a worker
+keys.BROADCAST = ':broadcast'       -- zset: QUEUED broadcasts
+keys.CAST_OF = ':cast:'             -- WORKER, zset: QUEUED copies of broadcasts
+keys.ASSIGNED_OF = ':assigned:'     -- WORKER, set: ASSIGNED
+keys.RUNNING_OF = ':running:'       -- WORKER, set: RUNNING
+keys.CASTING = ':casting'           -- zset: RUNNING broadcasts
+keys.FINISHED = ':finished'         -- zset: ended, by the time when they are deleted
+keys.IDS = ':ids'                   -- zset: deleted tasks whose ids an older version has kept
+
+-- The group
+keys.LEVELS = ':levels'             -- zset: each LEVEL that has a set QUEUED_OF, by priority
+keys.SETTINGS = ':settings'         -- hash: the pause, and the settings of events and breakers
+keys.PARTS = ':parts'               -- string: how many parts the group has. Fleet: a hash of these
+keys.ENDED = ':ended'               -- hash: end state -> how many tasks have reached it
+keys.LARGE = ':large'               -- string: exists once the group has had a large task
+keys.WRITTEN = ':written'           -- string: clients write it before they wait for replicas
+keys.CHANGED = ':changed'           -- string: who has last changed the number of parts
+keys.KEPT_OF = ':kept:'             -- HOUR:BUCKET, zset: the ids of deleted tasks
+keys.EVENTS = ':events'             -- stream: what happened to tasks
+keys.MEASURES = ':measures'         -- hash: how long tasks waited and ran
+keys.HISTORY_OF = ':history:'       -- RING, list: samples for charts
+keys.QUARANTINE = ':quarantine'     -- hash: what repairs have set aside
+keys.QUARANTINE_OF = ':quarantine:' -- NAME:TIME: a whole key that a repair has set aside
+
+-- Workers
+keys.WORKERS = ':workers'           -- zset: worker -> the end of its lease. Fleet: a hash of descriptions
+keys.RESTING = ':resting'           -- zset: the same for workers that take no new tasks
+keys.WAKE = ':wake'                 -- zset: the marker on which idle workers block
+keys.WAKE_OF = ':wake:'             -- FUNCTION, zset: the marker for parked tasks of a function
+keys.SIGNAL_OF = ':signal:'         -- WORKER, zset: wakes one worker
+keys.STOPS_OF = ':stops:'           -- WORKER, zset: the tasks that the worker has to stop
+keys.IDLE = ':idle'                 -- zset: the workers that offer a free slot
+keys.OFFERS = ':offers'             -- hash: worker -> the functions that it offers to run
+
+-- Clients that wait for tasks
+keys.INBOX_OF = ':inbox:'           -- NAME, zset: the key on which one client blocks
+keys.WATCHERS_OF = ':watchers:'     -- ID, zset: the clients that wait for a task
+
+-- Dependencies and batches
+keys.PARENTS_OF = ':parents:'       -- ID, set: the parents that a task still waits for
+keys.CHILDREN_OF = ':children:'     -- ID, zset: the tasks that depend on a task
+keys.ENDINGS = ':endings'           -- zset: ended tasks whose children have not all been told
+keys.ENDING_OF = ':ending:'         -- ENTRY, zset: the children of one entry of ENDINGS
+keys.MESSAGES = ':messages'         -- zset: messages to other groups and parts
+keys.BATCH_OF = ':batch:'           -- NAME, hash: a batch, in the group main
+keys.BATCHES = ':batches'           -- zset: batch -> when prune looks at it
+keys.BATCHED = ':batched'           -- hash: batch -> the counts of its members in this part
+
+-- Limits and circuit breakers
+keys.LIMITS = ':limits'             -- hash: limit -> its values
+keys.LINES = ':lines'               -- zset: each LIMITS that has a set LINE_OF
+keys.GATES = ':gates'               -- zset: the limits and lines to look at, by time
+keys.SLOTS_OF = ':slots:'           -- LIMIT, zset: the tasks that have a slot
+keys.NAMING_OF = ':naming:'         -- LIMIT, zset: waiting tasks that are not in the limit's own line
+keys.STARTS_OF = ':starts:'         -- LIMIT, zset: recent starts, for a rate
+keys.TURNS_OF = ':turns:'           -- LIMIT, zset: the lines that wait for the limit
+keys.CLAIMS_OF = ':claims:'         -- LIMIT, zset: the lines for which the limit keeps a slot free
+keys.UNSET = ':unset'               -- zset: limits that tasks name and nobody has set
+keys.BREAKERS = ':breakers'         -- hash: function -> the state of its breaker
+keys.FAILURES = ':failures'         -- zset: recent failures, which may open a breaker
+
+-- The fleet only
+keys.FORMAT = ':format'             -- string: the version of the data
+keys.LEASES = ':leases'             -- zset: worker -> the end of its lease
+keys.GROUPS = ':groups'             -- zset: group -> when it was last named
+keys.LEADER = ':leader'             -- string: the process that does the reaper's duties
+keys.COMMAND = ':command'           -- string: the number of the last command to workers
+keys.COMMANDS_OF = ':commands:'     -- WORKER, zset: commands that the worker has not confirmed
+keys.READERS = ':readers'           -- hash: how far each webhook has read the events
+keys.SESSIONS = ':sessions'         -- zset: logins
+keys.AUDIT = ':audit'               -- zset: changes by administrators
+
+return keys

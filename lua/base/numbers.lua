@@ -1,0 +1,29 @@
+-- Numbers and times as text. Lua's own conversion keeps only 14 digits, so every number
+-- goes through num() before it is joined to a string or sent to Redis. All numbers stay
+-- below 2^53, where a double is exact. Times are in ms unless their name ends in _us.
+local find, format, match = string.find, string.format, string.match
+
+local numbers = {}
+
+numbers.HOUR, numbers.DAY = 3600000, 86400000
+
+-- Returns the number as text, without a fraction.
+function numbers.num(n)
+    return n == 0 and '0' or n == 1 and '1' -- format is slow, and these two are common
+        or format(n % 1 == 0 and '%d' or '%.0f', n)
+end
+
+-- Returns the time in a score, as text: the score without its fraction (base/turns.lua).
+-- A missing score stays missing.
+function numbers.whole(score)
+    return score and match(score, '^%d+')
+end
+
+-- Reads a time that a client has passed: MS since the epoch, or +MS or -MS from now.
+-- Returns the time as text, or nil if it is malformed or out of range.
+function numbers.read_time(text, now)
+    local ms = find(text or '', '^[-+]?%d+$') and text + (find(text, '^[-+]') and now or 0)
+    return ms and ms >= 0 and ms < 2 ^ 52 and numbers.num(ms) or nil
+end
+
+return numbers

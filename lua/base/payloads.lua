@@ -1,0 +1,61 @@
+-- Reads the payload of a task: what its client has queued, as keys.TASK holds it. In the
+-- source, a variable named `task` holds a payload.
+--
+--     FUNCTION {the arguments and options, as JSON}
+--
+-- The function stands in front, so that a script finds it without reading JSON. In data of
+-- older versions, the payload of a deleted task is "-".
+local json = require 'base.json'
+local num = require('base.numbers').num
+
+local find, format, gsub, match = string.find, string.format, string.gsub, string.match
+local sub = string.sub
+
+local BATCH_LEN = 64     -- the longest name of a batch
+local DIGEST_BYTES = 512 -- how much of each end of a long payload goes into its digest
+
+local payloads = {}
+
+-- Returns the name of the task's function.
+function payloads.function_of(task)
+    return sub(task, 1, (find(task, ' ', 1, true) or 1) - 1)
+end
+
+-- Returns the name by which workers ask for the task: FUNCTION, or FUNCTION@KEY if the
+-- task is encrypted. So a worker without the key treats it as an unknown function.
+-- `task` may also begin with such a name instead of a function.
+function payloads.asked_as(r, task)
+    local fn = match(payloads.function_of(task), '^[^@]*')
+    return r.seal and format('%s@%s', fn, r.seal) or fn
+end
+
+-- Returns the task's batch, or a false value. Clients write "batch" as the very last member
+-- and without blanks, so that this function has to look only at the last bytes.
+function payloads.batch_of(task)
+    return find(task, '"batch":"', -BATCH_LEN - 11, true)
+        and match(task, '[{,]"batch":"([%w_.:-]+)"}$', -BATCH_LEN - 12)
+end
+
+-- Returns the key that encrypts the JSON object at text[from], or nil if it is plain.
+-- An encrypted object always begins with {"sealed":"KEY.
+function payloads.seal_of(text, from)
+    return match(text, '^{"sealed":"([1-9]%d?%d?%d?%d?%d?%d?%d?%d?)%.', from)
+end
+
+-- Returns an option of the task that is a string, or nil. Of all escapes it undoes only \/,
+-- because the options that scripts read have no other characters that need one.
+function payloads.option(task, name)
+    local value = json.string_member(task, name)
+    return value and (gsub(value, '\\/', '/'))
+end
+
+-- Returns a number of 44 bits that tells payloads apart. It covers all of a payload of up
+-- to 1 KiB, and the length and both ends of a longer one.
+function payloads.digest_of(task)
+    if #task > 2 * DIGEST_BYTES then
+        task = num(#task) .. ' ' .. sub(task, 1, DIGEST_BYTES) .. sub(task, -DIGEST_BYTES)
+    end
+    return tonumber(sub(redis.sha1hex(task), 1, 11), 16)
+end
+
+return payloads

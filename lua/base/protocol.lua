@@ -1,0 +1,74 @@
+-- How every call begins. A verb first calls enter(), which checks the caller and reads
+-- the clock.
+--
+-- KEYS[1] is the base of all keys of the call (base/keys.lua). ARGV[1] is the protocol
+-- that the caller speaks. ARGV[2] is the time in ms: tests pass their own time, and all
+-- other callers pass 0, which means Redis's clock.
+local keys = require 'base.keys'
+
+local find, floor = string.find, math.floor
+
+local PROTOCOL = '1'
+local FORMAT = '1'
+-- Clients search the library's text for the next line, so it must keep its form.
+local LIBRARY = '3 @LIBRARY_SHA1@'
+
+local protocol = {}
+
+-- The version of the stored data.
+protocol.FORMAT = FORMAT
+
+-- The library's version (SCRIPT_LIBRARY in script.h), and the SHA1 of its text.
+protocol.LIBRARY = LIBRARY
+
+-- Returns true if the key base .. name may exist. Fails with TRYAGAIN if the key's slot
+-- is just moving to this node of a cluster.
+--
+-- While a slot moves, some keys of a group are on the old node and some on the new one.
+-- The old node turns every call away, because KEYS[1] never exists. A client that follows
+-- its ASK reaches the new node, where the script would see half a group. That node
+-- refuses a command with two keys unless it has both, and keys.NONE never exists. So this
+-- command fails before the script has read or written anything.
+function protocol.has_key(base, name)
+    local found = redis.pcall('EXISTS', base .. name, base .. keys.NONE)
+    if type(found) == 'number' then
+        return found > 0
+    end
+    if find(found.err, 'non local key', 1, true)
+        or find(found.err, 'rehashing', 1, true) then
+        error({err = 'TRYAGAIN the slot of these keys is being moved'})
+    end
+    return true -- The caller's ACL forbids EXISTS, so assume that the key exists.
+end
+
+-- Returns the time of the call, in ms and in us. Fails if the caller speaks another
+-- protocol. With `base`, it also fails while the slot moves (see has_key). Verbs that only
+-- workers call leave `base` out and save a command, because workers do not follow ASK.
+function protocol.enter(argv, base)
+    if argv[1] ~= PROTOCOL then
+        error({err = 'PROTOCOL this library speaks protocol ' .. PROTOCOL})
+    end
+    if base then
+        protocol.has_key(base, keys.PARTS)
+    end
+    if argv[2] ~= '0' then
+        local ms = tonumber(argv[2])
+        return floor(ms), floor(ms * 1000 + 0.5)
+    end
+    local t = redis.call('TIME')
+    local us = t[1] * 1000000 + t[2]
+    return floor(us / 1000), us
+end
+
+-- Fails if a newer major version of Stint has changed the format of the data. Returns the
+-- stored format, or false if none is stored yet.
+function protocol.check_format(base)
+    local format_there = redis.call('GET', base .. keys.FORMAT)
+    if format_there and format_there ~= FORMAT then
+        error({err = 'PROTOCOL the data are of format '
+                     .. string.gsub(format_there, '[^%w]', '?')})
+    end
+    return format_there
+end
+
+return protocol

@@ -1,0 +1,127 @@
+-- Reads tasks and their records. No function here writes.
+--
+-- Redis needs over a millisecond to pass a MiB to a script. So several functions avoid
+-- reading the payloads of large tasks.
+local bounds = require 'base.bounds'
+local keys = require 'base.keys'
+local records = require 'base.records'
+
+local reads = {}
+
+-- What fetch_heads() returns in place of a large payload.
+reads.HEAD = '* {}'
+
+-- Returns the values of any number of fields of a hash, with false for a missing one.
+function reads.fetch(key, ids)
+    if #ids <= 1000 and #ids > 0 then
+        return redis.call('HMGET', key, unpack(ids))
+    end
+    local out = {}
+    for i = 1, #ids, 1000 do -- unpack() fails on very long lists
+        local values = redis.call('HMGET', key, unpack(ids, i, math.min(i + 999, #ids)))
+        for j = 1, #values do
+            out[i + j - 1] = values[j]
+        end
+    end
+    return out
+end
+
+-- Returns true if the group has ever had a large task. If not, nobody has to count bytes.
+function reads.has_large(base)
+    return redis.call('EXISTS', base .. keys.LARGE) == 1
+end
+
+-- Returns the payload of a task, or false if it is large or missing.
+function reads.small_task(base, id)
+    local key = base .. keys.TASK
+    return redis.call('HSTRLEN', key, id) <= bounds.LARGE and redis.call('HGET', key, id)
+end
+
+-- Returns the payloads of tasks, with HEAD in place of each large one. This is for callers
+-- that want only the function, and can do without it.
+function reads.fetch_heads(base, ids)
+    local key, small, out = base .. keys.TASK, {}, {}
+    if not reads.has_large(base) then
+        return reads.fetch(key, ids)
+    end
+    for i, id in ipairs(ids) do
+        out[i] = redis.call('HSTRLEN', key, id) > bounds.LARGE and reads.HEAD
+        if not out[i] then
+            small[#small + 1] = id
+        end
+    end
+    local n, found = 0, reads.fetch(key, small)
+    for i = 1, #ids do
+        if not out[i] then
+            n = n + 1
+            out[i] = found[n]
+        end
+    end
+    return out
+end
+
+-- Tells which tasks exist. Returns for each id its payload, "-" if only the id is kept,
+-- or false. In a group with large tasks, every payload is the stand-in "FN {}".
+function reads.presence(base, ids, fn)
+    local key = base .. keys.TASK
+    if not reads.has_large(base) then
+        return reads.fetch(key, ids)
+    end
+    local out, stand_in = {}, (fn or '?') .. ' {}'
+    for i = 1, #ids do
+        local n = redis.call('HSTRLEN', key, ids[i])
+        out[i] = n > 1 and stand_in or n == 1 and '-'
+    end
+    return out
+end
+
+-- Returns how many values of a hash fit into `room` bytes, beginning with that of
+-- names[first]. The first value always counts as fitting, so that a caller gets on.
+function reads.fitting(key, names, first, room)
+    local bytes = 0
+    for i = first, #names do
+        bytes = bytes + redis.call('HSTRLEN', key, names[i])
+        if bytes > room and i > first then
+            return i - first
+        end
+    end
+    return #names - first + 1
+end
+
+-- Returns since when the group is paused, as text, or false if it is not.
+function reads.paused_since(base)
+    return redis.call('HGET', base .. keys.SETTINGS, 'paused')
+end
+
+-- Returns the record of a task that exists, even if none is stored. Pass its payload as
+-- `task` if you have it.
+function reads.read_record(base, id, task)
+    local text = redis.call('HGET', base .. keys.STATE, id)
+    return text and records.decode(text)
+        or records.fresh(redis.call('ZSCORE', base .. keys.QUEUED, id) or 0,
+                         task or reads.small_task(base, id))
+end
+
+-- Returns the record and the payload of a task, or nil if there is no such task.
+function reads.look_up(base, id)
+    local task = redis.call('HGET', base .. keys.TASK, id)
+    if not task or task == '-' then
+        return nil
+    end
+    return reads.read_record(base, id, task), task
+end
+
+-- Like look_up, for a task that a user wants to change. Returns nil, nil and an error
+-- reply if the task is missing, has ended, or is the copy of a broadcast.
+function reads.live_task(base, id)
+    local r, task = reads.look_up(base, id)
+    if not r or r.copy_of then
+        return nil, nil, redis.error_reply('NOTFOUND no such task')
+    end
+    if records.ENDED[r.status] then
+        return nil, nil, redis.error_reply('STATE it is ' .. r.status)
+    end
+    return r, task
+end
+
+return reads

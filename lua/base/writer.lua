@@ -1,0 +1,200 @@
+-- Collects the writes of a call, and sends them to Redis at its end.
+--
+-- Redis cannot roll a script back. So a verb checks everything first, notes its writes in
+-- a writer, always called `w`, and calls flush() last. The writer also saves commands: all
+-- values for one command and key go out together, a thousand at a time.
+--
+-- A verb gets its writer from features/hooks.lua. This module calls the features only
+-- through w.hooks, and they keep what they know about the call in further fields of `w`.
+local keys = require 'base.keys'
+local num = require('base.numbers').num
+
+local find, sub = string.find, string.sub
+
+local writer = {}
+
+-- write() sends the commands in passes. Removals go before additions, because a task may
+-- leave a set and enter it again. Records and payloads go last: if an error cuts the
+-- script off before them, a repeated call finds that nothing has happened yet.
+local PASS_OF = {UNLINK = 0, HDEL = 1, ZREM = 2, SREM = 2}
+local ADDITIONS = 3
+writer.RECORDS, writer.LAST_PASS = 4, 5
+
+-- The type that a key must have for each command.
+writer.TYPE_FOR = {ZADD = 'zset', ZREM = 'zset', SADD = 'set', SREM = 'set',
+                   HSET = 'hash', HDEL = 'hash'}
+
+function writer.new(base, verb, hooks)
+    return {
+        base = base,
+        verb = verb,  -- the name under which events are told
+        hooks = hooks,
+        order = {},   -- the commands, in the order of their first use: see list()
+        by = {},      -- the same commands, by command .. key
+        heads = {},   -- {key, n}: remove the first n members of a sorted set
+        runs = {},    -- {key, line, n}: push a line to a list that keeps n lines
+        counts = {},  -- end state -> how many tasks have reached it in this call
+        wakes = {},   -- the key of a marker -> its time: see wake()
+        demands = {}, -- key -> type, of keys that the call writes without the writer
+        gone = {},    -- id -> true, for each task that has ended in this call
+    }
+end
+
+-- Returns the list of the arguments of `cmd key`, to which the caller appends. A caller
+-- that knows that the key has the right type may set is_ours in the list.
+function writer.list(w, cmd, key)
+    local name = cmd .. key
+    local l = w.by[name]
+    if not l then
+        l = {cmd = cmd, key = key, pass = PASS_OF[cmd] or ADDITIONS}
+        if (cmd == 'HSET' or cmd == 'HDEL')
+            and (key == w.base .. keys.STATE or key == w.base .. keys.TASK) then
+            l.pass = writer.RECORDS
+        end
+        w.by[name] = l
+        w.order[#w.order + 1] = l
+    end
+    return l
+end
+
+local list = writer.list
+
+-- Notes the command `cmd key a b`. Both a and b may be absent.
+function writer.put(w, cmd, key, a, b)
+    local l = list(w, cmd, key)
+    l[#l + 1] = a
+    if b then
+        l[#l + 1] = b
+    end
+end
+
+-- Tells an idle worker that a task is due at the time `at`. Idle workers block on a
+-- marker: a sorted set with one member, whose score is the earliest such time. With `fn`,
+-- this sets the marker that only workers with that function watch.
+function writer.wake(w, at, fn)
+    local key = fn and w.base .. keys.WAKE_OF .. fn or w.base .. keys.WAKE
+    if not w.wakes[key] or at < w.wakes[key] then
+        w.wakes[key] = at
+    end
+end
+
+-- Makes one worker send its heartbeat now. The reply tells the worker what is new.
+function writer.signal(w, worker)
+    writer.put(w, 'ZADD', w.base .. keys.SIGNAL_OF .. worker, '0', 's')
+end
+
+-- Returns true if the key is the queue of a level (task/priorities.lua).
+local function is_level(base, key)
+    return find(key, keys.QUEUED_OF, #base + 1, true) == #base + 1
+end
+
+-- Fails unless the key has that type or does not exist.
+function writer.check_type(key, kind)
+    local is = redis.call('TYPE', key).ok
+    if is ~= kind and is ~= 'none' then
+        error({err = 'WRONGTYPE ' .. key .. ' is a ' .. is .. ', not a '
+               .. kind .. ': run stint fsck --repair'})
+    end
+end
+
+local check_type, TYPE_FOR = writer.check_type, writer.TYPE_FOR
+
+-- Checks the type of every key that flush() is going to write. Otherwise a foreign key
+-- with one of our names would stop the script halfway through its writes.
+function writer.check_types(w)
+    local seen, has_level = {}, false
+    for _, l in ipairs(w.order) do
+        local kind = #l > 0 and not seen[l.key] and not l.is_ours and TYPE_FOR[l.cmd]
+        if kind then
+            seen[l.key] = true
+            check_type(l.key, kind)
+            has_level = has_level or is_level(w.base, l.key)
+        end
+    end
+    for _, head in ipairs(w.heads) do -- The call has read these sets, so their type is right.
+        has_level = has_level or is_level(w.base, head[1])
+    end
+    if has_level then
+        check_type(w.base .. keys.LEVELS, 'zset')
+    end
+    for _, run in ipairs(w.runs) do
+        check_type(run[1], 'list')
+    end
+    if next(w.counts) then
+        check_type(w.base .. keys.ENDED, 'hash')
+    end
+    for key in pairs(w.wakes) do
+        check_type(key, 'zset')
+    end
+    w.hooks.check_types(w)
+    for key, kind in pairs(w.demands) do
+        check_type(key, kind)
+    end
+end
+
+-- Deletes the keys of all UNLINK commands together.
+local function unlink_all(order)
+    local unlinked = {}
+    for k = 1, #order do
+        if order[k].cmd == 'UNLINK' then
+            unlinked[#unlinked + 1] = order[k].key
+        end
+    end
+    for i = 1, #unlinked, 1000 do
+        redis.call('UNLINK', unpack(unlinked, i, math.min(i + 999, #unlinked)))
+    end
+end
+
+-- Sends the commands that have been collected so far. Verbs call flush() instead.
+function writer.write(w)
+    local order, shrunk = w.order, {}
+    for _, head in ipairs(w.heads) do -- These go first, while the ranks are as they were read.
+        redis.call('ZREMRANGEBYRANK', head[1], '0', num(head[2] - 1))
+        shrunk[#shrunk + 1] = head[1]
+    end
+    unlink_all(order)
+    for pass = 1, writer.LAST_PASS do
+        for k = 1, #order do
+            local l = order[k]
+            if l.pass == pass and l[1] then
+                local n = #l
+                for i = 1, n, 1000 do
+                    redis.call(l.cmd, l.key, unpack(l, i, i + 999 < n and i + 999 or n))
+                end
+                if l.cmd == 'ZREM' then
+                    shrunk[#shrunk + 1] = l.key
+                end
+            end
+        end
+    end
+    for _, key in ipairs(shrunk) do -- A level whose last task has left is forgotten.
+        if is_level(w.base, key) and redis.call('EXISTS', key) == 0 then
+            redis.call('ZREM', w.base .. keys.LEVELS, sub(key, #w.base + #keys.QUEUED_OF + 1))
+        end
+    end
+    w.heads, w.order, w.by = {}, {}, {}
+end
+
+-- Writes everything, and lets the features do what follows from it.
+function writer.flush(w, now)
+    local hooks = w.hooks
+    hooks.before_checks(w, now)
+    writer.check_types(w)
+    hooks.before_write(w, now)
+    writer.write(w)
+    hooks.after_write(w, now)
+    for _, run in ipairs(w.runs) do
+        if redis.call('LPUSH', run[1], run[2]) > run[3] then
+            redis.call('LTRIM', run[1], '0', num(run[3] - 1))
+        end
+    end
+    for status, n in pairs(w.counts) do
+        redis.call('HINCRBY', w.base .. keys.ENDED, status, num(n))
+    end
+    for key, at in pairs(w.wakes) do
+        redis.call('ZADD', key, 'LT', num(at), 'w')
+    end
+    hooks.after_flush(w, now)
+end
+
+return writer

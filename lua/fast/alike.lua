@@ -1,0 +1,164 @@
+-- Shortcuts for many tasks that are alike: they differ only in their ids and their JSON.
+-- Tasks that are queued together usually are.
+--
+-- The general path handles the first such task. A function here then copies the result to
+-- the tasks behind it, and stops at the first one about which it has a doubt. It returns the
+-- index of the last task that it has handled. The general path goes on behind that one.
+--
+-- These functions must leave exactly the data that the general path would leave, which
+-- tests/system/test_fast_paths.sh checks. For tasks with retries they save over half of
+-- Redis's work.
+local LARGE = require('base.bounds').LARGE
+local keys = require 'base.keys'
+local batch_of = require('base.payloads').batch_of
+local IN_BYTES = require('base.turns').IN_BYTES
+local list = require('base.writer').list
+local request = require 'task.request'
+local events = require 'features.events'
+local measures = require 'features.measures'
+
+local byte, find, sub = string.byte, string.find, string.sub
+
+local CLOSE, QUOTE = byte('}'), byte('"')
+
+-- What the record of a task without rules gains when its run ends in each way.
+local COUNTED = {COMPLETED = ' run=1', FAILED = ' failed=1', TIMEOUT = ' failed=1', STOPPED = ''}
+
+local alike = {}
+
+-- For queueing/validate.lua: accepts the tasks that are like the valid task `from`.
+function alike.validate(q, from)
+    local argv, ids, tasks, index_of, all_rules = q.argv, q.ids, q.tasks, q.index_of, q.rules
+    local _, fn, start, stop, rules = unpack(argv, 6 * from + request.ID, 6 * from + request.RULES)
+    local opening, pattern, last = fn .. ' {', request.ID_PATTERN, from
+    for at = 6 * (from + 1) + request.ID, #argv, 6 do
+        local id, task = argv[at], argv[at + 5]
+        if argv[at + 1] ~= fn or argv[at + 2] ~= start or argv[at + 3] ~= stop
+            or argv[at + 4] ~= rules or index_of[id] or #id > 120 or not find(id, pattern)
+            or #task > LARGE or find(task, opening, 1, true) ~= 1 or byte(task, -1) ~= CLOSE then
+            break
+        end
+        last = last + 1
+        ids[last], tasks[last], index_of[id] = id, task, last
+        if rules ~= '' then
+            all_rules[last] = rules
+        end
+    end
+    if last > from then
+        q.alike_until[from] = last
+        q.start_counts[start] = q.start_counts[start] and q.start_counts[start] + last - from
+    end
+    return last
+end
+
+-- For queueing/store.lua: stores the tasks behind `from` with its score and its record, as
+-- long as their ids ascend, so that they can share its turn. `set` is the writer's list for
+-- their sorted set. `record` and the list of ids `event` may be false values.
+function alike.store(q, out, from, row, set, record, event)
+    local ids, existing, has_children = q.ids, q.existing, q.has_children
+    local new_tasks, tasks, states = q.tasks, out.tasks, out.states
+    local n_tasks, n_set, n_states, score = #tasks, #set, #states, row.score
+    for i = from + 1, out.alike_until do
+        local id = ids[i]
+        if existing[i] or has_children[i] or not IN_BYTES or id < row.id then
+            return i - 1
+        end
+        row.id = id
+        tasks[n_tasks + 1], tasks[n_tasks + 2] = id, new_tasks[i]
+        set[n_set + 1], set[n_set + 2] = score, id
+        n_tasks, n_set = n_tasks + 2, n_set + 2
+        if record then
+            states[n_states + 1], states[n_states + 2] = id, record
+            n_states = n_states + 2
+        end
+        if event then
+            event[#event + 1] = id
+        end
+    end
+    return out.alike_until
+end
+
+-- For assigning/hand_out.lua: gives the worker the candidates behind `from` that had the
+-- same record. They all get the new `record` of that task, and join its tally and event.
+function alike.take(a, due, from, tally, record, event)
+    local ids, scores, old_records, tasks = due.ids, due.scores, due.states, due.tasks
+    local score, old_record = scores[from], old_records[from]
+    local states, reply, expired, prefix = a.states, a.reply, a.expired, a.last_prefix
+    local is_running = a.taken <= a.n_run
+    local held = is_running and a.running or a.assigned
+    local last, n_held, n_states, n_reply = from, #held, #states, #reply
+    for i = from + 1, is_running and math.min(#ids, from + a.n_run - a.taken) or #ids do
+        local id, task = ids[i], tasks[i]
+        if old_records[i] ~= old_record or not old_record and scores[i] ~= score
+            or expired[id] or not task or find(task, prefix, 1, true) ~= 1
+            or byte(task, -2) == QUOTE and batch_of(task) then
+            break
+        end
+        held[n_held + 1] = id
+        states[n_states + 1], states[n_states + 2] = id, record
+        reply[n_reply + 1], reply[n_reply + 2], reply[n_reply + 3] = id, record, task
+        last, n_held, n_states, n_reply = i, n_held + 1, n_states + 2, n_reply + 3
+        if event then
+            event[#event + 1] = id
+        end
+    end
+    a.taken = a.taken + last - from
+    measures.tally_again(tally, is_running and last - from or 0)
+    return last
+end
+
+-- Ends the tasks from `from` on that have the same record, ticket and result as the task
+-- `model`. Each gets the new `record`. Returns the index of the last one.
+local function end_tasks(c, model, from, result, record, event)
+    local w, argv, ids, old_records, seen, reply = c.w, c.argv, c.ids, c.records, c.seen, c.reply
+    local old_record, ticket, word = old_records[model], argv[4 * model + 1], argv[4 * model + 2]
+    local states, running, finished, kept_until = c.states, c.running, c.finished, c.kept_until
+    local last, n_states, n_running, n_finished = from - 1, #states, #running, #finished
+    local outcomes
+    for i = from, #ids do
+        local id, at = ids[i], 4 * i
+        if old_records[i] ~= old_record or argv[at + 1] ~= ticket or argv[at + 2] ~= word
+            or seen[id] then
+            break
+        end
+        seen[id], reply[i + 1], running[n_running + 1] = true, 'OK', id
+        states[n_states + 1], states[n_states + 2] = id, record
+        finished[n_finished + 1], finished[n_finished + 2] = kept_until, id
+        last, n_states, n_running, n_finished = i, n_states + 2, n_running + 1, n_finished + 2
+        if event then
+            event[#event + 1] = id
+        end
+        if argv[at + 3] ~= '' then
+            outcomes = outcomes or list(w, 'HSET', w.base .. keys.RUN)
+            local n = #outcomes
+            outcomes[n + 1], outcomes[n + 2] = id, argv[at + 3]
+        end
+    end
+    w.counts[result.status] = (w.counts[result.status] or 0) + last - from + 1
+    measures.tally_again(result, last - model)
+    return last
+end
+
+-- For report: the general path has just completed the simple task `from`. This completes the
+-- tasks behind it in the same way.
+function alike.report(c, from, result, fence)
+    return end_tasks(c, from, from + 1, result, c.states[#c.states],
+                     events.told(c.w, 'COMPLETED', c.worker, fence))
+end
+
+-- For report: if the running task `from` has no rules, this ends it and the tasks like it,
+-- without decoding a record. It returns nil if the task needs the general path.
+function alike.report_plain(c, from, result)
+    local text = c.records[from]
+    if result.is_ruled or find(text, '=', #c.prefix, true) then
+        return nil
+    end
+    -- The text is "RUNNING ... START 0". START has 13 digits until the year 2286.
+    measures.tally(result, sub(text, -15, -3), c.now)
+    local record = result.status .. sub(text, 8, -2) .. c.now_text .. COUNTED[result.status]
+    local event = events.told(c.w, result.status, c.worker, string.match(c.ticket, '^%d+'),
+                              result.fn ~= measures.OTHER and result.fn or nil)
+    return end_tasks(c, from, from, result, record, event)
+end
+
+return alike

@@ -1,0 +1,105 @@
+-- Compares a declaration with the task that has its id, and changes the task if they
+-- differ. features/declared.lua makes the changes.
+local num = require('base.numbers').num
+local payloads = require 'base.payloads'
+local reads = require 'base.reads'
+local ENDED = require('base.records').ENDED
+local writer = require 'base.writer'
+local moves = require 'task.moves'
+local declared = require 'features.declared'
+local hooks = require 'features.hooks'
+
+local format = string.format
+
+local declarations = {}
+
+function declarations.has_start(r, new, now)
+    if r.declared_start then
+        return r.declared_start == new.declared_start
+    end
+    return new.declared_start == r.start_time or new.declared_start == '+0' and tonumber(r.start_time) <= now
+end
+
+-- The option that keeps the task from being changed, and why; or nil.
+function declarations.obstacle(r, new)
+    if r.status == 'BROKEN' then
+        return 'id', 'has a broken record: run stint fsck --repair'
+    elseif r.parents or r.open_parents or r.unique or r.batch then
+        return 'id', 'is of a task with parents, a batch or a unique key'
+    elseif r.broadcast ~= new.broadcast then
+        return 'broadcast', 'cannot change: delete the task first'
+    elseif r.status == 'RUNNING' and r.limits ~= new.limits then
+        return 'limits', 'cannot change while the task runs'
+    end
+end
+
+-- The task means the same. If another key encrypts it, it is stored with that key, so that
+-- the old key may be deleted. A record without the digest of its meaning gets it.
+function declarations.keep(base, id, r, task, new, now)
+    local json = #payloads.function_of(task) + 2
+    local has_other_key = payloads.seal_of(task, json) ~= payloads.seal_of(new.task, json)
+    new.meaning = new.meaning or r.meaning
+    if not has_other_key and new.meaning == r.meaning then
+        return
+    end
+    local w = hooks.writer(base, 'queue_task')
+    r.meaning = new.meaning
+    if has_other_key and r.status == 'QUEUED' then
+        declared.change_waiting(w, id, r, task, new, now)
+    else
+        if has_other_key then
+            declared.store_task(w, id, r, new.task)
+        end
+        moves.save(w, id, r)
+    end
+    writer.flush(w, now)
+end
+
+-- The id is there, with `task`. Returns the reply of queue_task.
+function declarations.replace(base, id, task, new, now, now_us)
+    local r = reads.read_record(base, id, task)
+    local field, why = declarations.obstacle(r, new)
+    if field then
+        return {num(now_us), '0', 'STATE', field, why}
+    end
+    r.start_time = r.start_time or num(r.next)
+    new.is_restarted = not declarations.has_start(r, new, now)
+    if new.declared_stop and new.declared_stop == r.declared_stop then
+        new.stop_time = r.stop_time
+    end
+    if new.declared_disabled == r.declared_disabled then
+        new.disabled = r.disabled
+    end
+    local is_same_json = (task == new.task or new.same == (r.edit_mark or '0'))
+        or new.meaning and new.meaning == r.meaning
+    new.has_other_work = new.has_other_work and not is_same_json
+    if is_same_json and not new.is_restarted
+        and r.limits == new.limits and r.declared_disabled == new.declared_disabled
+        and not declared.differs(r, new, declared.EDITABLE)
+        and not declared.differs(r, new, declared.OTHERS) then
+        declarations.keep(base, id, r, task, new, now)
+        return {num(now_us), '0', 'KEPT', 'id', id}
+    end
+    local w = hooks.writer(base, 'queue_task')
+    if r.status == 'RUNNING' and not r.restart_at then
+        local fingerprint = declared.fingerprint(r, task)
+        r.prior_declaration = fingerprint and format('%s,%s,%s', fingerprint, r.start_time, r.stop_time or '')
+    end
+    declared.note(r, new)
+    declared.copy(r, new, declared.OTHERS)
+    r.edit_mark = num(now_us)
+    if ENDED[r.status] then
+        local refusal = declared.change_ended(w, id, r, new, now, now_us)
+        if refusal then
+            return refusal
+        end
+    elseif r.status == 'RUNNING' then
+        declared.change_running(w, id, r, task, new, now)
+    else
+        declared.change_waiting(w, id, r, task, new, now)
+    end
+    writer.flush(w, now)
+    return {num(now_us), '0', 'REPLACED', 'id', id}
+end
+
+return declarations

@@ -1,0 +1,54 @@
+-- Ends the tasks that have not started by their stop_time.
+local bounds = require 'base.bounds'
+local keys = require 'base.keys'
+local num = require('base.numbers').num
+local reads = require 'base.reads'
+local records = require 'base.records'
+local put = require('base.writer').put
+local moves = require 'task.moves'
+local events = require 'features.events'
+local limits = require 'features.limits'
+
+local expiry = {}
+
+-- QUEUED or ASSIGNED past their stop_time -> EXPIRED. Returns a set of ids.
+function expiry.expire_due(w, now, limit)
+    local ids = redis.call('ZRANGEBYSCORE', w.base .. keys.EXPIRY, '-inf',
+                           '(' .. num(now), 'LIMIT', '0', num(limit))
+    local gone = {}
+    if #ids == 0 then
+        return gone, 0
+    end
+    local verb = events.tell_as(w, 'expire')
+    local states = reads.fetch(w.base .. keys.STATE, ids)
+    local tasks, bytes, n = reads.fetch_heads(w.base, ids), 0, #ids
+    for i, id in ipairs(ids) do
+        local r = states[i] and records.decode(states[i])
+        if w.is_spent then
+            n = i - 1
+            break
+        elseif r and r.limits then
+            limits.charge(w, r)
+        end
+        if r and r.parked and tasks[i] == reads.HEAD then -- its set is the function's
+            tasks[i] = redis.call('HGET', w.base .. keys.TASK, id)
+            bytes = bytes + #tasks[i]
+            if bytes > bounds.PAYLOAD_MAX then
+                break -- the others next time
+            end
+        end
+        if r and tasks[i]
+            and (r.status == 'QUEUED' or r.status == 'ASSIGNED') then
+            moves.leave(w, id, r, tasks[i])
+            r.token, r.worker = '-', '-'
+            moves.finish(w, id, r, 'EXPIRED', now)
+            gone[id] = true
+        else
+            put(w, 'ZREM', w.base .. keys.EXPIRY, id)
+        end
+    end
+    events.tell_as(w, verb)
+    return gone, n
+end
+
+return expiry

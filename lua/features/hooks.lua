@@ -1,0 +1,245 @@
+-- What each feature does when a task is queued, requeued, assigned, ended or erased, and
+-- when a call writes.
+--
+-- The features use the moves (task/moves.lua) and the writer (base/writer.lua), so these
+-- two cannot require the features in turn. They call this module as w.hooks instead. A
+-- feature that has to follow the life of tasks gets a line here, and nowhere in base/ or
+-- task/. The order of the lines in a hook matters.
+local keys = require 'base.keys'
+local payloads = require 'base.payloads'
+local turns = require 'base.turns'
+local writer = require 'base.writer'
+local batch_mail = require 'features.batch_mail'
+local batches = require 'features.batches'
+local broadcasts = require 'features.broadcasts'
+local declared = require 'features.declared'
+local dependencies = require 'features.dependencies'
+local events = require 'features.events'
+local gates = require 'features.gates'
+local kept_ids = require 'features.kept_ids'
+local limits = require 'features.limits'
+local measures = require 'features.measures'
+local parents = require 'features.parents'
+local steps = require 'features.steps'
+local unique = require 'features.unique'
+local watch = require 'features.watch'
+
+local hooks = {}
+
+-- Returns the writer for a call. Its events are told under the name `verb`.
+function hooks.writer(base, verb)
+    local w = writer.new(base, verb or 'change', hooks)
+    w.ended = {} -- the tasks with children that have ended in this call
+    w.parts = {} -- broadcast -> what its copies have done in this call
+    return w
+end
+
+-- ---- The life of a task -----------------------------------------------------------
+
+-- queue_task creates task i of the call `q` (task/request.lua) with the record `r`. A task
+-- that needs no record does not come here. Returns the JSON of an error if the task has to
+-- fail at once. Otherwise it goes on to on_requeue.
+function hooks.on_queue(w, q, i, r)
+    r.has_children, r.limits, r.batch = q.has_children[i], q.lines[i], q.batches[i]
+    if q.declaration then
+        declared.note(r, q.declaration)
+        kept_ids.free_id(w, q.kept_hours, q.ids[i])
+    end
+    if q.unique_keys[i] then
+        unique.take_key(w, q, i, r, q.now)
+    end
+    local failure = q.parents[i] and parents.wait_for(w, q, i, r)
+    if r.unique and (r.unique_for or not failure) then
+        writer.put(w, 'HSET', w.base .. keys.UNIQUE, r.unique, q.ids[i])
+    end
+    return failure
+end
+
+-- A task becomes QUEUED, be it new or not. `r` still has the status that it had before.
+-- Returns when the task is due, which a feature may have changed.
+function hooks.on_requeue(w, id, r, due, task, turn)
+    if w.told ~= false then
+        local has_worker = r.copy_of or r.status == 'ASSIGNED' or r.status == 'RUNNING'
+        local ids = events.told(w, 'QUEUED', has_worker and r.worker or '-', r.fence,
+                                task and payloads.function_of(task))
+        if ids then
+            ids[#ids + 1] = id
+        end
+    end
+    if r.moved_due then -- A declaration has changed the task's times during its run.
+        if due < tonumber(r.start_time) then -- Not even a retry runs before the new start.
+            due = tonumber(r.moved_due)
+            if r.limits then
+                limits.free_slots(w, id, r)
+            end
+        end
+        r.moved_due = nil
+    end
+    if r.has_outdated_state then -- The saved state belongs to other arguments.
+        steps.restart(w, id, r)
+    end
+    if r.renew_at then -- The task was replaced during its run, and starts over.
+        due, r.renew_at, r.start, r.stop = tonumber(r.renew_at), nil, 0, 0
+        steps.restart(w, id, r)
+        if r.slot then
+            limits.free_slots(w, id, r)
+        end
+    end
+    r.restart_at, r.prior_declaration, r.has_outdated_state = nil, nil, nil
+    if r.limits then
+        limits.line_up(w, id, r, turns.score_of(due, turn))
+    end
+    return due
+end
+
+-- assign gives a task with a record to a worker. `r` is RUNNING or ASSIGNED already.
+function hooks.on_assign(w, id, r, now)
+    r.awaits = nil -- The wait between two steps is over.
+    if r.sought_by then
+        limits.end_seeking(w, id, r)
+    end
+    if r.limits and r.status == 'RUNNING' then
+        limits.note_start(w, id, r, now)
+    end
+    if r.watch then
+        watch.note(w, id, r)
+    end
+end
+
+-- A task is about to end. Returns true if a feature has done something else with it.
+function hooks.instead_of_end(w, id, r, status, now, outcome, next_match)
+    if r.copy_of then -- A copy becomes one run of its broadcast, and is erased.
+        broadcasts.gather(w, id, r, status, now, outcome, next_match)
+        return true
+    elseif r.restart_at then -- The task was changed during its run, and starts over.
+        declared.begin_anew(w, id, r, status, now, outcome)
+        return true
+    end
+    return false
+end
+
+-- A task ends with `status`. `r` still has the status that it had before. Each feature
+-- lets go of what it holds for the task, and clears its fields.
+function hooks.before_end(w, id, r, status)
+    if r.open_parents then
+        writer.put(w, 'UNLINK', w.base .. keys.PARENTS_OF .. id)
+        batches.drop_held(w, id, r)
+    end
+    r.open_parents, r.waiting_since, r.batch_requeue_mark = nil, nil, nil
+    r.doomed_until = r.is_swept and r.doomed_until -- see verbs/change/postpone_task.lua
+    if r.limits then
+        limits.free_slots(w, id, r)
+    end
+    if r.batch then
+        batches.end_member(w, r, status)
+    end
+    if r.renew_at or r.has_outdated_state then -- The saved state belongs to the task that was replaced.
+        steps.restart(w, id, r)
+    end
+    r.renew_at, r.moved_due, r.prior_declaration, r.has_outdated_state = nil, nil, nil, nil
+    r.copies, r.open_copies = nil, nil
+    if r.unique and not r.unique_for then
+        unique.drop_key(w, id, r)
+    end
+end
+
+-- A task has ended, and `r` has its end state.
+function hooks.after_end(w, id, r)
+    events.tell(w, id, r)
+    if r.has_children then -- settle() tells them.
+        w.ended[#w.ended + 1] = {id, r.status}
+        w.family = true
+    end
+end
+
+-- A task is deleted.
+function hooks.on_erase(w, id, r)
+    steps.drop(w, id, r)
+    if r.watch then
+        watch.note(w, id, r, true)
+    end
+    if r.unique then
+        unique.drop_key(w, id, r)
+    end
+end
+
+-- A record is about to be written.
+function hooks.on_save(w, id, r)
+    if r.watch then
+        watch.note(w, id, r)
+    end
+end
+
+-- ---- The end of a call: flush() calls these in this order ---------------------------
+
+function hooks.before_checks(w, now)
+    if w.batches then
+        batches.save(w, now)
+    end
+end
+
+-- settle() may queue or end any task, and it runs after the first writes. So the keys that
+-- it may write are checked beforehand.
+local SETTLE_WRITES = {keys.MESSAGES, keys.ENDINGS, keys.WAITING, keys.QUEUED, keys.FINISHED,
+                       keys.LEVELS, keys.WAKE, keys.HELD, keys.SUSPECTS, keys.BROADCAST,
+                       keys.CASTING, keys.EXPIRY}
+
+function hooks.check_types(w)
+    if not w.family then
+        return
+    end
+    for _, name in ipairs(SETTLE_WRITES) do
+        writer.check_type(w.base .. name, 'zset')
+    end
+    for _, ended in ipairs(w.ended) do
+        writer.check_type(w.base .. keys.CHILDREN_OF .. ended[1], 'zset')
+    end
+    writer.check_type(w.base .. keys.ENDED, 'hash')
+    writer.check_type(w.base .. keys.RUN, 'hash')
+end
+
+function hooks.before_write(w, now)
+    if w.touched then
+        limits.mark_gates(w, now)
+    end
+end
+
+-- Passes the ends of this call on: from copies to their broadcasts, and from parents to
+-- their children. w.family says that there are such ends.
+function hooks.settle(w, now)
+    local verb = events.tell_as(w, 'settle')
+    for id, copies in pairs(w.parts) do
+        broadcasts.parts_ended(w, id, copies, now)
+    end
+    dependencies.settle(w, now)
+    events.tell_as(w, verb)
+end
+
+-- The verb's own changes are in Redis, where the features read them.
+function hooks.after_write(w, now)
+    if w.family then
+        hooks.settle(w, now)
+        writer.write(w)
+    end
+    if w.batches then
+        batch_mail.settle(w, now)
+    end
+    if w.touched or w.is_gated then
+        gates.open_gates(w, now)
+    end
+end
+
+-- These come last because they only inform. If one of their writes fails, no task suffers.
+function hooks.after_flush(w, now)
+    if w.tallies or w.lost then
+        measures.count_runs(w, now)
+    end
+    if w.watched then
+        watch.wake(w)
+    end
+    if w.told then
+        events.write_events(w)
+    end
+end
+
+return hooks

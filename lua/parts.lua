@@ -1,9 +1,0 @@
--- parts: over how many parts a group is spread, as the part KEYS[1] keeps it.
--- Unlike set_parts, it answers while Redis refuses writes.
--- FLAGS: no-writes
--- Returns now_us, the number, 1 if the part is closed
-local base = KEYS[1]
-local _, now_us = enter(ARGV, base)
-local value = redis.call('GET', base .. ':parts') or '1'
-local closed = match(value, '^0 %S+ %d+ (%d+)$')
-return {num(now_us), closed or value, closed and '1' or '0'}

@@ -1,0 +1,134 @@
+-- The limits and batches of new tasks: reads them from the rules, and checks that they
+-- accept more tasks.
+local num = require('base.numbers').num
+local request = require 'task.request'
+local batches = require 'features.batches'
+local limits = require 'features.limits'
+local parents = require 'features.parents'
+
+local refuse = request.refuse
+
+local LIMITS_LEN = 150 -- bytes of all limits of a task; workers read records of bounded size
+
+local admission = {}
+
+-- Returns the limits that the rules name, sorted and joined by +.
+local function line_of(q, i, rules)
+    local names, is_named = {}, {}
+    for name in string.gmatch(rules, 'limit=(%S+)') do
+        if not limits.is_name(name) then
+            refuse(q, i, 'INVALID', 'limits', 'are not NAME or NAME/KEY, of up to 128 '
+                   .. 'of A-Za-z0-9_.-')
+            return nil
+        elseif not is_named[name] then
+            names[#names + 1], is_named[name] = name, true
+        end
+    end
+    if #names > 3 then
+        refuse(q, i, 'INVALID', 'limits', 'are more than three')
+    elseif q.parts ~= '1' then
+        refuse(q, i, 'INVALID', 'limits', 'need a group in one part')
+    elseif string.find(rules, 'cast=', 1, true) then
+        refuse(q, i, 'INVALID', 'limits', 'do not go with broadcast')
+    end
+    table.sort(names)
+    local line = table.concat(names, '+')
+    if #line > LIMITS_LEN then
+        refuse(q, i, 'INVALID', 'limits', 'are over ' .. num(LIMITS_LEN) .. ' bytes together')
+    end
+    return line
+end
+
+-- Notes the limits of task i, and returns its rules without limit=.
+function admission.read_limits(q, i, rules)
+    local last = q.last_limits -- Most tasks have the rules of the one before.
+    if not last or last.rules ~= rules then
+        local n_before = #q.reply
+        last = {rules = rules, line = line_of(q, i, rules),
+                rest = (string.gsub(rules, 'limit=%S+ ?', ''))}
+        q.last_limits = #q.reply == n_before and last
+    end
+    q.lines[i] = last.line
+    return last.rest
+end
+
+-- Notes the batches of task i, and returns its rules without batch= and behind=.
+function admission.read_batches(q, i, rules)
+    local last = q.last_batches
+    if not last or last.rules ~= rules then
+        last = {rules = rules}
+        last.rest, last.batch, last.behind = batches.read_rules(rules)
+        q.last_batches = last
+    end
+    q.batches[i] = last.batch
+    if last.behind and last.behind == last.batch then
+        refuse(q, i, 'INVALID', 'after_batch', 'must not be the batch of the task')
+    elseif last.behind then
+        parents.add_batch(q, i, string.format('%s/@%s', batches.HOME, last.behind))
+    end
+    return last.rest
+end
+
+-- Counts task i against the limit `name`, or refuses it. `counts` has, for each limit, how
+-- many tasks wait for it and how many slots are free, with the call's earlier tasks counted.
+local function count_against(w, q, i, name, counts)
+    local most = limits.of(w, name).waiting
+    if not most then
+        return
+    end
+    local count = counts[name]
+    if not count then
+        count = {}
+        count.waiting, count.free = limits.count_backlog(w, name)
+        counts[name] = count
+    end
+    local start = request.time_of(q, q.argv[6 * i + request.START])
+    if count.free > 0 and tonumber(start or 0) <= q.now then
+        count.free = count.free - 1
+    elseif count.waiting < most then
+        count.waiting = count.waiting + 1
+    else
+        refuse(q, i, 'STATE', 'limits', num(most) .. ' tasks wait for ' .. name .. ' already')
+    end
+end
+
+-- Refuses the tasks that would exceed the setting `waiting` of one of their limits.
+function admission.check_limits(w, q)
+    if not next(q.lines) then
+        return
+    end
+    local counts = {}
+    for i = 1, q.n do
+        local line, replaced = q.lines[i], q.replaced[i]
+        -- A task that replaces another one with the same limits makes the line no longer.
+        if line and not q.existing[i] and not (replaced and replaced.limits == line) then
+            for _, name in ipairs(limits.names(line)) do
+                count_against(w, q, i, name, counts)
+            end
+        end
+    end
+end
+
+-- Counts each new member in its batch, and refuses it if the batch takes no more members.
+-- The counts stay in the writer, so a refused call changes nothing.
+function admission.join_batches(w, q)
+    if not next(q.batches) then
+        return
+    end
+    local last_name, obstacle
+    for i = 1, q.n do
+        local name = q.batches[i]
+        if name and not q.existing[i] then
+            if name ~= last_name then
+                last_name, obstacle = name, batches.obstacle(w, q.tickets, name)
+            end
+            if obstacle then
+                refuse(q, i, 'STATE', 'batch', obstacle)
+            elseif not q.replaced[i] then
+                batches.move(w, name, nil, 'pending', 1)
+            end
+        end
+    end
+end
+
+return admission

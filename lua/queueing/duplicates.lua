@@ -1,0 +1,87 @@
+-- The phases of queue_task that find out which tasks Redis has already, by their id or by
+-- their unique key. Such a task is either refused, or marked in q.existing and skipped, or
+-- it replaces the task that is there.
+local keys = require 'base.keys'
+local payloads = require 'base.payloads'
+local reads = require 'base.reads'
+local request = require 'task.request'
+local declarations = require 'features.declarations'
+local declared = require 'features.declared'
+local kept_ids = require 'features.kept_ids'
+local unique = require 'features.unique'
+
+local duplicates = {}
+
+-- Sets q.existing[i] to the stored payload of each id that is in use. The id of a deleted
+-- task stays in use for a while, with only a digest of its payload. Such an id gets the
+-- new payload if the digest fits, and otherwise "-".
+function duplicates.look_up_ids(q)
+    local existing = reads.fetch(q.base .. keys.TASK, q.ids)
+    q.existing = existing
+    if #q.kept_hours == 0 or q.declaration then -- A declaration may use such an id again.
+        return
+    end
+    for i = 1, q.n do
+        if not existing[i] then
+            local ending, digest = kept_ids.find_kept(q.base, q.kept_hours, q.ids[i])
+            if ending then
+                existing[i] = digest == payloads.digest_of(q.tasks[i]) and q.tasks[i] or '-'
+            end
+        end
+    end
+end
+
+-- Handles a declaration whose id is in use, and returns the reply of queue_task. Returns
+-- nil if the declared task is new, and has to be queued like any other.
+function duplicates.apply_declaration(q)
+    if request.has_faults(q) then
+        return q.reply
+    end
+    local new, id, stored = q.declaration, q.ids[1], q.existing[1]
+    local start = request.time_of(q, q.argv[6 + request.START])
+    new.task, new.limits = q.tasks[1], q.lines[1]
+    new.next, new.start_time = tonumber(start), new.start_time or start
+    new.stop_time = request.time_of(q, q.argv[6 + request.STOP]) or nil
+    if stored and stored ~= '-' then
+        return declarations.replace(q.base, id, stored, new, q.now, q.now_us)
+    end
+    local ending, digest = kept_ids.find_kept(q.base, q.kept_hours, id)
+    if ending and digest == declared.digest(new, new.task) then
+        return {q.reply[1], '0', 'KEPT', 'id', id} -- The same task has run and was deleted.
+    end
+end
+
+-- Returns true if an earlier attempt of this same call has queued task i. A unique task
+-- may have been replaced since then, so that its payload differs.
+local function is_own_earlier_attempt(q, i)
+    return q.is_repeated and (q.existing[i] == q.tasks[i]
+        or q.unique_keys[i] and unique.was_queued_as(q.base, q.ids[i], q.tasks[i]))
+end
+
+-- Refuses each task whose id belongs to another task.
+function duplicates.check_ids(q)
+    local existing = q.existing
+    for i = 1, q.n do
+        if existing[i] and not is_own_earlier_attempt(q, i) then
+            local key = q.unique_keys[i]
+            if key and unique.is_duplicate(q.base, q.ids[i], key, q.rules[i], q.is_repeated,
+                                           q.now) then
+                existing[i] = false -- That task has the same unique key: the next phase decides.
+            else
+                request.refuse(q, i, 'EXISTS', 'id', 'is there already in this group')
+            end
+        end
+    end
+end
+
+-- Applies on_duplicate to each task whose unique key another task holds.
+function duplicates.check_unique_keys(q)
+    if next(q.unique_keys) then
+        q.duplicates, q.origins = {}, {}
+        unique.find_holders(q.base, q.now, q, function(i, code, option, text)
+            request.refuse(q, i, code, option, text)
+        end)
+    end
+end
+
+return duplicates

@@ -1,0 +1,154 @@
+-- The last phase of queue_task: puts the new tasks into the writer.
+--
+-- A plain task has no rules, no stop_time and no children. It needs only its payload and
+-- its place in the queue. Any other task gets a record, and goes through moves.requeue().
+--
+-- The tasks of a call that enter one set with one start time form a row. A row gives them
+-- turns (base/turns.lua), so that they run in the order of the call. Its fields describe
+-- its last task: id, turn, score, and the record that a plain task needs for that turn.
+local bounds = require 'base.bounds'
+local keys = require 'base.keys'
+local num = require('base.numbers').num
+local payloads = require 'base.payloads'
+local records = require 'base.records'
+local turns = require 'base.turns'
+local writer = require 'base.writer'
+local moves = require 'task.moves'
+local placement = require 'task.placement'
+local request = require 'task.request'
+local events = require 'features.events'
+local hooks = require 'features.hooks'
+local limits = require 'features.limits'
+local unique = require 'features.unique'
+local alike = require 'fast.alike'
+
+local time_of = request.time_of
+local FUNCTION, START, STOP, RULES = request.FUNCTION, request.START, request.STOP, request.RULES
+
+local store = {}
+
+-- Adds the task `id` to its row in the set `key`, and returns the row.
+local function join_row(q, out, key, start, id)
+    local due = time_of(q, start)
+    -- Asking Redis for a turn costs half as much as queueing a task. So a large call does
+    -- not ask for a task that has its ms to itself, unless that ms is a whole second, which
+    -- other calls are likely to name as well.
+    if q.n > 1 and q.start_counts[start] == 1 and string.sub(due, -3) ~= '000' then
+        return {id = id, turn = 0, score = due}
+    end
+    local row = out.rows[key .. start]
+    if row then
+        row.turn = turns.turn_after(row.turn, row.id, id)
+    else
+        row = {turn = turns.next_turn(key, due, id)}
+        out.rows[key .. start] = row
+    end
+    row.id, row.score = id, turns.score_of(due, row.turn)
+    row.record = row.turn > 0 and 'QUEUED 0 - - ' .. due .. ' 0 0'
+    return row
+end
+
+-- A small member of a batch is plain, too, if its payload names the batch.
+local function is_plain(q, i)
+    local rules, batch, task = q.argv[6 * i + RULES], q.batches[i], q.tasks[i]
+    return q.argv[6 * i + STOP] == '' and not q.has_children[i]
+        and (rules == '' or batch and #rules == #'batch=' + #batch and #task <= bounds.LARGE
+                            and payloads.batch_of(task) == batch)
+end
+
+-- Stores the plain task i, and perhaps tasks behind it. Returns the index of the last one.
+local function store_plain(w, q, out, i)
+    local id, fn, start = q.ids[i], q.argv[6 * i + FUNCTION], q.argv[6 * i + START]
+    local queued, states, row = out.queued, out.states, out.last_row
+    if start == out.last_start and turns.IN_BYTES and row.id < id then
+        row.id = id -- It shares the turn of the plain task before it.
+    else
+        row = join_row(q, out, queued.key, start, id)
+        out.last_row, out.last_start = row, start
+        out.first_due = math.min(out.first_due or 2 ^ 52, time_of(q, start))
+    end
+    local n = #queued
+    queued[n + 1], queued[n + 2] = row.score, id
+    if row.record then
+        states[#states + 1] = id
+        states[#states + 1] = q.batches[i]
+            and string.format('%s batch=%s', row.record, q.batches[i]) or row.record
+    end
+    if fn ~= out.last_function then
+        out.last_function, out.event = fn, events.told(w, 'QUEUED', '-', '0', fn)
+    end
+    if out.event then
+        out.event[#out.event + 1] = id
+    end
+    return out.alike_until > i and alike.store(q, out, i, row, queued, row.record, out.event) or i
+end
+
+-- Queues task i with the record `r`, and perhaps tasks behind it. Returns the index of the
+-- last one.
+local function queue_with_record(w, q, out, i, r)
+    local id, start = q.ids[i], q.argv[6 * i + START]
+    local due, key = time_of(q, start), placement.queued_set(q.base, r, q.tasks[i])
+    local row = limits.line_of(r) and {turn = limits.next_turn(w, id, r, due, q.now)}
+        or join_row(q, out, key, start, id)
+    r.is_new = true
+    r.turn = r.limits and row.turn > 0 and num(row.turn) or nil
+    moves.requeue(w, id, r, tonumber(due), q.tasks[i], row.turn)
+    if out.alike_until > i and r.was_simple and not r.stop_time and not r.has_children then
+        return alike.store(q, out, i, row, writer.list(w, 'ZADD', key), out.states[#out.states],
+                           events.told(w, 'QUEUED', '-', '0', q.argv[6 * i + FUNCTION]))
+    end
+    return i
+end
+
+-- Stores task i, which is not plain. Returns the index of the last task that it has stored.
+local function store_with_record(w, q, out, i)
+    local id, due, stop = q.ids[i], time_of(q, q.argv[6 * i + START]), q.argv[6 * i + STOP]
+    local r = records.decode('QUEUED 0 - - 0 0 0 ' .. (q.rules[i] or ''))
+    r.start_time = r.start_time or due
+    if stop ~= '' then -- A worker has to wake up then, to let the task expire.
+        r.stop_time = time_of(q, stop)
+        writer.wake(w, tonumber(r.stop_time) + 1)
+    end
+    local failure = hooks.on_queue(w, q, i, r)
+    if r.renew_at then -- It replaces a unique task that is running, and runs after it.
+        unique.renew(w, id, r, due, q.argv[6 * i + FUNCTION])
+    elseif failure then
+        r.next = tonumber(due)
+        moves.finish(w, id, r, 'FAILED', q.now, failure)
+    else
+        return queue_with_record(w, q, out, i, r)
+    end
+    return i
+end
+
+function store.all_tasks(w, q)
+    local out = {
+        tasks = {cmd = 'HSET', key = q.base .. keys.TASK, pass = writer.RECORDS},
+        queued = writer.list(w, 'ZADD', q.base .. keys.QUEUED),
+        states = writer.list(w, 'HSET', q.base .. keys.STATE),
+        rows = {},
+        alike_until = 0, -- the tasks up to this index are like the current one
+    }
+    local i, tasks, has_large = 1, out.tasks, false
+    while i <= q.n do
+        out.alike_until = q.alike_until[i] or out.alike_until
+        if not q.existing[i] then
+            local n = #tasks
+            tasks[n + 1], tasks[n + 2] = q.ids[i], q.tasks[i]
+            has_large = has_large or #q.tasks[i] > bounds.LARGE
+            i = (is_plain(q, i) and store_plain or store_with_record)(w, q, out, i)
+        end
+        i = i + 1
+    end
+    if has_large then -- From now on, assign counts the bytes of this group's tasks.
+        writer.put(w, 'SET', q.base .. keys.LARGE, '1')
+    end
+    if out.first_due then
+        writer.wake(w, out.first_due)
+    end
+    -- The payloads are written last of all. A repeated call takes a task with a payload for
+    -- queued, so an error must not leave a payload without its place in a set.
+    w.order[#w.order + 1] = tasks
+end
+
+return store

@@ -1,0 +1,124 @@
+-- The first phase of queue_task: checks the form of each task, and copies it into `q`
+-- (task/request.lua). It does not read Redis.
+local bounds = require 'base.bounds'
+local fields = require 'base.fields'
+local request = require 'task.request'
+local declared = require 'features.declared'
+local parents = require 'features.parents'
+local unique = require 'features.unique'
+local admission = require 'queueing.admission'
+local alike = require 'fast.alike'
+
+local byte, find, gmatch, match = string.byte, string.find, string.gmatch, string.match
+local refuse, time_of = request.refuse, request.time_of
+
+local OPEN, CLOSE = byte('{'), byte('}')
+
+local validate = {}
+
+local function check_id(q, i, id)
+    if #id > 128 or not find(id, request.ID_PATTERN) then
+        refuse(q, i, 'INVALID', 'id', 'must be 1 to 128 of A-Za-z0-9_.:-')
+    elseif q.index_of[id] then
+        refuse(q, i, 'EXISTS', 'id', 'is named twice')
+    end
+    q.ids[i], q.index_of[id] = id, q.index_of[id] or i
+end
+
+-- Returns true if the caller has put the function before the JSON, as Redis stores it.
+local function check_payload(q, i, fn, text)
+    if fn ~= q.last_function then -- Most tasks have the function of the one before.
+        q.last_function = fn
+        q.last_prefix = #fn > 0 and #fn <= 128 and not find(fn, '[^%w_.:/-]') and fn .. ' '
+    end
+    local prefix = q.last_prefix
+    local has_prefix = prefix and find(text, prefix, 1, true) == 1
+    q.tasks[i] = has_prefix and text or fn .. ' ' .. text
+    if not prefix then
+        refuse(q, i, 'INVALID', 'function', 'must be 1 to 128 of A-Za-z0-9_.:/-')
+    end
+    if byte(text, has_prefix and #prefix + 1 or 1) ~= OPEN or byte(text, -1) ~= CLOSE
+        or #text > bounds.PAYLOAD_MAX then
+        refuse(q, i, 'INVALID', 'args', 'must be a JSON object up to 1 MiB')
+    end
+    return has_prefix
+end
+
+local function check_times(q, i, start, stop)
+    if start ~= '+0' then
+        q.start_counts[start] = (q.start_counts[start] or 0) + 1
+    end
+    if not time_of(q, start) then
+        refuse(q, i, 'INVALID', 'start_time', 'is not a time')
+    end
+    if stop ~= '' and not time_of(q, stop) then
+        refuse(q, i, 'INVALID', 'stop_time', 'is not a time')
+    end
+end
+
+-- Lets each feature take its own rules out of the text. Returns the rules that are left.
+local function read_feature_rules(q, i, rules)
+    if find(rules, 'unique=', 1, true) then -- This goes first: a key may look like a rule.
+        local option, why
+        q.unique_keys[i], rules, option, why = unique.ask_key(q.base, rules, q.parts)
+        if why then
+            refuse(q, i, 'INVALID', option, why)
+        end
+    end
+    if find(rules, 'after=', 1, true) then
+        rules = parents.read_rules(q, i, rules)
+    end
+    local names_batch = find(rules, 'batch=', 1, true) or find(rules, 'behind=', 1, true)
+    if names_batch then
+        rules = admission.read_batches(q, i, rules)
+    end
+    if find(rules, 'limit=', 1, true) then
+        rules = admission.read_limits(q, i, rules)
+    end
+    if q.n == 1 and find(rules, 'declare=', 1, true) then
+        rules, q.declaration = declared.read_rules(rules, q.argv[6 + request.STOP])
+        if q.unique_keys[1] or names_batch or q.parents[1] then
+            refuse(q, 1, 'INVALID', 'id', 'is declared: no parents, batch or unique key')
+        end
+    end
+    return rules
+end
+
+-- Each rule that is left must be a field of the record, with a number as its value.
+local function check_rules(q, i, rules)
+    for rule in gmatch(rules, '%S+') do
+        local key, value = match(rule, '^(%l+)=(-?%d[%d.]*)$')
+        local name = fields.RULES[key or '']
+        if not name or not tonumber(value) then
+            refuse(q, i, 'INVALID', 'rules', 'are not rules=number')
+            break
+        elseif name == 'broadcast' and #q.ids[i] > 120 then -- Its copies are named ID@N.
+            refuse(q, i, 'INVALID', 'id', 'must be up to 120 characters with broadcast')
+        end
+    end
+    q.rules[i] = rules
+end
+
+function validate.all_tasks(q)
+    if q.n < 1 or q.n % 1 ~= 0 then
+        error({err = 'INVALID queue_task takes six arguments a task'})
+    end
+    local i = 1
+    while i <= q.n do
+        local id, fn, start, stop, rules, text = unpack(q.argv, 6 * i + request.ID,
+                                                        6 * i + request.PAYLOAD)
+        check_id(q, i, id)
+        local has_prefix = check_payload(q, i, fn, text)
+        check_times(q, i, start, stop)
+        if rules ~= '' then
+            check_rules(q, i, read_feature_rules(q, i, rules))
+        end
+        local uses_no_feature = (q.rules[i] or '') == rules
+        if has_prefix and uses_no_feature and #q.reply == 1 then
+            i = alike.validate(q, i)
+        end
+        i = i + 1
+    end
+end
+
+return validate

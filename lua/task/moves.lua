@@ -1,0 +1,152 @@
+-- The moves of one task, of which the verbs are made. leave() takes a task out of its set.
+-- Then requeue() or finish() changes its record and puts it into its next set.
+--
+-- The moves know no feature. They call w.hooks, and features/hooks.lua says what each
+-- feature does then.
+local bounds = require 'base.bounds'
+local keys = require 'base.keys'
+local DAY = require('base.numbers').DAY
+local num = require('base.numbers').num
+local payloads = require 'base.payloads'
+local records = require 'base.records'
+local turns = require 'base.turns'
+local writer = require 'base.writer'
+local placement = require 'task.placement'
+
+local put = writer.put
+
+local RUNS_KEPT = 20 -- lines in the history of a task
+
+local moves = {}
+
+-- Writes the record of a task.
+function moves.save(w, id, r)
+    w.hooks.on_save(w, id, r)
+    put(w, 'HSET', w.base .. keys.STATE, id, records.encode(r))
+end
+
+-- Takes a task out of the set in which its record places it. Call this before you change
+-- the record.
+function moves.leave(w, id, r, task)
+    local key, kind = placement.set_of(w.base, r, task)
+    put(w, kind .. 'REM', key, id)
+    if r.stop_time and (r.status == 'QUEUED' or r.status == 'ASSIGNED') then
+        put(w, 'ZREM', w.base .. keys.EXPIRY, id)
+    end
+end
+
+-- Wakes a worker when the QUEUED task is due. A task that waits for more than its time
+-- wakes nobody.
+function moves.wake_for(w, r, task)
+    if r.disabled or r.open_parents or r.copy_of
+        or r.limits and not r.slot and not r.parked then
+        return
+    end
+    writer.wake(w, r.next, r.parked and payloads.asked_as(r, task)
+                or r.suspect_losses and not r.broadcast and placement.SUSPECTS)
+end
+
+-- Deletes a task that has left its set. `r` is a false value if the task has no record.
+function moves.erase(w, id, r)
+    local base = w.base
+    put(w, 'HDEL', base .. keys.TASK, id)
+    put(w, 'HDEL', base .. keys.STATE, id)
+    put(w, 'HDEL', base .. keys.RUN, id)
+    if r then
+        w.hooks.on_erase(w, id, r)
+    end
+end
+
+-- Deletes the output that a run has sent while it was going on.
+function moves.forget_output(w, id, r)
+    if r.has_live_output then
+        put(w, 'HDEL', w.base .. keys.RUN, id)
+        r.has_live_output = nil
+    end
+end
+
+-- Withdraws the order that the worker stop the task, because the run is over.
+local function end_stopping(w, id, r)
+    if r.stopping then
+        put(w, 'ZREM', w.base .. keys.STOPS_OF .. r.worker, id)
+        r.stopping = nil
+    end
+end
+
+-- Makes a task QUEUED and due at `due`. `turn` orders it among the tasks of that ms, and
+-- may be nil. The payload `task` may be nil unless the task is parked.
+function moves.requeue(w, id, r, due, task, turn)
+    moves.forget_output(w, id, r)
+    end_stopping(w, id, r)
+    -- A retry belongs to the same match of the cronline as the run that failed, so remember
+    -- that match. task/series.lua sets `planned` to false when the series moves on instead.
+    if r.missed and r.status == 'RUNNING' and r.planned == nil then
+        r.planned = not r.renew_at and num(r.next)
+    end
+    due = w.hooks.on_requeue(w, id, r, due, task, turn)
+    r.status, r.next = 'QUEUED', due
+    if not r.copy_of then -- The copy of a broadcast stays with its worker.
+        r.worker = '-'
+    end
+    local key, level = placement.queued_set(w.base, r, task)
+    put(w, 'ZADD', key, turns.score_of(placement.score_of(r), turn), id)
+    if level then
+        put(w, 'ZADD', w.base .. keys.LEVELS, r.level or '0', level)
+    end
+    if records.deadline(r) then
+        put(w, 'ZADD', w.base .. keys.EXPIRY, r.stop_time, id)
+    end
+    moves.save(w, id, r)
+    moves.wake_for(w, r, task)
+end
+
+-- Adds a run to the task's history of earlier runs. `outcome` is the JSON that its worker
+-- has reported. The runs of copies go to the history of their broadcast.
+function moves.add_to_history(w, id, r, status, now, outcome)
+    r.is_in_history = true
+    if not r.discard_results then
+        local line = status .. ' ' .. r.fence .. ' ' .. r.worker .. ' ' .. num(r.start)
+            .. ' ' .. num(now) .. ' ' .. (outcome or '')
+        w.runs[#w.runs + 1] = {w.base .. keys.RUN_OF .. (r.copy_of or id), line,
+                               r.copy_of and bounds.COPIES_MAX or RUNS_KEPT}
+    end
+end
+
+-- Ends a task with `status`. `outcome` is the JSON of its last run, if it has one.
+-- `next_match` is the next time that its cronline matches, if a worker has reported one.
+function moves.finish(w, id, r, status, now, outcome, next_match)
+    end_stopping(w, id, r)
+    if w.hooks.instead_of_end(w, id, r, status, now, outcome, next_match) then
+        return
+    end
+    w.hooks.before_end(w, id, r, status)
+    if status == 'EXPIRED' and r.runs_alone and r.times_failed == r.earlier_failures then
+        outcome = '{"error":"its call of many tasks failed, perhaps because of another task, '
+            .. 'and its stop_time passed before it could be tried alone"}'
+    end
+    if outcome and outcome ~= '' and not r.discard_results then
+        put(w, 'HSET', w.base .. keys.RUN, id, outcome)
+    else
+        moves.forget_output(w, id, r)
+    end
+    r.status, r.stop = status, now
+    r.parked, r.zone_was_missing, r.has_live_output = nil, nil, nil
+    moves.save(w, id, r)
+    put(w, 'ZADD', w.base .. keys.FINISHED, num(now + (r.result_ttl or DAY)), id)
+    w.counts[status] = (w.counts[status] or 0) + 1
+    w.gone[id] = true
+    w.hooks.after_end(w, id, r)
+end
+
+-- Takes a task from its worker and queues it again, which costs no attempt. If a user has
+-- asked to stop the task, it ends as STOPPED instead.
+function moves.give_back(w, id, r, now, task, turn)
+    r.token = '-'
+    if r.stopping then
+        moves.finish(w, id, r, 'STOPPED', now, '{"error":"stopped"}')
+    else
+        moves.requeue(w, id, r, math.min(r.next, now), task, turn)
+    end
+end
+
+return moves

@@ -1,0 +1,71 @@
+-- Says in which set a task belongs, and with which score. The record decides, and the sets
+-- are indexes of the records. Every task is in exactly one set, and fsck checks that.
+local keys = require 'base.keys'
+local DAY = require('base.numbers').DAY
+local HOUR = require('base.numbers').HOUR
+local payloads = require 'base.payloads'
+
+local format = string.format
+
+local placement = {}
+
+-- A suspect is a task that may have killed its worker. A worker holds only one suspect at
+-- a time, so suspects have their own marker. This word stands in the marker's key where
+-- others have a function (see wake in base/writer.lua).
+placement.SUSPECTS = '!lost'
+
+-- Returns the sorted set in which a QUEUED task waits. If that is the queue of a level
+-- (task/priorities.lua), it also returns the level. Only parked tasks need `task`.
+function placement.queued_set(base, r, task)
+    if r.copy_of then
+        return base .. keys.CAST_OF .. r.worker
+    elseif r.disabled then
+        return base .. keys.HELD
+    elseif r.open_parents then
+        return base .. keys.WAITING
+    elseif r.broadcast then
+        return base .. keys.BROADCAST
+    elseif r.limits and not r.slot and not r.parked then
+        return base .. keys.LINE_OF .. r.limits .. (r.holds_slot and '!' or '')
+    end
+    local level = r.level or '0'
+    if r.parked then
+        level = format('%s%s:%s', level, r.zone_was_missing and r.parked == '1' and 'z' or '',
+                       payloads.asked_as(r, task))
+    elseif r.suspect_losses then
+        return base .. keys.SUSPECTS
+    elseif level == '0' then
+        return base .. keys.QUEUED
+    end
+    return base .. keys.QUEUED_OF .. level, level
+end
+
+-- Returns the set that holds a task in any state, and the first letter of the commands
+-- for that set: Z for a sorted set, S for a plain one. The tasks of a worker are in plain
+-- sets, because Redis searches a small sorted set from end to end.
+function placement.set_of(base, r, task)
+    if r.status == 'QUEUED' then
+        return (placement.queued_set(base, r, task)), 'Z'
+    elseif r.status == 'ASSIGNED' then
+        return base .. keys.ASSIGNED_OF .. r.worker, 'S'
+    elseif r.status == 'RUNNING' and not r.broadcast then
+        return base .. keys.RUNNING_OF .. r.worker, 'S'
+    elseif r.status == 'RUNNING' then
+        return base .. keys.CASTING, 'Z'
+    elseif task == '-' then
+        return base .. keys.IDS, 'Z' -- An older version has deleted all but the id.
+    end
+    return base .. keys.FINISHED, 'Z'
+end
+
+-- Returns the score of a task that is in a sorted set, without its turn.
+function placement.score_of(r, task)
+    if r.status == 'QUEUED' then -- A task that has passed its limits queues from that moment.
+        return tonumber(not r.parked and r.slot or r.next)
+    elseif r.status == 'RUNNING' then -- It is a broadcast.
+        return tonumber(r.fence)
+    end
+    return r.stop + (task == '-' and HOUR or tonumber(r.result_ttl or DAY))
+end
+
+return placement

@@ -1,0 +1,93 @@
+-- One call of queue_task, always called `q`. The phases of that verb fill it in.
+--
+-- A call may bring thousands of tasks, and a table for each would be slow. So `q` has one
+-- list for each property, and a task is an index into these lists.
+local keys = require 'base.keys'
+local numbers = require 'base.numbers'
+local protocol = require 'base.protocol'
+
+local match, num = string.match, numbers.num
+
+local request = {}
+
+-- Task i has the six values argv[6 * i + ID] to argv[6 * i + PAYLOAD].
+request.ID, request.FUNCTION, request.START = -2, -1, 0
+request.STOP, request.RULES, request.PAYLOAD = 1, 2, 3
+
+-- The pattern of an id. Ranges are quicker than %w.
+request.ID_PATTERN = '^[0-9a-zA-Z_.:-]+$'
+
+-- If the call's only task has the only rule watch=NAME, removes that rule and returns NAME.
+function request.take_waiter(argv)
+    local waiter = #argv == 9 and #argv[8] <= 26 and match(argv[8], '^watch=(%d%d+)$')
+    if waiter then
+        argv[8] = ''
+    end
+    return waiter
+end
+
+function request.new(base, argv, now, now_us)
+    local repeated, expected_parts, tickets = match(argv[3] or '', '^([01]) ?(%d*)(.*)$')
+    return {
+        base = base, argv = argv, now = now, now_us = now_us,
+        n = (#argv - 3) / 6,
+        is_repeated = repeated == '1',
+        tickets = tickets,
+        expected_parts = expected_parts ~= '' and expected_parts or '1',
+        -- has_key() also turns the call away while the slot moves.
+        parts = protocol.has_key(base, keys.PARTS) and redis.call('GET', base .. keys.PARTS)
+            or '1',
+        reply = {num(now_us)},
+
+        -- By the index of a task. All but the first two have gaps.
+        ids = {},
+        tasks = {},        -- the payload
+        rules = {},        -- the rules that go into the record as they are
+        parents = {},      -- the list of its parents (features/parents.lua)
+        has_children = {}, -- '1' if a later task of the call depends on it
+        lines = {},        -- its limits, sorted and joined by +
+        batches = {},      -- the batch of which it is a member
+        unique_keys = {},
+        replaced = {},     -- the record of the unique task that it replaces
+        existing = false,  -- a true value if Redis has it already, so it is not written
+        alike_until = {},  -- the last of the tasks behind it that are like it (fast/alike.lua)
+
+        index_of = {},     -- id -> index
+        times = {},        -- a time as the caller wrote it -> the same in ms
+        start_counts = {}, -- a start other than +0 -> how many tasks have it
+        declaration = nil, -- the record that declare= asks for
+        duplicates = nil,  -- what the reply says about tasks that met a unique key
+        events_kept = nil, -- how many events the group keeps
+        kept_hours = nil,  -- where the ids of deleted tasks are kept (features/kept_ids.lua)
+    }
+end
+
+-- Returns a start or stop time in ms, as text, or false if it is no time.
+function request.time_of(q, text)
+    local time = q.times[text]
+    if time == nil then
+        time = numbers.read_time(text, q.now) or false
+        q.times[text] = time
+    end
+    return time
+end
+
+-- Adds a fault of task i to the reply.
+function request.refuse(q, i, code, option, text)
+    local reply, n = q.reply, #q.reply
+    reply[n + 1], reply[n + 2], reply[n + 3], reply[n + 4] = num(i - 1), code, option, text
+end
+
+function request.has_faults(q)
+    return #q.reply > 1
+end
+
+-- Returns the reply of a call without faults.
+function request.success(q)
+    for i = 1, q.duplicates and #q.duplicates or 0 do
+        q.reply[i + 1] = q.duplicates[i]
+    end
+    return q.reply
+end
+
+return request

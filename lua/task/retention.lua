@@ -1,0 +1,33 @@
+-- How long failed tasks are kept.
+--
+-- The score of a task in keys.FINISHED is the time when prune looks at it, by default one
+-- day after its end. prune then spares a failure that has no result_ttl, and gives it a new
+-- score: the time of its end in seconds. Such scores lie below all times in ms. So the
+-- oldest failures stand first, and they go first when the set is full.
+local DAY = require('base.numbers').DAY
+
+local retention = {}
+
+-- How long a spared failure is kept, in ms.
+retention.FAILURES = 14 * DAY
+
+-- The scores of spared failures are below this one, and all other scores are above it.
+retention.BORDER = '10000000000'
+
+-- Returns true if prune spares the task after its first day.
+function retention.is_long(r)
+    return not r.result_ttl and (r.status == 'FAILED' or r.status == 'TIMEOUT')
+end
+
+-- Returns the score of a spared task that ended at that time.
+function retention.score(ms)
+    return string.format('%.3f', ms / 1000)
+end
+
+-- Returns the score that a task had before it was spared. Other scores stay as they are.
+function retention.usual(score)
+    return score < tonumber(retention.BORDER) and math.floor(score * 1000 + 0.5) + DAY
+        or score
+end
+
+return retention

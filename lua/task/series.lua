@@ -1,0 +1,166 @@
+-- Decides what follows when a run has ended: the next run of the task's series, a retry,
+-- or an end state.
+--
+-- r.times_failed counts the failures since the last success. If a series goes on after a
+-- run has used up its retries, r.earlier_failures takes that count over. So the difference
+-- of the two is how often the current run has failed.
+local keys = require 'base.keys'
+local HOUR = require('base.numbers').HOUR
+local num = require('base.numbers').num
+local put = require('base.writer').put
+local moves = require 'task.moves'
+
+local PERIOD = 60000 -- the default period, in ms
+local LOST_MAX = 3   -- the default of max_crashes
+
+local series = {}
+
+-- Returns when the next run of the series is due. Lua in Redis knows no time zones, so the
+-- worker works out the next match of a cronline, and reports it as `next_match`.
+function series.next_run(r, now, next_match)
+    local period = tonumber(r.period or PERIOD)
+    if r.moved_due then
+        return tonumber(r.moved_due)
+    elseif r.has_cronline and next_match then
+        return next_match
+    elseif r.prevent_drift then
+        local start_time = tonumber(r.start_time)
+        if start_time > now then
+            return start_time -- run_now has made the task run before its start_time.
+        elseif period == 0 then
+            return now
+        end
+        return start_time + period * (math.floor((now - start_time) / period) + 1)
+    end
+    return math.min(r.start, now) + period -- The clock may have gone back.
+end
+
+-- Returns when to retry a run that has failed `tries` times. retry_max_delay bounds only
+-- what the back-off adds, so the pause is never shorter than retry_delay for its sake.
+local function next_try(r, now, tries)
+    local first = tonumber(r.retry_delay or r.period or PERIOD)
+    local factor, delay = tonumber(r.retry_backoff or 1), first
+    if factor > 1 then -- The last digits of the fence give a jitter of 0.75 to 1.25.
+        delay = delay * factor ^ math.min(tries - 1, 200)
+            * (0.75 + tonumber(string.sub(r.fence, -3)) / 2000)
+    end
+    local longest = math.max(first, tonumber(r.retry_max_delay or HOUR))
+    return math.floor(now + math.min(delay, longest))
+end
+
+-- Forgets all failures and losses, after a success or when the task starts over.
+function series.reset_failures(r)
+    r.times_failed, r.earlier_failures, r.free_failures = nil, nil, nil
+    r.suspect_losses, r.losses, r.blameless_losses = nil, nil, nil
+    r.runs_alone, r.key_was_missing = nil, nil
+    r.planned = false
+end
+
+-- Prepares an ended task to be queued again. Its last run moves to its history. If it has
+-- failed or expired without a run, the history gets a line with the fence 0.
+function series.reopen(w, id, r)
+    local last = redis.call('HGET', w.base .. keys.RUN, id)
+    local line = redis.call('LINDEX', w.base .. keys.RUN_OF .. id, 0)
+    if r.start > 0 and r.token ~= '-' and r.status ~= 'EXPIRED' and not r.broadcast
+        and (not line or string.match(line, '^%u+ (%d+)') ~= r.fence) then
+        moves.add_to_history(w, id, r, r.status, r.stop, last)
+    elseif r.worker == '-' and not r.broadcast
+        and (r.status == 'FAILED' or r.status == 'EXPIRED') then
+        local no_run = {fence = '0', worker = '-', start = 0, discard_results = r.discard_results}
+        moves.add_to_history(w, id, no_run, r.status, r.stop, last)
+    end
+    if last then
+        put(w, 'HDEL', w.base .. keys.RUN, id)
+    end
+    put(w, 'ZREM', w.base .. keys.FINISHED, id)
+    series.reset_failures(r)
+    r.token = '-'
+end
+
+local function judge_success(r, now, next_match)
+    r.times_run = num(tonumber(r.times_run or 0) + 1)
+    series.reset_failures(r)
+    local due, repeats = series.next_run(r, now, next_match), tonumber(r.repeats or 1)
+    if repeats ~= 0 and tonumber(r.times_run) >= repeats then
+        r.next = r.start_time and due or r.next -- Without start_time, r.next stands for it.
+        return 'COMPLETED'
+    elseif r.stopping then
+        return 'STOPPED'
+    elseif r.stop_time and due > tonumber(r.stop_time) then
+        r.next = due
+        return 'EXPIRED'
+    end
+    return nil, due
+end
+
+local function judge_failure(r, status, now, next_match, advice)
+    r.times_failed = num(tonumber(r.times_failed or 0) + 1)
+    local retry = tonumber(r.retry_failed or 0)
+    local tries = tonumber(r.times_failed) - tonumber(r.earlier_failures or 0)
+    if (retry == -1 or tries <= retry) and advice ~= '!never' then
+        local wait = tonumber(string.sub(advice or '', 2))
+        return nil, wait and now + wait or next_try(r, now, tries)
+    end
+    -- A cronline cannot go on without its next match. That is missing if no worker has run
+    -- the task, which can happen to a broadcast.
+    local due = r.continue_after_failure and (next_match or r.moved_due or not r.has_cronline)
+        and series.next_run(r, now, next_match)
+    if due and due <= tonumber(r.stop_time or due) then
+        r.earlier_failures, r.planned, r.free_failures = r.times_failed, false, nil
+        return nil, due
+    end
+    return status
+end
+
+-- Counts a run that has ended with `status`. Returns the task's end state, or nil and the
+-- time when the task runs again. `advice` comes from the worker, and may be:
+--   !MS      retry after so many ms, if a retry is left
+--   !never   do not retry this run
+--   !missed  with STOPPED: the worker has skipped a match that was too old
+function series.judge(r, status, now, next_match, advice)
+    if r.renew_at and not r.stopping and (status ~= 'STOPPED' or advice == '!missed') then
+        -- The task was replaced during this run, so the run does not count for the new one.
+        series.reset_failures(r)
+        r.times_run = nil
+        return nil, now
+    elseif status == 'COMPLETED' then
+        return judge_success(r, now, next_match)
+    elseif advice == '!missed' and not r.stopping then
+        r.next, r.planned = series.next_run(r, now, next_match), false
+        return r.next > tonumber(r.stop_time or r.next) and 'EXPIRED' or nil, r.next
+    elseif status == 'STOPPED' or r.stopping then
+        return 'STOPPED'
+    end
+    return judge_failure(r, status, now, next_match, advice)
+end
+
+-- Counts a run that was lost with its worker. Returns true if the task has now been lost
+-- too often, and has to fail. `blame` says how the worker ended:
+--   'crash'  it was seen to crash
+--   'maybe'  the task may have been the cause
+--   false    nothing points to the task
+--
+-- Most lost tasks are not the cause, and run beside others again. A task becomes a suspect
+-- after a crash, or after its second doubtful loss. Ten blameless losses count as one
+-- doubtful loss, because a task may take a long time to kill its worker.
+function series.lose_run(r, blame)
+    local n = tonumber(r.suspect_losses or r.losses or 0) + 1
+    local blameless = tonumber(r.blameless_losses or 0) + (blame and 0 or 1)
+    local doubtful = n - blameless + math.floor(blameless / 10)
+    r.blameless_losses = blameless > 0 and num(blameless) or nil
+    if r.suspect_losses or doubtful > 1 or blame == 'crash' then
+        r.suspect_losses, r.losses = num(n), nil
+    else
+        r.losses = num(n)
+    end
+    local most = tonumber(r.max_crashes or LOST_MAX)
+    return not r.stopping and most >= 0 and (r.max_crashes and n or doubtful) >= most
+end
+
+-- Returns how often the task was lost, in words for an error message.
+function series.times_lost(r)
+    local n = r.suspect_losses or r.losses
+    return n .. (n == '1' and ' time' or ' times')
+end
+
+return series

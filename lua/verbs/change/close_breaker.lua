@@ -1,0 +1,18 @@
+-- close_breaker: open -> closing, as after a trial that succeeded.
+-- FLAGS: allow-oom
+-- ARGV[3] function
+-- Returns now_us, 1, or 0 if its breaker was not open
+local num = require('base.numbers').num
+local protocol = require 'base.protocol'
+local writer = require 'base.writer'
+local breaker = require 'features.breaker'
+local hooks = require 'features.hooks'
+
+return function(KEYS, ARGV)
+    local base = KEYS[1]
+    local now, now_us = protocol.enter(ARGV, base)
+    local w = hooks.writer(base, 'close_breaker')
+    local n = breaker.close(w, ARGV[3] or '', now)
+    writer.flush(w, now)
+    return {num(now_us), num(n)}
+end

@@ -1,0 +1,52 @@
+-- delete_task: QUEUED or ended -> gone, with its runs; its id is free again.
+-- What depends on a QUEUED one fails: it was deleted.
+-- FLAGS: allow-oom
+-- ARGV[3] id
+-- Returns now_us, OK. Refuses: NOTFOUND, STATE (the status is the last word)
+local keys = require 'base.keys'
+local num = require('base.numbers').num
+local payloads = require 'base.payloads'
+local protocol = require 'base.protocol'
+local reads = require 'base.reads'
+local ENDED = require('base.records').ENDED
+local writer = require 'base.writer'
+local put = require('base.writer').put
+local moves = require 'task.moves'
+local batches = require 'features.batches'
+local dependencies = require 'features.dependencies'
+local events = require 'features.events'
+local hooks = require 'features.hooks'
+local limits = require 'features.limits'
+
+return function(KEYS, ARGV)
+    local base, id = KEYS[1], ARGV[3]
+    local now, now_us = protocol.enter(ARGV, base)
+    local r, task = reads.look_up(base, id)
+    if not r or r.copy_of then
+        return redis.error_reply('NOTFOUND no such task')
+    end
+    if r.status == 'ASSIGNED' or r.status == 'RUNNING' then
+        return redis.error_reply('STATE stop it first: it is ' .. r.status)
+    end
+    local w = hooks.writer(base, 'delete_task')
+    moves.leave(w, id, r, task)
+    if r.limits and not ENDED[r.status] then
+        limits.free_slots(w, id, r)
+    end
+    if r.batch and not ENDED[r.status] then
+        batches.end_member(w, r, 'DELETED')
+    end
+    events.tell(w, id, {status = 'GONE', worker = '-', fence = r.fence}, payloads.function_of(task))
+    batches.drop_held(w, id, r)
+    moves.erase(w, id, r)
+    put(w, 'UNLINK', base .. keys.RUN_OF .. id)
+    put(w, 'UNLINK', base .. keys.PARENTS_OF .. id)
+    local refusal = r.has_children and dependencies.end_life(
+        w, id, ENDED[r.status] and r.status or 'DELETED', now, now_us, true)
+    if refusal then
+        return refusal
+    end
+    writer.flush(w, now)
+    redis.call('UNLINK', base .. keys.CHILDREN_OF .. id)
+    return {num(now_us), 'OK'}
+end

@@ -1,0 +1,38 @@
+-- enable_task: what disable_task or --disabled held back may run.
+-- FLAGS: allow-oom
+-- ARGV[3] id
+-- Returns now_us, OK. Refuses: NOTFOUND, STATE (the status is the last word)
+local num = require('base.numbers').num
+local payloads = require 'base.payloads'
+local protocol = require 'base.protocol'
+local reads = require 'base.reads'
+local turns = require 'base.turns'
+local writer = require 'base.writer'
+local put = require('base.writer').put
+local moves = require 'task.moves'
+local placement = require 'task.placement'
+local events = require 'features.events'
+local hooks = require 'features.hooks'
+
+return function(KEYS, ARGV)
+    local base, id = KEYS[1], ARGV[3]
+    local now, now_us = protocol.enter(ARGV, base)
+    local r, task, refusal = reads.live_task(base, id)
+    if refusal then
+        return refusal
+    end
+    local w = hooks.writer(base, 'enable_task')
+    if r.disabled then
+        local before = placement.set_of(base, r, task)
+        r.disabled = nil
+        if r.status == 'QUEUED' then
+            put(w, 'ZREM', before, id)
+            moves.requeue(w, id, r, r.next, task, turns.turn_in(before, id))
+        else
+            moves.save(w, id, r)
+            events.tell(w, id, r, payloads.function_of(task))
+        end
+    end
+    writer.flush(w, now)
+    return {num(now_us), 'OK'}
+end

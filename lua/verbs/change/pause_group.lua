@@ -1,0 +1,27 @@
+-- pause_group: nothing more of the group is assigned, until it is resumed; also
+-- no broadcast begins. What is ASSIGNED or RUNNING goes on, and what is past its
+-- stop_time expires.
+-- FLAGS: allow-oom
+-- Returns now_us, since when it has been paused (ms)
+local keys = require 'base.keys'
+local num = require('base.numbers').num
+local protocol = require 'base.protocol'
+local reads = require 'base.reads'
+local writer = require 'base.writer'
+local put = require('base.writer').put
+local hooks = require 'features.hooks'
+local settings = require 'features.settings'
+
+return function(KEYS, ARGV)
+    local base = KEYS[1]
+    local now, now_us = protocol.enter(ARGV, base)
+    local since = reads.paused_since(base)
+    if not since then
+        since = num(now)
+        local w = hooks.writer(base, 'pause_group')
+        put(w, 'HSET', base .. keys.SETTINGS, 'paused', since)
+        writer.flush(w, now)
+    end
+    settings.note_settings(base, now)
+    return {num(now_us), since}
+end

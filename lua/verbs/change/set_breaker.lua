@@ -1,0 +1,38 @@
+-- set_breaker: after how many failures with the same error the tasks of a function are
+-- held.
+-- FLAGS: allow-oom
+-- ARGV[3] so many; 0: never, and open breakers close  ARGV[4] within so many ms
+-- Returns now_us, OK. Refuses: INVALID
+local keys = require 'base.keys'
+local DAY = require('base.numbers').DAY
+local num = require('base.numbers').num
+local protocol = require 'base.protocol'
+local writer = require 'base.writer'
+local put = require('base.writer').put
+local breaker = require 'features.breaker'
+local hooks = require 'features.hooks'
+local settings = require 'features.settings'
+
+local match = string.match
+
+return function(KEYS, ARGV)
+    local FAILURES_MAX = 1000 -- the fraction of a score has room for so many places
+    local base = KEYS[1]
+    local now, now_us = protocol.enter(ARGV, base)
+    local failures = tonumber(match(ARGV[3] or '', '^%d+$') or -1)
+    local window = failures > 0 and tonumber(match(ARGV[4] or '', '^%d+$') or 0) or 0
+    if failures < 0 or failures > FAILURES_MAX
+        or failures > 0 and (window < 1 or window > DAY) then
+        return redis.error_reply('INVALID a breaker counts up to 1000 failures within '
+                                 .. '0.001 to 86400 seconds')
+    end
+    local w = hooks.writer(base, 'set_breaker')
+    put(w, 'HSET', base .. keys.SETTINGS, 'breaker', num(failures))
+    put(w, 'HSET', base .. keys.SETTINGS, 'window', num(window))
+    if failures == 0 then
+        breaker.switch_off(w, now)
+    end
+    writer.flush(w, now)
+    settings.note_settings(base, now)
+    return {num(now_us), 'OK'}
+end

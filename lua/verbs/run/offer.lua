@@ -1,0 +1,26 @@
+-- offer: a worker offers a free slot for one task, see features/offers.lua. Its later
+-- offers may come with a report.
+-- FLAGS: allow-oom
+-- ARGV[3] worker  ARGV[4] the offer's number; below 0 if the worker runs nothing
+-- ARGV[5...] functions the worker knows, as for assign
+-- Returns now_us. Refuses: LEASE, INVALID
+local keys = require 'base.keys'
+local num = require('base.numbers').num
+local protocol = require 'base.protocol'
+local offers = require 'features.offers'
+
+local find = string.find
+
+return function(KEYS, ARGV)
+    local base, worker = KEYS[1], ARGV[3]
+    local now, now_us = protocol.enter(ARGV)
+    local lease = redis.call('ZSCORE', base .. keys.WORKERS, worker)
+    if not lease or tonumber(lease) < now then
+        return redis.error_reply('LEASE the worker has no lease on this group')
+    elseif not find(ARGV[4] or '', '^-?%d+$') then
+        return redis.error_reply('INVALID an offer has a number')
+    end
+    redis.pcall('HSET', base .. keys.OFFERS, worker, ' ' .. table.concat(ARGV, ' ', 5) .. ' ')
+    offers.open(base, worker, ARGV[4])
+    return {num(now_us)}
+end

@@ -1,0 +1,206 @@
+-- report: a worker tells how runs have ended. Each RUNNING task becomes COMPLETED, FAILED,
+-- TIMEOUT, STOPPED or EXPIRED, or QUEUED again for its next run, retry or step. Each result
+-- is judged by itself, and a result that is reported twice counts once.
+-- FLAGS: allow-oom
+--
+-- ARGV[3] is "WORKER[ OFFER]". OFFER is the number of a new offer, as for the verb offer.
+-- ARGV[4...] has four values for each task:
+--   id
+--   ticket   "FENCE TOKEN"
+--   result   "STATUS[ MATCH][ !ADVICE][ ~LATE][ #DIGEST][ @FUNCTION]":
+--              STATUS    COMPLETED, FAILED, TIMEOUT or STOPPED. For CONTINUED, see
+--                        features/steps.lua
+--              MATCH     the next match of the task's cronline, in ms
+--              ADVICE    see judge in task/series.lua
+--              LATE      how many ms after its recorded start the run really began
+--              DIGEST    tells errors apart, for the circuit breaker
+--              FUNCTION  the task's function. Older workers leave it out
+--   outcome  the JSON of what came of the run, or ''
+--
+-- Returns now_us, then a word for each task: OK, AGAIN (it was counted before) or STALE (the
+-- ticket is no longer valid). A last word MORE says that there are messages to deliver or
+-- children to tell.
+local keys = require 'base.keys'
+local DAY = require('base.numbers').DAY
+local num = require('base.numbers').num
+local protocol = require 'base.protocol'
+local reads = require 'base.reads'
+local records = require 'base.records'
+local writer = require 'base.writer'
+local moves = require 'task.moves'
+local retention = require 'task.retention'
+local series = require 'task.series'
+local breaker = require 'features.breaker'
+local events = require 'features.events'
+local hooks = require 'features.hooks'
+local kept_ids = require 'features.kept_ids'
+local limits = require 'features.limits'
+local measures = require 'features.measures'
+local offers = require 'features.offers'
+local steps = require 'features.steps'
+local alike = require 'fast.alike'
+local lone = require 'fast.lone'
+
+local find, match = string.find, string.match
+
+local PRUNE_MAX = 50 -- how many old tasks a call deletes; the verb prune does the rest
+
+-- Returns the table `c` for one call.
+local function new_call(base, worker, argv, now, now_us)
+    local w, ids = hooks.writer(base, 'report'), {}
+    for i = 1, #argv / 4 do
+        ids[i] = argv[4 * i]
+    end
+    return {
+        w = w, worker = worker, argv = argv, now = now, now_text = num(now), ids = ids,
+        records = reads.fetch(base .. keys.STATE, ids), -- as text
+        reply = {num(now_us)},
+        seen = {},    -- the ids whose results this call has counted
+        results = {}, -- the results that it has read, by their text
+        turn = now_us % 1000, -- keeps tasks that are due again in the order of their reports
+        kept_until = num(now + DAY),
+        states = writer.list(w, 'HSET', base .. keys.STATE),
+        running = writer.list(w, 'SREM', base .. keys.RUNNING_OF .. worker),
+        finished = writer.list(w, 'ZADD', base .. keys.FINISHED),
+    }
+end
+
+local function is_advice(advice, status)
+    return advice == '' or advice == '!never' or status == 'STOPPED' and advice == '!missed'
+        or #advice <= 13 and match(advice, '^!%d+$')
+end
+
+-- Parses the result of task i. The table that it returns is also the tally that measures all
+-- runs with this result. is_ruled says that even a task without rules needs the general path.
+local function read_result(w, text, i)
+    local head, fn = match(text, '^(.-) ?@([%w_.:/-]+)$')
+    head = head or text
+    local rest, digest = match(head, '^(.-) #(%x+)$')
+    head = fn and digest and #digest <= 40 and rest or head
+    local before, late = match(head, '^(.-) ~(%d+)$')
+    local status, next_match, advice = match(before or head, '^(%u+) ?(%d*) ?(!?%w*)$')
+    local step = status == 'CONTINUED' and steps.read_word(before or head, fn)
+    if step then
+        return step
+    elseif not measures.ENDS[status or ''] or #(fn or '') > 128
+        or not is_advice(advice, status) then
+        error({err = 'INVALID report: not a status: ' .. num(i)})
+    end
+    local result = measures.new_tally(w, measures.ENDS[status], fn or '')
+    result.status, result.next_match, result.advice = status, tonumber(next_match), advice
+    result.late, result.digest = tonumber(late), digest
+    result.has_failed = status == 'FAILED' or status == 'TIMEOUT'
+    result.is_watched = result.has_failed and breaker.is_set(w)
+    result.is_ruled = result.late or result.is_watched
+    return result
+end
+
+-- Queues the task for its next run or its retry.
+local function run_again(c, id, r, result, outcome, due)
+    local w = c.w
+    moves.add_to_history(w, id, r, result.status, c.now, outcome)
+    events.tell_failed(w, id, r, result.status, result.fn ~= measures.OTHER and result.fn or nil)
+    r.stop = c.now
+    if r.limits and (not r.times_failed or r.earlier_failures == r.times_failed) then
+        limits.free_slots(w, id, r) -- Only a retry may keep its place at a limit.
+    end
+    moves.requeue(w, id, r, due, nil, c.turn)
+    c.turn = math.min(c.turn + 1, 999)
+end
+
+-- The general path for one run. Returns true if fast/alike.lua may copy what it has done.
+local function end_run(c, id, r, result, outcome)
+    local w, now, status = c.w, c.now, result.status
+    if (result.is_watched or r.trial) and breaker.hear(w, id, r, result, now, outcome) then
+        return false -- The breaker has queued the task again.
+    elseif result.awaits then
+        steps.continue(w, id, r, result, outcome, now, c.turn)
+        return false
+    end
+    local ended, due = series.judge(r, status, now, result.next_match, result.advice)
+    r.start = math.max(r.start, math.min(r.start + (result.late or 0), now))
+    measures.tally(result, r.start, now)
+    if (r.has_state or r.woken)
+        and (status == 'COMPLETED' or not ended and r.earlier_failures == r.times_failed) then
+        steps.restart(w, id, r) -- Each run of a series has its own steps.
+    end
+    if not ended then
+        run_again(c, id, r, result, outcome, due)
+        return false
+    elseif ended ~= status and status == 'COMPLETED' then -- The series is stopped or expires.
+        moves.add_to_history(w, id, r, status, now, outcome)
+        outcome = ''
+    end
+    moves.finish(w, id, r, ended, now, outcome, result.next_match)
+    return r.was_simple and ended == 'COMPLETED' and not result.is_ruled
+end
+
+-- Returns AGAIN or STALE for task i, which does not run with the reported ticket.
+local function word_for_old_ticket(c, i)
+    local base, id = c.w.base, c.ids[i]
+    if not c.records[i] then -- It may have ended, and been deleted since.
+        return kept_ids.find_kept(base, kept_ids.hours_of(base, c.now), id) and 'AGAIN' or 'STALE'
+    end
+    local r = records.decode(c.records[i])
+    local is_over = c.seen[id] or r.status ~= 'RUNNING' and r.status ~= 'ASSIGNED'
+    return r.fence .. ' ' .. r.token == c.ticket and is_over and 'AGAIN' or 'STALE'
+end
+
+-- Handles task i, and perhaps tasks behind it. Returns the index of the last one.
+local function report_from(c, i)
+    local id, ticket, word, outcome = unpack(c.argv, 4 * i, 4 * i + 3)
+    local result, text = c.results[word] or read_result(c.w, word, i), c.records[i]
+    c.results[word] = result
+    if ticket ~= c.ticket then -- One call of assign gives many tasks the same ticket.
+        c.ticket, c.prefix = ticket, 'RUNNING ' .. ticket .. ' ' .. c.worker .. ' '
+    end
+    if not text or c.seen[id] or find(text, c.prefix, 1, true) ~= 1 then
+        c.reply[i + 1] = word_for_old_ticket(c, i)
+        return i
+    end
+    if offers.is_ticket(ticket) then -- It was handed over, so nobody has counted its start.
+        measures.tally(measures.new_tally(c.w, 'q', result.fn), c.now, c.now)
+    end
+    local last = alike.report_plain(c, i, result)
+    if last then
+        return last
+    end
+    c.seen[id], c.reply[i + 1], c.running[#c.running + 1] = true, 'OK', id
+    local r = records.decode(text)
+    return end_run(c, id, r, result, outcome) and alike.report(c, i, result, r.fence) or i
+end
+
+-- Deletes about as many old tasks as the call reports, so that they do not pile up.
+local function prune_some(c)
+    local most = math.min(math.max(#c.ids, lone.PRUNE_EVERY), PRUNE_MAX)
+    local old = redis.call('ZRANGEBYSCORE', c.w.base .. keys.FINISHED, retention.BORDER,
+                           c.now_text, 'LIMIT', '0', num(most))
+    if #old > 0 then
+        kept_ids.prune_ids(c.w, old, c.now)
+    end
+end
+
+local function report_all(base, worker, argv, now, now_us)
+    local c, i = new_call(base, worker, argv, now, now_us), 1
+    while c.ids[i] do
+        i = report_from(c, i) + 1
+    end
+    prune_some(c)
+    writer.flush(c.w, now)
+    if c.w.posted or c.w.family and redis.call('EXISTS', base .. keys.ENDINGS) == 1 then
+        c.reply[#c.reply + 1] = 'MORE'
+    end
+    return c.reply
+end
+
+return function(KEYS, ARGV)
+    local base = KEYS[1]
+    local now, now_us = protocol.enter(ARGV)
+    local worker, offer = match(ARGV[3], '^(%S*) ?(.*)$')
+    local reply = #ARGV == 7 and lone.report(base, worker, ARGV, now, now_us)
+        or report_all(base, worker, ARGV, now, now_us)
+    if offer ~= '' then
+        offers.open(base, worker, offer)
+    end
+    return reply
+end

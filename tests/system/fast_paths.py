@@ -1,0 +1,166 @@
+# SPDX-License-Identifier: MIT
+"""Makes the same random calls to two libraries, and compares replies and data
+after each call. In the second library, every function of lua/fast declines.
+Run: fast_paths.py SOCKET LIBRARY SEEDS"""
+import pathlib
+import random
+import re
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).parents[2] / "bench"))
+from server import Connection  # noqa: E402
+
+# What each shortcut returns when it declines.
+DECLINES = {
+    "alike.validate": "(select(2, ...))", "alike.store": "(select(3, ...))",
+    "alike.take": "(select(3, ...))", "alike.report": "(select(2, ...))",
+    "alike.report_plain": "nil",
+    "lone.queue": "nil", "lone.queue_for_later": "false", "lone.report": "nil"}
+BASES = {"fast": "{fast:main}", "slow": "{slow:main}"}
+RULES = ["", "", "", "", "retry=2 delay=5", "level=3", "crashes=2",
+         "ttl=900000", "repeats=2 period=9", "limit=api", "disabled=1"]
+RESULTS = ["COMPLETED @f"] * 6 + ["COMPLETED", "FAILED @f", "TIMEOUT @f",
+                                  "STOPPED @f", "COMPLETED ~2 @f"]
+# Returns all keys under a base, with their contents, in a fixed order.
+DUMP = """
+local out = {}
+for _, key in ipairs(redis.call('KEYS', ARGV[1] .. '*')) do
+    local kind, name = redis.call('TYPE', key).ok, string.sub(key, #ARGV[1] + 1)
+    local all = kind == 'hash' and redis.call('HGETALL', key)
+        or kind == 'zset' and redis.call('ZRANGE', key, 0, -1, 'WITHSCORES')
+        or kind == 'set' and redis.call('SMEMBERS', key)
+        or kind == 'list' and redis.call('LRANGE', key, 0, -1)
+        or kind == 'string' and {redis.call('GET', key)} or {}
+    local step = (kind == 'hash' or kind == 'zset') and 2 or 1
+    for i = 1, #all, step do
+        out[#out + 1] = name .. ' ' .. (kind == 'list' and i or '') .. ' '
+            .. table.concat(all, ' ', i, i + step - 1)
+    end
+end
+table.sort(out)
+return table.concat(out, '\\n')
+"""
+
+
+def changed(library, name, template):
+    """Returns the library under another name, with each shortcut redefined."""
+    for shortcut, declined in DECLINES.items():
+        last_line = "\nreturn %s\n" % shortcut.split(".")[0]
+        assert library.count(last_line) == 1
+        library = library.replace(
+            last_line, "\n" + template.format(shortcut, declined) + last_line)
+    return (library.replace("name=stint", "name=" + name, 1)
+            .replace("function_name='stint_", f"function_name='{name}_"))
+
+
+def load(redis, library):
+    offered = set(re.findall(r"(?m)^function ((?:alike|lone)\.\w+)", library))
+    assert offered == set(DECLINES), offered ^ set(DECLINES)
+    redis.call("FUNCTION", "LOAD", changed(
+        library, "slow", "function {0}(...) return {1} end"))
+    redis.call("FUNCTION", "LOAD", changed(library, "fast", """do
+        local shortcut = {0}
+        function {0}(...)
+            local result = shortcut(...)
+            if result ~= {1} then redis.call('HINCRBY', 'used', '{0}', 1) end
+            return result
+        end
+    end"""))
+
+
+class Trial:
+    def __init__(self, redis, seed):
+        self.redis, self.seed, self.dice = redis, seed, random.Random(seed)
+        self.now, self.ids, self.held = 1800000000000, [], []
+        self.last_call = None
+        for base in BASES.values():
+            redis.call("ZADD", base + ":workers", 2 * self.now, "w")
+        if seed % 2:
+            self.call("keep_events", 100000)
+
+    def events(self, base):
+        """Returns the new events, one for each task. An event may leave its
+        function out, and the paths group events differently."""
+        entries = self.redis.call("XRANGE", base + ":events", "-", "+")
+        self.redis.call("DEL", base + ":events")
+        return sorted((fields[1], *words[:3], task) for _, fields in entries
+                      for line in fields[5].split("\n")
+                      for words in [line.split()] for task in words[4:])
+
+    def data(self, base):
+        lines = self.redis.call("EVAL", DUMP, 0, base).split("\n")
+        return {*lines, repr(self.events(base))}
+
+    def call(self, verb, *words):
+        replies = [self.redis.call("FCALL", f"{name}_{verb}", 1, base, 1,
+                                   self.now, *words)
+                   for name, base in BASES.items()]
+        fast, slow = map(self.data, BASES.values())
+        if replies[0] != replies[1] or fast != slow:
+            sys.exit(f"seed {self.seed}: {verb} {words}\nreplies: {replies}\n"
+                     f"only fast: {sorted(fast - slow)}\n"
+                     f"only slow: {sorted(slow - fast)}")
+        return replies[0]
+
+    def often(self, usual, *others):
+        return usual if self.dice.random() < .92 else self.dice.choice(others)
+
+    def queue(self):
+        pick, words = self.dice.choice, []
+        rules, start = pick(RULES), pick(["+0", "+0", "+0", "-3", "+4"])
+        for _ in range(pick([1, 1, 1, 2, 6, 15])):
+            earlier = pick(self.ids or ["none"])
+            new = self.often("t%04d", "a%d") % len(self.ids)
+            self.ids.append(new)
+            function = self.often("f", "g", "unknown")
+            json = self.often('{"args":[1]}', '{"task_name":"x"}',
+                              '{"args":"%s"}' % ("x" * 2100))
+            words += [self.often(new, *[new] * 5, earlier, "no id"), function,
+                      self.often(start, "+0", "+7"), self.often("", "+6"),
+                      self.often(rules, "", "retry=1", "after=" + earlier),
+                      self.often(f"{function} {json}", json)]
+        self.last_call = words
+        self.call("queue_task", 0, *words)
+
+    def queue_again(self):
+        if self.last_call:
+            self.call("queue_task", self.dice.choice([0, 1]), *self.last_call)
+
+    def assign(self):
+        slots = self.often(self.dice.choice([1, 3, 20]), "9 o")
+        reply = self.call("assign", "w", "%x" % self.dice.getrandbits(32),
+                          slots, self.often(0, 3), "f", "g")
+        self.held += [(task, " ".join(record.split()[1:3]))
+                      for task, record in zip(reply[3::3], reply[4::3])]
+
+    def report(self):
+        pick, words = self.dice.choice, []
+        n, result = pick([1, 1, 4, 20]), pick(RESULTS)
+        for task, ticket in self.held[:n]:
+            for _ in range(self.often(1, 2)):
+                words += [task, self.often(ticket, "1 old"),
+                          self.often(result, *RESULTS),
+                          pick(["", '{"result":%d}' % len(words)])]
+        del self.held[:n]
+        if words:
+            self.call("report", "w", *words)
+
+    def run(self):
+        steps = [self.queue, self.assign, self.report] * 4 + [self.queue_again]
+        for _ in range(60):
+            self.now += self.dice.choice([0, 0, 1, 5])
+            self.dice.choice(steps)()
+
+
+def main():
+    redis = Connection(sys.argv[1])
+    load(redis, pathlib.Path(sys.argv[2]).read_text())
+    for seed in range(int(sys.argv[3])):
+        Trial(redis, seed).run()
+        redis.call("DEL", *redis.call("KEYS", "{*"))
+    used = {name: redis.call("HGET", "used", name) for name in DECLINES}
+    print(used)
+    assert all(used.values()), "a shortcut was never taken"
+
+
+main()

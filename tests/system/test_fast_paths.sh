@@ -1,0 +1,13 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: MIT
+# The shortcuts in lua/fast give the same replies and leave the same data as the
+# general path. fast_paths.py makes the calls.
+. "$(dirname "$0")/lib.sh"
+
+redis-server --port 0 --unixsocket "$tmp/redis.sock" --dir "$tmp" --save '' >"$tmp/redis.log" &
+pids+=($!)
+until_true 60 "Redis answers" redis-cli -s "$tmp/redis.sock" PING
+exits "both paths agree" 0 python3 -B "$here/fast_paths.py" "$tmp/redis.sock" \
+    "$(dirname "$STINT")/lua/library.lua" "${SEEDS:-12}"
+echo "$out"
+passed
