@@ -80,6 +80,7 @@ static void member_start(const struct fleet *f, struct member *m, int slot,
         setenv("TORTURE_CONTROL", control, 1);
         setenv("TORTURE_SHIM", who, 1);
         setenv("LD_PRELOAD", shim, 1);
+        rounds_use_key(f->o.dir, (enum rounds_keys)(slot % KEYS_N));
     }
     execv(path, (char *const *)argv);
     _exit(127);

@@ -18,25 +18,29 @@ static int rounds_fail(const struct stint_err *err)
     return -1;
 }
 
-void rounds_use_key(const char *dir, int is_rotated)
+void rounds_use_key(const char *dir, enum rounds_keys keys)
 {
     char path[300];
-    snprintf(path, sizeof(path), "%s/keys%d", dir, is_rotated);
+    snprintf(path, sizeof(path), "%s/keys%d", dir, (int)keys);
     setenv("STINT_KEY_FILE", path, 1);
 }
 
-static int keys_write(const char *dir, int is_rotated)
+static int keys_write(const char *dir, enum rounds_keys keys)
 {
+    static const int ids[KEYS_N][2] = {[KEYS_OLD_FIRST] = {1, 2},
+                                       [KEYS_NEW_FIRST] = {2, 1},
+                                       [KEYS_OLD_ONLY] = {1},
+                                       [KEYS_NEW_ONLY] = {2}};
     char path[300];
-    int first = 1 + is_rotated, second = 2 - is_rotated;
-    snprintf(path, sizeof(path), "%s/keys%d", dir, is_rotated);
+    snprintf(path, sizeof(path), "%s/keys%d", dir, (int)keys);
     int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
     if (fd < 0) {
         perror(path);
         return -1;
     }
-    dprintf(fd, "unique %064d\n%d %064d\n%d %064d\n", 3, first, first, second,
-            second);
+    dprintf(fd, "unique %064d\n", 3);
+    for (int i = 0; i < 2 && ids[keys][i] != 0; i++)
+        dprintf(fd, "%d %064d\n", ids[keys][i], ids[keys][i]);
     return close(fd);
 }
 
@@ -45,8 +49,9 @@ int rounds_prepare(stint *s, const char *dir)
     struct stint_limit_options one = STINT_LIMIT_OPTIONS_INIT;
     struct stint_limit_options pool = one, pace = one;
     struct stint_err err = {0};
-    if (keys_write(dir, 0) || keys_write(dir, 1))
-        return -1;
+    for (enum rounds_keys keys = 0; keys < KEYS_N; keys++)
+        if (keys_write(dir, keys))
+            return -1;
     one.running = 1;
     pool.running = POOL_RUNNING;
     pace.rate = PACE_RATE;
@@ -212,7 +217,7 @@ void rounds_queue(stint *s, struct control *c, const char *dir, int slot,
         if (round >= share * c->n_rounds)
             break;
         /* A step that is repeated has the same key, and so the same bytes. */
-        rounds_use_key(dir, step / 3 % 2);
+        rounds_use_key(dir, step / 3 % 2 ? KEYS_NEW_FIRST : KEYS_OLD_FIRST);
         if (round_change(s, c, &dice) ||
             rounds_change_tasks(s, step % 2 ? round : -1, &dice) ||
             (step % 2 == 0 ? outage_look(s, c) || round_queue(s, round, level)

@@ -35,13 +35,22 @@ enum round_kind {
     KIND_CALLBACK = 'z'
 };
 
+/* The key files. The first key of a file encrypts. Workers take the files in turn,
+ * so half of them lack a key. Clients change between the first two. */
+enum rounds_keys {
+    KEYS_OLD_FIRST,
+    KEYS_NEW_FIRST,
+    KEYS_OLD_ONLY,
+    KEYS_NEW_ONLY,
+    KEYS_N
+};
+
 /* ---- rounds.c: queues them. Functions return 0, or -1 with a message ------ */
 
-/* Writes the key file, and sets limits, breaker and events. */
+/* Writes the key files, and sets limits, breaker and events. */
 int rounds_prepare(stint *s, const char *dir);
-/* Sets STINT_KEY_FILE for this process. Both files have both keys, and each
- * encrypts with another one. */
-void rounds_use_key(const char *dir, int is_rotated);
+/* Sets STINT_KEY_FILE for this process. */
+void rounds_use_key(const char *dir, enum rounds_keys keys);
 /* Queues the client's rounds up to that share of them, through any fault. Before
  * each step it draws changes with the dice: of a limit, the breaker or tasks. */
 void rounds_queue(stint *s, struct control *c, const char *dir, int slot,

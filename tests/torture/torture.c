@@ -152,7 +152,7 @@ static stint *campaign_connect(const struct campaign *c, struct stint_err *err)
 }
 
 /* One round a second. No fault may lose their settings, so these reach disks and
- * replica first. Workers inherit the key. */
+ * replica first. */
 static int campaign_rounds(struct campaign *c)
 {
     struct stint_err err = {0};
@@ -170,7 +170,7 @@ static int campaign_rounds(struct campaign *c)
     }
     for (int i = 0; i < c->n_nodes && c->level == 1; i++)
         node_do(&c->nodes[i], "CONFIG SET appendfsync everysec");
-    rounds_use_key(c->dir, 0);
+    rounds_use_key(c->dir, KEYS_OLD_FIRST);
     return 0;
 }
 
