@@ -23,7 +23,9 @@
 #include "rounds.h"
 #include "spec.h"
 
-#define BATCH 50
+#define BATCH 250 /* tasks in a call, at most */
+#define SMALL 50  /* tasks in a call of a client that has few to queue */
+#define MANY  10000
 
 struct queuer {
     const char *dir, *url;
@@ -335,11 +337,11 @@ static void queuer_rest(struct queuer *q)
     queuer_settle(q, some, n, 1);
 }
 
-static void queuer_batch(struct queuer *q, int64_t now_ms)
+static void queuer_batch(struct queuer *q, int size, int64_t now_ms)
 {
     int64_t some[BATCH];
     int n = 0;
-    for (; n < BATCH && q->next < q->total; n++) {
+    for (; n < size && q->next < q->total; n++) {
         struct spec s;
         spec_make(&s, q->seed, q->slot, q->next, now_ms, q->level);
         history_add(&q->history, HISTORY_SPEC, OUTCOME_NONE, s.id, 0, 0,
@@ -355,17 +357,19 @@ static void queuer_run(struct queuer *q)
 {
     queuer_open(q);
     queuer_rest(q);
-    int64_t begun_us = (int64_t)history_now_us(), first = q->next;
+    int size = q->total > MANY ? BATCH : SMALL;
     while (q->next < q->total) {
         rounds_queue(q->s, q->control, q->dir, q->slot, q->level,
                      (double)q->next / (double)q->total, q->dice);
-        queuer_batch(q, queuer_now_ms(q));
+        queuer_batch(q, size, queuer_now_ms(q));
         for (int i = 0; i < 2; i++)
             queuer_see(q);
         if (spec_random(&q->dice) % 4 == 0)
             queuer_stop(q);
+        /* A client that was killed catches up, so that its tasks meet faults. */
         int64_t due_us =
-            q->rate > 0 ? begun_us + (q->next - first) * 1000000 / q->rate : 0;
+            q->rate > 0 ? q->control->begun_us + q->next * 1000000 / q->rate
+                        : 0;
         int64_t left_us = due_us - (int64_t)history_now_us();
         if (left_us > 0)
             queuer_pause(left_us / 1000);

@@ -54,7 +54,8 @@ struct control {
     _Atomic uint64_t queued[SLOTS_MAX]; /* of a client: with a clear answer */
     _Atomic uint32_t actor[SLOTS_MAX];  /* who is there now */
     _Atomic int32_t pid[SLOTS_MAX];     /* of the worker itself */
-    int n_rounds, n_clients;            /* see rounds.h */
+    int64_t begun_us;        /* when the load began, as history_now_us counts */
+    int n_rounds, n_clients; /* see rounds.h */
     _Atomic int round_steps[SLOTS_MAX]; /* a client has done: two a round */
     _Atomic int n_changes;              /* of limits and the breaker */
     _Atomic int is_mended;              /* 1: "flaky" fails no more */

@@ -282,6 +282,7 @@ static void campaign_load(struct campaign *c)
     int more = 1;
     campaign_phase(c, 0);
     c->begun_ms = c->nemesis.begun_ms = now_ms;
+    c->control->begun_us = now_ms * 1000;
     end_ms = now_ms + 3 * c->size.length_ms + c->size.drain_ms;
     while (!interrupted && now_ms < end_ms && !c->nemesis.is_over &&
            (more || fleet_clients_left(&c->fleet) > 0)) {
