@@ -14,7 +14,7 @@
 
 #include "netns.h"
 
-#define BOOT_MS      20000
+#define BOOT_MS      120000 /* a busy machine loads a million tasks */
 #define CUT_FSYNC_MS 25
 
 static void pause_ms(long ms)

@@ -110,6 +110,12 @@ static void node_disconnect(struct node *n)
     n->admin = NULL;
 }
 
+void node_be_patient(struct node *n)
+{
+    n->is_patient = 1;
+    node_disconnect(n);
+}
+
 static struct redisContext *node_connect(const struct node *n)
 {
     char path[400];
@@ -122,7 +128,7 @@ static struct redisContext *node_connect(const struct node *n)
         return NULL;
     }
     fcntl(c->fd, F_SETFD, FD_CLOEXEC);
-    redisSetTimeout(c, second);
+    redisSetTimeout(c, n->is_patient ? (struct timeval){60, 0} : second);
     struct redisReply *r = redisCommand(c, "AUTH nemesis none");
     int ok = r != NULL && r->type != REDIS_REPLY_ERROR;
     /* BUSY: the user of old goes on, and may do what is needed then. */

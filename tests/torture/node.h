@@ -20,6 +20,7 @@ struct node {
     const char *control;
     pid_t pid;                  /* 0: does not run */
     struct redisContext *admin; /* NULL: not connected */
+    int is_patient;             /* see node_be_patient */
     int is_tmpfs;               /* dir is a file system of its own */
     int64_t tmpfs_mb;
 };
@@ -57,5 +58,9 @@ void node_send(struct node *n, const char *command);
 uint64_t node_run_id(struct node *n);
 /* 1: its replica has confirmed what was just written. */
 int node_has_replica(struct node *n);
+
+/* After the faults: a command may take a minute, and not a second. So a busy machine
+ * does not fail the final reading. */
+void node_be_patient(struct node *n);
 
 #endif

@@ -142,7 +142,9 @@ static void plan_lane(struct plan *p, const struct plan_options *o,
         if (act.at_ms + act.for_ms > o->length_ms)
             break;
         plan_add(p, act);
-        at_ms += act.for_ms + draw(&dice, gaps[lane][0], gaps[lane][1]);
+        int64_t gap_ms = draw(&dice, gaps[lane][0], gaps[lane][1]);
+        at_ms +=
+            act.for_ms + gap_ms * (lane == LANE_REDIS && o->is_large ? 5 : 1);
     }
 }
 

@@ -37,6 +37,7 @@ struct plan_options {
     int level, workers, clients;
     int far;          /* workers in a network namespace: slots 0 to far - 1 */
     int lanes;        /* faults of processes and of links at once, each */
+    int is_large;     /* Redis takes long to load, so its faults are rarer */
     const char *only; /* "kill-worker,reset"; NULL: all */
 };
 

@@ -123,6 +123,7 @@ static int campaign_plan(struct campaign *c)
                              .clients = c->size.clients,
                              .far = 2, /* whether they can be made or not */
                              .lanes = c->size.lanes,
+                             .is_large = c->size.tasks >= 500000,
                              .only = c->only};
     if (c->plan_path != NULL)
         return plan_read(&c->plan, c->plan_path);
@@ -389,6 +390,7 @@ static void campaign_dump(struct campaign *c)
     char path[300];
     snprintf(path, sizeof(path), "%s/history", c->dir);
     history_open(&h, path, ACTOR_DUMP);
+    node_be_patient(nemesis_primary(&c->nemesis));
     int64_t most = (c->size.tasks + c->size.clients - 1) / c->size.clients;
     if (dump_all(nemesis_primary(&c->nemesis), &h, c->control, most, &c->dump) <
         0)
@@ -531,18 +533,14 @@ static void campaign_summary(const struct campaign *c)
 
 static int campaign_options(struct campaign *c, int argc, char **argv)
 {
-    static const struct option options[] = {{"bin", 1, NULL, 'b'},
-                                            {"commit", 1, NULL, 'c'},
-                                            {"size", 1, NULL, 's'},
-                                            {"seed", 1, NULL, 'S'},
-                                            {"tasks", 1, NULL, 't'},
-                                            {"level", 1, NULL, 'l'},
-                                            {"keep", 1, NULL, 'k'},
-                                            {"plan", 1, NULL, 'p'},
-                                            {"only", 1, NULL, 'o'},
-                                            {"seconds", 1, NULL, 'T'},
-                                            {0, 0, 0, 0}};
-    int64_t tasks = 0, seconds = 0;
+    static const struct option options[] = {
+        {"bin", 1, NULL, 'b'},   {"commit", 1, NULL, 'c'},
+        {"size", 1, NULL, 's'},  {"seed", 1, NULL, 'S'},
+        {"tasks", 1, NULL, 't'}, {"level", 1, NULL, 'l'},
+        {"keep", 1, NULL, 'k'},  {"plan", 1, NULL, 'p'},
+        {"only", 1, NULL, 'o'},  {"seconds", 1, NULL, 'T'},
+        {"drain", 1, NULL, 'D'}, {0, 0, 0, 0}};
+    int64_t tasks = 0, seconds = 0, drain = 0;
     int option;
     c->size = sizes[0];
     while ((option = getopt_long(argc, argv, "", options, NULL)) != -1) {
@@ -553,6 +551,7 @@ static int campaign_options(struct campaign *c, int argc, char **argv)
         case 'S': c->seed = strtoull(optarg, NULL, 10); break;
         case 't': tasks = strtoll(optarg, NULL, 10); break;
         case 'T': seconds = strtoll(optarg, NULL, 10); break;
+        case 'D': drain = strtoll(optarg, NULL, 10); break;
         case 'l': c->level = (int)strtol(optarg, NULL, 10); break;
         case 'k': c->keep = optarg; break;
         case 'p': c->plan_path = optarg; break;
@@ -571,6 +570,8 @@ static int campaign_options(struct campaign *c, int argc, char **argv)
         c->size.tasks = tasks;
     if (seconds > 0)
         c->size.length_ms = seconds * 1000;
+    if (drain > 0)
+        c->size.drain_ms = drain * 1000;
     return optind == argc && c->bin != NULL && c->level >= 1 && c->level <= 3
                ? 0
                : -1;
