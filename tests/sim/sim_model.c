@@ -211,7 +211,11 @@ static int follow(const struct model *m, struct sim_task *t, unsigned names)
     p->names = names;
     p->stage = stage_of(t);
     p->due_ms = t->rec.next_ms;
-    p->is_known = was.stage != STAGE_AWAY || is_made;
+    /* One call may let a task pass, and then send an earlier one back because its
+     * limit has become stricter. With running=1, that one had the only slot. */
+    int is_back = was.stage == STAGE_READY && p->stage == STAGE_WAITING &&
+                  !share_strict_limit(m, p, p);
+    p->is_known = (was.stage != STAGE_AWAY || is_made) && !is_back;
     int has_passed = has_slots(p) && is_changed &&
                      (is_made || !has_slots(&was) ||
                       (was.stage == STAGE_RUNNING && p->stage == STAGE_READY));
