@@ -61,16 +61,15 @@ function ruleValue({kind, choices}, value) {
 
 // Writes KEY=VALUE for each rule that differs from its default.
 function rulesWrite(given) {
-    const rules = [], {context: _context, ...f} = given;
+    const rules = [];
+    let f = given;
     if (f.cronline) // the script is told only that there is one
-        Object.assign(f, {...CRONLINE_DEFAULTS, ...f, cronline: '1'});
-    if (f.immediate) { // half a step above its priority
-        f.immediate = false;
-        f.priority = (f.priority ?? 0) + 0.5;
-    }
+        f = {...CRONLINE_DEFAULTS, ...f, cronline: '1'};
+    if (f.immediate) // half a step above its priority
+        f = {...f, immediate: false, priority: (f.priority ?? 0) + 0.5};
     for (const name of Object.keys(f)) {
-        const field = FIELDS[name];
-        if (field.rule && f[name] !== field.usual)
+        const field = FIELDS[name]; // `context` is no option
+        if (field?.rule && f[name] !== field.usual)
             rules.push(`${field.rule}=${ruleValue(field, f[name])}`);
     }
     for (const [name, key] of ANNOUNCED)

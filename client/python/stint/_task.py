@@ -210,19 +210,21 @@ _READERS: dict[str, _Reader] = {
         r"00-(?!0{32})[0-9a-f]{32}-(?!0{16})[0-9a-f]{16}-[0-9a-f]{2}"),
     "UNIQUE": _unique,
 }
-# For each option: its reader, its range, and the message for a wrong value.
-_CHECKS = {name: (_matching("|".join(map(re.escape, field.choices)))
+# For each name of an option: its name in FIELDS, its reader, its range, and the
+# message for a wrong value.
+_CHECKS = {name: (name, _matching("|".join(map(re.escape, field.choices)))
                   if field.choices else _READERS[field.kind],
                   field.least, field.most, field.error)
            for name, field in FIELDS.items()}
+_CHECKS["group"] = _CHECKS["group_name"]
 
 
 def _compare(f: Options, given: Mapping[str, Any],
              errors: dict[str, str]) -> None:
     """Refuses values that are right alone, but not together."""
-    for name, (others, text) in NEEDS.items():
-        if name in f and given.keys().isdisjoint(others):
-            errors[name] = text
+    for name in NEEDS:
+        if name in f and given.keys().isdisjoint(NEEDS[name][0]):
+            errors[name] = NEEDS[name][1]
     if f.get("missed", "one") != "one" and \
             ("cronline" not in given or f.get("broadcast")):
         errors["missed"] = "needs a cronline, and no broadcast"
@@ -249,11 +251,10 @@ def _field(name: str) -> str:
 def _each_read(given: Mapping[str, Any], errors: dict[str, str]) -> Options:
     f: Options = {}
     for name, value in given.items():
-        field = _field(name)
-        if field not in FIELDS:
+        if name not in _CHECKS:
             errors[str(name)] = "unknown option"
             continue
-        read, least, most, text = _CHECKS[field]
+        field, read, least, most, text = _CHECKS[name]
         try:
             f[field] = read(value, least, most)
         except Wrong as why:
@@ -322,10 +323,11 @@ def _context(values: Mapping[str, Any], index: int) -> str:
 def _rule_value(field: Field, value: Any) -> str:
     if field.choices:
         return str(field.choices.index(value))
-    if field.kind == "UNIQUE":
+    if field.kind == "UNIQUE" or type(value) is int:
         return str(value)
-    number = round(value * 1000) if field.kind == "SECONDS" else value
-    return ("%.5f" % number).rstrip("0").rstrip(".")
+    if field.kind == "SECONDS":
+        return str(round(value * 1000))
+    return ("%.5f" % value).rstrip("0").rstrip(".")
 
 
 def _rules(f: Options) -> str:
