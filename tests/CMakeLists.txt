@@ -757,7 +757,10 @@ if(PYTHON_PROGRAM)
   endforeach()
   add_test(NAME lint/generated COMMAND ${PYTHON_PROGRAM} -B
            ${PROJECT_SOURCE_DIR}/tools/generate --check)
-  set_tests_properties(lint/generated PROPERTIES LABELS "lint;plain")
+  add_test(NAME generate/test_options COMMAND ${PYTHON_PROGRAM} -B
+           ${CMAKE_CURRENT_SOURCE_DIR}/generate/test_options.py)
+  set_tests_properties(lint/generated generate/test_options PROPERTIES
+    LABELS "lint;plain")
 endif()
 foreach(name node python) # exit 77: its linter could not be installed
   add_test(NAME lint/${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lint/${name})

@@ -85,6 +85,12 @@ def fault_of(entry: Entry, kind: Kind | None, field: record.Field | None,
         return f'limits.toml has no {entry.most}'
     if entry.kind in ('count', 'factor') and entry.default is None:
         return 'this kind needs a default'
+    most = limits[entry.most] if isinstance(entry.most, str) else entry.most
+    if most and entry.default is not None and \
+            not entry.least <= entry.default <= most:
+        return 'the default is out of its range'
+    if entry.kind == 'flag' and entry.default:
+        return 'a flag is false unless it is given'
     if (entry.stored == 'record') != (field is not None):
         return 'stored = "record" goes with a field that record.toml has'
     if field and not field.rule and entry.kind != 'unique':

@@ -47,6 +47,7 @@ OUTPUTS: list[Output] = [
     Output('broker/web/task.js', web_options.seconds, 'seconds'),
     Output('docs/reference/options.md', docs_options.options_page),
     Output('docs/reference/status.md', docs_options.status_page),
+    Output('docs/keys.md', docs_options.record_tables, 'record'),
 
     # From the verbs and the actions:
     Output('core/redis/script.h', c_verbs.write, 'verbs'),

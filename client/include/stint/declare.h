@@ -22,10 +22,9 @@ STINT_API STINT_CHECKED int stint_task_declare(stint_task *t,
 STINT_API const char *stint_task_declared(const stint_task *t);
 
 /* Changes options of a task that is QUEUED or ASSIGNED; all others stay.
- * json: an object of any of args, vars, start_time, stop_time, timeout,
- * priority, immediate, retry_failed, retry_delay, retry_backoff,
- * retry_max_delay, repeats, period, prevent_drift, cronline, timezone, missed,
- * on_failure; null means the default. `group` NULL: looked up in every group.
+ * json: an object of options that the manual marks as editable: the arguments,
+ * times, priority, retries and schedule. null means the default. `group` NULL:
+ * looked up in every group.
  * Returns 1, or 0 if it was so already. Errors: INVALID with *errors,
  * NOT_FOUND, STATE, BUSY (others kept changing it). */
 STINT_API STINT_CHECKED int stint_edit_task(stint *s, const char *group,
