@@ -1,17 +1,32 @@
--- The gate of limits: which tasks of the lines (features/limits.lua) pass, and when.
+-- Lets tasks pass from their lines into the queue when their limits have room. Read
+-- features/limits.lua first. Begin here with open_gates(), at the end of the file.
 --
--- If the first task of a line must wait, the line draws a ticket and joins :turns of the
--- full limit. :gates says which limits and lines are to be looked at, and when: whatever
--- frees a slot adds its limit, and so does time.
+-- Nothing polls the lines. The set :gates lists what has to be looked at, and when (see
+-- limits.touch). A call that frees a slot adds the limit to it, and a task that is due
+-- later adds its line with that time.
 --
--- No line starves (tests/model/limits.pml):
--- - A limit serves its lines by their tickets. A line keeps its ticket when it moves
---   to another limit, until its first task passes.
--- - A line that finds a limit full again, after it has waited for another one, joins
---   :claims of its limits. Each then keeps ONE slot free from later tickets.
--- - A limit with running=1 goes by its order instead. A line that waits there has
---   neither ticket nor claim, or the two orders could wait for each other. All limits
---   order their tasks alike, by score and id, so the first of all tasks can always pass.
+-- If the first task of a line cannot pass, the line waits at the one limit that stops it.
+-- These rules ensure that no line waits for ever. tests/model/limits.pml checks them.
+--
+-- 1. A line that has to wait draws a *ticket*, and a limit serves its lines in the order of
+--    their tickets. The line keeps its ticket until its first task passes, even if it moves
+--    on to wait at another limit.
+-- 2. A line with two busy limits might never find both free at once. So when it has to go
+--    back to a limit that it had got past, it makes a *claim* on all of its limits. A limit
+--    with claims keeps one slot free from all lines with later tickets.
+-- 3. A limit with running=1 serves tasks in its order, and not by tickets. A line that waits
+--    there has neither ticket nor claim. Otherwise one line could be first by ticket and
+--    another first by order, and each would wait for the other. All limits order tasks in the
+--    same way, by score and then by id, so no limit's order stops the earliest task.
+--
+-- Keys, all of them sorted sets:
+--   :turns:LIMIT   the lines that wait at the limit, by ticket. With running=1, the score is
+--                  that of the line's first task, or 0 if that task keeps its place
+--   :claims:LIMIT  the lines that have a claim on the limit, by ticket
+--   :unset         limits that tasks have passed and nobody has set, by the last such time
+--
+-- This module writes to Redis at once, not through the writer, because each look has to see
+-- what the one before has done.
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local numbers = require 'base.numbers'
@@ -22,135 +37,36 @@ local turns = require 'base.turns'
 local writer = require 'base.writer'
 local placement = require 'task.placement'
 local limits = require 'features.limits'
+local obstacles = require 'features.obstacles'
 
 local match, sub = string.match, string.sub
 
+local GATES_STEP = 20    -- how many looks a call takes; each costs about 20 us
+local LINES_STEP = 50    -- how many lines one look at an entry *LINE adds to :gates
+local STARTS_STEP = 1000 -- how many old starts one look deletes
+local HOLDERS_STEP = 5   -- how many tasks of each limit free_old_slots reads
+local UNSET_MAX = 100    -- how many limits :unset lists
+
 local gates = {}
 
-local GATES_STEP = 20  -- looks at lines in a call: each takes about 20 us
-local LINES_STEP = 50  -- lines that one look at a changed limit puts into :gates
-local STARTS_STEP = 1000 -- that are forgotten at once
-local HOLDERS_STEP = 5 -- tasks with a slot whose records one look reads
-local UNSET_MAX = 100  -- members of :unset
-
--- Is there no room for one more start: at most n in ms? Tasks that have a slot and
--- have not begun count as if they began now. Returns false, or when there will be
--- room; 0: that depends on these.
-local function rate_lack(w, name, id, now, n, ms)
-    local slots, starts = w.base .. keys.SLOTS_OF .. name, w.base .. keys.STARTS_OF .. name
-    local from = '(' .. num(now - ms)
-    local began = redis.call('ZCOUNT', starts, from, num(now))
-    local over = began + redis.call('ZCOUNT', slots, '0', '0') + 1 - n
-    if redis.call('ZSCORE', slots, id) == '0' then
-        over = over - 1
-    end
-    if over <= 0 then
-        return false
-    elseif over > began then
-        return 0
-    end
-    return tonumber(redis.call('ZRANGEBYSCORE', starts, from, '+inf', 'WITHSCORES',
-                               'LIMIT', num(over - 1), '1')[2]) + ms
-end
-
--- A task that comes before the head in the order of the limit, or nil. Those that keep
--- their place come first, and have no order among themselves.
-local function task_ahead(w, name, head)
-    for _, key in ipairs(head.keeps and {} or {keys.NAMING_OF, keys.LINE_OF}) do
-        local first = redis.call('ZRANGE', w.base .. key .. name, '0', '0',
-                                 'WITHSCORES')
-        local id, score = first[1], tonumber(first[2] or nil)
-        if id and id ~= head.id
-            and (score < head.score or score == head.score and turns.IN_BYTES and id < head.id) then
-            return id
-        end
-    end
-end
-
--- Has a line in that set an earlier ticket? nil is the latest.
-local function has_earlier(key, ticket)
-    local first = ranges.first_score(key)
-    return first and (not ticket or tonumber(first) < ticket)
-end
-
--- What the limit lacks for that task if `spare` slots must stay free: nil, running or
--- rate; and when there will be room, if time alone makes it.
-local function room_lack(w, name, id, now, spare)
-    local l = limits.of(w, name)
-    local slots = w.base .. keys.SLOTS_OF .. name
-    if l.running and not redis.call('ZSCORE', slots, id) then
-        if redis.call('ZCARD', slots) + spare >= l.running then
-            return 'running'
-        end
-    end
-    local at = l.rate and rate_lack(w, name, id, now, l.rate - spare, l.per)
-    local burst_at = l.burst and l.rate and rate_lack(
-        w, name, id, now, l.burst - spare, math.ceil(l.per * l.burst / l.rate))
-    if at or burst_at then
-        at = (at == 0 or burst_at == 0) and 0 or math.max(at or 0, burst_at or 0)
-        return 'rate', at > 0 and at or nil
-    end
-end
-
--- As room_lack, or order: there is room, but another task comes first. With running=1
--- that task is the third result.
-local function lack(w, name, head, now)
-    local l, base = limits.of(w, name), w.base
-    local what, at = room_lack(w, name, head.id, now, 0)
-    if what or not (l.running or l.rate) then
-        return what, at
-    elseif l.running == 1 then
-        local ahead = task_ahead(w, name, head)
-        return ahead and 'order', nil, ahead
-    elseif has_earlier(base .. keys.TURNS_OF .. name, head.ticket) then
-        what = true
-    elseif has_earlier(base .. keys.CLAIMS_OF .. name, head.ticket) then
-        what, at = room_lack(w, name, head.id, now, 1)
-    end
-    return what and 'order', at
-end
-
--- The first task of a line, and where the line waits: `at` is an index of `names`.
-function gates.head_of(w, line, id, its_score)
-    local head = {line = line, names = limits.names(line), id = id,
-                  score = tonumber(its_score or nil), keeps = sub(line, -1) == '!'}
-    for i, name in ipairs(head.names) do
-        local score = redis.call('ZSCORE', w.base .. keys.TURNS_OF .. name, line)
-        if score then
-            head.at = i
-            head.ticket = limits.of(w, name).running ~= 1 and math.floor(score) or nil
-        end
-    end
-    return head
-end
-
--- The index of a limit that holds the task back, and what lack() says; or nil. The
--- limit for which it waits is asked first.
-function gates.obstacle(w, head, now)
-    for k = head.at and 0 or 1, #head.names do
-        local i = k == 0 and head.at or k
-        if k ~= head.at then
-            local what, at, ahead = lack(w, head.names[i], head, now)
-            if what then
-                return i, what, at, ahead
-            end
-        end
-    end
-end
-
--- A task that has a slot of the limit: one that has not begun, or has run longest.
-function gates.holder(w, name)
-    return redis.call('ZRANGE', w.base .. keys.SLOTS_OF .. name, '0', '0')[1]
-end
-
+-- Adds an entry to :gates for the time `at`, unless it is there with an earlier time.
 local function look_again(w, entry, at)
     redis.call('ZADD', w.base .. keys.GATES, 'LT', num(at), entry)
 end
 
--- The line gives up its turn and its claims.
-local function step_out(w, head, now)
+-- Returns the record of a task, or false if it has none.
+local function stored_record(w, id)
+    local text = redis.call('HGET', w.base .. keys.STATE, id)
+    return text and records.decode(text)
+end
+
+-- ---- Where a line waits -----------------------------------------------------------
+
+-- Removes the line from :turns and :claims. A limit that loses a claim may have a slot for
+-- other lines, so it is looked at again.
+local function stop_waiting(w, head, now)
     for _, name in ipairs(head.names) do
-        if head.at then
+        if head.waits_at then
             redis.call('ZREM', w.base .. keys.TURNS_OF .. name, head.line)
         end
         if #head.names > 1
@@ -160,7 +76,7 @@ local function step_out(w, head, now)
     end
 end
 
--- A ticket behind those of all lines that wait for these limits.
+-- Returns a ticket that is later than every ticket at these limits.
 local function draw_ticket(w, names)
     local last = 0
     for _, name in ipairs(names) do
@@ -174,70 +90,39 @@ local function draw_ticket(w, names)
     return math.floor(last) + 1
 end
 
--- The line waits for its limit number i. score: of its first task.
-local function stand(w, head, i, score, now)
+-- Makes the line wait at the limit head.names[i], by the three rules at the top.
+-- `task_score` is the score of the line's first task, as text.
+local function wait_at(w, head, i, task_score, now)
     local base, line, name = w.base, head.line, head.names[i]
+    local score
     if limits.of(w, name).running == 1 then
-        step_out(w, head, now)
-        score = head.keeps and '0' or score
+        stop_waiting(w, head, now)
+        score = head.keeps_place and '0' or task_score
     elseif not head.ticket then
-        step_out(w, head, now)
+        stop_waiting(w, head, now)
         score = num(draw_ticket(w, head.names))
-    elseif i == head.at then
+    elseif i == head.waits_at then
         return
     else
         score = num(head.ticket)
-        redis.call('ZREM', base .. keys.TURNS_OF .. head.names[head.at], line)
-        -- Limits are asked in order, so a step back says that it was passed.
-        for k = 1, i < head.at and #head.names or 0 do
-            redis.call('ZADD', base .. keys.CLAIMS_OF .. head.names[k], score, line)
+        redis.call('ZREM', base .. keys.TURNS_OF .. head.names[head.waits_at], line)
+        if i < head.waits_at then -- Limits are tested in order, so the line had got past this one.
+            for k = 1, #head.names do
+                redis.call('ZADD', base .. keys.CLAIMS_OF .. head.names[k], score, line)
+            end
         end
     end
     redis.call('ZADD', base .. keys.TURNS_OF .. name, score, line)
 end
 
-local function record_in(w, id)
-    local text = redis.call('HGET', w.base .. keys.STATE, id)
-    return text and records.decode(text)
-end
-
--- The task gives back its slots, and keeps its place.
-local function stand_aside(w, id, r, now)
-    for _, name in ipairs(limits.names(r.limits)) do
-        redis.call('ZADD', w.base .. keys.NAMING_OF .. name, '0', id)
-        redis.call('ZREM', w.base .. keys.SLOTS_OF .. name, id)
-        look_again(w, '+' .. name, now)
-    end
-end
-
--- No worker came for a parked task that has slots.
-local function look_at_sought(w, id, now)
-    local r = record_in(w, id)
-    if r and r.status == 'QUEUED' and r.parked and r.slot then
-        stand_aside(w, id, r, now)
-        r.slot, r.sought_by, r.passed_under, r.turn_in_line, r.holds_slot = nil, nil, nil, nil, '1'
-        redis.call('HSET', w.base .. keys.STATE, id, records.encode(r))
-    end
-end
-
--- In data of older versions, a task that keeps its place has slots instead. Two of them
--- could wait for each other, so they give them back when one has to wait.
-local function free_kept_slots(w, head, now)
-    for _, name in ipairs(head.names) do
-        for _, id in ipairs(redis.call('ZRANGE', w.base .. keys.SLOTS_OF .. name, '0',
-                                       num(HOLDERS_STEP - 1))) do
-            local r = record_in(w, id)
-            if r and r.holds_slot and not r.slot then
-                stand_aside(w, id, r, now)
-            end
-        end
-    end
-end
-
--- The head waits for the task `id`, whose line must not wait behind it in :turns. Older
--- versions left the turn out of a score in :naming: the score in the line is the true one.
-local function call_ahead(w, head, name, id, now)
-    local base, r = w.base, record_in(w, id)
+-- The head waits at the limit `name` because the task `id` comes first. That task's line
+-- may stand behind the head's line in :turns, where no look would reach it. So this asks
+-- for a look at that line.
+--
+-- In data of older versions, the task's score in :naming may lack its turn. This corrects
+-- the score from the line, and has the head tested again.
+local function wake_line_ahead(w, head, name, id, now)
+    local base, r = w.base, stored_record(w, id)
     local line = r and not r.holds_slot and limits.line_of(r)
     local score = line and redis.call('ZSCORE', base .. keys.LINE_OF .. line, id)
     if not score then
@@ -250,22 +135,51 @@ local function call_ahead(w, head, name, id, now)
     end
 end
 
--- Notes in :unset when a task last passed a limit for which its group has no settings.
-local function note_unset(w, name, now)
-    local l, key = limits.of(w, name), w.base .. keys.UNSET
-    if not l.is_set and not l.is_noted then
-        l.is_noted = true
+-- ---- Giving and taking slots ------------------------------------------------------
+
+-- Takes the task's slots away, and puts it first in the order of each of its limits.
+local function trade_slots_for_place(w, id, r, now)
+    for _, name in ipairs(limits.names(r.limits)) do
+        redis.call('ZADD', w.base .. keys.NAMING_OF .. name, '0', id)
+        redis.call('ZREM', w.base .. keys.SLOTS_OF .. name, id)
+        look_again(w, '+' .. name, now)
+    end
+end
+
+-- In data of older versions, a task that keeps its place may still be in :slots. Two such
+-- tasks could wait for each other. So when one has to wait, this takes their slots away.
+local function free_old_slots(w, head, now)
+    for _, name in ipairs(head.names) do
+        for _, id in ipairs(redis.call('ZRANGE', w.base .. keys.SLOTS_OF .. name, '0',
+                                       num(HOLDERS_STEP - 1))) do
+            local r = stored_record(w, id)
+            if r and r.holds_slot and not r.slot then
+                trade_slots_for_place(w, id, r, now)
+            end
+        end
+    end
+end
+
+-- Adds the limit to :unset if the group has no values for it. Users see that list, because
+-- such a limit restricts nothing, and is probably misspelt or set in another group.
+local function note_if_unset(w, name, now)
+    local limit, key = limits.of(w, name), w.base .. keys.UNSET
+    if not limit.is_set and not limit.is_noted then
+        limit.is_noted = true
         if redis.call('ZADD', key, num(now), match(name, '^[^/]+')) == 1 then
             redis.call('ZREMRANGEBYRANK', key, '0', num(-UNSET_MAX - 1))
         end
     end
 end
 
--- The first of a line goes into the queue. A doomed task (postpone_task.lua) stays, and
--- holds up those behind it: then this returns until when.
-local function pass(w, head, now)
+-- Gives the head its slots, and moves it from its line to the end of its queue. If its
+-- record says that it does not belong in this line, it is only removed from the line.
+--
+-- A task that a bulk change is about to stop (verbs/change/postpone_task.lua) stays, and
+-- blocks its line. Then this returns the time until which it stays, and otherwise nothing.
+local function let_pass(w, head, now)
     local base, line, names, id = w.base, head.line, head.names, head.id
-    local key, r = base .. keys.LINE_OF .. line, record_in(w, id)
+    local key, r = base .. keys.LINE_OF .. line, stored_record(w, id)
     if r and r.status == 'QUEUED' and placement.set_of(base, r) == key then
         if r.doomed_until and tonumber(r.doomed_until) > now then
             return tonumber(r.doomed_until)
@@ -276,10 +190,10 @@ local function pass(w, head, now)
         r.slot, r.holds_slot = num(now), nil
         for _, name in ipairs(names) do
             redis.call('ZADD', base .. keys.SLOTS_OF .. name, '0', id)
-            note_unset(w, name, now)
+            note_if_unset(w, name, now)
         end
-        local to, level = placement.queued_set(base, r)
-        redis.call('ZADD', to, turns.score_of(now, turns.next_turn(to, r.slot, id)), id)
+        local queue, level = placement.queued_set(base, r)
+        redis.call('ZADD', queue, turns.score_of(now, turns.next_turn(queue, r.slot, id)), id)
         if level then
             redis.call('ZADD', base .. keys.LEVELS, r.level or '0', level)
         end
@@ -287,64 +201,69 @@ local function pass(w, head, now)
         writer.wake(w, now, r.suspect_losses and placement.SUSPECTS)
     end
     redis.call('ZREM', key, id)
-    for i = 1, line ~= names[1] and #names or 0 do
-        redis.call('ZREM', base .. keys.NAMING_OF .. names[i], id)
-    end
-end
-
--- Lets the first task of a line pass, or puts the line where it waits. Returns the
--- limit that has no room, or nil; and the limit for which the line waited before.
-local function look_at_line(w, line, now)
-    local first = redis.call('ZRANGE', w.base .. keys.LINE_OF .. line, '0', '1',
-                             'WITHSCORES')
-    local due = tonumber(numbers.whole(first[2]) or nil)
-    local head = gates.head_of(w, line, first[1], first[2])
-    local before = head.names[head.at or 0]
-    if due and due <= now then
-        local i, _, at, ahead = gates.obstacle(w, head, now)
-        if i then
-            stand(w, head, i, first[2], now)
-            if head.keeps then
-                free_kept_slots(w, head, now)
-            elseif ahead then
-                call_ahead(w, head, head.names[i], ahead, now)
-            end
-            if at then
-                look_again(w, '+' .. head.names[i], at)
-            end
-            return head.names[i], before
+    if line ~= names[1] then -- Only the tasks of a limit's own line are not in :naming.
+        for i = 1, #names do
+            redis.call('ZREM', base .. keys.NAMING_OF .. names[i], id)
         end
-        due = pass(w, head, now) or first[3] and now
     end
-    if due then
-        redis.call('ZADD', w.base .. keys.GATES, num(due), '=' .. line)
-    else
-        redis.call('ZREM', w.base .. keys.LINES, line)
-    end
-    step_out(w, head, now)
-    return nil, before
 end
 
--- Starts that count no more go, the last of them when its time is over.
+-- Deletes the starts that are too old to count for the limit's rate. If some remain, this
+-- asks for another look when the last of them is too old, so that no key is left behind.
 local function forget_starts(w, name, now)
     local key, ms = w.base .. keys.STARTS_OF .. name, limits.of(w, name).per or 0
-    local old = redis.call('ZCOUNT', key, '-inf', num(now - ms))
-    if old > 0 then
-        redis.call('ZREMRANGEBYRANK', key, '0', num(math.min(old, STARTS_STEP) - 1))
+    local n_old = redis.call('ZCOUNT', key, '-inf', num(now - ms))
+    if n_old > 0 then
+        redis.call('ZREMRANGEBYRANK', key, '0', num(math.min(n_old, STARTS_STEP) - 1))
     end
     local last = redis.call('ZRANGE', key, '-1', '-1', 'WITHSCORES')[2]
-    if last then -- of a clock that went back: they count for nothing
-        local at = math.min(tonumber(last), now) + ms
-        redis.call('ZADD', w.base .. keys.GATES, 'NX', num(math.max(at, now + 1)),
-                   '+' .. name)
+    if last then
+        local at = math.min(tonumber(last), now) + ms -- The clock may have been set back.
+        redis.call('ZADD', w.base .. keys.GATES, 'NX', num(math.max(at, now + 1)), '+' .. name)
     end
 end
 
--- Lines that wait for the limit take turns until it has no room. Returns how many
--- were looked at.
-local function look_at_limit(w, name, now, room)
+-- ---- The four kinds of entries in :gates ------------------------------------------
+
+-- =LINE: lets the line's first task pass if it is due and nothing stops it. If a limit stops
+-- it, the line waits there. Returns the name of that limit, and the name of the limit at
+-- which the line waited before. Either may be nil.
+local function look_at_line(w, line, now)
+    local first_two = redis.call('ZRANGE', w.base .. keys.LINE_OF .. line, '0', '1', 'WITHSCORES')
+    local id, score, has_second = first_two[1], first_two[2], first_two[3]
+    local next_look = tonumber(numbers.whole(score) or nil) -- when the first task is due
+    local head = obstacles.head_of(w, line, id, score)
+    local waited_at = head.names[head.waits_at or 0]
+    if next_look and next_look <= now then
+        local i, _, room_at, ahead = obstacles.find(w, head, now)
+        if i then
+            wait_at(w, head, i, score, now)
+            if head.keeps_place then
+                free_old_slots(w, head, now)
+            elseif ahead then
+                wake_line_ahead(w, head, head.names[i], ahead, now)
+            end
+            if room_at then
+                look_again(w, '+' .. head.names[i], room_at)
+            end
+            return head.names[i], waited_at
+        end
+        next_look = let_pass(w, head, now) or has_second and now
+    end
+    if next_look then
+        redis.call('ZADD', w.base .. keys.GATES, num(next_look), '=' .. line)
+    else -- The line is empty.
+        redis.call('ZREM', w.base .. keys.LINES, line)
+    end
+    stop_waiting(w, head, now)
+    return nil, waited_at
+end
+
+-- +LIMIT: looks at the lines that wait at the limit, in turn, until the limit stops one or
+-- none is left. Takes at most `budget` looks, and returns how many it has taken.
+local function look_at_limit(w, name, now, budget)
     local key = w.base .. keys.TURNS_OF .. name
-    for n = 1, room do
+    for n = 1, budget do
         local line = redis.call('ZRANGE', key, '0', '0')[1]
         if not line or look_at_line(w, line, now) == name then
             forget_starts(w, name, now)
@@ -352,10 +271,11 @@ local function look_at_limit(w, name, now, room)
         end
     end
     redis.call('ZADD', w.base .. keys.GATES, num(now), '+' .. name)
-    return room
+    return budget
 end
 
--- A limit has changed: all lines are looked at, some at a time.
+-- *LINE: asks for a look at each of the next lines after `after`, and leaves an entry for
+-- the rest. A change of a limit starts this, because it may concern any line.
 local function look_at_lines(w, after, now)
     local key = w.base .. keys.LINES
     local rank, is_there = ranges.rank_of(key, '0', after)
@@ -369,42 +289,57 @@ local function look_at_lines(w, after, now)
     end
 end
 
--- Looks at what is due in :gates; a worker is woken for the rest. If very much is due,
--- half of the looks go to the latest entries: a million new keys hold up no other limit.
+-- -ID: a parked task has kept its slots for a worker (see limits.park), and the time for
+-- that is over. If the task is still parked, it gives back its slots and keeps its place.
+local function look_at_parked(w, id, now)
+    local r = stored_record(w, id)
+    if r and r.status == 'QUEUED' and r.parked and r.slot then
+        trade_slots_for_place(w, id, r, now)
+        r.slot, r.sought_by, r.passed_under, r.turn_in_line = nil, nil, nil, nil
+        r.holds_slot = '1'
+        redis.call('HSET', w.base .. keys.STATE, id, records.encode(r))
+    end
+end
+
+-- Handles the due entries of :gates, oldest first, with at most GATES_STEP looks. If entries
+-- remain, this wakes a worker when the first of them is due, and its assign continues.
+--
+-- If very many entries are due, half of the looks go to the newest ones. Otherwise a million
+-- new lines would delay the tasks of every other limit.
 function gates.open_gates(w, now)
-    local gates_key, room = w.base .. keys.GATES, GATES_STEP
+    local key, budget = w.base .. keys.GATES, GATES_STEP
     if w.touched then
         limits.mark_gates(w, now)
     end
-    while room > 0 do
-        local entry = redis.call('ZRANGE', gates_key, '0', '0', 'WITHSCORES')
+    while budget > 0 do
+        local entry = redis.call('ZRANGE', key, '0', '0', 'WITHSCORES')
         if not entry[1] then
             return
         elseif tonumber(entry[2]) > now then
             break
-        elseif room <= GATES_STEP / 2 and redis.call('ZCOUNT', gates_key, '-inf', num(now)) > bounds.STEP then
-            entry = redis.call('ZRANGE', gates_key, num(now), '-inf', 'BYSCORE', 'REV',
-                               'LIMIT', '0', '1')
+        elseif budget <= GATES_STEP / 2
+            and redis.call('ZCOUNT', key, '-inf', num(now)) > bounds.STEP then
+            entry = redis.call('ZRANGE', key, num(now), '-inf', 'BYSCORE', 'REV', 'LIMIT', '0', '1')
         end
         local kind, name = sub(entry[1], 1, 1), sub(entry[1], 2)
-        redis.call('ZREM', gates_key, entry[1])
+        redis.call('ZREM', key, entry[1])
         if kind == '+' then
-            room = room - look_at_limit(w, name, now, room)
+            budget = budget - look_at_limit(w, name, now, budget)
         elseif kind == '*' then
             look_at_lines(w, name, now)
-            room = room - 1
+            budget = budget - 1
         elseif kind == '-' then
-            look_at_sought(w, name, now)
-            room = room - 1
+            look_at_parked(w, name, now)
+            budget = budget - 1
         else
-            local full, before = look_at_line(w, name, now)
-            if before and before ~= full then -- other lines may have waited behind it
-                look_again(w, '+' .. before, now)
+            local waits_at, waited_at = look_at_line(w, name, now)
+            if waited_at and waited_at ~= waits_at then -- Other lines may have stood behind it.
+                look_again(w, '+' .. waited_at, now)
             end
-            room = room - 1
+            budget = budget - 1
         end
     end
-    writer.wake(w, math.max(now, tonumber(ranges.first_score(gates_key) or now)))
+    writer.wake(w, math.max(now, tonumber(ranges.first_score(key) or now)))
 end
 
 return gates

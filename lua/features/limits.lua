@@ -1,22 +1,43 @@
--- Limits, a gate in front of the queue. A task that names limits stands in a line until
--- each of them has room. Then it gets a slot in all of them at once, and a place in the
--- queue behind those that are there. This file moves tasks into and out of lines and
--- slots; features/gates.lua decides which of them pass.
+-- Limits say how many tasks may run at once, start in a period, or wait. A task names its
+-- limits, such as api/acme and gpu. It waits in a *line* until all of them have room. Then
+-- it *passes*: it gets a *slot* in each of them, and goes to the end of the ordinary queue.
+-- It gives the slots back when its run ends, so each run has to pass anew.
 --
--- A line (:line:LIMITS) holds the tasks that name the same limits, so that a million
--- tasks of a customer are one line. Each task that waits for a limit is in one of two
--- sets: in the line of that limit alone, or in :naming:LIMIT. Together they are the
--- limit's order, which counts where it says running=1.
+-- This file reads the values of limits, and moves tasks into lines and out of slots.
+-- features/obstacles.lua says whether a task may pass, and features/gates.lua lets it pass.
 --
--- A task has all of its slots or none, and waits for no limit while it has them. So no
--- change of a limit can make two tasks wait for each other. A task that has passed and
--- must pass again keeps its place instead (keeps=1): it stands in the line LIMITS!, and
--- with the score 0 in :naming of each limit, before all that have not begun. While it
--- is disabled it stands nowhere, but the record goes on saying keeps=1.
+-- A line holds the tasks that name exactly the same limits, and is called after them:
+-- "api/acme+gpu". Only the first task of a line is ever tested, so a million tasks of one
+-- customer cost no more than one.
 --
--- A task that has slots and has not begun may have to go back into its line. For that
--- its record says `under` which settings it passed, and where it `stood`: its turn, or
--- "first" if it kept its place.
+-- A limit with running=1 also runs its tasks in order, whichever line they are in. So a
+-- task that has passed and must pass again, such as a retry, can *keep its place*. It then
+-- waits in a line whose name ends with "!", and comes before the tasks that have not passed.
+--
+-- Keys. All but the first are sorted sets:
+--   :limits        NAME or NAME/KEY -> its values, such as "running=5 rate=100 per=60000"
+--   :line:LINE     the tasks of a line, by the time when they are due
+--   :lines         the names of all lines
+--   :naming:LIMIT  the tasks that wait for the limit and are not in :line:LIMIT, because they
+--                  name further limits or keep their place. The latter have the score 0.
+--                  Merged by score, these two sets are the *order* of the limit
+--   :slots:LIMIT   the tasks that have a slot, by the start of their run, or 0 before it
+--   :starts:LIMIT  the recent starts, if the limit has a rate
+--   :gates         what features/gates.lua has to look at, by time: see touch()
+--
+-- Fields of a record:
+--   limits        the limits that the task names, sorted and joined with "+"
+--   slot          since when the task has its slots
+--   holds_slot    the task keeps its place. It has no slot meanwhile. A disabled task is in
+--                 no line, but keeps this field until it is enabled
+--   passed_under  the values of its limits when the task passed: see is_tightened()
+--   turn_in_line  its turn in the line (base/turns.lua), or "first" if it kept its place.
+--                 With these two fields, a task that has not started can go back to its line
+--   sought_by     the worker that has taken the task out of parking: see park()
+--
+-- The rule that must not break: a task has all of its slots or none, and it waits for no
+-- limit while it has them. So two tasks never wait for each other's slots, however the
+-- limits change.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local ranges = require 'base.ranges'
@@ -27,15 +48,20 @@ local placement = require 'task.placement'
 
 local find, format, match = string.find, string.format, string.match
 
-local limits = {}
+local NAME_MAX = 128    -- bytes in the name of a limit
+local NAMES_STEP = 40   -- how many limits the tasks of one call may name; each costs up to 80 us
+local NOT_STARTED = '0' -- the score in :slots of a task whose run has not begun
+local LISTED = 1        -- in w.touched, in place of true: this call adds the line to :lines
 
-local NAMES_STEP = 40 -- limits that the tasks of a call name: each takes up to 80 us
-local LISTED = 1      -- in w.touched: this call puts the line into :lines
--- How long a parked task keeps its slots for the worker that sought it, in ms. This is
--- longer than the pause between two trials of a breaker.
+-- How long a parked task keeps its slots for the worker that has sought it, in ms. This has
+-- to be longer than the longest pause between two trials of a breaker.
 local SOUGHT_MS = 90000
 
--- The names in 'api/acme+gpu'; a line of tasks that keep their place ends with !.
+local limits = {}
+
+-- ---- Names and values -------------------------------------------------------------
+
+-- Returns the list of the limits in the name of a line, or in r.limits.
 function limits.names(line)
     local names = {}
     for name in string.gmatch(line, '[^+!]+') do
@@ -44,19 +70,13 @@ function limits.names(line)
     return names
 end
 
--- For verbs that choose their tasks: sets w.is_spent when the call has had enough.
-function limits.charge(w, r)
-    w.n_limits = (w.n_limits or 0) + #limits.names(r.limits)
-    w.is_spent = w.n_limits >= NAMES_STEP
-end
-
--- NAME or NAME/KEY
+-- Returns a true value if `name` is a valid name for a limit: NAME or NAME/KEY.
 function limits.is_name(name)
-    return #name <= 128 and (find(name, '^[%w_.-]+$')
-                             or find(name, '^[%w_.-]+/[%w_.:@-]+$'))
+    return #name <= NAME_MAX
+        and (find(name, '^[%w_.-]+$') or find(name, '^[%w_.-]+/[%w_.:@-]+$'))
 end
 
--- What :limits has of a limit.
+-- Decodes an entry of :limits into a table of numbers. A missing entry gives an empty table.
 function limits.read_values(text)
     local values = {}
     for key, value in string.gmatch(text or '', '(%l+)=(%d+)') do
@@ -65,40 +85,99 @@ function limits.read_values(text)
     return values
 end
 
+-- Encodes a table of values as an entry of :limits.
 function limits.write_values(values)
-    local set = {}
+    local words = {}
     for _, key in ipairs({'running', 'rate', 'per', 'burst', 'waiting'}) do
-        set[#set + 1] = values[key] and key .. '=' .. num(values[key])
+        words[#words + 1] = values[key] and key .. '=' .. num(values[key])
     end
-    return table.concat(set, ' ')
+    return table.concat(words, ' ')
 end
 
--- Values of a limit; those of NAME/KEY come before those of NAME. 0: no limit.
+-- Returns the values that apply to a limit, and caches them for the call:
+--   running    how many tasks may have a slot at once
+--   rate, per  `rate` tasks may start in any `per` ms
+--   burst      how many of those may start together
+--   waiting    how many tasks may wait before queue_task refuses more
+--   is_set     true if :limits has any value for the limit
+-- NAME/KEY inherits each value that it lacks from NAME. A stored 0 means "no limit", and
+-- is returned as nil.
 function limits.of(w, name)
     w.limits = w.limits or {}
-    local l = w.limits[name]
-    if not l then
-        l = {}
+    local limit = w.limits[name]
+    if not limit then
+        limit = {}
         for _, text in ipairs(redis.call('HMGET', w.base .. keys.LIMITS,
                                          match(name, '^[^/]+'), name)) do
             for key, value in pairs(limits.read_values(text)) do
-                l[key], l.is_set = value > 0 and value or nil, true
+                limit[key], limit.is_set = value > 0 and value or nil, true
             end
         end
-        w.limits[name] = l
+        w.limits[name] = limit
     end
-    return l
+    return limit
 end
 
--- Somebody is to look: at "=LINE", "+LIMIT", "*LINE", all lines behind that one, or "-ID",
--- a parked task that has slots.
+-- Returns the text for r.passed_under: RUNNING,RATE,PER,BURST of each limit of the line,
+-- joined with "+". Returns nil if none of the limits has `running` or `rate`.
+function limits.settings_of(w, line)
+    w.line_settings = w.line_settings or {}
+    if w.line_settings[line] == nil then
+        local texts, restricts = limits.names(line), false
+        for i, name in ipairs(texts) do
+            local limit = limits.of(w, name)
+            texts[i] = format('%d,%d,%d,%d', limit.running or 0, limit.rate or 0,
+                              limit.per or 0, limit.burst or 0)
+            restricts = restricts or limit.running or limit.rate
+        end
+        w.line_settings[line] = restricts and table.concat(texts, '+') or false
+    end
+    return w.line_settings[line] or nil
+end
+
+-- Returns true if `value` allows less than `was` did. `was` is text, with '0' for no limit.
+local function is_lower(value, was)
+    return value and (was == '0' or value < tonumber(was))
+end
+
+-- Returns true if one of the task's limits has become stricter since the task got its
+-- slots. assign and start then send the task back to its line.
+function limits.is_tightened(w, r)
+    if not r.slot or r.passed_under == limits.settings_of(w, r.limits) then
+        return false
+    end
+    local next_old_values = string.gmatch(r.passed_under or '', '(%d+),(%d+),(%d+),(%d+)')
+    for _, name in ipairs(limits.names(r.limits)) do
+        local limit, running, rate, per, burst = limits.of(w, name), next_old_values()
+        if is_lower(limit.running, running or '0') or is_lower(limit.rate, rate or '0')
+            or limit.rate and (limit.per > tonumber(per) or is_lower(limit.burst, burst)) then
+            return true
+        end
+    end
+    return false
+end
+
+-- ---- The work of a call -----------------------------------------------------------
+
+-- Counts the task's limits against the budget of the call, and sets w.is_spent when the
+-- budget is used up. A verb that chooses its own tasks stops then.
+function limits.charge(w, r)
+    w.n_limits = (w.n_limits or 0) + #limits.names(r.limits)
+    w.is_spent = w.n_limits >= NAMES_STEP
+end
+
+-- Asks features/gates.lua to look at something when the call has written. `entry` is one of:
+--   =LINE   the first task of this line
+--   +LIMIT  the lines that wait for this limit
+--   *LINE   all lines whose names sort after LINE. A bare "*" means every line
+--   -ID     this parked task, which gives back its slots if it still has them
 function limits.touch(w, entry)
     w.touched = w.touched or {}
     w.touched[entry] = true
 end
 
--- What is to be looked at is noted before anything changes: if an error cuts the
--- script off, the next one goes on.
+-- Moves the entries of touch() into :gates, due now. This comes before the call's other
+-- writes. If an error then cuts the script off, the next call still finds the entries.
 function limits.mark_gates(w, now)
     local base = w.base
     writer.check_type(base .. keys.GATES, 'zset')
@@ -108,66 +187,78 @@ function limits.mark_gates(w, now)
     for entry in pairs(w.touched) do
         entries[#entries + 1], entries[#entries + 2] = at, entry
     end
-    for i = 1, #entries, 1000 do
+    for i = 1, #entries, 1000 do -- unpack() fails on very long lists
         redis.call('ZADD', base .. keys.GATES, 'LT',
                    unpack(entries, i, math.min(i + 999, #entries)))
     end
-    w.touched, w.is_gated = nil, true
+    w.touched, w.is_gated = nil, true -- is_gated makes the flush call gates.open_gates
 end
+
+-- ---- The tasks that wait ----------------------------------------------------------
 
 local function line_name(r)
     return r.holds_slot and r.limits .. '!' or r.limits
 end
 
--- The line in which a task with that record stands, or nil.
+-- Returns the name of the line in which the task waits, or nil if it is in no line.
 function limits.line_of(r)
     return r.limits and r.status == 'QUEUED'
         and not (r.slot or r.parked or r.disabled or r.open_parents) and line_name(r) or nil
 end
 
--- How many tasks wait for the limit, also parked ones and those that are not due.
+-- Returns how many tasks wait for the limit. Parked tasks count, and so do tasks that are
+-- not due yet.
 function limits.count_waiting(base, name)
     return redis.call('ZCARD', base .. keys.LINE_OF .. name)
         + redis.call('ZCARD', base .. keys.NAMING_OF .. name)
 end
 
--- Returns how many tasks count against `waiting`, and how many new ones would get a slot at
--- once. If tasks wait although slots are free, new ones would wait as well. Where nothing
--- else is set all tasks have a slot, and wait until they begin.
+-- Returns how many tasks count against the limit's value `waiting`, and how many slots are
+-- free for new tasks. While any task waits, no slot counts as free, because a new task
+-- would wait behind it.
 function limits.count_backlog(w, name)
-    local l, slots = limits.of(w, name), w.base .. keys.SLOTS_OF .. name
+    local limit, slots = limits.of(w, name), w.base .. keys.SLOTS_OF .. name
     local n = limits.count_waiting(w.base, name)
-    if l.running then
-        local free = l.running - redis.call('ZCARD', slots)
-        local over = math.min(math.max(-free, 0), redis.call('ZCOUNT', slots, '0', '0'))
-        return n + over, n == 0 and free or 0
+    if limit.running then
+        local free = limit.running - redis.call('ZCARD', slots)
+        -- A lowered limit may have given out too many slots. The surplus tasks will go back
+        -- to their lines unless they have started, so they count as waiting.
+        local surplus = math.min(math.max(-free, 0),
+                                 redis.call('ZCOUNT', slots, NOT_STARTED, NOT_STARTED))
+        return n + surplus, n == 0 and free or 0
     end
-    return n + (l.rate and 0 or redis.call('ZCOUNT', slots, '0', '0')), 0
+    -- Without `running` and `rate`, tasks pass at once. They count until they start.
+    return n + (limit.rate and 0 or redis.call('ZCOUNT', slots, NOT_STARTED, NOT_STARTED)), 0
 end
 
--- Do due tasks wait behind the RUNNING task, at a limit with running=1?
+-- Returns true if this RUNNING task has a limit with running=1 for which due tasks wait.
 function limits.holds_up(w, r, now)
     for _, name in ipairs(limits.names(r.limits or '')) do
-        for _, set in ipairs(limits.of(w, name).running == 1 and {keys.LINE_OF, keys.NAMING_OF} or {}) do
-            if tonumber(ranges.first_score(w.base .. set .. name) or now + 1) <= now then
-                return true
+        if limits.of(w, name).running == 1 then
+            for _, set in ipairs({keys.LINE_OF, keys.NAMING_OF}) do
+                if tonumber(ranges.first_score(w.base .. set .. name) or now + 1) <= now then
+                    return true
+                end
             end
         end
     end
     return false
 end
 
--- The turn of a new task: behind all of the same ms (text) that name one of its limits.
--- Those that have passed in this ms are in the queue, and may come back.
+-- Returns the turn (base/turns.lua) of a new task that is due in the ms `due`, a text. The
+-- task comes after all tasks of that ms that share a limit with it. If `due` is now, it
+-- also comes after the tasks in its queue: they may have just passed, and may come back.
 function limits.next_turn(w, id, r, due, now)
-    w.last_turns = w.last_turns or {}
+    w.last_turns = w.last_turns or {} -- the turns that this call has given, not yet in Redis
     local names, turn = limits.names(r.limits), 0
     for _, name in ipairs(names) do
         local last = w.last_turns[name .. ' ' .. due]
         turn = math.max(turn, last and turns.turn_after(last.turn, last.id, id) or math.max(
             turns.next_turn(w.base .. keys.LINE_OF .. name, due, id),
             turns.next_turn(w.base .. keys.NAMING_OF .. name, due, id),
-            tonumber(due) == now and turns.next_turn(placement.queued_set(w.base, {level = r.level}), due, id) or 0))
+            tonumber(due) == now
+                and turns.next_turn(placement.queued_set(w.base, {level = r.level}), due, id)
+                or 0))
     end
     local own = {turn = turn, id = id}
     for _, name in ipairs(names) do
@@ -176,7 +267,9 @@ function limits.next_turn(w, id, r, due, now)
     return turn
 end
 
--- A worker has the task, or it leaves its slots: they are kept for nobody any more.
+-- ---- The moves of a task ----------------------------------------------------------
+
+-- Stops keeping the task's slots for the worker that has sought it (see park).
 function limits.end_seeking(w, id, r)
     if r.sought_by and r.slot then
         put(w, 'ZREM', w.base .. keys.GATES, '-' .. id)
@@ -184,7 +277,9 @@ function limits.end_seeking(w, id, r)
     r.sought_by = nil
 end
 
--- The task leaves its slots, or its line.
+-- Takes away the task's slots, or its place in the order of its limits if it has no slots.
+-- Other tasks may pass then, so this touches the limits. moves.leave() takes the task out
+-- of the line itself.
 function limits.free_slots(w, id, r)
     local names = limits.names(r.limits)
     if not r.slot then
@@ -201,43 +296,8 @@ function limits.free_slots(w, id, r)
     r.slot, r.holds_slot, r.passed_under, r.turn_in_line = nil, nil, nil, nil
 end
 
--- The field `under`: RUNNING,RATE,PER,BURST of each limit, or nil if none restricts anything.
-function limits.settings_of(w, line)
-    w.unders = w.unders or {}
-    if w.unders[line] == nil then
-        local all, is_set = limits.names(line), false
-        for i, name in ipairs(all) do
-            local l = limits.of(w, name)
-            all[i] = format('%d,%d,%d,%d', l.running or 0, l.rate or 0, l.per or 0, l.burst or 0)
-            is_set = is_set or l.running or l.rate
-        end
-        w.unders[line] = is_set and table.concat(all, '+') or false
-    end
-    return w.unders[line] or nil
-end
-
--- Is the value lower than it was? was: text; 0 is no limit.
-local function is_lower(value, was)
-    return value and (was == '0' or value < tonumber(was))
-end
-
--- Has one of its limits become stricter since the task got its slots?
-function limits.is_tightened(w, r)
-    if not r.slot or r.passed_under == limits.settings_of(w, r.limits) then
-        return false
-    end
-    local read = string.gmatch(r.passed_under or '', '(%d+),(%d+),(%d+),(%d+)')
-    for _, name in ipairs(limits.names(r.limits)) do
-        local l, running, rate, per, burst = limits.of(w, name), read()
-        if is_lower(l.running, running or '0') or is_lower(l.rate, rate or '0')
-            or l.rate and (l.per > tonumber(per) or is_lower(l.burst, burst)) then
-            return true
-        end
-    end
-    return false
-end
-
-local function is_strict(w, r)
+-- Returns true if one of the task's limits has running=1.
+local function runs_in_order(w, r)
     for _, name in ipairs(limits.names(r.limits)) do
         if limits.of(w, name).running == 1 then
             return true
@@ -246,21 +306,26 @@ local function is_strict(w, r)
     return false
 end
 
--- The task gives up its slots or its line, but not its place in the order. Returns the
--- turn that it had in its line, if it has passed.
+-- Works like free_slots, but lets the task return to where it stood. A task that was
+-- keeping its place goes on keeping it, and one that has run or failed under running=1
+-- begins to. Returns the turn that the task had in its line, or nil if it had no slots.
 function limits.step_back(w, id, r)
     local has_begun = r.status == 'RUNNING' or r.times_failed ~= r.earlier_failures
-    local keeps = r.holds_slot or r.turn_in_line == 'first' or r.slot and has_begun and is_strict(w, r)
+    local keeps_place = r.holds_slot or r.turn_in_line == 'first'
+        or r.slot and has_begun and runs_in_order(w, r)
     local turn = r.slot and (tonumber(r.turn_in_line or 0) or 0)
     limits.free_slots(w, id, r)
-    r.holds_slot = keeps and '1' or nil
+    r.holds_slot = keeps_place and '1' or nil
     return turn
 end
 
--- The task is about to be parked, as a worker lacks its function or key. It gives back
--- its slots, so that a function which nobody knows blocks no others. A worker that knows
--- it puts it into its line again, and notes its own name as `sought`. Then the task keeps
--- its slots for a while: otherwise the first worker could take them away each time.
+-- Prepares a task for being parked, because a worker lacks its function or its key.
+--
+-- A parked task normally gives back its slots (see line_up), so that an unknown function
+-- blocks no others. A worker that can run the task puts it back into its line, and writes
+-- its own name into r.sought_by. After the task has passed again, the first worker could
+-- park it again, and so on for ever. So while the worker in r.sought_by is alive, a parked
+-- task keeps its slots for SOUGHT_MS.
 function limits.park(w, id, r, now)
     local lease = r.sought_by and r.slot
         and redis.call('ZSCORE', w.base .. keys.WORKERS, r.sought_by)
@@ -272,25 +337,28 @@ function limits.park(w, id, r, now)
     end
 end
 
--- The task is about to be QUEUED, with that score if it stands in a line. Each run passes
--- the gate anew. A parked task keeps its place, and so does a retry with running=1.
--- r.is_new: it stood nowhere before.
+-- Prepares a task for becoming QUEUED: takes back its slots, and enters it in the order of
+-- its limits with `score`. The caller then adds it to its line. `r` still has its old
+-- status, and r.is_new is set if the task has just been created.
+--
+-- A parked task keeps its place. So does a task that gives back a slot of a limit with
+-- running=1, such as a retry. Call free_slots() first if the task is to lose its place.
 function limits.line_up(w, id, r, score)
-    if r.open_parents then
+    if r.open_parents then -- The task lines up when its parents have ended.
         limits.free_slots(w, id, r)
         return
     elseif r.disabled then
         limits.step_back(w, id, r)
         return
     elseif r.slot and r.status ~= 'RUNNING' and (r.sought_by or not r.parked) then
-        return -- it has not begun
+        return -- The task has not used its slots yet, so it keeps them.
     end
     local names = limits.names(r.limits)
-    for _, name in ipairs(r.slot and names or {}) do
-        put(w, 'ZREM', w.base .. keys.SLOTS_OF .. name, id)
-        r.holds_slot = limits.of(w, name).running == 1 and '1' or r.holds_slot
-    end
-    if r.slot then -- even nil makes the table of a new task grow
+    if r.slot then
+        for _, name in ipairs(names) do
+            put(w, 'ZREM', w.base .. keys.SLOTS_OF .. name, id)
+            r.holds_slot = limits.of(w, name).running == 1 and '1' or r.holds_slot
+        end
         r.passed_under, r.turn_in_line = nil, nil
     end
     r.slot, r.holds_slot = nil, r.parked and '1' or r.holds_slot
@@ -298,26 +366,26 @@ function limits.line_up(w, id, r, score)
         if #names > 1 or r.holds_slot then
             put(w, 'ZADD', w.base .. keys.NAMING_OF .. name, r.holds_slot and '0' or score, id)
         end
-        if not r.is_new then -- it may have held up others
+        if not r.is_new then -- Other tasks may have been waiting for this one.
             limits.touch(w, '+' .. name)
         end
     end
     local entry = '=' .. line_name(r)
     if not r.parked and not (w.touched and w.touched[entry] == LISTED) then
-        put(w, 'ZADD', w.base .. keys.LINES, '0', line_name(r)) -- once for many tasks
+        put(w, 'ZADD', w.base .. keys.LINES, '0', line_name(r))
         limits.touch(w, entry)
         w.touched[entry] = LISTED
     end
 end
 
--- A run begins.
+-- Notes that the task's run begins: in its slots, and in :starts of each limit with a rate.
+-- Only a start tells when the rate has room again, so this touches those limits.
 function limits.note_start(w, id, r, now)
     r.passed_under, r.turn_in_line = nil, nil
     for _, name in ipairs(limits.names(r.limits)) do
         put(w, 'ZADD', w.base .. keys.SLOTS_OF .. name, num(now), id)
         if limits.of(w, name).rate then
-            put(w, 'ZADD', w.base .. keys.STARTS_OF .. name, num(now),
-                r.fence .. ' ' .. id)
+            put(w, 'ZADD', w.base .. keys.STARTS_OF .. name, num(now), r.fence .. ' ' .. id)
             limits.touch(w, '+' .. name)
         end
     end

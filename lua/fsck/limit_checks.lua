@@ -5,8 +5,8 @@ local ranges = require 'base.ranges'
 local records = require 'base.records'
 local ENDED = require('base.records').ENDED
 local put = require('base.writer').put
-local gates = require 'features.gates'
 local limits = require 'features.limits'
+local obstacles = require 'features.obstacles'
 local faults = require 'fsck.faults'
 
 local match = string.match
@@ -79,7 +79,7 @@ end
 local function head_in(f, line)
     local key = f.base .. keys.LINE_OF .. line
     local first = faults.type_of(f, key) == 'zset' and redis.call('ZRANGE', key, '0', '0', 'WITHSCORES')
-    return first and gates.head_of(f, line, first[1], first[2])
+    return first and obstacles.head_of(f, line, first[1], first[2])
 end
 
 -- Will nothing ever let the first task of the line pass? Follows the tasks for which it
@@ -92,17 +92,17 @@ local function is_stuck(f, line)
             return true
         elseif not head or faults.score_in(f, gates_key, '=' .. line) then
             return false
-        elseif not head.at then
+        elseif not head.waits_at then
             return true
-        elseif faults.score_in(f, gates_key, '+' .. head.names[head.at]) then
+        elseif faults.score_in(f, gates_key, '+' .. head.names[head.waits_at]) then
             return false
         end
-        local i, what, at, by = gates.obstacle(f, head, f.now)
-        if not i or at and i == head.at then
+        local i, what, at, by = obstacles.find(f, head, f.now)
+        if not i or at and i == head.waits_at then
             return true -- it could go on, or only time makes room
         end
         by = by or what == 'running' and limits.of(f, head.names[i]).running == 1
-            and gates.holder(f, head.names[i])
+            and obstacles.slot_holder(f, head.names[i])
         local text = by and redis.call('HGET', f.base .. keys.STATE, by)
         seen[line], line = true, text and limits.line_of(records.decode(text))
         if not line then
@@ -127,7 +127,7 @@ end
 local function check_turns(f, key, name)
     local head = head_in(f, redis.call('ZRANGE', key, '0', '0')[1])
     if is_moving(f) or faults.score_in(f, f.base .. keys.GATES, '+' .. name)
-        or head and head.names[gates.obstacle(f, head, f.now) or 0] == name then
+        or head and head.names[obstacles.find(f, head, f.now) or 0] == name then
         return
     end
     faults.fault(f, key .. ': holds lines that could go on')

@@ -21,8 +21,8 @@ local records = require 'base.records'
 local placement = require 'task.placement'
 local priorities = require 'task.priorities'
 local breaker = require 'features.breaker'
-local gates = require 'features.gates'
 local limits = require 'features.limits'
+local obstacles = require 'features.obstacles'
 
 return function(KEYS, ARGV)
     local base, id = KEYS[1], ARGV[3]
@@ -86,9 +86,9 @@ return function(KEYS, ARGV)
 
     if r and limits.line_of(r) and r.next <= now then
         local key = placement.set_of(base, r)
-        local head = gates.head_of(w, limits.line_of(r), id,
-                                    redis.call('ZSCORE', key, id) or r.next)
-        local i, what, at, by = gates.obstacle(w, head, now)
+        local head = obstacles.head_of(w, limits.line_of(r), id,
+                                       redis.call('ZSCORE', key, id) or r.next)
+        local i, what, at, by = obstacles.find(w, head, now)
         local first = redis.call('ZRANGE', key, '0', '0')[1]
         if not i and first
             and doing(records.decode(redis.call('HGET', base .. keys.STATE, first) or '')) == 'doomed' then
@@ -98,7 +98,7 @@ return function(KEYS, ARGV)
             reply[11], reply[12] = head.names[i], what
             reply[13] = num(redis.call('ZRANK', key, id) or 0)
             reply[14] = at and num(at) or ''
-            reply[15] = by or what == 'running' and gates.holder(w, head.names[i]) or ''
+            reply[15] = by or what == 'running' and obstacles.slot_holder(w, head.names[i]) or ''
             local other = redis.call('HGET', base .. keys.STATE, reply[15])
             reply[16] = other and doing(records.decode(other)) or ''
         end

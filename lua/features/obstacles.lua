@@ -1,0 +1,150 @@
+-- Says whether the first task of a line may pass its limits, and if not, what stops it.
+-- features/limits.lua explains lines, slots and the order of a limit. features/gates.lua
+-- explains tickets and claims, and acts on the answer.
+--
+-- No function here writes, so the verbs why and fsck can ask the same questions.
+local keys = require 'base.keys'
+local num = require('base.numbers').num
+local ranges = require 'base.ranges'
+local turns = require 'base.turns'
+local limits = require 'features.limits'
+
+local sub = string.sub
+
+local NOT_STARTED = '0' -- the score in :slots of a task whose run has not begun
+local UNKNOWN = 0       -- in place of a time that cannot be known yet
+
+local obstacles = {}
+
+-- Tests whether the task may start if at most `most` tasks may start in `ms`. Tasks that
+-- have a slot and have not started count as if they started now.
+--
+-- Returns false if the task may start. Otherwise returns the time when there will be room,
+-- or UNKNOWN if tasks that have not started fill the whole rate.
+local function rate_full_until(w, name, id, now, most, ms)
+    local slots, starts = w.base .. keys.SLOTS_OF .. name, w.base .. keys.STARTS_OF .. name
+    local from = '(' .. num(now - ms)
+    local started = redis.call('ZCOUNT', starts, from, num(now))
+    local excess = started + redis.call('ZCOUNT', slots, NOT_STARTED, NOT_STARTED) + 1 - most
+    if redis.call('ZSCORE', slots, id) == NOT_STARTED then -- The task was counted twice.
+        excess = excess - 1
+    end
+    if excess <= 0 then
+        return false
+    elseif excess > started then
+        return UNKNOWN
+    end
+    -- There is room when the oldest `excess` starts have left the period.
+    return tonumber(redis.call('ZRANGEBYSCORE', starts, from, '+inf', 'WITHSCORES',
+                               'LIMIT', num(excess - 1), '1')[2]) + ms
+end
+
+-- Tests whether the limit has room for the task, and for `spare` further tasks. Returns nil
+-- if it has. Otherwise returns the value that is used up, 'running' or 'rate'. After 'rate'
+-- comes the time when there will be room, if that is known.
+local function lack_of_room(w, name, id, now, spare)
+    local limit = limits.of(w, name)
+    local slots = w.base .. keys.SLOTS_OF .. name
+    if limit.running and not redis.call('ZSCORE', slots, id) then
+        if redis.call('ZCARD', slots) + spare >= limit.running then
+            return 'running'
+        end
+    end
+    local at = limit.rate and rate_full_until(w, name, id, now, limit.rate - spare, limit.per)
+    -- A burst is a second rate of the same speed, over a shorter period.
+    local burst_at = limit.burst and limit.rate and rate_full_until(
+        w, name, id, now, limit.burst - spare, math.ceil(limit.per * limit.burst / limit.rate))
+    if at == UNKNOWN or burst_at == UNKNOWN then
+        return 'rate', nil
+    elseif at or burst_at then
+        return 'rate', math.max(at or 0, burst_at or 0)
+    end
+end
+
+-- Returns the id of a task that comes before the head in the order of the limit, or nil.
+-- Tasks that keep their place come first, and have no order among themselves.
+local function task_ahead(w, name, head)
+    if head.keeps_place then
+        return nil
+    end
+    for _, set in ipairs({keys.NAMING_OF, keys.LINE_OF}) do
+        local first = redis.call('ZRANGE', w.base .. set .. name, '0', '0', 'WITHSCORES')
+        local id, score = first[1], tonumber(first[2] or nil)
+        if id and id ~= head.id
+            and (score < head.score or score == head.score and turns.IN_BYTES and id < head.id) then
+            return id
+        end
+    end
+end
+
+-- Returns true if a line in the set `key` has an earlier ticket than `ticket`. A line
+-- without a ticket passes nil, and comes after all others.
+local function has_earlier_ticket(key, ticket)
+    local first = ranges.first_score(key)
+    return first and (not ticket or tonumber(first) < ticket)
+end
+
+-- Tests one limit. Returns nil if it lets the head pass, and otherwise the reason, the time
+-- and the task ahead, as obstacles.find does.
+local function obstacle_at(w, name, head, now)
+    local limit, base = limits.of(w, name), w.base
+    local reason, at = lack_of_room(w, name, head.id, now, 0)
+    if reason or not (limit.running or limit.rate) then
+        return reason, at
+    elseif limit.running == 1 then
+        local ahead = task_ahead(w, name, head)
+        return ahead and 'order', nil, ahead
+    elseif has_earlier_ticket(base .. keys.TURNS_OF .. name, head.ticket) then
+        return 'order', nil
+    elseif has_earlier_ticket(base .. keys.CLAIMS_OF .. name, head.ticket) then
+        reason, at = lack_of_room(w, name, head.id, now, 1) -- One slot stays free for the claim.
+    end
+    return reason and 'order', at
+end
+
+-- Returns a *head*, which describes a line and its first task. The caller passes that
+-- task's id and score. A head has these fields:
+--   line, names  the name of the line, and the list of its limits
+--   id, score    the task
+--   keeps_place  true if the tasks of this line keep their place
+--   waits_at     the index in `names` of the limit in whose :turns the line stands, or nil
+--   ticket       the line's ticket, or nil
+function obstacles.head_of(w, line, id, task_score)
+    local head = {line = line, names = limits.names(line), id = id,
+                  score = tonumber(task_score or nil), keeps_place = sub(line, -1) == '!'}
+    for i, name in ipairs(head.names) do
+        local score = redis.call('ZSCORE', w.base .. keys.TURNS_OF .. name, line)
+        if score then
+            head.waits_at = i
+            head.ticket = limits.of(w, name).running ~= 1 and math.floor(score) or nil
+        end
+    end
+    return head
+end
+
+-- Finds a limit that stops the head. This tests the limit for which the line already waits,
+-- and then the others in their order. Returns nil if the head may pass. Otherwise returns:
+--   1. the index of the limit in head.names
+--   2. the reason: 'running' or 'rate' if that value is used up, or 'order' if there is
+--      room and another task comes first
+--   3. the time when there will be room, if a rate tells it
+--   4. the id of the task that comes first, if the limit has running=1
+function obstacles.find(w, head, now)
+    for k = head.waits_at and 0 or 1, #head.names do
+        local i = k == 0 and head.waits_at or k
+        if k ~= head.waits_at then
+            local reason, at, ahead = obstacle_at(w, head.names[i], head, now)
+            if reason then
+                return i, reason, at, ahead
+            end
+        end
+    end
+end
+
+-- Returns the id of a task that has a slot of the limit, or nil. It is a task that has not
+-- started, or else the one that has run longest.
+function obstacles.slot_holder(w, name)
+    return redis.call('ZRANGE', w.base .. keys.SLOTS_OF .. name, '0', '0')[1]
+end
+
+return obstacles
