@@ -55,6 +55,12 @@ fields.RULES = {
     onward = 'continue_after_failure', hold = 'unique_for', dup = 'on_duplicate'
 }
 
+-- The keys of the rules that do not affect whether and where the first run begins.
+fields.HANDED = {
+    repeats = true, period = true, drift = true, retry = true, delay = true,
+    backoff = true, cap = true, level = true, ttl = true, discard = true, onward = true
+}
+
 -- The names of the fields that an edit or a new declaration sets anew.
 fields.EDITABLE = {
     'stop_time', 'repeats', 'period', 'prevent_drift', 'retry_failed', 'retry_delay',

@@ -9,6 +9,7 @@
 -- Instead, a write that fails undoes the writes before it.
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
+local HANDED = require('base.fields').HANDED
 local DAY = require('base.numbers').DAY
 local num = require('base.numbers').num
 local records = require 'base.records'
@@ -25,10 +26,6 @@ local watch = require 'features.watch'
 local find, format, match, sub = string.find, string.format, string.match, string.sub
 
 local LEVELS_MAX = 8 -- in a group with more levels, assign chooses the next task
-
--- The stored keys of the rules that do not affect whether and where the first run begins.
-local HANDED_RULES = {repeats = 1, period = 1, drift = 1, retry = 1, delay = 1,
-                      backoff = 1, cap = 1, level = 1, ttl = 1, discard = 1, onward = 1}
 
 local lone = {}
 
@@ -50,7 +47,7 @@ end
 local function may_be_handed(rules)
     for rule in string.gmatch(rules, '%S+') do
         local key, value = match(rule, '^(%l+)=(-?%d[%d.]*)$')
-        if not HANDED_RULES[key or ''] or not tonumber(value) then
+        if not HANDED[key or ''] or not tonumber(value) then
             return false
         end
     end

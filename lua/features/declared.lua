@@ -12,6 +12,7 @@
 -- FINGERPRINT,BEGIN,EXPIRE. outdated: the task got other arguments during its run, so the
 -- state of that run is dropped when the run ends.
 local bounds = require 'base.bounds'
+local fields = require 'base.fields'
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
@@ -31,10 +32,19 @@ local find, format, match, sub = string.find, string.format, string.match, strin
 
 local declared = {}
 
-declared.EDITABLE = {'repeats', 'period', 'prevent_drift', 'retry_failed', 'retry_delay',
-                     'retry_backoff', 'retry_max_delay', 'level', 'has_cronline', 'missed',
-                     'continue_after_failure', 'stop_time'}
-declared.OTHERS = {'result_ttl', 'discard_results', 'max_crashes'}
+-- The fields that an edit or a new declaration sets, and those that only a declaration sets.
+declared.EDITABLE = fields.EDITABLE
+declared.OTHERS = fields.DECLARED
+
+-- Stored digests cover these fields in this order, so the list must never change.
+local DESCRIBED = {'repeats', 'period', 'prevent_drift', 'retry_failed', 'retry_delay',
+                   'retry_backoff', 'retry_max_delay', 'level', 'has_cronline', 'missed',
+                   'continue_after_failure', 'stop_time', 'result_ttl', 'discard_results',
+                   'max_crashes'}
+local IS_DESCRIBED = {}
+for i = 1, #DESCRIBED do
+    IS_DESCRIBED[DESCRIBED[i]] = true
+end
 
 -- Cronline and time zone. If they are not found, any change of the task may be theirs.
 function declared.cronline(r, task)
@@ -203,9 +213,15 @@ declared.HASHED_MAX = 65536 -- to hash a longer task would take too long
 -- A declaration as one text. content: a digest of its JSON.
 function declared.describe(r, content)
     local rules = {content, r.declared_start or '', r.declared_disabled or '', r.limits or '', r.broadcast or ''}
+    for _, name in ipairs(DESCRIBED) do
+        rules[#rules + 1] = name == 'stop_time' and r.declared_stop or r[name] or ''
+    end
+    -- Any other rule counts only if the task has it, so that a new option changes no digest.
     for _, names in ipairs({declared.EDITABLE, declared.OTHERS}) do
         for _, name in ipairs(names) do
-            rules[#rules + 1] = name == 'stop_time' and r.declared_stop or r[name] or ''
+            if r[name] and not IS_DESCRIBED[name] then
+                rules[#rules + 1] = format('%s=%s', name, r[name])
+            end
         end
     end
     return table.concat(rules, ' ')

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: MIT
 """The Lua module that names the fields of a state record."""
-import textwrap
 from collections.abc import Iterable
 
+import prose
 import record
 from source import Source
 
@@ -10,12 +10,8 @@ from source import Source
 def table(name: str, comment: str, entries: Iterable[str]) -> str:
     # A no-break space keeps an entry in one line.
     body = ', '.join(entry.replace(' ', '\xa0') for entry in entries)
-    lines = textwrap.wrap(comment, 88, initial_indent='-- ',
-                          subsequent_indent='-- ')
-    lines.append(f'fields.{name} = {{')
-    lines += textwrap.wrap(body, 88, initial_indent='    ',
-                           subsequent_indent='    ')
-    return '\n'.join([*lines, '}\n']).replace('\xa0', ' ')
+    return (prose.lines(comment, 88, '-- ') + f'fields.{name} = {{\n'
+            + prose.lines(body, 88, '    ') + '}\n')
 
 
 def write(source: Source) -> str:
@@ -35,6 +31,9 @@ def write(source: Source) -> str:
         table('RULES', 'The name of each field that a client may pass to '
               'queue_task, by its key.',
               (f"{f.key} = '{f.name}'" for f in fields if f.rule)),
+        table('HANDED', 'The keys of the rules that do not affect whether and '
+              'where the first run begins.',
+              (f'{f.key} = true' for f in fields if f.handed)),
         table('EDITABLE', 'The names of the fields that an edit or a new '
               'declaration sets anew.',
               (f"'{f.name}'" for f in fields if f.changed_by == 'edit')),

@@ -7,7 +7,7 @@ from source import SchemaError, Source
 
 # Lua keeps these in the same table as the fields.
 RESERVED = {'status', 'fence', 'token', 'worker', 'next', 'start', 'stop',
-            'more', 'was_simple'}
+            'unknown_pairs', 'was_simple'}
 # The heading of each topic in the manual.
 TOPICS = {
     'options': 'Options', 'runs': 'Runs', 'limits': 'Limits',
@@ -26,6 +26,7 @@ class Field:
     about: str
     rule: bool = False
     simple: bool = False
+    handed: bool = False
     changed_by: str | None = None
     c: str | None = None
 
