@@ -71,11 +71,11 @@ export function fits(action, status) {
     return ACTIONS[action].states.includes(status);
 }
 
-/* One task, without a question. */
+/* One task, without a question. `action` may also be 'signal'. */
 export function act(action, task, {dependents, dry_run, ...extra} = {}) {
     const fields = {group_name: task.group_name, dependents, dry_run};
     const path = `/tasks/${seg(task.id)}`;
-    if (ACTIONS[action].method === 'DELETE') return remove(path, fields);
+    if (ACTIONS[action]?.method === 'DELETE') return remove(path, fields);
     return post(`${path}/${action}`, extra, fields);
 }
 
