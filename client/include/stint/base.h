@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* What all of the library shares: version, errors. */
+/* The version and the errors, which the whole library shares. */
 #ifndef STINT_BASE_H
 #define STINT_BASE_H
 
@@ -17,11 +17,20 @@ extern "C" {
 #define STINT_API     __attribute__((visibility("default")))
 #define STINT_CHECKED __attribute__((warn_unused_result))
 
-#define STINT_ID_LEN    128 /* bytes of a task id, most */
-#define STINT_NAME_LEN  128 /* bytes of a group, function or worker name */
+/* ---- Errors and the version ---------------------------------------------- */
+
+/* The most bytes that the id of a task has. */
+#define STINT_ID_LEN 128
+
+/* The most bytes that the name of a group, function or worker has. */
+#define STINT_NAME_LEN 128
+
+/* The size of the text of an error. */
 #define STINT_ERROR_LEN 200
 
-/* Every error there is: name, word in scripts' replies, text. */
+/* Every error code, with its word in the replies of scripts, and its text. The
+ * descriptions of functions write a code without its prefix: INVALID is
+ * STINT_INVALID. */
 #define STINT_CODES(X)                                                         \
     X(STINT_OK, "OK", "no error")                                              \
     X(STINT_INVALID, "INVALID", "refused input")                               \
@@ -48,21 +57,25 @@ extern "C" {
     X(STINT_CLOSED, "CLOSED", "closed")                                        \
     X(STINT_PARTS, "PARTS", "the group has another number of parts")
 
+/* The code of an error. STINT_CODES lists the values. */
 enum stint_code {
 #define STINT_CODE_ENUM(name, word, text) name,
     STINT_CODES(STINT_CODE_ENUM)
 #undef STINT_CODE_ENUM
 };
 
-/* An error; the caller's, on the stack. Set by what fails, and by nothing else. */
+/* An error. The caller owns it, usually on the stack. Only a function that
+ * fails writes to it. */
 struct stint_err {
     enum stint_code code;
     char text[STINT_ERROR_LEN];
 };
-#define STINT_ERR_INIT {(enum stint_code)0, ""} /* {0} is no C++ */
+#define STINT_ERR_INIT {(enum stint_code)0, ""} /* C++ refuses {0} */
 
-/* What is wrong with a task's fields, all of it at once. */
+/* The most fields that struct stint_errors names. */
 #define STINT_ERRORS_MAX 32
+
+/* All wrong fields of a task, each with what is wrong with it. */
 struct stint_errors {
     size_t n;
     struct {
@@ -74,9 +87,10 @@ struct stint_errors {
 #define STINT_ERRORS_INIT {0, {{"", ""}}}
 /* clang-format on */
 
-/* The text of a code, never NULL; constant. */
+/* Returns a constant text that explains an error code. It is never NULL. */
 STINT_API const char *stint_code_text(enum stint_code code);
-/* "0.1.0"; constant. */
+
+/* Returns the version of the library as a constant text, such as "0.1.0". */
 STINT_API const char *stint_version(void);
 
 #ifdef __cplusplus

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Batches: tasks of any groups that are counted and changed together. The
- * options `batch` and `after_batch` of a task make one. */
+/* A batch is a named set of tasks from any groups, which Stint counts and
+ * changes together. The options `batch` and `after_batch` of a task create
+ * one. */
 #ifndef STINT_BATCHES_H
 #define STINT_BATCHES_H
 
@@ -10,34 +11,53 @@
 extern "C" {
 #endif
 
+/* ---- Batches ------------------------------------------------------------- */
+
+/* The counts of a batch. */
 struct stint_batch {
     const char *name;
-    const char *status; /* open, closed, stopped, ended */
-    int64_t total;      /* tasks: the sum of the next seven */
-    int64_t pending;    /* have not ended */
+    /* "open", "closed", "stopped" or "ended". */
+    const char *status;
+    /* All its tasks, which is the sum of the next seven counts. */
+    int64_t total;
+    /* The tasks that have not ended. */
+    int64_t pending;
     int64_t completed, failed, timeout, stopped, expired;
-    int64_t deleted;    /* before they ended */
-    double rate;        /* tasks that end in a second, lately */
-    double remaining_s; /* at that rate; -1: not known */
-    int64_t created_ms; /* since the epoch */
-    int64_t ended_ms;   /* 0: not yet */
+    /* The tasks that were deleted before they ended. */
+    int64_t deleted;
+    /* How many tasks have lately ended in a second. */
+    double rate;
+    /* The time until its end at that rate, or -1 if that is unknown. */
+    double remaining_s;
+    /* When it was created, since the epoch. */
+    int64_t created_ms;
+    /* When it has ended, or 0. */
+    int64_t ended_ms;
 };
-/* Return non-zero to stop. `b` is valid during the call. */
+
+/* Receives one batch, which is valid during the call. Return non-zero to
+ * stop. */
 typedef int (*stint_batch_fn)(const struct stint_batch *b, void *arg);
 
-/* Tells fn of one batch. name NULL: of up to 100, the closed ones first, then
- * the latest open and ended ones. Errors: NOT_FOUND. */
+/* Calls `fn` for the batch `name`. If `name` is NULL, it calls `fn` for up to
+ * 100 batches: the closed ones first, and then the latest open and ended ones.
+ *
+ * Errors: NOT_FOUND. */
 STINT_API STINT_CHECKED int stint_batches(stint *s, const char *name,
                                           stint_batch_fn fn, void *arg,
                                           struct stint_err *err);
 
-/* Changes a batch as a whole. After an error, call it again. The actions:
- *   close    only running tasks may add more; it ends with its last task
- *   stop     nobody may add more, and its tasks are stopped
- *   requeue  queues its FAILED and TIMEOUT tasks again
- *   delete   stops it, and removes it with its tasks
- * Errors: INVALID (action), NOT_FOUND, STATE (delete: tasks still ran when the
- * handle's timeout was over). */
+/* Changes a whole batch. After an error, call it again. `action` is one of
+ * these:
+ *
+ * - "close": only running tasks may add members, and the batch ends with its
+ *   last task.
+ * - "stop": nobody may add members, and its tasks are stopped.
+ * - "requeue": its FAILED and TIMEOUT tasks are queued again.
+ * - "delete": it is stopped, and then removed with its tasks.
+ *
+ * Errors: INVALID (the action is unknown), NOT_FOUND, STATE (for "delete":
+ * tasks were still running when the handle's timeout was over). */
 STINT_API STINT_CHECKED int stint_change_batch(stint *s, const char *name,
                                                const char *action,
                                                struct stint_err *err);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Circuit breakers hold the tasks of a function that keeps failing with the same
- * error. Each part of a group counts and holds by itself. */
+/* A circuit breaker holds the tasks of a function that keeps failing with the
+ * same error. Each part of a group counts failures and holds tasks by
+ * itself. */
 #ifndef STINT_BREAKER_H
 #define STINT_BREAKER_H
 
@@ -10,35 +11,50 @@
 extern "C" {
 #endif
 
-/* Holds the tasks of a function after so many failures (up to 1000) within
- * window_s (up to a day). 0 failures: never, and open breakers close. Errors:
- * INVALID. */
+/* ---- Circuit breakers ---------------------------------------------------- */
+
+/* Makes a function's breaker open after `failures` equal failures (up to 1,000)
+ * within `window_s` (up to a day). With 0 failures, breakers never open, and
+ * open ones close.
+ *
+ * Errors: INVALID. */
 STINT_API STINT_CHECKED int stint_set_breaker(stint *s, const char *group,
                                               int64_t failures, double window_s,
                                               struct stint_err *err);
 
-/* Lets the held tasks of a function go, spread out. Does nothing if its breaker
- * is not open. Errors: INVALID. */
+/* Closes the breaker of a function, which then releases its tasks at a growing
+ * rate. It does nothing if the breaker is not open.
+ *
+ * Errors: INVALID. */
 STINT_API STINT_CHECKED int stint_close_breaker(stint *s, const char *group,
                                                 const char *function,
                                                 struct stint_err *err);
 
-/* A function whose tasks are held. Valid during the call that shows it. */
+/* The breaker of one function. It is valid during the callback. */
 struct stint_breaker {
     size_t size;
     const char *function;
-    int is_open;         /* 0: it is closing, and lets more and more tasks go */
-    int64_t since_ms;    /* by Redis's clock */
-    int64_t next_ms;     /* when the next task may go */
-    int64_t n_held;      /* due tasks that workers have set aside */
-    const char *digest;  /* of the error */
-    const char *task_id; /* whose failure opened it */
+    /* 1 if it is open. 0 if it is closing, and releases more and more tasks. */
+    int is_open;
+    /* When it opened, by Redis's clock. */
+    int64_t since_ms;
+    /* When the next task may start. */
+    int64_t next_ms;
+    /* The due tasks that it holds. */
+    int64_t n_held;
+    /* The digest of the error. */
+    const char *digest;
+    /* The task whose failure has opened it. */
+    const char *task_id;
 };
-/* Return non-zero to stop. It must not use the handle. */
+
+/* Receives one breaker. It must not use the handle. Return non-zero to stop. */
 typedef int (*stint_breaker_fn)(const struct stint_breaker *b, void *arg);
 
-/* Shows the breakers of a group that are open or closing, and fills in what
- * stint_set_breaker has set. Errors: INVALID. */
+/* Calls `fn` for each breaker of a group that is open or closing. It sets
+ * *failures and *window_s to the settings of stint_set_breaker.
+ *
+ * Errors: INVALID. */
 STINT_API STINT_CHECKED int stint_breakers(stint *s, const char *group,
                                            int64_t *failures, double *window_s,
                                            stint_breaker_fn fn, void *arg,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* For programs that queue tasks and look at them: a handle whose calls wait
- * for Redis. */
+/* Queues tasks, looks at them and changes them. Each call on a handle waits
+ * until Redis has answered. */
 #ifndef STINT_CLIENT_H
 #define STINT_CLIENT_H
 
@@ -10,95 +10,146 @@
 extern "C" {
 #endif
 
-/* ---- The connection ---------------------------------------------------- */
+/* ---- The connection ------------------------------------------------------ */
 
+/* A connection to Redis. It belongs to one thread at a time. */
 typedef struct stint stint;
 
+/* How to connect. Initialize it with STINT_OPTIONS_INIT. */
 struct stint_options {
-    size_t size;             /* sizeof(struct stint_options) */
-    const char *url;         /* NULL: of a run its worker's, else STINT_URL, and
-                               with none embedded Redis */
-    const char *name_space;  /* NULL: "stint" */
-    double timeout_s;        /* per call, with its retries; 0 and below: 10 s */
-    const char *spool;       /* a directory: tasks queued while Redis is away go
-                               there, see "The spool"; NULL: none */
-    int64_t spool_max_bytes; /* of all its files; 0: 64 MiB */
+    size_t size;
+    /* The URL of Redis. With NULL, Stint uses the worker's Redis inside a run,
+     * or else STINT_URL, or else the embedded Redis. */
+    const char *url;
+    /* The prefix of all keys in Redis. NULL means "stint". */
+    const char *name_space;
+    /* How long one call may take, with its retries. 0 or less means 10 s. */
+    double timeout_s;
+    /* A directory that stores new tasks while Redis is away, or NULL. See "The
+     * spool". */
+    const char *spool;
+    /* The most that the files of the spool may take. 0 means 64 MiB. */
+    int64_t spool_max_bytes;
 };
 #define STINT_OPTIONS_INIT {sizeof(struct stint_options), 0, 0, 0, 0, 0}
 
-/* Connects. `o` may be NULL. Errors: INVALID (url), UNREACHABLE, AUTH,
- * LOADING, PROTOCOL, NOMEM, SYSTEM (embedded Redis, STINT_KEY_FILE). With
- * a spool it need not be reached; besides: INVALID (others may read or change
- * the directory; the url is memory:, which is never away). */
+/* Connects to Redis, and returns a handle that you close with stint_close. `o`
+ * may be NULL. With a spool, the call succeeds even if Redis is away.
+ *
+ * Errors: INVALID (the URL is wrong), UNREACHABLE, AUTH, LOADING, PROTOCOL,
+ * NOMEM, SYSTEM (the embedded Redis or STINT_KEY_FILE failed). With a spool,
+ * INVALID also means that other users may read or change its directory, or that
+ * the URL is "memory:". */
 STINT_API STINT_CHECKED stint *stint_open(const struct stint_options *o,
                                           struct stint_err *err);
-/* Closes and frees; NULL is fine. */
+
+/* Closes the connection and frees the handle. `s` may be NULL. */
 STINT_API void stint_close(stint *s);
 
-/* ---- Queueing ---------------------------------------------------------- */
+/* ---- Queueing ------------------------------------------------------------ */
 
-/* Options of a task, as `stint queue-task` has them. NULL and the values of
- * STINT_TASK_OPTIONS_INIT mean "the default". Times are text: now, +45s, -60s,
- * +2h (relative to Redis's clock), RFC 3339, or all ten digits of seconds since
- * the epoch. */
+/* The options of a task, as `stint queue-task` has them. Initialize it with
+ * STINT_TASK_OPTIONS_INIT, which sets the defaults. A NULL member also means
+ * its default.
+ *
+ * A time is text: "now", a distance from Redis's clock such as "+45s" or "-2h",
+ * a date in RFC 3339, or all ten digits of the seconds since the epoch. */
 struct stint_task_options {
     size_t size;
-    const char *function; /* required */
-    const char *args;     /* JSON array */
-    const char *vars;     /* JSON object */
+    /* The name of the function to run. It is required. */
+    const char *function;
+    /* The positional arguments, as a JSON array. */
+    const char *args;
+    /* The named arguments, as a JSON object. */
+    const char *vars;
+    /* The id of the task. By default, Stint makes one. */
     const char *id;
+    /* A label for lists and searches. */
     const char *task_name;
+    /* The group whose workers run the task. Default: "main". */
     const char *group_name;
+    /* The task does not start before this time. */
     const char *start_time;
+    /* The task does not start after this time. */
     const char *stop_time;
-    double timeout_s;          /* 60 */
-    int64_t repeats;           /* -1: 1, with a cronline 0; 0: without end */
-    double period_s;           /* 60 */
-    int prevent_drift;         /* 0 */
-    int64_t retry_failed;      /* 0; -1: without end */
-    double retry_delay_s;      /* -1: the period */
-    double retry_backoff;      /* 1 */
-    double retry_max_delay_s;  /* 3600 */
-    int immediate;             /* 0 */
-    int priority;              /* 0; -100..100, higher first */
-    int disabled;              /* 0 */
-    double result_ttl_s;       /* 86400 */
-    int discard_results;       /* 0 */
-    const char *cronline;      /* replaces the period; repeats is 0 then */
-    const char *timezone;      /* of the cronline: IANA name; NULL: UTC */
-    int64_t max_crashes;       /* 3: runs lost with their worker, then FAILED;
-                              -1: without end */
-    const char *depends_on;    /* JSON array of ids; GROUP/ID for a task of
-                               another group */
-    const char *on_dependency; /* NULL or "fail": FAILED with a parent that is
-                                  not COMPLETED; "run": runs all the same */
-    int broadcast;           /* 0; 1: a run on every live worker of the group */
-    double sync_output_s;    /* 0: output at the end only */
-    const char *durability;  /* NULL or "1"; "2": the answer comes when it is
-                               on Redis's disk; "3": and on a replica;
-                               "replicas=N": on N replicas. Refused (INVALID)
-                               where Redis is not set up for it */
-    const char *tags;        /* JSON array of up to 16 words to find it by, each
-                               1 to 64 of A-Za-z0-9_.:/- */
-    const char *traceparent; /* W3C Trace Context (00-...) of who queues it */
-    const char *on_failure;  /* of a series, once a run has no retries left:
-                               "next": its next run comes all the same; "end":
-                               it has FAILED. NULL: next with a cronline */
-    const char *limits;      /* JSON array of up to three limits, NAME or
-                                NAME/KEY: see stint_set_limit */
-    const char *unique;      /* its key: another task with the same one is not
-                               queued until this one has ended. "": made of
-                               function, args and vars. Up to 128 visible
-                               characters of ASCII */
-    double unique_for_s;     /* 0; else it has its key for so long, whether it
-                               has ended or not */
-    const char *on_duplicate; /* of another task: NULL or "keep": that stays as
-                               it is; "refuse": EXISTS; "replace": it becomes
-                               what this one says */
-    const char *missed;       /* of the runs that a cronline has missed, NULL or
-                           "one", "all" or "none" are made up for */
-    const char *batch;        /* of which it is a member: see batches.h */
-    const char *after_batch;  /* on which it depends as on a task */
+    /* How long a run may take. Default: 60. */
+    double timeout_s;
+    /* The number of successful runs; 0 means without end. The default, -1,
+     * means 1, or 0 with a cronline. */
+    int64_t repeats;
+    /* The time between the starts of two runs. Default: 60. */
+    double period_s;
+    /* With 1, runs start a whole number of periods after start_time. */
+    int prevent_drift;
+    /* How many failures in a row are retried; -1 means without end. */
+    int64_t retry_failed;
+    /* The wait before the first retry. The default, -1, means the period. */
+    double retry_delay_s;
+    /* The factor by which each further delay grows. Default: 1. */
+    double retry_backoff;
+    /* The longest delay that retry_backoff makes. Default: 3600. */
+    double retry_max_delay_s;
+    /* With 1, the task starts before others of the same priority. */
+    int immediate;
+    /* From -100 to 100. Higher priorities start first. */
+    int priority;
+    /* With 1, the task does not start until it is enabled. */
+    int disabled;
+    /* How long the ended task is kept. Default: 86400. */
+    double result_ttl_s;
+    /* With 1, Stint keeps neither results nor runs. */
+    int discard_results;
+    /* A cron expression, which replaces the period. */
+    const char *cronline;
+    /* The IANA time zone of the cronline. Default: UTC. */
+    const char *timezone;
+    /* The task is FAILED after this many runs were lost with their worker; -1
+     * means never. Default: 3. */
+    int64_t max_crashes;
+    /* The ids of the parents, as a JSON array. Write GROUP/ID for a task of
+     * another group. */
+    const char *depends_on;
+    /* What happens if a parent does not complete: "fail" (the default) or
+     * "run". */
+    const char *on_dependency;
+    /* With 1, the task runs once on every live worker of its group. */
+    int broadcast;
+    /* How often a run publishes its output. 0 means only at its end. */
+    double sync_output_s;
+    /* Queueing returns when Redis has the task in memory ("1", the default), on
+     * its disk ("2"), also on a replica ("3"), or on N replicas ("replicas=N").
+     * It fails with INVALID if Redis is not set up for that. */
+    const char *durability;
+    /* Up to 16 words to find the task by, as a JSON array. Each has 1 to 64 of
+     * A-Za-z0-9_.:/-. */
+    const char *tags;
+    /* The W3C Trace Context of the caller. */
+    const char *traceparent;
+    /* What a repeating task does when a run has no retries left: "next" goes on
+     * to its next run, and "end" ends the task. Default: "next" with a
+     * cronline, otherwise "end". */
+    const char *on_failure;
+    /* Up to three limits, each NAME or NAME/KEY, as a JSON array. See
+     * stint_set_limit. */
+    const char *limits;
+    /* A unique key of up to 128 visible ASCII characters. No other task with
+     * this key is queued until this one has ended. With "", Stint makes the key
+     * of function, args and vars. */
+    const char *unique;
+    /* If it is not 0, the task owns its key for this long, whether it has ended
+     * or not. */
+    double unique_for_s;
+    /* What happens if another task owns the key: "keep" (the default) leaves
+     * that task as it is, "refuse" fails with EXISTS, and "replace" gives it
+     * these options. */
+    const char *on_duplicate;
+    /* How many runs make up for missed matches of the cronline: "one" (the
+     * default), "all" or "none". */
+    const char *missed;
+    /* The batch of which the task becomes a member. */
+    const char *batch;
+    /* The batch that the task waits for. */
+    const char *after_batch;
 };
 /* clang-format off */
 #define STINT_TASK_OPTIONS_INIT                                                \
@@ -107,84 +158,112 @@ struct stint_task_options {
      0, 0, 0, 0, 0, 0}
 /* clang-format on */
 
-/* A checked task, ready to be queued. */
+/* A task whose options are checked, and which is ready to be queued. */
 typedef struct stint_task stint_task;
 
-/* For programs whose users type times: refuses a number that is no plausible
- * time, such as 20261225 or 1000, which would be in 1970 (seconds since the
- * epoch have ten digits from 2001 to 2286), and a date without a zone. 0 and any
- * other text are fine here: whoever takes it says what is wrong with it. Errors:
- * INVALID; the text shows how to write a date. */
+/* Checks a time that a user has typed. It refuses a date without a zone, and a
+ * number that is no plausible time, such as 20261225 or 1000, which would be in
+ * 1970. Seconds since the epoch have ten digits from 2001 to 2286. It accepts
+ * "0" and any other text, which the function that uses the time checks.
+ *
+ * Errors: INVALID, with a text that shows how to write a date. */
 STINT_API STINT_CHECKED int stint_time_check(const char *text,
                                              struct stint_err *err);
 
-/* Make a task from options, or from one JSON object whose keys are the
- * options' names, as `stint queue-task --help` lists them, with underscores
- * (function, args, start_time, retry_failed, tags, limits and so on). An id is made
- * if none is given. On bad input: NULL, err INVALID and *errors with every wrong
- * field. */
+/* Checks the options, and returns a task that you free with stint_task_free. It
+ * makes an id if the options have none.
+ *
+ * Errors: INVALID, and *errors names every wrong field. */
 STINT_API STINT_CHECKED stint_task *
 stint_task_new(const struct stint_task_options *o, struct stint_errors *errors,
                struct stint_err *err);
+
+/* Works like stint_task_new, but reads the options from a JSON object of `len`
+ * bytes. Its keys are the options of `stint queue-task` with underscores, such
+ * as function, args and start_time. */
 STINT_API STINT_CHECKED stint_task *
 stint_task_from_json(const char *json, size_t len, struct stint_errors *errors,
                      struct stint_err *err);
+
+/* Frees a task. `t` may be NULL. */
 STINT_API void stint_task_free(stint_task *t);
-/* Borrowed until the task is freed. Of NULL: NULL. Of a unique task that was not
- * queued, as another one has its key: the id of that. */
+
+/* Returns the id of a task, which is valid until the task is freed, or NULL if
+ * `t` is NULL. If the task was not queued because another one owns its unique
+ * key, this is the id of that other task. */
 STINT_API const char *stint_task_id(const stint_task *t);
+
+/* Returns the group of a task, which is valid until the task is freed, or NULL
+ * if `t` is NULL. */
 STINT_API const char *stint_task_group(const stint_task *t);
 
-/* Why a unique task was not queued: another one has its key, and was "kept" or
- * "replaced". A constant; NULL: the task is queued. */
+/* Returns "kept" or "replaced" if the task was not queued because another one
+ * owns its unique key. The word says what happened to that other task, and is a
+ * constant. Returns NULL if the task was queued. */
 STINT_API const char *stint_task_duplicate(const stint_task *t);
 
-/* Queue one task; its id goes to `id`, also if queueing fails or its outcome is
- * UNKNOWN: to try again, pass it in the options. 1: it is in the spool. Bad fields, or an id that is there
- * already: -1, err INVALID or EXISTS, *errors filled, nothing written. */
+/* Queues one task. Returns 0 if Redis has it, 1 if it is in the spool, or -1.
+ *
+ * It writes the task's id to `id`, even if queueing fails or its outcome is
+ * UNKNOWN. To try again safely, pass that id in the options.
+ *
+ * Errors: INVALID (a field is wrong) and EXISTS (the id is taken). Both fill
+ * *errors, and nothing is queued. */
 STINT_API STINT_CHECKED int stint_queue_task(stint *s,
                                              const struct stint_task_options *o,
                                              char id[STINT_ID_LEN + 1],
                                              struct stint_errors *errors,
                                              struct stint_err *err);
 
-/* Queues one task, waits until it has ended, as stint_wait does, and returns it
- * with its result: the caller's, see stint_status_free. It may have ended in any
- * way: look at its status. NULL: err. TIMEOUT: it goes on. Its id is in `id` then,
- * too; the same call with that id goes on waiting, as a task that is there with
- * the same content counts as queued. Goes to no spool. */
+/* Queues one task, waits until it has ended, and returns it with its result.
+ * Free it with stint_status_free. The task may have ended in any way, so look
+ * at its status. This call never uses the spool.
+ *
+ * After `timeout_s` it returns NULL with TIMEOUT, and the task goes on. Its id
+ * is in `id`. To wait longer, repeat the call with that id: an existing task
+ * with the same content counts as queued. */
 STINT_API STINT_CHECKED struct stint_status *
 stint_queue_and_wait(stint *s, const struct stint_task_options *o,
                      double timeout_s, char id[STINT_ID_LEN + 1],
                      struct stint_errors *errors, struct stint_err *err);
 
-/* Queue n checked tasks, pipelined in batches. fn is called with the number
- * done so far after each batch (may be NULL). -1 with *n_done tasks queued (the
- * first n_done of the array) and, for EXISTS, INVALID and NOT_FOUND, *bad the
- * index of the refused one. When tasks depend on others of the array, in
- * whatever order, parents are queued first (*n_done is only a number then); a
- * cycle is refused before anything is queued, an id that is nowhere by the
- * batch that names it. Of the tasks' durabilities the highest holds for all;
- * UNKNOWN: all are queued, but not enough replicas have confirmed it. 1: all
- * are in the spool, and *n_done is 0. */
+/* Receives the progress of a call that handles many tasks. */
 typedef void (*stint_progress_fn)(size_t done, size_t total, void *arg);
+
+/* Queues `n` tasks, many in each call to Redis. After each of these calls it
+ * passes the number of queued tasks to `fn`, which may be NULL. The highest
+ * durability of the tasks applies to all of them.
+ *
+ * Returns 0 if all are queued. Returns 1 if all are in the spool, and *n_done
+ * is 0 then. On -1, the first *n_done tasks of the array are queued.
+ *
+ * Tasks may depend on others of the array, in any order. Stint then queues the
+ * parents first, so *n_done is only a count. It refuses a cycle before it
+ * queues anything, and an unknown parent when it reaches the child.
+ *
+ * Errors: EXISTS, INVALID and NOT_FOUND set *bad to the index of the refused
+ * task. UNKNOWN can mean that all are queued, but too few replicas have
+ * confirmed it. */
 STINT_API STINT_CHECKED int stint_queue_tasks(stint *s,
                                               stint_task *const *tasks,
                                               size_t n, size_t *n_done,
                                               size_t *bad, stint_progress_fn fn,
                                               void *arg, struct stint_err *err);
 
-/* The same for tasks that may be there already: one with the same content
- * (function, args, vars, and what else a run sees of it; not its times) counts
- * as queued and is left as it is. EXISTS: there with other content, or pruned,
- * or twice in the array. For programs that are asked to queue something and
- * cannot tell whether they have been asked before. Goes to no spool. */
+/* Works like stint_queue_tasks, for a program that cannot tell whether it has
+ * queued these tasks before. A task that exists with the same content counts as
+ * queued, and stays as it is. The content is all that a run sees, such as
+ * function, args and vars, but not the times. This call never uses the spool.
+ *
+ * Errors: EXISTS if an id has other content, belongs to a task that was removed
+ * after its retention, or is twice in the array. */
 STINT_API STINT_CHECKED int
 stint_queue_tasks_again(stint *s, stint_task *const *tasks, size_t n,
                         size_t *n_done, size_t *bad, stint_progress_fn fn,
                         void *arg, struct stint_err *err);
 
-/* For n ids of a group: exists[i] = 1 if the id is there, live or retained. */
+/* Looks up `n` ids in a group. Sets exists[i] to 1 if there is a task with
+ * ids[i], whether it has ended or not, and otherwise to 0. */
 STINT_API STINT_CHECKED int stint_ids_exist(stint *s, const char *group,
                                             const char *const *ids, size_t n,
                                             unsigned char *exists,
@@ -192,173 +271,258 @@ STINT_API STINT_CHECKED int stint_ids_exist(stint *s, const char *group,
 
 /* ---- The spool ----------------------------------------------------------- */
 
-/* With a spool in its options, a handle's stint_queue_task(s) return 1 when
- * Redis cannot take the tasks (UNREACHABLE, UNKNOWN, LOADING, READONLY, BUSY,
- * after a second): they are in the directory then, on its disk, those of one
- * call all or none of them, with their ids. Later queueing by any handle with
- * that spool first brings what is there to Redis, in order, with the same ids.
- * An id that is taken is refused as ever, unless the task may have been sent
- * before: then one with the same content is this one. New tasks go behind
- * spooled ones. Where only one group cannot take tasks (its shard of the cluster
- * is away), those for others do not wait for it. -1: they are neither here nor there; or UNKNOWN.
+/* A spool is a directory that stores new tasks while Redis is away. If a handle
+ * has one, stint_queue_task and stint_queue_tasks return 1 when Redis has not
+ * taken the tasks for a second (UNREACHABLE, UNKNOWN, LOADING, READONLY or
+ * BUSY). All tasks of the call are then on the disk, with their ids. After -1
+ * they are neither in Redis nor in the spool, unless the error is UNKNOWN.
  *
- * Relative times count from the moment of queueing, by this host's clock, and
- * are moved by its difference to Redis's clock when they get there. A durability
- * is asked for then; where too few replicas confirm it, the task is queued all
- * the same, and the line in `refused` says so. What Redis refuses then, tasks whose stop_time has passed,
- * and tasks that may have been sent more than 50 minutes ago and that Redis does
- * not know (they might have run and been forgotten) are kept in the file
- * `refused` there, a JSON object a line: "reason", and "task" as
- * stint_task_from_json takes it.
+ * The next call that queues with this spool first sends the stored tasks to
+ * Redis, in order and with their ids. New tasks go behind them. If only the
+ * shard of one group is away, tasks of other groups do not wait for it. A taken
+ * id is refused as usual. But if the task may have been sent before, an
+ * existing task with the same content counts as this one.
+ *
+ * Relative times count from the moment of queueing, by this host's clock. Stint
+ * corrects them by the difference to Redis's clock when it sends the task. It
+ * also asks for the task's durability then. If too few replicas confirm it, the
+ * task is queued, and a line in the file "refused" says so.
+ *
+ * That file has a JSON object on each line, with "reason", and with "task" in
+ * the form that stint_task_from_json takes. It keeps these tasks:
+ *
+ * - those that Redis refuses;
+ * - those whose stop_time has passed;
+ * - those that may have been sent over 50 minutes ago, and that Redis does not
+ *   know. They might have run and been removed since.
  *
  * A spool belongs to one user, one namespace and one Redis. Any number of
- * processes may use it at once. The directory is made, 0700, if need be; what
- * it is in must be there. Writing to its disk is waited for, also by handles on
- * an event loop. */
+ * processes may use it at once. Stint makes the directory with mode 0700, but
+ * not its parents. A call waits for the disk, even on an event loop. */
 
+/* The counts of a spool. Initialize it with STINT_SPOOL_STATUS_INIT. */
 struct stint_spool_status {
-    size_t size;            /* sizeof(struct stint_spool_status) */
-    uint64_t n_tasks;       /* that wait for Redis */
-    uint64_t n_calls;       /* by which they were queued */
-    uint64_t n_unsure;      /* of the tasks: may be in Redis already */
-    uint64_t bytes;         /* of all files */
-    int64_t oldest_ms;      /* when the oldest was queued; 0: none */
-    uint64_t n_refused;     /* lines in the file `refused` */
-    uint64_t damaged_bytes; /* that make no sense: N.damaged, or a segment */
+    size_t size;
+    /* The tasks that wait for Redis. */
+    uint64_t n_tasks;
+    /* The calls that have queued them. */
+    uint64_t n_calls;
+    /* Those of the tasks that may be in Redis already. */
+    uint64_t n_unsure;
+    /* The size of all files. */
+    uint64_t bytes;
+    /* When the oldest task was queued, or 0 if there is none. */
+    int64_t oldest_ms;
+    /* The lines in the file "refused". */
+    uint64_t n_refused;
+    /* The bytes that cannot be read, in a segment or in a file N.damaged. */
+    uint64_t damaged_bytes;
 };
 #define STINT_SPOOL_STATUS_INIT                                                \
     {sizeof(struct stint_spool_status), 0, 0, 0, 0, 0, 0, 0}
-/* Looks, and changes nothing. st->size is set by the caller. Errors: NOT_FOUND
- * (no such directory), INVALID, SYSTEM, PROTOCOL (a newer version wrote it). */
+
+/* Fills *st with the counts of the spool in `dir`, and changes nothing.
+ *
+ * Errors: NOT_FOUND (there is no such directory), INVALID, SYSTEM, PROTOCOL (a
+ * newer version has written the spool). */
 STINT_API STINT_CHECKED int stint_spool_status(const char *dir,
                                                struct stint_spool_status *st,
                                                struct stint_err *err);
 
-/* Also tasks that may have been sent more than 50 minutes ago. */
-enum { STINT_SPOOL_FORCE = 1 };
-/* Brings what is spooled to Redis, until nothing is left. fn (may be NULL)
- * hears how many are done. *n_queued and *n_refused (may be NULL): how many
- * were, also on -1. Errors: INVALID (the handle has no spool, or it is another
- * namespace's), BUSY (another process replays it), SYSTEM, or of the calls:
- * what is not done stays. */
+/* The flags of stint_spool_replay. */
+enum {
+    /* Also send tasks that may have been sent over 50 minutes ago. They might
+     * run twice. */
+    STINT_SPOOL_FORCE = 1
+};
+
+/* Sends the tasks in the handle's spool to Redis, until none is left. It passes
+ * its progress to `fn`, which may be NULL. It sets *n_queued and *n_refused
+ * even if it fails. Tasks that it has not sent stay in the spool.
+ *
+ * Errors: INVALID (the handle has no spool, or the spool belongs to another
+ * namespace), BUSY (another process is replaying it), SYSTEM, and those of
+ * queueing. */
 STINT_API STINT_CHECKED int stint_spool_replay(stint *s, unsigned flags,
                                                stint_progress_fn fn, void *arg,
                                                uint64_t *n_queued,
                                                uint64_t *n_refused,
                                                struct stint_err *err);
 
-/* ---- Looking ----------------------------------------------------------- */
+/* ---- Looking and waiting ------------------------------------------------- */
 
-/* One execution of a task. Times in ms since the epoch, 0: not yet. */
+/* One run of a task. Times are in ms since the epoch, and 0 means not yet. */
 struct stint_run_status {
     const char *run_id;
-    const char *status; /* RUNNING COMPLETED FAILED TIMEOUT STOPPED LOST */
+    /* RUNNING, COMPLETED, FAILED, TIMEOUT, STOPPED or LOST. */
+    const char *status;
     const char *worker;
     int64_t start_time_ms;
     int64_t stop_time_ms;
-    const char *result;   /* JSON, NULL: none */
-    const char *output;   /* text, NULL: none */
-    const char *error;    /* text, NULL: none */
-    const char *evidence; /* how it ended: JSON object of what was seen of
-                             exit_status, signal, max_rss_kb, stderr,
-                             worker_end; NULL: nothing */
+    /* The result as JSON, or NULL. */
+    const char *result;
+    /* The output, or NULL. */
+    const char *output;
+    /* The error, or NULL. */
+    const char *error;
+    /* What is known of how the run ended, or NULL. It is a JSON object with
+     * some of exit_status, signal, max_rss_kb, stderr and worker_end. */
+    const char *evidence;
 };
 
-/* A task as it is now. Owned by the library: free with stint_status_free. */
+/* A task as it is now. Times are in ms since the epoch. */
 struct stint_status {
     const char *id;
     const char *function;
     const char *task_name;
     const char *group_name;
-    const char *status; /* QUEUED ASSIGNED RUNNING COMPLETED FAILED TIMEOUT
-                           STOPPED EXPIRED */
-    const char *args;   /* JSON */
-    const char *vars;   /* JSON */
+    /* QUEUED, ASSIGNED, RUNNING, COMPLETED, FAILED, TIMEOUT, STOPPED or
+     * EXPIRED. */
+    const char *status;
+    /* A JSON array. */
+    const char *args;
+    /* A JSON object. */
+    const char *vars;
     int64_t start_time_ms;
-    int64_t stop_time_ms;     /* 0: none */
-    int64_t next_run_time_ms; /* 0: none */
-    int64_t last_run_time_ms; /* 0: never ran */
+    /* 0 if the task has no stop_time. */
+    int64_t stop_time_ms;
+    /* 0 if no run is planned. */
+    int64_t next_run_time_ms;
+    /* 0 if the task has never run. */
+    int64_t last_run_time_ms;
+    /* The successful runs. */
     int64_t times_run;
+    /* The failures in a row. */
     int64_t times_failed;
-    const char *worker; /* "" : none */
-    const char *reason; /* why it is in this state, "" : nothing to say */
-    const char *result; /* of the last run, JSON, NULL: none */
+    /* The name of its worker, or "". */
+    const char *worker;
+    /* Why the task has this status, or "". */
+    const char *reason;
+    /* The result of the last run as JSON, or NULL. */
+    const char *result;
+    /* The output of the last run, or NULL. */
     const char *output;
+    /* The error of the last run, or NULL. */
     const char *error;
-    size_t n_runs;                       /* 0 unless STINT_WITH_RUNS */
-    const struct stint_run_status *runs; /* newest first */
-    double percent;          /* a RUNNING task says it has done; -1: it says
-                             nothing */
-    const char *progress;    /* its word on that, NULL: none */
-    const char *tags;        /* JSON array */
-    const char *traceparent; /* of who queued it, NULL: none */
-    int priority;            /* -100 to 100 */
+    /* The length of `runs`. It is 0 without STINT_WITH_RUNS. */
+    size_t n_runs;
+    /* The runs, newest first. */
+    const struct stint_run_status *runs;
+    /* The progress that a RUNNING task has reported, or -1. */
+    double percent;
+    /* The text that it has reported with that, or NULL. */
+    const char *progress;
+    /* A JSON array. */
+    const char *tags;
+    /* The trace of the code that queued the task, or NULL. */
+    const char *traceparent;
+    /* From -100 to 100. */
+    int priority;
     int immediate;
     int disabled;
-    const char *cronline; /* NULL: none */
-    const char *timezone; /* of the cronline, NULL: UTC */
+    /* NULL if the task has none. */
+    const char *cronline;
+    /* The zone of the cronline, or NULL for UTC. */
+    const char *timezone;
     double period_s;
     int prevent_drift;
-    int64_t repeats;     /* 0: without end */
-    const char *options; /* JSON object: every option of a task but its names,
-                             args, vars and times, with what holds for those
-                             that were not given; null: not set */
-    const char *on_failure; /* "next" or "end" */
-    const char *locked; /* why something cannot be decrypted: args and vars are
-                           "null" then, texts of runs NULL. NULL: all is there */
-    const char *state;  /* with STINT_WITH_OUTPUT: as saved, JSON; NULL: none */
+    /* 0 means without end. */
+    int64_t repeats;
+    /* A JSON object with every option but the names, args, vars and times. An
+     * option that was not given has its default, or null if it has none. */
+    const char *options;
+    /* "next" or "end". */
+    const char *on_failure;
+    /* Why something cannot be decrypted, or NULL. If it is set, args and vars
+     * are "null", and the texts of runs are NULL. */
+    const char *locked;
+    /* With STINT_WITH_OUTPUT, the saved state as JSON, or NULL. */
+    const char *state;
 };
 
-enum { STINT_WITH_OUTPUT = 1, STINT_WITH_RUNS = 2 };
+/* The flags of stint_task_status. */
+enum {
+    /* Add the result, output and error of the last run, and the saved state. */
+    STINT_WITH_OUTPUT = 1,
+    /* Add the runs that are kept. */
+    STINT_WITH_RUNS = 2
+};
 
-/* `group` NULL: looked up in every group. Errors: NOT_FOUND. */
+/* Returns a task, which you free with stint_status_free. If `group` is NULL, it
+ * looks in every group.
+ *
+ * Errors: NOT_FOUND. */
 STINT_API STINT_CHECKED struct stint_status *
 stint_task_status(stint *s, const char *group, const char *id, unsigned flags,
                   struct stint_err *err);
+
+/* Frees a status with all its strings and runs. `t` may be NULL. */
 STINT_API void stint_status_free(struct stint_status *t);
 
+/* Which tasks to list. Initialize it with STINT_LIST_OPTIONS_INIT. */
 struct stint_list_options {
     size_t size;
-    const char *status;   /* one of those of stint_status; NULL: all */
-    const char *group;    /* NULL: all */
-    const char *function; /* NULL: all */
-    size_t limit;         /* 0: no limit */
+    /* One status, or NULL for all. */
+    const char *status;
+    /* One group, or NULL for all. */
+    const char *group;
+    /* One function, or NULL for all. */
+    const char *function;
+    /* The most tasks to list, or 0 for all. Default: 100. */
+    size_t limit;
 };
 #define STINT_LIST_OPTIONS_INIT                                                \
     {sizeof(struct stint_list_options), 0, 0, 0, 100}
-/* Return non-zero to stop. `t` is valid during the call. Of a cluster, groups
- * that cannot be reached are left out, and named by the error at the end. */
+
+/* Receives one task, which is valid during the call. Return non-zero to
+ * stop. */
 typedef int (*stint_list_fn)(const struct stint_status *t, void *arg);
+
+/* Calls `fn` for each task that fits the options. In a cluster, it leaves out
+ * groups that it cannot reach, and then fails with an error that names them. */
 STINT_API STINT_CHECKED int stint_list(stint *s,
                                        const struct stint_list_options *o,
                                        stint_list_fn fn, void *arg,
                                        struct stint_err *err);
 
-/* Looking for tasks. What is NULL or 0 fits every task; case does not matter in
- * task_name, error and text (of A to Z). */
+/* The filters of a search. Initialize it with STINT_SEARCH_OPTIONS_INIT. A
+ * filter that is NULL or 0 fits every task. The filters task_name, error and
+ * text ignore the case of A to Z. */
 struct stint_search_options {
     size_t size;
-    const char *status; /* words, with commas between them */
+    /* One or more statuses, with commas between them. */
+    const char *status;
     const char *group;
     const char *function;
-    const char *id;        /* the task of that id, or if there is none all whose
-                             ids begin so */
-    const char *task_name; /* is in its label */
-    const char *tag;       /* one of its tags */
-    const char *error;     /* is in the error of its last run */
-    const char *
-        text; /* is in its function, id, label, error, unique key, a string, name
-                             or number in its args or vars */
-    const char *from, *until; /* times, as for tasks: when it is due if it is
-                             QUEUED or ASSIGNED, else when it ended or, of one
-                             that is RUNNING, began */
-    int scheduled;            /* 1: has a cronline, or repeats other than 1 */
-    size_t limit;             /* tells of so many at most; 0: no limit */
-    size_t scan;              /* looks at about so many at most; 0: 2,000, or
-                             100,000 with `scheduled` */
-    const char *cursor;       /* where to go on; NULL: at the beginning */
-    const char *batch;        /* of which it is a member */
-    const char *error_digest; /* FAILED or TIMEOUT with it: see failures.h */
+    /* The task with this id. If there is none, all tasks whose ids begin with
+     * it. */
+    const char *id;
+    /* Text in the task's label. */
+    const char *task_name;
+    /* One of the task's tags. */
+    const char *tag;
+    /* Text in the error of the last run. */
+    const char *error;
+    /* Text in the function, id, label, error or unique key, or in a string,
+     * name or number of args or vars. */
+    const char *text;
+    /* Two times, written as for tasks. They apply to when a QUEUED or ASSIGNED
+     * task is due, when a RUNNING task began, and when any other task ended. */
+    const char *from, *until;
+    /* With 1, only tasks that have a cronline, or repeats other than 1. */
+    int scheduled;
+    /* The most tasks on a page, or 0 for no limit. Default: 100. */
+    size_t limit;
+    /* About how many tasks one call looks at. 0 means 2,000, or 100,000 with
+     * `scheduled`. */
+    size_t scan;
+    /* Where to continue, or NULL for the first page. */
+    const char *cursor;
+    /* Only the members of this batch. */
+    const char *batch;
+    /* Only FAILED and TIMEOUT tasks whose error has this digest. See
+     * stint_failures. */
+    const char *error_digest;
 };
 #define STINT_SEARCH_OPTIONS_INIT                                              \
     {sizeof(struct stint_search_options),                                      \
@@ -378,89 +542,127 @@ struct stint_search_options {
      0,                                                                        \
      0,                                                                        \
      0}
-/* A page of the tasks that fit. Group by group: running, assigned, queued
- * (highest priority first, then by when they are due). Then the ended ones of all
- * groups, newest first among those of the same result_ttl. fn hears of each: of
- * one that FAILED or had a TIMEOUT with its error.
- * *cursor: where the next page begins,
- * the caller's to free(); NULL: that was the last one. A page may hold less than
- * `limit`, even nothing, while there is a cursor: a call is bounded by `scan`.
- * It costs the same for each page, and what is removed meanwhile moves nothing.
- * A task that moves can be missed or come twice. *scanned (may be NULL): how
- * many were looked at. Errors: INVALID (an option, or no cursor of ours). */
+
+/* Calls `fn` for each task on one page of a search. A FAILED or TIMEOUT task
+ * comes with its error. Tasks that have not ended come first, group by group:
+ * running, assigned, and then queued ones by priority and due time. The ended
+ * tasks of all groups follow, newest first among those with the same
+ * result_ttl.
+ *
+ * It sets *cursor to where the next page begins, which you free(), or to NULL
+ * after the last page. It sets *scanned to the number of tasks that it has
+ * looked at. Since o->scan bounds that number, a page can be short or empty
+ * although more pages follow.
+ *
+ * Each page costs the same, and removing tasks does not shift the later pages.
+ * A task that moves during the search can be missed or come twice.
+ *
+ * Errors: INVALID (an option or the cursor is wrong). */
 STINT_API STINT_CHECKED int stint_search(stint *s,
                                          const struct stint_search_options *o,
                                          stint_list_fn fn, void *arg,
                                          char **cursor, uint64_t *scanned,
                                          struct stint_err *err);
 
-/* Waits until all ids are in an end state. `timeout_s` < 0: for ever; then only
- * a Redis that is away for longer than a call may take ends it. fn
- * (may be NULL) hears how many have ended. *n_not_completed: how many ended
- * otherwise than COMPLETED; one that is deleted meanwhile counts as one of
- * them. Errors: NOT_FOUND (text names the id), TIMEOUT, also when Redis is away
- * until then; it always has a second to answer. */
+/* Waits until `n` tasks have ended. It passes the number of ended tasks to
+ * `fn`, which may be NULL. It sets *n_not_completed to the number of tasks that
+ * did not end as COMPLETED, including those that were deleted meanwhile.
+ *
+ * With a negative `timeout_s` it waits without a limit, unless Redis is away
+ * for longer than the handle's timeout.
+ *
+ * Errors: NOT_FOUND (the text names the id), TIMEOUT (also if Redis is away
+ * until then). Redis always gets at least a second to answer. */
 STINT_API STINT_CHECKED int stint_wait(stint *s, const char *group,
                                        const char *const *ids, size_t n,
                                        double timeout_s, stint_progress_fn fn,
                                        void *arg, size_t *n_not_completed,
                                        struct stint_err *err);
-/* How ids[i] ended: its end state, or GONE if it was deleted meanwhile. */
+
+/* Receives the status with which the task ids[i] has ended, or "GONE" if it was
+ * deleted. */
 typedef void (*stint_end_fn)(size_t i, const char *status, void *arg);
-/* The same, and on_end (may be NULL) hears of each task once. fn may make calls
- * with `s`. */
+
+/* Works like stint_wait, and calls `on_end` once for each task when it has
+ * ended. `on_end` may be NULL. `fn` may make calls with `s`. */
 STINT_API STINT_CHECKED int
 stint_wait_each(stint *s, const char *group, const char *const *ids, size_t n,
                 double timeout_s, stint_end_fn on_end, stint_progress_fn fn,
                 void *arg, struct stint_err *err);
 
-/* Hears how a task is now, which may be as before. It must not wait with the
- * same handle. Not 0: enough. */
+/* Receives a task as it is now, which may be the same as before. It must not
+ * wait with the same handle. Return non-zero to stop. */
 typedef int (*stint_follow_fn)(const struct stint_status *t, void *arg);
-/* Calls fn at once and when state or output change, until the task has ended.
- * Arguments and errors are those of stint_task_status. */
+
+/* Calls `fn` at once, and then whenever the status or the output of a task
+ * changes, until the task has ended. The arguments and errors are those of
+ * stint_task_status. */
 STINT_API STINT_CHECKED int stint_follow_task(stint *s, const char *group,
                                               const char *id, unsigned flags,
                                               stint_follow_fn fn, void *arg,
                                               struct stint_err *err);
 
-/* ---- Changing ---------------------------------------------------------- */
+/* ---- Changing tasks ------------------------------------------------------ */
 
-/* For all: `group` NULL: looked up in every group. Errors: NOT_FOUND, STATE
- * (the text says in which state it is). */
+/* If `group` is NULL, these functions look for the task in every group. They
+ * fail with NOT_FOUND if there is no such task, and with STATE if its status
+ * forbids the change. The text of the error then names the status. */
 
-/* Stops a task: one that is QUEUED or ASSIGNED is STOPPED at once (0); of one
- * that is RUNNING the worker is told to kill it (1), then it is STOPPED. */
+/* Stops a task. Returns 0 if the task was QUEUED or ASSIGNED, and is STOPPED
+ * now. Returns 1 if it is RUNNING: its worker is told to end the run, and the
+ * task becomes STOPPED after that. */
 STINT_API STINT_CHECKED int stint_stop_task(stint *s, const char *group,
                                             const char *id,
                                             struct stint_err *err);
-/* Brings an ended task back: QUEUED, due now. `reset`: times_run is 0 again
- * (times_failed always is). If its stop_time has passed it runs once, with its
- * retries, and is not repeated. It waits for parents that have not ended. */
+
+/* Queues an ended task again, due now. It sets times_failed to 0, and with
+ * `reset` also times_run. The task waits for parents that have not ended. If
+ * its stop_time has passed, it runs once, with its retries, and is not
+ * repeated. */
 STINT_API STINT_CHECKED int stint_requeue_task(stint *s, const char *group,
                                                const char *id, int reset,
                                                struct stint_err *err);
-/* The same, and says in *runs_once (may be NULL) whether that is so. */
+
+/* Works like stint_requeue_task, and sets *runs_once to 1 if the task's
+ * stop_time has passed. `runs_once` may be NULL. */
 STINT_API STINT_CHECKED int stint_requeue_task_told(stint *s, const char *group,
                                                     const char *id, int reset,
                                                     int *runs_once,
                                                     struct stint_err *err);
 
-#define STINT_REQUEUE_RESET      1u /* times_run is 0 again */
-#define STINT_REQUEUE_DEPENDENTS 2u /* also tasks that failed because of them */
-#define STINT_REQUEUE_DRY_RUN    4u /* only tells which tasks it would try */
+/* A flag of stint_requeue_tasks: set times_run to 0. */
+#define STINT_REQUEUE_RESET 1u
+
+/* A flag of stint_requeue_tasks: also requeue the tasks that failed because of
+ * these. */
+#define STINT_REQUEUE_DEPENDENTS 2u
+
+/* A flag of stint_requeue_tasks: change nothing, and only report which tasks it
+ * would try. */
+#define STINT_REQUEUE_DRY_RUN 4u
+
+/* What stint_requeue_tasks has done with one task. */
 struct stint_requeued {
     const char *id;
-    const char *group_name; /* may be NULL if there is no such task */
+    /* It may be NULL if there is no such task. */
+    const char *group_name;
+    /* 1 if STINT_REQUEUE_DEPENDENTS has added the task. */
     int is_dependent;
+    /* 1 if its stop_time has passed. */
     int runs_once;
-    const struct stint_err *why; /* it was refused; NULL: it is done */
+    /* Why it was refused, or NULL if it is requeued. */
+    const struct stint_err *why;
 };
+
+/* Receives the outcome for one task of stint_requeue_tasks. */
 typedef void (*stint_requeued_fn)(const struct stint_requeued *task, void *arg);
-/* Requeues tasks together: children wait for their parents, in whichever order
- * they are named. An id may be GROUP/ID. fn hears of each task; a refusal is no
- * error of the call.
- * TOO_BIG: there are over 10,000 dependents, and nothing has changed. */
+
+/* Requeues `n` tasks together, so that children wait for their parents in
+ * whichever order you name them. An id may be GROUP/ID. It calls `fn` for each
+ * task. A refused task does not make the call fail.
+ *
+ * Errors: TOO_BIG (there are over 10,000 dependents, and nothing has
+ * changed). */
 STINT_API STINT_CHECKED int stint_requeue_tasks(stint *s, const char *group,
                                                 const char *const *ids,
                                                 size_t n, unsigned flags,
@@ -488,239 +690,370 @@ STINT_API STINT_CHECKED int stint_run_now(stint *s, const char *group, const cha
                                           struct stint_err *err);
 /* clang-format on */
 /* end generated: actions */
-/* -100 to 100, higher first. A task that is QUEUED changes its place at once; of
- * one that a worker has, the next run does. Errors besides: INVALID. */
+
+/* Changes the priority of a task, from -100 to 100. A QUEUED task changes its
+ * place at once. If a worker has the task, its next run has the new priority.
+ *
+ * Errors: INVALID (the priority is out of range). */
 STINT_API STINT_CHECKED int stint_set_priority(stint *s, const char *group,
                                                const char *id, int priority,
                                                struct stint_err *err);
-/* Wakes a task that waits for a signal. Any other task keeps the signal for
- * its next wait. data: JSON of up to 64 KiB; for NULL and null the run gets
- * true. key: 1 to 128 bytes, or NULL; a signal with the key of one of the
- * task's last 200 does nothing. Returns what happened, or -1. Errors: INVALID,
- * TOO_BIG; STATE also for a broadcast, and if it keeps 100 signals. */
-enum { STINT_SIGNAL_WOKEN, STINT_SIGNAL_KEPT, STINT_SIGNAL_AGAIN };
+
+/* What stint_signal_task returns. */
+enum {
+    /* The task was waiting for a signal, and continues. */
+    STINT_SIGNAL_WOKEN,
+    /* The task keeps the signal for its next wait. */
+    STINT_SIGNAL_KEPT,
+    /* The task has had a signal with this key, so nothing has changed. */
+    STINT_SIGNAL_AGAIN
+};
+
+/* Sends a signal to a task that runs in steps. Returns one of the STINT_SIGNAL_
+ * values, or -1.
+ *
+ * `data` is JSON of up to 64 KiB for the next run. For NULL and "null", the run
+ * gets true. `key` has 1 to 128 bytes, or is NULL. A signal does nothing if one
+ * of the task's last 200 signals had the same key.
+ *
+ * Errors: INVALID, TOO_BIG. STATE also means that the task is a broadcast, or
+ * already keeps 100 signals. */
 STINT_API STINT_CHECKED int stint_signal_task(stint *s, const char *group,
                                               const char *id, const char *data,
                                               const char *key,
                                               struct stint_err *err);
 
-/* Changing all tasks that fit a search, a bounded step at a time. */
+/* What stint_act does, and to which tasks. Initialize it with
+ * STINT_ACT_OPTIONS_INIT. */
 struct stint_act_options {
     size_t size;
-    const char *action; /* its name in the manual's table, such as "run-now" */
-    const struct stint_search_options *filter; /* NULL: all tasks. Its limit and
-                           cursor are not looked at */
-    int priority;                              /* for priority */
-    int reset;          /* for requeue: 1: times_run is 0 again */
-    int dry_run;        /* 1: only counts */
-    size_t limit;       /* changes so many at most; 0, and the most: 500.
-                           requeue adds their ancestors that fit. If it meets
-                           tasks with limits, it takes up to 10,000, and queues
-                           them in their old order */
-    const char *cursor; /* where to go on; NULL: at the beginning */
-    /* Hears of each; why NULL: it is done, or would be. May be NULL. */
+    /* The name of the action as HTTP takes it, such as "stop" or "run-now". */
+    const char *action;
+    /* The tasks to change, or NULL for all. Its limit and cursor are
+     * ignored. */
+    const struct stint_search_options *filter;
+    /* The new priority, for the action "priority". */
+    int priority;
+    /* For "requeue": with 1, times_run is set to 0. */
+    int reset;
+    /* With 1, the call only counts. */
+    int dry_run;
+    /* The most tasks that one call changes. 0 means 500, which is also the
+     * maximum. "requeue" adds their ancestors that fit the filter. If it meets
+     * tasks with limits, it takes up to 10,000, and queues them in their old
+     * order. */
+    size_t limit;
+    /* Where to continue, or NULL for the first call. */
+    const char *cursor;
+    /* It is called for each task, and may be NULL. `why` is NULL if the task
+     * was changed, or would be in a dry run. */
     void (*on_task)(const char *group, const char *id,
                     const struct stint_err *why, void *arg);
+    /* It is passed to on_task. */
     void *arg;
-    /* For requeue: 1: also the tasks that failed because of them. One step does
-     * all. TOO_BIG: over 10,000 fit or depend on them, and nothing has changed. */
+    /* For "requeue": with 1, also requeue the tasks that failed because of
+     * these. One call then does everything. If over 10,000 tasks fit or depend
+     * on them, it fails with TOO_BIG and changes nothing. */
     int64_t dependents;
 };
 #define STINT_ACT_OPTIONS_INIT                                                 \
     {sizeof(struct stint_act_options), 0, 0, 0, 0, 0, 0, 0, 0, 0, 0}
+
+/* The counts of one call of stint_act. Initialize it with STINT_ACTED_INIT. */
 struct stint_acted {
-    size_t size;                    /* STINT_ACTED_INIT sets it */
-    uint64_t matched, done, failed; /* done is 0 when dry_run */
-    uint64_t scanned;               /* were looked at */
+    size_t size;
+    /* The tasks that fit, those that were changed (0 in a dry run), and those
+     * that were not, because another client was quicker or their status forbids
+     * it. */
+    uint64_t matched, done, failed;
+    /* The tasks that the call has looked at. */
+    uint64_t scanned;
 };
 #define STINT_ACTED_INIT {sizeof(struct stint_acted), 0, 0, 0, 0}
-/* One step: looks at up to filter->scan tasks and changes those that fit and are
- * in a state in which the action means something, as the call for one task does;
- * what is so already is left out.
- * `acted` may be NULL, and *cursor is as that of stint_search: call again with
- * it until it is NULL. Then it has reached every task that fitted throughout,
- * also those that moved. With stop and delete, no task that fits runs or fails
- * because another one went first. Steps that only prepare this, or look for
- * tasks that moved, may match nothing. failed: another was quicker, or the state forbids it. Errors:
- * INVALID (an option, a filter that is "", or states that the action has nothing
- * to do with), or of the calls: a step may be repeated with the same cursor. */
+
+/* Applies an action to the tasks that fit a filter. One call looks at up to
+ * filter->scan tasks. It skips those to whose status the action does not apply,
+ * and those that need no change. `acted` may be NULL.
+ *
+ * It sets *cursor as stint_search does. Call it again with that cursor until it
+ * is NULL. By then it has reached every task that fitted the whole time, even
+ * one that moved. With "stop" and "delete", no task that fits runs or fails
+ * because another one was changed first. A call that only prepares this, or
+ * that looks for moved tasks, may match nothing.
+ *
+ * Errors: INVALID (an option is wrong, a filter is "", or the action does not
+ * apply to the statuses of the filter), and those of the action. After an
+ * error, you may repeat the call with the same cursor. */
 STINT_API STINT_CHECKED int stint_act(stint *s,
                                       const struct stint_act_options *o,
                                       struct stint_acted *acted, char **cursor,
                                       struct stint_err *err);
 
-/* ---- Why, and graphs ---------------------------------------------------- */
+/* ---- Reasons and graphs -------------------------------------------------- */
 
-/* Why a task does not run (or what became of it), in a sentence. */
+/* Why a task does not run, or how it has ended. */
 struct stint_why {
     char status[12];
+    /* The explanation, in whole sentences. */
     char reason[600];
-    int64_t ahead;  /* QUEUED and due: tasks before it; else -1 */
-    double about_s; /* until its turn at the present rate; -1: not known */
+    /* How many tasks are before it, if it is QUEUED and due. Otherwise -1. */
+    int64_t ahead;
+    /* The time until its turn at the present rate, or -1 if that is unknown. */
+    double about_s;
 };
-/* Errors: NOT_FOUND. */
+
+/* Fills *why with the reason why a task does not run, or with how it has ended.
+ *
+ * Errors: NOT_FOUND. */
 STINT_API STINT_CHECKED int stint_why(stint *s, const char *group,
                                       const char *id, struct stint_why *why,
                                       struct stint_err *err);
 
-/* A task of a graph; parents as GROUP/ID. Strings valid during the call. */
+/* One task of a graph. Its strings are valid during the callback. */
 struct stint_graph_node {
     const char *id;
     const char *group_name;
     const char *function;
     const char *task_name;
-    const char *status; /* GONE: pruned or deleted */
+    /* "GONE" if the task was deleted, or removed after its retention. */
+    const char *status;
     size_t n_parents;
+    /* Each parent as GROUP/ID. */
     const char *const *parents;
 };
-/* Return non-zero to stop. */
+
+/* Receives one task of a graph. Return non-zero to stop. */
 typedef int (*stint_graph_fn)(const struct stint_graph_node *node, void *arg);
-/* The graph a task is part of: all tasks reached over parents and children
- * from it, parents before children, at most `limit` (0: 10,000; more are
- * TOO_BIG). Errors: NOT_FOUND, TOO_BIG. */
+
+/* Calls `fn` for every task that dependencies connect with this one, parents
+ * before children.
+ *
+ * Errors: NOT_FOUND, TOO_BIG (the graph has more than `limit` tasks; 0 means
+ * 10,000). */
 STINT_API STINT_CHECKED int stint_graph(stint *s, const char *group,
                                         const char *id, size_t limit,
                                         stint_graph_fn fn, void *arg,
                                         struct stint_err *err);
 
-/* ---- Fleets ------------------------------------------------------------- */
+/* ---- Workers and groups -------------------------------------------------- */
 
-/* A worker as its last heartbeat left it. Strings valid during the call. */
+/* A worker as of its last heartbeat. Its strings are valid during the callback.
+ * The counts run from the worker's start, and are 0 if its version lacks
+ * them. */
 struct stint_worker_status {
-    const char *name; /* with its incarnation: "web1.4711.k3j9x2" */
+    /* Its name with a suffix that differs at each start, such as
+     * "web1.4711.k3j9x2". */
+    const char *name;
     const char *host;
     int64_t pid;
-    const char *groups; /* comma-separated */
-    const char *status; /* ACTIVE DISABLED TERMINATING KILLED DEAD */
+    /* The groups that it serves, with commas between them. */
+    const char *groups;
+    /* ACTIVE, DISABLED, TERMINATING, KILLED or DEAD. */
+    const char *status;
     int64_t concurrency;
     int64_t running;
     const char *version;
     int64_t started_ms;
     int64_t heartbeat_age_ms;
-    const char *shown;     /* the name it was given: "web1" */
-    const char *functions; /* it can run, comma-separated */
-    double load;           /* of its host: average of a minute; -1: not known */
-    int64_t skew_ms;       /* its host's clock less Redis's */
-    /* Counts since it began; 0 of a worker older than these. */
-    int64_t reconnects;      /* its connection for calls came back so often */
-    int64_t leases_lost;     /* of its groups: others could take what it held */
-    int64_t outbox;          /* now: finished, and Redis does not know yet */
-    int64_t calls, calls_us; /* script calls; time to their answers, in all */
-    int64_t reaped;          /* tasks it has expired, recovered and pruned */
-    int64_t reaper_calls;    /* of the calls, those for the duties of time */
-    int64_t rss_kb;          /* now: memory of its process */
-    const char *runs;        /* JSON array, what runs longest, 20 at most:
-                             [{"id":…,"function":…,"since":RFC 3339}] */
-    /* What keeps it from doing all of its work: "it cannot be woken: …". */
+    /* The name that it was given, such as "web1". */
+    const char *shown;
+    /* The functions that it can run, with commas between them. */
+    const char *functions;
+    /* The load average of its host over a minute, or -1. */
+    double load;
+    /* Its host's clock minus Redis's clock. */
+    int64_t skew_ms;
+    /* How often it has connected to Redis again. */
+    int64_t reconnects;
+    /* How often it has lost its lease on a group, so that others could take its
+     * tasks. */
+    int64_t leases_lost;
+    /* The runs that have ended but are not reported to Redis yet. */
+    int64_t outbox;
+    /* The calls of scripts, and the total time until their answers came. */
+    int64_t calls, calls_us;
+    /* The tasks that it has expired, recovered or removed as the reaper. */
+    int64_t reaped;
+    /* Those of the calls that it has made as the reaper. */
+    int64_t reaper_calls;
+    /* The memory that its process uses now. */
+    int64_t rss_kb;
+    /* Its up to 20 longest runs, as a JSON array of objects with "id",
+     * "function" and "since" (RFC 3339). */
+    const char *runs;
+    /* What keeps it from doing all of its work, as sentences such as "it cannot
+     * be woken: ...". */
     const char *const *troubles;
     int64_t n_troubles;
 };
+
+/* Receives one worker. Return non-zero to stop. */
 typedef int (*stint_workers_fn)(const struct stint_worker_status *w, void *arg);
+
+/* Calls `fn` for each worker that Redis knows, including dead ones. */
 STINT_API STINT_CHECKED int stint_workers(stint *s, stint_workers_fn fn,
                                           void *arg, struct stint_err *err);
 
-/* A command for workers. It waits in a queue of the worker until that has
- * carried it out, which a live one does at once.
- *   disable    takes nothing new until resume
- *   resume
- *   terminate  finishes what runs, then leaves
- *   kill       kills what runs, gives it back, leaves */
+/* Which workers get a command. Initialize it with
+ * STINT_COMMAND_OPTIONS_INIT. */
 struct stint_command_options {
     size_t size;
-    const char *worker; /* name, with or without its incarnation; NULL: any */
-    const char *group;  /* that serve this group; NULL: any */
-    size_t limit;       /* at most so many workers; 0: all */
+    /* The name of one worker, with or without its suffix, or NULL for any. */
+    const char *worker;
+    /* Only workers that serve this group, or NULL for any. */
+    const char *group;
+    /* The most workers that get the command, or 0 for all. */
+    size_t limit;
 };
 #define STINT_COMMAND_OPTIONS_INIT                                             \
     {sizeof(struct stint_command_options), 0, 0, 0}
-/* fn (may be NULL) hears each worker that was told. *n: how many. `verb` is
- * one of the four words. Errors: INVALID (verb), NOT_FOUND (no live worker
- * fits). */
+
+/* Sends a command to workers. It waits in Redis until the worker carries it
+ * out, which a live worker does at once. `verb` is one of these:
+ *
+ * - "disable": take no new tasks until "resume".
+ * - "resume": take tasks again.
+ * - "terminate": let the runs finish, and then end.
+ * - "kill": end the runs, give their tasks back, and end.
+ *
+ * It calls `fn`, which may be NULL, for each worker that gets the command, and
+ * sets *n to their number.
+ *
+ * Errors: INVALID (the verb is unknown), NOT_FOUND (no live worker fits). */
 STINT_API STINT_CHECKED int stint_command(stint *s, const char *verb,
                                           const struct stint_command_options *o,
                                           stint_workers_fn fn, void *arg,
                                           size_t *n, struct stint_err *err);
 
-/* Counts of a group. */
+/* The counts of a group. */
 struct stint_stats {
     const char *group;
-    int64_t queued;  /* not assigned: due and scheduled, without the next two */
-    int64_t unknown; /* of functions a worker lacked or had no room for */
+    /* The tasks that are due or scheduled, without the unknown and disabled
+     * ones. */
+    int64_t queued;
+    /* The tasks of functions that a worker lacked or had no room for. */
+    int64_t unknown;
     int64_t disabled;
     int64_t assigned, running;
-    int64_t due; /* of queued: due now */
-    int64_t completed, failed, timeout, stopped, expired; /* since the start */
-    int64_t retained;      /* ended tasks still kept */
-    int64_t oldest_due_ms; /* age of the oldest due task, 0: none */
-    int64_t workers;       /* with a live lease on the group */
-    int64_t waiting;       /* for tasks they depend on */
-    int64_t broadcasts;    /* queued or running */
-    int64_t paused;        /* since when, ms since the epoch; 0: it is not */
-    int64_t events;        /* so many are kept; -1: as many as by default */
+    /* Those of `queued` that are due now. */
+    int64_t due;
+    /* How many tasks have ever ended with each status. */
+    int64_t completed, failed, timeout, stopped, expired;
+    /* The ended tasks that are still kept. */
+    int64_t retained;
+    /* How long the oldest due task has been due, or 0. */
+    int64_t oldest_due_ms;
+    /* The workers that have a live lease on the group. */
+    int64_t workers;
+    /* The tasks that wait for their parents. */
+    int64_t waiting;
+    /* The broadcasts that are queued or running. */
+    int64_t broadcasts;
+    /* When the group was paused, in ms since the epoch, or 0 if it is not. */
+    int64_t paused;
+    /* How many entries of events the group keeps, or -1 for the default. */
+    int64_t events;
 };
+
+/* Receives the counts of one group. Return non-zero to stop. */
 typedef int (*stint_stats_fn)(const struct stint_stats *t, void *arg);
-/* `group` NULL: each group in turn; of a cluster, those that cannot be reached
- * are left out, and named by the error at the end (so does stint_fsck). */
+
+/* Calls `fn` with the counts of a group, or of each group if `group` is NULL.
+ * In a cluster, it leaves out groups that it cannot reach, and then fails with
+ * an error that names them. */
 STINT_API STINT_CHECKED int stint_stats(stint *s, const char *group,
                                         stint_stats_fn fn, void *arg,
                                         struct stint_err *err);
 
-/* Nothing more of a paused group is handed to workers until it is resumed, also
- * by later fleets. What workers have goes on, what passes its stop_time expires,
- * and tasks may be queued. Fine if it is so already. Errors: INVALID (group). */
+/* Pauses a group: no worker gets its tasks until it is resumed, not even a
+ * worker that starts later. Tasks that workers already have go on. You can
+ * still queue tasks, and they still expire at their stop_time. It is no error
+ * if the group is paused already.
+ *
+ * Errors: INVALID (the name is wrong). */
 STINT_API STINT_CHECKED int stint_pause_group(stint *s, const char *group,
                                               struct stint_err *err);
+
+/* Lets workers take the tasks of a paused group again. It is no error if the
+ * group is not paused.
+ *
+ * Errors: INVALID (the name is wrong). */
 STINT_API STINT_CHECKED int stint_resume_group(stint *s, const char *group,
                                                struct stint_err *err);
 
 /* ---- Limits -------------------------------------------------------------- */
 
-/* How many tasks that name a limit may run, start and wait: those with NAME/KEY
- * for each KEY. -1: as it is; 0: no such limit. */
+/* The settings of a limit. Initialize it with STINT_LIMIT_OPTIONS_INIT. In each
+ * member, -1 keeps the present setting, and 0 means no restriction. */
 struct stint_limit_options {
     size_t size;
-    int64_t running; /* at once, up to 1000000. 1: strictly in order */
-    int64_t rate;    /* starts, up to 100000, within any */
-    double per_s;    /* so many seconds, up to 31 days */
-    int64_t burst;   /* of these, as many at once; the others are spread */
-    int64_t waiting; /* more are refused (STATE) */
+    /* How many tasks may run at once, up to 1,000,000. With 1, they run
+     * strictly in order. */
+    int64_t running;
+    /* How many tasks may start within any per_s seconds, up to 100,000. */
+    int64_t rate;
+    /* The window of `rate`, up to 31 days. */
+    double per_s;
+    /* How many of `rate` may start at once. The others are spread over the
+     * window. */
+    int64_t burst;
+    /* How many tasks may wait. Queueing more fails with STATE. */
+    int64_t waiting;
 };
 #define STINT_LIMIT_OPTIONS_INIT                                               \
     {sizeof(struct stint_limit_options), -1, -1, -1, -1, -1}
 
-/* limit: NAME, for each of its keys, or NAME/KEY, whose values come before those
- * of NAME. o NULL: nothing is set for it any more. Errors: INVALID, STATE (the
- * group has several parts). */
+/* Sets a limit of a group, or removes its settings if `o` is NULL. `limit` is
+ * NAME or NAME/KEY. The settings of NAME apply to each of its keys separately,
+ * and those of NAME/KEY override them.
+ *
+ * Errors: INVALID, STATE (the group has several parts). */
 STINT_API STINT_CHECKED int stint_set_limit(stint *s, const char *group,
                                             const char *limit,
                                             const struct stint_limit_options *o,
                                             struct stint_err *err);
 
+/* A limit, with its settings and its present counts. A setting is -1 if it is
+ * not set. */
 struct stint_limit {
     const char *name;
-    int64_t running, rate; /* what is set: -1: nothing */
+    int64_t running, rate;
     double per_s;
     int64_t burst, waiting;
-    int64_t n_running, n_waiting; /* tasks that name it, just so */
-    int64_t n_ready;              /* have a slot, and wait for a worker */
-    int64_t n_started;            /* within per_s */
+    /* The running and the waiting tasks that name exactly this limit. */
+    int64_t n_running, n_waiting;
+    /* The tasks that have a slot, and wait for a worker. */
+    int64_t n_ready;
+    /* The tasks that have started within per_s. */
+    int64_t n_started;
 };
-/* Return non-zero to stop. `t` is valid during the call. */
+
+/* Receives one limit, which is valid during the call. Return non-zero to
+ * stop. */
 typedef int (*stint_limit_fn)(const struct stint_limit *t, void *arg);
-/* limit NULL: all that are set; otherwise that one, set or not. Errors: INVALID. */
+
+/* Calls `fn` for one limit, whether it has settings or not. If `limit` is NULL,
+ * it calls `fn` for each limit that has settings.
+ *
+ * Errors: INVALID. */
 STINT_API STINT_CHECKED int stint_limits(stint *s, const char *group,
                                          const char *limit, stint_limit_fn fn,
                                          void *arg, struct stint_err *err);
 
-/* A limit that tasks of `group` have named within the last day. It restricts
- * nothing, as it has no settings there; but it has some in the group `set_in`. */
+/* A limit that tasks of `group` have named within the last day, and that
+ * restricts nothing because it has no settings there. It has settings in the
+ * group `set_in`. */
 struct stint_stray_limit {
     const char *name, *group, *set_in;
 };
-/* Return non-zero to stop. `t` is valid during the call. */
+
+/* Receives one stray limit, which is valid during the call. Return non-zero to
+ * stop. */
 typedef int (*stint_stray_limit_fn)(const struct stint_stray_limit *t,
                                     void *arg);
-/* Calls fn for each such limit, of all groups. */
+
+/* Calls `fn` for each limit that is set in one group but named by tasks of
+ * another. */
 STINT_API STINT_CHECKED int stint_stray_limits(stint *s,
                                                stint_stray_limit_fn fn,
                                                void *arg,
@@ -728,212 +1061,310 @@ STINT_API STINT_CHECKED int stint_stray_limits(stint *s,
 
 /* ---- Groups in parts ----------------------------------------------------- */
 
-/* A group may be spread over several parts. Each is a queue of its own: on a
- * Redis Cluster they live in different slots, so that the group's rate grows
- * with the shards. Order and priority hold within a part. Everywhere else the
- * parts are one group. */
+/* A group may be spread over several parts, each of which is a queue of its
+ * own. In a Redis Cluster the parts have different hash slots, so the group's
+ * rate grows with the shards. Order and priority apply only within a part. In
+ * all other respects, the parts are one group. */
 
-/* Spreads a group over 1 to 256 parts. Only while it holds no tasks at all,
- * ended ones and the ids that are kept an hour after them included; the number
- * that it has already is always fine, and repairs a change that somebody began
- * and did not end. Running workers serve new parts at once.
- * Errors: INVALID, STATE (it holds tasks; the text says how many), BUSY
- * (somebody else changes it, too), TOO_BIG (all groups in parts would have over
- * 4,000 of them). */
+/* Spreads a group over 1 to 256 parts. Running workers serve the new parts at
+ * once.
+ *
+ * The group must be empty. That includes ended tasks, and the ids that stay
+ * taken for an hour after them. You can always pass the present number, which
+ * also repairs a change that was interrupted.
+ *
+ * Errors: INVALID, STATE (the group has tasks; the text says how many), BUSY
+ * (another client is changing it), TOO_BIG (all groups together would have over
+ * 4,000 parts). */
 STINT_API STINT_CHECKED int stint_set_parts(stint *s, const char *group,
                                             int parts, struct stint_err *err);
 
-/* Part `part` of `parts`; `t` is valid during the call. Return non-zero to
- * stop. */
+/* Receives the counts of the part with the number `part`, out of `parts`. They
+ * are valid during the call. Return non-zero to stop. */
 typedef int (*stint_part_fn)(int part, int parts, const struct stint_stats *t,
                              void *arg);
-/* The counts of each part of a group. Errors: INVALID. */
+
+/* Calls `fn` with the counts of each part of a group.
+ *
+ * Errors: INVALID. */
 STINT_API STINT_CHECKED int stint_parts(stint *s, const char *group,
                                         stint_part_fn fn, void *arg,
                                         struct stint_err *err);
 
 /* ---- The functions in Redis ---------------------------------------------- */
 
-/* Every handle and worker loads the functions if Redis lacks them or has older
- * ones. Where their users may not (FUNCTION LOAD), somebody does it for them. */
+/* Stint's rules are a library of functions in Redis. Every handle and worker
+ * loads it if Redis lacks it or has an older one. If their users may not call
+ * FUNCTION LOAD, another user has to load it for them. */
+
+/* How the library in Redis compares with that of this libstint. */
 enum stint_library_state {
     STINT_LIBRARY_MISSING,
     STINT_LIBRARY_OLDER,
     STINT_LIBRARY_SAME,
-    STINT_LIBRARY_OTHER, /* our version, another build */
-    STINT_LIBRARY_NEWER  /* serves us, too */
+    /* It has the same version, but is another build. */
+    STINT_LIBRARY_OTHER,
+    /* It is newer, and serves this libstint too. */
+    STINT_LIBRARY_NEWER
 };
 
+/* The library in one server. */
 struct stint_library {
-    size_t size;    /* sizeof(struct stint_library) */
-    const char *at; /* URL of the server, without the password */
+    size_t size;
+    /* The URL of the server, without the password. */
+    const char *at;
     enum stint_library_state state;
-    long version;  /* 0: missing */
-    char sha1[41]; /* "": missing */
-    int needed;    /* version of this libstint's */
+    /* Its version in the server, or 0 if it is missing. */
+    long version;
+    /* Its digest in the server, or "" if it is missing. */
+    char sha1[41];
+    /* The version that this libstint has. */
+    int needed;
     const char *needed_sha1;
-    int loaded; /* 1: just now */
+    /* 1 if this call has loaded it. */
+    int loaded;
 };
-/* `row` and its texts are valid during the call. */
+
+/* Receives the library of one server, which is valid during the call. */
 typedef void (*stint_library_fn)(const struct stint_library *row, void *arg);
-/* What each server (of a cluster each primary) has. Errors: INVALID (url),
- * UNREACHABLE, AUTH (the user may not FUNCTION LIST), NOMEM, PROTOCOL. */
+
+/* Calls `fn` with the library that the server has. In a cluster, it does so for
+ * each primary.
+ *
+ * Errors: INVALID (the URL is wrong), UNREACHABLE, AUTH (the user may not call
+ * FUNCTION LIST), NOMEM, PROTOCOL. */
 STINT_API STINT_CHECKED int stint_library_status(const struct stint_options *o,
                                                  stint_library_fn fn, void *arg,
                                                  struct stint_err *err);
-/* Loads ours where it is missing, older or of another build; a newer one stays.
- * fn hears what is there then. May be repeated. Errors: the same; AUTH: the
- * user may not FUNCTION LOAD. */
+
+/* Loads the library where it is missing, older or of another build, and leaves
+ * a newer one. It then calls `fn` with what each server has. You may repeat the
+ * call.
+ *
+ * Errors: those of stint_library_status. AUTH also means that the user may not
+ * call FUNCTION LOAD. */
 STINT_API STINT_CHECKED int stint_library_load(const struct stint_options *o,
                                                stint_library_fn fn, void *arg,
                                                struct stint_err *err);
 
-/* Walks all keys in bounded steps, changing nothing. fn hears each fault as
- * a sentence. *n_checked: tasks looked at; *n_faults. */
+/* ---- Checking and repairing ---------------------------------------------- */
+
+/* Receives one fault, as a sentence. */
 typedef void (*stint_fsck_fn)(const char *group, const char *fault, void *arg);
+
+/* Checks all keys, a few in each call to Redis, and changes nothing. It calls
+ * `fn` for each fault, and counts the checked tasks in *n_checked and the
+ * faults in *n_faults. In a cluster, it leaves out groups that it cannot reach,
+ * and then fails with an error that names them. */
 STINT_API STINT_CHECKED int stint_fsck(stint *s, stint_fsck_fn fn, void *arg,
                                        uint64_t *n_checked, uint64_t *n_faults,
                                        struct stint_err *err);
 
-/* What was done about a fault. */
+/* What stint_repair has done about a fault. */
 enum stint_mend {
-    STINT_LEFT,     /* nothing: it was not to be, or somebody has to decide */
-    STINT_MENDED,   /* all agrees again */
-    STINT_SET_ASIDE /* what cannot be mended is in the quarantine now */
+    /* Nothing, because this is a dry run or a person has to decide. */
+    STINT_LEFT,
+    /* The fault is repaired. */
+    STINT_MENDED,
+    /* The data could not be repaired, and is in the quarantine. */
+    STINT_SET_ASIDE
 };
+
+/* The options of stint_repair. Initialize it with STINT_REPAIR_OPTIONS_INIT. */
 struct stint_repair_options {
-    size_t size; /* STINT_REPAIR_OPTIONS_INIT sets it */
-    int is_dry;  /* 1: changes nothing */
-    /* Each fault as a sentence; group NULL: of the fleet. May be NULL. */
+    size_t size;
+    /* With 1, nothing is changed. */
+    int is_dry;
+    /* It receives each fault as a sentence, and may be NULL. `group` is NULL
+     * for a fault that belongs to no group. */
     void (*on_fault)(const char *group, const char *fault, enum stint_mend mend,
                      void *arg);
-    /* After each step: tasks looked at so far. May be NULL. */
+    /* It receives the number of checked tasks from time to time, and may be
+     * NULL. */
     void (*on_step)(uint64_t checked, void *arg);
+    /* It is passed to both. */
     void *arg;
 };
 #define STINT_REPAIR_OPTIONS_INIT                                              \
     {sizeof(struct stint_repair_options), 0, 0, 0, 0}
+
+/* The counts of stint_repair. Initialize it with STINT_REPAIRED_INIT. */
 struct stint_repaired {
-    size_t size;              /* STINT_REPAIRED_INIT sets it */
-    uint64_t checked, faults; /* tasks looked at; of the faults were: */
+    size_t size;
+    /* The tasks that were checked, and the faults that were found. */
+    uint64_t checked, faults;
+    /* What was done about these faults. */
     uint64_t mended, set_aside, left;
 };
 #define STINT_REPAIRED_INIT {sizeof(struct stint_repaired), 0, 0, 0, 0, 0}
-/* The same walk, and puts right what it finds, while the fleet goes on working:
- * the state record of a task is the authority. What it cannot decide is set
- * aside (stint_quarantine), its task FAILED "record lost". May be repeated. o
- * and sum may be NULL. */
+
+/* Checks all keys as stint_fsck does, and repairs the faults while workers go
+ * on. The record of a task decides what is right. Data that cannot be repaired
+ * goes to the quarantine, and its task becomes FAILED with "record lost". You
+ * may repeat the call. `o` and `sum` may be NULL. */
 STINT_API STINT_CHECKED int stint_repair(stint *s,
                                          const struct stint_repair_options *o,
                                          struct stint_repaired *sum,
                                          struct stint_err *err);
 
-/* What repairs have set aside: its name (a task's id, or a key), and what was
- * there and why, as a JSON object with at (ms), why and was. group NULL: of the
- * fleet. Valid during the call; return non-zero to stop. */
+/* Receives one entry of the quarantine, which is valid during the call. `name`
+ * is the id of a task, or a key in Redis. `what` is a JSON object with "at"
+ * (ms), "why" and "was". `group` is NULL for an entry that belongs to no group.
+ * Return non-zero to stop. */
 typedef int (*stint_quarantine_fn)(const char *group, const char *name,
                                    const char *what, void *arg);
+
+/* Calls `fn` for everything that stint_repair has set aside. */
 STINT_API STINT_CHECKED int stint_quarantine(stint *s, stint_quarantine_fn fn,
                                              void *arg, struct stint_err *err);
 
-/* What stint_doctor found about one thing. */
+/* How serious a finding of stint_doctor is. */
 enum stint_finding_state {
     STINT_FINDING_OK,
-    STINT_FINDING_WARNING, /* works, but will not always, or not well */
-    STINT_FINDING_FAULT,   /* a promise is not kept like this */
-    STINT_FINDING_UNKNOWN  /* this user may not look */
+    /* It works, but not well or not always. */
+    STINT_FINDING_WARNING,
+    /* It breaks one of Stint's promises. */
+    STINT_FINDING_FAULT,
+    /* This user of Redis may not check it. */
+    STINT_FINDING_UNKNOWN
 };
+
+/* The outcome of one check of stint_doctor. */
 struct stint_finding {
-    size_t size;      /* sizeof(struct stint_finding) */
-    const char *name; /* one word, the same in all versions: "eviction" */
+    size_t size;
+    /* One word that is the same in all versions, such as "eviction". */
+    const char *name;
     enum stint_finding_state state;
-    const char *text;   /* what was seen */
-    const char *advice; /* what to do, NULL: nothing */
+    /* What the check has found. */
+    const char *text;
+    /* What to do about it, or NULL. */
+    const char *advice;
 };
-/* `f` is valid during the call. Return non-zero to stop. */
+
+/* Receives one finding, which is valid during the call. Return non-zero to
+ * stop. */
 typedef int (*stint_finding_fn)(const struct stint_finding *f, void *arg);
-/* Looks at how Redis is set up and doing, at clocks and workers, changing
- * nothing. durability: the level that is needed, 0: any. *level (may be NULL):
- * the one Redis is set up for, 0: none. *n_faults. Errors: INVALID, those of a
- * connection; what may not be seen is a finding. */
+
+/* Checks Redis's settings and health, the clocks and the workers, and calls
+ * `fn` for each finding. It changes nothing.
+ *
+ * `durability` is the level that you need, or 0 for any. It sets *level to the
+ * level that Redis is set up for, or to 0 for none, and *n_faults to the number
+ * of faults.
+ *
+ * Errors: INVALID, and those of a connection. A check that the user may not
+ * make is a finding, not an error. */
 STINT_API STINT_CHECKED int stint_doctor(stint *s, int durability,
                                          stint_finding_fn fn, void *arg,
                                          int *level, size_t *n_faults,
                                          struct stint_err *err);
 
-/* Removes the tasks of a group that have ended, with their runs and ids, as if
- * their retention were over, in bounded steps; *n (may be NULL): how many. If
- * it then holds no tasks and no worker serves it, its counts and its name go,
- * too. For groups of one's own: tests, benches. What depends on a task that is
- * gone is judged as after its pruning. Errors: INVALID (group), STATE: it has
- * still to tell tasks of other groups, or very many, how others ended; try again. */
+/* Removes the ended tasks of a group, with their runs and ids, as if their
+ * retention were over. It sets *n to their number. If the group is then empty
+ * and no worker serves it, its counts and its name are removed too. Use it for
+ * the groups of your tests and benchmarks. Children of a removed task are
+ * treated as after its retention.
+ *
+ * Errors: INVALID (the name is wrong), STATE (the group has yet to tell some
+ * children how their parents have ended; try again). */
 STINT_API STINT_CHECKED int stint_forget_group(stint *s, const char *group,
                                                uint64_t *n,
                                                struct stint_err *err);
 
-/* ---- The server --------------------------------------------------------- */
+/* ---- The server ---------------------------------------------------------- */
 
-/* What Redis has spent for all its users since it started, or since somebody
- * reset its statistics: take the difference of two looks. Of a cluster: all
- * its primaries together, and the clock of one of them. */
+/* What Redis has used for all its clients since it started, or since its
+ * statistics were reset. Take the difference between two calls. For a cluster,
+ * it has the sums of all primaries, and the clock of one of them. Initialize it
+ * with STINT_SERVER_USAGE_INIT. */
 struct stint_server_usage {
-    size_t size;               /* sizeof(struct stint_server_usage) */
-    int64_t cpu_us;            /* user and system, of its whole process */
-    int64_t used_memory_bytes; /* data and buffers, as Redis counts them */
-    int64_t script_calls;      /* FCALL and EVALSHA, also the read-only ones */
-    int64_t commands;          /* all, those inside of scripts too; without
-                                  INFO and what this function asks itself */
-    char redis_version[32];    /* "7.0.15" */
-    int64_t time_off_us;       /* Redis's clock less this host's date */
-    int64_t time_error_us;     /* that may be wrong by so much: half of the
-                                  quickest of a few round trips */
+    size_t size;
+    /* The user and system time of its process. */
+    int64_t cpu_us;
+    /* Its data and buffers, as Redis counts them. */
+    int64_t used_memory_bytes;
+    /* The calls of FCALL and EVALSHA, including the read-only ones. */
+    int64_t script_calls;
+    /* All commands, including those inside scripts, but not INFO and what
+     * stint_server_usage sends. */
+    int64_t commands;
+    /* For example "7.0.15". */
+    char redis_version[32];
+    /* Redis's clock minus this host's clock. */
+    int64_t time_off_us;
+    /* How wrong time_off_us may be: half of the quickest of a few round
+     * trips. */
+    int64_t time_error_us;
 };
 #define STINT_SERVER_USAGE_INIT                                                \
     {sizeof(struct stint_server_usage), 0, 0, 0, 0, {0}, 0, 0}
-/* One look: a few round trips. u->size is set by the caller. What Redis does
- * not tell is 0. Errors: those of a connection; REDIS (INFO is not allowed). */
+
+/* Fills *u with what Redis has used, in a few round trips. A value that Redis
+ * does not report is 0.
+ *
+ * Errors: those of a connection, REDIS (the user may not call INFO). */
 STINT_API STINT_CHECKED int stint_server_usage(stint *s,
                                                struct stint_server_usage *u,
                                                struct stint_err *err);
 
-/* ---- Cron -------------------------------------------------------------- */
+/* ---- Cron ---------------------------------------------------------------- */
 
+/* The options of stint_cron_next. Initialize it with
+ * STINT_CRON_OPTIONS_INIT. */
 struct stint_cron_options {
-    size_t size;            /* sizeof(struct stint_cron_options) */
-    const char *expression; /* required: five fields, or @daily and so on */
-    const char *time_zone;  /* IANA name; NULL: UTC */
-    const char *from;       /* a time as for tasks, but now, +45s and so on
-                               are by this host's clock; NULL: now */
+    size_t size;
+    /* Five fields, or a name such as @daily. It is required. */
+    const char *expression;
+    /* An IANA time zone, or NULL for UTC. */
+    const char *time_zone;
+    /* A time as for tasks, or NULL for now. Here, "now" and "+45s" go by this
+     * host's clock. */
+    const char *from;
 };
 #define STINT_CRON_OPTIONS_INIT {sizeof(struct stint_cron_options), 0, 0, 0}
 
-/* A time of an expression. The local time there is that of UTC + offset_s. */
+/* One match of a cron expression. */
 struct stint_cron_time {
-    int64_t ms; /* since the epoch */
+    /* The time since the epoch. */
+    int64_t ms;
+    /* The local time minus UTC at that moment. */
     int32_t offset_s;
 };
 
-/* The next n times strictly after `from`, in ascending order. What a change
- * of the clocks skips is due right after the gap, once; a local time that
- * comes twice is due the first time only, or both times if the hour field
- * begins with a star. Needs no Redis. Errors: INVALID
- * (the text says what, and for an expression which field), NOT_FOUND (fewer
- * than n before the year 10000), SYSTEM (the zone cannot be read), NOMEM. */
+/* Writes the next `n` matches after o->from into `times`, in ascending order.
+ * It needs no Redis.
+ *
+ * A local time that the clocks skip matches once, right after the gap. A local
+ * time that comes twice matches only the first time, unless the hour field
+ * begins with a star.
+ *
+ * Errors: INVALID (the text says what is wrong, and in which field), NOT_FOUND
+ * (there are fewer than `n` matches before the year 10000), SYSTEM (the zone
+ * cannot be read), NOMEM. */
 STINT_API STINT_CHECKED int stint_cron_next(const struct stint_cron_options *o,
                                             struct stint_cron_time *times,
                                             size_t n, struct stint_err *err);
 
-/* ---- Embedded Redis ---------------------------------------------------- */
+/* ---- Embedded Redis ------------------------------------------------------ */
 
+/* The private Redis that Stint starts if no URL is given. */
 struct stint_embedded_status {
-    int running;   /* 1: answers */
-    int64_t pid;   /* 0: not running */
-    char dir[512]; /* its directory */
-    char url[600]; /* unix:///… */
+    /* 1 if it answers. */
+    int running;
+    /* 0 if it does not run. */
+    int64_t pid;
+    /* Its directory. */
+    char dir[512];
+    /* Its URL, which begins with "unix://". */
+    char url[600];
 };
+
+/* Fills *st with the status of the embedded Redis. */
 STINT_API STINT_CHECKED int
 stint_embedded_status(struct stint_embedded_status *st, struct stint_err *err);
-/* Stops it, after its data is on disk; fine if it does not run. */
+
+/* Stops the embedded Redis, after its data is on the disk. It is no error if it
+ * does not run. */
 STINT_API STINT_CHECKED int stint_embedded_stop(struct stint_err *err);
 
 #ifdef __cplusplus

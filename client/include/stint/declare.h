@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Gives a task another definition: as a whole, or some of its options. */
+/* Changes the definition of a task, either as a whole or in single options. */
 #ifndef STINT_DECLARE_H
 #define STINT_DECLARE_H
 
@@ -9,24 +9,34 @@
 extern "C" {
 #endif
 
-/* Makes a new task a declaration: stint_queue_tasks creates it, or changes the
- * task of that id if it differs. That keeps its history, and a run goes on. A
- * call with a declaration goes to no spool. Errors: INVALID (no id was given;
- * or parents, a batch or a unique key were). */
+/* ---- Declaring and editing ----------------------------------------------- */
+
+/* Turns a new task into a declaration. stint_queue_tasks then creates the task,
+ * or changes the task with that id if it differs. A changed task keeps its
+ * history, and a run that is under way goes on. A call with a declaration never
+ * uses the spool.
+ *
+ * Errors: INVALID (the task was given no id, or it has parents, a batch or a
+ * unique key). */
 STINT_API STINT_CHECKED int stint_task_declare(stint_task *t,
                                                struct stint_err *err);
 
-/* What became of a declaration that is queued: "created", "changed" or
- * "unchanged", the last also if a lost answer made the library repeat it. A
- * constant; NULL: t is no declaration. */
+/* Returns what queueing has done with a declaration: "created", "changed" or
+ * "unchanged". It is also "unchanged" if the library had to repeat the call
+ * because an answer was lost. The text is a constant. Returns NULL if `t` is
+ * not a declaration. */
 STINT_API const char *stint_task_declared(const stint_task *t);
 
-/* Changes options of a task that is QUEUED or ASSIGNED; all others stay.
- * json: an object of options that the manual marks as editable: the arguments,
- * times, priority, retries and schedule. null means the default. `group` NULL:
- * looked up in every group.
- * Returns 1, or 0 if it was so already. Errors: INVALID with *errors,
- * NOT_FOUND, STATE, BUSY (others kept changing it). */
+/* Changes some options of a task that is QUEUED or ASSIGNED. Returns 1 if the
+ * task has changed, 0 if it already had these values, or -1. If `group` is
+ * NULL, it looks in every group.
+ *
+ * `json` is an object with the new values, in which null means the default. The
+ * reference of the options marks those that are editable, such as args,
+ * start_time, priority, retry_failed and cronline.
+ *
+ * Errors: INVALID (it fills *errors), NOT_FOUND, STATE, BUSY (other clients
+ * kept changing the task). */
 STINT_API STINT_CHECKED int stint_edit_task(stint *s, const char *group,
                                             const char *id, const char *json,
                                             struct stint_errors *errors,

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* The FAILED and TIMEOUT tasks that Redis keeps, grouped by function and error.
- * Errors that differ only in numbers, ids and mail addresses are the same. */
+/* Counts the FAILED and TIMEOUT tasks that Redis keeps, by function and error.
+ * Errors count as the same if they differ only in numbers, ids and mail
+ * addresses. */
 #ifndef STINT_FAILURES_H
 #define STINT_FAILURES_H
 
@@ -10,30 +11,45 @@
 extern "C" {
 #endif
 
-#define STINT_FAILURE_HOURS 24
-#define STINT_FAILURE_DAYS  14
+/* ---- Failures by error --------------------------------------------------- */
 
-/* A search for `function` and `error_digest` finds the tasks of a row. */
+/* The length of `hours` in struct stint_failure. */
+#define STINT_FAILURE_HOURS 24
+
+/* The length of `days` in struct stint_failure. */
+#define STINT_FAILURE_DAYS 14
+
+/* The tasks of one function that have failed with the same error. To find them,
+ * search for `function` and `error_digest`. */
 struct stint_failure {
-    size_t size; /* sizeof(struct stint_failure) */
+    size_t size;
     const char *function;
     const char *error_digest;
-    const char *group_name, *id; /* of the task that ended last */
-    const char *error; /* the last line of its error, up to 300 bytes */
-    int locked;        /* 1: its error cannot be decrypted, and is "" */
+    /* The task that has ended last. */
+    const char *group_name, *id;
+    /* The last line of its error, up to 300 bytes. */
+    const char *error;
+    /* 1 if the error cannot be decrypted, and is "". */
+    int locked;
     int64_t count;
-    int64_t first_ms, last_ms; /* when tasks ended, since the epoch */
-    /* Tasks by their end, oldest first. The last hour and day end now. */
+    /* When the first and the last task ended, since the epoch. */
+    int64_t first_ms, last_ms;
+    /* How many tasks have ended in each hour and day, oldest first. The last
+     * hour and the last day end now. */
     int64_t hours[STINT_FAILURE_HOURS], days[STINT_FAILURE_DAYS];
 };
-/* `f` is valid during the call. Return non-zero to stop. */
+
+/* Receives one row, which is valid during the call. Return non-zero to stop. */
 typedef int (*stint_failure_fn)(const struct stint_failure *f, void *arg);
 
-/* Groups the failures that fit `o`, and passes up to 500 rows to fn, the largest
- * first. Ignores o->limit and o->cursor. Looks at o->scan ended tasks at most
- * (0: 100,000), and stops after 3 s unless o->scan is SIZE_MAX. *complete is 0
- * if one of these bounds left tasks out. Errors: as stint_search; fn still gets
- * the rows that were found. */
+/* Counts the failed tasks that fit `o`, and passes up to 500 rows to `fn`, the
+ * largest first. It ignores o->limit and o->cursor.
+ *
+ * It looks at no more than o->scan ended tasks, where 0 means 100,000. It stops
+ * after 3 s, unless o->scan is SIZE_MAX. It sets *complete to 0 if one of these
+ * bounds has left tasks out.
+ *
+ * Errors: those of stint_search. `fn` still gets the rows that were found. */
 STINT_API STINT_CHECKED int stint_failures(stint *s,
                                            const struct stint_search_options *o,
                                            stint_failure_fn fn, void *arg,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* For programs that watch: how long tasks wait and run, by group and function,
- * and how that and the counts of a group were over the last hour, day and
- * month. The rules in Redis count, so that whoever asks gets the same. */
+/* Reads how long tasks wait and run, by group and function, and the history of
+ * a group over the last hour, day and month. Redis does the counting, so every
+ * client gets the same numbers. */
 #ifndef STINT_MEASURES_H
 #define STINT_MEASURES_H
 
@@ -11,84 +11,124 @@
 extern "C" {
 #endif
 
-/* Times are counted in buckets that are the same for all and for ever: 1, 2, 5,
- * 10… ms, to an hour. The quantiles are estimates within a bucket. */
+/* ---- Measures ------------------------------------------------------------ */
+
+/* A summary of times. Stint counts times in fixed buckets of 1, 2, 5, 10 ms and
+ * so on, up to an hour. A quantile is an estimate within its bucket. */
 struct stint_quantiles {
-    int64_t count; /* of runs; 0: the rest is 0, too */
+    /* The number of runs. If it is 0, so are the other members. */
+    int64_t count;
     double sum_s, p50_s, p95_s, p99_s;
 };
 
-/* The upper bounds of the buckets, in s, ascending; *n of them. There is one
- * bucket more than bounds: of what took longer than the last. Constant. */
+/* Returns the upper bounds of the buckets, in seconds and in ascending order,
+ * and sets *n to their number. The array is a constant. There is one more
+ * bucket, for times above the last bound. */
 STINT_API const double *stint_measure_bounds(size_t *n);
 
-/* Runs of a function, since the group is there or its measures were removed.
- * Each try of a task is a run, and each part of a broadcast. Strings and arrays
- * are valid during the call. */
+/* The runs of one function, since its group was created or its measures were
+ * removed. Each attempt is a run, and so is each copy of a broadcast. The
+ * strings and arrays are valid during the callback. */
 struct stint_measure {
-    size_t size; /* sizeof(struct stint_measure) */
+    size_t size;
     const char *group_name;
-    const char *function; /* "": of the group in all; "(other)": of those above
-                             200, and of what nobody told */
-    int64_t started;      /* RUNNING; a run that is given back counts, too */
-    int64_t completed, failed, timeout, stopped; /* how runs were reported */
-    struct stint_quantiles queue_time;           /* from due to start */
-    struct stint_quantiles run_time; /* from start to report; not of lost
-                                          ones */
-    const int64_t *queue_buckets, *run_buckets; /* one more than bounds, each
-                                          with its own only */
-    int64_t lost;                               /* with their worker */
+    /* "" stands for the whole group. "(other)" stands for the functions beyond
+     * the first 200, and for runs whose function is not known. */
+    const char *function;
+    /* The runs that have started, including those that were given back. */
+    int64_t started;
+    /* How the runs were reported. */
+    int64_t completed, failed, timeout, stopped;
+    /* The time from being due to starting. */
+    struct stint_quantiles queue_time;
+    /* The time from the start to the report. Lost runs have none. */
+    struct stint_quantiles run_time;
+    /* The count of each bucket, not cumulative. There is one more than there
+     * are bounds. */
+    const int64_t *queue_buckets, *run_buckets;
+    /* The runs that were lost with their worker. */
+    int64_t lost;
 };
-/* Return non-zero to stop. */
+
+/* Receives the measures of one function or group. Return non-zero to stop. */
 typedef int (*stint_measure_fn)(const struct stint_measure *m, void *arg);
-/* Of each group (`group` NULL) or one: first the group in all, then its
- * functions, by name. Errors: INVALID, of a connection; of a cluster, groups
- * that cannot be reached are left out, and named by the error at the end. */
+
+/* Calls `fn` for a whole group, and then for each of its functions by name. If
+ * `group` is NULL, it does so for every group. In a cluster, it leaves out
+ * groups that it cannot reach, and then fails with an error that names them.
+ *
+ * Errors: INVALID, and those of a connection. */
 STINT_API STINT_CHECKED int stint_measures(stint *s, const char *group,
                                            stint_measure_fn fn, void *arg,
                                            struct stint_err *err);
 
-/* A group at a time. */
+/* One point in the history of a group. */
 struct stint_point {
-    size_t size;                  /* sizeof(struct stint_point) */
-    int64_t at_ms;                /* since the epoch, by Redis's clock */
-    int64_t queued, due, running; /* at that time */
-    int64_t oldest_due_ms;        /* age of the oldest due task, 0: none */
-    /* In the step that ended then: */
-    int64_t queued_total; /* that came into the group */
-    int64_t completed, failed, timeout, stopped, expired; /* tasks that ended */
-    struct stint_quantiles queue_time, run_time;          /* of runs */
+    size_t size;
+    /* Its time since the epoch, by Redis's clock. */
+    int64_t at_ms;
+    /* The counts at that time. */
+    int64_t queued, due, running;
+    /* How long the oldest due task had been due, or 0. */
+    int64_t oldest_due_ms;
+    /* The tasks that were queued since the previous point. */
+    int64_t queued_total;
+    /* The tasks that have ended since the previous point. */
+    int64_t completed, failed, timeout, stopped, expired;
+    /* The times of the runs since the previous point. */
+    struct stint_quantiles queue_time, run_time;
 };
+
+/* The length of a history. */
 enum stint_span {
-    STINT_HOUR, /* 360 steps of 10 s */
-    STINT_DAY,  /* 288 of 5 minutes */
-    STINT_MONTH /* 720 of an hour */
+    /* 360 points, 10 s apart. */
+    STINT_HOUR,
+    /* 288 points, 5 minutes apart. */
+    STINT_DAY,
+    /* 720 points, an hour apart. */
+    STINT_MONTH
 };
-/* Return non-zero to stop. `p` is valid during the call. */
+
+/* Receives one point, which is valid during the call. Return non-zero to
+ * stop. */
 typedef int (*stint_point_fn)(const struct stint_point *p, void *arg);
-/* The points of a group, oldest first, *step_ms (may be NULL) apart; from when
- * there is something to tell. A reaper, in a worker or a broker, takes the
- * samples: while none is there, nothing is told of that time but what happened
- * at its end. Errors: INVALID. */
+
+/* Calls `fn` for each point in the history of a group, oldest first, from the
+ * first one that has data. It sets *step_ms to the time between two points.
+ *
+ * The reaper takes the samples, in a worker or a broker. While none runs, no
+ * samples are taken, and all that happened is counted at the end of that time.
+ *
+ * Errors: INVALID. */
 STINT_API STINT_CHECKED int stint_history(stint *s, const char *group,
                                           enum stint_span span,
                                           int64_t *step_ms, stint_point_fn fn,
                                           void *arg, struct stint_err *err);
 
-/* How fast a group is: of about the last minute. */
+/* How fast a group has been over about the last minute. */
 struct stint_rate {
-    size_t size; /* sizeof(struct stint_rate) */
+    size_t size;
     const char *group_name;
-    double window_s; /* of how long; 0: nothing is known, and all is 0 */
-    double queued_per_s, started_per_s, reported_per_s; /* tasks; runs; runs */
-    struct stint_quantiles queue_time, run_time; /* of runs in that time */
-    int64_t due, running, oldest_due_ms;         /* now */
-    double time_to_clear_s; /* until what is due now is started, at this rate
-                               and if nothing new came; 0: nothing is due; -1:
-                               nothing is started */
+    /* The time that the rates cover. If it is 0, nothing is known, and the
+     * other numbers are 0 too. */
+    double window_s;
+    /* The tasks that were queued, and the runs that were started and reported,
+     * in each second. */
+    double queued_per_s, started_per_s, reported_per_s;
+    /* The times of the runs in that window. */
+    struct stint_quantiles queue_time, run_time;
+    /* The present values, as in struct stint_stats. */
+    int64_t due, running, oldest_due_ms;
+    /* How long it takes at this rate to start all due tasks, if no more come.
+     * It is 0 if none is due, and -1 if none is being started. */
+    double time_to_clear_s;
 };
+
+/* Receives the rates of one group. Return non-zero to stop. */
 typedef int (*stint_rate_fn)(const struct stint_rate *r, void *arg);
-/* `group` NULL: each group in turn, as stint_stats. */
+
+/* Calls `fn` with the rates of a group. If `group` is NULL, it does so for
+ * every group, as stint_stats does. */
 STINT_API STINT_CHECKED int stint_rates(stint *s, const char *group,
                                         stint_rate_fn fn, void *arg,
                                         struct stint_err *err);

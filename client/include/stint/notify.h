@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* What a service tells its service manager (systemd: sd_notify), without a
- * library of its. */
+/* Reports to the service manager as systemd's sd_notify does, without needing
+ * its library. */
 #ifndef STINT_NOTIFY_H
 #define STINT_NOTIFY_H
 
@@ -10,15 +10,17 @@
 extern "C" {
 #endif
 
-/* Sends lines like "READY=1\nSTATUS=waiting for work" to the socket that
- * $NOTIFY_SOCKET names (a path, or @NAME in Linux's abstract namespace). Never
- * waits. 1: sent; 0: nobody wants to hear; -1: could not be sent (errno). What
- * it says is not to depend on that. */
+/* ---- The service manager ------------------------------------------------- */
+
+/* Sends lines such as "READY=1" to the socket that $NOTIFY_SOCKET names, which
+ * is a path, or @NAME in Linux's abstract namespace. It never waits. Returns 1
+ * if it has sent them, 0 if there is no such variable, or -1 with errno. A
+ * program should go on in all three cases. */
 STINT_API int stint_notify(const char *state);
 
-/* How often, in ms, stint_notify("WATCHDOG=1") is expected of this process or
- * of its parent, by $WATCHDOG_USEC and $WATCHDOG_PID; who sends it should do so
- * twice as often. 0: it is not. */
+/* Returns how often, in ms, the service manager expects
+ * stint_notify("WATCHDOG=1") from this process or its parent. Send it twice as
+ * often. Returns 0 if $WATCHDOG_USEC and $WATCHDOG_PID ask for none. */
 STINT_API int64_t stint_notify_watchdog_ms(void);
 
 #ifdef __cplusplus

@@ -1,25 +1,24 @@
 /* SPDX-License-Identifier: MIT */
-/* For an application's own tests: tasks are queued and run without Redis, in
- * the calling thread, in an order that is the same every time, on a clock that
- * the test sets.
+/* Runs tasks in the tests of your application, without Redis. They run in the
+ * calling thread, in the same order every time, on a clock that the test sets.
  *
- * stint_open with the url "memory:" makes a new, empty server in the memory of
- * this process. The rules that it follows are those of production, run by the
- * same language on a small data store. It lives until the last handle on it is
- * closed and the last worker that ran on it is freed. All of these belong to
- * one thread at a time, together. Nothing happens there by itself:
- * stint_testing_run has a worker run what is due.
+ * stint_open with the URL "memory:" makes a new, empty server in the memory of
+ * this process, with the same Lua rules as in production. The server lives
+ * until its last handle is closed and its last worker is freed. All its handles
+ * and workers together belong to one thread at a time. Nothing happens there
+ * until you call stint_testing_run.
  *
- * The server's clock stands still, at first at 2000-01-01T00:00:00Z, and moves
- * only by the functions below. All that goes by Redis's clock goes by it.
- * Nothing is lost there, so tasks may ask for any durability.
+ * The server's clock starts at 2000-01-01T00:00:00Z, and only these functions
+ * move it. It replaces Redis's clock for everything. The server loses nothing,
+ * so tasks may ask for any durability.
  *
- * Not with these handles: stint_worker_run, stint_worker_start and supervisors,
- * which need a Redis that other threads and processes reach. stint_wait only
- * looks, whatever its timeout: run first.
+ * stint_worker_run, stint_worker_start and supervisors do not work with such a
+ * server, because other threads and processes cannot reach it. stint_wait does
+ * not wait, whatever its timeout, so run the tasks first.
  *
- * The module libstint-memory.so is needed beside libstint; it is built where
- * there is Lua 5.1. Include this file by itself, stint.h does not. */
+ * You need the module libstint-memory.so beside libstint. It is built if Lua
+ * 5.1 is installed. Include this header yourself, since <stint/stint.h> does
+ * not. */
 #ifndef STINT_TESTING_H
 #define STINT_TESTING_H
 
@@ -29,63 +28,76 @@
 extern "C" {
 #endif
 
-/* Another handle on the server in memory of `s`, as if another program had
- * connected. `o` may be NULL; its url is not looked at. Errors: those of
- * stint_open; INVALID (`s` is no handle on one). */
+/* ---- Tests without Redis ------------------------------------------------- */
+
+/* Returns another handle on the server of `s`, as if another program had
+ * connected. `o` may be NULL, and its URL is ignored.
+ *
+ * Errors: those of stint_open, INVALID (`s` is not a handle on a server in
+ * memory). */
 STINT_API STINT_CHECKED stint *
 stint_testing_open_beside(stint *s, const struct stint_options *o,
                           struct stint_err *err);
 
-/* ---- The clock ----------------------------------------------------------- */
-
-/* In ms since the epoch; -1: `s` is no handle on a server in memory. */
+/* Returns the server's time in ms since the epoch, or -1 if `s` is not a handle
+ * on a server in memory. */
 STINT_API int64_t stint_testing_now_ms(stint *s);
 
-/* Moves the clock; nothing runs by that. Only a handler that calls one of these
- * lets its worker go on meanwhile, as in production: its lease is renewed, and
- * when the run's timeout passes or somebody stops it, it is cancelled. Errors:
- * INVALID (backwards; `s` is no handle on a server in memory). */
+/* Sets the server's clock to `ms` since the epoch, and runs no task.
+ *
+ * If a handler calls it, the handler's worker goes on meanwhile as in
+ * production. It renews its lease, and it cancels the run when the timeout
+ * passes or the task is stopped.
+ *
+ * Errors: INVALID (the time is in the past, or `s` is not a handle on a server
+ * in memory). */
 STINT_API STINT_CHECKED int stint_testing_set_now(stint *s, int64_t ms,
                                                   struct stint_err *err);
+
+/* Works like stint_testing_set_now, but moves the clock forward by
+ * `seconds`. */
 STINT_API STINT_CHECKED int stint_testing_advance(stint *s, double seconds,
                                                   struct stint_err *err);
 
-/* ---- Running ------------------------------------------------------------- */
-
-/* Runs every task that is due now in the groups of `w`, and what these queue or
- * bring due, one after the other in the calling thread, with the functions that
- * `w` was given by stint_worker_register or its configuration (in whatever
- * isolation: there are no processes here); does what else is due, as expiring.
- * The clock stands still, unless a handler moves it. *n_runs (may be NULL): how
- * many runs there were.
+/* Runs every task that is due in the groups of `w`, one after the other in the
+ * calling thread. That includes the tasks that these runs queue or make due. It
+ * also does the timed work, such as expiring tasks. It sets *n_runs to the
+ * number of runs. The clock stands still, unless a handler moves it.
  *
- * The first call attaches `w`, made by stint_worker_new, to the server for
- * good. Its url is not looked at; without a name_space it has that of `s`. It
- * is the worker of production with one slot and no prefetch, so that priorities
- * hold for each single run; its heartbeats are ten minutes apart. It stays
- * alive for others between the calls as long as the clock allows. Of a
- * broadcast it runs its own part; other workers theirs, when they are run.
+ * The first call attaches `w`, which comes from stint_worker_new, to the server
+ * for good. Its URL is ignored, and without a name_space it has that of `s`.
+ * Its registered and configured functions all run in this process, whatever
+ * their isolation.
  *
- * A handler's timeout passes only as it moves the clock; it cannot be given up
- * while it goes on, but is TIMEOUT when it returns. stint_worker_stop, called
- * by a handler, ends the call when that has returned; what is due stays due.
+ * It is the same worker as in production, with a concurrency of 1 and no
+ * prefetch, so priorities decide each single run. Its heartbeats are ten
+ * minutes apart, and between calls it counts as alive for as long as the clock
+ * allows. It runs its own copy of a broadcast, and other workers run theirs
+ * when you run them.
  *
- * A handler that does not return but jumps out of the call, as a failed
- * assertion may do, leaves `w` good for nothing but stint_worker_free.
+ * A timeout passes only if the handler moves the clock. The handler is not
+ * interrupted, but its run is TIMEOUT when it returns. If a handler calls
+ * stint_worker_stop, this call ends when the handler has returned, and due
+ * tasks stay due. If a handler jumps out of the call, as a failed assertion may
+ * do, you can only pass `w` to stint_worker_free.
  *
- * Errors: INVALID (`s` is no handle on a server in memory; `w` is attached to
- * another, knows no function, or knows one that is a program), STATE (called by
- * a handler; `w` has run on Redis, or has left by a command), TOO_BIG (over
- * 20,000 runs at one instant: a task with a period of 0 s, say; the next call
- * goes on), NOMEM. */
+ * Errors:
+ *
+ * - INVALID: `s` is not a handle on a server in memory. Or `w` is attached to
+ *   another server, has no function, or has one that is a program.
+ * - STATE: a handler has called it. Or `w` has run on Redis, or a command has
+ *   ended it.
+ * - TOO_BIG: there were over 20,000 runs at one instant, for example of a task
+ *   with a period of 0. The next call goes on.
+ * - NOMEM. */
 STINT_API STINT_CHECKED int stint_testing_run(stint *s, stint_worker *w,
                                               uint64_t *n_runs,
                                               struct stint_err *err);
 
-/* The same, and goes on until the clock is at `ms`: it jumps from one instant
- * at which something is due to the next: scheduled tasks, repeats, retries,
- * cronlines, stop_times, retention, heartbeats. What is due at `ms` itself is
- * run. In the past: as stint_testing_run. */
+/* Works like stint_testing_run, and goes on until the clock is at `ms`. The
+ * clock jumps to each instant at which something is due: a scheduled task, a
+ * repeat, a retry, a stop_time, the end of a retention or a heartbeat. What is
+ * due at `ms` itself runs too. If `ms` is in the past, the clock stays. */
 STINT_API STINT_CHECKED int stint_testing_run_until(stint *s, stint_worker *w,
                                                     int64_t ms,
                                                     uint64_t *n_runs,

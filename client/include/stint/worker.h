@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* For programs that run tasks: a worker inside of them, and modules with C
- * functions for the program's worker. */
+/* Runs tasks: a worker inside your program, and modules with C functions for
+ * `stint worker`. */
 #ifndef STINT_WORKER_H
 #define STINT_WORKER_H
 
@@ -10,190 +10,288 @@
 extern "C" {
 #endif
 
-struct json_t;     /* of jansson, where a handler wants it */
-struct event_base; /* of libevent, for stint_worker_start */
+struct json_t; /* of jansson, for handlers that use it */
+struct event_base;
 
-/* ---- Runs ---------------------------------------------------------------- */
+/* ---- Inside a run -------------------------------------------------------- */
 
-/* A run as its handler sees it (of NULL, all functions here return nothing, 0 or
- * -1, and it is cancelled). It belongs to the thread that called the
- * handler, until that returns; so does every string and value it gives out. */
+/* A run as its handler sees it. The run, and every string and value that you
+ * get from it, belong to the handler's thread until the handler returns. Given
+ * NULL, the functions of a run return NULL, 0 or -1, and stint_run_is_cancelled
+ * returns 1. */
 typedef struct stint_run stint_run;
 
-/* What is to be done. */
-STINT_API const char *stint_run_id(const stint_run *r); /* of the task */
+/* Returns the id of the task. */
+STINT_API const char *stint_run_id(const stint_run *r);
+
+/* Returns the name of the task's function. */
 STINT_API const char *stint_run_function(const stint_run *r);
-STINT_API const char *stint_run_args(const stint_run *r); /* JSON array */
-STINT_API const char *stint_run_vars(const stint_run *r); /* JSON object */
-/* The same for programs that have jansson: borrowed; NULL: there is none. */
+
+/* Returns the positional arguments, as the text of a JSON array. */
+STINT_API const char *stint_run_args(const stint_run *r);
+
+/* Returns the named arguments, as the text of a JSON object. */
+STINT_API const char *stint_run_vars(const stint_run *r);
+
+/* Returns the positional argument `i` as a borrowed value of jansson, or NULL
+ * if there is none. */
 STINT_API const struct json_t *stint_run_arg(const stint_run *r, size_t i);
+
+/* Returns a named argument as a borrowed value of jansson, or NULL if there is
+ * none. */
 STINT_API const struct json_t *stint_run_var(const stint_run *r,
                                              const char *name);
-/* Grows with every assignment of the task: what is written to can refuse the
- * smaller one. */
+
+/* Returns the fence, a number that grows each time a worker gets the task.
+ * Store it with what the run writes, and refuse writes that have a lower
+ * one. */
 STINT_API uint64_t stint_run_fence(const stint_run *r);
-STINT_API int stint_run_attempt(const stint_run *r); /* 1, 2, … */
-/* The trace of who queued it, as W3C's Trace Context writes it; NULL: none. A
- * span of the run is its child. */
+
+/* Returns the number of this attempt, which is 1 for the first. */
+STINT_API int stint_run_attempt(const stint_run *r);
+
+/* Returns the W3C Trace Context of the code that queued the task, or NULL. Make
+ * the span of the run a child of it. */
 STINT_API const char *stint_run_traceparent(const stint_run *r);
 
-/* How long there is. The instant the timeout passes, in ms since the epoch by
- * Redis's clock; and the seconds until then by ours, < 0 once it has. */
+/* Returns when the run's timeout passes, in ms since the epoch by Redis's
+ * clock. */
 STINT_API int64_t stint_run_deadline_ms(const stint_run *r);
+
+/* Returns the seconds until the run's timeout passes. After that, the number is
+ * negative. */
 STINT_API double stint_run_left_s(const stint_run *r);
-/* 1: the run was stopped, its timeout passed, or its worker leaves: return
- * soon. On a thread nobody can force a handler to; one that goes on for the
- * grace period after this is reported all the same, and its thread is lost to
- * the worker until it returns. In a process it is killed then. Cheap: meant to
- * be called in loops. */
+
+/* Returns 1 if the handler should return soon, because the task was stopped,
+ * its timeout has passed, or the worker is ending. It is cheap enough to call
+ * in a loop.
+ *
+ * After the grace period, the worker reports the run even if the handler goes
+ * on. A handler in a process is killed then. A handler on a thread cannot be,
+ * so the worker lacks that thread until the handler returns. */
 STINT_API int stint_run_is_cancelled(const stint_run *r);
 
-/* What people see while it runs. How far it is, 0 to 100 (< 0: not said), and
- * a word on that (NULL: none; cut at 200 bytes). Published at once, then at
- * most once a second, or as often as the task's sync_output says. */
+/* Reports how far the run is. `percent` is from 0 to 100, or negative for
+ * unknown. `text` may be NULL, and is cut at 200 bytes. The worker publishes
+ * the first report at once, and later ones at most once a second, or as often
+ * as the task's sync_output says. */
 STINT_API void stint_run_progress(stint_run *r, double percent,
                                   const char *text);
-/* A line for the run's output; cut at 4,000 bytes, a line feed is added. */
+
+/* Adds a line to the run's output, formatted as by printf. The line is cut at
+ * 4,000 bytes, and gets a line feed. */
 STINT_API void stint_run_log(stint_run *r, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
-/* What came of it. JSON text or a jansson value, copied. -1 if it is not JSON
- * or over 256 KiB: the run then fails, and its error says so. */
+/* Sets the run's result to a copy of this JSON text. Returns -1 if it is not
+ * JSON or is over 256 KiB. The run then fails with an error that says so. */
 STINT_API int stint_run_set_result(stint_run *r, const char *json);
+
+/* Works like stint_run_set_result, but copies a value of jansson. */
 STINT_API int stint_run_set_result_json(stint_run *r,
                                         const struct json_t *value);
-/* Text, copied, cut at 1,000 bytes: why the run failed. */
+
+/* Sets the text that says why the run has failed. The text is copied, and cut
+ * at 1,000 bytes. */
 STINT_API void stint_run_set_error(stint_run *r, const char *text);
-/* Advice, should the run fail: when to try again, instead of the task's
- * retry_delay. It does not add tries to those that retry_failed allows;
- * STINT_RETRY_NEVER forgoes the rest of them. */
-#define STINT_RETRY_NOW   0
+
+/* A delay for stint_run_set_retry: retry at once. */
+#define STINT_RETRY_NOW 0
+
+/* A delay for stint_run_set_retry: the error is final, so no retry follows. */
 #define STINT_RETRY_NEVER (-1)
+
+/* Sets the delay of the next retry if this run fails, instead of the task's
+ * retry_delay. It adds no retries to those that retry_failed allows. */
 STINT_API void stint_run_set_retry(stint_run *r, double delay_s);
 
-/* With "collect" in its settings, a handler gets a call for many tasks: how many,
- * and the run of each (NULL: there are fewer). Any other run has one, itself. */
+/* Returns how many tasks this call of the handler has. It can be more than 1
+ * only if the function has "collect" in its settings. */
 STINT_API size_t stint_run_count(const stint_run *call);
+
+/* Returns the run of the task `i` of this call, or NULL if there are fewer.
+ * Without "collect", run 0 is `call` itself. */
 STINT_API stint_run *stint_run_at(stint_run *call, size_t i);
-/* Ends one of these runs with its result, error and retry. Status 0: COMPLETED;
- * anything else: FAILED. The first answer stands if the call fails later, and with
- * "collect" also if it times out. Other runs end by what the handler returns. */
+
+/* Ends one run of this call, with the result, error and retry that you have set
+ * on it. With `status` 0 it is COMPLETED, and otherwise FAILED.
+ *
+ * The first answer counts even if the call fails later. With "collect", it also
+ * counts if the call times out. Runs without an answer end by what the handler
+ * returns. */
 STINT_API void stint_run_answer(stint_run *r, int status);
 
-/* Steps. The state that an earlier run left, and the data of the signal that
- * began this step: JSON text; NULL: none. */
+/* Returns the state that an earlier run has saved, as JSON text, or NULL. */
 STINT_API const char *stint_run_state(const stint_run *r);
+
+/* Returns the data of the signal that began this step, as JSON text, or
+ * NULL. */
 STINT_API const char *stint_run_signal_data(const stint_run *r);
-/* Saves a state for later runs, and waits until Redis has it. -1: it is not
- * JSON or over 256 KiB, and the run fails; or the run is cancelled, and the
- * worker saves the state only if the task is still its own. */
+
+/* Saves a state for later runs of the task, and waits until Redis has it.
+ *
+ * Returns -1 if the state is not JSON or is over 256 KiB, and the run then
+ * fails. It also returns -1 if the run is cancelled. The worker then saves the
+ * state only if it still has the task. */
 STINT_API int stint_run_save(stint_run *r, const char *state);
-/* If the handler returns 0, the run is CONTINUED: the task runs again after so
- * many seconds, with this state (copied; NULL: it stays). -1: an argument is
- * wrong, and the run fails. */
+
+/* Asks for another step. If the handler then returns 0, the run ends as
+ * CONTINUED, and the task runs again after `after_s` seconds. `state` is copied
+ * and saved for that run; NULL keeps the present state. Returns -1 if an
+ * argument is wrong, and the run then fails. */
 STINT_API int stint_run_again(stint_run *r, double after_s, const char *state);
-/* The same, but a signal (stint_signal_task) ends the wait sooner. */
-#define STINT_NO_DEADLINE 315576000 /* ten years, the longest wait */
+
+/* The longest wait for a signal, which is ten years. */
+#define STINT_NO_DEADLINE 315576000
+
+/* Works like stint_run_again, but the task continues as soon as it gets a
+ * signal from stint_signal_task, and after `deadline_s` seconds at the
+ * latest. */
 STINT_API int stint_run_await_signal(stint_run *r, double deadline_s,
                                      const char *state);
 
-/* Returns 0: COMPLETED; anything else: FAILED. With STINT_THREAD it is called
- * on a pool thread, many at once, and must not fork without exec; with
- * STINT_PROCESS on the only thread of its process. */
+/* The C function that does a task. It returns 0 for COMPLETED, and anything
+ * else for FAILED.
+ *
+ * With STINT_THREAD, many threads call it at once, and it must not fork without
+ * exec. With STINT_PROCESS, it runs on the only thread of its process. */
 typedef int (*stint_handler_fn)(stint_run *run, void *arg);
 
-/* ---- Functions ----------------------------------------------------------- */
+/* ---- Functions and modules ----------------------------------------------- */
 
-/* Where a function runs. STINT_THREAD: on a pool of threads of the worker's
- * process: microseconds, no protection. STINT_PROCESS: in processes that were
- * forked from the worker when it started, and are used again and again: a
- * crash costs one run, and who does not end in time is killed. */
-enum stint_isolation { STINT_THREAD, STINT_PROCESS };
+/* Where a function runs. */
+enum stint_isolation {
+    /* On a thread of the worker's process. A run starts within microseconds,
+     * but a crash ends the worker. */
+    STINT_THREAD,
+    /* In processes that the worker forks when it starts, and uses for run after
+     * run. A crash costs one run, and a run that does not end in time is
+     * killed. */
+    STINT_PROCESS
+};
 
+/* The options of stint_worker_register. Initialize it with
+ * STINT_FUNCTION_OPTIONS_INIT. */
 struct stint_function_options {
     size_t size;
     enum stint_isolation isolation;
-    double timeout_s;     /* of a task that says nothing; 0: 60 s */
-    int processes;        /* STINT_PROCESS; 0: as many as the concurrency */
-    const char *settings; /* JSON object: further keys of a function, as in
-                             the configuration file; NULL: none */
+    /* The timeout of tasks that have none. 0 means 60 s. */
+    double timeout_s;
+    /* The number of processes for STINT_PROCESS. 0 means as many as the
+     * worker's concurrency. */
+    int processes;
+    /* More keys of the function as in stint-worker.json(5), as a JSON object,
+     * or NULL. */
+    const char *settings;
 };
 #define STINT_FUNCTION_OPTIONS_INIT                                            \
     {sizeof(struct stint_function_options), STINT_THREAD, 0, 0, 0}
 
-/* What a module (shared object) exports under the name `stint_module`. */
+/* The version of struct stint_module. */
 #define STINT_MODULE_ABI 1
+
+/* One function of a module. */
 struct stint_function {
     const char *name;
     stint_handler_fn fn;
     void *arg;
 };
+
+/* What a module, which is a shared object, exports under the name
+ * `stint_module`. */
 struct stint_module {
-    uint32_t abi; /* STINT_MODULE_ABI */
+    /* Set it to STINT_MODULE_ABI. */
+    uint32_t abi;
     uint32_t n_functions;
     const struct stint_function *functions;
 };
 
-/* A line is one event, as text: `event=WORD key=value …`, in UTF-8 without
- * control characters, at most 1,000 bytes. A value that is not plain stands in
- * quotes, exactly as a JSON string would; one that is bare and looks like a
- * number is one. Of an event and level at most 20 lines a second come (500 at
- * STINT_LOG_DEBUG); of the rest `event=suppressed of=WORD lines=N` tells.
- * Arguments, results and output of tasks are never in it, except as the error of
- * a run quotes them (see log_runs). Called on the worker's thread. */
+/* ---- Running a worker ---------------------------------------------------- */
+
+/* The level of a line in the log. */
 enum stint_log_level {
     STINT_LOG_ERROR,
     STINT_LOG_WARN,
     STINT_LOG_INFO,
     STINT_LOG_DEBUG
 };
+
+/* Receives one line of the log, on the worker's thread.
+ *
+ * A line has the form `event=WORD key=value ...`. It is UTF-8 without control
+ * characters, and has at most 1,000 bytes. A value that is not plain is quoted
+ * like a JSON string. An unquoted value that looks like a number is one.
+ *
+ * At most 20 lines a second come for each event and level, or 500 at
+ * STINT_LOG_DEBUG. The line `event=suppressed of=WORD lines=N` counts the rest.
+ * The log never has arguments, results or output, unless the error of a run
+ * quotes them. See log_runs. */
 typedef void (*stint_log_fn)(enum stint_log_level level, const char *line,
                              void *arg);
 
-/* What of the output of tasks is copied to the standard output, line by line. */
+/* Whose output the worker copies to its standard output, line by line. */
 enum stint_log_output {
+    /* That of no task. */
     STINT_OUTPUT_OFF,
-    STINT_OUTPUT_ON, /* but not that of encrypted tasks */
+    /* That of all tasks but encrypted ones. */
+    STINT_OUTPUT_ON,
+    /* That of all tasks. */
     STINT_OUTPUT_ALL
 };
 
+/* The options of a worker. Initialize it with STINT_WORKER_OPTIONS_INIT. */
 struct stint_worker_options {
     size_t size;
-    const char *url; /* as in stint_options */
+    /* As in struct stint_options. */
+    const char *url;
     const char *name_space;
-    const char *config_path;   /* JSON file, NULL: none */
-    const char *const *groups; /* NULL-terminated; one named twice counts
-                                  double; NULL: the file's, else "main" */
-    int concurrency;           /* 0: the file's, else the cores it may use */
-    int prefetch;              /* tasks kept ASSIGNED beyond that; 0 */
-    const char *name;          /* NULL: host.pid */
-    double heartbeat_s;        /* 0: STINT_HEARTBEAT, or 3 s */
-    double grace_s;            /* SIGTERM to SIGKILL; 0: 5 s */
-    double shutdown_s;         /* at stop, wait so long for runs; 0: 30 s */
-    int drain;                 /* 1: return when nothing is left to do */
-    stint_log_fn log;          /* NULL: no log */
+    /* The path of a stint-worker.json(5), or NULL. */
+    const char *config_path;
+    /* The groups to serve, with NULL at the end. A group that is named twice
+     * gets twice the share. NULL means those of the file, or else "main". */
+    const char *const *groups;
+    /* How many tasks run at once. 0 means the number in the file, or else the
+     * cores that the worker may use. */
+    int concurrency;
+    /* How many more tasks the worker keeps ASSIGNED. */
+    int prefetch;
+    /* The worker's name. NULL means host.pid. */
+    const char *name;
+    /* The time between heartbeats. 0 means STINT_HEARTBEAT, or else 3 s. */
+    double heartbeat_s;
+    /* The time from cancelling a run to killing it. 0 means 5 s. */
+    double grace_s;
+    /* How long runs may go on after stint_worker_stop. 0 means 30 s. */
+    double shutdown_s;
+    /* With 1, the worker ends when nothing is left to do. */
+    int drain;
+    /* It receives the log. With NULL, there is no log. */
+    stint_log_fn log;
     void *log_arg;
-    int max_empty_runs;     /* return after so many looks in a row, a
-                                heartbeat apart, found nothing to do; 0:
-                                never */
-    int log_runs;           /* 1: a line (STINT_LOG_DEBUG) at the start and
-                                end of each run, and why it failed in its own
-                                words; 0: only one of those that did not
-                                complete, without the error if the task is
-                                encrypted, or if the error quotes output that
-                                log_output keeps out */
-    int announce;           /* 1: tells the service manager how it is, see
-                                <stint/notify.h>: READY, STATUS, RELOADING,
-                                STOPPING, WATCHDOG; for programs that are
-                                nothing but this worker */
-    const char *tasks;      /* JSON: more entries of "tasks"; NULL: none */
-    const char *watch;      /* reload when Python or JavaScript files in this
-                          directory change; NULL: never */
-    const char *directory;  /* an absolute path that the process changes to at
-                              the start and at each reload, so that it follows
-                              a link; NULL: it stays where it is */
-    double start_timeout_s; /* for a child to become ready; 0: no bound */
-    enum stint_log_output log_output; /* of functions that do not say */
+    /* The worker ends after this many heartbeats in a row without work. 0 means
+     * never. */
+    int max_empty_runs;
+    /* With 1, the log has a line at STINT_LOG_DEBUG for the start and the end
+     * of each run, and the error of each failed run. With 0, it has a line only
+     * for a run that did not complete. That line lacks the error if the task is
+     * encrypted, or if the error quotes output that log_output keeps out. */
+    int log_runs;
+    /* With 1, the worker reports READY, STATUS, RELOADING, STOPPING and
+     * WATCHDOG to the service manager, as by stint_notify. Use it if the
+     * program is nothing but this worker. */
+    int announce;
+    /* More entries for "tasks" of the configuration, as JSON, or NULL. */
+    const char *tasks;
+    /* The worker reloads when Python or JavaScript files in this directory
+     * change. NULL means never. */
+    const char *watch;
+    /* An absolute path, or NULL. The process changes to it at the start and at
+     * each reload, so it follows a link that has moved. */
+    const char *directory;
+    /* How long a child process may take to become ready. 0 means no limit. */
+    double start_timeout_s;
+    /* The default for functions that do not set "log_output". */
+    enum stint_log_output log_output;
 };
 #define STINT_WORKER_OPTIONS_INIT                                              \
     {sizeof(struct stint_worker_options),                                      \
@@ -219,76 +317,110 @@ struct stint_worker_options {
      0,                                                                        \
      STINT_OUTPUT_OFF}
 
+/* A worker, which takes tasks from Redis and runs them. */
 typedef struct stint_worker stint_worker;
-/* Reads the configuration; does not connect. Errors: INVALID. */
+
+/* Reads the configuration, and returns a worker that you free with
+ * stint_worker_free. It does not connect yet.
+ *
+ * Errors: INVALID. */
 STINT_API STINT_CHECKED stint_worker *
 stint_worker_new(const struct stint_worker_options *o, struct stint_err *err);
-/* Before the worker runs. `name` and `o` are copied, o may be NULL. `fn` and
- * `arg` must be good until the worker is freed, and on after a STATE of
- * stint_worker_run: a function that did not return may still use them. In a
- * process of its own it has a copy of what `arg` points to, as it was when the
- * worker started. Errors: INVALID, EXISTS, NOMEM. */
+
+/* Adds a C function to a worker that does not run yet. `name` and `o` are
+ * copied, and `o` may be NULL.
+ *
+ * `fn` and `arg` must stay valid until the worker is freed. If stint_worker_run
+ * fails with STATE, they must stay valid after that too, because a handler that
+ * has not returned may still use them. With STINT_PROCESS, the handler sees a
+ * copy of the memory behind `arg`, as it was when the worker started.
+ *
+ * Errors: INVALID, EXISTS, NOMEM. */
 STINT_API STINT_CHECKED int
 stint_worker_register(stint_worker *w, const char *name, stint_handler_fn fn,
                       void *arg, const struct stint_function_options *o,
                       struct stint_err *err);
 
-/* Runs on a base of its own, in the calling thread, until stopped or drained;
- * once: for another time make another worker.
- * Redis being away is not an error, once it was there. Processes are forked at
- * its start: call it before the program has threads that hold locks, or use no
- * STINT_PROCESS. Errors: those of stint_open; TOO_BIG (its groups have too
- * many parts); STATE (every thread is lost to a handler that does not return:
- * start the program anew). */
+/* Runs the worker in the calling thread, until it is stopped or drained. A
+ * worker runs only once, so make a new one to run again. Once it has reached
+ * Redis, it waits whenever Redis is away.
+ *
+ * It forks the processes for STINT_PROCESS when it starts. If you use those,
+ * call it before the program has threads that hold locks.
+ *
+ * Errors: those of stint_open, TOO_BIG (its groups have too many parts), STATE
+ * (every thread is stuck in a handler; restart the program). */
 STINT_API STINT_CHECKED int stint_worker_run(stint_worker *w,
                                              struct stint_err *err);
 
-/* The same on a base of the caller's: returns once all is set up (it connects
- * to Redis, for which it waits up to 5 s), and the worker lives in the base's
- * events. When it has gone, by stint_worker_stop or drained, on_end is called
- * from the loop with what stint_worker_run would return; it may free the
- * worker. NULL: nobody is told. A base made with EVENT_BASE_FLAG_PRECISE_TIMER keeps scheduled tasks
- * from starting a few milliseconds late. Several workers may share a base. */
+/* Receives what stint_worker_run would have returned. It may free the
+ * worker. */
 typedef void (*stint_worker_end_fn)(int rc, const struct stint_err *err,
                                     void *arg);
+
+/* Starts the worker on your libevent base, and returns when it is set up. It
+ * waits up to 5 s to connect to Redis. When the worker is stopped or drained,
+ * the loop calls `on_end`, which may be NULL.
+ *
+ * Several workers may share a base. Make the base with
+ * EVENT_BASE_FLAG_PRECISE_TIMER, or scheduled tasks start a few milliseconds
+ * late. */
 STINT_API STINT_CHECKED int stint_worker_start(stint_worker *w,
                                                struct event_base *base,
                                                stint_worker_end_fn on_end,
                                                void *arg,
                                                struct stint_err *err);
 
-/* Async-signal-safe. First call: takes nothing new, finishes what runs (up to
- * shutdown_s), cancels the rest and releases it after grace_s at the latest.
- * Second call: releases all at once. */
+/* Tells the worker to end. It takes no new tasks, and lets its runs finish for
+ * up to shutdown_s. It then cancels the rest, and gives their tasks back after
+ * grace_s at the latest. A second call gives all tasks back at once. This
+ * function is async-signal-safe. */
 STINT_API void stint_worker_stop(stint_worker *w);
-/* Async-signal-safe. Reads the configuration file again, as the worker's loop
- * comes to it: groups, concurrency, functions and all of their settings. What
- * runs goes on by the old one; functions that were registered, and options,
- * stay. A file that cannot be used is refused as a whole, and the old one goes
- * on. The log tells either (event=reload). C functions in processes can be
- * removed, but to add or to change them takes a restart, as does new code of a
- * module that is loaded already. */
+
+/* Tells the worker to read its configuration file again: the groups, the
+ * concurrency, and the functions with their settings. Runs that are under way
+ * keep their old settings. Registered functions and the worker's options stay.
+ * This function is async-signal-safe.
+ *
+ * If the file is wrong, the worker keeps the whole old configuration. It logs
+ * `event=reload` either way. A reload can remove C functions that run in
+ * processes. To add or change them, or to load new code of a loaded module,
+ * restart the worker. */
 STINT_API void stint_worker_reload(stint_worker *w);
-/* Not while it runs, but from on_end. NULL is fine. */
+
+/* Frees a worker that does not run. You may call it from `on_end`. `w` may be
+ * NULL. */
 STINT_API void stint_worker_free(stint_worker *w);
 
-/* A worker in a child process, made anew when it dies (not when it ends).
- * Redis is told at once how it died, and gives its tasks to others. What the
- * options point to must stay valid; call it before there are threads. */
+/* ---- Supervisors --------------------------------------------------------- */
+
+/* A supervisor runs a worker in a child process, and starts a new one if that
+ * crashes. It tells Redis at once how the worker died, so other workers get its
+ * tasks without delay. */
 typedef struct stint_supervisor stint_supervisor;
+
+/* Returns a supervisor, which you free with stint_supervisor_free. What the
+ * options point to must stay valid. Call it before the program has threads. */
 STINT_API STINT_CHECKED stint_supervisor *
 stint_supervisor_new(const struct stint_worker_options *o,
                      struct stint_err *err);
-/* Runs until the worker ends by itself or is stopped. Errors: those of the
- * first worker's start; SYSTEM. */
+
+/* Runs workers until one ends by itself or is stopped.
+ *
+ * Errors: those of the first worker's start, SYSTEM. */
 STINT_API STINT_CHECKED int stint_supervisor_run(stint_supervisor *s,
                                                  struct stint_err *err);
-/* Async-signal-safe, as stint_worker_stop. The child inherits the caller's
- * signal handlers, so calling it from one is right in both processes. */
+
+/* Stops the supervised worker as stint_worker_stop does. This function is
+ * async-signal-safe. The child inherits your handlers of Unix signals, and
+ * calling it from such a handler is right in both processes. */
 STINT_API void stint_supervisor_stop(stint_supervisor *s);
-/* Async-signal-safe, as stint_worker_reload; the next worker reads the file in
- * any case. */
+
+/* Reloads the supervised worker as stint_worker_reload does. A new worker reads
+ * the file in any case. This function is async-signal-safe. */
 STINT_API void stint_supervisor_reload(stint_supervisor *s);
+
+/* Frees a supervisor that does not run. `s` may be NULL. */
 STINT_API void stint_supervisor_free(stint_supervisor *s);
 
 #ifdef __cplusplus
