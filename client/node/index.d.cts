@@ -5,88 +5,106 @@
 
 /** A run of a task, as its handler sees it. */
 export interface Run {
-    /** The task's id. */
+    /** The id of the task. */
     readonly id: string;
+    /** The id of this run. */
     readonly runId: string;
-    /** Grows with each assignment of the task. */
+    /** A number that grows each time a worker gets the task. Store it with what the run
+     * writes, and refuse writes that have a lower one. */
     readonly fence: number;
-    /** 1 for the first try. */
+    /** The number of this attempt, which is 1 for the first. */
     readonly attempt: number;
+    /** The name of the task's function. */
     readonly function: string;
+    /** The task's group. */
     readonly groupName: string;
-    /** The task's arguments; within the handler as its schema returned them. */
+    /** The positional arguments. Within the handler, they are what its schema has
+     * returned. */
     readonly args: any[];
+    /** The named arguments. */
     readonly vars: Record<string, any>;
     /** What the hooks of onQueue() returned when the task was queued. */
     readonly context: Record<string, any>;
-    /** The tasks that it depended on, by the names it gave them. */
+    /** The status and the result of each parent, by the name that depends_on gave it. */
     readonly parents: Record<string, {status: string; result?: any}>;
-    /** Seconds. */
+    /** How many seconds the run may take. */
     readonly timeout: number;
-    /** Milliseconds since the epoch, by Redis's clock. */
+    /** When the run times out, in ms since the epoch by Redis's clock. */
     readonly deadline: number;
-    /** All of the task. */
+    /** The whole task, as a program gets it on its standard input. */
     readonly task: Record<string, any>;
-    /** Aborted when the run has to end: with a Cancelled, or with an error of the run
-     * that nobody caught. */
+    /** An AbortSignal that is aborted when the run has to end. Its reason is a Cancelled,
+     * or an error of the run that nobody has caught. */
     readonly signal: AbortSignal;
+    /** True once the run has to end. */
     readonly isCancelled: boolean;
-    /** What an earlier run left, or null. */
+    /** The state that an earlier run has saved, or null. */
     readonly state: any;
-    /** Of the signal that began this step; null: none came. */
+    /** The data of the signal that began this step, or null. */
     readonly signalData: any;
-    /** True: Redis has it. False: the run is cancelled or over. */
+    /** Saves a state for later runs. Resolves to true when Redis has it, or to false if
+     * the run is cancelled or over. */
     save(state: unknown): Promise<boolean>;
-    /** When the handler returns, the task continues after so many seconds; with
-     * `signal`, as soon as a signal comes. */
+    /** Asks for another step. When the handler returns, the task continues `after` that
+     * many seconds, with `state` as its saved state. With `signal`, it continues as soon
+     * as it gets a signal, and `after` is the deadline. */
     again(options?: {after?: number; state?: unknown; signal?: boolean}): void;
-    /** What people see while it runs. */
+    /** Reports how far the run is, for the dashboard and taskStatus(). */
     progress(percent?: number | null, text?: string | null): void;
-    /** Text for the output of the run. */
+    /** Adds a text to the output of the run. */
     log(text: unknown): void;
-    /** Ends one run of a Collector: with a result, or failed with an Error. The
-     * first answer stands. */
+    /** Ends one run of a Collector. Pass its result, or an Error to fail it. The first
+     * answer counts. */
     answer(value?: unknown): void;
 }
 
+/** The function that does a task. It gets the run and the task's args, and returns the
+ * result. */
 export type Handler = (run: Run, ...args: any[]) => unknown;
-/** Gets as many runs as the worker's "collect" allows. It calls their answer(), or
- * returns an answer, or a promise of one, for each. Runs without an answer end as
- * it does. */
+/** A handler with `collect`, which gets many runs in one call. It calls answer() on each,
+ * or returns an array with an answer, or a promise of one, for each. A run without an
+ * answer ends as the call does. */
 export type Collector =
     (runs: Run[]) => void | unknown[] | Promise<void | unknown[]>;
 
 /** A task that was queued. */
 export interface Job<Result = any> {
+    /** The id of the task. */
     readonly id: string;
-    /** undefined: it is looked up in all groups. */
+    /** The task's group. If it is undefined, the job looks in all groups. */
     readonly group: string | undefined;
+    /** Returns the task as Client.taskStatus does. */
     status(options?: {output?: boolean; runs?: boolean}): Promise<TaskStatus>;
-    /** Waits for its end. Throws TaskFailed unless it completed. After `timeout`
-     * seconds it throws TIMEOUT, and the task goes on. */
+    /** Waits until the task has ended, and returns its result. Throws TaskFailed unless
+     * it has completed. After `timeout` seconds it throws the code TIMEOUT, and the task
+     * goes on. */
     result(options?: {timeout?: number; signal?: AbortSignal}): Promise<Result>;
-    /** False: it runs, and its worker is told to stop it. */
+    /** Stops the task as Client.stopTask does. */
     stop(): Promise<boolean>;
 }
 
+/** A function for which you can queue tasks. */
 export interface Queueable<Args extends unknown[], Result> {
     /** Queues a task with the default client. */
     delay(...args: Args): Promise<Job<Result>>;
     /** Declares a schedule as Client.schedule does, with these options. */
     schedule(id: string, cronline: string, ...args: Args): ReturnType<Client['schedule']>;
-    /** Returns a copy with these options over the defaults. */
+    /** Returns a copy whose tasks have these options instead of the defaults. */
     options(options: TaskOptions): Queueable<Args, Result>;
-    /** The job of a task that was queued before. */
+    /** Returns the job of a task that was queued before. */
     job(id: string): Job<Result>;
 }
 
+/** A Queueable that you can also call directly. */
 export interface Callable<Args extends unknown[], Returned, Result = Awaited<Returned>>
     extends Queueable<Args, Result> {
+    /** Returns a copy whose tasks have these options instead of the defaults. */
     options(options: TaskOptions): Callable<Args, Returned, Result>;
     /** Calls the handler here and now, with a run that reports to nobody. */
     direct(...args: Args): Returned;
 }
 
+/** What task() returns for a handler without schemas. */
 export type TaskFunction<H extends Handler> = H & Callable<
     Parameters<H> extends [] ? []
         : H extends (run: Run, ...args: infer Args) => unknown ? Args : never,
@@ -110,32 +128,40 @@ type Inputs<S> = Trimmed<S extends Schema ? [Input<S>]
 type Outputs<S> = S extends Schema ? [Output<S>]
     : Extract<{-readonly [I in keyof S]: Output<S[I]>}, unknown[]>;
 
+/** The schemas of a function. */
 export interface Schemas {
-    /** Of the only argument, or a list with one for each argument. */
+    /** The schema of the only argument, or a list with one for each argument. */
     schema: ArgsSchema;
+    /** The schema of the result. */
     result: Schema;
 }
 
 /** A class of errors, or a function that says whether an error is worth a retry. */
 export type Retried = (abstract new (...args: any[]) => Error) | ((err: any) => unknown);
 
-/** At most so many tasks in a call, for which the worker waits so many seconds.
- * true: worker.json says that. */
+/** One call gets up to `tasks` tasks, for which the worker waits up to `wait` seconds.
+ * With true, worker.json has these numbers. */
 export type Collect = true | {tasks: number; wait?: number};
 
+/** The defaults of a function's tasks, and the settings of the function. An entry with
+ * the function's name in worker.json overrides max_rss, max_tasks and grace. */
 export interface FunctionOptions extends TaskOptions {
-    /** Other errors end the task, whatever its retry_failed. */
+    /** Only these errors, Retry and timeouts are retried. Any other error ends the
+     * task. */
     retry_on?: Retried | readonly Retried[];
-    /** false: each run has a process to itself. For handlers that block. */
+    /** With false, each run has a process to itself. Use it for a handler that blocks. */
     concurrent?: boolean;
-    /** As in worker.json. An entry there with the function's name wins. */
+    /** The process is replaced if it uses more memory than this after a run. Pass bytes,
+     * or a text such as '512M'. */
     max_rss?: number | string;
+    /** The process is replaced after this many runs. */
     max_tasks?: number;
+    /** The seconds from cancelling a run to killing its process. */
     grace?: number;
 }
 
-/** Says which function is done by a handler. Comes before serve(). `defaults` are
- * the options of each delay(). */
+/** Defines the function `name`, which `handler` does, and returns an object that queues
+ * its tasks. `defaults` are the options of each delay(). Call it before serve(). */
 export function task<H extends Handler>(name: string, handler: H): TaskFunction<H>;
 export function task<C extends Collector>(name: string, handler: C,
     options: {collect: Collect}): C & Queueable<any[], any>;
@@ -157,22 +183,26 @@ export function task<R extends Schema, Args extends unknown[],
 export function task<H extends Handler>(name: string, defaults: FunctionOptions,
     handler: H): TaskFunction<H>;
 
-/** With 'module', the task `send` in src/mail.ts of the package billing is named
- * billing.mail.send. A name with a dot stays. Call it before the first task(). */
+/** Sets how functions are named. With 'module', the function `send` in src/mail.ts of the
+ * package billing is named billing.mail.send. A name with a dot stays as it is. Call it
+ * before the first task(). */
 export function configure(options: {names?: 'bare' | 'module'}): void;
 
-// ---- Hooks: each call returns a function that removes its hook ---------------
+// ---- Hooks -----------------------------------------------------------------
 
-/** Runs once in each process of a worker, before its first task. If it throws, the
- * process takes no task. */
+/** Adds a hook that runs once in each process of a worker, before its first task. If it
+ * throws, the process takes no task. Returns a function that removes the hook. */
 export function onStart(hook: () => unknown): () => void;
-/** Runs after the last task of that process; the last hook first. */
+/** Adds a hook that runs after the last task of a process. The hook that was added last
+ * runs first. Returns a function that removes the hook. */
 export function onStop(hook: () => unknown): () => void;
-/** Runs around each run; the first hook is the outermost. What it returns or throws
- * is the run's outcome. If it returns nothing, the outcome of next() stands. */
+/** Adds a hook that wraps each run. The first hook is the outermost. What it returns or
+ * throws is the run's outcome. If it returns nothing, the outcome of next() counts.
+ * Returns a function that removes the hook. */
 export function around(hook: (run: Run, next: () => Promise<unknown>) => unknown): () => void;
-/** Runs for each task that this process queues. What it returns travels with the task
- * as `run.context`: JSON of up to 8 KiB. */
+/** Adds a hook that runs for each task that this process queues. What it returns becomes
+ * `run.context`, which is JSON of up to 8 KiB. Returns a function that removes the
+ * hook. */
 export function onQueue(hook: (task: Readonly<{
     function: string; args: readonly unknown[]; vars: Record<string, unknown>;
     options: TaskOptions;
@@ -184,9 +214,9 @@ export function useSentry(sentry: {withIsolationScope(callback: any): unknown}):
 
 // ---- Workers ----------------------------------------------------------------
 
-/** The options of `stint worker`; times are seconds. */
+/** The options of `stint worker`. Times are in seconds. */
 export interface WorkerOptions {
-    /** 1 unless it is given. */
+    /** How many tasks run at once. Default: 1. */
     concurrency?: number;
     group?: string | string[];
     /** By default STINT_URL, or else the embedded Redis. */
@@ -203,8 +233,9 @@ export interface WorkerOptions {
     program?: string;
 }
 
+/** A worker inside the application, which startWorker() returns. */
 export interface Worker {
-    /** Of the program beside the application. */
+    /** The process id of the program stint that runs beside the application. */
     readonly pid: number;
     /** Resolves when the worker has ended in order, also by `stint terminate`. If it
      * fails and nobody handles the rejection, Node.js ends the application. */
@@ -213,47 +244,54 @@ export interface Worker {
     close(): Promise<void>;
 }
 
-/** Runs the tasks that are defined inside this process. */
+/** Starts a worker that runs the defined functions inside this process. Resolves when it
+ * has reached Redis. */
 export function startWorker(options?: WorkerOptions): Promise<Worker>;
 
-/** The client of delay(). Unless one is set, it uses STINT_URL or else the embedded
- * Redis, and lets the program end. */
+/** Returns the client that delay() uses. Unless you set one, it connects to STINT_URL or
+ * else to the embedded Redis, and does not keep the program running. */
 export function defaultClient(): Client;
-/** Returns the client before, or null, and closes neither. */
+/** Sets the client that delay() uses. Returns the previous one or null, and closes
+ * neither. */
 export function setDefaultClient(client: Client | null): Client | null;
 
-/** Takes runs from the worker that started this program, until it has none. */
+/** Runs tasks for the worker that has started this program, until the worker tells it to
+ * exit. `stint worker --node` does this for you. */
 export function serve(): void;
 
-/** The run that the calling code belongs to. */
+/** Returns the run that the calling code belongs to, or undefined. */
 export function currentRun(): Run | undefined;
 
-/** Fields for a log record, such as pino's `mixin`; none outside a run. */
+/** Returns the task's id and attempt for a log record, for example as pino's `mixin`.
+ * Outside a run, the object is empty. */
 export function logFields(): {stint_task_id?: string, stint_attempt?: number};
 
-/** Thrown by a handler: failed, to be tried again after so many seconds. */
+/** Throw this to fail the run, and to start the next retry `after` that many seconds. It
+ * adds no retries to those that retry_failed allows. */
 export class Retry extends Error {
     constructor(options?: {after?: number; reason?: string; cause?: unknown});
     readonly after: number;
 }
 
-/** Thrown by a handler: failed, and not to be tried again. */
+/** Throw this to fail the run with a final error, so that no retry follows. */
 export class NoRetry extends Error {
     constructor(reason?: string, options?: {cause?: unknown});
 }
 
-/** The reason of a run's signal. */
+/** The reason with which `run.signal` is aborted when the worker cancels the run. */
 export class Cancelled extends Error {
     constructor(reason: string);
-    /** timeout, stopped, shutdown; others may come. */
+    /** 'timeout', 'stopped' or 'shutdown'. Later versions may add others. */
     readonly reason: string;
 }
 
 // ---- Queueing ---------------------------------------------------------------
 
-/** 'now', '+45s', '-2h', RFC 3339, or all ten digits of seconds since the epoch. */
+/** A time: 'now', a distance such as '+45s' or '-2h', a date in RFC 3339, a Date, or all
+ * ten digits of the seconds since the epoch. */
 export type Time = string | number | Date;
 
+/** The options of a task. */
 export interface TaskOptions extends OfGroup {
     // begin generated: options
     /** The named arguments of the function, as a JSON object. */
@@ -363,17 +401,20 @@ export interface TaskOptions extends OfGroup {
     // end generated: options
 }
 
+/** A task for Client.queueTasks. */
 export interface Task extends TaskOptions {
     function: string;
     args?: unknown[];
 }
 
+/** The status of a task. */
 export type Status = 'QUEUED' | 'ASSIGNED' | 'RUNNING' | 'COMPLETED' |
     'FAILED' | 'TIMEOUT' | 'STOPPED' | 'EXPIRED';
 
-/** GONE: it was deleted while somebody waited for it. */
+/** How a task has ended. 'GONE' means that it was deleted. */
 export type Ending = Status | 'GONE';
 
+/** One run of a task, as Client.taskStatus returns it. */
 export interface RunStatus {
     // begin generated: run
     /** The id of the run: the id of its task, `@`, and the fence of its assignment. */
@@ -400,7 +441,7 @@ export interface RunStatus {
     // end generated: run
 }
 
-/** Times are RFC 3339 in UTC, or null. */
+/** A task as it is now. Times are RFC 3339 in UTC, or null. */
 export interface TaskStatus {
     // begin generated: status
     /** The id of the task. */
@@ -550,6 +591,7 @@ export interface TaskStatus {
     // end generated: status
 }
 
+/** The counts of a group, as `stint stats --json` prints them. */
 export interface GroupStats {
     group: string;
     queued: number;
@@ -571,6 +613,7 @@ export interface GroupStats {
     paused: boolean;
 }
 
+/** The counts of a batch, as `stint batch NAME --json` prints them. */
 export interface BatchStatus {
     batch: string;
     status: 'open' | 'closed' | 'stopped' | 'ended';
@@ -588,6 +631,7 @@ export interface BatchStatus {
     ended: string | null;
 }
 
+/** A worker as of its last heartbeat, as `stint workers --json` prints it. */
 export interface WorkerStatus {
     name: string;
     host: string;
@@ -621,27 +665,31 @@ export type RedisConnection =
     | {sendCommand(...args: any[]): Promise<any>}
     | {call(command: string, ...args: any[]): Promise<any>};
 
+/** The option that names a group. */
 export interface OfGroup {
     group?: string;
     /** @deprecated Use `group`. */
     group_name?: string;
 }
 
-/** `rate` tasks may start within `per` seconds. 0: no limit; null: not set. */
+/** The settings of a limit. At most `running` tasks run at once, `rate` start within
+ * `per` seconds, `burst` of those start at once, and `waiting` wait. 0 means no
+ * restriction, and null means not set. */
 export type LimitValues =
     Record<'running' | 'rate' | 'per' | 'burst' | 'waiting', number | null>;
 
+/** A limit, with its settings and its present counts. */
 export interface Limit extends LimitValues {
     limit: string;
     tasks_running: number;
-    /** They have a slot, and wait for a worker. */
+    /** The tasks that have a slot, and wait for a worker. */
     tasks_ready: number;
     tasks_waiting: number;
-    /** Within `per`. */
+    /** The tasks that have started within `per` seconds. */
     tasks_started: number;
 }
 
-/** A unique task is not queued, as the task `id` has its key. */
+/** It is called when a task is not queued because the task `id` owns its unique key. */
 export type OnDuplicate =
     (what: 'kept' | 'replaced', id: string, index: number) => void;
 
@@ -649,13 +697,13 @@ export type OnDuplicate =
 export interface Filter extends OfGroup {
     status?: Status | Status[];
     function?: string;
-    /** The id, or how it begins. */
+    /** The id of a task, or else the beginning of ids. */
     id?: string;
     task_name?: string;
     tag?: string;
     batch?: string;
     error?: string;
-    /** In the id, function, name, error, arguments or unique key. */
+    /** Text in the id, function, label, error, arguments or unique key. */
     text?: string;
     from?: Time;
     until?: Time;
@@ -663,8 +711,9 @@ export interface Filter extends OfGroup {
     scheduled?: boolean;
 }
 
+/** One event, as `stint events --json` prints it. */
 export interface TaskEvent {
-    /** As `after`, it continues behind this event. */
+    /** Pass it as `after` to continue behind this event. */
     cursor: string;
     group_name: string;
     at: string;
@@ -682,41 +731,65 @@ export type Action = 'stop' | 'requeue' | 'delete' | 'enable' | 'disable' | 'pri
     'run-now';
 // end generated: action-names
 
+/** Queues, reads and changes tasks in Redis. `connection` is a URL as in stint(1), or a
+ * connected client of redis or ioredis. Without it, the client uses STINT_URL, which a
+ * worker sets for its runs. `namespace` is the prefix of all keys. `timeout` is how many
+ * seconds a call may take with its retries, 10 by default. With `unref`, the client does
+ * not keep the program running. A method that takes the id of a task looks in all groups,
+ * unless you pass `group`. It throws the code NOTFOUND if there is no such task, and
+ * STATE if the task's status forbids the change. */
 export class Client {
     constructor(connection?: RedisConnection | string,
                 options?: {namespace?: string; timeout?: number; unref?: boolean});
+    /** Queues one task, and returns its id. Throws Refused, which names every wrong
+     * option. */
     queueTask(fn: string, args?: unknown[],
               options?: TaskOptions,
               hooks?: {onDuplicate?: OnDuplicate}): Promise<string>;
-    /** The ended task with its result. An error TIMEOUT has its `id`. */
+    /** Queues one task, and returns it with its result once it has ended in any way.
+     * After `timeout` seconds it throws the code TIMEOUT with the task's `id`, and the
+     * task goes on. */
     queueAndWait(fn: string, args?: unknown[], options?: TaskOptions,
                  waiting?: {timeout?: number}): Promise<TaskStatus>;
+    /** Queues any number of tasks, and returns their ids in the same order. It checks all
+     * of them before it queues the first. */
     queueTasks(tasks: Iterable<Task>, options?: {
         onProgress?: (queued: number, all: number) => void;
         onDuplicate?: OnDuplicate;
     }): Promise<string[]>;
+    /** Returns a task as `stint task-status --json` prints it. `output` adds the result,
+     * output and error of the last run. `runs` adds all runs that are kept. */
     taskStatus(id: string, options?: OfGroup & {
         output?: boolean; runs?: boolean;
     }): Promise<TaskStatus>;
+    /** Waits until all tasks have ended, and returns their statuses in the same order.
+     * After `timeout` seconds it throws the code TIMEOUT. */
     wait(ids: string | Iterable<string>, options?: OfGroup & {
         timeout?: number; signal?: AbortSignal;
     }): Promise<Ending[]>;
+    /** Returns up to `limit` tasks, as taskStatus() does. */
     list(options?: OfGroup & {
         status?: Status; function?: string; limit?: number;
     }): Promise<TaskStatus[]>;
+    /** Returns the counts of one group, or of each group. */
     stats(options?: OfGroup): Promise<GroupStats[]>;
+    /** Returns all workers. */
     workers(): Promise<WorkerStatus[]>;
-    /** A task that moves meanwhile may come twice, or not at all. */
+    /** Yields the tasks that fit the filter. A task that changes meanwhile may be missed,
+     * or come twice. */
     search(filter?: Filter): AsyncGenerator<TaskStatus, void>;
-    /** All that are kept; with `follow`, those from the start of the loop on.
-     * `after`: a cursor, or ms since the epoch. */
+    /** Yields all events that are kept, or those behind `after`, which is a cursor or ms
+     * since the epoch. With `follow`, it begins at the present by default, and waits for
+     * more. A group has events only after keepEvents(). */
     events(options?: OfGroup & {
         id?: string; ended?: boolean; after?: string | number; follow?: boolean;
         signal?: AbortSignal;
     }): AsyncGenerator<TaskEvent, void>;
+    /** Returns why a task does not run, or how it has ended. */
     why(id: string, options?: OfGroup): Promise<{id: string; status: Status;
         reason: string; ahead: number | null; about_s: number | null}>;
-    /** The tasks that it is connected with, parents first. A parent is GROUP/ID. */
+    /** Returns all tasks that dependencies connect with this one, parents first. A parent
+     * is written GROUP/ID. */
     graph(id: string, options?: OfGroup & {limit?: number}): Promise<{tasks: {
         id: string; group_name: string; function: string; task_name: string;
         status: Ending; parents: string[]}[]}>;
@@ -735,64 +808,87 @@ export class Client {
      * due already. */
     runNow(id: string, options?: OfGroup): Promise<void>;
     // end generated: actions
+    /** Sets the priority of a task that has not ended, from -100 to 100. */
     setPriority(id: string, priority: number, options?: OfGroup): Promise<void>;
-    /** Changes all tasks that fit; the filter {} means all. */
+    /** Applies an action to all tasks that fit the filter, and returns the counts. The
+     * filter {} means every task. */
     act(action: Action, filter: Filter,
         options?: {priority?: number; reset?: boolean; dependents?: boolean; dry_run?: boolean}):
         Promise<Record<'matched' | 'done' | 'failed' | 'scanned', number>>;
-    /** Returns the workers that got it. Throws NOTFOUND if there is none. */
+    /** Sends a command to workers, and returns those that got it. Throws NOTFOUND if no
+     * live worker fits. */
     command(verb: 'disable' | 'resume' | 'terminate' | 'kill',
             which: OfGroup & {worker?: string; limit?: number; all?: boolean}):
         Promise<Pick<WorkerStatus, 'name' | 'host' | 'pid' | 'groups'>[]>;
+    /** Gives no more tasks of the group to workers. The tasks that workers already have
+     * go on. */
     pauseGroup(group: string): Promise<void>;
+    /** Lets workers take the tasks of a paused group again. */
     resumeGroup(group: string): Promise<void>;
-    /** Keeps about so many entries of events; 0: writes none. */
+    /** Makes the group keep about `keep` entries of events. With 0, the default, it keeps
+     * none. */
     keepEvents(keep: number, options?: OfGroup): Promise<void>;
-    /** Spreads an empty group over so many parts. */
+    /** Spreads an empty group over this many parts. */
     setParts(parts: number, options?: OfGroup): Promise<void>;
+    /** Returns the parts of a group with their counts, and its breakers. */
     parts(group?: string): Promise<{group: string; parts: number; paused: boolean;
         each: Record<'part' | 'queued' | 'assigned' | 'running' | 'retained', number>[];
         breaker?: Awaited<ReturnType<Client['breakers']>>}>;
-    /** Returns what `stint batch NAME --json` prints. Throws NOTFOUND. */
+    /** Returns the counts of a batch. All methods for batches throw NOTFOUND if there is
+     * no such batch. */
     batch(name: string): Promise<BatchStatus>;
-    /** Lets only running tasks add more. It ends with its last task. */
+    /** Closes a batch. Only running tasks can then add members, and the batch ends with
+     * its last task. */
     closeBatch(name: string): Promise<void>;
-    /** Lets nobody add more, and stops its tasks. */
+    /** Stops all tasks of a batch, and lets nobody add members. */
     stopBatch(name: string): Promise<void>;
-    /** Queues its FAILED and TIMEOUT tasks again. */
+    /** Queues the FAILED and TIMEOUT tasks of a batch again. */
     requeueBatch(name: string): Promise<void>;
-    /** Stops it, and removes it with its tasks. */
+    /** Stops a batch, and removes it with its tasks. */
     deleteBatch(name: string): Promise<void>;
-    /** Values that are left out stay as they are. */
+    /** Sets the limit NAME or NAME/KEY. Settings that you leave out stay as they are. */
     setLimit(limit: string,
              options: OfGroup & Partial<LimitValues>): Promise<void>;
+    /** Removes all settings of the limit, which then lets all tasks through. */
     deleteLimit(limit: string, options?: OfGroup): Promise<void>;
+    /** Returns the named limit, or all that have settings. */
     limits(options?: OfGroup & {limit?: string}): Promise<Limit[]>;
-    /** False: it runs, and its worker is told to stop it. */
+    /** Stops a task. Returns true if it is STOPPED now, and false if it is running and
+     * its worker has yet to end the run. */
     stopTask(id: string, options?: OfGroup): Promise<boolean>;
-    /** True: its stop_time has passed, so it runs once. */
+    /** Queues an ended task again, due at once. `reset` sets its counters to 0.
+     * `dependents` also requeues the tasks that failed because of it. Returns true if its
+     * stop_time has passed, so that it runs once and does not repeat. */
     requeueTask(id: string,
                 options?: OfGroup & {reset?: boolean; dependents?: boolean}): Promise<boolean>;
-    /** Creates the task of that id, or changes it if it differs. */
+    /** Declares a task: creates the task with that id, or changes it if it differs. */
     schedule(id: string, fn: string, options?: TaskOptions & {args?: unknown[]}):
         Promise<'created' | 'changed' | 'unchanged'>;
-    /** Holds a function after so many equal failures in `window` seconds; 0: never. */
+    /** Makes the breaker of a function open after this many `failures` with the same
+     * error within `window` seconds. With 0 failures, breakers never open. */
     setBreaker(failures: number, window?: number, options?: OfGroup): Promise<void>;
+    /** Closes the breaker of a function, which then releases its tasks at a growing
+     * rate. */
     closeBreaker(name: string, options?: OfGroup): Promise<void>;
+    /** Returns the settings of setBreaker(), and the functions whose breakers are open or
+     * closing. */
     breakers(options?: OfGroup): Promise<{failures: number, window: number, functions: {
         function: string, state: 'open' | 'closing', since: string,
         next_trial: string | null, tasks_held: number, digest: string, task_id: string}[]}>;
-    /** AGAIN: the task has had a signal with this key. */
+    /** Sends a signal to a task that runs in steps. Returns 'WOKEN' if the task was
+     * waiting for it, 'KEPT' if the task keeps it for its next wait, or 'AGAIN' if the
+     * task has already had a signal with this `key`. */
     signalTask(id: string, data?: unknown, options?: OfGroup & {key?: string}):
         Promise<'WOKEN' | 'KEPT' | 'AGAIN'>;
-    /** Ends a connection that the client made itself. */
+    /** Closes the connection, unless you have passed it in. */
     close(): Promise<void>;
 }
 
-/** Whatever goes wrong with a call. */
+/** A call has failed. */
 export class StintError extends Error {
     constructor(code: string, text: string, options?: {cause?: unknown});
-    /** INVALID, EXISTS, NOTFOUND, STATE, UNREACHABLE, UNKNOWN, TIMEOUT… */
+    /** A word such as INVALID, EXISTS, NOTFOUND, STATE, UNREACHABLE, UNKNOWN or
+     * TIMEOUT. */
     readonly code: string;
 }
 
@@ -806,27 +902,33 @@ export class TaskFailed extends StintError {
     readonly traceback: string;
 }
 
-/** Tasks that were not queued because of what they say. */
+/** A task is wrong and was not queued. */
 export class Refused extends StintError {
     constructor(code: string, errors: Record<string, string>, index?: number,
                 id?: string | null);
     /** A text for each option that is wrong. */
     readonly errors: Record<string, string>;
-    /** Which of a list, and its id if it has one. */
+    /** The place of the task in the list of queueTasks(). */
     readonly index: number;
+    /** The id of the task, if it has one. */
     readonly id: string | null;
 }
 
 /** An empty queue in memory, with a worker and a clock. */
 export interface Testing {
+    /** A client of this queue. */
     readonly client: Client;
+    /** The time on the test's clock. */
     readonly now: Date;
-    /** Runs what is due, and what that queues. Returns how many runs. */
+    /** Runs the tasks that are due, and those that they queue. Returns the number of
+     * runs. */
     run(): Promise<number>;
-    /** Moves the clock by seconds or to a time, and runs each task when it is due. */
+    /** Moves the clock by a number of seconds or to a time, and runs each task when it is
+     * due. Returns the number of runs. */
     advance(to: number | Date | string): Promise<number>;
     /** Moves the clock and runs nothing. A task may call it to time out. */
     skip(to: number | Date | string): void;
+    /** Ends the test, and gives all clients their Redis back. */
     close(): void;
 }
 

@@ -3,12 +3,15 @@
 import type {Collect, FunctionOptions, Queueable, Run, Schemas, Worker,
              WorkerOptions} from './index.cjs';
 
-/** What NestFactory.create() and createApplicationContext() bring. */
+/** What NestFactory.create() and createApplicationContext() return. */
 export interface Application {
+    /** Initializes the application. */
     init(): Promise<unknown>;
+    /** Closes the application. */
     close(): Promise<unknown>;
 }
 
+/** The options of @Task, which are those of task(). */
 export type MethodOptions = FunctionOptions & Partial<Schemas> & {collect?: Collect};
 
 /** Makes a method of a provider or controller the handler of a task. The name is
@@ -16,6 +19,7 @@ export type MethodOptions = FunctionOptions & Partial<Schemas> & {collect?: Coll
 export function Task(options?: MethodOptions): MethodDecorator;
 export function Task(name: string, options?: MethodOptions): MethodDecorator;
 
+/** What tasksOf() returns. */
 export type TasksOf<Provider> = {
     [Method in keyof Provider]:
         Provider[Method] extends (run: Run, ...args: infer Args) => infer Returned

@@ -93,7 +93,8 @@ class Call(Generic[P, R]):
 
 
 class TaskFunction(Protocol[P, C, R]):
-    """A function under @task."""
+    """A function under @task. You can still call it directly, and it has these
+    methods to queue tasks."""
 
     __name__: str
     name: str
@@ -102,20 +103,23 @@ class TaskFunction(Protocol[P, C, R]):
         """Runs the function here and now."""
 
     def delay(self, /, *args: P.args, **vars: P.kwargs) -> Job[R]:
-        """Queues a task with the default client."""
+        """Queues a task with these arguments, and returns its Job. It uses the
+        default client."""
 
     async def adelay(self, /, *args: P.args, **vars: P.kwargs) -> Job[R]:
         """The same as `delay`, for asyncio."""
 
     def delay_on_commit(self, /, *args: P.args, **vars: P.kwargs) -> None:
-        """Queues a task when Django's transaction commits."""
+        """Queues a task when Django's transaction commits, or at once if there
+        is none. It checks the arguments at once."""
 
     def schedule(self, id: str, cronline: str, /, *args: P.args,
                  **vars: P.kwargs) -> Declared:
         """Declares a schedule as Client.schedule does, with these options."""
 
     def options(self, **options: Unpack[Options]) -> Call[P, R]:
-        """Adds options for a call of `delay`. None drops a default."""
+        """Returns a copy of the function whose tasks also have these options.
+        Call `delay` or `schedule` on it. None drops a default."""
 
 
 class _Decorator(Protocol):
@@ -184,13 +188,16 @@ def task(*, name: str | None = None, cancel: str = "raise",
          ) -> Callable[[Callable[..., T]], TaskFunction[..., T, Any]]: ...
 def task(fn: Any = None, *, name: str | None = None, cancel: str = "raise",
          collect: bool | Collect = False, **options: Any) -> Any:
-    """Lets workers run the function, under its own name or `name`, and gives it
-    `delay`, `adelay`, `delay_on_commit`, `schedule` and `options`. The options
-    are their defaults, except for those of `Settings`.
+    """Lets workers run the function, under its own name or under `name`, and
+    makes it a TaskFunction. The options are the defaults of its tasks, or else
+    the `Settings` of the function.
 
-    `cancel`: "raise" raises Cancelled in the function; with "poll" it asks
-    `current_run().is_cancelled()`. With `collect` it gets a list of runs, and
-    calls their `answer` or returns a list of answers."""
+    `cancel` says how a run learns that it has to end. With "raise", Cancelled
+    is raised in the function. With "poll", the function asks
+    `current_run().is_cancelled()`.
+
+    With `collect`, one call gets a list of runs. The function calls `answer` on
+    each, or returns a list of answers."""
     if cancel not in ("raise", "poll"):
         raise ValueError('cancel must be "raise" or "poll"')
     retry_on = retry_on_read(options.pop("retry_on", None))

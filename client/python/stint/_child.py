@@ -125,8 +125,9 @@ def _serve() -> None:
 
 
 def run() -> None:
-    """Runs @task functions for the worker that started this process, until it
-    says exit."""
+    """Runs the @task functions for the worker that has started this process,
+    until the worker tells it to exit. Call it in a program that is the `child`
+    of a worker's configuration."""
     if threading.current_thread() is not threading.main_thread():
         raise RuntimeError("stint.run() is for the main thread")
     flush_lines()

@@ -71,11 +71,17 @@ def _ended(found: dict[str, Texts]) -> dict[str, str]:
 
 
 class Client:
-    """A connection to Stint's tasks in Redis. `redis`: a URL as in stint(1), a
-    client of redis-py, or any object with its execute_command; None:
-    $STINT_URL, which a worker sets for its runs. `namespace`: the start of all
-    keys; None: that of the URL, or "stint". `timeout`: seconds for a call with
-    its repetitions. Threads may share it if they may share the Redis client."""
+    """Queues, reads and changes tasks in Redis.
+
+    `redis` is a URL as in stint(1), a client of redis-py, or any object with
+    its execute_command. None means $STINT_URL, which a worker sets for its
+    runs. `namespace` is the prefix of all keys; None means that of the URL, or
+    "stint". `timeout` is how many seconds a call may take, with its retries.
+
+    A method that takes the id of a task looks in all groups, unless you pass
+    `group`. It raises NotFound if there is no such task, and StateError if the
+    task's status forbids the change. Threads may share a Client if they may
+    share its client of Redis."""
 
     def __init__(self, redis: Any = None, *, namespace: str | None = None,
                  timeout: float = 10, library: str | None = None) -> None:
@@ -83,7 +89,7 @@ class Client:
         self._link = Link(redis, namespace, timeout, library)
 
     def close(self) -> None:
-        """Closes the connection, unless it was passed in."""
+        """Closes the connection, unless you have passed it in."""
         if self._link.is_made:
             self._link.close()
 
@@ -98,22 +104,27 @@ class Client:
     def queue_task(self, /, function: str, args: Sequence[Any] = (),
                    vars: Mapping[str, Any] | None = None, *,
                    duplicate: Duplicate | None = None, **options: Any) -> str:
-        """Queues one task and returns its id. The options are those of `stint
-        queue-task` (start_time, timeout, retry_failed…); None means not given.
-        Raises Refused, which names every wrong option."""
+        """Queues one task, and returns its id. The options are those of `stint
+        queue-task`, such as start_time, timeout and retry_failed. An option
+        that is None counts as not given. Raises Refused, which names every
+        wrong option. `duplicate` is as for `queue_tasks`."""
         wanted = _task_options(function, args, vars, options)
         return self.queue_tasks([wanted], duplicate=duplicate)[0]
 
     def queue_tasks(self, tasks: Iterable[Mapping[str, Any]],
                     progress: Progress | None = None, *,
                     duplicate: Duplicate | None = None) -> Texts:
-        """Queues any number of tasks, each a dict of function, args, vars and
-        options, and returns their ids in the same order. Parents may stand
-        behind their children. All tasks are checked before the first is queued.
-        If Redis refuses one (its id exists: see Refused.index), the tasks sent
-        before stay queued. Calls progress(done, all) now and then. If another
-        task has the unique key of one, calls duplicate("kept" or "replaced",
-        id, index) and returns that id."""
+        """Queues any number of tasks, and returns their ids in the same order.
+        Each task is a dict of function, args, vars and options. A parent may
+        stand behind its child. It calls `progress(done, all)` from time to
+        time.
+
+        It checks all tasks before it queues the first. If Redis then refuses
+        one, for example because its id exists, the tasks sent before stay
+        queued, and `Refused.index` names the refused one.
+
+        If another task owns the unique key of one, you get the id of that task,
+        and it calls `duplicate("kept" or "replaced", id, index)`."""
         keys = keys_load()
         with _trace.sending(tasks) as traced:
             given = [Task(options, i, keys, context_of(options))
@@ -150,8 +161,9 @@ class Client:
     def schedule(self, /, id: str, function: str, args: Sequence[Any] = (),
                  vars: Mapping[str, Any] | None = None,
                  **options: Any) -> Declared:
-        """Creates the task of that id, or changes it if it differs, and says
-        which. It keeps its history. Options are as for queue_task."""
+        """Declares a task: creates the task with that id, or changes it if it
+        differs. Returns "created", "changed" or "unchanged". A changed task
+        keeps its history. The options are those of `queue_task`."""
         task = declaration(id, _task_options(function, args, vars, options))
         with self._link.deadline.call():
             meaning_compare(self._link, task)
@@ -234,10 +246,9 @@ class Client:
 
     def task_status(self, id: str, *, group: str | None = None,
                     output: bool = False, runs: bool = False) -> dict[str, Any]:
-        """Returns what `stint task-status --json` prints, as a dict. Without
-        `group` all groups are searched. `output` adds result, output and error
-        of the last run, `runs` all runs that are kept, newest first. Raises
-        NotFound."""
+        """Returns a task as a dict, as `stint task-status --json` prints it.
+        `output` adds the result, output and error of the last run. `runs` adds
+        all runs that are kept, newest first."""
 
         def look() -> dict[str, Any]:
             part = self._locate(group, id)
@@ -254,7 +265,8 @@ class Client:
     def list(self, *, status: str | None = None, group: str | None = None,
              function: str | None = None, limit: int | None = 100
              ) -> Iterator[dict[str, Any]]:
-        """Yields tasks, as task_status has them. limit None: all."""
+        """Yields up to `limit` tasks as `task_status` returns them, or all if
+        `limit` is None."""
         left = float("inf") if limit is None else limit
         for name in sorted(self._link.groups_wanted(group)):
             for part in range(self._link.parts_of(name)):
@@ -280,12 +292,14 @@ class Client:
 
     def search(self, *, limit: int | None = 100,
                **filter: Unpack[_search.Filter]) -> Iterator[dict[str, Any]]:
-        """Yields the tasks that fit, as `stint list --json`. limit None: all.
-        A task that changes meanwhile may be missed, or come twice."""
+        """Yields up to `limit` tasks that fit the filters of `stint list`, or
+        all if `limit` is None. A task that changes meanwhile may be missed, or
+        come twice."""
         return islice((t for t, _ in _search.search(self._link, filter)), limit)
 
     def why(self, id: str, *, group: str | None = None) -> dict[str, Any]:
-        """Returns what `stint why --json` prints. Raises NotFound."""
+        """Returns why a task does not run, or how it has ended, as `stint why
+        --json` prints it."""
 
         def look() -> dict[str, Any]:
             part = self._locate(group, id)
@@ -303,9 +317,10 @@ class Client:
                ended: bool = False, after: str | None = None,
                follow: bool = False, limit: int | None = None
                ) -> Iterator[dict[str, Any]]:
-        """Yields events, as `stint events --json`: all that are kept, or those
-        `after` an event's cursor. With `follow` it begins now by default, and
-        waits for more, also while Redis is away. See keep_events."""
+        """Yields events as `stint events --json` prints them: all that are
+        kept, or those behind the cursor `after`. With `follow`, it begins at
+        the present by default, and waits for more, even while Redis is away. A
+        group has events only after `keep_events`."""
         events = Events(self._link, group, id, ended,
                         after or ("$" if follow else "0"))
         return islice(events.read(follow), limit)
@@ -313,14 +328,14 @@ class Client:
     # ---- Workers and groups -------------------------------------------------
 
     def workers(self) -> _fleet.Rows:
-        """Returns what `stint workers --json` prints."""
+        """Returns all workers, as `stint workers --json` prints them."""
         return _fleet.workers(self._link)
 
     def command(self, verb: str, *, worker: str | None = None,
                 group: str | None = None, limit: int | None = None,
                 all: bool = False) -> _fleet.Rows:
-        """Tells workers to "disable", "resume", "terminate" or "kill", and
-        returns them. Raises NotFound if no live worker fits."""
+        """Sends "disable", "resume", "terminate" or "kill" to workers, and
+        returns those that got it. Raises NotFound if no live worker fits."""
         if not (worker or group or limit or all):
             raise Error("which workers? Pass worker, group, limit or all=True",
                         "INVALID")
@@ -332,15 +347,17 @@ class Client:
                 for name in sorted(self._link.groups_wanted(group))]
 
     def pause_group(self, group: str) -> None:
-        """Hands out no more of its tasks. Those that workers hold go on."""
+        """Gives no more tasks of the group to workers. The tasks that workers
+        already have go on."""
         _fleet.setting_change(self._link, "pause_group", group)
 
     def resume_group(self, group: str) -> None:
-        """Hands out its tasks again."""
+        """Lets workers take the tasks of a paused group again."""
         _fleet.setting_change(self._link, "resume_group", group)
 
     def keep_events(self, keep: int, *, group: str = "main") -> None:
-        """Keeps about so many entries of events. 0, the default: none."""
+        """Makes the group keep about `keep` entries of events. With 0, the
+        default, it keeps none."""
         _fleet.setting_change(self._link, "keep_events", group, str(keep))
         for part in self._link.parts([group])[1:]:  # trims their streams
             self._link.call("keep_events", part, str(keep))
@@ -351,20 +368,22 @@ class Client:
                   rate: int | None = None, per: float | None = None,
                   burst: int | None = None, waiting: int | None = None,
                   group: str = "main") -> None:
-        """Sets values of the limit NAME or NAME/KEY, as `stint limit` does:
-        `rate` tasks may start within `per` seconds. None keeps a value, and 0
-        means no limit."""
+        """Sets the limit NAME or NAME/KEY, as `stint limit` does. At most
+        `running` tasks run at once, `rate` start within `per` seconds, `burst`
+        of those start at once, and `waiting` wait. None keeps a setting, and 0
+        means no restriction."""
         limit_set(self._link, group, limit, limit_words(
             {"running": running, "rate": rate, "per": per, "burst": burst,
              "waiting": waiting}))
 
     def delete_limit(self, limit: str, *, group: str = "main") -> None:
-        """Deletes all that is set for the limit."""
+        """Removes all settings of the limit, which then lets all tasks
+        through."""
         limit_set(self._link, group, limit, [])
 
     def limits(self, limit: str | None = None, *,
                group: str = "main") -> Limits:
-        """Returns all limits that are set, or that one, as `stint limits
+        """Returns the named limit, or all that have settings, as `stint limits
         --json` prints them."""
         return limits_list(self._link, group, limit)
 
@@ -372,8 +391,9 @@ class Client:
 
     def wait(self, ids: str | Iterable[str], timeout: float | None = None, *,
              group: str | None = None) -> dict[str, str]:
-        """Waits until all tasks have ended and returns their end states.
-        Raises NotFound, and WaitTimeout with the ids that are left."""
+        """Waits until all tasks have ended, and returns their statuses by id.
+        After `timeout` seconds it raises WaitTimeout, with the ids that are
+        left."""
         wanted = [ids] if isinstance(ids, str) else list(ids)
         if _memory.active:
             _memory.active._wait(self, wanted, group, timeout)
@@ -456,42 +476,47 @@ class Client:
 
     def set_breaker(self, failures: int, window: float = 60, *,
                     group: str = "main") -> None:
-        """Holds the tasks of a function after so many failures with the same
-        error within `window` seconds. 0 failures: never."""
+        """Makes the breaker of a function open after this many `failures` with
+        the same error within `window` seconds. With 0 failures, breakers never
+        open."""
         call_parts(self._link, "set_breaker", group, str(failures),
                    "%.0f" % (window * 1000))
         self._link.register(group)
 
     def close_breaker(self, function: str, *, group: str = "main") -> None:
-        """Lets the held tasks of a function go, spread out."""
+        """Closes the breaker of a function, which then releases its tasks at a
+        growing rate."""
         call_parts(self._link, "close_breaker", group, function)
 
     def breakers(self, *, group: str = "main") -> dict[str, Any]:
-        """Returns failures, window, and the functions whose tasks are held."""
+        """Returns the settings of `set_breaker`, and the functions whose
+        breakers are open or closing."""
         return breakers_read(call_parts(self._link, "breakers", group))
 
     # ---- Batches ------------------------------------------------------------
 
     def batch(self, name: str) -> dict[str, Any]:
-        """Returns what `stint batch NAME --json` prints. Like the calls below
-        it raises NotFound."""
+        """Returns the counts of a batch, as `stint batch NAME --json` prints
+        them. All methods for batches raise NotFound if there is no such
+        batch."""
         return _batches.Batch(self._link, name).status()
 
     def close_batch(self, name: str) -> None:
-        """Lets only running tasks add more. It ends with its last task."""
+        """Closes a batch. Only running tasks can then add members, and the
+        batch ends with its last task."""
         _batches.Batch(self._link, name).change("close")
 
     def stop_batch(self, name: str) -> None:
-        """Lets nobody add more, and stops its tasks."""
+        """Stops all tasks of a batch, and lets nobody add members."""
         _batches.Batch(self._link, name).stop()
 
     def requeue_batch(self, name: str) -> None:
-        """Queues its FAILED and TIMEOUT tasks again."""
+        """Queues the FAILED and TIMEOUT tasks of a batch again."""
         _batches.Batch(self._link, name).requeue()
 
     def delete_batch(self, name: str) -> None:
-        """Stops it, and removes it with its tasks. Raises StateError if some
-        still run after ten seconds."""
+        """Stops a batch, and removes it with its tasks. Raises StateError if
+        some still run after ten seconds."""
         _batches.Batch(self._link, name).delete()
 
     # ---- Changing -----------------------------------------------------------
@@ -523,9 +548,8 @@ class Client:
         return word
 
     def stop_task(self, id: str, *, group: str | None = None) -> str:
-        """Stops a task. Returns "STOPPED", or "STOPPING" while its worker kills
-        it. Like the calls below it raises NotFound, and StateError if the
-        task's state does not allow it."""
+        """Stops a task. Returns "STOPPED", or "STOPPING" if it is running and
+        its worker has yet to end the run."""
         word = self._change("stop_task", group, id, ACTIONS["stop"].done_in)
         return "STOPPING" if word == "STOPPING" else "STOPPED"
 
@@ -533,8 +557,9 @@ class Client:
                      dependents: bool = False,
                      group: str | None = None) -> bool:
         """Queues an ended task again, due at once. `reset` sets its counters to
-        0. Returns True if its stop_time has passed: then it runs once and does
-        not repeat. `dependents`: also the tasks that failed because of it."""
+        0. `dependents` also requeues the tasks that failed because of it.
+        Returns True if its stop_time has passed, so that it runs once and does
+        not repeat."""
         once = self._change(
             "requeue_task", group, id, ACTIONS["requeue"].done_in,
             "1" if reset else "0", str(secrets.randbits(48))) == "ONCE"
@@ -548,8 +573,9 @@ class Client:
 
     def signal_task(self, id: str, data: Any = None, *, key: str | None = None,
                     group: str | None = None) -> str:
-        """Sends a signal. Returns "WOKEN"; "KEPT" for the task's next wait; or
-        "AGAIN": it has had a signal with this key."""
+        """Sends a signal to a task that runs in steps. Returns "WOKEN" if the
+        task was waiting for it, "KEPT" if the task keeps it for its next wait,
+        or "AGAIN" if the task has already had a signal with this `key`."""
         return self._change("signal_task", group, id, (),
                             secrets.token_hex(8) if key is None else key,
                             signal_encode(id, data))

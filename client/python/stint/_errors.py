@@ -6,8 +6,8 @@ from typing import Any
 
 
 class Error(Exception):
-    """A call failed. `code` is one of STINT_CODES in
-    client/include/stint/base.h."""
+    """A call has failed. `code` is a word such as "EXISTS" or "TIMEOUT".
+    STINT_CODES in the reference of C lists them all."""
 
     def __init__(self, text: str, code: str = "ERR") -> None:
         super().__init__(text)
@@ -16,8 +16,8 @@ class Error(Exception):
 
 class Refused(Error, ValueError):
     """A task is wrong and was not queued. `errors` has a sentence for each
-    wrong option. For queue_tasks `index` is the task's place in the list, and
-    `done` tells how many others are queued."""
+    wrong option. After `queue_tasks`, `index` is the task's place in the list,
+    and `done` says how many others are queued."""
 
     def __init__(self, errors: dict[str, str], code: str = "INVALID",
                  index: int = 0) -> None:
@@ -36,7 +36,7 @@ class NotFound(Error, LookupError):
 
 
 class StateError(Error):
-    """The task's state does not allow the change; the text names the state."""
+    """The task's status forbids the change. The text names the status."""
 
     def __init__(self, text: str) -> None:
         super().__init__(text, "STATE")
@@ -56,9 +56,9 @@ class WaitTimeout(Error, TimeoutError):
 
 
 class TaskFailed(Error):
-    """A task ended in another `status` than COMPLETED. `error` says why,
-    `traceback` is that of its last run or None, and `task` is its
-    task_status."""
+    """A task has ended with another `status` than COMPLETED. `error` says why.
+    `traceback` is that of its last run, or None. `task` is what `task_status`
+    returns for it."""
 
     def __init__(self, task: dict[str, Any]) -> None:
         self.task = task

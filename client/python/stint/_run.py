@@ -19,9 +19,10 @@ from ._step_value import state_copy
 
 
 class Cancelled(BaseException):
-    """Raised in a task that has to end; `reason` is timeout, stopped or
-    shutdown. `except Exception` does not catch it. Clean up and raise it again:
-    a few seconds later the process is killed."""
+    """Stint raises this in a function whose run has to end. `reason` is
+    "timeout", "stopped" or "shutdown". `except Exception` does not catch it. If
+    you catch it, clean up and raise it again, because the process is killed
+    after the grace period."""
 
     def __init__(self, reason: str) -> None:
         super().__init__(reason)
@@ -29,8 +30,9 @@ class Cancelled(BaseException):
 
 
 class Retry(Exception):
-    """Fails the run and sets when the next try starts: `after` so many seconds,
-    or at once. It adds no tries (retry_failed)."""
+    """Raise this to fail the run, and to start the next retry `after` that many
+    seconds, or at once. It adds no retries to those that retry_failed
+    allows."""
 
     def __init__(self, text: str = "", *, after: float = 0) -> None:
         if not (after >= 0 and math.isfinite(after)):
@@ -40,16 +42,18 @@ class Retry(Exception):
 
 
 class NoRetry(Exception):
-    """Fails the run without another try."""
+    """Raise this to fail the run with a final error, so that no retry
+    follows."""
 
     def __init__(self, text: str = "another try would not help") -> None:
         super().__init__(text)
 
 
 class Again(BaseException):
-    """Ends the run as CONTINUED: the task runs again `after` so many seconds,
-    with `state` (left out: it stays). With `signal` it runs when a signal
-    comes, and `after` is its deadline. `except Exception` does not catch it."""
+    """Raise this to end the run as CONTINUED. The task runs again `after` that
+    many seconds, with `state` as its saved state. Without `state`, it keeps the
+    present one. With `signal`, it continues as soon as it gets a signal, and
+    `after` is the deadline. `except Exception` does not catch it."""
 
     def __init__(self, *, after: float | None = None, state: Any = ...,
                  signal: bool = False) -> None:
@@ -67,39 +71,45 @@ NO_STEPS = "steps need a newer worker, or a function without collect"
 
 
 class Run:
-    """One execution of a task."""
+    """One execution of a task. `current_run()` returns it."""
 
     def __init__(self, frame: dict[str, Any],
                  send: Callable[[Run, dict[str, Any]], None]) -> None:
-        #: The task as programs get it on stdin.
+        #: The whole task, as a program gets it on its standard input.
         self.task: dict[str, Any] = frame["task"]
+        #: The id of this run.
         self.run_id: str = frame["run"]
+        #: The positional arguments, in their JSON form.
         self.args: list[Any] = self.task["args"]
+        #: The keyword arguments, in their JSON form.
         self.vars: dict[str, Any] = self.task["vars"]
+        #: The id of the task.
         self.id: str = self.task["id"]
+        #: The name of the task's function.
         self.function: str = self.task["function"]
+        #: The task's group. `group` is the same.
         self.group_name: str = self.task.get("group_name", "main")
         self.group = self.group_name
-        #: Grows with every run of the task. A store that keeps the highest
-        #: fence can refuse a run that was given up.
+        #: A number that grows with every run of the task. Store it with what
+        #: the run writes, and refuse writes that have a lower one.
         self.fence: int = self.task.get("fence", 0)
-        #: 1 for the first try.
+        #: The number of this attempt, which is 1 for the first.
         self.attempt: int = self.task.get("attempt", 1)
         #: What the on_queue hooks have added to the task.
         self.context: dict[str, Any] = self.task.get("context") or {}
-        #: What an earlier run left, or None.
+        #: The state that an earlier run has saved, or None.
         self.state: Any = self.task.get("step", {}).get("state")
-        #: Of the signal that began this step; None: none came.
+        #: The data of the signal that began this step, or None.
         self.signal_data: Any = self.task.get("step", {}).get("signal")
         self._has_steps = frame.get("steps") is True
         self._saving = threading.Lock()
         # True for each state that Redis has; False: no answer will come.
         self._saved: queue.SimpleQueue[bool] = queue.SimpleQueue()
-        #: When it times out: seconds since the epoch, by Redis's clock.
+        #: When the run times out, in seconds since the epoch by Redis's clock.
         self.deadline: float | None = None
         if isinstance(frame.get("deadline"), (int, float)):
             self.deadline = frame["deadline"] / 1000
-        #: timeout, stopped or shutdown once it has to end.
+        #: "timeout", "stopped" or "shutdown", once the run has to end.
         self.cancel_reason: str | None = None
         self._until: float | None = None
         if isinstance(frame.get("timeout"), (int, float)):
@@ -110,12 +120,12 @@ class Run:
         self._is_over = False
         self._error: BaseException | None = None  # that it was answered with
         self._started: set[weakref.ref[Any]] = set()  # see _leftovers.py
-        #: Of a call for many tasks: their runs.
+        #: With `collect`, the runs of all tasks in this call.
         self.runs = [Run(one, send) for one in frame.get("runs", ())]
 
     @functools.cached_property
     def parents(self) -> dict[str, Any]:
-        """Status and result of the tasks it depends on, by id. Raises Error if
+        """The status and the result of each parent, by its id. Raises Error if
         the worker could not get them."""
         parents: dict[str, Any] | str = self.task.get("parents") or {}
         if isinstance(parents, str):
@@ -123,24 +133,25 @@ class Run:
         return parents
 
     def answer(self, value: Any = None) -> None:
-        """Ends one run of a function that collects: with a result, or failed
-        with an exception. The first answer stands, whatever the function does
-        later."""
+        """Ends one run of a function with `collect`. Pass its result, or an
+        exception to fail it. The first answer counts, whatever the function
+        does later."""
         self._send(self, {"type": "answer", "value": value})
 
     def is_cancelled(self) -> bool:
+        """Returns True once the run has to end."""
         return self.cancel_reason is not None
 
     def time_left(self) -> float | None:
-        """Returns the seconds until it times out, by this host's clock."""
+        """Returns the seconds until the run times out, by this host's clock."""
         if self._until is None:
             return None
         return max(0.0, self._until - time.monotonic())
 
     def progress(self, percent: float | None = None,
                  text: str | None = None) -> None:
-        """Tells people how far the task is. Any thread may call it; it does
-        nothing once the run is over."""
+        """Reports how far the run is, for the dashboard and `task_status`. Any
+        thread may call it. It does nothing once the run is over."""
         frame: dict[str, Any] = {"type": "progress"}
         if percent is not None:
             frame["percent"] = percent
@@ -161,12 +172,12 @@ class Run:
             return False
 
     async def asave(self, state: Any) -> bool:
-        """As `save`, but other runs go on meanwhile."""
+        """The same as `save`, for asyncio. Other runs go on meanwhile."""
         return await asyncio.to_thread(self.save, state)
 
     def log(self, text: str) -> None:
-        """Adds a line to the run's output. A text with `!clear!` drops all
-        before it."""
+        """Adds a line to the run's output. If the text contains `!clear!`, all
+        earlier output is dropped."""
         self._send(self, {"type": "output", "text": "%s\n" % text})
 
 

@@ -23,15 +23,16 @@ class Collect(_Tasks, total=False):
 
 
 class Settings(Options, total=False):
-    """The options of @task."""
+    """What @task takes besides the options of a task."""
 
-    #: Only these exceptions get another try. Retry and timeouts always do.
+    #: Only these exceptions are retried. Retry and timeouts always are.
     retry_on: type[BaseException] | Errors | None
-    #: Seconds between a cancel and the kill.
+    #: The seconds from cancelling a run to killing its process.
     grace: float | timedelta | None
-    #: The process is replaced after so many runs of the function,
+    #: The process is replaced after this many runs of the function.
     max_tasks: int | None
-    #: or if it has more memory after one: bytes, or a text such as "512M".
+    #: The process is replaced if it uses more memory than this after a run.
+    #: Pass bytes, or a text such as "512M".
     max_rss: int | str | None
 
 

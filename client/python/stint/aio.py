@@ -73,8 +73,9 @@ def _iterated(method: Callable[Concatenate[_Sync, P], Iterator[T]]
 
 
 class Client:
-    """Takes the arguments of stint.Client, or a redis.asyncio.Redis. A call
-    that is cancelled may have succeeded."""
+    """The client for asyncio. It has all methods of stint.Client: await them,
+    or use `async for` with those that yield. It takes the same arguments, or a
+    redis.asyncio.Redis. A call that you cancel may have succeeded."""
 
     def __init__(self, redis: Any = None, *, namespace: str | None = None,
                  timeout: float = 10, library: str | None = None) -> None:

@@ -20,7 +20,8 @@ _BAGGAGE_MAX = 2048  # characters; the context has little room
 
 
 class StintIntegration(Integration):  # type: ignore[misc]
-    """For sentry-sdk 2 and later."""
+    """Reports each failed run to Sentry. Pass it to `sentry_sdk.init` in
+    `integrations`. It needs sentry-sdk 2 or later."""
 
     identifier = "stint"
 
