@@ -456,6 +456,7 @@ set(system_tests
   test_hung_primary
   test_headers
   test_herd
+  test_guides
   test_http_doc
   test_idle
   test_idle_calls
@@ -509,7 +510,6 @@ set(system_tests
   test_rotation
   test_runbooks
   test_sbom
-  test_scheduling_doc
   test_seal
   test_sentinel
   test_spool
@@ -714,6 +714,13 @@ if(PYTHON_PROGRAM AND NODE_PROGRAM)
   set_tests_properties(python/test_testing node/testing PROPERTIES
     LABELS plain SKIP_RETURN_CODE 77
     ENVIRONMENT "PYTHONPATH=${PROJECT_SOURCE_DIR}/client/python;NODE_PATH=/usr/share/nodejs;STINT_LIBRARY=${PROJECT_BINARY_DIR}/lua/library.lua")
+  foreach(language python node) # the tutorial has a step that uses testing()
+    add_test(NAME system/test_tutorial_${language} COMMAND ${guard} ${BASH_PROGRAM}
+             ${CMAKE_CURRENT_SOURCE_DIR}/system/test_tutorial.sh ${language})
+    set_tests_properties(system/test_tutorial_${language} PROPERTIES
+      LABELS "system;plain" SKIP_RETURN_CODE 77
+      ENVIRONMENT "STINT=$<TARGET_FILE:stint-cli>;PYTHON=${PYTHON_PROGRAM}")
+  endforeach()
 endif()
 
 # ---- install: the packages of pip and npm --------------------------------------
@@ -750,7 +757,7 @@ foreach(name format tidy shell)
     LABELS "lint;plain" SKIP_RETURN_CODE 77)
 endforeach()
 if(PYTHON_PROGRAM)
-  foreach(name layers limits luacheck rules)
+  foreach(name layers limits links luacheck rules)
     add_test(NAME lint/${name} COMMAND ${PYTHON_PROGRAM}
              ${CMAKE_CURRENT_SOURCE_DIR}/lint/${name}.py ${PROJECT_SOURCE_DIR})
     set_tests_properties(lint/${name} PROPERTIES LABELS lint)
@@ -770,14 +777,14 @@ endforeach()
 
 # ---- Tests that show a sanitizer nothing new ----------------------------------
 
-set(plain_tests lint/layers lint/limits lint/luacheck lint/rules system/test_clock
+set(plain_tests lint/layers lint/limits lint/links lint/luacheck lint/rules system/test_clock
   system/test_acl system/test_completion system/test_guard system/test_headers
   system/test_fast_paths system/test_linker system/test_lua_json
   system/test_install_clients system/test_operations_doc system/test_runbooks
   system/test_subproject system/test_brevity system/test_recipes
   system/test_nestjs system/test_node_libraries
   system/test_man system/test_packages system/test_reproducible
-  system/test_sbom system/test_scheduling_doc system/test_symbols
+  system/test_sbom system/test_guides system/test_symbols
   system/test_failover system/test_golden system/test_redis_disk
   system/test_redis_life system/test_redis_settings system/test_replica
   system/test_reshard system/test_reshard_clients system/test_hung_primary

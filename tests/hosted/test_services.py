@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 """Tasks, a worker, doctor and the broker on each imitation, in C, Python and
-Node.js. docs/hosted.md makes its promises from these tests."""
+Node.js. docs/guides/hosted-redis.md makes its promises from these tests."""
 import os
 import time
 

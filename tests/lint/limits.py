@@ -9,9 +9,10 @@ import sys
 FILES = ("core/bounds.h", "broker/http/http_limits.h")
 PAGE = "docs/limits.md"
 HEAD = """\
-# Limits
+# Maximum sizes and counts
 
-Stint refuses what is beyond a limit and names the limit. `tests/lint/limits.py` makes this page from the source.
+Stint refuses input that exceeds one of these numbers, and its error names the number. For the rules with which you restrict your own tasks, see
+[limits for customers](guides/limits.md). `tests/lint/limits.py` makes this page from the source.
 """  # noqa: E501
 DEFINE = re.compile(r"#define ([A-Z_]+) +((?:[^/\n]|/(?!\*))+?) *"
                     r"(?:/\*(.*?)\*/)?\n", re.S)
@@ -75,7 +76,7 @@ def page(root):
     for file in FILES:
         for title, table in rows((root / file).read_text()):
             out.append(f"\n## {title[0].upper()}{title[1:]}\n\n"
-                       "| what | limit |\n|---|--:|\n")
+                       "| what | maximum |\n|---|--:|\n")
             out += [f"| {what} | {limit} |\n" for what, limit in table]
     return "".join(out)
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* set_breaker: what docs/scheduling.md promises of circuit breakers. */
+/* set_breaker: what docs/guides/retries.md promises of circuit breakers. */
 #include "rules.h"
 
 #define DOWN       "FAILED #aa @f"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* set_limit: what docs/scheduling.md promises of limits. */
+/* set_limit: what docs/guides/limits.md promises of limits. */
 #include "rules.h"
 
 /* Reports a task of w1, and has it ask for n more; their ids. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* A plain model of limits and their order, as docs/scheduling.md has them. It knows
+/* A plain model of limits and their order, as docs/guides/limits.md has them. It knows
  * no lines, tickets or gates: it compares each task with each other one. After every
  * call, the scripts must agree with it in both directions:
  * - A task that got its slots was allowed to.

@@ -12,6 +12,31 @@ doc_start() { # PAGE
     commands=0
 }
 
+# Lets the pages use the clients of this checkout. $PYTHON has redis-py.
+doc_clients() {
+    local client=$here/../../client
+    mkdir -p "$tmp/site" "$tmp/node_modules"
+    cp -r "$client/python/stint" "$tmp/site" # a copy, where Python may cache code
+    ln -s "$client/node" "$tmp/node_modules/stint"
+    ln -s "${PYTHON:-/usr/bin/python3}" "$tmp/bin/python3"
+    STINT_LIBRARY=$(dirname "$STINT")/lua/library.lua
+    export STINT_LIBRARY STINT_PYTHON=$tmp/bin/python3
+    export PYTHONPATH=$tmp/site:${PYTHONPATH:-} NODE_PATH=/usr/share/nodejs:${NODE_PATH:-}
+}
+
+# Ends what the page has started in the background, the last one first.
+doc_stop() {
+    local i pid
+    for ((i = ${#pids[@]} - 1; i >= 0; i--)); do
+        pid=${pids[i]}
+        if jobs -p | grep -qx "$pid"; then
+            kill "$pid"
+            ended "$pid" 10
+        fi
+    done
+    pids=()
+}
+
 compare() { # command, expected, got: line by line
     local -a want got
     mapfile -t want <<<"$2"
@@ -44,7 +69,7 @@ run() { # command, expected; the pid of what goes on behind is $doc_worker
         if [[ $1 == *'>broker.url'* ]]; then
             until_true 10 "the broker listens" test -s broker.url
         else
-            sleep 0.5
+            sleep "${doc_pause:-0.5}"
         fi
         return
     fi
@@ -57,8 +82,8 @@ doc_run() {
     while IFS= read -r line; do
         case "$block:$line" in
         ':<!-- file: '*) file=${line#<!-- file: } file=${file% -->} ;;
-        ':```json' | ':```csv' | ':```sh') [ -n "$file" ] && block='file' && : >"$file" ;;
         ':```console') block=console ;;
+        ':```'?*) [ -n "$file" ] && block='file' && install -D -m 644 /dev/null "$file" ;;
         'file:```') block='' file='' ;;
         'console:```')
             run "$command" "$expected"

@@ -99,7 +99,7 @@ C
 examples=$here/../../docs/examples
 sed '1,/^\.Sh EXAMPLES/d' "$examples/../libstint.3" |
     sed '1,/^\.Bd/d; /^\.Ed/,$d; s/\\e/\\/g' >"$tmp/manual.c"
-sed -n '/^```c$/,/^```$/p' "$examples/../testing.md" | sed '1d;$d' \
+sed -n '/^```c$/,/^```$/p' "$examples/../guides/testing.md" | sed '1d;$d' \
     >"$tmp/testing.c"
 for file in "$examples"/*.c "$examples"/*/*.c "$tmp"/{manual,testing}.c; do
     grep -q '#include <stint/' "$file" || [ "${file##*/}" = count.c ] ||

@@ -73,7 +73,8 @@ equal "nor other commands" "" \
 
 # ---- libstint(3) -----------------------------------------------------------
 
-sed -n 's/^\.It Fn //p' "$docs/libstint.3" | LC_ALL=C sort >"$tmp/functions"
+sed -n 's/^\.It Ft .* Fn \([a-z_]*\) ".*/\1/p' "$docs/libstint.3" |
+    LC_ALL=C sort >"$tmp/functions"
 equal "libstint.3 has what is exported, once" "" \
     "$(diff "$here/../../client/stint.sym" "$tmp/functions")"
 

@@ -152,9 +152,9 @@ equal "its worker" 0 "$ended_status"
 exits "the task is COMPLETED" 0 "$STINT" wait "$id" --timeout 120
 contains "with its output" e3b0c44298fc1c14 \
     "$("$STINT" task-status --output "$id")"
-# The testing mode, as docs/testing.md has it.
+# The testing mode, as docs/guides/testing.md has it.
 if [ -e "${so%/*}/libstint-memory.so" ]; then
-    sed -n '/^```c$/,/^```$/p' "$here/../../docs/testing.md" | sed '1d;$d' \
+    sed -n '/^```c$/,/^```$/p' "$here/../../docs/guides/testing.md" | sed '1d;$d' \
         >"$tmp/shop_test.c"
     cc -o "$tmp/shop_test" "$tmp/shop_test.c" -I"$usr/include" \
         -L"${so%/*}" -lstint || fail "a program with libstint-dev"

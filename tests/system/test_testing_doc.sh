@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# The example of docs/testing.md compiles, runs, and prints what stands there.
+# The example of docs/guides/testing.md compiles, runs, and prints what stands there.
 . "$(dirname "$0")/lib.sh"
 
 library=$(dirname "$STINT")
-doc=$here/../../docs/testing.md
+doc=$here/../../docs/guides/testing.md
 cd "$tmp" || fail "no directory"
 sed -n '/^```c$/,/^```$/p' "$doc" | sed '1d;$d' >shop_test.c
 grep -q stint_testing_run_until shop_test.c || fail "no example in $doc"

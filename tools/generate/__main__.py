@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: MIT
-"""Writes the files that are generated from schema/*.toml.
+"""Writes the files that are generated from schema/*.toml, and the reference
+that is generated from headers, docstrings and man pages.
 
-Run `python3 tools/generate` after you change the schema, and commit what it
+Run `python3 tools/generate` after you change one of these, and commit what it
 writes. With --check it writes nothing, and fails if a file is stale.
 It needs Python 3.11, and nothing but the standard library."""
 import argparse
@@ -16,11 +17,12 @@ from source import SchemaError, Source
 def render(source: Source, outputs: list[Output]) -> dict[str, str]:
     """Returns the whole text that each file must have, by its path."""
     files: dict[str, str] = {}
+    source = Source(source.root, drafts=files)
     for output in outputs:
         if output.region is None:
             files[output.path] = output.whole_file(source)
         else:
-            old = files.get(output.path) or source.text(output.path)
+            old = source.text(output.path)
             files[output.path] = output.with_region(source, old)
     return files
 

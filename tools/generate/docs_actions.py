@@ -29,11 +29,6 @@ def commands(source: Source) -> str:
             f'.Bl -tag -width Ds\n{items}.El\n')
 
 
-def functions(source: Source) -> str:
-    return ''.join(f'.It Fn stint_{action.verb}\n{action.summary}\n'
-                   for action in actions.plain(source))
-
-
 def table(source: Source) -> str:
     return '\n' + prose.table(
         ['command', 'action', 'for tasks that are', 'effect'],

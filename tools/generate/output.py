@@ -27,12 +27,13 @@ class Output:
     path: str
     write: Callable[[Source], str]
     region: str | None = None
+    origin: str = 'schema/'  # what the head tells the reader to edit instead
 
     def whole_file(self, source: Source) -> str:
         suffix = pathlib.PurePath(self.path).suffix
         if suffix not in COMMENTS:
             return self.write(source)
-        head = ['Generated from schema/ by tools/generate. Do not edit.']
+        head = [f'Generated from {self.origin} by tools/generate. Do not edit.']
         if suffix != '.md':
             head.insert(0, 'SPDX-License-Identifier: MIT')
         comment = ''.join(COMMENTS[suffix] % line + '\n' for line in head)

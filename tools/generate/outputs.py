@@ -9,7 +9,11 @@ import c_verbs
 import cli_actions
 import cli_options
 import docs_actions
+import docs_c
+import docs_man
+import docs_node
 import docs_options
+import docs_python
 import docs_verbs
 import http_actions
 import lua_fields
@@ -78,8 +82,20 @@ OUTPUTS: list[Output] = [
     Output('client/node/index.d.cts', node_actions.names, 'action-names'),
     Output('docs/stint.1', docs_actions.synopsis, 'action-synopsis'),
     Output('docs/stint.1', docs_actions.commands, 'actions'),
-    Output('docs/libstint.3', docs_actions.functions, 'actions'),
-    Output('docs/scheduling.md', docs_actions.table, 'actions'),
+    Output('docs/guides/changing.md', docs_actions.table, 'actions'),
     Output('core/redis/script.h', c_verbs.positions, 'positions'),
     Output(openapi.PATH, openapi.write),
+
+    # The reference. It comes last, because it reads files that are generated:
+    Output('docs/libstint.3', docs_c.man_conventions, 'conventions'),
+    Output('docs/libstint.3', docs_c.man_functions, 'functions'),
+    Output('docs/reference/c.md', docs_c.page, origin='client/include/stint/'),
+    Output('docs/reference/python.md', docs_python.write,
+           origin='the docstrings in client/python/stint/'),
+    Output('docs/reference/node.md', docs_node.write,
+           origin='client/node/*.d.cts'),
+    Output('docs/reference/commands.md', docs_man.commands,
+           origin='docs/stint.1'),
+    Output('docs/reference/worker.md', docs_man.configuration,
+           origin='docs/stint-worker.json.5'),
 ]

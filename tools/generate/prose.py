@@ -46,3 +46,15 @@ def table(head: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
              + ' |\n' for row in [head, *rows]]
     lines.insert(1, '|---' * len(head) + '|\n')
     return ''.join(lines)
+
+
+def links(headings: Iterable[str]) -> str:
+    """Returns a line with a link to each of these headings of one page."""
+    anchors: list[str] = []
+    out = []
+    for heading in headings:
+        anchor = re.sub(r'[^\w -]', '', heading.lower()).replace(' ', '-')
+        twins = anchors.count(anchor)  # such as `task` and `Task`
+        anchors.append(anchor)
+        out.append(f'[{heading}](#{anchor}{f"-{twins}" if twins else ""})')
+    return ', '.join(out) + '\n'

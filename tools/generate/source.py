@@ -15,10 +15,14 @@ class SchemaError(Exception):
 
 @dataclasses.dataclass(frozen=True)
 class Source:
-    """A checkout of the project."""
+    """A checkout of the project. `drafts` has the new text of the files that
+    this run has generated so far, since some outputs are made from others."""
     root: pathlib.Path
+    drafts: dict[str, str] = dataclasses.field(default_factory=dict)
 
     def text(self, path: str) -> str:
+        if path in self.drafts:
+            return self.drafts[path]
         return (self.root / path).read_text(encoding='utf-8')
 
     def toml(self, name: str) -> dict[str, Any]:

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Runs tasks inside an application's test (docs/testing.md). It uses no timers,
+// Runs tasks inside an application's test (docs/guides/testing.md). It uses no timers,
 // so the test may fake them.
 import {AsyncLocalStorage} from 'node:async_hooks';
 

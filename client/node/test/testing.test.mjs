@@ -105,6 +105,6 @@ test('collect', async () => {
 });
 
 test('the manual', async () => {
-    const [, code] = /```js\n(.*?)```/s.exec(read('docs/testing.md'));
+    const [, code] = /```js\n(.*?)```/s.exec(read('docs/guides/testing.md'));
     await new play.constructor('assert', 'task', 'testing', code)(assert, task, testing);
 });

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Runs tasks inside an application's test (docs/testing.md)."""
+"""Runs tasks inside an application's test (docs/guides/testing.md)."""
 from __future__ import annotations
 
 import asyncio
@@ -96,7 +96,8 @@ def _last_frame(held: list[Held], set_up: contextvars.Context,
 
 
 class Testing:
-    """An empty queue in memory, with a worker and a clock."""
+    """An empty queue in memory, with a worker and a clock. `testing()` makes
+    it."""
 
     __test__ = False  # pytest collects by name
 
@@ -120,12 +121,13 @@ class Testing:
         return EPOCH + timedelta(milliseconds=self._now_ms())
 
     def run(self) -> int:
-        """Runs what is due, and what that queues. Returns how many runs."""
+        """Runs the tasks that are due, and those that they queue. Returns the
+        number of runs."""
         return self.advance(0)
 
     def advance(self, to: float | timedelta | datetime | str) -> int:
-        """Moves the clock by seconds or to a time, and runs each task when it
-        is due. Returns how many runs."""
+        """Moves the clock by a number of seconds or to a time, and runs each
+        task when it is due. Returns the number of runs."""
         return self._work(self._ms(to))
 
     def skip(self, to: float | timedelta | datetime | str) -> None:

@@ -163,7 +163,7 @@ class Applications(unittest.TestCase):
 
     def test_the_manual_with_pytest(self):
         code = re.search("```python\n(.*?)```",
-                         (ROOT / "docs/testing.md").read_text(), re.S)[1]
+                         (ROOT / "docs/guides/testing.md").read_text(), re.S)[1]
         with tempfile.TemporaryDirectory() as folder:
             Path(folder, "test_add.py").write_text(code)
             subprocess.run([sys.executable, "-m", "pytest", "-q", "-p",
