@@ -36,7 +36,7 @@ struct stint_breaker {
     const char *function;
     /* 1 if it is open. 0 if it is closing, and releases more and more tasks. */
     int is_open;
-    /* When it opened, by Redis's clock. */
+    /* When it opened or began to close, by Redis's clock. */
     int64_t since_ms;
     /* When the next task may start. */
     int64_t next_ms;
