@@ -47,6 +47,7 @@ set(unit_tests
   test_reaper
   test_releases
   test_reply_arena
+  test_sentence
   test_slots
   test_spool_format
   test_task

@@ -56,23 +56,31 @@ static void words_add(char *text, const redisReply *r)
         snprintf(text + used, WORDS_MAX - used, "%s%s", blank, r->str);
 }
 
+static void list_add(char *text, const redisReply *r)
+{
+    strcat(text, "[");
+    for (size_t i = 0; i < r->elements; i++) {
+        const redisReply *one = r->element[i];
+        assert_true(strlen(text) + one->len + 64 < WORDS_MAX);
+        strcat(text, i ? "," : "");
+        if (one->type == REDIS_REPLY_ARRAY)
+            list_add(text, one);
+        else
+            strcat(text, one->str);
+    }
+    strcat(text, "]");
+}
+
 /* With the lists in it, each in brackets. */
 static void words_add_all(char *text, const redisReply *r)
 {
-    const char *blank = *text ? " " : "";
-    char *end = text + strlen(text);
-
     if (r->type != REDIS_REPLY_ARRAY) {
         words_add(text, r);
         return;
     }
-    snprintf(end, WORDS_MAX - (size_t)(end - text), "%s[", blank);
-    for (size_t i = 0; i < r->elements; i++) {
-        assert_true(strlen(text) + r->element[i]->len + 64 < WORDS_MAX);
-        snprintf(text + strlen(text), WORDS_MAX - strlen(text), "%s%s",
-                 i ? "," : "", r->element[i]->str);
-    }
-    strcat(text, "]");
+    assert_true(strlen(text) + 64 < WORDS_MAX);
+    strcat(text, *text ? " " : "");
+    list_add(text, r);
 }
 
 /* Frees the reply. */

@@ -27,6 +27,7 @@ MORE = {
     "requeue_task": ["failed-1 1 7 'all hold' main/queued-1"],
     "edit_task": ["queued-1 old 7 0 +0 '' '' {}"],
     "task_status": ["there queued-1", "'runs 0' failed-1", "3 failed-1"],
+    "why": ["limited-2", "missing-1", "queued-1 reasons"],
     "stats": ["dormant"],
     "set_parts": ["settings", "close t1 2 2"],
     "limits": ["unset", "0 one"],
@@ -152,6 +153,23 @@ def verb_faults(redis, verb, flags):
         yield from call_faults(redis, verb, arguments, may_refuse=True)
 
 
+def reason_faults():
+    """Holds the reasons that the script gives against their sentences."""
+    sentences = Source(ROOT).toml("reasons")
+    text = (ROOT / "lua/explaining/reasons.lua").read_text()
+    given = dict(re.findall(r"say\(e, '(\w+)'(?:, (\{.*?\}))?\)", text, re.S))
+    known = {"group", "outcome", "troubled_worker", "trouble"}
+    for name, sentence in sentences.items():
+        if name.startswith(("lack_", "doing_", "parent_", "unknown_")):
+            continue
+        if name not in given:
+            yield f"why never gives the reason {name}"
+        elif set(re.findall(r"(\w+) = ", given.pop(name))) != set(
+                re.findall(r"\{(\w+)", sentence)) - known:
+            yield f"why gives {name} other values than its sentence has"
+    yield from (f"the reason {name} has no sentence" for name in given)
+
+
 def check_matching():
     form = pattern.parse("'OK' n:number [a b:X|Y]... [l:list]")
     for values in (["OK", "1"], ["OK", "-1", "", "X", "a", "Y", []]):
@@ -172,6 +190,7 @@ def main():
               for name in flags.keys() ^ VERBS.keys()]
     faults += [f"{name}: {fault}" for name in VERBS if name in flags
                for fault in verb_faults(redis, VERBS[name], flags[name])]
+    faults += reason_faults()
     print(*faults, f"{len(VERBS)} verbs, {len(faults)} faults", sep="\n")
     return bool(faults)
 

@@ -24,6 +24,7 @@ import openapi
 import python_actions
 import python_options
 import python_verbs
+import reasons
 import web_actions
 import web_options
 from output import Output
@@ -84,6 +85,9 @@ OUTPUTS: list[Output] = [
     Output('docs/stint.1', docs_actions.commands, 'actions'),
     Output('docs/guides/changing.md', docs_actions.table, 'actions'),
     Output('core/redis/script.h', c_verbs.positions, 'positions'),
+    Output('client/lib/diagnose/sentences.c', reasons.for_c),
+    Output('client/python/stint/_sentences.py', reasons.for_python),
+    Output('client/node/lib/sentences.js', reasons.for_node),
     Output(openapi.PATH, openapi.write),
 
     # The reference. It comes last, because it reads files that are generated:

@@ -10,4 +10,6 @@ target_sources(stintcore PRIVATE
   fsck_batches.c
   fsck_keys.c
   repair.c
+  sentence.c
+  sentences.c
   why.c)

@@ -1,89 +1,46 @@
 /* SPDX-License-Identifier: MIT */
-/* Why a task does not run, or what became of it: what the rules know (one
- * call), what the workers' records know (another), said in plain sentences,
- * the decisive one first. */
-#include <errno.h>
+/* stint_why. The script why chooses the reasons. This file tells it about the
+ * workers, looks up what it cannot see in its own group, and joins the sentences
+ * of schema/reasons.toml. */
 #include <hiredis/hiredis.h>
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "err.h"
-#include "groups/breakers.h"
 #include "handle/missing.h"
 #include "handle/parts.h"
 #include "look/status.h"
 #include "redis/part.h"
-#include "text/time_text.h"
+#include "sentence.h"
 
-#define PARENTS_NAMED 5
-
-/* What is known. Texts are borrowed from the reply. */
-struct explaining {
-    stint *s;
-    const char *group, *id;
-    const char *part;             /* of the group */
-    struct stint_breaker breaker; /* of its function; size 0: none */
-    struct task_state st;
-    char function[STINT_NAME_LEN + 1];
-    int64_t now_ms, due_ms;
-    int64_t ended;         /* tasks of the group in the last minute */
-    int64_t live, resting; /* workers of the group */
-    int64_t retry;         /* how many there may be; -1: without end */
-    int64_t paused_ms;     /* since when its group is; 0: it is not */
-    const struct redisReply *parents;
-    const char *other, *doing; /* the task that it waits for at its limit */
-    const char *unset;         /* a limit of its own without settings */
-    const char *limit,
-        *lack;       /* it waits for that limit, "": for none; what that
-                                 lacks: running, rate or order */
-    int64_t room_ms; /* when it has room; 0: nobody knows */
-    /* from the records of the group's live workers: */
-    int64_t knowing, knowing_active;       /* that have the function */
-    int64_t slots, busy;                   /* of the latter */
-    int64_t troubled;                      /* that have trouble */
-    char troubled_one[STINT_NAME_LEN + 1]; /* the first of these by name */
-    char trouble[sizeof(((struct stint_why *)0)->reason)]; /* and what it is */
-    int lacks_zone; /* a worker has released it for its time zone */
-    int holder_is_dead;
-    int is_blind; /* there are none: that part of the cluster is missing */
-    struct stint_why *why;
+enum {
+    REASON_CAP = sizeof(((struct stint_why *)0)->reason),
+    REF_CAP = STINT_NAME_LEN + STINT_ID_LEN + 16,
+    PARENTS_MAX = 20, /* that one reason names */
+    VALUES_MAX = 8    /* of one reason */
 };
 
-/* ---- Saying it ----------------------------------------------------------- */
+/* What the records of the group's live workers say. */
+struct fleet {
+    const char *group, *function, *holder; /* the script asks about these */
+    int is_missing;  /* the node of the cluster with the records is away */
+    int holder_died; /* the worker that has the task */
+    int64_t knowing; /* workers that have the function */
+    int64_t active, slots, busy; /* those of them that take tasks */
+    int64_t troubled;
+    char troubled_worker[STINT_NAME_LEN + 1]; /* the first by name */
+    char trouble[REASON_CAP];
+};
 
-static void say(struct explaining *e, const char *fmt, ...)
-    __attribute__((format(printf, 2, 3)));
-
-/* Adds a sentence; what has no room is cut between characters. */
-static void say(struct explaining *e, const char *fmt, ...)
-{
-    char *text = e->why->reason;
-    size_t cap = sizeof(e->why->reason), len = strlen(text);
-    va_list ap;
-    if (len > 0 && len + 1 < cap) {
-        text[len++] = ' ';
-        text[len] = '\0';
-    }
-    va_start(ap, fmt);
-    int n = vsnprintf(text + len, cap - len, fmt, ap);
-    va_end(ap);
-    if (n < 0 || (size_t)n < cap - len)
-        return;
-    len = cap - 1; /* no byte of a character that is not all there */
-    while (len > 0 && ((unsigned char)text[len - 1] & 0xc0) == 0x80)
-        len--;
-    if (len > 0 && (unsigned char)text[len - 1] >= 0xc0)
-        len--;
-    text[len] = '\0';
-}
-
-static const char *plural(int64_t n)
-{
-    return n == 1 ? "" : "s";
-}
+struct explaining {
+    stint *s;
+    const char *id;
+    group_name group, part;
+    struct fleet fleet;
+    char outcome[REASON_CAP]; /* ends the sentence about an ended task */
+};
 
 /* ---- The workers --------------------------------------------------------- */
 
@@ -100,491 +57,245 @@ static int names_have(const char *names, const char *name)
     return 0;
 }
 
-static void troubles_note(struct explaining *e,
-                          const struct stint_worker_status *w)
+static void troubles_note(struct fleet *f, const struct stint_worker_status *w)
 {
     size_t len = 0;
     if (w->n_troubles == 0 ||
-        (e->troubled++ > 0 && strcmp(w->name, e->troubled_one) > 0))
+        (f->troubled++ > 0 && strcmp(w->name, f->troubled_worker) > 0))
         return;
-    snprintf(e->troubled_one, sizeof(e->troubled_one), "%s", w->name);
-    for (int64_t i = 0; i < w->n_troubles && len < sizeof(e->trouble); i++)
-        len += (size_t)snprintf(e->trouble + len, sizeof(e->trouble) - len,
+    snprintf(f->troubled_worker, sizeof(f->troubled_worker), "%s", w->name);
+    for (int64_t i = 0; i < w->n_troubles && len < sizeof(f->trouble); i++)
+        len += (size_t)snprintf(f->trouble + len, sizeof(f->trouble) - len,
                                 "%s%s", i > 0 ? "; " : "", w->troubles[i]);
 }
 
-static void why_troubles(struct explaining *e)
+static int worker_count(const struct stint_worker_status *w, void *arg)
 {
-    if (e->troubled > 0)
-        say(e, "Worker %s has trouble: %s.", e->troubled_one, e->trouble);
-    if (e->troubled > 1)
-        say(e, "In all, %" PRId64 " workers of group %s have trouble.",
-            e->troubled, e->group);
-}
-
-static int why_on_worker(const struct stint_worker_status *w, void *arg)
-{
-    struct explaining *e = arg;
-    int dead = strcmp(w->status, "DEAD") == 0;
-    if (dead && strcmp(w->name, e->st.worker) == 0)
-        e->holder_is_dead = 1;
-    if (dead || !names_have(w->groups, e->group))
+    struct fleet *f = arg;
+    int is_dead = strcmp(w->status, "DEAD") == 0;
+    if (is_dead && strcmp(w->name, f->holder) == 0)
+        f->holder_died = 1;
+    if (is_dead || !names_have(w->groups, f->group))
         return 0;
-    troubles_note(e, w); /* a trouble may be why it lacks the function */
-    if (!names_have(w->functions, e->function))
+    troubles_note(f, w); /* a trouble may be why it lacks the function */
+    if (!names_have(w->functions, f->function))
         return 0;
-    e->knowing++;
+    f->knowing++;
     if (strcmp(w->status, "ACTIVE") == 0) {
-        e->knowing_active++;
-        e->slots += w->concurrency;
-        e->busy += w->running;
+        f->active++;
+        f->slots += w->concurrency;
+        f->busy += w->running;
     }
     return 0;
 }
 
-/* Who could run it? 1: somebody; otherwise it is said who is missing. */
-static int why_workers(struct explaining *e)
+/* If a cluster lacks the node with the workers, the other reasons still count. */
+static int fleet_read(stint *s, struct fleet *f, struct stint_err *err)
 {
-    if (e->live == 0)
-        say(e, "No live worker serves group %s.", e->group);
-    else if (e->resting >= e->live && e->live == 1)
-        say(e, "The only worker of group %s is disabled.", e->group);
-    else if (e->resting >= e->live)
-        say(e, "All %" PRId64 " workers of group %s are disabled.", e->live,
-            e->group);
-    else if (e->is_blind)
-        say(e,
-            "What its %" PRId64 " worker%s can run is not known: the part of "
-            "the cluster with the workers is missing.",
-            e->live, plural(e->live));
-    else if (e->knowing == 0)
-        say(e, "No live worker of group %s knows function %s.", e->group,
-            e->function);
-    else if (e->knowing_active == 0)
-        say(e,
-            "Every worker of group %s that knows function %s is disabled or "
-            "about to leave.",
-            e->group, e->function);
-    else
-        return 1;
-    return 0;
+    struct missing m;
+    struct stint_err away = {0};
+    missing_init(&m, s, 1);
+    int rc = stint_workers(s, worker_count, f, err);
+    rc = missing_note(&m, "fleet", rc, err);
+    f->is_missing = missing_end(&m, 0, &away) < 0;
+    return rc;
 }
 
-/* ---- QUEUED -------------------------------------------------------------- */
+/* ---- Asking the script --------------------------------------------------- */
 
-/* The status of a parent, GROUP/ID. */
-static void parent_status(struct explaining *e, const char *ref,
-                          char status[static 12])
+/* f: NULL in the first call. */
+static struct redisReply *why_call(const struct explaining *e,
+                                   const struct fleet *f, struct stint_err *err)
+{
+    struct stint_err why = {0};
+    struct args a;
+    args_init(&a);
+    args_add_str(&a, e->id);
+    args_add_str(&a, "reasons");
+    if (f != NULL) {
+        args_add_i64(&a, f->is_missing ? -1 : f->knowing);
+        args_add_i64(&a, f->active);
+        args_add_i64(&a, f->slots);
+        args_add_i64(&a, f->busy);
+        args_add_i64(&a, f->troubled);
+        args_add_str(&a, f->holder_died ? f->holder : "");
+    }
+    struct redisReply *r = client_call(e->s, SCRIPT_WHY, e->part, &a, &why);
+    args_close(&a);
+    if (r == NULL && why.code == STINT_NOT_FOUND)
+        err_set(err, why.code, "there is no task %.128s", e->id);
+    else if (r == NULL)
+        err_set(err, why.code, "%s", why.text);
+    return r;
+}
+
+/* Returns the reply with the reasons, or NULL. */
+static struct redisReply *why_ask(struct explaining *e, struct stint_err *err)
+{
+    size_t len;
+    struct redisReply *asks = why_call(e, NULL, err), *r = NULL;
+    if (strcmp(reply_str(asks, 1, &len), "FLEET") != 0)
+        return asks;
+    e->fleet.group = e->group;
+    e->fleet.function = reply_str(asks, 2, &len);
+    e->fleet.holder = reply_str(asks, 3, &len);
+    if (fleet_read(e->s, &e->fleet, err) == 0)
+        r = why_call(e, &e->fleet, err);
+    e->fleet.function = e->fleet.holder = NULL;
+    client_reply_free(asks);
+    return r;
+}
+
+/* ---- What the script cannot see ------------------------------------------ */
+
+/* ref: PART/ID. It is changed. */
+static void task_describe(stint *s, char *ref, char text[static REASON_CAP])
 {
     struct stint_err ignored = {0};
     struct task_state st;
-    group_name group;
-    const char *id = strchr(ref, '/');
-    size_t len, task_len;
-    snprintf(status, 12, "?");
-    if (id == NULL)
-        return;
-    snprintf(group, sizeof(group), "%.*s", (int)(id - ref), ref);
-    id++;
-    struct redisReply *r = status_call(e->s, group, "there", &id, 1, &ignored);
-    const char *text = reply_str(r, 1, &len);
+    group_name part;
+    size_t len = strcspn(ref, "/"), task_len;
+    const char *id = ref + len + (ref[len] == '/'), *status = "?";
+    snprintf(part, sizeof(part), "%.*s", (int)len, ref);
+    struct redisReply *r = status_call(s, part, "there", &id, 1, &ignored);
+    const char *record = reply_str(r, 1, &len);
     reply_str(r, 2, &task_len);
     if (r != NULL && task_len == 0)
-        snprintf(status, 12, "GONE");
-    else if (r != NULL && !task_state_decode(&st, text, len))
-        snprintf(status, 12, "%s", st.status);
+        status = "GONE";
+    else if (r != NULL && !task_state_decode(&st, record, len))
+        status = st.status;
+    part_ref_fold(ref);
+    const struct sentence_value values[] = {
+        {"task", ref}, {"status", status}, {NULL, NULL}};
+    sentence_write(text, REASON_CAP, "parent_task", values);
     client_reply_free(r);
 }
 
-enum { PARENT_CAP = STINT_NAME_LEN + STINT_ID_LEN + 20 };
-
-/* A stint_batch_fn; arg has room for PARENT_CAP bytes. */
+/* A stint_batch_fn. arg is the text. */
 static int batch_describe(const struct stint_batch *b, void *arg)
 {
-    snprintf(arg, PARENT_CAP,
-             "batch %.64s (%s; %" PRId64 " of %" PRId64 " tasks have ended)",
-             b->name,
-             strcmp(b->status, "open") == 0 ? "open until somebody closes it"
-                                            : b->status,
-             b->total - b->pending, b->total);
+    char ended[24], total[24];
+    snprintf(ended, sizeof(ended), "%" PRId64, b->total - b->pending);
+    snprintf(total, sizeof(total), "%" PRId64, b->total);
+    const struct sentence_value values[] = {{"batch", b->name},
+                                            {"status", b->status},
+                                            {"ended", ended},
+                                            {"total", total},
+                                            {NULL, NULL}};
+    int is_open = strcmp(b->status, "open") == 0;
+    sentence_write(arg, REASON_CAP,
+                   is_open ? "parent_open_batch" : "parent_batch", values);
     return 0;
 }
 
-/* named: GROUP/ID of a task, or GROUP/@NAME of a batch. */
-static void parent_describe(struct explaining *e, const char *named,
-                            char text[static PARENT_CAP])
+/* ref: PART/ID of a task, or PART/@NAME of a batch. */
+static void parent_describe(stint *s, char *ref, char text[static REASON_CAP])
 {
     struct stint_err ignored = {0};
-    char status[12], ref[STINT_NAME_LEN + STINT_ID_LEN + 2];
-    const char *batch = strstr(named, "/@");
-    if (batch != NULL) {
-        if (stint_batches(e->s, batch + 2, batch_describe, text, &ignored))
-            snprintf(text, PARENT_CAP, "batch %.64s (?)", batch + 2);
-        return;
+    const char *batch = strstr(ref, "/@");
+    if (batch == NULL) {
+        task_describe(s, ref, text);
+    } else if (stint_batches(s, batch + 2, batch_describe, text, &ignored)) {
+        const struct sentence_value values[] = {{"batch", batch + 2},
+                                                {NULL, NULL}};
+        sentence_write(text, REASON_CAP, "parent_unknown_batch", values);
     }
-    snprintf(ref, sizeof(ref), "%s", named);
-    parent_status(e, ref, status);
-    part_ref_fold(ref);
-    snprintf(text, PARENT_CAP, "%s (%s)", ref, status);
 }
 
-static void why_parents(struct explaining *e)
+/* refs has blanks between the parents. */
+static void parents_describe(stint *s, const char *refs,
+                             char text[static REASON_CAP])
 {
-    char text[400] = "";
-    size_t used = 0, n = 0, len;
-    for (; n < reply_n(e->parents) && n < PARENTS_NAMED; n++) {
-        char parent[PARENT_CAP], one[PARENT_CAP + 2];
-        parent_describe(e, reply_str(e->parents, n, &len), parent);
-        int k = snprintf(one, sizeof(one), "%s%s", n > 0 ? ", " : "", parent);
-        if (k < 0 || used + (size_t)k >= sizeof(text))
-            break;
-        memcpy(text + used, one, (size_t)k + 1);
-        used += (size_t)k;
+    *text = '\0';
+    for (int i = 0; i < PARENTS_MAX && *refs != '\0'; i++) {
+        char ref[REF_CAP];
+        size_t len = strcspn(refs, " ");
+        snprintf(ref, sizeof(ref), "%.*s", (int)len, refs);
+        refs += len + (refs[len] == ' ');
+        sentence_append(text, REASON_CAP, i > 0 ? ", " : "");
+        parent_describe(s, ref, text);
     }
-    int64_t more = e->st.waits - (int64_t)n;
-    if (n > 0 && more > 0)
-        say(e, "It waits for %s … and %" PRId64 " more.", text, more);
-    else if (n > 0)
-        say(e, "It waits for %s.", text);
-    else
-        say(e, "It waits for %" PRId64 " task%s.", e->st.waits,
-            plural(e->st.waits));
 }
 
-static void why_not_due(struct explaining *e)
+static int outcome_read(struct explaining *e, struct stint_err *err)
 {
-    char in[TIME_TEXT_LEN];
-    time_text_span(e->due_ms - e->now_ms, in);
-    int64_t tries = e->st.times_failed - e->st.times_past;
-    if (e->st.awaits == AWAITS_SIGNAL &&
-        e->due_ms - e->st.stop_ms >= INT64_C(1000) * STINT_NO_DEADLINE)
-        say(e, "It waits for a signal.");
-    else if (e->st.awaits == AWAITS_SIGNAL)
-        say(e, "It waits for a signal; without one it continues in %s.", in);
-    else if (e->st.awaits == AWAITS_TIME)
-        say(e, "Its next step is due in %s.", in);
-    else if (tries > 0 && e->retry > 0)
-        say(e, "Retry %" PRId64 " of %" PRId64 " is due in %s.", tries,
-            e->retry, in);
-    else if (tries > 0)
-        say(e, "Retry %" PRId64 " is due in %s.", tries, in);
-    else if (e->st.times_failed > 0)
-        say(e, "Its last run failed; the next one is due in %s.", in);
-    else if (e->st.times_run > 0)
-        say(e, "Its next run is due in %s.", in);
-    else
-        say(e, "It is due in %s.", in);
-    if (e->st.late)
-        say(e, "Its stop_time has passed: it runs once.");
-    else if (e->st.expire_ms != 0 && e->st.expire_ms < e->due_ms)
-        say(e, "Its stop_time comes first: it will expire in %s.",
-            time_text_span(e->st.expire_ms - e->now_ms, in));
-}
-
-static void why_turn(struct explaining *e)
-{
-    struct stint_why *y = e->why;
-    double rate = (double)e->ended / 60; /* a second */
-    char in[TIME_TEXT_LEN];
-    if (e->st.cast) {
-        say(e, "It is due: it is about to be given to every worker.");
-        return;
-    }
-    if (e->ended > 0)
-        y->about_s = (double)y->ahead / rate;
-    if (y->ahead == 0)
-        say(e, "It is due and the next in line.");
-    else if (e->ended > 0)
-        say(e,
-            "It is due; %" PRId64 " task%s %s ahead of it, about %s at the "
-            "present rate.",
-            y->ahead, plural(y->ahead), y->ahead == 1 ? "is" : "are",
-            time_text_span((int64_t)(y->about_s * 1000), in));
-    else
-        say(e,
-            "It is due; %" PRId64 " task%s %s ahead of it, and nothing of its "
-            "group ended in the last minute.",
-            y->ahead, plural(y->ahead), y->ahead == 1 ? "is" : "are");
-    if (e->slots == 1 && e->busy >= 1)
-        say(e, "The only slot of its worker is taken.");
-    else if (e->slots > 0 && e->busy >= e->slots)
-        say(e, "All %" PRId64 " slots of the workers are taken.", e->slots);
-}
-
-static void why_other(struct explaining *e)
-{
-    static const char *const doings[][2] = {
-        {"running", "is running"},
-        {"ready", "waits for a worker"},
-        {"parked", "waits for a worker that can run it"},
-        {"breaker", "is held by its breaker"},
-        {"doomed", "is about to be stopped, deleted or disabled"},
-        {"limit", "waits for a limit"},
-        {"step", "waits for its next step"},
-        {"retry", "waits for its retry"}};
-    for (size_t i = 0; i < sizeof(doings) / sizeof(*doings); i++)
-        if (strcmp(e->doing, doings[i][0]) == 0)
-            say(e, "Task %s %s, and %s.", e->other,
-                strcmp(e->lack, "running") == 0 ? "keeps a slot" : "is ahead",
-                doings[i][1]);
-}
-
-static void why_limit(struct explaining *e)
-{
-    int64_t ahead = e->why->ahead;
-    char in[TIME_TEXT_LEN];
-    if (strcmp(e->lack, "running") == 0)
-        say(e, "It is due, and waits for limit %s: %s.", e->limit,
-            strcmp(e->doing, "running") == 0 ? "as many run as may"
-                                             : "no slot is free");
-    else if (strcmp(e->lack, "rate") == 0)
-        say(e,
-            "It is due, and waits for limit %s: as many have started as may.",
-            e->limit);
-    else
-        say(e,
-            "It is due, and waits for limit %s: an earlier task comes first.",
-            e->limit);
-    why_other(e);
-    if (e->room_ms > e->now_ms)
-        say(e, "There is room in %s.",
-            time_text_span(e->room_ms - e->now_ms, in));
-    if (ahead > 0)
-        say(e, "%" PRId64 " task%s %s ahead of it.", ahead, plural(ahead),
-            ahead == 1 ? "is" : "are");
-}
-
-static void why_breaker(struct explaining *e)
-{
-    const struct stint_breaker *b = &e->breaker;
-    char past[TIME_TEXT_LEN], in[TIME_TEXT_LEN];
-    if (b->is_open)
-        say(e,
-            "The breaker of %s has been open for %s: too many runs failed as "
-            "task %s did. The next trial is in %s.",
-            b->function, time_text_span(e->now_ms - b->since_ms, past),
-            b->task_id, time_text_span(b->next_ms - e->now_ms, in));
-    else
-        say(e, "The breaker of %s is closing: its tasks follow, spread out.",
-            b->function);
-}
-
-static void why_paused(struct explaining *e)
-{
-    char past[TIME_TEXT_LEN];
-    say(e, "The group is paused, for %s.",
-        time_text_span(e->now_ms - e->paused_ms, past));
-}
-
-static void why_queued(struct explaining *e)
-{
-    if (e->st.disabled)
-        say(e, "It is disabled until somebody enables it.");
-    if (e->st.waits > 0)
-        why_parents(e);
-    if (e->due_ms > e->now_ms)
-        why_not_due(e);
-    if (e->paused_ms != 0)
-        why_paused(e);
-    int due = !e->st.disabled && e->st.waits == 0 && e->due_ms <= e->now_ms &&
-              e->paused_ms == 0;
-    if (e->breaker.is_open || (e->breaker.size > 0 && e->st.parked)) {
-        why_breaker(e);
-        due = 0;
-    }
-    if (!due)
-        e->why->ahead = -1;
-    /* Nobody to run it is worth knowing before it is due, too. */
-    if (due && *e->limit != '\0')
-        why_limit(e);
-    int lacks_key = e->st.parked == PARKED_UNKNOWN && e->st.seal != 0;
-    if (e->lacks_zone)
-        say(e, "It waits for a worker that has its time zone.");
-    else if (lacks_key)
-        say(e,
-            "It is encrypted, and waits for a worker with key %" PRId64
-            " in its STINT_KEY_FILE.",
-            e->st.seal);
-    if (why_workers(e) && !lacks_key && !e->lacks_zone && due &&
-        *e->limit == '\0')
-        why_turn(e);
-    why_troubles(e);
-}
-
-/* ---- Held and ended ------------------------------------------------------ */
-
-static void why_running(struct explaining *e)
-{
-    char since[TIME_TEXT_LEN], past[TIME_TEXT_LEN];
-    time_text_write(e->st.start_ms, since);
-    time_text_span(e->now_ms - e->st.start_ms, past);
-    if (e->st.cast)
-        say(e,
-            "It has been running on all workers for %s, since %s; %" PRId64
-            " of %" PRId64 " have ended.",
-            past, since, e->st.parts - e->st.open, e->st.parts);
-    else
-        say(e, "It has been running on %s for %s, since %s.", e->st.worker,
-            past, since);
-    if (e->st.stopping)
-        say(e, "It is being stopped.");
-    if (e->st.disabled)
-        say(e, "It is disabled: no run will follow this one.");
-    if (e->holder_is_dead && !e->st.cast)
-        say(e, "That worker gives no sign of life; its tasks will be given to "
-               "others.");
-}
-
-static void why_assigned(struct explaining *e)
-{
-    say(e, "Worker %s has it in hand and starts it as soon as a slot is free.",
-        e->st.worker);
-    if (e->holder_is_dead)
-        say(e, "That worker gives no sign of life; its tasks will be given to "
-               "others.");
-}
-
-/* The last word on it needs the outcome: a call more. */
-static int why_ended(struct explaining *e, struct stint_err *err)
-{
-    char at[TIME_TEXT_LEN], past[TIME_TEXT_LEN];
     struct stint_status *t =
         stint_task_status(e->s, e->group, e->id, STINT_WITH_OUTPUT, err);
     if (t == NULL)
         return -1;
-    time_text_write(e->st.stop_ms, at);
-    time_text_span(e->now_ms - e->st.stop_ms, past);
-    const char *worker = strcmp(e->st.worker, "-") ? e->st.worker : "";
-    int ran = *worker != '\0' && *worker != '*' && e->st.start_ms != 0;
     size_t len = strlen(t->reason);
-    int stops = len > 0 && strchr(".!?\n", t->reason[len - 1]) != NULL;
-    say(e, "It ended %s %s ago, at %s%s%s%s%s%s", e->st.status, past, at,
-        ran ? ", on " : "", ran ? worker : "", len > 0 ? ": " : "", t->reason,
-        stops ? "" : ".");
+    int has_stop = len > 0 && strchr(".!?\n", t->reason[len - 1]) != NULL;
+    snprintf(e->outcome, sizeof(e->outcome), "%s%s%s", len > 0 ? ": " : "",
+             t->reason, has_stop ? "" : ".");
     stint_status_free(t);
     return 0;
 }
 
-/* ---- The call ------------------------------------------------------------ */
+/* ---- The sentences ------------------------------------------------------- */
 
-/* The rule `retry` of a record; task_state has no place for it. */
-static int64_t record_retry(const char *record)
+/* Appends a reason: its name, and then the name and text of each value. Returns
+ * -1 if the text is full. */
+static int reason_write(const struct explaining *e,
+                        const struct redisReply *reason,
+                        char text[static REASON_CAP])
 {
-    const char *at = strstr(record, " retry=");
-    return at != NULL ? strtoll(at + 7, NULL, 10) : 0;
+    enum { OWN = 4 };
+    char parents[REASON_CAP];
+    size_t len;
+    struct sentence_value values[OWN + VALUES_MAX + 1] = {
+        {"group", e->group},
+        {"outcome", e->outcome},
+        {"troubled_worker", e->fleet.troubled_worker},
+        {"trouble", e->fleet.trouble}};
+    for (size_t i = 0; i < VALUES_MAX && 2 * i + 2 < reply_n(reason); i++) {
+        struct sentence_value *value = &values[OWN + i];
+        value->name = reply_str(reason, 2 * i + 1, &len);
+        value->text = reply_str(reason, 2 * i + 2, &len);
+        if (strcmp(value->name, "parents") == 0) {
+            parents_describe(e->s, value->text, parents);
+            value->text = parents;
+        }
+    }
+    if (*text != '\0' && sentence_append(text, REASON_CAP, " "))
+        return -1;
+    return sentence_write(text, REASON_CAP, reply_str(reason, 0, &len), values);
 }
 
-/* Reads the reply of why.lua. */
-static int why_read(struct explaining *e, const struct redisReply *r,
-                    struct stint_err *err)
+static int why_tell(struct explaining *e, const struct redisReply *r,
+                    struct stint_why *why, struct stint_err *err)
 {
     size_t len;
-    const char *task = reply_str(r, 2, &len);
-    if (len == 0 || strcmp(task, "-") == 0)
-        return err_set(err, STINT_NOT_FOUND, "there is no task %.128s", e->id);
-    json_t *o = task_text_load(task, len);
-    if (o == NULL && errno == ENOMEM)
-        return err_set(err, STINT_NOMEM, "out of memory");
-    const char *name = json_string_value(json_object_get(o, "function"));
-    snprintf(e->function, sizeof(e->function), "%s", name != NULL ? name : "");
-    json_decref(o);
-    const char *record = reply_str(r, 1, &len);
-    if (task_state_decode(&e->st, record, len))
-        snprintf(e->st.status, sizeof(e->st.status), "BROKEN");
-    e->retry = record_retry(record);
-    e->lacks_zone = e->st.parked == PARKED_UNKNOWN && e->st.zoned;
-    e->now_ms = reply_i64(r, 0) / 1000;
-    e->due_ms = reply_i64(r, 3);
-    e->why->ahead = reply_i64(r, 4);
-    e->ended = reply_i64(r, 5);
-    e->live = reply_i64(r, 6);
-    e->resting = reply_i64(r, 7);
-    e->parents = reply_at(r, 8);
-    e->paused_ms = reply_i64(r, 9);
-    e->limit = reply_str(r, 10, &len);
-    e->lack = reply_str(r, 11, &len);
-    e->room_ms = reply_i64(r, 13);
-    e->other = reply_str(r, 14, &len);
-    e->doing = reply_str(r, 15, &len);
-    e->unset = reply_str(r, 16, &len);
-    if (*e->limit != '\0')
-        e->why->ahead = reply_i64(r, 12);
-    snprintf(e->why->status, sizeof(e->why->status), "%s", e->st.status);
-    return 0;
-}
-
-/* The workers' records. Of a cluster the part with them may be missing: the rest
- * is said all the same. */
-static int why_fleet(struct explaining *e, struct stint_err *err)
-{
-    struct missing m;
-    struct stint_err away = {0};
-    missing_init(&m, e->s, 1);
-    int rc = stint_workers(e->s, why_on_worker, e, err);
-    rc = missing_note(&m, "fleet", rc, err);
-    e->is_blind = missing_end(&m, 0, &away) < 0;
-    return rc;
-}
-
-static int why_waiting(struct explaining *e, struct stint_err *err)
-{
-    struct redisReply *r = breakers_ask(e->s, e->part, err);
-    if (r == NULL)
+    const struct redisReply *reasons = reply_at(r, 4);
+    if (reply_n(reasons) == 0)
+        return err_set(err, STINT_PROTOCOL,
+                       "Stint's functions in Redis give no reasons: run stint "
+                       "library load");
+    snprintf(why->status, sizeof(why->status), "%s", reply_str(r, 1, &len));
+    if (*reply_str(r, 2, &len) != '\0')
+        why->ahead = reply_i64(r, 2);
+    if (reply_i64(r, 3) > 0)
+        why->about_s = (double)why->ahead * 60 / (double)reply_i64(r, 3);
+    if (status_has_ended(why->status) && outcome_read(e, err))
         return -1;
-    if (!e->st.cast)
-        breakers_find(r, e->function, &e->breaker);
-    why_queued(e);
-    client_reply_free(r);
-    return 0;
-}
-
-static int why_say(struct explaining *e, struct stint_err *err)
-{
-    const char *status = e->st.status;
-    int queued = strcmp(status, "QUEUED") == 0;
-    if (!queued)
-        e->why->ahead = -1;
-    if (status_has_ended(status))
-        return why_ended(e, err);
-    if (why_fleet(e, err))
-        return -1;
-    if (queued)
-        return why_waiting(e, err);
-    if (strcmp(status, "ASSIGNED") == 0)
-        why_assigned(e);
-    else if (strcmp(status, "RUNNING") == 0)
-        why_running(e);
-    else
-        say(e, "Its record in Redis cannot be read.");
-    int64_t kept = e->st.sent - e->st.heard;
-    if (kept > 0)
-        say(e, "It keeps %" PRId64 " signal%s for later waits.", kept,
-            plural(kept));
+    for (size_t i = 0; i < reply_n(reasons); i++)
+        if (reason_write(e, reply_at(reasons, i), why->reason))
+            break;
     return 0;
 }
 
 static int why_look(stint *s, const char *group, const char *id,
                     struct stint_why *why, struct stint_err *err)
 {
-    group_name in, name;
-    struct args a;
-    struct explaining e = {
-        .s = s, .group = name, .part = in, .id = id, .why = why};
+    struct explaining e = {.s = s, .id = id};
     *why = (struct stint_why){.ahead = -1, .about_s = -1};
-    if (status_locate(s, group, id, in, err))
+    if (status_locate(s, group, id, e.part, err))
         return -1;
-    snprintf(name, sizeof(name), "%.*s", (int)part_group_len(in), in);
-    args_init(&a);
-    args_add_str(&a, id);
-    struct redisReply *r = client_call(s, SCRIPT_WHY, in, &a, err);
-    args_close(&a);
+    snprintf(e.group, sizeof(e.group), "%.*s", (int)part_group_len(e.part),
+             e.part);
+    struct redisReply *r = why_ask(&e, err);
     if (r == NULL)
         return -1;
-    int rc = why_read(&e, r, err) ? -1 : why_say(&e, err);
-    if (rc == 0 && *e.unset != '\0')
-        say(&e,
-            "Its limit %s has no settings in group %s, and restricts nothing.",
-            e.unset, name);
+    int rc = why_tell(&e, r, why, err);
     client_reply_free(r);
     return rc;
 }

@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: MIT */
 /* Shows the breakers of a group. settings.c changes them. */
-#include "breakers.h"
-
 #include <string.h>
 
 #include "bounds.h"
 #include "err.h"
+#include "handle/client.h"
 #include "names/task_name.h"
 #include "redis/part.h"
 
 enum { HEAD = 4, ROW = 7 }; /* elements of a reply */
 
-struct redisReply *breakers_ask(struct stint *s, const char *part,
-                                struct stint_err *err)
+/* Calls the verb breakers for one part. The caller frees the reply. */
+static struct redisReply *breakers_ask(struct stint *s, const char *part,
+                                       struct stint_err *err)
 {
     struct args none;
     args_init(&none);
@@ -35,8 +35,9 @@ static struct stint_breaker breaker_read(const struct redisReply *r, size_t i)
     return b;
 }
 
-int breakers_find(const struct redisReply *r, const char *function,
-                  struct stint_breaker *b)
+/* Returns 1 if the reply has a breaker of the function; *b borrows from it. */
+static int breakers_find(const struct redisReply *r, const char *function,
+                         struct stint_breaker *b)
 {
     size_t len;
     for (size_t i = HEAD; i + ROW <= reply_n(r); i += ROW)

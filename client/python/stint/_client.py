@@ -31,7 +31,7 @@ from ._task import GROUP, Task, options_read
 from ._text import part_name
 from ._verbs import Verb
 from ._watch import Watch
-from ._why import Why
+from ._why import explain
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -302,13 +302,9 @@ class Client:
         --json` prints it."""
 
         def look() -> dict[str, Any]:
-            part = self._locate(group, id)
-            reply = self._link.call("why", part, id)
-            if reply[2] in ("", "-"):
-                raise _not_found(id)
-            why = Why(self._link, part, reply)
-            return why.tell(id, self.task_status(id, group=why.group)["reason"]
-                            if why.st.has_ended() else "")
+            return explain(
+                self._link, self._locate(group, id), id,
+                lambda found: self.task_status(id, group=found)["reason"])
 
         got: dict[str, Any] = self._looking(group, look)
         return got

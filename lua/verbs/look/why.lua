@@ -1,115 +1,82 @@
--- why: what keeps a task from running.
+-- why: explains why a task does not run, where it runs, or how it has ended.
 -- FLAGS: no-writes
--- ARGV[3] id
--- Returns now_us, state record ('' none), 'FUNCTION {}' ('' no such id, - only the
--- id is kept), due, tasks ahead of it in its group, how many ended in the last
--- minute, workers with a lease, those of them that rest, a list of the parents it
--- waits for, since when the group is paused (ms, 0); of a task that waits for a limit:
--- which, what it lacks (running, rate, or order: an earlier task comes first), how many
--- tasks are ahead in its line, when there will be room ('': nobody knows), the task that
--- has the slot or comes first ('': none), and what that task does (see doing()); last, a
--- limit that the task names and that has no settings in its group. Words that would only
--- be '' at the end are left out
-local keys = require 'base.keys'
-local numbers = require 'base.numbers'
-local DAY = require('base.numbers').DAY
+--
+-- With ARGV[3] the id and ARGV[4] 'reasons', it returns the task's status and the reasons
+-- that explaining/reasons.lua has chosen. Some reasons depend on the records of the workers,
+-- which are in another slot of a cluster. So for a task that has not ended, the first reply is
+-- FLEET, with the task's function and worker. The client then counts the live workers of
+-- the group, and calls again with:
+--   ARGV[5]   how many know the function, or -1 if their records cannot be read
+--   ARGV[6]   how many of those take tasks
+--   ARGV[7]   how many slots these have, and ARGV[8] how many of the slots are taken
+--   ARGV[9]   how many workers have a trouble
+--   ARGV[10]  the name of the task's worker if it is dead, or ''
+-- Refuses: NOTFOUND, INVALID
+--
+-- With the id alone, it returns the facts from which older clients choose the reasons
+-- themselves. schema/verbs/look.toml lists the elements of both replies.
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
 local protocol = require 'base.protocol'
-local reads = require 'base.reads'
 local records = require 'base.records'
-local placement = require 'task.placement'
-local priorities = require 'task.priorities'
-local breaker = require 'features.breaker'
-local limits = require 'features.limits'
-local obstacles = require 'features.obstacles'
+local facts = require 'explaining.facts'
+local reasons = require 'explaining.reasons'
+
+local FLEET_COUNTS = {'knowing', 'active', 'slots', 'busy', 'troubled'}
+
+local function num_or_empty(n)
+    return n and num(n) or ''
+end
+
+local function exists(t)
+    return t.task ~= '' and t.task ~= '-'
+end
+
+local function reply_with_facts(t, now_us)
+    local group, wait, unset = facts.of_group(t), facts.limit_wait(t), facts.unset_limit(t)
+    -- The payload may be large, and the client needs only its function.
+    local task = exists(t) and payloads.function_of(t.task) .. ' {}' or t.task
+    local reply = {num(now_us), t.record, task, num_or_empty(t.due), num(facts.ahead(t)),
+                   num(group.ended), num(group.workers), num(group.resting),
+                   facts.parents(t, 20), group.paused_since or '0'}
+    if wait or unset then
+        wait = wait or {}
+        reply[11], reply[12] = wait.limit or '', wait.lack or ''
+        reply[13], reply[14] = num_or_empty(wait.ahead), num_or_empty(wait.room_at)
+        reply[15], reply[16] = wait.other or '', wait.doing or ''
+        reply[17] = unset
+    end
+    return reply
+end
+
+-- Returns what the client has counted of the workers, or nil if a count is no number.
+local function read_fleet(argv)
+    local fleet = {dead_worker = argv[10]}
+    for i, name in ipairs(FLEET_COUNTS) do
+        if not string.find(argv[4 + i] or '', '^-?%d+$') then
+            return nil
+        end
+        fleet[name] = tonumber(argv[4 + i])
+    end
+    return fleet
+end
 
 return function(KEYS, ARGV)
     local base, id = KEYS[1], ARGV[3]
     local now, now_us = protocol.enter(ARGV, base)
-    local t = num(now)
-    local text = redis.call('HGET', base .. keys.STATE, id) or ''
-    local task = redis.call('HGET', base .. keys.TASK, id) or ''
-    local r = text ~= '' and records.decode(text)
-    local due = r and num(r.next)
-        or numbers.whole(redis.call('ZSCORE', base .. keys.QUEUED, id)) or ''
-    local ahead = 0
-    if task ~= '' and (not r or r.status == 'QUEUED') and due ~= ''
-        and tonumber(due) <= now
-        and not (r and (r.disabled or r.open_parents or r.limits and not r.slot)) then
-        local level = tonumber(r and r.level or '0')
-        local sets = {[base .. keys.QUEUED] = 0, [base .. keys.SUSPECTS] = 1000}
-        if r and r.suspect_losses then
-            level = 1000
-        end
-        local levels = priorities.levels_of(base)
-        for i = 1, #levels, 2 do
-            if not string.find(levels[i], ':', 1, true) then
-                sets[base .. keys.QUEUED_OF .. levels[i]] = tonumber(levels[i + 1])
-            end
-        end
-        for key, l in pairs(sets) do
-            if l > level then
-                ahead = ahead + redis.call('ZCOUNT', key, '-inf',
-                                           '(' .. num(now + 1))
-            elseif l == level then
-                ahead = ahead + (redis.call('ZRANK', key, id) or 0)
-            end
-        end
+    local t = facts.of_task(base, id, now)
+    if ARGV[4] ~= 'reasons' then
+        return reply_with_facts(t, now_us)
+    elseif not exists(t) then
+        return redis.error_reply('NOTFOUND no such task')
     end
-    -- Ended in the last minute, those with the default retention.
-    local ended = redis.call('ZCOUNT', base .. keys.FINISHED, num(now + DAY - 60000),
-                             num(now + DAY))
-    local live = redis.call('ZCOUNT', base .. keys.WORKERS, t, '+inf')
-    local rest = redis.call('ZCOUNT', base .. keys.RESTING, t, '+inf')
-    local waits = redis.call('SRANDMEMBER', base .. keys.PARENTS_OF .. id, 20)
-    if task ~= '' and task ~= '-' then
-        task = payloads.function_of(task) .. ' {}' -- what was queued may be large
+    local fleet = read_fleet(ARGV)
+    if not fleet and ARGV[5] then
+        return redis.error_reply('INVALID the counts of the workers must be numbers')
+    elseif not fleet and not (t.r and records.ENDED[t.r.status]) then
+        return {num(now_us), 'FLEET', payloads.function_of(t.task), t.r and t.r.worker or '-'}
     end
-    local reply = {num(now_us), text, task, due, num(ahead), num(ended), num(live),
-                   num(rest), waits, reads.paused_since(base) or '0'}
-    local w = {base = base}
-
-    -- One word for a task that holds up others.
-    local function doing(other)
-        if other.status == 'RUNNING' then
-            return 'running'
-        elseif other.parked then
-            return other.parked == breaker.HELD and 'breaker' or 'parked'
-        elseif other.slot then
-            return 'ready'
-        elseif tonumber(other.doomed_until or 0) > now then
-            return 'doomed'
-        end
-        return other.next <= now and 'limit' or other.awaits and 'step' or 'retry'
-    end
-
-    if r and limits.line_of(r) and r.next <= now then
-        local key = placement.set_of(base, r)
-        local head = obstacles.head_of(w, limits.line_of(r), id,
-                                       redis.call('ZSCORE', key, id) or r.next)
-        local i, what, at, by = obstacles.find(w, head, now)
-        local first = redis.call('ZRANGE', key, '0', '0')[1]
-        if not i and first
-            and doing(records.decode(redis.call('HGET', base .. keys.STATE, first) or '')) == 'doomed' then
-            i, what, by = 1, 'order', first
-        end
-        if i then
-            reply[11], reply[12] = head.names[i], what
-            reply[13] = num(redis.call('ZRANK', key, id) or 0)
-            reply[14] = at and num(at) or ''
-            reply[15] = by or what == 'running' and obstacles.slot_holder(w, head.names[i]) or ''
-            local other = redis.call('HGET', base .. keys.STATE, reply[15])
-            reply[16] = other and doing(records.decode(other)) or ''
-        end
-    end
-    for _, name in ipairs(limits.names(r and r.limits or '')) do
-        if not reply[17] and not limits.of(w, name).is_set then
-            for i = #reply + 1, 16 do
-                reply[i] = ''
-            end
-            reply[17] = name
-        end
-    end
-    return reply
+    local chosen = reasons.choose(t, fleet)
+    return {num(now_us), chosen.status, num_or_empty(chosen.ahead), num_or_empty(chosen.ended),
+            chosen.reasons}
 end

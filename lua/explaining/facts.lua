@@ -1,0 +1,165 @@
+-- Reads what decides when a task can run. It writes nothing.
+--
+-- facts.of_task() returns a table `t`, which the other functions take:
+--   base, id, now
+--   record   the text of the record, or '' if the task has none
+--   r        the decoded record, or false
+--   task     the payload; '' if there is no such task, and '-' if only its id is kept
+--   due      when the task is due, in ms, or nil
+local keys = require 'base.keys'
+local numbers = require 'base.numbers'
+local num = require('base.numbers').num
+local reads = require 'base.reads'
+local records = require 'base.records'
+local placement = require 'task.placement'
+local priorities = require 'task.priorities'
+local breaker = require 'features.breaker'
+local limits = require 'features.limits'
+local obstacles = require 'features.obstacles'
+
+local SUSPECT_LEVEL = 1000 -- Workers take suspects before tasks of any priority.
+local MINUTE = 60000
+
+local facts = {}
+
+function facts.of_task(base, id, now)
+    local record = redis.call('HGET', base .. keys.STATE, id) or ''
+    local r = record ~= '' and records.decode(record)
+    local due = r and r.next or numbers.whole(redis.call('ZSCORE', base .. keys.QUEUED, id))
+    return {base = base, id = id, now = now, record = record, r = r,
+            task = redis.call('HGET', base .. keys.TASK, id) or '',
+            due = due and tonumber(due) or nil}
+end
+
+-- Returns how many workers have a lease on the group, how many of these are disabled, how
+-- many tasks have ended in the last minute, and since when the group has been paused.
+function facts.of_group(t)
+    local base, now = t.base, t.now
+    -- An ended task has the end of its retention as its score, so this counts only the
+    -- tasks that are kept for the default of one day.
+    local ended = redis.call('ZCOUNT', base .. keys.FINISHED,
+                             num(now + numbers.DAY - MINUTE), num(now + numbers.DAY))
+    return {workers = redis.call('ZCOUNT', base .. keys.WORKERS, num(now), '+inf'),
+            resting = redis.call('ZCOUNT', base .. keys.RESTING, num(now), '+inf'),
+            ended = ended, paused_since = reads.paused_since(base)}
+end
+
+-- Returns PART/ID of some of the parents that the task waits for.
+function facts.parents(t, most)
+    return redis.call('SRANDMEMBER', t.base .. keys.PARENTS_OF .. t.id, most)
+end
+
+local function waits_for_worker(t)
+    local r = t.r
+    if t.task == '' or not t.due or t.due > t.now then
+        return false
+    end
+    return not r or r.status == 'QUEUED'
+        and not (r.disabled or r.open_parents or r.limits and not r.slot)
+end
+
+-- Returns the priority of each set that workers take tasks from. Sets of parked tasks have
+-- a colon in their name, and are left out.
+local function queue_levels(base)
+    local sets = {[base .. keys.QUEUED] = 0, [base .. keys.SUSPECTS] = SUSPECT_LEVEL}
+    local levels = priorities.levels_of(base)
+    for i = 1, #levels, 2 do
+        if not string.find(levels[i], ':', 1, true) then
+            sets[base .. keys.QUEUED_OF .. levels[i]] = tonumber(levels[i + 1])
+        end
+    end
+    return sets
+end
+
+-- Returns how many due tasks workers will take before this one. For a task that waits for
+-- something else than a worker, it returns 0.
+function facts.ahead(t)
+    if not waits_for_worker(t) then
+        return 0
+    end
+    local r, ahead = t.r or {}, 0
+    local own = r.suspect_losses and SUSPECT_LEVEL or tonumber(r.level or '0')
+    for key, level in pairs(queue_levels(t.base)) do
+        if level > own then
+            ahead = ahead + redis.call('ZCOUNT', key, '-inf', '(' .. num(t.now + 1))
+        elseif level == own then
+            ahead = ahead + (redis.call('ZRANK', key, t.id) or 0)
+        end
+    end
+    return ahead
+end
+
+-- Returns one word for what the task `id` is doing, or nil if it has no record.
+local function doing(t, id)
+    local record = redis.call('HGET', t.base .. keys.STATE, id)
+    local r = record and records.decode(record)
+    if not r then
+        return nil
+    elseif r.status == 'RUNNING' then
+        return 'running'
+    elseif r.parked then
+        return r.parked == breaker.HELD and 'breaker' or 'parked'
+    elseif r.slot then
+        return 'ready'
+    elseif tonumber(r.doomed_until or 0) > t.now then
+        return 'doomed'
+    end
+    return r.next <= t.now and 'limit' or r.awaits and 'step' or 'retry'
+end
+
+-- Returns nil, unless the task is due and a limit holds it back. Then it returns:
+--   limit    the name of that limit
+--   lack     what the limit lacks: 'running' or 'rate'; or 'order' if an earlier task is first
+--   ahead    how many tasks are ahead of this one in the limit's line
+--   room_at  when the limit has room again, if that is known
+--   other    the id of the task that has the slot or is first, if there is one
+--   doing    what that task is doing
+function facts.limit_wait(t)
+    local r, w = t.r, {base = t.base}
+    if not r or not limits.line_of(r) or r.next > t.now then
+        return nil
+    end
+    local line = placement.set_of(t.base, r)
+    local head = obstacles.head_of(w, limits.line_of(r), t.id,
+                                   redis.call('ZSCORE', line, t.id) or r.next)
+    local i, lack, room_at, other = obstacles.find(w, head, t.now)
+    if not i then
+        -- The limits have room, but a task that is about to go may hold up the line.
+        other = redis.call('ZRANGE', line, '0', '0')[1]
+        if not other or doing(t, other) ~= 'doomed' then
+            return nil
+        end
+        i, lack = 1, 'order'
+    end
+    other = other or lack == 'running' and obstacles.slot_holder(w, head.names[i]) or nil
+    return {limit = head.names[i], lack = lack, room_at = room_at,
+            ahead = redis.call('ZRANK', line, t.id) or 0,
+            other = other, doing = other and doing(t, other)}
+end
+
+-- Returns the first limit that the task names and that has no settings, or nil.
+function facts.unset_limit(t)
+    local w = {base = t.base}
+    for _, name in ipairs(limits.names(t.r and t.r.limits or '')) do
+        if not limits.of(w, name).is_set then
+            return name
+        end
+    end
+    return nil
+end
+
+-- Returns the breaker of the function `fn` if it is open or still has tasks to let go.
+function facts.active_breaker(t, fn)
+    local b = breaker.read_breakers(t.base, t.now, true)[fn]
+    if not b or not b.is_over then
+        return b
+    end
+    for key in pairs(b.sets) do
+        if redis.call('ZCARD', key) > 0 then
+            return b
+        end
+    end
+    return nil
+end
+
+return facts

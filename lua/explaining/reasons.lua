@@ -1,0 +1,270 @@
+-- Chooses the reasons why a task does not run, the decisive one first. Each reason has a
+-- sentence in schema/reasons.toml, into which the client puts the values.
+--
+-- All functions take `e`, one explanation:
+--   t        the task, from facts.of_task()
+--   r, fn    its record and its function
+--   fleet    what the client has counted of the workers: see the verb why
+--   reasons  the reasons so far
+local num = require('base.numbers').num
+local payloads = require 'base.payloads'
+local records = require 'base.records'
+local steps = require 'features.steps'
+local facts = require 'explaining.facts'
+
+local PARKED_FOR_WORKER = '1' -- the field `parked` of a task that no worker could run
+local NO_DEADLINE_MS = 315576000000 -- Clients send ten years for a wait without a deadline.
+local PARENTS_NAMED = 5
+local PARENTS_BYTES = 400 -- C has room for only 600 bytes of sentences.
+
+local reasons = {}
+
+-- Adds a reason as a list: its name, and then the name and the text of each value.
+local function say(e, name, values)
+    local names, reason = {}, {name}
+    for key in pairs(values or {}) do
+        names[#names + 1] = key
+    end
+    table.sort(names)
+    for _, key in ipairs(names) do
+        local value = values[key]
+        reason[#reason + 1] = key
+        reason[#reason + 1] = type(value) == 'number' and num(value) or value
+    end
+    e.reasons[#e.reasons + 1] = reason
+end
+
+-- Returns a field of the record as a number.
+local function count(field)
+    return tonumber(field or 0)
+end
+
+-- ---- What keeps a QUEUED task from being due ---------------------------------------------
+
+local function explain_parents(e)
+    local named, bytes = {}, 0
+    for _, ref in ipairs(facts.parents(e.t, PARENTS_NAMED)) do
+        -- The client adds the status of a task, or the counts of a batch.
+        bytes = bytes + #ref + (string.find(ref, '/@', 1, true) and 64 or 12)
+        if bytes < PARENTS_BYTES then
+            named[#named + 1] = ref
+        end
+    end
+    local parents, more = table.concat(named, ' '), count(e.r.open_parents) - #named
+    if #named == 0 then
+        say(e, 'waits_for_unnamed_parents', {count = more})
+    elseif more > 0 then
+        say(e, 'waits_for_more_parents', {parents = parents, more = more})
+    else
+        say(e, 'waits_for_parents', {parents = parents})
+    end
+end
+
+local function explain_due_time(e)
+    local r, left = e.r, e.r.next - e.t.now
+    local retry = count(r.times_failed) - count(r.earlier_failures)
+    if r.awaits == steps.SIGNAL and r.next - r.stop >= NO_DEADLINE_MS then
+        say(e, 'waits_for_signal')
+    elseif r.awaits == steps.SIGNAL then
+        say(e, 'waits_for_signal_until', {left = left})
+    elseif r.awaits then
+        say(e, 'step_due', {left = left})
+    elseif retry > 0 and count(r.retry_failed) > 0 then
+        say(e, 'counted_retry_due', {retry = retry, retries = r.retry_failed, left = left})
+    elseif retry > 0 then
+        say(e, 'retry_due', {retry = retry, left = left})
+    elseif count(r.times_failed) > 0 then
+        say(e, 'run_after_failure_due', {left = left})
+    elseif count(r.times_run) > 0 then
+        say(e, 'next_run_due', {left = left})
+    else
+        say(e, 'first_run_due', {left = left})
+    end
+    if r.late then
+        say(e, 'runs_once')
+    elseif r.stop_time and count(r.stop_time) < r.next then
+        say(e, 'expires_first', {left = count(r.stop_time) - e.t.now})
+    end
+end
+
+local function explain_breaker(e)
+    local b, now = not e.r.broadcast and facts.active_breaker(e.t, e.fn), e.t.now
+    if b and b.is_open then
+        say(e, 'breaker_open', {fn = e.fn, past = now - b.since, example = b.id,
+                                left = math.max(b.next - now, 0)})
+    elseif b and e.r.parked then
+        say(e, 'breaker_closing', {fn = e.fn})
+    end
+end
+
+local function explain_holds(e, group)
+    if e.r.disabled then
+        say(e, 'disabled')
+    end
+    if e.r.open_parents then
+        explain_parents(e)
+    end
+    if e.r.next > e.t.now then
+        explain_due_time(e)
+    end
+    if group.paused_since then
+        say(e, 'paused', {past = e.t.now - tonumber(group.paused_since)})
+    end
+    explain_breaker(e)
+end
+
+-- ---- What a due task waits for -----------------------------------------------------------
+
+local function explain_limit(e, wait)
+    local is_full = wait.lack == 'running'
+    local lack = is_full and wait.doing ~= 'running' and 'slot' or wait.lack
+    say(e, 'waits_for_limit', {limit = wait.limit, lack = 'lack_' .. lack})
+    local doing = wait.doing
+    if doing and is_full then
+        say(e, 'other_keeps_slot', {other = wait.other, doing = 'doing_' .. doing})
+    elseif doing then
+        say(e, 'other_is_ahead', {other = wait.other, doing = 'doing_' .. doing})
+    end
+    if wait.room_at and wait.room_at > e.t.now then
+        say(e, 'limit_has_room_soon', {left = wait.room_at - e.t.now})
+    end
+    if wait.ahead > 0 then
+        say(e, 'ahead_at_limit', {ahead = wait.ahead})
+    end
+end
+
+-- Says which worker is missing, if there is none that can run the task.
+local function explain_workers(e, group)
+    local r, fleet = e.r, e.fleet
+    if r.parked == PARKED_FOR_WORKER and r.zone_was_missing then
+        say(e, 'needs_zone')
+    elseif r.parked == PARKED_FOR_WORKER and r.seal then
+        say(e, 'needs_key', {key = r.seal})
+    end
+    if group.workers == 0 then
+        say(e, 'no_worker')
+    elseif group.resting >= group.workers and group.workers == 1 then
+        say(e, 'only_worker_disabled')
+    elseif group.resting >= group.workers then
+        say(e, 'all_workers_disabled', {workers = group.workers})
+    elseif fleet.knowing < 0 then
+        say(e, 'fleet_missing', {workers = group.workers})
+    elseif fleet.knowing == 0 then
+        say(e, 'function_unknown', {fn = e.fn})
+    elseif fleet.active == 0 then
+        say(e, 'knowing_workers_disabled', {fn = e.fn})
+    end
+end
+
+local function explain_turn(e, group)
+    if e.r.broadcast then
+        say(e, 'broadcast_due')
+        return
+    end
+    e.ended = group.ended > 0 and group.ended or nil
+    if e.ahead == 0 then
+        say(e, 'next_in_line')
+    elseif e.ended then
+        say(e, 'in_line', {ahead = e.ahead, left = math.floor(e.ahead * 60000 / e.ended)})
+    else
+        say(e, 'in_standing_line', {ahead = e.ahead})
+    end
+    local slots, busy = e.fleet.slots, e.fleet.busy
+    if slots == 1 and busy >= 1 then
+        say(e, 'only_slot_taken')
+    elseif slots > 1 and busy >= slots then
+        say(e, 'all_slots_taken', {slots = slots})
+    end
+end
+
+-- ---- The states --------------------------------------------------------------------------
+
+local function explain_queued(e)
+    local group = facts.of_group(e.t)
+    explain_holds(e, group)
+    if #e.reasons == 0 then
+        local wait = facts.limit_wait(e.t)
+        e.ahead = wait and wait.ahead or facts.ahead(e.t)
+        if wait then
+            explain_limit(e, wait)
+        end
+    end
+    -- A user wants to hear that no worker can run the task even before it is due.
+    explain_workers(e, group)
+    if #e.reasons == 0 then
+        explain_turn(e, group)
+    end
+    if e.fleet.troubled > 0 then
+        say(e, 'worker_has_trouble')
+    end
+    if e.fleet.troubled > 1 then
+        say(e, 'workers_have_trouble', {workers = e.fleet.troubled})
+    end
+end
+
+local function explain_running(e)
+    local r, past = e.r, e.t.now - e.r.start
+    if r.broadcast then
+        say(e, 'running_everywhere', {past = past, since = r.start, copies = count(r.copies),
+                                      ended = count(r.copies) - count(r.open_copies)})
+    else
+        say(e, 'running', {worker = r.worker, past = past, since = r.start})
+    end
+    if r.stopping then
+        say(e, 'stopping')
+    end
+    if r.disabled then
+        say(e, 'last_run')
+    end
+end
+
+local function explain_held(e)
+    local r = e.r
+    if r.status == 'RUNNING' then
+        explain_running(e)
+    else
+        say(e, 'assigned', {worker = r.worker})
+    end
+    if r.worker == e.fleet.dead_worker then
+        say(e, 'worker_dead')
+    end
+    local signals = count(r.signals_sent) - count(r.signals_heard)
+    if signals > 0 then
+        say(e, 'keeps_signals', {count = signals})
+    end
+end
+
+local function explain_ended(e)
+    local r, past = e.r, e.t.now - e.r.stop
+    -- The worker of a broadcast is "*".
+    if r.start ~= 0 and r.worker ~= '-' and string.sub(r.worker, 1, 1) ~= '*' then
+        say(e, 'ended_on_worker', {status = r.status, past = past, at = r.stop, worker = r.worker})
+    else
+        say(e, 'ended', {status = r.status, past = past, at = r.stop})
+    end
+end
+
+-- Explains the task `t`. `fleet` may be nil if the task has ended. Returns a table with:
+--   status, reasons
+--   ahead  how many tasks come before this one, if it is due
+--   ended  how many tasks have ended in the last minute, if this one only waits for its turn
+function reasons.choose(t, fleet)
+    local r = t.r or records.fresh(t.due or 0)
+    local e = {t = t, r = r, fn = payloads.function_of(t.task), fleet = fleet, reasons = {}}
+    if r.status == 'QUEUED' then
+        explain_queued(e)
+    elseif r.status == 'ASSIGNED' or r.status == 'RUNNING' then
+        explain_held(e)
+    elseif records.ENDED[r.status] then
+        explain_ended(e)
+    else
+        say(e, 'broken')
+    end
+    local unset = facts.unset_limit(t)
+    if unset then
+        say(e, 'limit_unset', {limit = unset})
+    end
+    return {status = r.status, reasons = e.reasons, ahead = e.ahead, ended = e.ended}
+end
+
+return reasons

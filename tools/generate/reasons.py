@@ -1,0 +1,46 @@
+# SPDX-License-Identifier: MIT
+"""Writes the sentences of `why` as a table for each language."""
+import re
+
+from c_actions import string
+from source import SchemaError, Source
+
+PLACEHOLDER = re.compile(
+    r'\{[a-z_]+(:(span|time|phrase|parents|[a-z ]+\|[a-z ]+))?\}')
+
+
+def load(source: Source) -> dict[str, str]:
+    sentences: dict[str, str] = source.toml('reasons')
+    for name, sentence in sentences.items():
+        if re.search('[{}]', PLACEHOLDER.sub('', sentence)):
+            raise SchemaError(
+                f'schema/reasons.toml: {name} has a wrong placeholder')
+    return sentences
+
+
+def for_c(source: Source) -> str:
+    rows = ''.join(f'    {{"{name}", {string(sentence)}}},\n'
+                   for name, sentence in load(source).items())
+    return f'''\
+/* The sentences of why. schema/reasons.toml explains their placeholders. */
+#include "sentence.h"
+
+const struct sentence sentences[] = {{
+{rows}    {{NULL, NULL}}}};
+'''
+
+
+def rows(source: Source) -> str:
+    return ''.join(f'    "{name}": {string(sentence)},\n'
+                   for name, sentence in load(source).items())
+
+
+def for_python(source: Source) -> str:
+    return ('# ruff: noqa: E501\n"""The sentences of why. schema/reasons.toml '
+            'explains their placeholders."""\n'
+            f'SENTENCES = {{\n{rows(source)}}}\n')
+
+
+def for_node(source: Source) -> str:
+    return ('// The sentences of why. schema/reasons.toml explains their '
+            f'placeholders.\nexport const SENTENCES = {{\n{rows(source)}}};\n')
