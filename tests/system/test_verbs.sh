@@ -5,5 +5,5 @@
 
 exits "the library is loaded" 0 "$STINT" stats
 url=$("$STINT" embedded url)
-python3 -B "$here/verbs.py" "${url#unix://}" || fail "the verbs"
+python3 -B "$here/verb_calls.py" "${url#unix://}" || fail "the verbs"
 ok "the verbs are as the schema says"

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 """Holds schema/verbs/ against the library in a Redis: its functions, their
 flags, and their replies to the examples of docs/reference/verbs.md.
-Run: verbs.py SOCKET."""
+Run: verb_calls.py SOCKET."""
 import math
 import pathlib
 import re
