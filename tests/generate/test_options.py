@@ -11,6 +11,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / 'tools/generate'))
 
 import options  # noqa: E402
+from outputs import OUTPUTS  # noqa: E402
 from source import SchemaError, Source  # noqa: E402
 
 OPTION = '''
@@ -39,27 +40,29 @@ class NewOption(unittest.TestCase):
         self.root = pathlib.Path(self.enterContext(
             tempfile.TemporaryDirectory()))
         shutil.copytree(ROOT / 'schema', self.root / 'schema')
+        for entry in ROOT.iterdir():
+            if entry.name not in ('schema', 'tools'):
+                (self.root / entry.name).symlink_to(entry)
 
     def add(self, option=OPTION, field=FIELD):
         for name, text in ('options', option), ('record', field):
             path = f'schema/{name}.toml'
             (self.root / path).write_text((ROOT / path).read_text() + text)
 
-    def generate(self, *flags):
-        return subprocess.run(
-            [sys.executable, '-B', self.root / 'tools/generate', *flags],
-            capture_output=True, text=True)
-
-    def test_it_reaches_every_interface(self):
-        shutil.copytree(ROOT, self.root, dirs_exist_ok=True,
-                        ignore=shutil.ignore_patterns(
-                            '.git', 'build*', 'node_modules', 'golden', 'fuzz'))
+    def test_check_fails_until_it_is_generated(self):
+        shutil.copytree(ROOT / 'tools/generate', self.root / 'tools/generate',
+                        ignore=shutil.ignore_patterns('__pycache__'))
         self.add()
-        checked = self.generate('--check')
+        checked = subprocess.run(
+            [sys.executable, '-B', self.root / 'tools/generate', '--check'],
+            capture_output=True, text=True)
         self.assertEqual(checked.returncode, 1, checked.stderr)
         self.assertIn('core/task/option_table.c is stale', checked.stdout)
-        self.assertEqual(self.generate().returncode, 0)
+
+    def test_it_reaches_every_interface(self):
+        self.add()
         for path, text in {
+                'lua/base/fields.lua': "madeup = 'made_up'",
                 'core/task/option_table.c': '.rule = "madeup"',
                 'core/task/task_fields.h': 'int64_t made_up;',
                 'client/cli/commands/task_options_help.h': '--made-up N',
@@ -70,7 +73,9 @@ class NewOption(unittest.TestCase):
                 'broker/api/openapi.json': '"made_up"',
                 'docs/stint.1': '.It Fl -made-up Ar n',
                 'docs/reference/options.md': '| `made_up` |'}.items():
-            self.assertIn(text, (self.root / path).read_text(), path)
+            written = ''.join(output.write(Source(self.root))
+                              for output in OUTPUTS if output.path == path)
+            self.assertIn(text, written, path)
 
     def test_it_keeps_the_batch_last(self):
         self.add(OPTION.replace('"record"\nfield = "made_up"', '"json"'))
