@@ -18,7 +18,7 @@ local writer = {}
 -- script off before them, a repeated call finds that nothing has happened yet.
 local PASS_OF = {UNLINK = 0, HDEL = 1, ZREM = 2, SREM = 2}
 local ADDITIONS = 3
-writer.RECORDS, writer.LAST_PASS = 4, 5
+writer.ADDITIONS, writer.RECORDS, writer.LAST_PASS = ADDITIONS, 4, 5
 
 -- The type that a key must have for each command.
 writer.TYPE_FOR = {ZADD = 'zset', ZREM = 'zset', SADD = 'set', SREM = 'set',

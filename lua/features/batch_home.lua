@@ -1,18 +1,26 @@
--- The home of all batches, in part 0 of the group main. It
--- decides when a batch has ended, and then tells its callbacks, which wait for the
--- parent main/@NAME as for a task.
+-- The home of all batches, which is part 0 of the group main. It decides when a batch has
+-- ended, and then tells the batch's *callbacks*. These are the tasks that wait for the
+-- batch. They do so as for a parent with the ref main/@NAME. Read features/batches.lua
+-- first.
 --
--- A client names its part here (join_batch) before it queues members there. That
--- promises nothing, so a client that dies holds nobody up. Parts say when they become
--- busy or idle. Such news may be old: a member may have added another one elsewhere
--- before it ended. So when all parts seem idle, the home asks them all once more, in a
--- round. If none has changed, all were idle when the round began, and nobody was left
--- to add members. tests/model/batch.pml checks this.
+-- Before a client queues members in a part, it registers that part here with join_batch. It
+-- does not promise to queue any, so a client that dies keeps no batch from ending.
 --
--- :batch:NAME is a hash: life, when it was made (us); closed, as what it ends at best;
--- ended, when; mark, see next_mark; round, the mark of that under way; again, the mark of the
--- last requeue of a member; and for each part /PART,
--- "VERSION WORD ROUND" as it said last. :batches has when prune is to look.
+-- Each part tells the home when it becomes busy or idle. That news may be outdated: before a
+-- member ended, it may have added another member in a part that had reported idle. So when
+-- all parts seem idle, the home asks all of them again. This is a *round*. If no part has
+-- changed, all were idle when the round began, and no member was left that could add others.
+-- Only then does the batch end. tests/model/batch.pml checks this.
+--
+-- The hash :batch:NAME has these fields:
+--   life    when the batch was made, in us
+--   closed  once it is closed, the status with which it ends if all members complete
+--   ended   when it ended
+--   mark    the last number that a round or an end has got
+--   round   the number of the round that is under way
+--   again   the mark of the last requeue_task that requeued a member
+--   /PART   the last news from each part: "VERSION WORD ROUND"
+-- The set :batches says when prune has to look at each batch.
 local keys = require 'base.keys'
 local DAY = require('base.numbers').DAY
 local num = require('base.numbers').num
@@ -25,22 +33,29 @@ local format, match = string.format, string.match
 
 local batch_home = {}
 
-local OPEN_MS = 7 * DAY -- without a new task; then a batch is closed, as EXPIRED
-local KEPT_MS = DAY     -- after its end
-local PARTS_MAX = 512
-local FORGETTING = 9e12 -- ms: from here on the caller is client/lib/groups/forget.c
+local OPEN_MS = 7 * DAY -- an open batch that nobody joins for so long is closed as EXPIRED
+local KEPT_MS = DAY     -- how long an ended batch is kept
+local PARTS_MAX = 512   -- in how many parts a batch can have members
+local OWN_FIELDS = 5    -- about how many fields of :batch:NAME are not parts
+local PARTS_PER_MESSAGE = 8 -- handling so many parts costs as much as one message
+local PRUNE_BATCHES, PRUNE_PARTS = 8, 100 -- how many of each a call of prune handles
 
-batch_home.ASK_MS = 60000 -- a closed batch asks again: a failover may have lost news
+-- client/lib/groups/forget.c empties a group by calling prune with a time beyond this one.
+local FORGETTING = 9e12
 
--- The batch, with the sorted names of its parts; or nil. pcall: of a key that is no
--- hash fsck tells.
+-- A closed batch asks its parts again after so many ms, because a failover may lose news.
+batch_home.ASK_MS = 60000
+
+-- Returns a batch, always called `b`, or nil if there is none. It has the fields of its
+-- hash, and also `key`, `name`, the sorted list `parts`, and `news`, which maps each part to
+-- its last news. A key of the wrong type counts as no batch, and fsck reports it.
 function batch_home.load(base, name)
-    local b = {key = base .. keys.BATCH_OF .. name, name = name, parts = {}, said = {}}
+    local b = {key = base .. keys.BATCH_OF .. name, name = name, parts = {}, news = {}}
     local all = redis.pcall('HGETALL', b.key)
     for i = 1, #all, 2 do
         local part = match(all[i], '^/(.+)')
         if part then
-            b.parts[#b.parts + 1], b.said[part] = part, all[i + 1]
+            b.parts[#b.parts + 1], b.news[part] = part, all[i + 1]
         else
             b[all[i]] = all[i + 1]
         end
@@ -49,11 +64,13 @@ function batch_home.load(base, name)
     return b.life and b
 end
 
+-- Returns the state of a batch: open, closed, stopped or ended.
 function batch_home.state(b)
     return b.ended and 'ended' or b.closed == 'STOPPED' and 'stopped'
         or b.closed and 'closed' or 'open'
 end
 
+-- Sets a field in `b` and in Redis. nil deletes it.
 local function set_field(w, b, field, value)
     if value then
         put(w, 'HSET', b.key, field, value)
@@ -63,16 +80,19 @@ local function set_field(w, b, field, value)
     b[field] = value
 end
 
--- A new number for a round or an ending, even if Redis has gone back to older data.
+-- Sets b.mark to a new number. It is based on the time, so that it is new even if a failover
+-- has brought back older data.
 local function next_mark(w, now, b)
     set_field(w, b, 'mark', num(math.max((b.mark or 0) + 1, now)))
 end
 
+-- Makes prune look at the batch at the time `at`.
 local function look_again(w, name, at)
     put(w, 'ZADD', w.base .. keys.BATCHES, num(at), name)
 end
 
--- Those that wait now get a key of their own, as in end_life: later ones wait anew.
+-- Tells the callbacks that the batch has ended with `status`. They move to a key of their
+-- own, as in dependencies.end_life, so that callbacks that come later do not get this news.
 local function call_back(w, now, b, status)
     local id = format('@%s', b.name)
     local key = w.base .. keys.CHILDREN_OF .. id
@@ -84,21 +104,23 @@ local function call_back(w, now, b, status)
     end
 end
 
--- Ends the batch, or begins a round if it may have ended. must_ask: also if parts seem
--- busy, or were asked already. Returns the work, counted in messages.
--- If the batch had ended badly before, its callbacks hear STATUS~MARK, with the mark of
--- the last requeue of a member.
+-- Ends a closed batch if every part has answered the current round as idle. Otherwise this
+-- begins a round if all parts seem idle. With `must_ask`, it asks the parts even if some
+-- seem busy or a round is under way. Returns the cost of the work, counted in messages.
+--
+-- If a batch ends badly for a second time, its callbacks hear "STATUS~MARK", with the mark
+-- of the last requeue of a member. A requeued callback fails only if that mark is its own.
 local function decide(w, now, b, must_ask)
-    local seen, has_answers = {}, true
-    for _, said in pairs(b.said) do
-        local word, round = match(said, ' (%l+) (%d+)$')
-        seen[word or 'busy'] = true
+    local words, has_answers = {}, true
+    for _, news in pairs(b.news) do
+        local word, round = match(news, ' (%l+) (%d+)$')
+        words[word or 'busy'] = true
         has_answers = has_answers and round == b.round
     end
     if not b.closed then
-        -- more may come
-    elseif has_answers and not seen.busy then
-        local status = b.closed == 'COMPLETED' and seen.bad and 'FAILED' or b.closed
+        -- An open batch cannot end, because more members may come.
+    elseif has_answers and not words.busy then
+        local status = b.closed == 'COMPLETED' and words.bad and 'FAILED' or b.closed
         if b.ended and status ~= 'COMPLETED' then
             status = format('%s~%s', status, b.again or '')
         end
@@ -107,7 +129,7 @@ local function decide(w, now, b, must_ask)
         set_field(w, b, 'ended', b.ended or num(now))
         look_again(w, b.name, b.ended + KEPT_MS)
         call_back(w, now, b, status)
-    elseif must_ask or not b.round and not seen.busy then
+    elseif must_ask or not b.round and not words.busy then
         if not b.round then
             next_mark(w, now, b)
             set_field(w, b, 'round', b.mark)
@@ -117,52 +139,55 @@ local function decide(w, now, b, must_ask)
             batches.send(w, now, 'ask', part, b.name, format('%s,%s', b.life, b.round))
         end
     end
-    return 1 + #b.parts / 8
+    return 1 + #b.parts / PARTS_PER_MESSAGE
 end
 
--- ---- Messages -------------------------------------------------------------------
+-- ---- Messages ---------------------------------------------------------------------
 
--- A part says how it stands. An answer to the round under way is newer than all that
--- the home has, even if the part's Redis has gone back to a lower version.
+-- Receives "counted", the news "LIFE,VERSION,WORD,ROUND" from a part. News with an old
+-- version is ignored, unless it answers the current round: a failover may have lowered the
+-- part's version. Any change cancels the round.
 function batch_home.on_counted(w, now, name, part, text)
     local life, version, word, round = match(text, '^(%d+),(%d+),(%l+),(%d+)$')
     local b = batch_home.load(w.base, name)
     if b and not b.ended and word == 'busy' and tonumber(life) < tonumber(b.life) then
-        -- A failover between join_batch and queue_task: the batch was made twice.
+        -- A failover after join_batch has lost the batch, and it was made again.
         return batches.send(w, now, 'adopt', part, name, b.life)
     elseif not b or b.life ~= life then
         return life and batches.send(w, now, 'drop', part, name, life)
-    elseif not b.said[part] then
+    elseif not b.news[part] then
         b.parts[#b.parts + 1] = part
     end
-    local known, was = match(b.said[part] or '', '^(%d+) (%l+)')
-    if round ~= b.round and tonumber(version) <= tonumber(known or -1) then
+    local old_version, old_word = match(b.news[part] or '', '^(%d+) (%l+)')
+    if round ~= b.round and tonumber(version) <= tonumber(old_version or -1) then
         return
-    elseif version ~= known or word ~= was then
+    elseif version ~= old_version or word ~= old_word then
         set_field(w, b, 'round', nil)
-        if b.ended then -- members were requeued
+        if b.ended then -- Members were requeued, so the batch goes on.
             set_field(w, b, 'ended', nil)
             set_field(w, b, 'closed', 'COMPLETED')
             look_again(w, name, now + batch_home.ASK_MS)
         end
     end
-    b.said[part] = format('%s %s %s', version, word, round)
-    put(w, 'HSET', b.key, format('/%s', part), b.said[part])
+    b.news[part] = format('%s %s %s', version, word, round)
+    put(w, 'HSET', b.key, format('/%s', part), b.news[part])
     return decide(w, now, b)
 end
 
--- A callback waits. It gets a round of its own: members may just have been requeued.
+-- Receives "link": the callback `child` waits for the batch. Even an ended batch then begins
+-- a new round, because members may just have been requeued.
 function batch_home.on_link(w, now, name, child, word)
-    local b, born = batch_home.load(w.base, name), match(word, '^@(%d+)')
+    local b, mark = batch_home.load(w.base, name), match(word, '^@(%d+)')
     if not b then
         return dependencies.post(w, now, 'ended', child, format('%s/@%s', batches.HOME, name),
-                    born and 'GONE@' .. born or 'GONE')
+                                 mark and 'GONE@' .. mark or 'GONE')
     end
-    redis.call('ZADD', w.base .. keys.CHILDREN_OF .. '@' .. name, dependencies.untold(born), child)
+    redis.call('ZADD', w.base .. keys.CHILDREN_OF .. '@' .. name, dependencies.untold(mark), child)
     set_field(w, b, 'round', nil)
     return decide(w, now, b)
 end
 
+-- Receives "again": a call of requeue_task with this mark has requeued a member.
 function batch_home.on_again(w, _, name, _, mark)
     local b = batch_home.load(w.base, name)
     if b then
@@ -170,25 +195,31 @@ function batch_home.on_again(w, _, name, _, mark)
     end
 end
 
+-- Receives "look": ends the batch if it is done, and otherwise asks its parts if it is
+-- closed.
 function batch_home.on_look(w, now, name)
     local b = batch_home.load(w.base, name)
     return b and decide(w, now, b, true)
 end
 
--- ---- For verbs ------------------------------------------------------------------
+-- ---- For verbs --------------------------------------------------------------------
 
--- Makes the batch if need be. part: where members are to go, or nil. Returns the word
--- for queue_task, and the life.
+-- Makes the batch unless it exists, and registers `part` as one that may get members. `part`
+-- is a false value if the client queues only callbacks. `is_run` says that the client is a
+-- running task, which may add members to a closed batch.
+--
+-- Returns a word and the life. The word is the state of the batch, or "run" if a running
+-- task may add members, or "full" if the batch is in too many parts.
 function batch_home.join(w, now, now_us, name, part, is_run)
     local key, field = w.base .. keys.BATCH_OF .. name, format('/%s', part or '')
-    local life, closed, ended, said = unpack(
+    local life, closed, ended, news = unpack(
         redis.call('HMGET', key, 'life', 'closed', 'ended', field))
     local word = batch_home.state({closed = closed, ended = ended})
     if is_run and (word == 'open' or word == 'closed') then
         word = 'run'
     end
-    if part and not said and (word == 'open' or word == 'run') then
-        if life and redis.call('HLEN', key) > PARTS_MAX + 5 then
+    if part and not news and (word == 'open' or word == 'run') then
+        if life and redis.call('HLEN', key) > PARTS_MAX + OWN_FIELDS then
             return 'full', life
         end
         put(w, 'HSET', key, field, '0 good 0')
@@ -206,7 +237,8 @@ function batch_home.join(w, now, now_us, name, part, is_run)
     return word, life or num(now_us)
 end
 
--- status: as what it ends at best.
+-- Closes the batch. `status` is how it ends if all members complete. An earlier closing
+-- stays in force, except that STOPPED overrides it until the batch has ended.
 function batch_home.close(w, now, b, status)
     if not b.closed or status == 'STOPPED' and not b.ended then
         set_field(w, b, 'closed', status)
@@ -215,23 +247,24 @@ function batch_home.close(w, now, b, status)
     batches.send(w, now, 'look', batches.HOME, b.name, '-')
 end
 
+-- Deletes the batch. Its parts drop their counts, and its callbacks hear DELETED.
 function batch_home.delete(w, now, b)
     put(w, 'UNLINK', b.key)
     put(w, 'ZREM', w.base .. keys.BATCHES, b.name)
     for _, part in ipairs(b.parts) do
         batches.send(w, now, 'drop', part, b.name, b.life)
     end
-    writer.check_types(w)
+    writer.check_types(w) -- call_back writes at once, so nothing may fail after it.
     call_back(w, now, b, 'DELETED')
     w.family = w.family or w.ended[1]
 end
 
--- Deletes batches past their retention, closes those that were left open, and lets
--- closed ones ask again.
+-- Looks at the batches that are due in :batches. This deletes ended ones, closes those that
+-- were left open, and makes closed ones ask their parts again.
 function batch_home.prune(w, now)
-    local key, room = w.base .. keys.BATCHES, 100 -- parts
+    local key, room = w.base .. keys.BATCHES, PRUNE_PARTS
     for _, name in ipairs(redis.call('ZRANGEBYSCORE', key, '-inf', num(now), 'LIMIT',
-                                     '0', '8')) do
+                                     '0', num(PRUNE_BATCHES))) do
         local b = batch_home.load(w.base, name)
         if not b then
             put(w, 'ZREM', key, name)

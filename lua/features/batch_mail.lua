@@ -1,19 +1,22 @@
--- Delivers the messages about batches that a call has sent to its own part.
+-- Delivers the messages about batches that a call has sent to its own part. So a batch whose
+-- members are all in its home ends in the same call as its last member. The verb deliver
+-- sends messages from other parts this way, too.
 local writer = require 'base.writer'
 local batch_home = require 'features.batch_home'
 local batches = require 'features.batches'
 
 local batch_mail = {}
 
--- The function that receives each kind of message.
+-- The function that receives each kind of message. It may return its cost, counted in
+-- messages. The default is 1.
 local RECEIVERS = {
     ask = batches.on_ask, adopt = batches.on_adopt, drop = batches.on_drop,
     counted = batch_home.on_counted, link = batch_home.on_link, again = batch_home.on_again,
     look = batch_home.on_look,
 }
 
--- For flush: applies the messages to the own part, so that a batch of the home group
--- ends in the same step as its last member. The reaper delivers what is too much.
+-- Delivers about MAIL_STEP messages, including those that the receivers send, and moves the
+-- rest to :messages. The flush calls this after the verb's own writes.
 function batch_mail.settle(w, now)
     local work, room, i = w.batches, batches.MAIL_STEP, 1
     batches.save(w, now)
@@ -21,20 +24,22 @@ function batch_mail.settle(w, now)
     while work.mail[i] and room > 0 do
         local kind, name, from, word = unpack(work.mail[i])
         local receive = RECEIVERS[kind]
-        writer.write(w)
+        writer.write(w) -- The receiver reads what the one before has written.
         room = room - (receive and receive(w, now, name, from, word) or 1)
         i = i + 1
     end
-    work.is_full = true
+    work.is_full = true -- From here on, batches.send writes to :messages.
     for k = i, #work.mail do
         local kind, name, from, word = unpack(work.mail[k])
         batches.send(w, now, kind, work.own, name, word, from)
     end
     writer.write(w)
-    if w.ended[1] and not w.family then -- otherwise it has told enough children
+    -- Tell the callbacks of ended batches, unless this call has told children already. In
+    -- that case its budget is spent, and the callbacks wait in :endings.
+    if w.ended[1] and not w.family then
         w.family = true
         w.hooks.settle(w, now)
-        batches.save(w, now) -- a callback that fails may be a member, too
+        batches.save(w, now) -- A callback that has failed may be a member of another batch.
         writer.write(w)
     end
     w.batches = nil

@@ -1,13 +1,19 @@
--- Batches. Each part of a group counts its own members, in the
--- step that queues, ends, requeues or deletes them. No key lists the members.
--- features/batch_home.lua decides from these counts when a batch has ended.
+-- Counts the members of batches. A batch is a named set of tasks, its *members*, for whose
+-- end other tasks can wait. Members may be in any group. Each part of a group counts its own
+-- members, in the same call that queues, ends, requeues or deletes them. No key lists them.
 --
--- A member has `batch` in its record. A small one without other rules needs no record: its
--- JSON ends with "batch":"NAME". So whoever makes a first record passes the task to
--- fresh(). A name may be used again: `life` tells these batches apart, and an ended
--- member has a digest of it in `counted`.
+-- The parts send their counts to the *home* of the batch, features/batch_home.lua, which
+-- decides when the batch has ended. features/batch_mail.lua delivers the messages.
 --
--- KEYS[1]:batched has the counts of each batch, as batches.decode reads them.
+-- A name may be used again after its batch was deleted. The *life* of a batch tells such
+-- batches apart: it is the time when the batch was made, in us.
+--
+-- The hash :batched has the counts of each batch: see decode(). Fields of a record:
+--   batch    the name of the task's batch
+--   counted  in an ended member, a short stamp of the life that has counted its end
+--
+-- A small member without other rules has no record, and its JSON ends with "batch":"NAME".
+-- So whoever makes the first record of a task has to pass the payload to records.fresh.
 local keys = require 'base.keys'
 local DAY = require('base.numbers').DAY
 local num = require('base.numbers').num
@@ -19,29 +25,35 @@ local find, format, match = string.find, string.format, string.match
 
 local batches = {}
 
-local RATE_MS = 30000 -- between t0 and t1, at least
-local NAME_LEN = 64
-batches.MAIL_STEP = 12  -- messages to its own part that a call applies at once
+local RATE_MS = 30000      -- the least time between the two samples of the rate
+local NAME_LEN = 64        -- bytes in the name of a batch
+local STAMP_PRIME = 999983 -- a stamp is the life modulo this
+local COUNTS_PATTERN = '^(%d+)' .. string.rep(' (%d+)', 13)
 
-batches.HOME = 'main'
+batches.MAIL_STEP = 12 -- how many messages to its own part a call delivers itself
+batches.HOME = 'main'  -- the group whose first part is the home of all batches
 
+-- Returns true if `name` is a valid name for a batch.
 function batches.is_name(name)
     return #name > 0 and #name <= NAME_LEN and not find(name, '[^%w_.:-]')
 end
 
--- The batch that the JSON of a task names in after_batch, as a parent; or nil.
+-- Returns the batch in the task's option after_batch as the ref of a parent, "main/@NAME".
+-- Returns nil if the task waits for no batch.
 function batches.awaited_by(task)
     local name = payloads.option(task, 'after_batch')
     return name and batches.is_name(name) and format('%s/@%s', batches.HOME, name) or nil
 end
 
--- The message by which a task that requeue_task holds back asks its batch in the end.
+-- Returns the message that links a requeued task to the batch for which it waits.
+-- requeue_task delays this message while it requeues further tasks, which may be members of
+-- that batch.
 function batches.held_message(w, id, r, batch)
     return format('link %s %s/%s @%s@held', string.gsub(batch, '/', ' '),
                   dependencies.own_group(w.base), id, r.waiting_since)
 end
 
--- Takes that message back from a task that ends or goes.
+-- Deletes that delayed message, because its task ends or is deleted.
 function batches.drop_held(w, id, r)
     local batch = r.batch_requeue_mark and r.waiting_since
         and batches.awaited_by(redis.call('HGET', w.base .. keys.TASK, id) or '')
@@ -50,12 +62,18 @@ function batches.drop_held(w, id, r)
     end
 end
 
--- ---- Counts ---------------------------------------------------------------------
+-- ---- Counts -----------------------------------------------------------------------
 
--- version: grows with each change. closed: 1, only runs may add. For the rate: so
--- many (n0, n1) had ended at two moments (t0, t1). All 0 for another text.
+-- Decodes an entry of :batched. Any other text gives counts that are all 0. The counts of a
+-- batch, always called `c`, have these fields:
+--   life            the life of the batch
+--   version         a number that grows with each change
+--   closed          1 if only running tasks may add members
+--   pending         how many members have not ended
+--   COMPLETED...    how many have reached each end state, or were DELETED before their end
+--   t0, n0, t1, n1  two samples for the rate: at the time t, n members had ended
 function batches.decode(text)
-    local n = {match(text, '^(%d+) (%d+) (%d+) (%d+) (%d+) (%d+) (%d+) (%d+) (%d+) (%d+) (%d+) (%d+) (%d+) (%d+)')}
+    local n = {match(text, COUNTS_PATTERN)}
     if not n[1] then
         return batches.decode('0 0 0 0 0 0 0 0 0 0 0 0 0 0')
     end
@@ -69,18 +87,21 @@ local function n_ended(c)
     return c.COMPLETED + c.FAILED + c.TIMEOUT + c.STOPPED + c.EXPIRED + c.DELETED
 end
 
--- How many members end in a day, at the present rate.
+-- Returns how many members would end in a day at the present rate, or 0 if that is not
+-- known.
 function batches.per_day(c, now)
     return c.pending > 0 and c.t0 > 0 and now > c.t0
         and math.floor(math.max(n_ended(c) - c.n0, 0) * DAY / (now - c.t0)) or 0
 end
 
--- What the home has to know.
+-- Sums the counts up for the home: "busy" while members are pending, then "good" if all of
+-- them have completed, and "bad" otherwise.
 local function word_of(c)
     return c.pending > 0 and 'busy' or n_ended(c) > c.COMPLETED and 'bad' or 'good'
 end
 
--- What the call has read and changed, and the messages to its own part.
+-- Returns w.batches, where a call keeps its work on batches: the `counts` that it has read,
+-- the names of those that it has `changed`, and the `mail` to its `own` part.
 local function work_of(w)
     if not w.batches then
         w.batches = {counts = {}, changed = {}, mail = {}, own = dependencies.own_group(w.base)}
@@ -89,8 +110,9 @@ local function work_of(w)
     return w.batches
 end
 
--- The counts of this part, or false. life: makes them for that batch, unless a later
--- one has them. Members of an earlier one that have not ended become its members.
+-- Returns this part's counts of a batch, or false if it has none. If `life` is given, this
+-- makes fresh counts where there are none or only those of an earlier life. The pending
+-- members of the earlier life then count as members of the new one.
 function batches.counts(w, name, life)
     local counts = work_of(w).counts
     local c = counts[name]
@@ -107,6 +129,7 @@ function batches.counts(w, name, life)
     return c
 end
 
+-- Writes the counts of a batch.
 local function store(w, name, c)
     put(w, 'HSET', w.base .. keys.BATCHED, name, format(
         '%d %d %d %d %d %d %d %d %d %d %d %d %d %d', c.life, c.version, c.closed, c.pending,
@@ -114,17 +137,20 @@ local function store(w, name, c)
         c.t0, c.n0, c.t1, c.n1))
 end
 
+-- Returns the value for r.counted. It is shorter than the life, because many records hold
+-- it.
 local function stamp_of(c)
-    return num(c.life % 999983) -- a prime
+    return num(c.life % STAMP_PRIME)
 end
 
--- Moves n members from one count to another. from nil: they are new.
+-- Moves n members from the count `from` to the count `to`. `from` is nil for new members.
+-- Returns the counts, or nil if they are lost. batches.save writes them.
 function batches.move(w, name, from, to, n)
     local c = batches.counts(w, name)
     if not c then
-        return -- damage: fsck tells
-    elseif not c.was then
-        c.was = word_of(c)
+        return -- fsck reports this.
+    elseif not c.word_before then
+        c.word_before = word_of(c)
         table.insert(w.batches.changed, name)
     end
     if from then
@@ -135,13 +161,14 @@ function batches.move(w, name, from, to, n)
     return c
 end
 
--- A member ends, or is DELETED before that.
+-- Counts the end of a member. `status` is its end state, or DELETED if it had not ended.
 function batches.end_member(w, r, status)
     local c = batches.move(w, r.batch, 'pending', status, 1)
     r.counted = c and c.stamp
 end
 
--- An ended member is queued again. If its batch is gone, it is a member no more.
+-- Counts an ended member as pending again. If the batch that counted its end is gone, the
+-- task stops being a member.
 function batches.requeue_member(w, r, now)
     local c = batches.counts(w, r.batch)
     if c and r.counted == stamp_of(c) then
@@ -155,9 +182,11 @@ function batches.requeue_member(w, r, now)
     r.counted = nil
 end
 
--- ---- Messages -------------------------------------------------------------------
+-- ---- Messages ---------------------------------------------------------------------
 
--- As `post`, with @NAME for the id. features/batch_mail.lua names the receivers.
+-- Sends a message about the batch `name` to the part `to`. A few messages to the call's own
+-- part are kept for batch_mail.settle. All others go to dependencies.post, with @NAME as the
+-- id. `from` is the sender, by default this part.
 function batches.send(w, now, kind, to, name, word, from)
     local work = work_of(w)
     if to == work.own and not work.is_full and #work.mail < batches.MAIL_STEP then
@@ -167,12 +196,14 @@ function batches.send(w, now, kind, to, name, word, from)
     end
 end
 
+-- Sends this part's state to the home. `round` is the round that it answers, or '0'.
 local function tell_home(w, now, name, c, round)
     batches.send(w, now, 'counted', batches.HOME, name,
                  format('%d,%d,%s,%s', c.life, c.version, word_of(c), round))
 end
 
--- The batch is closed, and its home asks how this part stands. word: LIFE,ROUND
+-- Receives "ask" with the word "LIFE,ROUND": the batch is closed, and the home wants to know
+-- the state of this part.
 function batches.on_ask(w, now, name, _, word)
     local life, round = match(word, '^(%d+),(%d+)$')
     local c = life and batches.counts(w, name, tonumber(life))
@@ -185,7 +216,7 @@ function batches.on_ask(w, now, name, _, word)
     end
 end
 
--- Members that have not ended count for the batch of that life from now on.
+-- Receives "adopt": this part's pending members belong to the given life from now on.
 function batches.on_adopt(w, now, name, _, life)
     local c = batches.counts(w, name)
     if c and c.pending > 0 and c.life < (tonumber(life) or 0) then
@@ -196,7 +227,8 @@ function batches.on_adopt(w, now, name, _, life)
     end
 end
 
--- The batch is gone. If members are left, the home says so again after their end.
+-- Receives "drop": the batch is gone, so this deletes its counts. They stay while members
+-- are pending. When the last one ends, the home hears of it and sends "drop" again.
 function batches.on_drop(w, _, name, _, life)
     local c = batches.counts(w, name)
     if c and c.life == tonumber(life) and c.pending == 0 then
@@ -205,29 +237,31 @@ function batches.on_drop(w, _, name, _, life)
     end
 end
 
--- Puts changed counts into the writer. The home hears nothing while a part stays busy.
+-- Writes the changed counts, and tells the home. A part that was busy and still is sends
+-- nothing, so most members cost no message.
 function batches.save(w, now)
     for _, name in ipairs(w.batches.changed) do
         local c = w.batches.counts[name]
         local n = n_ended(c)
         c.version = math.max(c.version + 1, now)
-        if c.t0 == 0 and n > 0 or n < c.n1 then -- the first end, or a requeue
+        if c.t0 == 0 and n > 0 or n < c.n1 then -- The first end or a requeue resets the rate.
             c.t0, c.n0, c.t1, c.n1 = now, n, now, n
         elseif n > 0 and math.abs(now - c.t1) >= RATE_MS then
             c.t0, c.n0, c.t1, c.n1 = c.t1, c.n1, now, n
         end
         store(w, name, c)
-        if c.was ~= 'busy' or c.pending == 0 then
+        if c.word_before ~= 'busy' or c.pending == 0 then
             tell_home(w, now, name, c, '0')
         end
-        c.was = nil
+        c.word_before = nil
     end
     w.batches.changed = {}
 end
 
--- ---- For queue_task -------------------------------------------------------------
+-- ---- For queue_task ---------------------------------------------------------------
 
--- Returns the rules of a task without batch=NAME and behind=NAME, and these names.
+-- Takes batch=NAME and behind=NAME out of the rules of a task. Returns the other rules, the
+-- batch of which the task is a member, and the batch for which it waits.
 function batches.read_rules(text)
     local names = {}
     local rest = string.gsub(text, '(%l+)=(%S*) ?', function(key, name)
@@ -239,7 +273,8 @@ function batches.read_rules(text)
     return rest, names.batch, names.behind
 end
 
--- Why the batch takes no new task, or nil. tickets: what join_batch has answered.
+-- Returns why the batch takes no new member, as the end of a sentence, or nil if it takes
+-- one. `tickets` is the answer of join_batch, with " NAME=STATE,LIFE" for each batch.
 function batches.obstacle(w, tickets, name)
     local _, at = find(tickets, ' ' .. name .. '=', 1, true)
     local word, life = match(at and tickets or '', '^(%l+),(%d+)', (at or 0) + 1)

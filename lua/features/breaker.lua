@@ -1,12 +1,26 @@
--- Circuit breakers. A function that fails too often with the
--- same error gets a record in :breakers. assign then parks its tasks (parked=2) as if
--- nobody knew the function, and lets only some of them go:
---   open     one from time to time. Failures cost no attempt; a success ends this
---   closing  more and more. The record goes when no task is held any more
--- A task that is let go has trial=SINCE in its record, so other successes cost report no
--- command. Nothing waits for the end of a trial: a lost one blocks nothing.
+-- Circuit breakers keep the tasks of a failing function from using up their retries while a
+-- service is down. When a function fails too often with the same error, its breaker opens.
+-- assign then *holds* its due tasks: it parks them (task/priorities.lua), and lets only some
+-- of them run. A breaker has two states:
+--   open     One task runs from time to time, as a *trial*. Failures cost no attempt. When a
+--            trial succeeds, the breaker begins to close
+--   closing  More and more tasks run. The breaker is deleted when it holds no task any more
 --
 -- An error that its function calls final says nothing about a service, and does not count.
+--
+-- Keys:
+--   :settings  `breaker` failures within `window` ms open a breaker
+--   :breakers  function -> its breaker: see decode_breaker()
+--   :failures  the times of recent failures: see count_failure()
+--
+-- Fields of a record:
+--   parked         HELD while a breaker holds the task
+--   trial          the breaker has let the task run. The value is the breaker's `since`. So
+--                  report needs to read the breakers only for failures and for such tasks
+--   free_failures  how often the task has failed while the breaker was open
+--
+-- The rule that must not break: nothing waits for the end of a trial. A trial may be lost
+-- with its worker, and the next one still starts on time.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local ranges = require 'base.ranges'
@@ -24,23 +38,37 @@ local find, match, sub = string.find, string.match, string.sub
 
 local breaker = {}
 
-local BREAKERS_MAX = 100    -- records of a group
-local FAILURES_KEPT = 10000 -- members of :failures
-local PAUSE_MIN, PAUSE_MAX = 1000, 60000 -- ms between trials
--- Closing: one task each TICK at first, twice as many each DOUBLING, all after RAMP (ms).
-local TICK, DOUBLING, RAMP = 100, 2000, 20000
--- A task that fails in each trial may itself be what is broken, so only so many of its
--- failures cost no attempt (it counts them as `spared`): a day's worth of trials. One that
--- holds up others at a limit with running=1 gets all their trials, and half an hour's
--- worth; only a few if it was failing before the breaker opened.
+local BREAKERS_MAX = 100    -- how many breakers a group can have at once
+local FAILURES_KEPT = 10000 -- how many members :failures keeps
+local FAILURES_STEP = 1000  -- how many of them a call deletes
+local LEVELS_MAX = 1000     -- how many levels are searched for held tasks
+local NEWEST_STEP = 40      -- how many held tasks newest_untried reads
+
+-- The pause between two trials is as long as the breaker has been open, within these bounds.
+local PAUSE_MIN, PAUSE_MAX = 1000, 60000 -- ms
+
+-- A closing breaker first lets one task run every TICK. The number doubles every DOUBLING,
+-- and after RAMP the breaker holds nothing any more.
+local TICK, DOUBLING, RAMP = 100, 2000, 20000 -- ms
+
+-- A task that fails in every trial may itself be broken. So only SPARED_MAX of its failures
+-- cost no attempt, which is a day of trials. A task that blocks others at a limit with
+-- running=1 gets all their trials, so fewer of its failures are free: SPARED_AHEAD, or only
+-- SPARED_FAILING if it has already used up an attempt.
 local SPARED_MAX, SPARED_AHEAD, SPARED_FAILING = 1440, 30, 3
-local NEWEST_STEP = 40 -- held tasks among which a trial looks for the newest
 
-breaker.HELD = '2' -- the field `parked` of a task that it holds
+breaker.HELD = '2' -- the value of r.parked for a held task
 
--- A record is "STATE SINCE AT ROOM DIGEST ID[ LAST[ +]]". At AT tasks were last let go, and ROOM
--- more may follow them; LAST is the latest trial. The failure of task ID opened the breaker.
--- With +, the next trial is of the newest task. Returns nil for other text.
+-- Decodes an entry of :breakers, "STATE SINCE AT ROOM DIGEST ID[ LAST[ +]]". Returns nil for
+-- any other text. A decoded breaker, always called `b`, has these fields:
+--   is_open       true if STATE is open, and false if it is closing
+--   since         when the breaker entered that state
+--   at, room      when it last let tasks run, and how many more may follow these
+--   digest, id    the error and the task whose failure opened it
+--   last          the id of the latest trial, or nil
+--   wants_newest  true with "+": the next trial is the newest task, and not the oldest
+--   is_over       true if it has finished closing
+--   next          when it lets tasks run again
 local function decode_breaker(text, now)
     local state, since, at, room, digest, id, last, plus = match(
         text, '^(%l+) (%d+) (%d+) (%d+) (%x+) (%S+) ?(%S*) ?(%+?)$')
@@ -53,16 +81,20 @@ local function decode_breaker(text, now)
     b.is_over = not b.is_open and (now >= b.since + RAMP or now < b.since)
     b.next = b.at + (b.is_open
         and math.min(math.max(b.at - b.since, PAUSE_MIN), PAUSE_MAX) or TICK)
-    if b.at > now or b.is_over then -- the clock may have gone back
+    if b.at > now or b.is_over then -- If b.at lies ahead, the clock was set back.
         b.next = now
     end
     return b
 end
 
--- The names of the functions that have a record, and under each name the record; then the
--- names whose record cannot be read. Each record gets its `sets` of parked tasks (key -> the
--- name by which workers ask): of `levels`, as levels_of has them; true: of the first 1000.
--- It stands outside the table, so that deploy/acl lets its callers write nothing.
+-- Reads the breakers of a group. Returns a table that lists their functions, sorted, and
+-- also maps each function to its breaker. The second result lists the functions whose
+-- entries cannot be decoded.
+--
+-- Each breaker gets the field `sets`. It maps the key of each set of the function's parked
+-- tasks to the name by which workers ask for these tasks. The sets are taken from `levels`,
+-- a list as priorities.levels_of returns it. Pass true to have that list read here, or nil
+-- if you need no sets.
 function breaker.read_breakers(base, now, levels)
     local all, broken = {}, {}
     local found = redis.call('HGETALL', base .. keys.BREAKERS)
@@ -76,7 +108,8 @@ function breaker.read_breakers(base, now, levels)
     end
     table.sort(all)
     if levels == true then
-        levels = all[1] and redis.call('ZRANGE', base .. keys.LEVELS, '0', '999', 'WITHSCORES')
+        levels = all[1]
+            and redis.call('ZRANGE', base .. keys.LEVELS, '0', num(LEVELS_MAX - 1), 'WITHSCORES')
     end
     for i = 1, all[1] and levels and #levels or 0, 2 do
         local name, fn = match(levels[i], ':(([^@]+).*)$')
@@ -87,6 +120,7 @@ function breaker.read_breakers(base, now, levels)
     return all, broken
 end
 
+-- Writes a breaker, and returns its text.
 local function save_breaker(w, fn, b)
     local text = table.concat({b.is_open and 'open' or 'closing', num(b.since), num(b.at),
                                num(b.room), b.digest, b.id, b.last}, ' ')
@@ -95,29 +129,34 @@ local function save_breaker(w, fn, b)
     return text
 end
 
+-- Returns the breakers with their sets, and caches them for the call.
 local function breakers_of(w, now)
     w.breakers = w.breakers or breaker.read_breakers(w.base, now, true)
     return w.breakers
 end
 
+-- Tells the event that a breaker has opened or closed.
 local function tell_switch(w, fn, b, is_open)
     events.tell(w, b.id, {status = is_open and 'BREAKER_OPEN' or 'BREAKER_CLOSED',
-                   worker = '-', fence = '0'}, fn)
+                          worker = '-', fence = '0'}, fn)
 end
 
+-- Opens a breaker, or begins to close it.
 local function switch_breaker(w, fn, b, is_open, now)
     b.is_open, b.since, b.at, b.room, b.last = is_open, now, now, 0, nil
     save_breaker(w, fn, b)
     tell_switch(w, fn, b, is_open)
 end
 
+-- Wakes workers that can run the tasks that the breaker holds.
 local function wake_for_held(w, b, now)
     for _, name in pairs(b.sets) do
         writer.wake(w, now, name)
     end
 end
 
--- Closes the breaker of a function (nil: of all). Returns how many were open.
+-- Begins to close the breaker of the function `only`, or every breaker if `only` is nil.
+-- Returns how many of them were open.
 function breaker.close(w, only, now)
     local all, n = breakers_of(w, now), 0
     for _, fn in ipairs(all) do
@@ -130,15 +169,16 @@ function breaker.close(w, only, now)
     return n
 end
 
--- The group has no breaker any more.
+-- Closes all breakers and forgets all failures, because a user has switched breakers off.
 function breaker.switch_off(w, now)
     breaker.close(w, nil, now)
     put(w, 'UNLINK', w.base .. keys.FAILURES)
 end
 
--- ---- For report ----
+-- ---- For report -------------------------------------------------------------------
 
--- Does the group have a breaker?
+-- Returns true if the group has breakers switched on. Leaves the settings in w.failures_max
+-- and w.window.
 function breaker.is_set(w)
     if not w.failures_max then
         local set = redis.pcall('HMGET', w.base .. keys.SETTINGS, 'breaker', 'window')
@@ -147,21 +187,25 @@ function breaker.is_set(w)
     return w.failures_max > 0
 end
 
+-- Deletes some of the failures that are older than the window, or exceed FAILURES_KEPT.
 local function forget_failures(w, key, now)
     local n = math.max(redis.call('ZCOUNT', key, '-inf', '(' .. num(now - w.window)),
                        redis.call('ZCARD', key) - FAILURES_KEPT)
     if n > 0 then
-        w.heads[#w.heads + 1] = {key, math.min(n, 1000)}
+        w.heads[#w.heads + 1] = {key, math.min(n, FAILURES_STEP)}
     end
 end
 
--- Notes a failure. Returns true if it is the Nth of its kind within the window.
--- :failures has a ring of N times for each kind, "KIND 0" to "KIND N-1". The member "KIND"
--- has the time of the last, and its place in the ring as the fraction.
+-- Notes a failure. Returns true if it is the Nth of its kind within the window, where N is
+-- the number that opens a breaker.
+--
+-- A kind is a function with the digest of an error. For each kind, :failures has a ring of
+-- the last N times, in the members "KIND 0" to "KIND N-1". The score of the member "KIND" is
+-- the time of the last failure, and its fraction is that failure's position in the ring.
 local function count_failure(w, fn, digest, now)
     local key, most = w.base .. keys.FAILURES, w.failures_max
     if not w.failures then
-        w.failures = {} -- what this call is going to write
+        w.failures = {} -- the scores that this call has set, not yet in Redis
         forget_failures(w, key, now)
     end
     local function get(name)
@@ -172,20 +216,21 @@ local function count_failure(w, fn, digest, now)
         put(w, 'ZADD', key, score, name)
     end
     local kind = table.concat({fn, digest, num(most)}, ' ')
-    local turn = (turns.turn_of(get(kind)) + 1) % most
-    set(kind, turns.score_of(now, turn))
-    set(kind .. ' ' .. num(turn), num(now))
-    local oldest = get(kind .. ' ' .. num((turn + 1) % most))
+    local position = (turns.turn_of(get(kind)) + 1) % most
+    set(kind, turns.score_of(now, position))
+    set(kind .. ' ' .. num(position), num(now))
+    local oldest = get(kind .. ' ' .. num((position + 1) % most))
     if oldest <= now - w.window or oldest > now then
         return false
     end
-    for i = 0, most - 1 do -- these do not open it a second time
+    for i = 0, most - 1 do -- Clear the ring, so that these failures open it only once.
         set(kind .. ' ' .. num(i), '0')
     end
     return true
 end
 
--- Does this failure cost no attempt, as the breaker is open?
+-- Counts a failure that happened while the breaker was open. Returns true if it costs the
+-- task no attempt.
 local function is_spared(w, r, now)
     local n = tonumber(r.free_failures or 0)
     r.free_failures = num(n + 1)
@@ -193,57 +238,60 @@ local function is_spared(w, r, now)
         or n < SPARED_MAX and not limits.holds_up(w, r, now)
 end
 
--- A trial has ended, or a run has failed in a group with a breaker. t: what the worker
--- says. Returns true if the run does not count: its task is QUEUED again.
-function breaker.hear(w, id, r, t, now, payload)
+-- Tells the breaker how a run has ended. report calls this for each trial, and for each
+-- failure in a group with breakers. `result` is the worker's result, as report has parsed
+-- it. Returns true if the failure costs no attempt. This function has then queued the task
+-- again.
+function breaker.hear(w, id, r, result, now, outcome)
     local all, trial = breakers_of(w, now), r.trial
-    local b = all[t.fn]
+    local b = all[result.fn]
     r.trial = nil
-    if not t.has_failed then
-        if b and t.status ~= 'STOPPED' and trial == num(b.since) then
-            breaker.close(w, t.fn, now)
+    if not result.has_failed then
+        if b and result.status ~= 'STOPPED' and trial == num(b.since) then
+            breaker.close(w, result.fn, now)
         end
     elseif r.copy_of or not breaker.is_set(w) then
-        return false -- broadcasts are never held
-    elseif t.advice == '!never' then
-        if b and b.is_open and trial == num(b.since) then -- another trial takes its place
+        return false -- Breakers are off, or this is a broadcast, which is never held.
+    elseif result.advice == '!never' then
+        if b and b.is_open and trial == num(b.since) then -- This trial has shown nothing.
             b.room = 1
-            save_breaker(w, t.fn, b)
+            save_breaker(w, result.fn, b)
             wake_for_held(w, b, now)
         end
     elseif not (b and b.is_open) then
-        if t.digest and (b or #all < BREAKERS_MAX)
-            and count_failure(w, t.fn, t.digest, now) then
-            all[#all + 1] = not b and t.fn or nil
-            all[t.fn] = {digest = t.digest, id = id, sets = {}}
-            switch_breaker(w, t.fn, all[t.fn], true, now)
+        if result.digest and (b or #all < BREAKERS_MAX)
+            and count_failure(w, result.fn, result.digest, now) then
+            all[#all + 1] = not b and result.fn or nil
+            all[result.fn] = {digest = result.digest, id = id, sets = {}}
+            switch_breaker(w, result.fn, all[result.fn], true, now)
         end
     elseif not r.stopping and not r.renew_at and is_spared(w, r, now) then
-        measures.tally(t, r.start, now)
-        moves.add_to_history(w, id, r, t.status, now, payload)
+        measures.tally(result, r.start, now)
+        moves.add_to_history(w, id, r, result.status, now, outcome)
         r.stop = now
-        -- Behind the others: the next trial is of another task.
-        moves.requeue(w, id, r, now + (tonumber(sub(t.advice, 2)) or 0))
+        -- The task goes behind the others, so that the next trial is another task.
+        moves.requeue(w, id, r, now + (tonumber(sub(result.advice, 2)) or 0))
         return true
     end
     return false
 end
 
--- ---- For wake ----
+-- ---- For wake ---------------------------------------------------------------------
 
--- Will the task run again without anybody's help?
+-- Returns true if the task is going to run again unless somebody prevents it.
 local function is_alive(base, id)
     local text = redis.call('HGET', base .. keys.STATE, id)
     local r = text and records.decode(text)
     return r and not ENDED[r.status] and not r.disabled
 end
 
--- Removes the records that hold no task any more. An open breaker goes when its last trial
--- has ended, too, and no other task has come for a whole window.
+-- Deletes the breakers that hold no task and are not needed any more, and flushes the
+-- writer. A closing breaker goes when it has finished closing. An open one goes when it has
+-- let no task run for a whole window, and the task that it tried last will not run again.
 function breaker.tidy(w, now)
     local base = w.base
     if redis.call('EXISTS', base .. keys.BREAKERS) == 0
-        or redis.call('ZCARD', base .. keys.LEVELS) > 1000 then -- then `sets` lacks some
+        or redis.call('ZCARD', base .. keys.LEVELS) > LEVELS_MAX then -- b.sets would be incomplete.
         return
     end
     local all, window = breakers_of(w, now), breaker.is_set(w) and w.window or 0
@@ -260,10 +308,11 @@ function breaker.tidy(w, now)
     writer.flush(w, now)
 end
 
--- ---- For assign ----
+-- ---- For assign -------------------------------------------------------------------
 
--- The trial is of the task that has waited longest, whatever its priority. Otherwise one
--- urgent task that always fails would keep the breaker open.
+-- Returns the key of the set whose first task has waited longest, among those that the
+-- worker can run. Priorities do not count here. Otherwise one urgent task that always fails
+-- would get every trial, and keep the breaker open.
 local function oldest_set(sets, known)
     local oldest, since
     for key, name in pairs(sets) do
@@ -275,22 +324,24 @@ local function oldest_set(sets, known)
     return oldest
 end
 
--- Every second trial is of the newest task that has not failed in one. Otherwise a row of
--- broken tasks would hold up a good one for a pause each. Returns its set, id and score.
+-- Finds the newest held task that the worker can run and that has not failed in a trial.
+-- Returns a table with its key, id and score, or nil. Every second trial is such a task.
+-- Otherwise each broken task ahead of a good one would delay it by a whole pause.
 local function newest_untried(w, sets, known, now)
-    local n, newest = 0, nil
+    local n_sets, newest = 0, nil
     for _ in pairs(sets) do
-        n = n + 1
+        n_sets = n_sets + 1
     end
     for key, name in pairs(sets) do
-        local found = known[name] and redis.call('ZRANGE', key, '(' .. num(now + 1), '-inf',
-            'BYSCORE', 'REV', 'LIMIT', '0', num(math.ceil(NEWEST_STEP / n)), 'WITHSCORES') or {}
+        local found = known[name] and redis.call(
+            'ZRANGE', key, '(' .. num(now + 1), '-inf', 'BYSCORE', 'REV',
+            'LIMIT', '0', num(math.ceil(NEWEST_STEP / n_sets)), 'WITHSCORES') or {}
         for i = 1, #found, 2 do
             local at = tonumber(found[i + 1])
             if newest and (at < newest.at or at == newest.at and key > newest.key) then
                 break
             elseif not find(redis.call('HGET', w.base .. keys.STATE, found[i]) or '',
-                            ' spared=', 1, true) then
+                            ' spared=', 1, true) then -- the key of r.free_failures
                 newest = {key = key, id = found[i], score = found[i + 1], at = at}
                 break
             end
@@ -299,7 +350,12 @@ local function newest_untried(w, sets, known, now)
     return newest
 end
 
--- Returns the records, also under the key of each of their sets; nil: there are none.
+-- Reads the breakers for a call of assign, and gives new room to those whose pause is over.
+-- An open breaker with room gets b.source, the set from which its trial comes. It gets
+-- b.newest if the trial is a particular task. `known` has the names that the worker can run.
+--
+-- Returns the table of read_breakers, which also maps the key of each set to its breaker.
+-- Returns nil if the group has no breakers.
 function breaker.begin(w, now, levels, known)
     local all = breaker.read_breakers(w.base, now, levels)
     for _, fn in ipairs(all) do
@@ -324,18 +380,19 @@ function breaker.begin(w, now, levels, known)
     return all[1] and all
 end
 
--- How many tasks may be taken from one of its sets.
+-- Returns how many tasks a worker may take from `key`, which is one of the breaker's sets.
 function breaker.room(b, key)
     return b.is_open and key ~= b.source and 0 or b.room
 end
 
--- When the first task of one of its sets, due at `score`, may go.
+-- Returns when the breaker lets a held task run that is due at `score`. Both are text.
 function breaker.due(b, score)
     return b.room > 0 and score or num(math.max(tonumber(score), b.next))
 end
 
--- May the due task go? If not, it is parked. One that was let go may come a second time,
--- when it has passed its limits.
+-- Decides whether a due task may run. If it may, this uses up room and returns true.
+-- Otherwise this parks the task and returns false. A task with limits comes here twice: when
+-- it leaves parking, and again after it has passed its limits. It uses up room only once.
 function breaker.admit(w, b, id, r, task, turn)
     if r.trial == num(b.since) and not r.parked then
         return true
@@ -350,7 +407,7 @@ function breaker.admit(w, b, id, r, task, turn)
     return false
 end
 
--- Writes what admit has used up.
+-- Writes the breakers whose room admit() has used.
 function breaker.note(w, all, now)
     for _, fn in ipairs(all) do
         local b = all[fn]

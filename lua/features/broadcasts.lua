@@ -1,5 +1,19 @@
--- Broadcasts. Each live worker of the group gets a part
--- of its own, which is a task like others and a run of the broadcast.
+-- A broadcast is a task that runs once on every live worker of its group. When it is due, it
+-- *fires*: it becomes RUNNING, and each worker gets a *copy*, with the id ID@NUMBER. A copy
+-- is an ordinary task, except that only its own worker can take it. When a copy ends, it is
+-- erased, and becomes a run in the history of the broadcast. The last copy decides how the
+-- broadcast goes on.
+--
+-- Keys:
+--   :broadcast    the QUEUED broadcasts
+--   :casting      the RUNNING broadcasts
+--   :cast:WORKER  the QUEUED copies for one worker
+--
+-- A copy has the id of its broadcast in the field copy_of. A RUNNING broadcast counts its
+-- `copies`, and of these the open_copies, copies_run, copies_failed and copies_lost.
+--
+-- The rule that must not break: open_copies equals the number of copies that exist, or the
+-- broadcast never ends. So every end of a copy has to go through gather().
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local num = require('base.numbers').num
@@ -15,80 +29,85 @@ local events = require 'features.events'
 
 local match = string.match
 
+local COPIES_STEP = 150     -- how many copies a call makes, unless one broadcast needs more
+local COPIES_BYTES = 524288 -- how many bytes the payloads of a broadcast's copies may have
+local ZONE_PAUSE = 60000    -- ms until a broadcast fires again whose time zone no worker had
+
 local broadcasts = {}
 
--- The part of a broadcast has ended: it is a run of the broadcast now. SKIPPED:
--- its worker does not know the function. LOST, or STOPPED before it began: its
--- worker has died, or takes nothing new.
-function broadcasts.gather(w, id, r, status, now, payload, cron)
-    local part = w.parts[r.copy_of] or {n = 0, ran = 0, bad = 0}
-    w.parts[r.copy_of] = part
-    part.n = part.n + 1
-    part.cron = cron or part.cron
+-- Ends a copy with `status`, erases it, and counts it for copies_ended(). Besides the end
+-- states, the status may be SKIPPED if the worker cannot run the task, or LOST if the worker
+-- has died. A copy that is STOPPED while QUEUED counts as lost too, because its worker has
+-- stopped taking tasks.
+function broadcasts.gather(w, id, r, status, now, outcome, next_match)
+    local ended = w.parts[r.copy_of] or {n = 0, ran = 0, failed = 0}
+    w.parts[r.copy_of] = ended
+    ended.n = ended.n + 1
+    ended.next_match = next_match or ended.next_match
     if status ~= 'SKIPPED' then
-        if r.status == 'QUEUED' then -- an earlier try is in the history
+        if r.status == 'QUEUED' then -- This run never began. Earlier tries are in the history.
             r.fence, r.start = '0', 0
         end
-        part.ran = part.ran + 1
-        moves.add_to_history(w, id, r, status, now, payload)
+        ended.ran = ended.ran + 1
+        moves.add_to_history(w, id, r, status, now, outcome)
     end
     if status == 'LOST' or status == 'STOPPED' and r.status == 'QUEUED' then
-        part.lost = (part.lost or 0) + 1
-        part.blame = part.blame or r.blame
+        ended.lost = (ended.lost or 0) + 1
+        ended.blame = ended.blame or r.blame
     elseif status ~= 'COMPLETED' and status ~= 'SKIPPED' then
-        part.bad = part.bad + 1
+        ended.failed = ended.failed + 1
     end
     moves.erase(w, id, r)
     events.tell(w, id, {status = status == 'SKIPPED' and 'GONE' or status,
-                 worker = r.worker, fence = r.fence})
+                        worker = r.worker, fence = r.fence})
     w.gone[id] = true
     w.family = true
 end
 
-local CAST_PARTS = 150      -- parts that are made at once
-local CAST_BYTES = 524288   -- of these, for what was queued
-
--- What came of all parts of a broadcast: status, payload. LOST: whoever ran it was
--- lost, and it has not been run. A part that was lost is no failure: its worker
--- is none of those that the broadcast was for any more.
+-- Returns the status and the outcome of a broadcast whose copies have all ended. A lost copy
+-- is no failure, because the broadcast is meant only for live workers. If every copy that
+-- counts as a run was lost, the status is LOST.
 local function sum_up(r)
     local ran, lost = tonumber(r.copies_run), tonumber(r.copies_lost or 0)
     local missed = tonumber(r.copies_failed) + lost
-    local payload = '{"result":{"runs":' .. r.copies_run .. ',"completed":'
+    local outcome = '{"result":{"runs":' .. r.copies_run .. ',"completed":'
         .. num(ran - missed)
     if lost > 0 then
-        payload = payload .. ',"lost":' .. num(lost)
+        outcome = outcome .. ',"lost":' .. num(lost)
     end
-    payload = payload .. '}'
+    outcome = outcome .. '}'
     if r.stopping then
-        return 'STOPPED', payload .. '}'
+        return 'STOPPED', outcome .. '}'
     elseif ran == 0 then
-        return 'FAILED', payload .. ',"error":"no worker of the group knows '
+        return 'FAILED', outcome .. ',"error":"no worker of the group knows '
             .. 'its function"}'
     elseif missed > lost then
-        return 'FAILED', payload .. ',"error":"' .. num(missed) .. ' of '
+        return 'FAILED', outcome .. ',"error":"' .. num(missed) .. ' of '
             .. r.copies_run .. ' runs did not complete"}'
     end
-    return lost == ran and 'LOST' or 'COMPLETED', payload .. '}'
+    return lost == ran and 'LOST' or 'COMPLETED', outcome .. '}'
 end
 
--- The last part has ended: what becomes of the broadcast, and when it is due again.
-local function judge_cast(r, now)
+-- Decides what follows when the last copy has ended. Returns the end state of the broadcast,
+-- or nil and the time when it is due again. The third result is the outcome, if there is
+-- one.
+local function judge_broadcast(r, now)
     if r.zone_was_missing and r.copies_run == '0' and not r.stopping then
-        return nil, now + 60000 -- no worker has its time zone, which costs no attempt
+        return nil, now + ZONE_PAUSE -- This costs no attempt.
     end
-    local status, payload = sum_up(r)
-    -- Parts that failed were tried again. That nobody knew the function is a failure
-    -- of the whole, and is tried again like those of others. renew: it was declared anew.
+    local status, outcome = sum_up(r)
+    -- Failed copies have had their own retries, so the broadcast is not retried for them. It is
+    -- retried if no worker knew its function. With renew_at, it was declared anew meanwhile.
     if status == 'COMPLETED' or status == 'FAILED' and (r.copies_run == '0' or r.renew_at) then
         local ended, due = series.judge(r, status, now, r.next_match and tonumber(r.next_match))
-        return ended, due, payload
-    elseif status == 'FAILED' and r.continue_after_failure then -- without a retry of the whole
+        return ended, due, outcome
+    elseif status == 'FAILED' and r.continue_after_failure then
+        -- The series goes on without a retry.
         local ended, due = series.judge(r, status, now, r.next_match and tonumber(r.next_match),
-                                 '!never')
-        return ended, due, payload
+                                        '!never')
+        return ended, due, outcome
     elseif status ~= 'LOST' then
-        return status, nil, payload
+        return status, nil, outcome
     elseif r.blame and series.lose_run(r, 'maybe') then
         local n = series.times_lost(r)
         return 'FAILED', nil, '{"error":"its workers were lost ' .. n
@@ -97,33 +116,34 @@ local function judge_cast(r, now)
     return nil, math.min(r.next, now)
 end
 
--- Some parts of a broadcast have ended. Ends it with the last one.
-function broadcasts.parts_ended(w, id, part, now)
+-- Adds the copies that have ended in this call, as gather() has counted them in `ended`, to
+-- the record of their broadcast. After its last copy, the broadcast ends or is queued again.
+function broadcasts.parts_ended(w, id, ended, now)
     local r = reads.look_up(w.base, id)
     if not r or r.status ~= 'RUNNING' or not r.broadcast then
         return
     end
-    r.open_copies = num(tonumber(r.open_copies or 0) - part.n)
-    r.copies_run = num(tonumber(r.copies_run or 0) + part.ran)
-    r.copies_failed = num(tonumber(r.copies_failed or 0) + part.bad)
-    if part.lost then
-        r.copies_lost = num(tonumber(r.copies_lost or 0) + part.lost)
-        r.blame = r.blame or part.blame and '1'
+    r.open_copies = num(tonumber(r.open_copies or 0) - ended.n)
+    r.copies_run = num(tonumber(r.copies_run or 0) + ended.ran)
+    r.copies_failed = num(tonumber(r.copies_failed or 0) + ended.failed)
+    if ended.lost then
+        r.copies_lost = num(tonumber(r.copies_lost or 0) + ended.lost)
+        r.blame = r.blame or ended.blame and '1'
     end
-    -- The last part may be one that was skipped, and knows no match.
-    r.next_match = part.cron and num(part.cron) or r.next_match
-    r.zone_was_missing = part.zoned or r.zone_was_missing
+    -- The last copy may have been skipped, so remember the match that any copy reports.
+    r.next_match = ended.next_match and num(ended.next_match) or r.next_match
+    r.zone_was_missing = ended.zoned or r.zone_was_missing
     if tonumber(r.open_copies) > 0 then
         moves.save(w, id, r)
         return
     end
-    local status, due, payload = judge_cast(r, now)
+    local status, due, outcome = judge_broadcast(r, now)
     put(w, 'ZREM', w.base .. keys.CASTING, id)
     r.copies_run, r.copies_failed, r.copies_lost, r.open_copies, r.copies = nil, nil, nil, nil, nil
-    local is_tried = payload or not r.zone_was_missing
+    local is_tried = outcome or not r.zone_was_missing
     r.next_match, r.stopping, r.blame, r.zone_was_missing = nil, nil, nil, nil
     if status then
-        moves.finish(w, id, r, status, now, payload)
+        moves.finish(w, id, r, status, now, outcome)
     else
         if is_tried then
             events.tell_failed(w, id, r, 'FAILED')
@@ -133,9 +153,9 @@ function broadcasts.parts_ended(w, id, part, now)
     end
 end
 
--- The live workers of the group that take tasks. One more than CAST_MAX: there are
--- too many.
-local function cast_workers(base, now)
+-- Returns the workers of the group that are alive and take new tasks. If the list is longer
+-- than bounds.COPIES_MAX, there are too many, and the list is incomplete.
+local function live_workers(base, now)
     local function live(key)
         return redis.call('ZRANGEBYSCORE', base .. key, num(now), '+inf', 'LIMIT',
                           '0', num(5 * bounds.COPIES_MAX))
@@ -152,11 +172,11 @@ local function cast_workers(base, now)
     return workers
 end
 
--- One part for each worker. They have nothing of their own but who runs them, so the
--- records differ in that only.
-local function make_parts(w, id, r, task, workers, now)
+-- Queues one copy for each worker, and wakes the workers. The records of the copies differ
+-- only in the worker, so this encodes one record and inserts each worker's name.
+local function make_copies(w, id, r, task, workers, now)
     local base, fn = w.base, payloads.function_of(task)
-    local part = {status = 'QUEUED', fence = '0', token = '-', worker = '-',
+    local copy = {status = 'QUEUED', fence = '0', token = '-', worker = '-',
                   next = now, start = 0, stop = 0, copy_of = id,
                   retry_failed = r.retry_failed, retry_delay = r.retry_delay,
                   retry_backoff = r.retry_backoff, retry_max_delay = r.retry_max_delay,
@@ -164,11 +184,11 @@ local function make_parts(w, id, r, task, workers, now)
                   discard_results = r.discard_results,
                   parents = r.parents, seal = r.seal}
     if r.has_cronline and tonumber(r.start_time or 0) > now then
-        part.start_time = r.start_time -- no match before it
+        copy.start_time = r.start_time -- The worker must not report a match before this time.
     end
-    local head, tail = match(records.encode(part), '^(%u+ %d+ %S+ )%S+(.*)$')
-    -- What is too much to be copied so often, assign reads from the broadcast.
-    if #task * #workers > CAST_BYTES then
+    local head, tail = match(records.encode(copy), '^(%u+ %d+ %S+ )%S+(.*)$')
+    -- A long payload is not copied. assign then reads it from the broadcast.
+    if #task * #workers > COPIES_BYTES then
         task = fn .. ' {}'
     end
     local states, tasks = list(w, 'HSET', base .. keys.STATE),
@@ -181,15 +201,16 @@ local function make_parts(w, id, r, task, workers, now)
         tasks[#tasks + 1] = task
         put(w, 'ZADD', base .. keys.CAST_OF .. worker, num(now), name)
         writer.signal(w, worker)
-        local l = w.told ~= false and events.told(w, 'QUEUED', worker, '0', fn)
-        if l then
-            l[#l + 1] = name
+        local event = w.told ~= false and events.told(w, 'QUEUED', worker, '0', fn)
+        if event then
+            event[#event + 1] = name
         end
     end
 end
 
--- Due broadcasts -> RUNNING: at most `limit` of them, and as many as make CAST_PARTS
--- parts, but always one.
+-- Fires at most `limit` due broadcasts, and returns how many. It stops before the call would
+-- make more than COPIES_STEP copies, but always fires one. Nothing fires while the group is
+-- paused or has no worker.
 function broadcasts.fire_due(w, now, now_us, limit)
     local base = w.base
     local due = redis.call('ZRANGEBYSCORE', base .. keys.BROADCAST, '-inf',
@@ -197,14 +218,14 @@ function broadcasts.fire_due(w, now, now_us, limit)
     if #due == 0 or reads.paused_since(base) then
         return 0
     end
-    local workers = cast_workers(base, now)
+    local workers = live_workers(base, now)
     if #workers == 0 then
         return 0
     end
     local n, verb = 0, events.tell_as(w, 'fire')
     for _, id in ipairs(due) do
         local r, task = reads.look_up(base, id)
-        if n > 0 and (n + 1) * #workers > CAST_PARTS then
+        if n > 0 and (n + 1) * #workers > COPIES_STEP then
             break
         elseif r and r.status == 'QUEUED'
             and (records.deadline(r) or now) >= now then
@@ -212,7 +233,7 @@ function broadcasts.fire_due(w, now, now_us, limit)
             n = n + 1
             if #workers > bounds.COPIES_MAX then
                 moves.finish(w, id, r, 'FAILED', now, '{"error":"the group has over '
-                       .. num(bounds.COPIES_MAX) .. ' workers: no broadcast reaches all"}')
+                             .. num(bounds.COPIES_MAX) .. ' workers: no broadcast reaches all"}')
             else
                 r.fence, r.worker = records.next_fence(r, now_us), '*'
                 r.status, r.start, r.stop, r.token = 'RUNNING', now, 0, 'cast'
@@ -220,7 +241,7 @@ function broadcasts.fire_due(w, now, now_us, limit)
                 moves.save(w, id, r)
                 events.tell(w, id, r, payloads.function_of(task))
                 put(w, 'ZADD', base .. keys.CASTING, r.fence, id)
-                make_parts(w, id, r, task, workers, now)
+                make_copies(w, id, r, task, workers, now)
             end
         end
     end
@@ -228,9 +249,11 @@ function broadcasts.fire_due(w, now, now_us, limit)
     return n
 end
 
--- Parts that wait for a worker and are due, at most n. They wait for a retry only:
--- one that has not begun, or whose last try ended later than now, was given its time
--- before Redis's clock went back.
+-- Returns the ids of at most n due copies of a worker.
+--
+-- This also corrects for a clock that was set back. Only a retry can rightly be due later.
+-- So a copy that has never run is due now, whatever its score says. And if a copy's last try
+-- seems to end in the future, its retry delay counts from now.
 function broadcasts.due_parts(w, worker, now, n)
     local key = w.base .. keys.CAST_OF .. worker
     local ids = redis.call('ZRANGEBYSCORE', key, '-inf', '(' .. num(now + 1),

@@ -1,4 +1,8 @@
--- What a script does when it finds that a record or a payload is lost.
+-- Deals with a task whose record or payload is lost or cannot be read. A repair calls this,
+-- and so does any verb that comes across such a task.
+--
+-- The rule that must not break: nothing disappears unnoticed. What is left of the record
+-- goes to the hash :quarantine, and a task that cannot run any more becomes FAILED.
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local HOUR = require('base.numbers').HOUR
@@ -14,21 +18,24 @@ local byte, format, match, sub = string.byte, string.format, string.match, strin
 
 local damage = {}
 
--- What stands in :task for what was queued, when that is gone: no function is
--- called so, and whoever comes to run it says FAILED.
+-- The stand-in for a lost payload. No function has this name, so the task can only fail.
 damage.LOST = '? {}'
 
--- Any bytes as a JSON text: each byte that is not plain ASCII as one character.
+local FIELD_MAX = 500 -- bytes of a name that become its field in :quarantine
+
+-- Returns any bytes as a JSON string, with its quotes. Each byte outside of ASCII becomes
+-- one escaped character.
 function damage.quoted(bytes)
     return '"' .. string.gsub(bytes, '[%c"\\\128-\255]', function(c)
         return format('\\u%04x', byte(c))
     end) .. '"'
 end
 
--- Into :quarantine, under `name`; what is there already stays.
+-- Stores the text `was` in :quarantine under `name`, with the time and the reason. If that
+-- name is taken, the time is appended to it, so the older entry stays.
 function damage.set_aside(w, name, now, why, was)
     local key = w.base .. keys.QUARANTINE
-    local field = sub(name, 1, 500)
+    local field = sub(name, 1, FIELD_MAX)
     if redis.call('HSTRLEN', key, field) > 0 then
         field = field .. ' ' .. num(now)
     end
@@ -36,17 +43,18 @@ function damage.set_aside(w, name, now, why, was)
         .. ',"was":' .. damage.quoted(sub(was or '', 1, bounds.PAYLOAD_MAX)) .. '}')
 end
 
--- The record or the payload of a task is lost. r: its record, nil or BROKEN:
--- that is; task: nil: that is. What was left of it is set aside. What a worker
--- holds goes on, unless that is lost, too; what has ended stays so; all else is
--- FAILED, for people to see.
+-- Handles a task that has lost its record, its payload or both. `r` is nil or BROKEN if the
+-- record is lost, and `task` is nil if the payload is.
+--
+-- The task becomes FAILED, with two exceptions if its record is intact. An ended task keeps
+-- its status. A task that a worker has goes on, unless `is_worker_lost`.
 function damage.lose(w, id, r, now, now_us, task, why, is_worker_lost)
     local base = w.base
-    local is_read = r and r.status ~= 'BROKEN'
-    local of = not is_read and match(id, '^(.+)@%d+$')
-    local cast = of and redis.call('HGET', base .. keys.STATE, of)
-    if cast and records.decode(cast).broadcast then
-        -- A part of a broadcast: which counts those that are left in a repair.
+    local is_readable = r and r.status ~= 'BROKEN'
+    local broadcast_id = not is_readable and match(id, '^(.+)@%d+$')
+    local text = broadcast_id and redis.call('HGET', base .. keys.STATE, broadcast_id)
+    local is_copy = text and records.decode(text).broadcast
+    if is_copy then -- A repair corrects the broadcast's count of its copies.
         moves.erase(w, id)
         events.tell(w, id, {status = 'GONE', worker = '-', fence = '0'})
         if not task and not r then
@@ -54,25 +62,25 @@ function damage.lose(w, id, r, now, now_us, task, why, is_worker_lost)
         end
     end
     damage.set_aside(w, id, now, why, redis.call('HGET', base .. keys.STATE, id) or '')
-    if cast and records.decode(cast).broadcast then
+    if is_copy then
         return
     end
     if not task then
         put(w, 'HSET', base .. keys.TASK, id, damage.LOST)
     end
-    if is_read and r.status ~= 'QUEUED'
+    if is_readable and r.status ~= 'QUEUED'
         and not (is_worker_lost and not ENDED[r.status]) then
         return
     end
-    if is_read then
+    if is_readable then
         moves.leave(w, id, r, task or damage.LOST)
         r.token = '-'
-    else -- no ticket that anybody has fits the new one
+    else -- The new fence makes every ticket for this task stale.
         r = records.fresh(0)
         r.fence = num(now_us)
         r.has_children = redis.call('EXISTS', base .. keys.CHILDREN_OF .. id) == 1 and '1'
     end
-    if task == '-' then
+    if task == '-' then -- An older version has deleted the task, and kept its id.
         r.status, r.stop = 'FAILED', now
         moves.save(w, id, r)
         events.tell(w, id, r)
@@ -80,19 +88,19 @@ function damage.lose(w, id, r, now, now_us, task, why, is_worker_lost)
         return
     end
     moves.finish(w, id, r, r.copy_of and 'LOST' or 'FAILED', now,
-           '{"error":"record lost: ' .. match(why, '^[%w ]*') .. '"}')
+                 '{"error":"record lost: ' .. match(why, '^[%w ]*') .. '"}')
 end
 
--- An id in what a worker held that does not go back to the queue: it is not the
--- worker's, or its record or payload is lost.
+-- Removes an id from `key`, a set of a worker's tasks, when the task cannot go back to its
+-- queue. Either it does not belong in that set, or its record or payload is lost, and then
+-- this calls lose(). `kind` is S for a plain set, and Z for a sorted one.
 function damage.give_up(w, key, kind, id, r, task, now, now_us)
     put(w, kind .. 'REM', key, id)
-    local is_read = r and r.status ~= 'BROKEN'
-    if is_read and not task and placement.set_of(w.base, r, damage.LOST) == key then
+    local is_readable = r and r.status ~= 'BROKEN'
+    if is_readable and not task and placement.set_of(w.base, r, damage.LOST) == key then
         damage.lose(w, id, r, now, now_us, nil, 'what was queued is gone', true)
-    elseif r and not is_read and task ~= '-' then
-        damage.lose(w, id, r, now, now_us, task or nil, 'its state record cannot be '
-             .. 'read')
+    elseif r and not is_readable and task ~= '-' then
+        damage.lose(w, id, r, now, now_us, task or nil, 'its state record cannot be read')
     elseif not r and task ~= '-'
         and not redis.call('ZSCORE', w.base .. keys.QUEUED, id) then
         damage.lose(w, id, nil, now, now_us, task or nil, 'its state record is gone')

@@ -1,5 +1,6 @@
--- Compares a declaration with the task that has its id, and changes the task if they
--- differ. features/declared.lua makes the changes.
+-- Handles a declaration of a task whose id exists. Applications declare their tasks at every
+-- start, so the same declaration must change nothing. This module compares the two, and
+-- features/declared.lua makes the changes. That file also explains `new` and the fields.
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
 local reads = require 'base.reads'
@@ -13,14 +14,18 @@ local format = string.format
 
 local declarations = {}
 
+-- Returns true if the declaration leaves the task's start_time as it is. For a task that has
+-- no declared start, "+0" equals any start_time that has passed.
 function declarations.has_start(r, new, now)
     if r.declared_start then
         return r.declared_start == new.declared_start
     end
-    return new.declared_start == r.start_time or new.declared_start == '+0' and tonumber(r.start_time) <= now
+    return new.declared_start == r.start_time
+        or new.declared_start == '+0' and tonumber(r.start_time) <= now
 end
 
--- The option that keeps the task from being changed, and why; or nil.
+-- Returns the option that keeps the task from being changed, and the reason. Returns nil if
+-- the task can be changed.
 function declarations.obstacle(r, new)
     if r.status == 'BROKEN' then
         return 'id', 'has a broken record: run stint fsck --repair'
@@ -33,11 +38,12 @@ function declarations.obstacle(r, new)
     end
 end
 
--- The task means the same. If another key encrypts it, it is stored with that key, so that
--- the old key may be deleted. A record without the digest of its meaning gets it.
+-- Handles a declaration that changes nothing about the task. If another key encrypts the new
+-- payload, this stores that payload, so that the old key can be retired. It also stores the
+-- declaration's `meaning` if the record has another one or none.
 function declarations.keep(base, id, r, task, new, now)
-    local json = #payloads.function_of(task) + 2
-    local has_other_key = payloads.seal_of(task, json) ~= payloads.seal_of(new.task, json)
+    local json_at = #payloads.function_of(task) + 2
+    local has_other_key = payloads.seal_of(task, json_at) ~= payloads.seal_of(new.task, json_at)
     new.meaning = new.meaning or r.meaning
     if not has_other_key and new.meaning == r.meaning then
         return
@@ -55,7 +61,8 @@ function declarations.keep(base, id, r, task, new, now)
     writer.flush(w, now)
 end
 
--- The id is there, with `task`. Returns the reply of queue_task.
+-- Applies the declaration `new` to the task `id`, whose stored payload is `task`. This
+-- writes, and returns the reply of queue_task: KEPT, REPLACED or a refusal.
 function declarations.replace(base, id, task, new, now, now_us)
     local r = reads.read_record(base, id, task)
     local field, why = declarations.obstacle(r, new)
@@ -70,6 +77,8 @@ function declarations.replace(base, id, task, new, now, now_us)
     if new.declared_disabled == r.declared_disabled then
         new.disabled = r.disabled
     end
+    -- With the rule same=MARK, the client says that it has compared the JSON itself, when the
+    -- task had that edit_mark.
     local is_same_json = (task == new.task or new.same == (r.edit_mark or '0'))
         or new.meaning and new.meaning == r.meaning
     new.has_other_work = new.has_other_work and not is_same_json
@@ -83,7 +92,8 @@ function declarations.replace(base, id, task, new, now, now_us)
     local w = hooks.writer(base, 'queue_task')
     if r.status == 'RUNNING' and not r.restart_at then
         local fingerprint = declared.fingerprint(r, task)
-        r.prior_declaration = fingerprint and format('%s,%s,%s', fingerprint, r.start_time, r.stop_time or '')
+        r.prior_declaration = fingerprint
+            and format('%s,%s,%s', fingerprint, r.start_time, r.stop_time or '')
     end
     declared.note(r, new)
     declared.copy(r, new, declared.OTHERS)

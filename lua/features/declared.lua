@@ -1,16 +1,29 @@
--- A task gets another definition, from queue_task with the
--- rule declare=START or from edit_task. It keeps its id, runs, counts, state and children.
+-- Gives an existing task another definition. That happens when a client declares the task
+-- again (features/declarations.lua), or edits it. The task keeps its id, its earlier runs,
+-- its counts and its children. It keeps its saved state unless it gets other arguments.
 --
--- Fields of the record: from, till, off: start_time, stop_time and disabled as they were
--- last declared. Only a change of these applies them again: "+1h" means another time at
--- each deployment, and an operator may have disabled the task. moved: when the run behind
--- the current one is due, as the worker knows only the old cronline. edited: a mark of
--- the last change. redo: the task was changed during its run. If that run ends the task,
--- however it does so, the task begins anew at this time. Only a later stop_task prevents it.
--- meaning: the client's digest of the declared JSON, which is the same with every key.
--- prior: of a task with `redo`, the declaration that its run began with, as
--- FINGERPRINT,BEGIN,EXPIRE. outdated: the task got other arguments during its run, so the
--- state of that run is dropped when the run ends.
+-- The new definition, always called `new`, is a record with the new rules and these
+-- additions:
+--   task            the new payload
+--   next            when its first run would be due
+--   next_match      the next match of its cronline
+--   is_restarted    true if its start_time has changed, and applies again
+--   has_other_work  true if its function, args or vars have changed
+--
+-- Fields of a record:
+--   declared_start, declared_stop, declared_disabled
+--       start_time, stop_time and disabled as they were last declared. These options apply
+--       again only if the declaration changes them. "+1h" means another time at each
+--       deployment, and an operator may have disabled the task meanwhile
+--   meaning    the client's digest of the declared JSON, whichever key encrypts that JSON
+--   edit_mark  a number that names the last change
+--
+-- A task that is changed during a run also has these, until the run ends:
+--   restart_at          if that run ends the task in any way, the task starts over at this
+--                       time. Only a later stop_task prevents that
+--   moved_due           when the next run is due, because the worker has the old cronline
+--   prior_declaration   "FINGERPRINT,START,STOP" of the declaration with which the run began
+--   has_outdated_state  the task got other arguments, so its saved state has to go
 local bounds = require 'base.bounds'
 local fields = require 'base.fields'
 local keys = require 'base.keys'
@@ -46,7 +59,15 @@ for i = 1, #DESCRIBED do
     IS_DESCRIBED[DESCRIBED[i]] = true
 end
 
--- Cronline and time zone. If they are not found, any change of the task may be theirs.
+declared.HASHED_MAX = 65536 -- bytes; hashing a longer payload would take too long
+
+local TIME_MAX = 17    -- characters in a declared time
+local MEANING_MAX = 40 -- characters in r.meaning
+local FINGERPRINT_DIGITS = 16
+
+-- Returns the task's cronline and time zone as one text for comparing, or nil if it has no
+-- cronline. If the cronline cannot be found in the payload, this returns the whole payload,
+-- so that any change counts as a change of the cronline.
 function declared.cronline(r, task)
     if not r.has_cronline then
         return nil
@@ -55,6 +76,7 @@ function declared.cronline(r, task)
     return line and format('%s,%s', line, zone or 'UTC') or task
 end
 
+-- Returns true if the two records differ in one of the fields in `names`.
 function declared.differs(r, new, names)
     for _, name in ipairs(names) do
         if r[name] ~= new[name] then
@@ -64,28 +86,33 @@ function declared.differs(r, new, names)
     return false
 end
 
+-- Copies the fields in `names` from `new` to `r`.
 function declared.copy(r, new, names)
     for _, name in ipairs(names) do
         r[name] = new[name]
     end
 end
 
--- When the next run is due by the new times; nil: as it would be. A retry or a step
--- that waits keeps its time.
+-- Returns when the next run is due under the new definition, or nil if its time does not
+-- change. A retry or a step that is waiting keeps its time, unless the start_time has
+-- changed.
 function declared.next_due(r, task, new, now)
     if new.is_restarted then
         return new.next
-    elseif r.status ~= 'RUNNING' and (r.awaits or r.times_failed ~= r.earlier_failures or r.suspect_losses or r.losses) then
+    elseif r.status ~= 'RUNNING'
+        and (r.awaits or r.times_failed ~= r.earlier_failures or r.suspect_losses or r.losses) then
         return nil
     elseif declared.cronline(r, task) ~= declared.cronline(new, new.task) then
         return tonumber(r.start_time) > now and new.next or tonumber(new.next_match or now)
     elseif r.status == 'QUEUED' and r.start > 0 and not r.has_cronline
         and declared.differs(r, new, {'period', 'prevent_drift'}) then
         return series.next_run({start = r.start, start_time = r.start_time, period = new.period,
-                         prevent_drift = new.prevent_drift}, now)
+                                prevent_drift = new.prevent_drift}, now)
     end
 end
 
+-- Writes a new payload, and notes in r.seal which encryption key a worker needs. If the
+-- payload is not encrypted, a saved state or a signal may still need the old key.
 function declared.store_task(w, id, r, task)
     r.seal = payloads.seal_of(task, #payloads.function_of(task) + 2)
         or (r.has_state or r.signals_sent) and r.seal or nil
@@ -95,6 +122,8 @@ function declared.store_task(w, id, r, task)
     end
 end
 
+-- Copies the new definition into `r`, and writes its payload. A worker is woken at the
+-- stop_time, to expire the task.
 function declared.take_over(w, id, r, new)
     if new.stop_time ~= r.stop_time then
         r.late = nil
@@ -108,45 +137,47 @@ function declared.take_over(w, id, r, new)
     end
 end
 
--- QUEUED, ASSIGNED -> QUEUED. new: a record with the new rules, and also: task; next, its
--- first run; match, the first of its cronline from now on; is_restarted, by a start_time;
--- has_other_work: the function, args or vars differ, so the task begins at its first step.
+-- Changes a QUEUED or ASSIGNED task, which is QUEUED afterwards. `task` is its old payload.
 function declared.change_waiting(w, id, r, task, new, now)
-    local usual = new.has_other_work and r.awaits and math.min(r.next, now) or r.next
+    local old_due = new.has_other_work and r.awaits and math.min(r.next, now) or r.next
     if new.has_other_work then
         steps.restart(w, id, r)
     end
-    local due, name = declared.next_due(r, task, new, now) or usual, payloads.asked_as(r, task)
+    local due = declared.next_due(r, task, new, now) or old_due
+    local old_name = payloads.asked_as(r, task)
     local turn = r.status == 'QUEUED' and turns.turn_in(placement.set_of(w.base, r, task), id)
     moves.leave(w, id, r, task)
     if r.limits and (r.limits ~= new.limits or (r.slot or r.holds_slot) and due ~= r.next) then
         limits.free_slots(w, id, r)
     end
     declared.take_over(w, id, r, new)
-    if r.status == 'ASSIGNED' then -- its worker finds out when it starts it
+    if r.status == 'ASSIGNED' then -- Its worker learns of this when it tries to start the task.
         r.token = '-'
     end
     if due ~= r.next then
         r.parked, r.planned, r.renew_at = nil, nil, r.renew_at and num(due)
-    elseif r.zone_was_missing or name ~= payloads.asked_as(r, new.task) then
+    elseif r.zone_was_missing or old_name ~= payloads.asked_as(r, new.task) then
         r.parked = nil
     end
-    r.zone_was_missing = nil -- it may have another zone
+    r.zone_was_missing = nil -- The task may have another time zone now.
     moves.requeue(w, id, r, due, new.task, turn)
 end
 
--- If the run is the last one, the task begins anew behind it, even instead of a retry.
--- A declaration that equals the one with which the run began takes all that back.
+-- Changes a RUNNING task. Its run goes on. If that is its last run, the task starts over
+-- afterwards, even where it would have been retried. But if the new declaration equals the
+-- one with which the run began, the changes in between are forgotten.
 function declared.change_running(w, id, r, task, new, now)
     local due = declared.next_due(r, task, new, now)
-    local fingerprint, begin, expire = match(r.prior_declaration or '', '^(%x+),(%d+),(%d*)$')
+    local fingerprint, old_start, old_stop = match(r.prior_declaration or '', '^(%x+),(%d+),(%d*)$')
     local is_undone = fingerprint and fingerprint == declared.fingerprint(new, new.task)
     if is_undone then
-        new.is_restarted, new.start_time, new.stop_time = true, begin, expire ~= '' and expire or nil
+        new.is_restarted, new.start_time = true, old_start
+        new.stop_time = old_stop ~= '' and old_stop or nil
     end
     declared.take_over(w, id, r, new)
     if is_undone then
-        r.restart_at, r.renew_at, r.moved_due, r.prior_declaration, r.has_outdated_state = nil, nil, nil, nil, nil
+        r.restart_at, r.renew_at, r.moved_due = nil, nil, nil
+        r.prior_declaration, r.has_outdated_state = nil, nil
     else
         local is_last = r.repeats ~= '0' and (r.times_run or 0) + 1 >= tonumber(r.repeats or 1)
         r.restart_at = num(declared.first_due(new))
@@ -158,22 +189,24 @@ function declared.change_running(w, id, r, task, new, now)
     events.tell(w, id, r, payloads.function_of(new.task))
 end
 
--- For finish: the run of a task with `redo` would end it as `status`.
-function declared.begin_anew(w, id, r, status, now, payload)
+-- Queues a task with restart_at again, instead of letting its run end it with `status`.
+function declared.begin_anew(w, id, r, status, now, outcome)
     if not r.is_in_history and not r.broadcast then
-        moves.add_to_history(w, id, r, status, now, payload)
+        moves.add_to_history(w, id, r, status, now, outcome)
     end
     series.reset_failures(r)
     r.times_run, r.renew_at = r.repeats == '0' and r.times_run or nil, r.restart_at
     moves.requeue(w, id, r, now)
 end
 
--- A new life makes up for no match since an old start_time.
+-- Returns when a task that starts over is first due. If its start_time is unchanged, it does
+-- not make up for the matches of its cronline since then.
 function declared.first_due(new)
     return math.max(new.next, not new.is_restarted and new.next_match or 0)
 end
 
--- Returns a refusal, or nil.
+-- Changes an ended task, and queues it again. Returns an error reply from
+-- dependencies.end_life, or a false value.
 function declared.change_ended(w, id, r, new, now, now_us)
     local ended = r.status
     series.reopen(w, id, r)
@@ -184,17 +217,21 @@ function declared.change_ended(w, id, r, new, now, now_us)
     return r.has_children and dependencies.end_life(w, id, ended, now, now_us)
 end
 
--- ---- For queue_task -----------------------------------------------------------
+-- ---- For queue_task ---------------------------------------------------------------
 
--- Returns the rules without those that only a declaration has, and the record that they ask
--- for. If they are no valid declaration, it returns them as they are.
+-- Reads the rules of a task that has declare=START. `stop` is its stop_time as the client
+-- has passed it. Returns the rules without those that only a declaration has, and the table
+-- `new`. If the declaration is malformed, this returns only the unchanged rules, which the
+-- caller then refuses.
 function declared.read_rules(text, stop)
     local from = match(' ' .. text, ' declare=([-+]?%d+)')
-    if not from or #from > 17 or #stop > 17 or #(match(text, 'meaning=(%S*)') or '') > 40 then
+    if not from or #from > TIME_MAX or #stop > TIME_MAX
+        or #(match(text, 'meaning=(%S*)') or '') > MEANING_MAX then
         return text
     end
     local new = records.decode('QUEUED 0 - - 0 0 0 ' .. text)
-    new.declared_start, new.declared_stop, new.declared_disabled = from, find(stop, '^[-+]') and stop, new.disabled
+    new.declared_start, new.declared_disabled = from, new.disabled
+    new.declared_stop = find(stop, '^[-+]') and stop -- Only a relative time has to be remembered.
     new.same = match(text, 'same=(%d+)')
     new.has_other_work = find(text, 'anew=1', 1, true) ~= nil
     for _, rule in ipairs({'declare=[-+]?%d+ ?', 'match=%d+ ?', 'same=%d+ ?', 'anew=1 ?',
@@ -204,15 +241,16 @@ function declared.read_rules(text, stop)
     return text, new
 end
 
+-- Notes in `r` what was declared, for the comparison with the next declaration.
 function declared.note(r, new)
-    r.declared_start, r.declared_stop, r.declared_disabled, r.meaning = new.declared_start, new.declared_stop, new.declared_disabled, new.meaning
+    r.declared_start, r.declared_stop = new.declared_start, new.declared_stop
+    r.declared_disabled, r.meaning = new.declared_disabled, new.meaning
 end
 
-declared.HASHED_MAX = 65536 -- to hash a longer task would take too long
-
--- A declaration as one text. content: a digest of its JSON.
+-- Returns a whole declaration as one text. `content` is a digest of its payload.
 function declared.describe(r, content)
-    local rules = {content, r.declared_start or '', r.declared_disabled or '', r.limits or '', r.broadcast or ''}
+    local rules = {content, r.declared_start or '', r.declared_disabled or '', r.limits or '',
+                   r.broadcast or ''}
     for _, name in ipairs(DESCRIBED) do
         rules[#rules + 1] = name == 'stop_time' and r.declared_stop or r[name] or ''
     end
@@ -227,14 +265,16 @@ function declared.describe(r, content)
     return table.concat(rules, ' ')
 end
 
--- Equal only for equal declarations. A false value if the task is too long to tell.
+-- Returns a digest that is equal only for equal declarations. Returns a false value if the
+-- payload is too long to hash.
 function declared.fingerprint(r, task)
     local content = r.meaning or #task <= declared.HASHED_MAX and redis.sha1hex(task)
-    return content and sub(redis.sha1hex(declared.describe(r, content)), 1, 16)
+    return content and sub(redis.sha1hex(declared.describe(r, content)), 1, FINGERPRINT_DIGITS)
 end
 
--- What prune keeps of a declared task, so that the same declaration is known. That of a
--- large task is never known: to read it whole would take too long.
+-- Returns the number that prune keeps of a deleted task that was declared. By this number,
+-- queue_task recognizes the same declaration, and does not run it again. A very long payload
+-- gets the digest of an ordinary task.
 function declared.digest(r, task)
     if #task > declared.HASHED_MAX then
         return payloads.digest_of(task)

@@ -1,10 +1,27 @@
--- What follows for others when a task has ended: its
--- children, here and in other groups.
+-- Tells the *children* of a task, the tasks that depend on it, how it has ended. A child is
+-- queued when its last parent has completed, and fails when a parent does not complete.
+-- features/parents.lua makes the links when a child is created.
 --
--- An id may be deleted and queued again, and a task may begin a new life, while
--- news of the old one is under way. So a child that waits has a mark, `born`, which
--- goes with all that is said for it; and the children of a life that is over are
--- told of that life's end, whatever their parent does since.
+-- A parent and its child may be in different groups, or in different parts of a group. So
+-- each names the other by a *ref*, GROUP/ID. No script may touch two parts, so it sends a
+-- message instead. Clients, workers and the reaper carry the messages to the verb deliver.
+--
+-- Keys:
+--   :parents:ID    the refs of the parents for which the task still waits
+--   :children:ID   the refs of its children. The score is 1 if the child has been told of the
+--                  end, and otherwise 0 or less: see untold()
+--   :endings       the ended tasks that have more children to tell than one call can
+--   :ending:ENTRY  the children of a life that is over: see end_life()
+--   :messages      the messages to other groups and parts: see post()
+--
+-- Fields of a record: has_children in a parent, and open_parents, waiting_since and
+-- has_many_parents in a child.
+--
+-- The rule that must not break: news about one *life* of a task never affects another life.
+-- A new life begins when a task is requeued, or when its id is deleted and queued again, and
+-- news may be under way then. So all news for a child carries the child's *mark*, which is
+-- its waiting_since. And a child hears how that life of its parent ended for which it
+-- waited, whatever the parent has done since.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local reads = require 'base.reads'
@@ -20,22 +37,26 @@ local find, format, match, sub = string.find, string.format, string.match, strin
 
 local dependencies = {}
 
-dependencies.LINKS_MAX = 250 -- parents that a call tells of their child: 8 us each
+-- How many parents a call tells directly about their new child. Each costs 8 us.
+dependencies.LINKS_MAX = 250
 
-local CHILDREN_STEP = 150 -- that a call tells: 20 us each
+local CHILDREN_STEP = 150 -- how many children a call tells; each costs 20 us
+local TOLD = '1'          -- the score in :children of a child that has been told
 
--- A task is named GROUP/ID where another group may be meant.
+-- Returns the name of the group that has this base. Parts other than the first are called
+-- GROUP~PART.
 function dependencies.own_group(base)
     return string.match(base, '^{[^:]*:(.*)}$')
 end
 
--- GROUP/ID as people write it: groups may be in parts, GROUP~PART.
+-- Returns a ref as users write it: without the number of a part, and "batch NAME" for a
+-- batch.
 function dependencies.shown(ref)
     return (string.gsub(string.gsub(ref, '^.*/@', 'batch '), '~%d+/', '/'))
 end
 
--- A parent and what became of it, for the error of its child. status: how it
--- ended, or DELETED, or GONE: of its end nothing is kept.
+-- Returns the words for a parent and its end, which go into the error of its child. `status`
+-- is an end state, DELETED, or GONE if nothing is known about the parent any more.
 function dependencies.describe_end(ref, status)
     if status == 'DELETED' then
         return dependencies.shown(ref) .. ', which was deleted'
@@ -45,8 +66,8 @@ function dependencies.describe_end(ref, status)
     return dependencies.shown(ref) .. ', which ended ' .. status
 end
 
--- A message to another group, delivered by whoever comes by: nobody's script
--- touches two slots. KIND GROUP ID FROM WORD
+-- Sends a message to the task with the ref `to`. It waits in :messages as "KIND GROUP ID
+-- FROM WORD". verbs/duties/deliver.lua lists the kinds and their words.
 function dependencies.post(w, now, kind, to, from, word)
     local group, id = string.match(to, '^([^/]+)/(.+)$')
     put(w, 'ZADD', w.base .. keys.MESSAGES, num(now), kind .. ' ' .. group .. ' '
@@ -54,76 +75,87 @@ function dependencies.post(w, now, kind, to, from, word)
     w.posted = true
 end
 
--- The score in :children of one that is still to be told: its mark below 0. 0: it
--- has none (an older version queued it), and all that is said fits it.
-function dependencies.untold(born)
-    return born and '-' .. born or '0'
+-- Returns the score in :children for a child that has not been told: its mark, negated. A
+-- child that an older version has queued has no mark. It gets 0, and accepts all news.
+function dependencies.untold(mark)
+    return mark and '-' .. mark or '0'
 end
 
--- The parent that `ref` (GROUP/ID) names is to know of its child.
+-- Tells the parent `ref` that the task `id` waits for it. A parent in another part learns
+-- that by a message. So does a batch, and so do the parents of a task that has very many.
 function dependencies.link(w, now, id, r, ref)
     local own = dependencies.own_group(w.base)
     local group, parent = string.match(ref, '^([^/]+)/(.+)$')
-    if group == own and not find(parent, '^@') and not r.has_many_parents then -- @NAME is a batch
+    local is_batch = find(parent or '', '^@')
+    if group == own and not is_batch and not r.has_many_parents then
         put(w, 'ZADD', w.base .. keys.CHILDREN_OF .. parent, dependencies.untold(r.waiting_since),
             own .. '/' .. id)
     else
         dependencies.post(w, now, 'link', ref, own .. '/' .. id,
-             r.waiting_since and '@' .. r.waiting_since or '-')
+                          r.waiting_since and '@' .. r.waiting_since or '-')
     end
 end
 
--- The parents (GROUP/ID) are to know of their child by messages. So do those in its own
--- part if it has `many`: a call has no time for more than LINKS_MAX. word: as for deliver.
+-- Sends a message "link" with `word` to each of the parents in `refs`. This does what post()
+-- does, but is quicker for many parents.
 function dependencies.link_later(w, now, id, refs, word)
     local l, at = list(w, 'ZADD', w.base .. keys.MESSAGES), num(now)
-    local message, n = format('link %%1 %%2 %s/%s %s', dependencies.own_group(w.base), id, word), #l
-    local gsub = string.gsub
+    local message = format('link %%1 %%2 %s/%s %s', dependencies.own_group(w.base), id, word)
+    local n, gsub = #l, string.gsub
     for k = 1, #refs do
         l[n + 1], l[n + 2], n = at, gsub(refs[k], '^([^/]*)/(.*)', message), n + 2
     end
     w.posted = true
 end
 
--- One of the parents of a task has ended. word: as what, and behind an @ the mark
--- of the child that this is for. A batch may add ~MARK to its status: see `decide` in
--- features/batch_home.lua. recs: records that this call has read.
-function dependencies.parent_ended(w, id, from, word, now, recs)
-    local r = recs[id]
+-- Tells the task `id` that its parent `from` has ended. The task then fails, waits for its
+-- other parents, or enters its queue. News that it has had before changes nothing.
+--
+-- `word` is "STATUS[~REQUEUE][@MARK]". MARK is the mark of the child for which the news is
+-- meant. Only a batch adds ~REQUEUE: see decide in features/batch_home.lua. `cache` holds
+-- the records that this call has read, by id.
+function dependencies.parent_ended(w, id, from, word, now, cache)
+    local r = cache[id]
     if w.gone[id] then
         return
     elseif not r then
         r = redis.call('HGET', w.base .. keys.STATE, id)
         if not r then
-            return -- what waits has a record
+            return -- A task that waits always has a record.
         end
         r = records.decode(r)
-        recs[id] = r
+        cache[id] = r
     end
-    local status, old_end, born = match(word, '^([^@~]*)(~?%d*)@?(.*)$')
+    local status, requeue, mark = match(word, '^([^@~]*)(~?%d*)@?(.*)$')
     local key = w.base .. keys.PARENTS_OF .. id
     r.heard_from = r.heard_from or {}
     if r.status ~= 'QUEUED' or not r.open_parents or r.heard_from[from]
-        -- Also if it is no set: a repair tells that.
+        -- pcall ignores a key of the wrong type, which fsck reports.
         or redis.pcall('SISMEMBER', key, from) ~= 1 then
         return
-    elseif born ~= '' and born ~= r.waiting_since then
-        -- Meant for an older task of that id. Was that taken for this one there?
-        if match(from, '^[^/]+') ~= dependencies.own_group(w.base) or find(from, '/@') or r.has_many_parents then
+    elseif mark ~= '' and mark ~= r.waiting_since then
+        -- The news is for an earlier life of this task. A parent that is linked by messages
+        -- may have mistaken this life for that one, so link to it again.
+        if match(from, '^[^/]+') ~= dependencies.own_group(w.base) or find(from, '/@')
+            or r.has_many_parents then
             dependencies.link(w, now, id, r, from)
         end
         return
     end
     r.heard_from[from] = true
     if r.batch_requeue_mark and find(from, '/@', 1, true)
-        and (status == 'GONE' or old_end ~= '' and sub(old_end, 2) ~= r.batch_requeue_mark) then
-        status = 'COMPLETED' -- see requeue_task.lua
+        and (status == 'GONE' or requeue ~= '' and sub(requeue, 2) ~= r.batch_requeue_mark) then
+        status = 'COMPLETED' -- The task was requeued to run in spite of the batch's old end.
     end
     if status ~= 'COMPLETED' and not r.run_if_parent_failed then
         moves.leave(w, id, r)
-        r.is_swept = now < tonumber(r.doomed_until or 0) -- see postpone_task.lua
-        moves.finish(w, id, r, r.is_swept and 'STOPPED' or 'FAILED', now, not r.is_swept
-               and '{"error":"it depends on ' .. dependencies.describe_end(from, status) .. '"}')
+        r.is_swept = now < tonumber(r.doomed_until or 0) -- see verbs/change/postpone_task.lua
+        if r.is_swept then
+            moves.finish(w, id, r, 'STOPPED', now)
+        else
+            moves.finish(w, id, r, 'FAILED', now, '{"error":"it depends on '
+                         .. dependencies.describe_end(from, status) .. '"}')
+        end
         return
     end
     put(w, 'SREM', key, from)
@@ -133,102 +165,109 @@ function dependencies.parent_ended(w, id, from, word, now, recs)
         moves.save(w, id, r)
         return
     end
-    local before, since = placement.set_of(w.base, r), tonumber(r.waiting_since or 0) -- in us
+    local old_set, since_us = placement.set_of(w.base, r), tonumber(r.waiting_since or 0)
     r.open_parents, r.waiting_since, r.batch_requeue_mark = nil, nil, nil
-    if placement.queued_set(w.base, r) == before then
-        moves.save(w, id, r) -- disabled: it stays where it is
+    if placement.queued_set(w.base, r) == old_set then
+        moves.save(w, id, r) -- The task is disabled, and stays where it is.
         return
     end
-    put(w, 'ZREM', before, id)
-    -- Only its event needs what was queued, which may be long.
-    moves.requeue(w, id, r, r.next, w.told ~= false and reads.small_task(w.base, id),
-            math.floor(since / 1000) == r.next and since % 1000
-            or turns.turn_in(before, id))
+    put(w, 'ZREM', old_set, id)
+    -- Only the event needs the payload, so it is not read if events are off.
+    local task = w.told ~= false and reads.small_task(w.base, id)
+    -- Tasks that were queued in the same ms keep their order.
+    local turn = math.floor(since_us / 1000) == r.next and since_us % 1000
+        or turns.turn_in(old_set, id)
+    moves.requeue(w, id, r, r.next, task, turn)
 end
 
--- Their records, all at once. kids: names and scores.
-local function read_children(w, kids, recs)
+-- Reads the records of the children in this part into `cache`, with one command. `children`
+-- is a flat list of ref and score.
+local function read_children(w, children, cache)
     local ids, own = {}, dependencies.own_group(w.base)
     local prefix = own .. '/'
-    for i = 1, #kids, 2 do
-        local id = sub(kids[i], #prefix + 1)
-        if sub(kids[i], 1, #prefix) == prefix and not recs[id] then
+    for i = 1, #children, 2 do
+        local id = sub(children[i], #prefix + 1)
+        if sub(children[i], 1, #prefix) == prefix and not cache[id] then
             ids[#ids + 1] = id
         end
     end
     for i, text in ipairs(reads.fetch(w.base .. keys.STATE, ids)) do
-        recs[ids[i]] = text and records.decode(text) or nil
+        cache[ids[i]] = text and records.decode(text) or nil
     end
 end
 
--- A child of an ended task hears of that. score: its own in :children.
-local function tell_child(w, kid, score, from, status, now, recs)
-    local born = -tonumber(score)
-    local word = born > 0 and status .. '@' .. num(born) or status
-    local group, id = string.match(kid, '^([^/]+)/(.+)$')
+-- Tells one child that its parent `from` has ended. `score` is the child's score in
+-- :children.
+local function tell_child(w, child, score, from, status, now, cache)
+    local mark = -tonumber(score)
+    local word = mark > 0 and status .. '@' .. num(mark) or status
+    local group, id = string.match(child, '^([^/]+)/(.+)$')
     if group == dependencies.own_group(w.base) then
-        dependencies.parent_ended(w, id, from, word, now, recs)
+        dependencies.parent_ended(w, id, from, word, now, cache)
     else
-        dependencies.post(w, now, 'ended', kid, from, word)
+        dependencies.post(w, now, 'ended', child, from, word)
     end
 end
 
--- Tell at most `room` children of an ended task; returns how many.
-local function tell_children(w, id, status, now, recs, room)
+-- Tells at most `room` children of an ended task, and returns how many. If there may be
+-- more, the task stays in :endings for the verb settle.
+local function tell_children(w, id, status, now, cache, room)
     local key = w.base .. keys.CHILDREN_OF .. id
-    local kids = redis.call('ZRANGEBYSCORE', key, '-inf', '0', 'WITHSCORES',
+    local children = redis.call('ZRANGEBYSCORE', key, '-inf', '0', 'WITHSCORES',
                             'LIMIT', '0', num(room))
     local own = dependencies.own_group(w.base)
     local from = own .. '/' .. id
-    read_children(w, kids, recs)
-    for i = 1, #kids, 2 do
-        put(w, 'ZADD', key, '1', kids[i])
-        tell_child(w, kids[i], kids[i + 1], from, status, now, recs)
+    read_children(w, children, cache)
+    for i = 1, #children, 2 do
+        put(w, 'ZADD', key, TOLD, children[i])
+        tell_child(w, children[i], children[i + 1], from, status, now, cache)
     end
-    if #kids == 2 * room then
+    if #children == 2 * room then
         put(w, 'ZADD', w.base .. keys.ENDINGS, num(now), id)
     else
         put(w, 'ZREM', w.base .. keys.ENDINGS, id)
     end
-    return #kids / 2
+    return #children / 2
 end
 
--- The same for an ending that has a key of its own, see end_life. Its members go
--- back to the task they are children of, unless that is gone.
-local function tell_former_children(w, id, status, entry, now, recs, room)
+-- Works like tell_children, for children that end_life() has moved to :ending:ENTRY. They
+-- return to the parent's :children as told, unless the parent has been deleted.
+local function tell_former_children(w, id, status, entry, now, cache, room)
     local key = w.base .. keys.ENDING_OF .. entry
-    local kids = redis.call('ZRANGE', key, '0', num(room - 1), 'WITHSCORES')
+    local children = redis.call('ZRANGE', key, '0', num(room - 1), 'WITHSCORES')
     local r = not find(entry, ' GONE', 1, true) and reads.look_up(w.base, id)
     local own = dependencies.own_group(w.base)
-    -- LT: not over one that the new life has still to tell.
-    local back = {cmd = 'ZADD', key = w.base .. keys.CHILDREN_OF .. id, pass = 3,
+    -- With LT, a child that also waits for the parent's new life remains untold there.
+    local back = {cmd = 'ZADD', key = w.base .. keys.CHILDREN_OF .. id, pass = writer.ADDITIONS,
                   'LT'}
-    read_children(w, kids, recs)
-    for i = 1, #kids, 2 do
-        put(w, 'ZREM', key, kids[i])
-        if tonumber(kids[i + 1]) <= 0 then
-            tell_child(w, kids[i], kids[i + 1], own .. '/' .. id, status, now,
-                       recs)
+    read_children(w, children, cache)
+    for i = 1, #children, 2 do
+        put(w, 'ZREM', key, children[i])
+        if tonumber(children[i + 1]) <= 0 then
+            tell_child(w, children[i], children[i + 1], own .. '/' .. id, status, now, cache)
         end
-        back[#back + 1], back[#back + 2] = '1', kids[i]
+        back[#back + 1], back[#back + 2] = TOLD, children[i]
     end
-    if r and r.has_children and #kids > 0 then
+    if r and r.has_children and #children > 0 then
         w.order[#w.order + 1] = back
     end
-    if #kids == 2 * room then
+    if #children == 2 * room then
         put(w, 'ZADD', w.base .. keys.ENDINGS, num(now), entry)
     else
         put(w, 'ZREM', w.base .. keys.ENDINGS, entry)
     end
-    return #kids / 2
+    return #children / 2
 end
 
--- A task begins a new life, or goes. Children that have not been told how this
--- one ended are told now. More of them than a step can tell get a key of their
--- own, with all that belong to this life: `:ending:` and its entry in :endings,
--- ID STATUS MARK, and behind it GONE if the task goes.
--- Call it last, before flush: that key is the first thing written. Returns a
--- refusal if Redis does not let the caller rename keys (an older users.acl).
+-- Ends a life of a parent, because the task is requeued or, with `is_gone`, deleted.
+-- Children that have not heard how this life ended hear it in this call.
+--
+-- If they are too many for one call, the whole set :children:ID is renamed to :ending:ENTRY,
+-- and the verb settle tells them. ENTRY is "ID STATUS NUMBER[ GONE]", and is listed in
+-- :endings. The renaming happens at once, so call this last before the flush.
+--
+-- Returns an error reply if the caller's Redis user may not rename keys, as with an older
+-- users.acl. Otherwise returns nil.
 function dependencies.end_life(w, id, status, now, now_us, is_gone)
     local key = w.base .. keys.CHILDREN_OF .. id
     writer.check_type(key, 'zset')
@@ -241,12 +280,12 @@ function dependencies.end_life(w, id, status, now, now_us, is_gone)
     if n < CHILDREN_STEP then
         return
     end
-    local endings, mark = w.base .. keys.ENDINGS, now_us
+    local endings, number = w.base .. keys.ENDINGS, now_us
     local entry
     repeat
-        entry = id .. ' ' .. status .. ' ' .. num(mark)
+        entry = id .. ' ' .. status .. ' ' .. num(number)
             .. (is_gone and ' GONE' or '')
-        mark = mark + 1
+        number = number + 1
     until not redis.call('ZSCORE', endings, entry)
     w.ended[1][3] = entry
     put(w, 'ZREM', endings, id)
@@ -258,19 +297,20 @@ function dependencies.end_life(w, id, status, now, now_us, is_gone)
     end
 end
 
--- What follows when tasks end: bounded, the reaper does the rest.
+-- Tells the children of the tasks in w.ended, a list of {id, status, entry}. Only ends from
+-- end_life() and of batches have an entry. A child that fails joins the list, so this
+-- follows whole chains. After CHILDREN_STEP children, the rest is left in :endings.
 function dependencies.settle(w, now)
-    local recs, room = {}, CHILDREN_STEP
+    local cache, room = {}, CHILDREN_STEP
     local i = 1
     while w.ended[i] do
         local id, status, entry = unpack(w.ended[i])
         if room == 0 then
             put(w, 'ZADD', w.base .. keys.ENDINGS, num(now), entry or id)
         elseif entry then
-            room = room - tell_former_children(w, id, status, entry, now, recs,
-                                               room)
+            room = room - tell_former_children(w, id, status, entry, now, cache, room)
         else
-            room = room - tell_children(w, id, status, now, recs, room)
+            room = room - tell_children(w, id, status, now, cache, room)
         end
         i = i + 1
     end

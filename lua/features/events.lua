@@ -1,11 +1,17 @@
--- Events, a capped stream of what happened to a group's
--- tasks. An entry is what one call did to some of them (EVENT_TASKS at most)
--- under one verb:
---   verb VERB  n HOW_MANY  tasks "STATUS WORKER FENCE FUNCTION ID ID...", a line
--- for those that are alike. WORKER: who holds it, or had it until now, "-":
--- nobody; FUNCTION "*": it was not at hand, a reader looks it up.
--- They are written last and can be lost: what is wrong with the stream (a key of
--- another type, no permission) must not keep a task from its transition.
+-- Writes events, which tell readers what has happened to the tasks of a group. They go to
+-- the capped stream :events, if the group has switched them on.
+--
+-- An entry of the stream says what one call has done to at most EVENT_TASKS tasks. Its
+-- fields are `verb`, `n`, the number of tasks, and `tasks`. The last has a line for each row
+-- of tasks to which the same has happened:
+--
+--      STATUS WORKER FENCE FUNCTION ID ID...
+--
+-- WORKER is the worker that has the task or has just had it, or "-". FUNCTION is "*" if the
+-- script had not read the payload. A reader then looks the function up.
+--
+-- The rule that must not break: a fault of the stream never keeps a task from changing its
+-- state. So events are written last and with pcall, and they can be lost.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
@@ -13,14 +19,17 @@ local ENDED = require('base.records').ENDED
 
 local events = {}
 
-events.EVENTS_KEPT = 0      -- entries, where nobody said otherwise: off, as they
-                           -- cost 5 % of a task's life, and 13 % of queueing one
+-- How many entries a group keeps by default. Events are off, because they make the life of a
+-- task 5 % dearer, and queueing it 13 %.
+events.EVENTS_KEPT = 0
 
-local EVENT_TASKS = 250    -- of one entry
-local SOON_GONE = 300000   -- ms: what is kept no longer, a reader may look up
-                           -- too late
+local EVENT_TASKS = 250 -- how many tasks an entry names
 
--- How many entries the group keeps, 0: none are written.
+-- A task that is kept for at most so many ms may be gone before a reader can look up its
+-- function. So the event of its end names the function.
+local SOON_GONE = 300000
+
+-- Returns how many entries the group keeps. 0 means that events are off.
 function events.events_kept(base)
     local text = redis.pcall('HGET', base .. keys.SETTINGS, 'events')
     if not text then
@@ -29,14 +38,17 @@ function events.events_kept(base)
     return type(text) == 'string' and tonumber(text) or 0
 end
 
+-- Adds an entry to the stream at once. `kept` is the result of events_kept().
 function events.add_event(base, kept, verb, n, tasks)
     redis.pcall('XADD', base .. keys.EVENTS, 'MAXLEN', '~', num(kept), '*',
                 'verb', verb, 'n', num(n), 'tasks', tasks)
 end
 
--- The list to append ids to of which this is told (its first element is what is
--- told: the text is made by one concat, as Lua hashes each text once more); nil:
--- nothing is kept.
+-- Returns the list for one line of an event, to which the caller appends the ids of tasks.
+-- Returns nil if events are off. `fn` may be nil.
+--
+-- The list begins with the head of the line, so that one concat makes the whole line. w.told
+-- collects the lines by verb. It is nil until the first use, and false if events are off.
 function events.told(w, status, worker, fence, fn)
     if w.told == nil then
         w.kept = events.events_kept(w.base)
@@ -45,78 +57,82 @@ function events.told(w, status, worker, fence, fn)
     if not w.told then
         return nil
     end
-    local of = w.told[w.verb]
-    if not of then
-        of = {verb = w.verb}
-        w.told[w.verb] = of
-        w.told[#w.told + 1] = of
+    local lines_of_verb = w.told[w.verb]
+    if not lines_of_verb then
+        lines_of_verb = {verb = w.verb}
+        w.told[w.verb] = lines_of_verb
+        w.told[#w.told + 1] = lines_of_verb
     end
     local head = status .. ' ' .. worker .. ' ' .. fence .. ' ' .. (fn or '*')
-    local last = of[#of]
+    local last = lines_of_verb[#lines_of_verb]
     if not last or last[1] ~= head then
         last = {head}
-        of[#of + 1] = last
+        lines_of_verb[#lines_of_verb + 1] = last
     end
     return last
 end
 
+-- Tells that a task has got the status in `r`. Pass its function as `fn` if you have it.
 function events.tell(w, id, r, fn)
-    local l = events.told(w, r.status, r.worker, r.fence, fn)
-    if not l then
+    local ids = events.told(w, r.status, r.worker, r.fence, fn)
+    if not ids then
         return
     end
     if not fn and r.result_ttl and ENDED[r.status]
         and tonumber(r.result_ttl) <= SOON_GONE then
         local task = redis.pcall('HGET', w.base .. keys.TASK, id)
-        l = type(task) == 'string' and events.told(w, r.status, r.worker, r.fence,
-                                            payloads.function_of(task)) or l
+        ids = type(task) == 'string'
+            and events.told(w, r.status, r.worker, r.fence, payloads.function_of(task)) or ids
     end
-    l[#l + 1] = id
+    ids[#ids + 1] = id
 end
 
--- What follows is told under another verb; returns the one before.
+-- Makes the following events of the call appear under another verb. Returns the previous
+-- verb, so that the caller can restore it.
 function events.tell_as(w, verb)
     local before = w.verb
     w.verb = verb
     return before
 end
 
--- More than one line, or more than one entry.
-local function write_lines(w, of)
+-- Writes the lines of one verb, in as many entries as they need.
+local function write_lines(w, lines_of_verb)
     local lines, n = {}, 0
-    for _, l in ipairs(of) do
+    for _, ids in ipairs(lines_of_verb) do
         local from = 2
-        while from <= #l do
-            local to = math.min(#l, from + EVENT_TASKS - n - 1)
-            lines[#lines + 1] = l[1] .. ' ' .. table.concat(l, ' ', from, to)
+        while from <= #ids do
+            local to = math.min(#ids, from + EVENT_TASKS - n - 1)
+            lines[#lines + 1] = ids[1] .. ' ' .. table.concat(ids, ' ', from, to)
             n = n + to - from + 1
             from = to + 1
             if n == EVENT_TASKS then
-                events.add_event(w.base, w.kept, of.verb, n,
-                          table.concat(lines, '\n'))
+                events.add_event(w.base, w.kept, lines_of_verb.verb, n, table.concat(lines, '\n'))
                 lines, n = {}, 0
             end
         end
     end
     if n > 0 then
-        events.add_event(w.base, w.kept, of.verb, n, table.concat(lines, '\n'))
+        events.add_event(w.base, w.kept, lines_of_verb.verb, n, table.concat(lines, '\n'))
     end
 end
 
+-- Writes all events of the call. The flush calls this last.
 function events.write_events(w)
-    for _, of in ipairs(w.told) do
-        local n = #of == 1 and #of[1] - 1
-        if n and n > 0 and n <= EVENT_TASKS then
-            events.add_event(w.base, w.kept, of.verb, n, table.concat(of[1], ' '))
+    for _, lines_of_verb in ipairs(w.told) do
+        local n = #lines_of_verb == 1 and #lines_of_verb[1] - 1
+        if n and n > 0 and n <= EVENT_TASKS then -- One short line is the usual case.
+            events.add_event(w.base, w.kept, lines_of_verb.verb, n,
+                             table.concat(lines_of_verb[1], ' '))
         else
-            write_lines(w, of)
+            write_lines(w, lines_of_verb)
         end
     end
     w.told = nil
 end
 
--- A run has failed for good, but its series goes on: who is to hear of failures
--- hears of this one, too.
+-- Tells that a run has failed and gets no retry, although its series goes on. Otherwise
+-- readers would see only that the task is QUEUED again. This does nothing after any other
+-- run.
 function events.tell_failed(w, id, r, status, fn)
     if r.times_failed and r.earlier_failures == r.times_failed and status ~= 'STOPPED' then
         events.tell(w, id, {status = status, worker = r.worker, fence = r.fence}, fn)

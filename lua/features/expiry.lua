@@ -1,4 +1,5 @@
--- Ends the tasks that have not started by their stop_time.
+-- Ends the tasks that have not started by their stop_time. The set :expiry has the stop_time
+-- of each QUEUED or ASSIGNED task that has one. task/moves.lua keeps that set up to date.
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local num = require('base.numbers').num
@@ -11,13 +12,14 @@ local limits = require 'features.limits'
 
 local expiry = {}
 
--- QUEUED or ASSIGNED past their stop_time -> EXPIRED. Returns a set of ids.
+-- Makes at most `limit` overdue tasks EXPIRED. Returns their ids as a set, and a count of
+-- the overdue entries. If the count equals `limit`, there may be more.
 function expiry.expire_due(w, now, limit)
     local ids = redis.call('ZRANGEBYSCORE', w.base .. keys.EXPIRY, '-inf',
                            '(' .. num(now), 'LIMIT', '0', num(limit))
-    local gone = {}
+    local expired = {}
     if #ids == 0 then
-        return gone, 0
+        return expired, 0
     end
     local verb = events.tell_as(w, 'expire')
     local states = reads.fetch(w.base .. keys.STATE, ids)
@@ -30,11 +32,11 @@ function expiry.expire_due(w, now, limit)
         elseif r and r.limits then
             limits.charge(w, r)
         end
-        if r and r.parked and tasks[i] == reads.HEAD then -- its set is the function's
+        if r and r.parked and tasks[i] == reads.HEAD then -- Its set is named after its function.
             tasks[i] = redis.call('HGET', w.base .. keys.TASK, id)
             bytes = bytes + #tasks[i]
             if bytes > bounds.PAYLOAD_MAX then
-                break -- the others next time
+                break -- The next call expires the others.
             end
         end
         if r and tasks[i]
@@ -42,13 +44,13 @@ function expiry.expire_due(w, now, limit)
             moves.leave(w, id, r, tasks[i])
             r.token, r.worker = '-', '-'
             moves.finish(w, id, r, 'EXPIRED', now)
-            gone[id] = true
-        else
+            expired[id] = true
+        else -- The entry is stale.
             put(w, 'ZREM', w.base .. keys.EXPIRY, id)
         end
     end
     events.tell_as(w, verb)
-    return gone, n
+    return expired, n
 end
 
 return expiry

@@ -1,16 +1,22 @@
--- What stays of ended tasks, and for how long.
+-- Deletes old tasks, and keeps their ids for a while. A client may repeat a call of
+-- queue_task very late, and that must not run a task twice. So the id of a deleted task is
+-- kept for at least one hour after the task's end, and at most two.
 --
--- The id of a pruned task is kept until an hour after its end, and at most two:
--- a late retry of queue_task must not run it twice. Ids that were kept by the
--- hour of their end expire together, so nobody has to walk through them. They
--- are in small sorted sets, as Redis keeps these in few bytes:
---   KEYS[1]:kept:HOUR:BUCKET   48 bits of the id's SHA-1 -> 8 * digest of what
---                              was queued + how it ended (ENDINGS)
--- HOUR is that of the end, since the epoch. BUCKET is the beginning of the id's
--- SHA-1: 3 digits or, of an hour with very many ids, more. Which of these there
--- are says the field `ids` of KEYS[1]:settings, "HOUR:DIGITS:COUNT ...":
--- queue_task reads that hash anyway.
--- Older versions kept ids in :ids, with "-" in :task, and their records.
+-- The ids are grouped by the hour in which their tasks ended. All keys of an hour expire
+-- together, so no script has to go through them. Within an hour, the ids are spread over
+-- many small sorted sets, because Redis stores a small set in few bytes:
+--
+--   :kept:HOUR:BUCKET
+--       HOUR    the hours since the epoch
+--       BUCKET  the first 3 digits of the id's SHA-1, or more if the hour has very many ids
+--       member  12 other digits of that SHA-1
+--       score   8 * a digest of what was queued + the index of the end state in ENDINGS
+--
+-- The field `ids` of :settings lists the hours as "HOUR:DIGITS:COUNT ...". It stands there
+-- because queue_task reads that hash anyway. An hour is listed once for each length of
+-- BUCKET.
+--
+-- Older versions kept an id in :ids, with its record, and with "-" as its payload.
 local keys = require 'base.keys'
 local HOUR = require('base.numbers').HOUR
 local num = require('base.numbers').num
@@ -31,28 +37,34 @@ local format, sub = string.format, string.sub
 local kept_ids = {}
 
 local ENDINGS = {'COMPLETED', 'FAILED', 'TIMEOUT', 'STOPPED', 'EXPIRED'}
-local BUCKET_IDS = 64      -- on average. Redis keeps a set of 128 in few bytes
-local KEPT_STEP = 100      -- ids that a call keeps: 20 us each
-local KEPT_READ = 262144   -- bytes of tasks that a call reads for digests
-local BUCKETS_STEP = 1024  -- that a call unlinks
+local ENDING_SPAN = 8     -- a score has the index in ENDINGS as its remainder by this
+local HOURS_KEPT = 2      -- the keys of an hour expire so many hours after it began
+local BUCKET_DIGITS = 3   -- the shortest BUCKET
+local BUCKET_IDS = 64     -- the most ids in an average bucket; Redis packs sets of up to 128
+local KEPT_STEP = 100     -- how many ids a call keeps; each costs 20 us
+local KEPT_READ = 262144  -- how many bytes of payloads a call reads for digests
+local BUCKETS_STEP = 1024 -- how many buckets a call deletes
+local NO_HOURS = {}
 
--- "HOUR:DIGITS:COUNT ..." as a list; what is over is in its field `over`: nobody
--- looks there any more.
+-- Decodes the field `ids`. Returns a list of the hours whose ids are still kept, each as a
+-- table {hour, digits, n}. The field `over` of that list has the hours that have expired.
 local function read_hours(text, now)
     local hours = {over = {}}
     for hour, digits, n in string.gmatch(text or '', '(%d+):(%d+):(%d+)') do
         local h = {hour = tonumber(hour), digits = tonumber(digits),
                    n = tonumber(n)}
-        local to = now < (h.hour + 2) * HOUR and hours or hours.over
+        local to = now < (h.hour + HOURS_KEPT) * HOUR and hours or hours.over
         to[#to + 1] = h
     end
     return hours
 end
 
+-- Reads the hours of a group, and returns them as read_hours does.
 function kept_ids.hours_of(base, now)
     return read_hours(redis.call('HGET', base .. keys.SETTINGS, 'ids'), now)
 end
 
+-- Returns how many ids are kept in these hours.
 function kept_ids.count_kept(hours)
     local n = 0
     for _, h in ipairs(hours) do
@@ -61,41 +73,42 @@ function kept_ids.count_kept(hours)
     return n
 end
 
-local NO_HOURS = {}
-
--- For queue_task: how many events are kept, the hours, and since when the group is paused.
+-- Reads all that queue_task needs from :settings, with one command. Returns how many events
+-- the group keeps, its hours, and since when it is paused, or a false value if it is not.
 function kept_ids.read_settings(base, now)
     local found = redis.pcall('HMGET', base .. keys.SETTINGS, 'events', 'ids', 'paused')
     return found[1] and tonumber(found[1]) or events.EVENTS_KEPT,
            found[2] and read_hours(found[2], now) or NO_HOURS, found[3]
 end
 
--- The key that an id is kept in, and its member there.
+-- Returns the key and the member for the id with this SHA-1, in the hour `h`.
 local function kept_place(base, h, sha1)
     h.keys = h.keys or base .. keys.KEPT_OF .. num(h.hour) .. ':'
     return h.keys .. sub(sha1, 1, h.digits), sub(sha1, 9, 20)
 end
 
--- How the task of a kept id ended, and its digest; nil: the id is not kept.
+-- Returns the end state and the digest of the deleted task `id`, or nil if the id is not
+-- kept.
 function kept_ids.find_kept(base, hours, id)
     local sha1 = #hours > 0 and redis.sha1hex(id)
     for _, h in ipairs(hours) do
         local key, member = kept_place(base, h, sha1)
         local score = redis.call('ZSCORE', key, member)
         if score then
-            return ENDINGS[score % 8], math.floor(score / 8)
+            return ENDINGS[score % ENDING_SPAN], math.floor(score / ENDING_SPAN)
         end
     end
 end
 
--- The id is not kept any more: a declaration has made a new task of it.
+-- Forgets a kept id, because a declaration has made a new task with it.
 function kept_ids.free_id(w, hours, id)
     for _, h in ipairs(hours) do
         put(w, 'ZREM', kept_place(w.base, h, redis.sha1hex(id)))
     end
 end
 
--- The same as the record that it had, as far as that is known, and "-" for the task.
+-- Returns a stand-in for the record of a deleted task, as text, and "-" for its payload. The
+-- record has only the status. Returns nil if the id is not kept.
 function kept_ids.kept_record(base, hours, id)
     local status = kept_ids.find_kept(base, hours, id)
     if status then
@@ -103,9 +116,10 @@ function kept_ids.kept_record(base, hours, id)
     end
 end
 
--- Where ids of tasks that ended in that hour go.
+-- Returns the entry of `hours` that takes another id of this hour. If the hour's buckets are
+-- full, this adds an entry with one more digit.
 local function open_hour(hours, hour)
-    local digits = 3
+    local digits = BUCKET_DIGITS
     for _, h in ipairs(hours) do
         if h.hour == hour and h.n < BUCKET_IDS * 16 ^ h.digits then
             return h
@@ -117,30 +131,30 @@ local function open_hour(hours, hour)
     return hours[#hours]
 end
 
--- What was queued as the i-th of the ids, for its digest; nil: this call has kept
--- or read enough, the task stays for another one. Where all tasks are small, all
--- are read at once.
+-- Returns the payload of ids[i], for its digest. If the call has used up KEPT_STEP or
+-- KEPT_READ, this sets w.has_more and returns nil. In a group without large tasks, the first
+-- use reads all payloads at once.
 local function read_task(w, ids, i)
-    local key, step = w.base .. keys.TASK, w.step
-    if not step then
-        step = {ids = KEPT_STEP, bytes = KEPT_READ,
+    local key, budget = w.base .. keys.TASK, w.keep_budget
+    if not budget then
+        budget = {ids = KEPT_STEP, bytes = KEPT_READ,
                 tasks = not reads.has_large(w.base) and reads.fetch(key, ids)}
-        w.step = step
+        w.keep_budget = budget
     end
-    if step.ids == 0 or step.bytes <= 0 then
+    if budget.ids == 0 or budget.bytes <= 0 then
         w.has_more = true
         return nil
     end
-    local task = (step.tasks and step.tasks[i]
+    local task = (budget.tasks and budget.tasks[i]
                   or redis.call('HGET', key, ids[i])) or ''
-    step.ids, step.bytes = step.ids - 1, step.bytes - #task
+    budget.ids, budget.bytes = budget.ids - 1, budget.bytes - #task
     return task
 end
 
--- Keeps the id of a task that is pruned.
+-- Keeps the id of a task that is being deleted.
 local function keep_id(w, id, r, task, now)
     w.hours = w.hours or kept_ids.hours_of(w.base, now)
-    -- A clock that went back has left ends that are still to come.
+    -- If the clock was set back, the end may lie in the future.
     local h = open_hour(w.hours, math.floor(math.min(r.stop, now) / HOUR))
     local key, member = kept_place(w.base, h, redis.sha1hex(id))
     local ending, order = 1, w.order
@@ -148,20 +162,21 @@ local function keep_id(w, id, r, task, now)
     while ENDINGS[ending] ~= r.status do
         ending = ending + 1
     end
-    -- As it fails if that is no sorted set, nobody has to ask for the type.
+    -- ZCARD fails on a key of the wrong type, so the flush need not check the type.
     local is_new = redis.call('ZCARD', key) == 0
-    order[#order + 1] = {cmd = 'ZADD', key = key, pass = 3, is_ours = true,
-                         num(8 * digest + ending), member}
+    order[#order + 1] = {cmd = 'ZADD', key = key, pass = writer.ADDITIONS, is_ours = true,
+                         num(ENDING_SPAN * digest + ending), member}
     if is_new then
-        list(w, 'PEXPIRE', key)[1] = num((h.hour + 2) * HOUR - now)
+        list(w, 'PEXPIRE', key)[1] = num((h.hour + HOURS_KEPT) * HOUR - now)
     end
     h.n = h.n + 1
 end
 
+-- Writes w.hours back to :settings.
 local function write_hours(w)
     local key, text = w.base .. keys.SETTINGS, {}
-    for _, list_of in ipairs({w.hours.over, w.hours}) do
-        for _, h in ipairs(list_of) do
+    for _, hours in ipairs({w.hours.over, w.hours}) do
+        for _, h in ipairs(hours) do
             text[#text + 1] = num(h.hour) .. ':' .. num(h.digits) .. ':'
                 .. num(h.n)
         end
@@ -173,21 +188,24 @@ local function write_hours(w)
     end
 end
 
--- Ended tasks past their retention -> gone. One whose children are not all told
--- yet stays. The last n_ids of them (absent: none) are of :ids: nothing is left
--- to be told. Returns how many are gone; w.has_more: others have to wait for
--- another call. Failures are spared, and count as gone, unless the set is_full.
+-- Deletes ended tasks whose retention is over. The last `n_ids` of the ids come from :ids,
+-- and the others from :finished. `n_ids` may be nil. Returns how many ids it has dealt with.
+-- Three kinds of tasks stay:
+-- - A task whose children have not all been told of its end.
+-- - A failure that is kept longer (task/retention.lua), unless :finished `is_full`. It
+--   counts as dealt with.
+-- - A task whose id the call has no budget left to keep. w.has_more is set then.
 function kept_ids.prune_ids(w, ids, now, n_ids, is_full)
     local base = w.base
     local verb = events.tell_as(w, 'prune')
     local n_tasks, n = #ids - (n_ids or 0), 0
-    local l = n_tasks > 0 and events.told(w, 'GONE', '-', '0')
+    local event = n_tasks > 0 and events.told(w, 'GONE', '-', '0')
     local states = reads.fetch(base .. keys.STATE, ids)
-    -- Last of all: prune looks for them here, also after an error.
+    -- Remove the ids last, so that prune finds them again if an error cuts this call off.
     list(w, 'ZREM', base .. keys.FINISHED).pass = writer.LAST_PASS
     for i, id in ipairs(ids) do
         local r = states[i] and records.decode(states[i])
-        local is_over = not r or ENDED[r.status]
+        local has_ended = not r or ENDED[r.status]
         local stays = r and r.has_children
             and redis.call('ZSCORE', base .. keys.ENDINGS, id)
         if r and i <= n_tasks and not is_full and retention.is_long(r)
@@ -195,7 +213,7 @@ function kept_ids.prune_ids(w, ids, now, n_ids, is_full)
             put(w, 'ZADD', base .. keys.FINISHED, retention.score(r.stop), id)
             stays, n = true, n + 1
         end
-        if not stays and is_over and r and now < r.stop + HOUR then
+        if not stays and has_ended and r and now < r.stop + HOUR then
             local task = read_task(w, ids, i)
             stays = not task
             if task then
@@ -206,14 +224,14 @@ function kept_ids.prune_ids(w, ids, now, n_ids, is_full)
             n = n + 1
             put(w, 'ZREM', base .. (i > n_tasks and keys.IDS or keys.FINISHED), id)
         end
-        if not stays and is_over then
+        if not stays and has_ended then
             moves.erase(w, id, r)
             put(w, 'UNLINK', base .. keys.RUN_OF .. id)
             if r and r.has_children then
                 put(w, 'UNLINK', base .. keys.CHILDREN_OF .. id)
             end
-            if l and i <= n_tasks then
-                l[#l + 1] = id
+            if event and i <= n_tasks then
+                event[#event + 1] = id
             end
         end
     end
@@ -224,9 +242,11 @@ function kept_ids.prune_ids(w, ids, now, n_ids, is_full)
     return n
 end
 
--- Forgets an hour that is over. Redis has expired its keys; but whoever forgets a
--- group is ahead of Redis's clock (is_ahead), and these have to go, some at a
--- time. Returns true if there is more to do.
+-- Removes one expired hour from the list. Returns true if there is more to do.
+--
+-- Redis has normally expired the hour's keys. But a client that empties a group passes a
+-- time ahead of Redis's clock. With `is_ahead`, this deletes the keys itself, BUCKETS_STEP
+-- in each call. The field `ids_gone` of :settings says how far it has come.
 function kept_ids.drop_hour(w, now, is_ahead)
     w.hours = w.hours or kept_ids.hours_of(w.base, now)
     local h = w.hours.over[1]

@@ -1,19 +1,22 @@
--- How long tasks were due until they were started, and how
--- long their runs took, counted by function in the hash KEYS[1]:measures.
+-- Measures how long tasks wait from their due time to their start, and how long their runs
+-- take. The hash :measures has histograms of both. Its field "KIND" counts for the whole
+-- group, and "KIND FUNCTION" for one function. With I as the number of a bucket, the kinds
+-- are:
+--   qI           runs that started after a wait in that bucket
+--   CI FI TI SI  runs with a duration in that bucket that were reported as COMPLETED, FAILED,
+--                TIMEOUT or STOPPED
+--   HI           completed runs that were handed over (features/offers.lua). Each counts as
+--                both q1 and CI, which saves a command
+--   L            runs that were lost with their worker, and have no known duration
+--   qs, rs       the sums of all waits and of all durations, in ms
 --
--- A field is KIND, for the group in all, or KIND FUNCTION with a blank between
--- (no function has one in its name):
---   qI          runs started that were due so long: bucket I
---   CI FI TI SI runs that took so long and were reported COMPLETED, FAILED,
---               TIMEOUT, STOPPED
---   HI          both q1 and CI, in one command: a run that was handed over. Such runs
---               count as started when they are reported
---   L           runs lost with their worker: how long they took nobody knows
---   qs rs       ms in all, of those started and of those reported
--- Besides: "bounds" (ms, up to which each bucket counts; the last has none),
--- "functions" (how many are told apart) and "f FUNCTION" (it is one of them).
--- A script adds to a field once, however many tasks it moves. Measures are no
--- truth: they never make a call fail (pcall), and are written last.
+-- The hash has three more kinds of fields:
+--   bounds      the upper bound of each bucket but the last, in ms
+--   functions   how many functions have counts of their own
+--   f FUNCTION  exists for each of these functions
+--
+-- A call adds to each field about once, however many tasks it moves. Measures must never
+-- make a call fail, so they are written last and with pcall.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 
@@ -21,22 +24,29 @@ local match = string.match
 
 local measures = {}
 
+local FUNCTIONS_MAX = 200 -- how many functions get counts of their own
+
 measures.BOUNDS = {1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 5000, 10000,
-                30000, 60000, 300000, 900000, 3600000}
-local FUNCTIONS_MAX = 200
-measures.OTHER = '(other)' -- further ones, and those that nobody told
+                   30000, 60000, 300000, 900000, 3600000}
+measures.OTHER = '(other)' -- stands for further functions, and for unknown ones
 measures.ENDS = {COMPLETED = 'C', FAILED = 'F', TIMEOUT = 'T', STOPPED = 'S'}
 
--- What runs of a kind and function this call has seen. Most are like the one
--- before: `at`, since when, as a number or text; `n` of them in a row.
+-- Returns a *tally*, in which a call collects the runs of one kind and function for the
+-- flush.
+--
+-- t[I] counts the runs in bucket I, t.first and t.last are the lowest and highest such I,
+-- and t.sum adds up their ms. Most runs began at the same time as the one before. So the
+-- tally first counts such a row in t.n, with its time in t.at, and finds the bucket only
+-- once.
 function measures.new_tally(w, kind, fn)
     local t = {kind = kind, fn = fn ~= '' and fn or measures.OTHER, at = '0', n = 0,
-               sum = 0, first = #measures.BOUNDS + 1, last = 0} -- buckets
+               sum = 0, first = #measures.BOUNDS + 1, last = 0}
     w.tallies = w.tallies or {}
     w.tallies[#w.tallies + 1] = t
     return t
 end
 
+-- Returns the number of the bucket for a duration.
 local function bucket_of(ms)
     local i = 1
     while measures.BOUNDS[i] and ms > measures.BOUNDS[i] do
@@ -45,6 +55,7 @@ local function bucket_of(ms)
     return i
 end
 
+-- Moves the current row of a tally into its bucket.
 local function close_row(t, now)
     if t.n > 0 then
         local since = tonumber(t.at) or tonumber(match(t.at, '%d+$')) or now
@@ -57,7 +68,8 @@ local function close_row(t, now)
     end
 end
 
--- One more, since `at`.
+-- Counts one wait or run that has lasted from `at` until now. `at` is a number, or a text
+-- that ends with the time.
 function measures.tally(t, at, now)
     if at ~= t.at then
         close_row(t, now)
@@ -66,25 +78,26 @@ function measures.tally(t, at, now)
     t.n = t.n + 1
 end
 
--- n more, since the same time as the last one.
+-- Counts n more that began at the same time as the last one.
 function measures.tally_again(t, n)
     t.n = t.n + n
 end
 
--- A run that was lost.
+-- Counts a run that was lost with its worker.
 function measures.tally_lost(w, fn)
     w.lost = w.lost or {}
     w.lost[fn] = (w.lost[fn] or 0) + 1
 end
 
--- nil: it cannot be counted. 1: the field is new.
+-- Adds n to a field. Returns 1 if the field is new, 0 if it is not, and nil if Redis fails.
 local function count(key, field, n)
     local sum = redis.pcall('HINCRBY', key, field, num(n))
     return type(sum) == 'number' and (sum == n and 1 or 0) or nil
 end
 
--- A function has come that had no such field. false: it is one too many.
-local function is_told_apart(key, fn)
+-- Returns true if the function has counts of its own, or can get them now. Returns false if
+-- the group has too many functions.
+local function admit_function(key, fn)
     if redis.pcall('HSTRLEN', key, 'f ' .. fn) ~= 0 then
         return true
     elseif fn ~= measures.OTHER and (tonumber(redis.pcall('HGET', key, 'functions')
@@ -93,23 +106,24 @@ local function is_told_apart(key, fn)
     end
     redis.pcall('HSET', key, 'f ' .. fn, '1')
     redis.pcall('HINCRBY', key, 'functions', fn ~= measures.OTHER and '1' or '0')
-    -- Also, a field of more than 64 bytes makes it a table for good: to be
-    -- searched from end to end would cost more than all else here.
+    -- This value has over 64 bytes, which also makes Redis store the hash as a table. Redis
+    -- would search a small hash from end to end, at a higher cost than all else here.
     redis.pcall('HSETNX', key, 'bounds', table.concat(measures.BOUNDS, ' '))
     return true
 end
 
--- Adds to KIND FUNCTION; returns the function as which it was counted.
+-- Adds n to the field "KIND FUNCTION". Returns the function under which n was counted, which
+-- may be OTHER, or nil if Redis fails.
 local function count_for(key, kind, fn, n)
     local is_new = count(key, kind .. ' ' .. fn, n)
-    if is_new == 1 and not is_told_apart(key, fn) then
+    if is_new == 1 and not admit_function(key, fn) then
         redis.pcall('HDEL', key, kind .. ' ' .. fn)
         return count_for(key, kind, measures.OTHER, n)
     end
     return is_new and fn
 end
 
--- One run that took so many ms, without a writer.
+-- Counts one run of `ms` at once. This is for fast/lone.lua, which has no writer.
 function measures.count_run(base, kind, fn, ms)
     local key, field = base .. keys.MEASURES, kind .. num(bucket_of(ms))
     fn = count_for(key, field, fn, 1)
@@ -120,7 +134,7 @@ function measures.count_run(base, kind, fn, ms)
     end
 end
 
--- Called by flush, last.
+-- Writes the tallies and the lost runs of a call. The flush calls this.
 function measures.count_runs(w, now)
     local key, total = w.base .. keys.MEASURES, {}
     local function add(kind, fn, n)

@@ -1,36 +1,42 @@
--- Offers. A worker with a free slot offers it to a group,
--- and queue_task hands the next due task straight to that worker. This saves a wake-up
--- and a call to assign.
+-- A worker with a free slot can *offer* it to a group. queue_task then *hands* the next due
+-- task straight to that worker, which saves a wake-up and a call of assign.
 --
 -- An offer is for one task, and has a number that its worker never uses again. The task
--- is RUNNING with the token hNUMBER, and travels in :signal:WORKER. The worker runs it
--- only if that offer is still open, and closes the offer before it lists what it holds.
--- So a hand-over cannot cross a list, and one that comes twice or late runs at most once.
+-- becomes RUNNING with the token hNUMBER, and travels to the worker in :signal:WORKER.
 --
---   :idle    WORKER -> the number of its offer; below 0 if it runs nothing. So idle
---            workers come first, the latest of them first; busy ones take turns.
---   :offers  WORKER -> its functions, each between blanks
--- Both are hints: without them, tasks wait for assign.
+-- Keys:
+--   :idle    worker -> the number of its offer, negated if the worker runs nothing. The lowest
+--            score is taken first. So idle workers come first, beginning with the one that
+--            offered last, and busy workers take turns
+--   :offers  worker -> its functions, each with a blank before and after it
+-- Both are only hints. Without them, tasks wait for assign. So faults in them are ignored.
+--
+-- The rule that must not break: a worker runs a handed task only if that offer is still
+-- open, and closes its offer before it sends the list of its tasks. So that list misses no
+-- task that the worker will run, and a task that arrives twice or late runs at most once.
 local keys = require 'base.keys'
 
 local find, match = string.find, string.match
 
 local offers = {}
 
-local OFFERS_STEP = 4 -- that are looked at for a task
-local HANDED = '-1'   -- the score of a task in :signal:WORKER
+local OFFERS_STEP = 4 -- how many offers are tried for one task
+local HANDED = '-1'   -- the score of a handed task in :signal:WORKER
 
+-- Opens an offer of the worker. `score` is its score in :idle.
 function offers.open(base, worker, score)
     redis.pcall('ZADD', base .. keys.IDLE, score, worker)
 end
 
--- The worker leaves, or is lost.
+-- Deletes the offer and the functions of a worker that leaves or is lost.
 function offers.forget(base, worker)
     redis.pcall('ZREM', base .. keys.IDLE, worker)
     redis.pcall('HDEL', base .. keys.OFFERS, worker)
 end
 
--- Takes the offer of a live worker that knows the function. Returns worker and score.
+-- Takes the first offer of a live worker that knows the function. Returns the worker and the
+-- score, or nil. Offers of live workers that lack the function are put back, and those of
+-- dead workers are dropped. Callers pass 0 as `n_seen`, which counts the offers tried.
 function offers.take(base, fn, now, n_seen)
     local first = redis.pcall('ZPOPMIN', base .. keys.IDLE)
     local worker, score = first[1], first[2]
@@ -38,27 +44,28 @@ function offers.take(base, fn, now, n_seen)
         return
     end
     local lease = tonumber(redis.pcall('ZSCORE', base .. keys.WORKERS, worker))
-    local known = lease and lease >= now and redis.pcall('HGET', base .. keys.OFFERS, worker)
-    if type(known) == 'string' and find(known, ' ' .. fn .. ' ', 1, true) then
+    local functions = lease and lease >= now and redis.pcall('HGET', base .. keys.OFFERS, worker)
+    if type(functions) == 'string' and find(functions, ' ' .. fn .. ' ', 1, true) then
         return worker, score
     end
     local other, its_score
     if n_seen + 1 < OFFERS_STEP then
         other, its_score = offers.take(base, fn, now, n_seen + 1)
     end
-    if known then
+    if functions then
         offers.open(base, worker, score)
     end
     return other, its_score
 end
 
--- Was the task with this ticket handed over? Tokens of assign are hexadecimal.
+-- Returns a true value if the task with this ticket was handed over. The tokens of assign
+-- are hexadecimal, so none of them begins with h.
 function offers.is_ticket(ticket)
     return find(ticket, ' h', 1, true)
 end
 
--- Gives a task that stands nowhere to the worker. Returns false, with nothing changed, if
--- a key is not ours.
+-- Gives a new task, which is in no set yet, to the worker. `record` is text. Returns true,
+-- or false with nothing changed if a key has the wrong type.
 function offers.hand(base, worker, id, record, task)
     local running = base .. keys.RUNNING_OF .. worker
     if redis.pcall('SADD', running, id) ~= 1 then
@@ -67,19 +74,20 @@ function offers.hand(base, worker, id, record, task)
         redis.call('SREM', running, id)
         return false
     end
-    -- If this is lost, the worker's next heartbeat counts one task too many.
+    -- If this write is lost, the worker's next heartbeat shows that it lacks a task.
     redis.pcall('ZADD', base .. keys.SIGNAL_OF .. worker, HANDED,
                 id .. '\n' .. record .. '\n' .. task)
     return true
 end
 
--- The token of a task that the worker has not received, or nil.
+-- Returns the token of a handed task that the worker has not fetched yet, or nil.
 function offers.unread(base, worker)
     local text = redis.pcall('ZRANGEBYSCORE', base .. keys.SIGNAL_OF .. worker, HANDED,
                              HANDED, 'LIMIT', '0', '1')[1]
     return text and match(text, '\nRUNNING %d+ (%S+)')
 end
 
+-- Deletes the handed tasks that the worker has not fetched from :signal:WORKER.
 function offers.drop_unread(base, worker)
     redis.pcall('ZREMRANGEBYSCORE', base .. keys.SIGNAL_OF .. worker, HANDED, HANDED)
 end

@@ -1,6 +1,6 @@
--- What the fleet's registry has. Both groups and workers are
--- sorted sets, by when they were named or will have ended, and there may be
--- thousands: a call tells a page of them.
+-- Reads the fleet's lists of groups and of workers. Both are sorted sets: :groups by the
+-- time when a group was last named, and :leases by the end of a worker's lease. They may
+-- have thousands of members, so a call returns one page. No function here writes.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 
@@ -8,19 +8,23 @@ local match = string.match
 
 local registry = {}
 
-registry.GROUPS_STEP = 1000
+registry.GROUPS_STEP = 1000 -- how many groups a page has
 
--- Names with their scores by turns, `most` of them from `cursor` on ('': the
--- first). One that is renewed meanwhile moves to the end, and so comes again:
--- none is missed.
+-- Returns a page of at most `most` members, as a flat list of name and score. `cursor` is ''
+-- for the first page, and then what page_end() returns: "SCORE SKIP". A member whose score
+-- grows meanwhile may come twice.
 function registry.page_of(key, cursor, most)
     local from, skip = match(cursor, '^(%S+) (%d+)$')
     return redis.call('ZRANGE', key, from or '-inf', '+inf', 'BYSCORE', 'LIMIT',
                       skip or '0', num(most), 'WITHSCORES')
 end
 
--- Where to go on behind the first n names of a page; '': that was all. Those of
--- the last score come again, unless the page has no others.
+-- Returns the cursor that continues after the first n members of a page, or '' at the end of
+-- the set. `cursor` and `most` are what page_of() was given.
+--
+-- The next page repeats the members that have this page's last score. Skipping them by
+-- number could miss others if one of them moves. They are skipped only if they fill the
+-- whole page.
 function registry.page_end(page, cursor, n, most)
     if n == 0 or (n < most and 2 * n == #page) then
         return ''
@@ -36,23 +40,25 @@ function registry.page_end(page, cursor, n, most)
     return at .. ' ' .. num(same + (from == at and skip or 0))
 end
 
--- name -> over how many parts it is spread, of those groups that are. A copy, for
--- those who serve them: the parts know it better.
+-- Returns a table from the name of each group in parts to its number of parts. This is the
+-- fleet's copy, for workers. The key :parts of the group itself has the last word.
 function registry.parts_of_groups(base)
-    local all, of = redis.call('HGETALL', base .. keys.PARTS), {}
+    local all, n_parts = redis.call('HGETALL', base .. keys.PARTS), {}
     for i = 1, #all, 2 do
-        of[all[i]] = match(all[i + 1], '^%d+')
+        n_parts[all[i]] = match(all[i + 1], '^%d+')
     end
-    return of
+    return n_parts
 end
 
--- A group as callers hear of it: with its parts behind a blank.
-function registry.group_told(name, of)
-    return of[name] and name .. ' ' .. of[name] or name
+-- Returns a group as replies name it: "NAME", or "NAME PARTS" if it has parts. `n_parts` is
+-- the table of parts_of_groups().
+function registry.group_told(name, n_parts)
+    return n_parts[name] and name .. ' ' .. n_parts[name] or name
 end
 
--- A page for each heartbeat of a worker: the next one when it sends the next. Its
--- lease is 1.9 of them.
+-- Returns one page of the names of groups. The time chooses the page, so that a worker gets
+-- the next one with each heartbeat. `lease` is the length of its lease, which is 1.9
+-- heartbeats.
 function registry.groups_in_turn(base, now, lease)
     local key, pages = base .. keys.GROUPS, 1
     while redis.call('ZRANGE', key, num(pages * registry.GROUPS_STEP),

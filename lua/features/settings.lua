@@ -1,5 +1,9 @@
--- The settings of a group. Part 0 has them. No script sees
--- two parts, so each other part has a copy, which set_parts takes over.
+-- Keeps the settings of a group the same in all of its parts. The settings are in the hash
+-- :settings: the pause, how many events are kept, and when breakers open.
+--
+-- Part 0 has the original. No script sees two parts, so every other part has a copy. A
+-- client reads the settings of part 0 as text, and passes that to the verb set_parts of each
+-- part.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local ranges = require 'base.ranges'
@@ -16,20 +20,21 @@ local settings = {}
 
 local SETTINGS = {'paused', 'events', 'breaker', 'window', 'version'}
 
--- 'paused=MS events=N', without what is not set.
+-- Returns the settings that are set, as text such as "paused=1795476318834 events=1000".
 function settings.settings_text(base)
     local values = redis.call('HMGET', base .. keys.SETTINGS, unpack(SETTINGS))
-    local set = {}
+    local words = {}
     for i, name in ipairs(SETTINGS) do
         if values[i] then
-            set[#set + 1] = name .. '=' .. values[i]
+            words[#words + 1] = name .. '=' .. values[i]
         end
     end
-    return table.concat(set, ' ')
+    return table.concat(words, ' ')
 end
 
--- Part 0 of a group in parts numbers its changes, so that a part can tell a copy that comes
--- late. The number is a time, so it grows even if a failover has lost the last one.
+-- Gives the settings a new version, if this is part 0 of a group in parts. Call this after
+-- each change, so that the other parts can recognize an outdated copy. The version is a
+-- time, so it grows even if a failover has lost the last one.
 function settings.note_settings(base, now)
     if not find(base, '~%d+}$') and redis.call('EXISTS', base .. keys.PARTS) == 1 then
         local last = tonumber(redis.call('HGET', base .. keys.SETTINGS, 'version') or 0)
@@ -37,54 +42,56 @@ function settings.note_settings(base, now)
     end
 end
 
--- Is that copy older than the settings that the part has?
+-- Returns true if the settings in `text` are older than those that the part has.
 function settings.is_late_copy(base, text)
     return tonumber(match(text, 'version=(%d+)') or 0)
         < tonumber(redis.call('HGET', base .. keys.SETTINGS, 'version') or 0)
 end
 
--- How many parts workers may ever have served. In those that the group has no more
--- some may be lost.
+-- Returns the highest number of parts that workers may ever have served. Parts that the
+-- group has given up since may still have lost workers.
 function settings.served_parts(base)
     local key = base .. keys.ENDED
     local most = redis.call('HMGET', key, 'served', 'parts')
     return math.max(tonumber(most[1] or 1), tonumber(most[2] or 1))
 end
 
--- Nothing of a paused group has a marker: workers are to look again.
+-- Ends the pause of a group. A paused group has no markers, so this sets them again to wake
+-- the workers.
 function settings.end_pause(w, now)
     put(w, 'HDEL', w.base .. keys.SETTINGS, 'paused')
     for key, at in pairs(priorities.markers(w.base, now)) do
         w.wakes[key] = at
     end
-    local cast = ranges.first_score(w.base .. keys.BROADCAST)
-    if cast then
-        writer.wake(w, tonumber(cast))
+    local broadcast_due = ranges.first_score(w.base .. keys.BROADCAST)
+    if broadcast_due then
+        writer.wake(w, tonumber(broadcast_due))
     end
 end
 
--- Those of part 0 are the part's own from now on.
+-- Makes the settings in `text` those of this part, and does what follows from each change.
+-- This has a writer of its own, and flushes it.
 function settings.take_settings(base, now, text)
     if text == settings.settings_text(base) then
         return
     end
-    local w, key, set = hooks.writer(base, 'set_parts'), base .. keys.SETTINGS, {}
+    local w, key, new = hooks.writer(base, 'set_parts'), base .. keys.SETTINGS, {}
     for name, value in string.gmatch(text, '(%l+)=(%d+)') do
-        set[name] = value
+        new[name] = value
     end
     for _, name in ipairs(SETTINGS) do
-        if set[name] then
-            put(w, 'HSET', key, name, set[name])
+        if new[name] then
+            put(w, 'HSET', key, name, new[name])
         elseif name ~= 'paused' then
             put(w, 'HDEL', key, name)
         elseif reads.paused_since(base) then
             settings.end_pause(w, now)
         end
     end
-    if set.breaker == '0' then
+    if new.breaker == '0' then
         breaker.switch_off(w, now)
     end
-    if (set.events or '0') == '0' then
+    if (new.events or '0') == '0' then
         put(w, 'UNLINK', base .. keys.EVENTS)
     end
     writer.flush(w, now)

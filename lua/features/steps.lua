@@ -1,15 +1,22 @@
--- Tasks that run in steps. A run that is CONTINUED leaves its
--- task QUEUED and due later. A task that waits for a signal is due at its deadline, and
--- a signal makes it due now: so it needs no place of its own.
+-- Lets a task run in steps. A run that ends as CONTINUED saves a state, and the task is
+-- QUEUED again for its next step. It waits either for a time or for a signal. A task that
+-- waits for a signal is due at its deadline, and a signal makes it due at once. So waiting
+-- tasks need no set of their own.
 --
--- The hash :step:ID has `state`; `save`, the ticket and number of the last save; the data
--- of signals under their numbers; and `keys`, digests of the keys of the last signals.
--- Of state and data the rules read only which key encrypts them.
+-- The hash :step:ID has these fields:
+--   state    the saved state
+--   save     the ticket and the number of the last save
+--   1, 2...  the data of each signal, under its number
+--   keys     digests of the keys of the last signals, by which a repeated signal is known
+-- Scripts pass states and data on as bytes, and read only which key encrypts them.
 --
--- Fields of the record: saved, there is a state; sent, how many signals came; heard, how
--- many of them ended a wait; woken, the last of these began the present step; awaits, of
--- a task between two steps: its TIME, or a SIGNAL. A task that ends there keeps `awaits`,
--- so that it goes on waiting if it is requeued.
+-- Fields of a record:
+--   has_state      a state is saved
+--   signals_sent   how many signals the task has received
+--   signals_heard  how many of them have ended a wait
+--   woken          the last signal that was heard began the current step
+--   awaits         between two steps: TIME or SIGNAL. A task that ends there keeps this field,
+--                  so that it goes on waiting if it is requeued
 local keys = require 'base.keys'
 local DAY = require('base.numbers').DAY
 local num = require('base.numbers').num
@@ -22,19 +29,21 @@ local match, sub = string.match, string.sub
 
 local steps = {}
 
--- A wait without a deadline is one of ten years. A task that is due in over five is
--- dormant: workers that drain do not wait for it. This stands outside the table, so that
--- deploy/acl lets those who count write nothing.
+-- A wait without a deadline lasts ten years. A task that is due in more than five years is
+-- *dormant*, and a worker that drains its group does not wait for it.
 steps.DORMANT_MS = 5 * 365 * DAY
 
-steps.TIME, steps.SIGNAL = '1', '2'
-steps.SIGNALS_MAX = 100 -- that no wait has taken yet
+steps.TIME, steps.SIGNAL = '1', '2' -- the values of r.awaits
+steps.SIGNALS_MAX = 100             -- how many unheard signals a task can have
 
+local MS_DIGITS = 12 -- the longest wait that a worker may report
+
+-- Returns the key of the hash with the task's state and signals.
 function steps.key(base, id)
     return base .. keys.STEP_OF .. id
 end
 
--- The task is gone, or begins another life.
+-- Deletes the state and all signals, because the task is deleted or starts over.
 function steps.drop(w, id, r)
     r.awaits = nil
     if r.has_state or r.signals_sent then
@@ -43,6 +52,7 @@ function steps.drop(w, id, r)
     end
 end
 
+-- Deletes the data of the signal that began the current step, if one did.
 function steps.forget_signal(w, id, r)
     if r.woken then
         put(w, 'HDEL', steps.key(w.base, id), r.signals_heard)
@@ -50,7 +60,7 @@ function steps.forget_signal(w, id, r)
     end
 end
 
--- The next run begins without a state. Signals that no wait has taken stay.
+-- Makes the next run begin at the first step, without a state. Unheard signals stay.
 function steps.restart(w, id, r)
     r.awaits = nil
     steps.forget_signal(w, id, r)
@@ -60,25 +70,28 @@ function steps.restart(w, id, r)
     end
 end
 
--- r replaces the unique task `was`. A run that goes on keeps its state.
+-- Carries the signals of the unique task `was` over to `r`, which replaces it. The state is
+-- carried over only for a run that is going on.
 function steps.replace(w, id, r, was)
-    r.has_state, r.signals_sent, r.signals_heard, r.woken = was.has_state, was.signals_sent, was.signals_heard, was.woken
+    r.has_state, r.woken = was.has_state, was.woken
+    r.signals_sent, r.signals_heard = was.signals_sent, was.signals_heard
     r.seal = r.seal or steps.unheard(r) > 0 and was.seal or nil
     if was.status ~= 'RUNNING' then
         steps.restart(w, id, r)
     end
 end
 
+-- Returns how many signals have arrived and not yet ended a wait.
 function steps.unheard(r)
     return tonumber(r.signals_sent or 0) - tonumber(r.signals_heard or 0)
 end
 
--- The oldest signal ends the wait.
+-- Ends the task's wait with its oldest unheard signal.
 function steps.hear(r)
     r.signals_heard, r.woken, r.awaits = num(tonumber(r.signals_heard or 0) + 1), '1', steps.TIME
 end
 
--- The record of a task that is held with that ticket, or a false value.
+-- Returns the record of the task if a worker has it with this ticket, or else a false value.
 function steps.held_with(base, id, ticket)
     local text = redis.call('HGET', base .. keys.STATE, id)
     local r = text and records.decode(text)
@@ -86,43 +99,48 @@ function steps.held_with(base, id, ticket)
         and r.fence .. ' ' .. r.token == ticket and r
 end
 
--- For report: what "CONTINUED[ MATCH] !MS" or "... !signalMS" says, or nil.
+-- Parses a worker's result "CONTINUED[ MATCH] !MS" or "CONTINUED[ MATCH] !signalMS". The
+-- task goes on after MS, or in the second form at a signal if that comes sooner. Returns a
+-- result as report uses it, or nil if the text is malformed.
 function steps.read_word(text, fn)
     local what, ms = match(text, '^CONTINUED[ %d]* !(%l*)(%d+)$')
-    if (what == '' or what == 'signal') and #ms <= 12 then
+    if (what == '' or what == 'signal') and #ms <= MS_DIGITS then
         return {fn = fn, is_ruled = true, ms = tonumber(ms),
                 awaits = what == '' and steps.TIME or steps.SIGNAL}
     end
 end
 
--- For report: a run is CONTINUED. payload: "LENGTH:", a state of that length (0: it
--- stays), and what came of the run.
-function steps.continue(w, id, r, t, payload, now, turn)
-    local length, from = match(payload, '^(%d+):()')
-    if not length or from + length - 1 > #payload then
+-- Ends a run that was reported as CONTINUED, and queues the task for its next step. If a
+-- user has asked to stop the task, it ends as STOPPED instead.
+--
+-- `report` is "LENGTH:", then a state of that many bytes, then the outcome of the run. With
+-- the length 0, the saved state stays as it is.
+function steps.continue(w, id, r, result, report, now, turn)
+    local length, from = match(report, '^(%d+):()')
+    if not length or from + length - 1 > #report then
         error({err = 'INVALID report: no length of a state'})
     end
-    local outcome = sub(payload, from + length)
-    local is_replaced = r.renew_at or r.has_outdated_state -- then the task begins at its first step
+    local outcome = sub(report, from + length)
+    local is_replaced = r.renew_at or r.has_outdated_state -- It starts over.
     if length ~= '0' and not is_replaced then
         put(w, 'HSET', steps.key(w.base, id), 'state',
-            sub(payload, from, from + length - 1))
-        r.has_state, r.seal = '1', r.seal or payloads.seal_of(payload, from)
+            sub(report, from, from + length - 1))
+        r.has_state, r.seal = '1', r.seal or payloads.seal_of(report, from)
     end
     steps.forget_signal(w, id, r)
     r.start_time, r.stop = r.start_time or num(r.next), now
-    r.awaits = not is_replaced and t.awaits or nil
+    r.awaits = not is_replaced and result.awaits or nil
     if r.awaits == steps.SIGNAL and steps.unheard(r) > 0 then
         steps.hear(r)
     end
-    local due = (r.woken or r.has_outdated_state) and now or now + t.ms
+    local due = (r.woken or r.has_outdated_state) and now or now + result.ms
     if r.stopping then
         r.next = due
         moves.finish(w, id, r, 'STOPPED', now, outcome)
         return
     end
     moves.add_to_history(w, id, r, 'CONTINUED', now, outcome)
-    r.suspect_losses, r.losses, r.blameless_losses = nil, nil, nil -- it has not killed its worker
+    r.suspect_losses, r.losses, r.blameless_losses = nil, nil, nil -- Its worker has survived.
     moves.requeue(w, id, r, due, nil, turn)
 end
 

@@ -1,13 +1,19 @@
--- Unique tasks. No lock can be left behind, as the task
--- that holds a key is the lock: the hash :unique names the task of each key, and the
--- record of that task says whether it still holds it. An entry goes with the end of
--- its task, or where that holds its key for a time (`hold`), with the task itself.
+-- Lets only one task at a time *own* a unique key. Another task that is queued with that key
+-- is a *duplicate*. Its option on_duplicate says what happens: the owner is kept and the
+-- duplicate dropped, the duplicate is refused, or it replaces the owner.
 --
--- Fields of the record: unique, the key; hold, for how many ms, whatever becomes of
--- the task (absent: until it has ended), and since when; dup, what becomes of another
--- task with the key: absent: the first is kept, 1: refused, 2: it replaces the first.
--- renew: replaced during its run, so that it runs once more, and when. origin: of a task
--- that was replaced or edited, a digest of what was last queued with its id.
+-- The hash :unique maps each key to a task. Fields of a record:
+--   unique        the key
+--   unique_for    the task owns the key for so many ms from unique_since, even after its end.
+--                 Without this field, it owns the key until it ends
+--   on_duplicate  KEEP, REFUSE or REPLACE. Absent means KEEP
+--   renew_at      the task was replaced during a run, and runs once more at this time
+--   origin        in a task that was replaced or edited, a digest of what was last queued with
+--                 its id. By this digest, queue_task knows a repeated call
+--
+-- The rule that must not break: the record of the task decides whether it still owns its
+-- key, and :unique only leads to that record. So no lock can be left behind. An entry is
+-- deleted when its task ends, or with unique_for when its task is deleted.
 local keys = require 'base.keys'
 local DAY = require('base.numbers').DAY
 local num = require('base.numbers').num
@@ -15,57 +21,25 @@ local records = require 'base.records'
 local ENDED = require('base.records').ENDED
 local put = require('base.writer').put
 local moves = require 'task.moves'
+local request = require 'task.request'
 local batches = require 'features.batches'
 local events = require 'features.events'
 local limits = require 'features.limits'
+local partition = require 'features.partition'
 local steps = require 'features.steps'
 
-local byte, find, format = string.byte, string.find, string.format
-local match, sub = string.match, string.sub
+local find, format, match, sub = string.find, string.format, string.match, string.sub
 
 local unique = {}
 
-local KEEP, REFUSE, REPLACE = '0', '1', '2'
+local KEEP, REFUSE, REPLACE = '0', '1', '2' -- the values of r.on_duplicate
+local KEY_MAX = 128         -- bytes in a unique key
+local ORIGIN_BYTES = 131072 -- how many bytes a call hashes for origins; after that it makes none
+local ORIGIN_DIGITS = 12
 
--- The two bytes of the CRC-16 of each byte. Only a group in parts needs them.
-local CRC_HIGH, CRC_LOW = {[0] = 0}, {[0] = 0}
-
-local function fill_crc_tables()
-    local xor = bit.bxor
-    local n, crc = 1, 4129 -- of the byte n, a power of two
-    while n < 256 do
-        for rest = 0, n - 1 do
-            CRC_HIGH[n + rest] = xor((crc - crc % 256) / 256, CRC_HIGH[rest])
-            CRC_LOW[n + rest] = xor(crc % 256, CRC_LOW[rest])
-        end
-        n, crc = 2 * n, crc < 32768 and 2 * crc or xor(2 * crc - 65536, 4129)
-    end
-end
-
--- The part an id belongs to, and a key: core/redis/part.c has the same.
-function unique.part_finder(parts)
-    if not CRC_LOW[255] then
-        fill_crc_tables()
-    end
-    local bxor = bit.bxor
-    return function(id)
-        local bytes, high, index = {byte(match(id, '^[^@]*'), 1, -1)}, 0, 0
-        local low = 0 -- the CRC is (high xor CRC_HIGH[index]) * 256 + low
-        for i = 1, #bytes do
-            index, high = bxor(high, CRC_HIGH[index], bytes[i]), low
-            low = CRC_LOW[index]
-        end
-        return (bxor(high, CRC_HIGH[index]) * 256 + low) % 16384 % parts
-    end
-end
-
--- Is the key in the part that has `base`? parts: of the group, as text.
-local function is_in_part(base, key, parts)
-    return parts == '1' or unique.part_finder(tonumber(parts))(key)
-        == tonumber(match(base, '~(%d+)}$') or 0)
-end
-
--- A clock that went far back frees a key too early: too late could be years.
+-- Returns true if the task still owns its key. If the clock was set back by more than
+-- unique_for, the key is free. That is too early, but otherwise it could stay taken for
+-- years.
 function unique.holds_key(r, now)
     if r.unique_for then
         return math.abs(now - tonumber(r.unique_since or 0)) < tonumber(r.unique_for)
@@ -73,7 +47,7 @@ function unique.holds_key(r, now)
     return not ENDED[r.status]
 end
 
--- The task that holds the key, and its record; or nil.
+-- Returns the id and the record of the task that owns the key, or nil.
 function unique.holder_of(base, key, now)
     local id = redis.call('HGET', base .. keys.UNIQUE, key)
     local text = id and redis.call('HGET', base .. keys.STATE, id)
@@ -83,7 +57,8 @@ function unique.holder_of(base, key, now)
     end
 end
 
--- The task has ended, or is gone. pcall: of a key that is no hash fsck tells.
+-- Deletes the task's entry in :unique, unless another task has the key by now. pcall ignores
+-- a :unique of the wrong type, which fsck reports.
 function unique.drop_key(w, id, r)
     local key = w.base .. keys.UNIQUE
     if redis.pcall('HGET', key, r.unique) == id then
@@ -91,7 +66,7 @@ function unique.drop_key(w, id, r)
     end
 end
 
--- In a new life the task holds its key again. Returns a refusal if another one does.
+-- Gives a requeued task its key again. Returns an error reply if another task owns it.
 function unique.take_again(w, id, r, now)
     local other = unique.holder_of(w.base, r.unique, now)
     if other and other ~= id then
@@ -101,20 +76,21 @@ function unique.take_again(w, id, r, now)
     end
 end
 
-local ORIGIN_BYTES = 131072 -- that a call reads for digests; then it makes none
-
--- A digest of what was queued, or nil. call: counts the bytes. task: nil for the stored
--- one of that id.
+-- Returns the digest of the payload `task`, or of the stored payload of `id` if `task` is
+-- nil. Returns nil if the call has hashed too much. The table `call` keeps that count.
 local function origin_of(call, task, base, id)
     call.origin_bytes = (call.origin_bytes or 0)
         + (task and #task or redis.call('HSTRLEN', base .. keys.TASK, id))
-    return call.origin_bytes <= ORIGIN_BYTES
-        and sub(redis.sha1hex(task or redis.call('HGET', base .. keys.TASK, id) or ''), 1, 12)
-        or nil
+    if call.origin_bytes > ORIGIN_BYTES then
+        return nil
+    end
+    task = task or redis.call('HGET', base .. keys.TASK, id) or ''
+    return sub(redis.sha1hex(task), 1, ORIGIN_DIGITS)
 end
 
--- For edit_task: `task` gets other arguments, of which its key was made. key: the new one,
--- or nil. Returns a refusal, or nil.
+-- Moves a task to a new key, because edit_task changes the arguments from which its key was
+-- made. `task` is the old payload, and `key` is nil if the key stays. Returns an error reply
+-- if the task cannot have the new key, and otherwise nil.
 function unique.follow_edit(w, id, r, task, key, now)
     r.origin = r.origin or origin_of(w, task)
     if not key or key == r.unique then
@@ -124,7 +100,8 @@ function unique.follow_edit(w, id, r, task, key, now)
     if other then
         return redis.error_reply(format('EXISTS task %s has these arguments, and is unique',
                                         other))
-    elseif not is_in_part(w.base, key, redis.call('GET', w.base .. keys.PARTS) or '1') then
+    elseif not partition.is_in_part(w.base, key,
+                                    redis.call('GET', w.base .. keys.PARTS) or '1') then
         return redis.error_reply('INVALID the unique key of these arguments is in another '
                                  .. 'part of the group: delete the task and queue a new one')
     end
@@ -133,39 +110,40 @@ function unique.follow_edit(w, id, r, task, key, now)
     put(w, 'HSET', w.base .. keys.UNIQUE, key, id)
 end
 
--- ---- For queue_task -----------------------------------------------------------
+-- ---- For queue_task ---------------------------------------------------------------
 
--- The key in the rules of a task, these without it, and what is wrong with it.
--- parts: of the group, as text.
-function unique.ask_key(base, text, parts)
+-- Takes unique=KEY out of the rules of a task. Returns the key and the other rules. If the
+-- key is invalid, it also returns the option to blame and the reason. `n_parts` is text.
+function unique.ask_key(base, text, n_parts)
     local key = match(' ' .. text, ' unique=(%S+)') or ''
     local rest = string.gsub(text, 'unique=%S* ?', '', 1)
-    if #key == 0 or #key > 128 or find(key, '[^!-~]') then
+    if #key == 0 or #key > KEY_MAX or find(key, '[^!-~]') then
         return key, rest, 'unique', 'must be 1 to 128 visible characters of ASCII'
-    elseif not is_in_part(base, key, parts) then
+    elseif not partition.is_in_part(base, key, n_parts) then
         return key, rest, 'id', 'is in another part of the group than its unique '
             .. 'key: leave it out'
     end
     return key, rest
 end
 
--- A repeated call: was the id queued with this task, which was changed since?
+-- Returns true if the id was queued with the payload `task`, and replaced or edited since.
 function unique.was_queued_as(base, id, task)
     local text = redis.call('HGET', base .. keys.STATE, id)
     local origin = text and records.decode(text).origin
     return origin and origin == origin_of({}, task)
 end
 
--- A task asks for an id that is there. Is it a duplicate of that task, like one with
--- another id? rules: its own. may_keep: the caller accepts a task that is there.
+-- Returns true if a new task whose id exists counts as a duplicate, and not as a clash of
+-- ids. For that, the stored task must own the key, and the new task's `rules` must ask to
+-- replace it. With `may_keep`, they may also ask to keep it.
 function unique.is_duplicate(base, id, key, rules, may_keep, now)
     local how = match(rules, 'dup=(%d)') or KEEP
     return (how == REPLACE or how == KEEP and may_keep)
         and unique.holder_of(base, key, now) == id
 end
 
--- Why the task cannot be replaced, or nil. q, i: by what.
-local function obstacle(q, i, r)
+-- Returns why task i of the call cannot replace the task with the record `r`, or nil.
+local function why_not_replaceable(q, i, r)
     local is_running = r.status == 'RUNNING'
     if r.broadcast or find(q.rules[i], 'cast=1', 1, true) then
         return 'broadcasts are not replaced'
@@ -173,21 +151,23 @@ local function obstacle(q, i, r)
         return 'what replaces it must be of the same batch'
     elseif q.parents[i] and (r.has_children or is_running) then
         return 'what replaces it can depend on no others'
-    elseif is_running and r.limits ~= q.lines[i] then -- it has slots in these
+    elseif is_running and r.limits ~= q.lines[i] then -- The run has slots in its old limits.
         return 'a worker has it, so its limits stay'
     end
 end
 
--- Has the stop_time passed while the task waited? Then it will never run.
+-- Returns true if the task has not started and is past its stop_time, so that it will never
+-- run.
 local function is_overdue(r, now)
     return (r.status == 'QUEUED' or r.status == 'ASSIGNED') and (records.deadline(r) or now) < now
 end
 
--- What a task of the call says goes to an earlier one with the same key.
+-- Lets task `from` of the call replace the earlier task `to` of the same call. The earlier
+-- task keeps its id, and stays disabled if it was.
 local function move_up(q, from, to)
     local rest = find(q.rules[to], 'disabled=1', 1, true)
         and not find(q.rules[from], 'disabled=1', 1, true) and ' disabled=1' or ''
-    for k = 1, 5 do
+    for k = 1, 5 do -- Each task has six arguments from argv[4] on. Copy all but the id.
         q.argv[4 + (to - 1) * 6 + k] = q.argv[4 + (from - 1) * 6 + k]
     end
     q.origins[to] = q.origins[to] or origin_of(q, q.tasks[to])
@@ -196,72 +176,105 @@ local function move_up(q, from, to)
     q.rules[to] = text .. rest
 end
 
--- Who holds the keys that tasks of a call ask for? Those that are not queued for it
--- count as there (q.existing), and q.duplicates says so: four elements a task, as for a refused
--- one. One that replaces another gets its id, and q.replaced has the record of that.
--- q: what queue_task knows of the tasks, by their index.
-function unique.find_holders(base, now, q, refuse)
-    local earlier = {}
+-- Returns a stand-in for the record of task i of the call, which is not written yet. It
+-- claims to have children, so that no task with parents replaces it.
+local function pending_record(q, i)
+    return {status = q.replaced[i] and q.replaced[i].status or 'QUEUED', has_children = '1',
+            batch = q.batches[i], limits = q.lines[i]}
+end
+
+-- Decides about task i of the call, whose key the task `id` with the record `r` owns. Returns
+-- KEPT or REPLACED, or nil and the reason if task i has to be refused.
+--
+-- KEPT promises that the owner does the work. So an owner that is being stopped or is overdue
+-- is not kept. With unique_for there is no such promise: the key only throttles.
+local function judge_duplicate(q, i, id, r)
+    local how = match(q.rules[i], 'dup=(%d)') or KEEP
+    if how == REFUSE then
+        return nil, 'it has this key'
+    elseif q.has_children[i] then
+        return nil, 'it has this key, and others depend on this one'
+    elseif r.stopping and (how == REPLACE or not r.unique_for) then
+        return nil, 'it is being stopped'
+    elseif ENDED[r.status] then
+        return 'KEPT'
+    elseif how == REPLACE or not r.unique_for and is_overdue(r, q.now) then
+        -- If a task of this call depends on the owner, the new record has to say so.
+        local parent = q.known_parents and q.known_parents[format('%s/%s', q.group, id)]
+        if parent then
+            r.has_children, parent.is_marked = '1', true
+        end
+        local why = why_not_replaceable(q, i, r)
+        return not why and 'REPLACED' or nil, why
+    elseif q.batches[i] and q.batches[i] ~= r.batch then -- The batch would not wait for the owner.
+        return nil, 'it has this key, and is not in the batch'
+    end
+    return 'KEPT'
+end
+
+-- Gives task i of the call the id of the stored task that it replaces.
+local function take_place(q, i, id, r)
+    if q.ids[i] == id then
+        q.origins[i] = origin_of(q, q.tasks[i])
+    else
+        q.origins[i] = r.origin or origin_of(q, nil, q.base, id)
+    end
+    q.ids[i], q.replaced[i] = id, r
+end
+
+-- Finds the duplicates among the tasks of the call `q` (task/request.lua). The owner of a key
+-- may be a stored task, or an earlier task of the call.
+--
+-- A duplicate that is not refused gets four elements in q.duplicates for the reply: its index,
+-- KEPT or REPLACED, "id" and the owner's id. If it replaces a stored task, q.replaced has that
+-- task's record. Otherwise nothing is left to store for it, and q.existing says so.
+function unique.find_duplicates(q)
+    local owners = {} -- key -> the index of the task of this call that is going to own it
     for i = 1, #q.ids do
         local key = not q.existing[i] and q.unique_keys[i]
-        local how = key and match(q.rules[i], 'dup=(%d)') or KEEP
-        local first, id, r = key and earlier[key], nil, nil
-        if first then
-            id, r = q.ids[first], {status = q.replaced[first] and q.replaced[first].status or 'QUEUED',
-                                   has_children = '1', batch = q.batches[first],
-                                   limits = q.lines[first]}
+        local earlier, id, r = key and owners[key], nil, nil
+        if earlier then
+            id, r = q.ids[earlier], pending_record(q, earlier)
         elseif key then
-            id, r = unique.holder_of(base, key, now)
+            id, r = unique.holder_of(q.base, key, q.now)
         end
-        local text = id and (how == REFUSE and 'it has this key' or q.has_children[i]
-                            and 'it has this key, and others depend on this one')
-        local word = 'KEPT'
-        -- KEPT says that the holder does the work, unless the key is a throttle (`hold`).
-        if id and not text and r.stopping and (how == REPLACE or not r.unique_for) then
-            text = 'it is being stopped'
-        elseif id and not text and not ENDED[r.status]
-            and (how == REPLACE or not r.unique_for and is_overdue(r, now)) then
-            local parent = q.known_parents and q.known_parents[format('%s/%s', q.group, id)]
-            if parent then -- of a task of this call: only the new record is written
-                r.has_children, parent.is_marked = '1', true
-            end
-            word, text = 'REPLACED', obstacle(q, i, r)
-        elseif id and not text and q.batches[i] and q.batches[i] ~= r.batch
-            and not ENDED[r.status] then -- the batch would not wait for that work
-            text = 'it has this key, and is not in the batch'
+        local word, why
+        if id then
+            word, why = judge_duplicate(q, i, id, r)
+        elseif key then
+            owners[key] = i
         end
-        if text then
-            refuse(i, 'EXISTS', 'unique', 'task ' .. id .. ': ' .. text)
-        elseif id then
+        if why then
+            request.refuse(q, i, 'EXISTS', 'unique', 'task ' .. id .. ': ' .. why)
+        elseif word then
             local n = #q.duplicates
             q.duplicates[n + 1], q.duplicates[n + 2] = num(i - 1), word
             q.duplicates[n + 3], q.duplicates[n + 4] = 'id', id
-            if word == 'REPLACED' and not first then
-                q.origins[i] = q.ids[i] ~= id and (r.origin or origin_of(q, nil, base, id))
-                    or q.ids[i] == id and origin_of(q, q.tasks[i]) or nil
-                q.ids[i], q.replaced[i], earlier[key] = id, r, i
+            if word == 'REPLACED' and not earlier then
+                take_place(q, i, id, r)
+                owners[key] = i
             else
-                if first and word == 'REPLACED' then
-                    move_up(q, i, first)
+                if word == 'REPLACED' then
+                    move_up(q, i, earlier)
                 end
                 q.existing[i] = q.tasks[i]
             end
-        elseif key then
-            earlier[key] = i
         end
     end
 end
 
--- r: the record of task i, which is being queued. If it replaces another one, that keeps
--- its id, its runs and who depends on it. A run goes on. A worker that has prefetched the
--- task finds out when it starts it.
+-- Writes the unique key into `r`, the new record of task i.
+--
+-- If the task replaces another one, it inherits that task's id, earlier runs and children. A
+-- run that is going on continues, and renew() then asks for one more. A worker that has only
+-- prefetched the old task learns of the change when it tries to start it.
 function unique.take_key(w, q, i, r, now)
     local id, was = q.ids[i], q.replaced[i]
     r.unique, r.origin = q.unique_keys[i], q.origins[i]
     if r.unique_for then
         r.unique_since = num(now)
         if tonumber(r.unique_for) > tonumber(r.result_ttl or DAY) then
-            r.result_ttl = r.unique_for -- it holds the key no longer than it is kept
+            r.result_ttl = r.unique_for -- A deleted task would lose its key too early.
         end
     end
     if not was then
@@ -281,13 +294,14 @@ function unique.take_key(w, q, i, r, now)
         end
         return
     end
-    r.limits, r.slot, r.holds_slot = was.limits, was.slot, was.holds_slot -- as it began
+    -- The run goes on, with its worker and its slots.
+    r.limits, r.slot, r.holds_slot = was.limits, was.slot, was.holds_slot
     r.status, r.token, r.worker, r.next = was.status, was.token, was.worker, was.next
     r.start, r.has_live_output, r.renew_at = was.start, was.has_live_output, '0'
 end
 
--- Of a task that runs: it runs once more, at `due` (text), with what was queued
--- now.
+-- Saves a task that was replaced during a run. After that run, it runs once more with its
+-- new payload, at `due` (text).
 function unique.renew(w, id, r, due, fn)
     r.renew_at, r.restart_at = due, due
     moves.save(w, id, r)

@@ -1,13 +1,17 @@
--- Wakes clients that wait for tasks. A waiter has a random number as
--- its name, and blocks on :inbox:NAME. The field `watch` of a record says who waits:
---   NAME  that one, for the end
---   0     those in :watchers:ID, for the end. The score is minus the end of the watch
---   1     the same, and one of them wants to hear of any change
--- A wake-up uses the watch up. It is the id; report_lone adds record and outcome, each
--- behind a line feed. Score 1: others still sleep, call watch again to wake them.
+-- Wakes clients that wait for tasks. Such a client, a *waiter*, has a random number as its
+-- name, and blocks on the key :inbox:NAME. The field `watch` of a record says who waits:
+--   NAME  this one waiter, for the end of the task
+--   0     the waiters in :watchers:ID, for the end of the task
+--   1     the same, and at least one of them wants to hear of every change
+-- The score in :watchers:ID is the time when the watch runs out, negated.
 --
--- All of this is a hint, and no transition fails for it: waiters look again every 20 s.
--- Both keys expire, so a waiter that dies leaves nothing behind.
+-- A wake-up is a member of the inbox: the task's id. fast/lone.lua may add the record and
+-- the outcome, each after a line feed. Its score is 1 if the call had no time to wake all
+-- waiters. The receiver then calls the verb watch, which wakes more of them. A watch ends
+-- with its wake-up.
+--
+-- All of this is only a hint, and must never make a task's transition fail. Waiters look at
+-- their tasks every 20 s anyway. Both keys expire, so a dead waiter leaves nothing behind.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local ENDED = require('base.records').ENDED
@@ -16,37 +20,46 @@ local find = string.find
 
 local watch = {}
 
-local KEPT = '60000'  -- ms
-local WAKES_MAX = 250 -- by one call; beyond that one a task
+local KEPT = '60000'     -- how long a watch and both keys last, in ms
+local WAKES_MAX = 250    -- after waking so many waiters, a call wakes only one for each task
+local EXPIRED_STEP = '4' -- how many watches that have run out each new one deletes
+local NAME_MAX = 20      -- digits in the name of a waiter
+
+-- The values of r.watch that are no names.
 local SEVERAL = '0'
 watch.FOLLOWED = '1'
 
+-- Returns true if `name` is a valid name for a waiter. It needs two digits or more, so that
+-- it differs from SEVERAL and FOLLOWED.
 function watch.is_name(name)
-    return #name > 1 and #name <= 20 and not find(name, '%D')
+    return #name > 1 and #name <= NAME_MAX and not find(name, '%D')
 end
 
+-- Puts a wake-up into the inbox of a waiter.
 function watch.post(base, name, text, score)
     local key = base .. keys.INBOX_OF .. name
     redis.pcall('ZADD', key, score or '0', text)
     redis.pcall('PEXPIRE', key, KEPT)
 end
 
--- Returns what the field `watch` becomes. was: what it is, or nil.
+-- Adds the waiter `name` to a task, and returns the new value for r.watch. `was` is the old
+-- value, or nil. `follows` says that the waiter wants to hear of every change.
 function watch.add(base, id, was, name, follows, now)
     if not follows and (was or name) == name then
         return name
     end
     local key, score = base .. keys.WATCHERS_OF .. id, num(-now - KEPT)
-    local oldest = redis.call('ZRANGEBYSCORE', key, num(-now), '+inf', 'LIMIT', '0', '4')
-    if oldest[1] then
-        redis.call('ZREM', key, unpack(oldest))
+    local expired = redis.call('ZRANGEBYSCORE', key, num(-now), '+inf', 'LIMIT', '0', EXPIRED_STEP)
+    if expired[1] then
+        redis.call('ZREM', key, unpack(expired))
     end
     redis.call('ZADD', key, score, name, score, was and #was > 1 and was or name)
     redis.call('PEXPIRE', key, KEPT)
     return (follows or was == watch.FOLLOWED) and watch.FOLLOWED or SEVERAL
 end
 
--- Call this before the record of a watched task is written or deleted.
+-- Notes that the task's waiters have to be woken, if this change concerns them, and clears
+-- r.watch then. Call this before the record of a watched task is written or deleted.
 function watch.note(w, id, r, is_gone)
     if is_gone or ENDED[r.status] or r.watch == watch.FOLLOWED then
         w.watched = w.watched or {}
@@ -55,6 +68,7 @@ function watch.note(w, id, r, is_gone)
     end
 end
 
+-- Wakes the waiters of the tasks that note() has collected. The flush calls this.
 function watch.wake(w)
     local room = WAKES_MAX
     for _, noted in ipairs(w.watched) do

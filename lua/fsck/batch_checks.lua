@@ -1,4 +1,5 @@
--- Do batches have their keys? fsck_batches checks the counts.
+-- Checks that batches have their keys (features/batches.lua). The verb fsck_batches checks
+-- the numbers in their counts.
 local keys = require 'base.keys'
 local DAY = require('base.numbers').DAY
 local num = require('base.numbers').num
@@ -9,11 +10,12 @@ local faults = require 'fsck.faults'
 
 local batch_checks = {}
 
--- A member that has not ended. New counts get their life when the home asks.
+-- Checks that this part has counts for the batch of a member that has not ended. A repair
+-- makes counts with the life 0, which get the true life from the batch's home later.
 function batch_checks.check_batch_member(f, id, name)
     local key = f.base .. keys.BATCHED
     if faults.check_type(f, key, 'hash') and redis.call('HSTRLEN', key, name) == 0 then
-        faults.fault(f, id .. ': is of batch ' .. name .. ', which is not in ' .. key)
+        faults.report(f, id .. ': is of batch ' .. name .. ', which is not in ' .. key)
         if f.w then
             batches.counts(f.w, name, 0)
             batches.move(f.w, name, nil, 'pending', 1)
@@ -21,12 +23,13 @@ function batch_checks.check_batch_member(f, id, name)
     end
 end
 
--- key: the hash of a batch, or its callbacks.
+-- Checks `key`, which is the hash of a batch or the set of its callbacks. The batch must
+-- exist, and must be in :batches, or prune would never look at it.
 function batch_checks.check_batch_key(f, key, name)
     if not batch_home.load(f.base, name) then
         faults.orphan(f, key, 'is of a batch that is not there')
     elseif not faults.score_in(f, f.base .. keys.BATCHES, name) then
-        faults.fault(f, key .. ': is not in ' .. f.base .. keys.BATCHES)
+        faults.report(f, key .. ': is not in ' .. f.base .. keys.BATCHES)
         if f.w then
             put(f.w, 'ZADD', f.base .. keys.BATCHES, num(f.now + DAY), name)
         end

@@ -1,5 +1,5 @@
--- Do tasks and those they depend on know of each other,
--- and broadcasts of their parts?
+-- Checks that parents and children know of each other (features/dependencies.lua), and that
+-- a broadcast counts its copies correctly (features/broadcasts.lua).
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local num = require('base.numbers').num
@@ -11,15 +11,19 @@ local faults = require 'fsck.faults'
 
 local find = string.find
 
+local ENDINGS_READ = 1000 -- how many entries of :endings are searched for a parent
+local PARENTS_MAX = 1000  -- how many parents a task can have
+
 local dependency_checks = {}
 
--- Entries of :endings whose children have keys of their own, by parent.
+-- Returns the entries of :endings for earlier lives of the parent. Each has a key
+-- :ending:ENTRY.
 local function former_endings(f, parent)
     local key = f.base .. keys.ENDINGS
     if not f.former then
         f.former = {}
         for _, entry in ipairs(faults.type_of(f, key) == 'zset' and redis.call(
-                'ZRANGE', key, '0', '999') or {}) do
+                'ZRANGE', key, '0', num(ENDINGS_READ - 1)) or {}) do
             local id = string.match(entry, '^(%S+) ')
             if id then
                 f.former[id] = f.former[id] or {}
@@ -30,8 +34,9 @@ local function former_endings(f, parent)
     return f.former[parent] or {}
 end
 
--- The type of a key is asked for only if it is no sorted set: there may be one for
--- each parent.
+-- Returns the child's score in a set of children. A missing child gets 1, like one that has
+-- been told. There may be very many such sets, so this asks for the type only after an
+-- error.
 local function untold_score(f, key, child)
     local score = redis.pcall('ZSCORE', key, child)
     if type(score) == 'table' then
@@ -40,7 +45,7 @@ local function untold_score(f, key, child)
     return tonumber(score or 1)
 end
 
--- Is the child still to be told that the parent has ended, or will be?
+-- Returns true if the parent lists the child as one that it still has to tell of its end.
 local function knows_child(f, parent, child, r)
     local function is_in(key)
         local score = untold_score(f, f.base .. key, child)
@@ -56,64 +61,67 @@ local function knows_child(f, parent, child, r)
     end
 end
 
--- Children of a life that is over: somebody has to tell them.
+-- Checks that :endings lists the key :ending:ENTRY. Otherwise its children would never be
+-- told.
 function dependency_checks.check_ending(f, key, entry)
     if not faults.score_in(f, f.base .. keys.ENDINGS, entry) then
-        faults.fault(f, key .. ': holds children that nobody tells')
+        faults.report(f, key .. ': holds children that nobody tells')
         if f.w then
             put(f.w, 'ZADD', f.base .. keys.ENDINGS, num(f.now), entry)
         end
     end
 end
 
--- Whom the task waits for: its record counts them, a set names them, and each
--- of them here knows of it. Only what was queued can say who they were.
+-- Checks a task that waits for parents. Its set :parents:ID must have as many members as its
+-- record counts, and each parent in this part must know of it. Only the payload says who the
+-- parents were, so the client mends a fault with the verb repair_parents.
 function dependency_checks.check_parents(f, id, r)
     local base = f.base
     local key = base .. keys.PARENTS_OF .. id
     local refs = faults.type_of(f, key) == 'set'
-        and redis.call('SRANDMEMBER', key, 1000) or {}
+        and redis.call('SRANDMEMBER', key, PARENTS_MAX) or {}
     if #refs ~= tonumber(r.open_parents) then
-        faults.fault(f, id .. ': waits for ' .. r.open_parents .. ' tasks, but not those in '
-              .. key, 'PARENTS')
+        faults.report(f, id .. ': waits for ' .. r.open_parents .. ' tasks, but not those in '
+                      .. key, 'PARENTS')
         return
     end
     local own = dependencies.own_group(base)
-    f.effort = f.effort + faults.ASKING / 4 * #refs
+    f.effort = f.effort + faults.TASK_COST / 4 * #refs
     for _, ref in ipairs(refs) do
         local group, parent = string.match(ref, '^([^/]+)/(.+)$')
-        -- A batch, and each of very many parents, hears of the task by a message.
+        -- A parent that is linked by a message cannot be checked here.
         local is_near = group == own and not find(parent, '^@') and not r.has_many_parents
         if not group or is_near
             and not knows_child(f, parent, own .. '/' .. id, r) then
-            faults.fault(f, id .. ': waits for ' .. dependencies.shown(ref)
-                  .. ', which does not know of it', 'PARENTS')
+            faults.report(f, id .. ': waits for ' .. dependencies.shown(ref)
+                          .. ', which does not know of it', 'PARENTS')
             return
         elseif not is_near and f.w then
-            dependencies.link(f.w, f.now, id, r, ref) -- it may have got lost
+            dependencies.link(f.w, f.now, id, r, ref) -- The message may have been lost.
         end
     end
 end
 
--- Has every child of an ended task been told?
+-- Checks that an ended task has told all its children, or is in :endings to do so.
 function dependency_checks.check_children(f, id)
     local key = f.base .. keys.CHILDREN_OF .. id
     if faults.type_of(f, key) == 'zset' and redis.call('ZCOUNT', key, '-inf', '0') > 0
         and not faults.score_in(f, f.base .. keys.ENDINGS, id) then
-        faults.fault(f, id .. ': has ended, and not all that depend on it are told')
+        faults.report(f, id .. ': has ended, and not all that depend on it are told')
         if f.w then
             put(f.w, 'ZADD', f.base .. keys.ENDINGS, num(f.now), id)
         end
     end
 end
 
--- A running broadcast: do as many of its parts go on as it counts?
-function dependency_checks.check_cast(f, id, r)
+-- Checks that a RUNNING broadcast has as many copies as its open_copies says. A repair
+-- corrects the count, and ends the run of the broadcast if no copy is left.
+function dependency_checks.check_broadcast(f, id, r)
     local n, ids = 0, {}
     for i = 1, math.min(tonumber(r.copies or 0), bounds.COPIES_MAX) do
         ids[i] = id .. '@' .. num(i)
     end
-    f.effort = f.effort + faults.ASKING / 8 * #ids
+    f.effort = f.effort + faults.TASK_COST / 8 * #ids
     local texts = reads.fetch(f.base .. keys.STATE, ids)
     for i = 1, #ids do
         n = n + (texts[i] and 1 or 0)
@@ -121,13 +129,13 @@ function dependency_checks.check_cast(f, id, r)
     if n == tonumber(r.open_copies or 0) then
         return
     end
-    faults.fault(f, id .. ': counts ' .. (r.open_copies or '0') .. ' open parts, and there '
-          .. 'are ' .. num(n))
+    faults.report(f, id .. ': counts ' .. (r.open_copies or '0') .. ' open copies, '
+                  .. 'and there are ' .. num(n))
     if f.w then
         r.open_copies = num(n)
         moves.save(f.w, id, r)
         if n == 0 then
-            f.w.parts[id] = f.w.parts[id] or {n = 0, ran = 0, bad = 0}
+            f.w.parts[id] = f.w.parts[id] or {n = 0, ran = 0, failed = 0}
             f.w.family = true
         end
     end

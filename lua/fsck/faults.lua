@@ -1,8 +1,15 @@
--- For fsck and repair: what has to agree with
--- what, and how it is put right. One look serves both: `f.w` is the writer of a
--- repair, or nil, and then nothing is written. The state record is the
--- authority, and what it cannot decide is set aside, never dropped. Keys of names
--- that nobody knows stay: they may be of a newer Stint.
+-- What all checks of fsck share: the state of a step, and the ways to report and mend a
+-- fault.
+--
+-- fsck and repair run the same checks. Each call is one *step*, whose state is always called
+-- `f`. In a repair, f.w is the writer. In fsck it is nil, and nothing is written.
+-- fsck/scan.lua leads to the checks of tasks, and fsck/key_checks.lua to those of whole
+-- keys.
+--
+-- Rules for every repair:
+-- - The record of a task is the authority. Sets are corrected to agree with it.
+-- - Data of users that the records cannot explain is moved to the quarantine, never deleted.
+-- - Keys with unknown names stay, because a newer version of Stint may have written them.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local writer = require 'base.writer'
@@ -14,47 +21,37 @@ local sub = string.sub
 
 local faults = {}
 
-faults.LEASE_GRACE = 60000 -- ms: a holder without a lease is given one so long
-faults.KEYS_KNOWN = {
-    -- Those of a group that are walked come first, in this order: fsck's
-    -- callers count on their numbers.
-    {keys.TASK, 'hash'}, {keys.STATE, 'hash'}, {keys.RUN, 'hash'},
-    {keys.EXPIRY, 'zset'}, {keys.FINISHED, 'zset'}, {keys.QUEUED, 'zset'},
-    {keys.HELD, 'zset'}, {keys.IDS, 'zset'}, {keys.WAITING, 'zset'},
-    {keys.BROADCAST, 'zset'}, {keys.CASTING, 'zset'}, {keys.SUSPECTS, 'zset'},
-    {keys.LEVELS, 'zset'}, {keys.WORKERS, 'zset'}, {keys.RESTING, 'zset'},
-    {keys.IDLE, 'zset'}, {keys.OFFERS, 'hash'},
-    {keys.ENDINGS, 'zset'}, {keys.MESSAGES, 'zset'}, {keys.WAKE, 'zset'},
-    {keys.ENDED, 'hash'}, {keys.LARGE, 'string'}, {keys.WRITTEN, 'string'},
-    {keys.PARTS, 'string'}, {keys.QUARANTINE, 'hash'}, {keys.EVENTS, 'stream'},
-    {keys.SETTINGS, 'hash'}, {keys.MEASURES, 'hash'}, {keys.BREAKERS, 'hash'}, {keys.FAILURES, 'zset'},
-    {keys.BATCHES, 'zset'}, {keys.BATCHED, 'hash'},
-    {keys.CHANGED, 'string'}, {keys.LIMITS, 'hash'}, {keys.LINES, 'zset'},
-    {keys.GATES, 'zset'}, {keys.UNSET, 'zset'}, {keys.UNIQUE, 'hash'}}
-faults.KEYS_WALKED = 12
--- Names that go on: NAME:REST. walk: it holds ids of tasks.
-faults.KEYS_NAMED = {
-    queued = {type = 'zset', walk = 1}, assigned = {type = 'set', walk = 1},
-    running = {type = 'set', walk = 1}, cast = {type = 'zset', walk = 1},
-    stops = {type = 'zset', walk = 1}, run = {type = 'list'},
-    parents = {type = 'set'}, children = {type = 'zset'}, step = {type = 'hash'},
-    batch = {type = 'hash'}, inbox = {type = 'zset'}, watchers = {type = 'zset'},
-    ending = {type = 'zset'}, line = {type = 'zset', walk = 1},
-    slots = {type = 'zset', walk = 1}, naming = {type = 'zset', walk = 1},
-    turns = {type = 'zset'}, claims = {type = 'zset'}, starts = {type = 'zset'},
-    signal = {type = 'zset'}, wake = {type = 'zset'},
-    history = {type = 'list'}, kept = {type = 'zset'}}
-faults.KEYS_FLEET = {
-    {keys.SESSIONS, 'zset'}, {keys.AUDIT, 'zset'},
-    {keys.WORKERS, 'hash'}, {keys.LEASES, 'zset'}, {keys.GROUPS, 'zset'},
-    {keys.PARTS, 'hash'}, {keys.COMMAND, 'string'}, {keys.LEADER, 'string'},
-    {keys.FORMAT, 'string'}, {keys.READERS, 'hash'},
-    {keys.QUARANTINE, 'hash'}}
-faults.ASKING = 4000 -- bytes: reading them takes as long as a look at one task
-faults.MENDED_MAX = 15 -- faults that a step mends
-faults.STATES = {QUEUED = 1, ASSIGNED = 1, RUNNING = 1, COMPLETED = 1,
-                FAILED = 1, TIMEOUT = 1, STOPPED = 1, EXPIRED = 1}
+-- A repair gives a worker without a lease one of so many ms. If the worker is dead, the reaper
+-- recovers its tasks after that.
+faults.LEASE_GRACE = 60000
 
+-- A step measures its work in bytes, and stops at bounds.ROOM. Checking one task takes as long
+-- as reading so many bytes.
+faults.TASK_COST = 4000
+
+-- A step of a repair stops when it has mended so many faults.
+faults.MENDED_MAX = 15
+
+-- The statuses that a record may have.
+faults.STATES = {QUEUED = 1, ASSIGNED = 1, RUNNING = 1, COMPLETED = 1,
+                 FAILED = 1, TIMEOUT = 1, STOPPED = 1, EXPIRED = 1}
+
+-- Returns the state of a new step. `w` is the writer of a repair, or nil.
+function faults.new_step(base, now, now_us, w)
+    return {
+        base = base, now = now, now_us = now_us, w = w,
+        faults = {},       -- for the reply: each fault, and in a repair what was done about it
+        to_set_aside = {}, -- {key, fault}: whole keys that end_step() moves to the quarantine
+        types = {},        -- key -> its type in Redis
+        is_misfit = {},    -- key -> true, once its wrong type has been reported
+        is_plain_set = {}, -- key -> true, if it is a set without scores
+        part = 0, parts = 1, -- the number of this part, and how many parts the group has
+        effort = 0,        -- the work so far, in bytes
+        mended = 0,        -- how many faults the step has handled
+    }
+end
+
+-- Returns the type of a key, and caches it for the step.
 function faults.type_of(f, key)
     local t = f.types[key]
     if not t then
@@ -64,50 +61,56 @@ function faults.type_of(f, key)
     return t
 end
 
--- A fault, and what a repair does about it: MENDED, ASIDE (in :quarantine),
--- LEFT (whoever reads it has to act), or PARENTS (the caller goes on with
--- repair_parents).
-function faults.fault(f, text, what)
+-- Reports a fault. `action` tells the caller of a repair what has become of it:
+--   MENDED   it is corrected. This is the default
+--   ASIDE    something was moved to the quarantine
+--   LEFT     a person has to decide
+--   PARENTS  the caller has to go on with the verb repair_parents
+function faults.report(f, text, action)
     f.faults[#f.faults + 1] = text
-    f.effort = f.effort + faults.ASKING
+    f.effort = f.effort + faults.TASK_COST
     if f.w then
         f.mended = f.mended + 1
-        f.faults[#f.faults + 1] = what or 'MENDED'
+        f.faults[#f.faults + 1] = action or 'MENDED'
     end
 end
 
--- A key of something that is gone: a repair deletes it.
+-- Reports a key whose owner is gone. A repair deletes the key.
 function faults.orphan(f, key, text)
-    faults.fault(f, key .. ': ' .. text)
+    faults.report(f, key .. ': ' .. text)
     if f.w then
         put(f.w, 'UNLINK', key)
     end
 end
 
--- A fault of a key: to be moved, as it is, out of our way.
+-- Returns true if the key has the wanted type or does not exist. Otherwise this reports the
+-- key once, and a repair moves it to the quarantine.
 function faults.check_type(f, key, wanted)
     local is = faults.type_of(f, key)
     if is == 'none' or is == wanted then
         return true
     end
-    if not f.told[key] then
-        f.told[key] = true
-        f.moves[#f.moves + 1] = {key, key .. ': is a ' .. is .. ', where a '
+    if not f.is_misfit[key] then
+        f.is_misfit[key] = true
+        f.to_set_aside[#f.to_set_aside + 1] = {key, key .. ': is a ' .. is .. ', where a '
             .. wanted .. ' should be'}
     end
     return false
 end
 
--- Of a key of another type than ours nothing can be asked: as if it were empty.
+-- Returns the score of a member of a sorted set, or false. A key of the wrong type is
+-- reported, and counts as empty.
 function faults.score_in(f, key, id)
     return faults.check_type(f, key, 'zset') and redis.call('ZSCORE', key, id)
 end
 
+-- Returns true if a plain set has this member. A key of the wrong type is reported, and
+-- counts as empty.
 function faults.is_member(f, key, id)
     return faults.check_type(f, key, 'set') and redis.call('SISMEMBER', key, id) == 1
 end
 
--- All that a repair is about to write to has to be ours.
+-- Checks the type of each key that the repair is about to write.
 local function check_writes(f)
     for _, l in ipairs(f.w.order) do
         if writer.TYPE_FOR[l.cmd] then
@@ -122,7 +125,8 @@ local function check_writes(f)
     end
 end
 
-function faults.lost_task(f, id, r, task, why)
+-- In a repair, handles a task whose record or payload is lost: see damage.lose.
+function faults.lose_task(f, id, r, task, why)
     local w = f.w
     if not w then
         return
@@ -132,28 +136,25 @@ function faults.lost_task(f, id, r, task, why)
     put(w, 'ZREM', f.base .. keys.EXPIRY, id)
 end
 
-function faults.new_look(base, now, now_us, w)
-    return {base = base, now = now, now_us = now_us, w = w, faults = {},
-            moves = {}, types = {}, told = {}, plain = {}, part = 0, parts = 1,
-            effort = 0, mended = 0}
-end
-
--- The end of a step. If there were keys of other types than ours in its way,
--- they are moved, as they are, and nothing else is done: true.
+-- Ends a step: appends its faults to `reply`, and flushes the writes of a repair.
+--
+-- If a repair has found keys to set aside, it only moves those, and drops its other writes.
+-- They were planned without knowing what these keys should hold. This function returns true
+-- then, and the caller has to repeat the step.
 function faults.end_step(f, reply)
     local w = f.w
     if w then
         check_writes(f)
     end
-    local is_moved = w and #f.moves > 0
-    if is_moved then -- what was to be written did not know all
+    local is_moved = w and #f.to_set_aside > 0
+    if is_moved then
         w = hooks.writer(f.base, 'repair')
         f.faults = {}
     end
     f.w = w
-    for _, move in ipairs(f.moves) do
+    for _, move in ipairs(f.to_set_aside) do
         local key, why = move[1], move[2]
-        faults.fault(f, why, 'ASIDE')
+        faults.report(f, why, 'ASIDE')
         if w then
             local to = f.base .. keys.QUARANTINE_OF .. sub(key, #f.base + 2) .. ':'
                 .. num(f.now_us)

@@ -1,4 +1,6 @@
--- Keys by their names: whose are they?
+-- Checks whole keys, for the verbs fsck_keys and repair_keys. The client finds the keys with
+-- SCAN. Each must have a known name and the right type, and the task, worker or batch to
+-- which it belongs must exist.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local reads = require 'base.reads'
@@ -10,46 +12,50 @@ local damage = require 'features.damage'
 local batch_checks = require 'fsck.batch_checks'
 local dependency_checks = require 'fsck.dependency_checks'
 local faults = require 'fsck.faults'
+local known_keys = require 'fsck.known_keys'
 local limit_checks = require 'fsck.limit_checks'
 
 local find, match, sub = string.find, string.match, string.sub
 
 local key_checks = {}
 
-local function fleet_key(f, name, key)
-    for _, k in ipairs(faults.KEYS_FLEET) do
-        if k[1] == name then
-            return
-        end
+-- Checks one key of the fleet.
+local function check_fleet_key(f, name, key)
+    if known_keys.has(known_keys.FLEET, name) then
+        return
     end
     local kind, worker = string.match(name, '^:(%l+):(.+)$')
     if kind == 'quarantine' then
         return
     elseif kind ~= 'commands' and kind ~= 'signal' then
-        faults.fault(f, key .. ': is nobody\'s', 'LEFT')
+        faults.report(f, key .. ': is nobody\'s', 'LEFT')
     elseif faults.check_type(f, key, 'zset')
         and not faults.score_in(f, f.base .. keys.LEASES, worker) then
         faults.orphan(f, key, 'is of a worker that is gone')
     end
 end
 
--- The record of a task, nil if there is none; what was queued is not read.
+-- Returns the record of a task, or nil if there is no such task. This reads no large
+-- payload.
 local function record_of(f, id)
     if redis.call('HSTRLEN', f.base .. keys.TASK, id) > 1 then
         return reads.read_record(f.base, id)
     end
 end
 
--- Does the walk through the group come to that set?
+-- Returns a true value if the walk of fsck/scan.lua reaches the set :KIND:REST. It finds
+-- such sets through :levels, :lines and :workers.
 local function is_walked(f, kind, rest)
+    -- The walk never reaches :slots and :naming. Looking in :gates gives that answer, because
+    -- none of its entries is the bare name of a limit.
     local lists = {queued = keys.LEVELS, line = keys.LINES, slots = keys.GATES,
-                   naming = keys.GATES} -- no limit is in :gates by its name alone
+                   naming = keys.GATES}
     local key = f.base .. (lists[kind] or keys.WORKERS)
     return faults.type_of(f, key) == 'zset' and redis.call('ZSCORE', key, rest)
 end
 
--- The rules pass over a record that they cannot read. No breaker is open in a group that
--- has none.
+-- Checks that each entry of :breakers can be decoded, and that none is open in a group that
+-- has breakers switched off. A repair deletes such entries.
 local function check_breakers(f, key)
     local all, wrong = breaker.read_breakers(f.base, f.now)
     for _, fn in ipairs(all) do
@@ -58,45 +64,42 @@ local function check_breakers(f, key)
         end
     end
     for _, fn in ipairs(wrong) do
-        faults.fault(f, key .. ': the record of ' .. damage.quoted(sub(fn, 1, 128))
-              .. ' cannot be read, or the group has no breaker')
+        faults.report(f, key .. ': the record of ' .. damage.quoted(sub(fn, 1, 128))
+                      .. ' cannot be read, or the group has no breaker')
         if f.w then
             put(f.w, 'HDEL', key, fn)
         end
     end
 end
 
--- Returns true if its members have to be walked besides.
-local function group_key(f, name, key)
+-- Checks one key of a group. Returns true if the key holds ids of tasks and the walk of
+-- fsck/scan.lua does not reach it. The client then has to ask for a walk of this key.
+local function check_group_key(f, name, key)
     local base = f.base
     local kind, rest = string.match(name, '^:(%l+):(.+)$')
-    local row = kind and faults.KEYS_NAMED[kind]
+    local row = kind and known_keys.KINDS[kind]
     if kind == 'quarantine' then
         return
     elseif name == keys.BREAKERS and faults.type_of(f, key) == 'hash' then
         check_breakers(f, key)
     elseif not row then
-        for _, k in ipairs(faults.KEYS_KNOWN) do
-            if k[1] == name then
-                return
-            end
+        if not known_keys.has(known_keys.GROUP, name) then
+            faults.report(f, key .. ': is nobody\'s', 'LEFT')
         end
-        faults.fault(f, key .. ': is nobody\'s', 'LEFT')
     elseif not faults.check_type(f, key, row.type) then
         return
-    elseif row.walk then
+    elseif row.has_ids then
         limit_checks.check_key(f, kind, key, rest)
         return not is_walked(f, kind, rest)
     elseif kind == 'turns' or kind == 'claims' or kind == 'starts' then
-        limit_checks.check_key(f, kind, key, rest) -- starts go when their time is over
+        limit_checks.check_key(f, kind, key, rest)
     elseif kind == 'signal' then
         if not faults.score_in(f, base .. keys.WORKERS, rest) then
             faults.orphan(f, key, 'is of a worker that is gone')
         end
     elseif kind == 'wake' or kind == 'history' or kind == 'kept'
         or kind == 'inbox' or kind == 'watchers' then
-        return -- a hint; the worker that it wakes finds that out. Or samples, or
-               -- what expires by itself
+        return -- These hold only hints or samples, or expire by themselves.
     elseif kind == 'batch' or kind == 'children' and find(rest, '^@') then
         batch_checks.check_batch_key(f, key, match(rest, '^@?(.*)'))
     elseif kind == 'ending' then
@@ -104,18 +107,18 @@ local function group_key(f, name, key)
     else
         local r = record_of(f, rest)
         if kind == 'run' and not r then
-            f.moves[#f.moves + 1] = {key, key .. ': holds runs, but there is '
+            f.to_set_aside[#f.to_set_aside + 1] = {key, key .. ': holds runs, but there is '
                 .. 'no such task'}
         elseif kind == 'step' and not (r and (r.has_state or r.signals_sent)) then
-            f.moves[#f.moves + 1] = {key, key .. ': holds a state or signals, '
+            f.to_set_aside[#f.to_set_aside + 1] = {key, key .. ': holds a state or signals, '
                 .. 'but no task knows of them'}
         elseif kind == 'parents' and not (r and r.open_parents) then
             faults.orphan(f, key, 'is of a task that does not wait')
         elseif kind == 'children' and not r then
             faults.orphan(f, key, 'is of a task that is not there')
         elseif kind == 'children' and not r.has_children then
-            faults.fault(f, rest .. ': others depend on it, and its record does not '
-                  .. 'know')
+            faults.report(f, rest .. ': others depend on it, and its record does not '
+                          .. 'know')
             if f.w then
                 r.has_children = '1'
                 moves.save(f.w, rest, r)
@@ -127,19 +130,19 @@ local function group_key(f, name, key)
     end
 end
 
--- ARGV[3...]: names behind the base. The reply of fsck_keys and repair_keys:
--- now_us, how many of them are to be walked, these, then the faults.
+-- Checks the keys whose names, without the base, are argv[3] and on. `w` is the writer of a
+-- repair, or nil. Returns the reply, which verbs/fsck/fsck_keys.lua describes.
 function key_checks.step(base, argv, now, now_us, w)
-    local f = faults.new_look(base, now, now_us, w)
+    local f = faults.new_step(base, now, now_us, w)
     local reply, names = {num(now_us)}, {}
-    local fleet = not find(base, '^{[^:]*:')
+    local is_fleet = not find(base, '^{[^:]*:')
     for i = 3, #argv do
         local key = base .. argv[i]
         if faults.type_of(f, key) == 'none' then
-            -- gone meanwhile
-        elseif fleet then
-            fleet_key(f, argv[i], key)
-        elseif group_key(f, argv[i], key) then
+            -- The key was deleted after the client had found it.
+        elseif is_fleet then
+            check_fleet_key(f, argv[i], key)
+        elseif check_group_key(f, argv[i], key) then
             names[#names + 1] = argv[i]
         end
     end

@@ -1,4 +1,5 @@
--- Do tasks, lines and limits agree?
+-- Checks that tasks, lines and limits agree, and that no line waits for a look that will
+-- never come. features/limits.lua and features/gates.lua explain the keys.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local ranges = require 'base.ranges'
@@ -13,21 +14,23 @@ local match = string.match
 
 local limit_checks = {}
 
-local CHAIN_MAX = 4 -- lines that is_stuck follows
+local CHAIN_MAX = 4    -- how many lines is_stuck follows
+local CLAIMS_READ = 10 -- how many claims of a limit are checked
 
--- The limit of ':slots:LIMIT' and ':naming:LIMIT', and which of them it is.
+-- For a name :slots:LIMIT or :naming:LIMIT, returns LIMIT and "slots" or "naming". Returns
+-- false for any other name.
 function limit_checks.set_of(name)
     local kind, limit = match(name, '^:(%l+):(.+)$')
     return (kind == 'slots' or kind == 'naming') and limit, kind
 end
 
--- Does a task with that record belong there?
-local function is_limited(r, name)
+-- Returns a true value if the task belongs in the set `name`, a :slots or a :naming.
+local function belongs_in(r, name)
     local limit, kind = limit_checks.set_of(name)
     local names = r.limits and not ENDED[r.status] and limits.names(r.limits) or {}
     for _, one in ipairs(names) do
         if one == limit and kind == 'slots' then
-            return r.slot or r.holds_slot -- see free_kept_slots
+            return r.slot or r.holds_slot -- Older versions: see free_old_slots in gates.lua.
         elseif one == limit then
             return r.status == 'QUEUED' and not r.slot and r.holds_slot and not r.disabled
                 or #names > 1 and limits.line_of(r)
@@ -35,12 +38,12 @@ local function is_limited(r, name)
     end
 end
 
--- An id in a set of a limit. r: nil: there is no such task.
+-- Checks an id that was found in a :slots or a :naming. `r` is nil if there is no such task.
 function limit_checks.check_member(f, id, name, r)
-    if r and is_limited(r, name) then
+    if r and belongs_in(r, name) then
         return
     end
-    faults.fault(f, id .. ': is in ' .. f.base .. name .. ', where it does not belong')
+    faults.report(f, id .. ': is in ' .. f.base .. name .. ', where it does not belong')
     if f.w then
         put(f.w, 'ZREM', f.base .. name, id)
         local limit = limit_checks.set_of(name)
@@ -48,13 +51,15 @@ function limit_checks.check_member(f, id, name, r)
     end
 end
 
--- A task is in the slots of its limits, or in a line.
+-- Checks that a task with limits is in each :slots and :naming where it belongs. A parked
+-- task with slots also needs its entry in :gates.
 function limit_checks.check_task(f, id, r)
     for _, name in ipairs(limits.names(r.limits)) do
         for _, set in ipairs({keys.SLOTS_OF, keys.NAMING_OF}) do
             local key = f.base .. set .. name
-            if not r.holds_slot and is_limited(r, set .. name) and not faults.score_in(f, key, id) then
-                faults.fault(f, id .. ': belongs into ' .. key)
+            if not r.holds_slot and belongs_in(r, set .. name)
+                and not faults.score_in(f, key, id) then
+                faults.report(f, id .. ': belongs into ' .. key)
                 if f.w then
                     put(f.w, 'ZADD', key, num(set == keys.SLOTS_OF and r.start or r.next), id)
                 end
@@ -62,28 +67,33 @@ function limit_checks.check_task(f, id, r)
         end
     end
     if r.parked and r.slot and not faults.score_in(f, f.base .. keys.GATES, '-' .. id) then
-        faults.fault(f, id .. ': is parked, and would never give back its slots')
+        faults.report(f, id .. ': is parked, and would never give back its slots')
         if f.w then
             limits.touch(f.w, '-' .. id)
         end
     end
 end
 
--- Is something about to change? Then nothing can be said yet.
-local function is_moving(f)
+-- Returns true if entries of :gates are due. Any line may be about to move then, so no line
+-- counts as stuck.
+local function has_due_gates(f)
     local gates_key = f.base .. keys.GATES
     return faults.type_of(f, gates_key) == 'zset'
         and tonumber(ranges.first_score(gates_key) or f.now + 1) <= f.now
 end
 
+-- Returns the head of a line (features/obstacles.lua), or false if the line does not exist.
 local function head_in(f, line)
     local key = f.base .. keys.LINE_OF .. line
-    local first = faults.type_of(f, key) == 'zset' and redis.call('ZRANGE', key, '0', '0', 'WITHSCORES')
+    local first = faults.type_of(f, key) == 'zset'
+        and redis.call('ZRANGE', key, '0', '0', 'WITHSCORES')
     return first and obstacles.head_of(f, line, first[1], first[2])
 end
 
--- Will nothing ever let the first task of the line pass? Follows the tasks for which it
--- waits, until one has a slot, waits for a worker or will be looked at.
+-- Returns true if nothing will ever let the first task of the line pass. If that task waits
+-- for a task in another line, this follows the chain. The chain is sound if it ends at a
+-- task that is in no line, or at a line for which :gates has a look. It is stuck if it forms
+-- a circle.
 local function is_stuck(f, line)
     local gates_key, seen = f.base .. keys.GATES, {}
     for _ = 1, CHAIN_MAX do
@@ -97,13 +107,13 @@ local function is_stuck(f, line)
         elseif faults.score_in(f, gates_key, '+' .. head.names[head.waits_at]) then
             return false
         end
-        local i, what, at, by = obstacles.find(f, head, f.now)
+        local i, reason, at, blocker = obstacles.find(f, head, f.now)
         if not i or at and i == head.waits_at then
-            return true -- it could go on, or only time makes room
+            return true -- The task can pass now or at a known time, but no look is planned.
         end
-        by = by or what == 'running' and limits.of(f, head.names[i]).running == 1
+        blocker = blocker or reason == 'running' and limits.of(f, head.names[i]).running == 1
             and obstacles.slot_holder(f, head.names[i])
-        local text = by and redis.call('HGET', f.base .. keys.STATE, by)
+        local text = blocker and redis.call('HGET', f.base .. keys.STATE, blocker)
         seen[line], line = true, text and limits.line_of(records.decode(text))
         if not line then
             return false
@@ -112,10 +122,11 @@ local function is_stuck(f, line)
     return false
 end
 
--- Somebody has to look at each line: when its time comes, or its turn.
+-- Checks that a line is listed in :lines, and is not stuck.
 local function check_line(f, key, line)
-    if not faults.score_in(f, f.base .. keys.LINES, line) or not is_moving(f) and is_stuck(f, line) then
-        faults.fault(f, key .. ': holds tasks that nothing will ever wake')
+    if not faults.score_in(f, f.base .. keys.LINES, line)
+        or not has_due_gates(f) and is_stuck(f, line) then
+        faults.report(f, key .. ': holds tasks that nothing will ever wake')
         if f.w then
             put(f.w, 'ZADD', f.base .. keys.LINES, '0', line)
             limits.touch(f.w, '=' .. line)
@@ -123,24 +134,25 @@ local function check_line(f, key, line)
     end
 end
 
--- Lines wait for a limit only while it has no room.
+-- Checks that the limit really stops the first line that waits at it, unless a look is
+-- planned.
 local function check_turns(f, key, name)
     local head = head_in(f, redis.call('ZRANGE', key, '0', '0')[1])
-    if is_moving(f) or faults.score_in(f, f.base .. keys.GATES, '+' .. name)
+    if has_due_gates(f) or faults.score_in(f, f.base .. keys.GATES, '+' .. name)
         or head and head.names[obstacles.find(f, head, f.now) or 0] == name then
         return
     end
-    faults.fault(f, key .. ': holds lines that could go on')
+    faults.report(f, key .. ': holds lines that could go on')
     if f.w then
         limits.touch(f.w, '+' .. name)
     end
 end
 
--- A limit keeps a slot free only for a line that has tasks.
+-- Checks that each line with a claim on the limit still has tasks.
 local function check_claims(f, key, name)
-    for _, line in ipairs(redis.call('ZRANGE', key, '0', '9')) do
-        if faults.type_of(f, f.base .. keys.LINE_OF .. line) ~= 'zset' and not is_moving(f) then
-            faults.fault(f, key .. ': keeps a slot for a line without tasks')
+    for _, line in ipairs(redis.call('ZRANGE', key, '0', num(CLAIMS_READ - 1))) do
+        if faults.type_of(f, f.base .. keys.LINE_OF .. line) ~= 'zset' and not has_due_gates(f) then
+            faults.report(f, key .. ': keeps a slot for a line without tasks')
             if f.w then
                 put(f.w, 'ZREM', key, line)
                 limits.touch(f.w, '+' .. name)
@@ -149,7 +161,7 @@ local function check_claims(f, key, name)
     end
 end
 
--- A line, or those that wait for a limit.
+-- Checks the key :KIND:NAME if it is a :line, a :turns or a :claims.
 function limit_checks.check_key(f, kind, key, name)
     if kind == 'line' then
         check_line(f, key, name)

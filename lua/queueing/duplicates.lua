@@ -78,9 +78,7 @@ end
 function duplicates.check_unique_keys(q)
     if next(q.unique_keys) then
         q.duplicates, q.origins = {}, {}
-        unique.find_holders(q.base, q.now, q, function(i, code, option, text)
-            request.refuse(q, i, code, option, text)
-        end)
+        unique.find_duplicates(q)
     end
 end
 

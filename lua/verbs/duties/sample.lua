@@ -8,7 +8,7 @@ local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local writer = require 'base.writer'
-local census = require 'features.census'
+local samples = require 'features.samples'
 
 local match = string.match
 
@@ -20,7 +20,7 @@ return function(KEYS, ARGV)
         return {num(now_us), '0'}
     end
     local line, n = nil, 0
-    for _, ring in ipairs(census.RINGS) do
+    for _, ring in ipairs(samples.RINGS) do
         local key = base .. keys.HISTORY_OF .. ring.name
         writer.check_type(key, 'list')
         local last = redis.call('LINDEX', key, '0') or ''
@@ -28,7 +28,7 @@ return function(KEYS, ARGV)
         -- Not "later": Redis's clock may have gone back.
         if math.floor(tonumber(at or 0) / ring.step)
             ~= math.floor(now / ring.step) then
-            line = line or census.sample_of(base, now)
+            line = line or samples.take(base, now)
             if line ~= was then
                 redis.call('LPUSH', key, num(now) .. ' ' .. line)
                 redis.call('LTRIM', key, '0', num(ring.n - 1))

@@ -10,9 +10,9 @@
 -- Returns now_us, the next key (0: done, if the cursor is 0), the next cursor,
 -- how many were looked at, then a sentence a fault
 local protocol = require 'base.protocol'
-local task_checks = require 'fsck.task_checks'
+local scan = require 'fsck.scan'
 
 return function(KEYS, ARGV)
     local now, now_us = protocol.enter(ARGV, KEYS[1])
-    return task_checks.step(KEYS[1], ARGV, now, now_us, nil)
+    return scan.step(KEYS[1], ARGV, now, now_us, nil)
 end

@@ -9,10 +9,10 @@
 -- continued with repair_parents)
 local protocol = require 'base.protocol'
 local hooks = require 'features.hooks'
-local task_checks = require 'fsck.task_checks'
+local scan = require 'fsck.scan'
 
 return function(KEYS, ARGV)
     local now, now_us = protocol.enter(ARGV, KEYS[1])
-    return task_checks.step(KEYS[1], ARGV, now, now_us, hooks.writer(KEYS[1],
+    return scan.step(KEYS[1], ARGV, now, now_us, hooks.writer(KEYS[1],
                      'repair'))
 end

@@ -8,16 +8,16 @@
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
-local census = require 'features.census'
+local samples = require 'features.samples'
 
 return function(KEYS, ARGV)
     local base = KEYS[1]
     local now, now_us = protocol.enter(ARGV, base)
-    for _, ring in ipairs(census.RINGS) do
+    for _, ring in ipairs(samples.RINGS) do
         if ring.name == ARGV[3] then
             local n = math.min(tonumber(ARGV[4]), ring.n)
             local reply = {num(now_us), num(ring.step),
-                           num(now) .. ' ' .. census.sample_of(base, now)}
+                           num(now) .. ' ' .. samples.take(base, now)}
             local key = base .. keys.HISTORY_OF .. ring.name
             for _, sample in ipairs(n > 0 and redis.call('LRANGE', key, '0',
                                                          num(n - 1)) or {}) do

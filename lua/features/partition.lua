@@ -1,0 +1,54 @@
+-- Says to which part of a group an id or a unique key belongs. It is the CRC-16 of Redis
+-- Cluster, modulo 16384, modulo the number of parts. Only the text before an "@" counts, so
+-- the copies of a broadcast are where the broadcast is.
+--
+-- Clients compute the same in core/redis/, and both must always agree.
+local byte, match = string.byte, string.match
+
+local POLYNOMIAL = 4129 -- 0x1021
+local SLOTS = 16384
+
+-- The high and the low byte of the CRC-16 of each byte. Only groups in parts need these
+-- tables, so they are filled at their first use.
+local CRC_HIGH, CRC_LOW = {[0] = 0}, {[0] = 0}
+
+local partition = {}
+
+-- The CRC is linear: that of n + rest is the xor of those of n and of rest, if n is a power
+-- of two above rest. So each round doubles the tables.
+local function fill_crc_tables()
+    local xor = bit.bxor
+    local n, crc = 1, POLYNOMIAL -- a power of two, and its CRC
+    while n < 256 do
+        for rest = 0, n - 1 do
+            CRC_HIGH[n + rest] = xor((crc - crc % 256) / 256, CRC_HIGH[rest])
+            CRC_LOW[n + rest] = xor(crc % 256, CRC_LOW[rest])
+        end
+        n, crc = 2 * n, crc < 32768 and 2 * crc or xor(2 * crc - 65536, POLYNOMIAL)
+    end
+end
+
+-- Returns a function that maps an id to the number of its part, in a group with `n_parts`.
+function partition.finder(n_parts)
+    if not CRC_LOW[255] then
+        fill_crc_tables()
+    end
+    local bxor = bit.bxor
+    return function(id)
+        local bytes, high, index = {byte(match(id, '^[^@]*'), 1, -1)}, 0, 0
+        local low = 0 -- The CRC so far is (high xor CRC_HIGH[index]) * 256 + low.
+        for i = 1, #bytes do
+            index, high = bxor(high, CRC_HIGH[index], bytes[i]), low
+            low = CRC_LOW[index]
+        end
+        return (bxor(high, CRC_HIGH[index]) * 256 + low) % SLOTS % n_parts
+    end
+end
+
+-- Returns true if the id or key belongs to the part that has this base. `n_parts` is text.
+function partition.is_in_part(base, key, n_parts)
+    return n_parts == '1'
+        or partition.finder(tonumber(n_parts))(key) == tonumber(match(base, '~(%d+)}$') or 0)
+end
+
+return partition

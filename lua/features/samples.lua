@@ -1,0 +1,81 @@
+-- Makes the samples from which the charts of a group are drawn. The verb sample stores them
+-- in the lists :history:RING, each after its time, and the verb history reads them.
+--
+-- A sample is one line of numbers:
+--   1. how many tasks are queued, due and running
+--   2. since when the oldest due task has been due, or 0
+--   3. how many tasks were ever queued, and how many have reached each state in END_STATES
+--   4. the sums qs and rs of features/measures.lua
+--   5. qI=N for each bucket of waits that is not empty, then rI=N for those of durations
+local keys = require 'base.keys'
+local HOUR = require('base.numbers').HOUR
+local num = require('base.numbers').num
+local reads = require 'base.reads'
+local census = require 'features.census'
+local measures = require 'features.measures'
+
+local END_STATES = {'COMPLETED', 'FAILED', 'TIMEOUT', 'STOPPED', 'EXPIRED'}
+local KINDS = {'q', 'C', 'F', 'T', 'S', 'H'} -- the waits, and then all kinds of durations
+
+local samples = {}
+
+-- Each ring keeps n samples, one for every `step` ms.
+samples.RINGS = {{name = 'hour', step = 10000, n = 360},
+                 {name = 'day', step = 300000, n = 288},
+                 {name = 'month', step = HOUR, n = 720}}
+
+-- Appends items 1 to 3 to `words`. No call counts the tasks that are queued. Their number is
+-- that of the tasks that have not ended, plus all ends so far.
+local function add_counts(words, base, now)
+    local c = census.count_tasks(base, now)
+    local ended = redis.call('HMGET', base .. keys.ENDED, unpack(END_STATES))
+    local total = redis.call('HLEN', base .. keys.TASK) - census.count_copies(base)
+        - redis.call('ZCARD', base .. keys.FINISHED) - redis.call('ZCARD', base .. keys.IDS)
+    for i = 1, #END_STATES do
+        total = total + tonumber(ended[i] or 0)
+    end
+    for _, n in ipairs({c.queued, c.due, c.running, c.oldest or 0, math.max(total, 0)}) do
+        words[#words + 1] = num(n)
+    end
+    for i = 1, #END_STATES do
+        words[#words + 1] = ended[i] or '0'
+    end
+end
+
+-- Appends items 4 and 5 to `words`.
+local function add_measures(words, base)
+    local n_buckets, fields = #measures.BOUNDS + 1, {'qs', 'rs'}
+    for _, kind in ipairs(KINDS) do
+        for i = 1, n_buckets do
+            fields[#fields + 1] = kind .. num(i)
+        end
+    end
+    local values = reads.fetch(base .. keys.MEASURES, fields)
+    words[#words + 1], words[#words + 2] = values[1] or '0', values[2] or '0'
+    local waits, runs = {unpack(values, 3, 2 + n_buckets)}, {}
+    for k = 2, #KINDS do
+        for i = 1, n_buckets do
+            local count = values[2 + (k - 1) * n_buckets + i]
+            runs[i] = (runs[i] or 0) + (count or 0)
+            if count and KINDS[k] == 'H' then -- A run that was handed over has not waited.
+                waits[1] = num((waits[1] or 0) + count)
+            end
+        end
+    end
+    for i = 1, n_buckets do
+        words[#words + 1] = waits[i] and string.format('q%d=%s', i, waits[i]) or nil
+    end
+    for i = 1, n_buckets do
+        words[#words + 1] = runs[i] > 0 and string.format('r%d=%s', i, num(runs[i])) or nil
+    end
+end
+
+-- Returns a sample of the group as it is now.
+function samples.take(base, now)
+    local words = {}
+    add_counts(words, base, now)
+    add_measures(words, base)
+    return table.concat(words, ' ')
+end
+
+return samples
