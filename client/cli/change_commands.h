@@ -15,11 +15,11 @@ extern const char cmd_run_now_usage[];
 
 #define CHANGE_COMMANDS \
     {"stop-task", cmd_change_run, "stop tasks", cmd_stop_task_usage, NULL, CHANGE_STOP}, \
-    {"requeue-task", cmd_change_run, "bring ended tasks back", cmd_requeue_task_usage, NULL, CHANGE_REQUEUE}, \
+    {"requeue-task", cmd_change_run, "queue ended tasks again", cmd_requeue_task_usage, NULL, CHANGE_REQUEUE}, \
     {"delete-task", cmd_change_run, "remove tasks", cmd_delete_task_usage, NULL, CHANGE_DELETE}, \
     {"enable-task", cmd_change_run, "let disabled tasks run", cmd_enable_task_usage, NULL, CHANGE_ENABLE}, \
-    {"disable-task", cmd_change_run, "hold tasks back", cmd_disable_task_usage, NULL, CHANGE_DISABLE}, \
-    {"set-priority", cmd_change_run, "put tasks ahead of others or behind", cmd_set_priority_usage, NULL, CHANGE_PRIORITY}, \
+    {"disable-task", cmd_change_run, "keep tasks from starting", cmd_disable_task_usage, NULL, CHANGE_DISABLE}, \
+    {"set-priority", cmd_change_run, "change the priority of tasks", cmd_set_priority_usage, NULL, CHANGE_PRIORITY}, \
     {"run-now", cmd_change_run, "make tasks due now", cmd_run_now_usage, NULL, CHANGE_RUN_NOW}
 
 #endif

@@ -19,35 +19,35 @@ static const struct command commands[] = {
     COMMAND("list", list, "list tasks"),
     COMMAND("errors", errors, "count failed tasks by error"),
     COMMAND("wait", wait, "wait until tasks have ended"),
-    COMMAND("why", why, "why a task does not run"),
-    COMMAND("graph", graph, "the tasks one depends on, and the others"),
+    COMMAND("why", why, "say why a task does not run"),
+    COMMAND("graph", graph, "show the dependencies around a task"),
     COMMAND("batch", batch, "show, follow, close or change a batch"),
     CHANGE_COMMANDS,
     COMMAND("signal", signal, "wake a task that waits for a signal"),
     COMMAND("worker", worker, "run a worker"),
-    COMMAND("broker", broker, "serve the dashboard, HTTP, metrics"),
+    COMMAND("broker", broker, "serve the dashboard, HTTP and metrics"),
     COMMAND("workers", workers, "show the workers"),
-    COMMAND("disable", disable, "workers take nothing new"),
-    COMMAND("resume", resume, "disabled workers take tasks again"),
-    COMMAND("terminate", terminate, "workers finish what runs and end"),
-    COMMAND("kill", kill, "workers give back what runs and end"),
-    COMMAND("stats", stats, "counts of each group"),
-    COMMAND("groups", groups, "all groups at a glance"),
-    COMMAND("group", group, "a group: its parts, its events"),
-    COMMAND("limit", limit, "how many tasks of a kind run, start, wait"),
-    COMMAND("limits", limits, "all limits"),
-    COMMAND("events", events, "what happened to tasks"),
-    COMMAND("top", top, "a live screen of groups, workers and tasks"),
-    COMMAND("cron", cron, "the next times of a cron expression"),
-    COMMAND("fsck", fsck, "check all keys"),
-    COMMAND("doctor", doctor, "check how Redis and the fleet are set up"),
-    COMMAND("spool", spool, "tasks that wait for Redis in a directory"),
-    COMMAND("key", key, "the keys that encrypt payloads"),
-    COMMAND("library", library, "the functions in Redis"),
+    COMMAND("disable", disable, "keep workers from taking tasks"),
+    COMMAND("resume", resume, "let disabled workers take tasks again"),
+    COMMAND("terminate", terminate, "end workers after their runs"),
+    COMMAND("kill", kill, "end workers at once, and give their tasks back"),
+    COMMAND("stats", stats, "show all counts of each group"),
+    COMMAND("groups", groups, "show a summary of all groups"),
+    COMMAND("group", group, "show, pause, purge or set up a group"),
+    COMMAND("limit", limit, "set how many tasks may run, start or wait"),
+    COMMAND("limits", limits, "show all limits"),
+    COMMAND("events", events, "show what has happened to tasks"),
+    COMMAND("top", top, "watch groups, workers and tasks live"),
+    COMMAND("cron", cron, "print the next times of a cron expression"),
+    COMMAND("fsck", fsck, "check and repair the data in Redis"),
+    COMMAND("doctor", doctor, "check how Redis and the workers are set up"),
+    COMMAND("spool", spool, "show or send tasks stored while Redis was away"),
+    COMMAND("key", key, "manage the keys that encrypt payloads"),
+    COMMAND("library", library, "show or load Stint's functions in Redis"),
     COMMAND("bench", bench, "measure the speed"),
-    COMMAND("embedded", embedded, "the embedded Redis"),
+    COMMAND("embedded", embedded, "show, start or stop the embedded Redis"),
     COMMAND("completion", completion,
-            "complete commands and options in a shell"),
+            "print a script for completion in a shell"),
 };
 enum { COMMANDS = sizeof commands / sizeof *commands };
 
@@ -72,8 +72,9 @@ static void help_print(FILE *to)
         fprintf(to, "  %-12s  %s\n", commands[i].name, commands[i].help);
     fputs("\n  stint COMMAND --help   about one command\n"
           "  stint --version        the version\n\n"
-          "Exit status: 0 done, 1 failed or not there, 2 wrong usage or "
-          "refused,\n3 Redis not reachable.\n",
+          "The exit status is 0 on success, 1 if something failed or does not\n"
+          "exist, 2 for wrong usage or refused input, and 3 if Redis cannot\n"
+          "be reached.\n",
           to);
 }
 

@@ -10,17 +10,21 @@
 #include "text/last_line.h"
 
 const char cmd_batch_usage[] =
-    "usage: stint batch [NAME] [options]\n\n"
-    "  --close     only running tasks may add more; it ends with its last "
-    "task\n"
-    "  --stop      nobody may add more, and its tasks are stopped\n"
-    "  --requeue   queue its FAILED and TIMEOUT tasks again\n"
-    "  --delete    stop it, and remove it with its tasks\n"
-    "  --follow    show changes until it has ended; the exit status is 1\n"
-    "              unless all its tasks are COMPLETED\n\n"
-    "Shows counts, rate, remaining time and the latest failures; without NAME\n"
-    "up to 100 batches. stint queue-task --batch NAME adds a task, and\n"
-    "--after-batch NAME queues one that runs when the batch has ended.\n";
+    "usage: stint batch [NAME] [options]\n"
+    "\n"
+    "Shows the counts, the rate, the remaining time and the latest failures\n"
+    "of a batch. Without NAME, it lists up to 100 batches.\n"
+    "\n"
+    "  --close           Let only running tasks add members. The batch then\n"
+    "                    ends with its last task.\n"
+    "  --stop            Stop its tasks, and let nobody add members.\n"
+    "  --requeue         Queue its FAILED and TIMEOUT tasks again.\n"
+    "  --delete          Stop the batch, and remove it with its tasks.\n"
+    "  --follow          Show changes until it has ended. The exit status\n"
+    "                    is 1 unless all its tasks are COMPLETED.\n"
+    "\n"
+    "stint queue-task --batch NAME adds a member, and --after-batch NAME\n"
+    "queues a task that runs when the batch has ended.\n";
 
 enum { FAILURES_SHOWN = 5, FAILURES_SCAN = 20000 };
 

@@ -9,20 +9,27 @@
 enum { COUNT_DEFAULT = 5, COUNT_MAX = 1000 };
 
 const char cmd_cron_usage[] =
-    "usage: stint cron next \"EXPRESSION\" [options]\n\n"
-    "Prints the next times of a cron expression, a line each.\n\n"
-    "  --timezone Z      an IANA name, as Europe/Rome (UTC)\n"
-    "  --from T          times after this one (now)\n"
-    "  --count N         so many, 1 to 1000 (5)\n\n"
-    "The fields: minute (0-59), hour (0-23), day of month (1-31, L: the\n"
-    "last), month (1-12, jan-dec), day of week (0-7, sun-sat; 0 and 7 are\n"
-    "Sunday). Each: * or a list of numbers, ranges a-b, and steps */n, a-b/n,\n"
-    "a/n. Or @hourly, @daily, @weekly, @monthly, @yearly. If both days are\n"
-    "given (and begin with no *), one of them has to match.\n"
-    "A local time that a clock change skips is due right after it; one that\n"
-    "comes twice is due the first time, or both times with * or */n as hour.\n"
-    "Times: now, +45s, -60s, +2h, RFC 3339, seconds since the epoch. They are\n"
-    "printed as the zone's local time with its offset.\n";
+    "usage: stint cron next \"EXPRESSION\" [options]\n"
+    "\n"
+    "Prints the next times of a cron expression, in local time with its\n"
+    "offset.\n"
+    "\n"
+    "  --timezone Z      An IANA time zone, such as Europe/Rome. Default:\n"
+    "                    UTC.\n"
+    "  --from T          Begin after this time. Write now, +45s, -60s, +2h,\n"
+    "                    an RFC 3339 date, or seconds since the epoch.\n"
+    "                    Default: now.\n"
+    "  --count N         Print N times, from 1 to 1000. Default: 5.\n"
+    "\n"
+    "The fields are minute (0-59), hour (0-23), day of month (1-31, or L\n"
+    "for the last), month (1-12, jan-dec) and day of week (0-7, sun-sat; 0\n"
+    "and 7 are Sunday). A field is *, or a list of numbers, ranges a-b, and\n"
+    "steps */n, a-b/n or a/n. If neither day field begins with *, a day has\n"
+    "to match only one of them. @hourly, @daily, @weekly, @monthly and\n"
+    "@yearly work too.\n"
+    "\n"
+    "A local time that the clocks skip is due right after the gap. One that\n"
+    "comes twice is due only the first time, unless the hour is * or */n.\n";
 
 struct cron_next {
     struct stint_cron_options o;

@@ -3,11 +3,14 @@
 #include "cli.h"
 
 const char cmd_doctor_usage[] =
-    "usage: stint doctor [options]\n\n"
-    "Looks at how Redis is set up and doing, at the clocks and the workers,\n"
-    "and says what to do about it. Changes nothing. Exit status 1 if there is\n"
-    "a fault.\n\n"
-    "  --durability N    the level that is needed (1, 2, 3): less is a fault\n";
+    "usage: stint doctor [options]\n"
+    "\n"
+    "Checks Redis's settings and health, the clocks and the workers, and\n"
+    "says what to correct. It changes nothing. The exit status is 1 if\n"
+    "there is a fault.\n"
+    "\n"
+    "  --durability N    Report a fault if Redis keeps less than this\n"
+    "                    level, which is 1, 2 or 3.\n";
 
 struct doctor_out {
     bool json;

@@ -7,11 +7,17 @@
 #include <string.h>
 
 const char cmd_embedded_usage[] =
-    "usage: stint embedded status|url|start|stop [options]\n\n"
-    "  status            does it run, and where; exit status 1 if not\n"
-    "  url               only its URL, for STINT_URL of another program\n"
-    "  start             start it unless it runs, and print its URL\n"
-    "  stop              stop it, after its data is on disk\n";
+    "usage: stint embedded status|url|start|stop [options]\n"
+    "\n"
+    "The embedded Redis is the private one that Stint starts if you name no\n"
+    "URL.\n"
+    "\n"
+    "  status            Show whether it runs, and where. The exit status\n"
+    "                    is 1 if it does not.\n"
+    "  url               Print its URL, for the STINT_URL of another\n"
+    "                    program.\n"
+    "  start             Start it unless it runs, and print its URL.\n"
+    "  stop              Stop it, after its data is on the disk.\n";
 
 static int embedded_status(bool json, bool only_url)
 {

@@ -3,17 +3,22 @@
 #include "cli.h"
 
 const char cmd_errors_usage[] =
-    "usage: stint errors [options]\n\n"
-    "  --group G         of this group (all)\n"
-    "  --function F      of this function\n"
-    "  --tag T           with this tag\n"
-    "  --batch B         of this batch\n"
-    "  --error TEXT      with this in their error\n"
-    "  --from T          that ended then or later: a time as for queue-task\n"
-    "  --until T         or earlier\n\n"
+    "usage: stint errors [options]\n"
+    "\n"
     "Counts FAILED and TIMEOUT tasks by function and error, most frequent\n"
-    "first. To list, requeue or delete the tasks of a line, pass its function\n"
-    "and digest as filters to list, requeue-task or delete-task.\n";
+    "first.\n"
+    "\n"
+    "  --group G         Only tasks of this group.\n"
+    "  --function F      Only tasks of this function.\n"
+    "  --tag T           Only tasks with this tag.\n"
+    "  --batch B         Only members of this batch.\n"
+    "  --error TEXT      Only tasks with this text in their error.\n"
+    "  --from T          Only tasks that ended at this time or later. Write\n"
+    "                    it as for queue-task.\n"
+    "  --until T         Only tasks that ended at this time or earlier.\n"
+    "\n"
+    "To list, requeue or delete the tasks of a line, pass its function and\n"
+    "digest as filters to list, requeue-task or delete-task.\n";
 
 /* A character an hour; the busiest hour is #. */
 static const char *chart_write(const int64_t *hours,

@@ -6,17 +6,22 @@
 #include <time.h>
 
 const char cmd_events_usage[] =
-    "usage: stint events [options]\n\n"
-    "  --group G         of this group (all)\n"
-    "  --id ID           of this task\n"
-    "  --ended           only that tasks came to their end\n"
-    "  --after CURSOR    behind this place, as --json shows it, or from this\n"
-    "                    time on (ms since the epoch); without it all that is\n"
-    "                    kept, with --follow what happens from now on\n"
-    "  --limit N         so many at most; 0: all\n"
-    "  --follow          go on as they happen, until interrupted\n\n"
-    "Prints time, event, state, function, group, id, worker and fence. A\n"
-    "group has events only when told to: stint group GROUP --events 2000.\n";
+    "usage: stint events [options]\n"
+    "\n"
+    "Prints what has happened to tasks. A line has the time, event, status,\n"
+    "function, group, id, worker and fence.\n"
+    "\n"
+    "  --group G         Only the events of this group.\n"
+    "  --id ID           Only the events of this task.\n"
+    "  --ended           Only the events in which a task has ended.\n"
+    "  --after CURSOR    Begin behind this cursor, which --json shows, or\n"
+    "                    at this time in ms since the epoch. Default: the\n"
+    "                    oldest event, or with --follow the present.\n"
+    "  --limit N         Print at most N events, or all with 0.\n"
+    "  --follow          Keep printing events as they happen.\n"
+    "\n"
+    "A group keeps events only if you ask for them: stint group GROUP\n"
+    "--events 2000.\n";
 
 enum { PAGE = 1000, LOOK_MS = 250 };
 

@@ -6,24 +6,29 @@
 
 #define FLEET_USAGE(verb)                                                      \
     "usage: stint " verb " WORKER|--group G|--all [options]\n\n"               \
-    "  --worker WORKER   the worker of this name; see stint workers (what\n"   \
-    "                    follows the last dot may be left out)\n"              \
-    "  --group G         workers that serve this group\n"                      \
-    "  --limit N         at most so many of them; 0: all (0)\n"                \
-    "  --all             every worker\n\n"
+    "  --worker WORKER   Choose the worker with this name, as stint workers\n" \
+    "                    shows it. You may leave out what follows its last\n" \
+    "                    dot.\n" \
+    "  --group G         Choose the workers that serve this group.\n" \
+    "  --limit N         Choose at most N of them, or all with 0. Default:\n" \
+    "                    0.\n" \
+    "  --all             Choose every worker.\n" \
+    "\n"
 
 const char cmd_disable_usage[] =
-    FLEET_USAGE("disable") "The worker finishes what runs and takes nothing "
-                           "new until stint resume.\n";
+    FLEET_USAGE("disable")
+    "The worker lets its runs finish, and takes no new tasks until stint\n"
+    "resume.\n";
 const char cmd_resume_usage[] =
-    FLEET_USAGE("resume") "A disabled worker takes tasks again.\n";
+    FLEET_USAGE("resume")
+    "A disabled worker takes tasks again.\n";
 const char cmd_terminate_usage[] =
-    FLEET_USAGE("terminate") "The worker takes nothing new, finishes what runs "
-                             "and ends, as on\n"
-                             "SIGTERM.\n";
+    FLEET_USAGE("terminate")
+    "The worker takes no new tasks, lets its runs finish, and ends.\n";
 const char cmd_kill_usage[] =
-    FLEET_USAGE("kill") "The worker kills what runs, gives it back to the "
-                        "queue and ends.\n";
+    FLEET_USAGE("kill")
+    "The worker kills its runs, gives their tasks back to the queue, and\n"
+    "ends.\n";
 
 static int worker_told(const struct stint_worker_status *w, void *arg)
 {

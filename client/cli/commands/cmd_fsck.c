@@ -5,13 +5,15 @@
 #include <inttypes.h>
 
 const char cmd_fsck_usage[] =
-    "usage: stint fsck [options]\n\n"
-    "Walks all keys in bounded steps and prints every fault it finds. Changes\n"
-    "nothing unless told to. Exit status 1 if faults are left.\n\n"
-    "  --repair          put right what can be; what cannot is set aside, "
-    "never\n"
-    "                    dropped, and named. Workers may go on working\n"
-    "  --quarantine      list what repairs have set aside\n";
+    "usage: stint fsck [options]\n"
+    "\n"
+    "Checks all keys, a few at a time, and prints every fault. It changes\n"
+    "nothing without --repair. The exit status is 1 if faults are left.\n"
+    "\n"
+    "  --repair          Repair the faults. Workers may go on meanwhile.\n"
+    "                    Data that cannot be repaired is named and set\n"
+    "                    aside, never deleted.\n"
+    "  --quarantine      List what repairs have set aside.\n";
 
 struct fsck {
     bool json, repair;

@@ -8,14 +8,21 @@
 enum { PARENTS_SHOWN = 8 };
 
 const char cmd_graph_usage[] =
-    "usage: stint graph ID [options]\n\n"
-    "  --dot             for Graphviz: stint graph ID --dot | dot -Tsvg\n"
-    "  --limit N         at most so many tasks (10000)\n"
-    "  --group-name G    the group of the task (looked up in all)\n\n"
-    "Shows all tasks reached from this one over what they depend on and what\n"
-    "depends on them, a line each, parents first: status, id, function and\n"
-    "parents. Ids are GROUP/ID if there are several groups. GONE: deleted, or\n"
-    "its retention is over.\n";
+    "usage: stint graph ID [options]\n"
+    "\n"
+    "Shows all tasks that dependencies connect with this one, parents\n"
+    "first.\n"
+    "\n"
+    "  --dot             Print it for Graphviz: stint graph ID --dot | dot\n"
+    "                    -Tsvg\n"
+    "  --limit N         Refuse a graph of more than N tasks. Default:\n"
+    "                    10000.\n"
+    "  --group-name G    The group of the task. Default: look in all\n"
+    "                    groups.\n"
+    "\n"
+    "A line has the status, id, function and parents of a task. If there\n"
+    "are several groups, an id is GROUP/ID. GONE means that the task was\n"
+    "deleted, or that its retention is over.\n";
 
 /* One task of the graph: copies. */
 struct row {

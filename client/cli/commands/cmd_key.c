@@ -17,15 +17,18 @@
 #include "task/seal.h"
 
 const char cmd_key_usage[] =
-    "usage: stint key add|use|rotate|list|decrypt [ID] [options]\n\n"
-    "  add               make a key, and the file if there is none; print its "
-    "id\n"
-    "  use ID            encrypt with this key; the others still decrypt\n"
-    "  rotate            add and use at once\n"
-    "  list              the ids of the keys\n"
-    "  decrypt           decrypt JSON lines from stdin: refused tasks of a "
-    "spool\n"
-    "  --file FILE       the key file (STINT_KEY_FILE)\n";
+    "usage: stint key add|use|rotate|list|decrypt [ID] [options]\n"
+    "\n"
+    "Manages the keys that encrypt payloads.\n"
+    "\n"
+    "  add               Make a key, and print its id. It creates the file\n"
+    "                    if there is none.\n"
+    "  use ID            Encrypt with this key. The others still decrypt.\n"
+    "  rotate            Add a key, and use it at once.\n"
+    "  list              Print the ids of the keys.\n"
+    "  decrypt           Decrypt JSON lines from stdin, such as the refused\n"
+    "                    tasks of a spool.\n"
+    "  --file FILE       The key file. Default: $STINT_KEY_FILE.\n";
 
 struct key_job {
     const char *path;

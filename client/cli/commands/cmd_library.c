@@ -6,13 +6,18 @@
 #include <string.h>
 
 const char cmd_library_usage[] =
-    "usage: stint library status|load [options]\n\n"
-    "  status            which version Redis has; exit status 1 if it is\n"
-    "                    missing or older than this program\n"
-    "  load              load it where it is; a newer one is left alone\n\n"
-    "Every command and worker loads the library by itself if its user may.\n"
-    "Where users may not, run this as stint-deploy after each upgrade, before\n"
-    "the new programs.\n";
+    "usage: stint library status|load [options]\n"
+    "\n"
+    "The library is Stint's functions in Redis.\n"
+    "\n"
+    "  status            Show which version Redis has. The exit status is 1\n"
+    "                    if it is missing, or older than this program.\n"
+    "  load              Load it if it is missing or older. A newer one\n"
+    "                    stays.\n"
+    "\n"
+    "Every command and worker loads the library by itself, if its user of\n"
+    "Redis may. If yours may not, run stint library load as stint-deploy at\n"
+    "each upgrade, before you start the new programs.\n";
 
 struct showing {
     bool json;

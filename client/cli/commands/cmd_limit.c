@@ -8,22 +8,32 @@
 #include "record.h"
 
 const char cmd_limit_usage[] =
-    "usage: stint limit NAME[/KEY] [options]\n\n"
-    "  --running N       so many tasks run at once; 1: strictly in order\n"
-    "  --rate N/SECONDS  so many start within any so many seconds\n"
-    "  --burst N         of these, as many at once; the others are spread\n"
-    "  --waiting N       so many may wait; more are refused\n"
-    "  --delete          nothing is set any more\n"
-    "  --group G         of this group (main)\n\n"
-    "Tasks name a limit by stint queue-task --limit NAME/KEY. What is set for\n"
-    "NAME holds for each KEY by itself; what is set for NAME/KEY comes first.\n"
-    "0: no such limit. Shows what is set, and how many tasks wait.\n";
+    "usage: stint limit NAME[/KEY] [options]\n"
+    "\n"
+    "Sets a limit, and shows its settings and how many tasks wait for it.\n"
+    "\n"
+    "  --running N       Let at most N tasks run at once. With 1, they run\n"
+    "                    strictly in order.\n"
+    "  --rate N/SECONDS  Let at most N tasks start within any such time.\n"
+    "  --burst N         Of those, let at most N start at once, and spread\n"
+    "                    the others.\n"
+    "  --waiting N       Let at most N tasks wait, and refuse to queue\n"
+    "                    more.\n"
+    "  --delete          Remove all its settings.\n"
+    "  --group G         The group to which the limit belongs. Default:\n"
+    "                    main.\n"
+    "\n"
+    "0 means no restriction. A task names a limit with stint queue-task\n"
+    "--limit NAME/KEY. The settings of NAME apply to each KEY separately,\n"
+    "and those of NAME/KEY override them.\n";
 const char cmd_limits_usage[] =
-    "usage: stint limits [options]\n\n"
-    "  --group G         of this group (main)\n\n"
-    "Shows all that is set, and how many tasks have just that name. Warns of "
-    "a\n"
-    "limit that is set in one group, but named by tasks of another.\n";
+    "usage: stint limits [options]\n"
+    "\n"
+    "Shows all limits that have settings, and how many tasks name exactly\n"
+    "each one. It warns of a limit that is set in one group, but named by\n"
+    "tasks of another.\n"
+    "\n"
+    "  --group G         Show the limits of this group. Default: main.\n";
 
 struct showing {
     const struct common *common;

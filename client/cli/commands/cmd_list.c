@@ -8,19 +8,24 @@
 #include "text/last_line.h"
 
 const char cmd_list_usage[] =
-    "usage: stint list [options]\n\n" FILTER_USAGE
-    "  --limit N         so many at most (100); 0: all\n"
-    "  --page            one page, which looks at a bounded number of tasks,\n"
-    "                    and where the next one begins: on stderr, or with\n"
-    "                    --json as a last line {\"cursor\": ...}, null: no "
-    "more\n"
-    "  --cursor C        begin there\n\n"
-    "Prints id, status, function, group, the time of the next or else of the\n"
-    "last run, the task's name if it has one, and the last line of its error.\n"
-    "Group by group, running tasks come first, then assigned ones, then "
-    "queued\n"
-    "ones by priority and time. Ended tasks of all groups follow, newest "
-    "first.\n";
+    "usage: stint list [options]\n"
+    "\n"
+    "Lists the tasks that fit all filters.\n"
+    "\n"
+    FILTER_USAGE
+    "  --limit N         Print at most N tasks, or all with 0. Default:\n"
+    "                    100.\n"
+    "  --page            Print one page, which may be empty, and the cursor\n"
+    "                    of the next. The cursor goes to stderr, or with\n"
+    "                    --json into a last line {\"cursor\": ...}, where\n"
+    "                    null means the end.\n"
+    "  --cursor C        Begin at this cursor.\n"
+    "\n"
+    "A line has the id, status, function and group of a task, the time of\n"
+    "its next or else its last run, its label, and the last line of its\n"
+    "error. Group by group, running tasks come first, then assigned ones,\n"
+    "then queued ones by priority and time. Ended tasks of all groups\n"
+    "follow, newest first.\n";
 
 enum { ROWS_AT_ONCE = 100 }; /* aligned together; a list may be long */
 

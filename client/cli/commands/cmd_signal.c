@@ -3,13 +3,18 @@
 #include "cli.h"
 
 const char cmd_signal_usage[] =
-    "usage: stint signal ID [options]\n\n"
-    "  --data JSON       what its next run gets (true)\n"
-    "  --key KEY         a second signal with this key does nothing\n"
-    "  --group-name G    the group of the task (looked up in all)\n\n"
-    "Prints WOKEN if the task waited for a signal, KEPT if it keeps this one\n"
-    "for its next wait, AGAIN if it has had this one. Exit status 1 if the\n"
-    "task has ended or is not there.\n";
+    "usage: stint signal ID [options]\n"
+    "\n"
+    "Sends a signal to a task that runs in steps.\n"
+    "\n"
+    "  --data JSON       The data that its next run gets. Default: true.\n"
+    "  --key KEY         Ignore a second signal with this key.\n"
+    "  --group-name G    The group of the task. Default: look in all\n"
+    "                    groups.\n"
+    "\n"
+    "It prints WOKEN if the task was waiting for a signal, KEPT if the task\n"
+    "keeps this one for its next wait, and AGAIN if it has already had this\n"
+    "key. The exit status is 1 if the task has ended or does not exist.\n";
 
 static int signal_send(const struct common *common, const char *group,
                        const char *data, const char *key)

@@ -9,16 +9,21 @@
 #include "time/clock.h"
 
 const char cmd_spool_usage[] =
-    "usage: stint spool status|replay [options]\n\n"
-    "Tasks that were queued while Redis was away (queue-task --spool).\n"
-    "status tells what waits there; replay brings it to Redis, in order and\n"
-    "with the same ids, as queue-task with that spool does, too. What Redis\n"
-    "refuses is kept in the file `refused` there, a JSON object a line.\n\n"
-    "  --spool DIR           the directory; else STINT_SPOOL\n"
-    "  --force               replay: also tasks that may have been sent more\n"
-    "                        than 50 minutes ago and that Redis does not "
-    "know:\n"
-    "                        they might run twice\n";
+    "usage: stint spool status|replay [options]\n"
+    "\n"
+    "A spool stores the tasks that queue-task --spool has queued while\n"
+    "Redis was away.\n"
+    "\n"
+    "  status            Count the tasks that wait there.\n"
+    "  replay            Send them to Redis, in order and with their ids.\n"
+    "                    The next queue-task with this spool does that too.\n"
+    "  --spool DIR       The directory of the spool. Default: $STINT_SPOOL.\n"
+    "  --force           Also replay tasks that may have been sent over 50\n"
+    "                    minutes ago, and that Redis does not know. They\n"
+    "                    might run twice.\n"
+    "\n"
+    "Tasks that Redis refuses go to the file `refused` in the spool, with a\n"
+    "JSON object on each line.\n";
 
 static void count_field(const char *key, uint64_t n)
 {

@@ -4,16 +4,21 @@
 #include "stats_functions.h"
 
 const char cmd_stats_usage[] =
-    "usage: stint stats [options]\n\n"
-    "  --group G         of this group only\n"
-    "  --functions       runs by function, with the times they waited and\n"
-    "                    took: half of them (P50), 95 in 100 (P95) at most\n";
+    "usage: stint stats [options]\n"
+    "\n"
+    "Shows how many tasks each group has in each status.\n"
+    "\n"
+    "  --group G         Show only this group.\n"
+    "  --functions       Show the runs of each function, and how long they\n"
+    "                    waited and took. Half of them stayed within P50,\n"
+    "                    and 95 in 100 within P95.\n";
 const char cmd_groups_usage[] =
-    "usage: stint groups [options]\n\n"
-    "Shows all groups: what waits and for how long, what runs, what has ended\n"
-    "since the group began (FAILED with those that took too long), and the\n"
-    "workers that serve it. See stint stats for every count, and stint group\n"
-    "for the parts of one.\n";
+    "usage: stint groups [options]\n"
+    "\n"
+    "Shows a line for each group: how many tasks wait and for how long, how\n"
+    "many run, how many have ever ended, and the workers that serve it.\n"
+    "FAILED includes TIMEOUT here. stint stats shows every count, and stint\n"
+    "group the parts of one group.\n";
 
 /* All counts: the name in JSON and stint_stats, the column's head and
  * colour. */

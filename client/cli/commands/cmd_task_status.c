@@ -11,16 +11,20 @@
 #include "output/terminal.h"
 
 const char cmd_task_status_usage[] =
-    "usage: stint task-status ID [options]\n\n"
-    "  --output          with result, output and error of the last run; "
-    "output\n"
-    "                    as a terminal would end up showing it, elsewhere its\n"
-    "                    bytes as they are\n"
-    "  --runs            with all runs kept, newest first\n"
-    "  --follow          until it ends: a line for each change of state; with\n"
-    "                    --output its output as it grows. Exit status 0 only\n"
-    "                    if it is COMPLETED in the end\n"
-    "  --group-name G    the group of the task (looked up in all)\n";
+    "usage: stint task-status ID [options]\n"
+    "\n"
+    "Shows one task.\n"
+    "\n"
+    "  --output          Add the result, output and error of the last run.\n"
+    "                    On a terminal, the output looks as it did there at\n"
+    "                    its end. Elsewhere, its bytes are unchanged.\n"
+    "  --runs            Add all runs that are kept, newest first.\n"
+    "  --follow          Print each change of status until the task has\n"
+    "                    ended. With --output, also print the output as it\n"
+    "                    grows. The exit status is 0 only if the task is\n"
+    "                    COMPLETED.\n"
+    "  --group-name G    The group of the task. Default: look in all\n"
+    "                    groups.\n";
 
 static void time_field(const char *key, int64_t ms)
 {

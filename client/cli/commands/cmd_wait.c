@@ -9,18 +9,20 @@
 
 const char cmd_wait_usage[] =
     "usage: stint wait ID... [options]\n"
-    "       stint wait - [options]\n\n"
-    "  -                 read the ids from stdin, one a line\n"
-    "  --timeout S       give up after so many seconds (never)\n"
-    "  --group-name G    the group of the tasks (looked up in all)\n\n"
-    "On a terminal it shows how many have ended; of one task how far it is, "
-    "if\n"
-    "it tells its progress or if its output (see queue-task --sync-output) "
-    "has\n"
-    "a percentage in it; and when nothing moves for a while, why. A task that "
-    "is\n"
-    "deleted meanwhile is GONE. Exit status 0 only if all tasks are "
-    "COMPLETED.\n";
+    "       stint wait - [options]\n"
+    "\n"
+    "Waits until the tasks have ended. The exit status is 0 only if all of\n"
+    "them are COMPLETED. A task that is deleted meanwhile is GONE.\n"
+    "\n"
+    "  -                 Read the ids from stdin, one on each line.\n"
+    "  --timeout S       Give up after S seconds. Default: never.\n"
+    "  --group-name G    The group of the tasks. Default: look in all\n"
+    "                    groups.\n"
+    "\n"
+    "On a terminal, it shows how many tasks have ended, and says why if\n"
+    "nothing moves for a while. For a single task, it shows the progress\n"
+    "that the task reports, or a percentage in its output (see queue-task\n"
+    "--sync-output).\n";
 
 /* ---- What there is to wait for --------------------------------------------- */
 

@@ -3,11 +3,14 @@
 #include "cli.h"
 
 const char cmd_why_usage[] =
-    "usage: stint why ID [options]\n\n"
-    "  --group-name G    the group of the task (looked up in all)\n\n"
-    "Says in plain sentences why a task does not run: when it is due, whom it\n"
-    "waits for, which workers are missing, how many tasks are ahead of it; or\n"
-    "where it runs, or how it ended.\n";
+    "usage: stint why ID [options]\n"
+    "\n"
+    "Says why a task does not run: when it is due, which tasks it waits\n"
+    "for, which workers are missing, or how many tasks are ahead of it. For\n"
+    "any other task, it says where it runs or how it has ended.\n"
+    "\n"
+    "  --group-name G    The group of the task. Default: look in all\n"
+    "                    groups.\n";
 
 static void why_json(const char *id, const struct stint_why *why)
 {

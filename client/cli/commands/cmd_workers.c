@@ -8,12 +8,12 @@
 #include "bounds.h"
 
 const char cmd_workers_usage[] =
-    "usage: stint workers [options]\n\n"
-    "Shows every worker as its last heartbeat left it. LOAD is that of its\n"
-    "host, averaged over a minute; SKEW is its host's clock less Redis's.\n"
-    "If a live worker cannot do all of its work, TROUBLE says why.\n"
-    "--json shows the functions it can run, what it runs and what it has\n"
-    "counted, too.\n";
+    "usage: stint workers [options]\n"
+    "\n"
+    "Shows every worker as of its last heartbeat. LOAD is the load average\n"
+    "of its host over a minute. SKEW is its host's clock minus Redis's. If\n"
+    "a live worker cannot do all of its work, TROUBLE says why. --json adds\n"
+    "its functions, its longest runs and its counts.\n";
 
 static const char *load_text(double load, char text[TIME_TEXT_LEN])
 {

@@ -14,10 +14,12 @@ struct matching {
     int dry_run, yes;
 };
 
-#define MATCHING_USAGE                                                         \
-    "  --matching        all tasks that fit, in the place of "                 \
-    "IDs:\n" FILTER_USAGE "  --dry-run         only count them\n"              \
-    "  --yes             do not ask; without it, stdin has to be a terminal\n"
+#define MATCHING_USAGE \
+    "  --matching        Change all tasks that fit these filters, instead\n" \
+    "                    of the IDs.\n" \
+    FILTER_USAGE \
+    "  --dry-run         Only count the tasks.\n" \
+    "  --yes             Do not ask. Without it, stdin must be a terminal.\n"
 
 /* Returns -1 to go on. Otherwise nobody can be asked, and it returns the exit
  * status. */

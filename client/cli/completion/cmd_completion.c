@@ -8,10 +8,12 @@
 #include <string.h>
 
 const char cmd_completion_usage[] =
-    "usage: stint completion bash|zsh|fish [options]\n\n"
-    "Prints a script for the shell that completes commands, options and what\n"
-    "is known of their values. An installation has them where the shells look\n"
-    "by themselves. By hand:\n\n"
+    "usage: stint completion bash|zsh|fish [options]\n"
+    "\n"
+    "Prints a script with which the shell completes commands, options and\n"
+    "their values. Installing Stint puts these scripts where the shells\n"
+    "find them. To set one up by hand:\n"
+    "\n"
     "  bash              source <(stint completion bash)\n"
     "  zsh               stint completion zsh >_stint, in a directory of\n"
     "                    $fpath, before compinit\n"

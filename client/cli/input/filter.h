@@ -16,24 +16,26 @@ const char *filter_empty(struct stint_search_options *o);
 bool filter_is_given(const struct stint_search_options *o);
 
 /* Their part of a command's usage. */
-#define FILTER_USAGE                                                           \
-    "  --status QUEUED|ASSIGNED|RUNNING|COMPLETED|FAILED|TIMEOUT|STOPPED|"     \
-    "EXPIRED\n"                                                                \
-    "                    in this state; more with commas (all)\n"              \
-    "  --group G         of this group (all)\n"                                \
-    "  --function F      of this function\n"                                   \
-    "  --id ID           of this id; or whose ids begin so\n"                  \
-    "  --task-name TEXT  has it in its label; case does not matter here and\n" \
-    "                    in the next ones\n"                                   \
-    "  --tag T           has this tag\n"                                       \
-    "  --batch B         of this batch\n"                                      \
-    "  --error TEXT      has it in the error of its last run\n"                \
-    "  --error-digest D  failed with this error of stint errors\n"             \
-    "  --text TEXT       has it in function, id, label, args, vars or error\n" \
-    "  --from T          due (what waits), begun (what runs) or ended then "   \
-    "or\n"                                                                     \
-    "                    later: a time as for queue-task\n"                    \
-    "  --until T         or earlier\n"                                         \
-    "  --scheduled       has a cronline, or repeats other than 1\n"
+#define FILTER_USAGE \
+    "  --status QUEUED|ASSIGNED|RUNNING|COMPLETED|FAILED|TIMEOUT|STOPPED|EXPIRED\n" \
+    "                    Only tasks with this status. Separate several with\n" \
+    "                    commas.\n" \
+    "  --group G         Only tasks of this group.\n" \
+    "  --function F      Only tasks of this function.\n" \
+    "  --id ID           Only the task with this id, or else those whose\n" \
+    "                    ids begin with it.\n" \
+    "  --task-name TEXT  Only tasks with this text in their label.\n" \
+    "  --tag T           Only tasks with this tag.\n" \
+    "  --batch B         Only members of this batch.\n" \
+    "  --error TEXT      Only tasks with this text in their last error.\n" \
+    "  --error-digest D  Only tasks with this digest in stint errors.\n" \
+    "  --text TEXT       Only tasks with this text in their function, id,\n" \
+    "                    label, args, vars or error. Like --task-name and\n" \
+    "                    --error, it ignores case.\n" \
+    "  --from T          Only tasks that are due, began to run or ended at\n" \
+    "                    this time or later. Write it as for queue-task.\n" \
+    "  --until T         Only those at this time or earlier.\n" \
+    "  --scheduled       Only tasks with a cronline, or repeats other than\n" \
+    "                    1.\n"
 
 #endif

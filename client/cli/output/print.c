@@ -84,12 +84,14 @@ int error_print(const struct stint_err *err)
 
 const char common_usage[] =
     "For every command:\n"
-    "  --url URL         Redis; else STINT_URL, else an embedded one\n"
-    "  --namespace NS    start of all keys (stint)\n"
-    "  --json            print JSON\n"
-    "  --color auto|always|never  in tables; auto: on a terminal, unless\n"
-    "                    NO_COLOR is set\n"
-    "  -h, --help        this text\n";
+    "  --url URL         The Redis to use. Default: $STINT_URL, or else the\n"
+    "                    embedded Redis.\n"
+    "  --namespace NS    The prefix of all keys in Redis. Default: stint.\n"
+    "  --json            Print JSON.\n"
+    "  --color auto|always|never\n"
+    "                    Colour the tables. auto means on a terminal,\n"
+    "                    unless NO_COLOR is set.\n"
+    "  -h, --help        Print this text.\n";
 
 void usage_print(const struct command *c, FILE *to)
 {

@@ -10,17 +10,19 @@
 #include "time/clock.h"
 
 const char cmd_top_usage[] =
-    "usage: stint top [options]\n\n"
-    "  --interval S      look at Redis every so many seconds (2)\n"
-    "  --once            print one frame as text, after two looks, and end\n\n"
-    "A screen of groups, workers, running and failed tasks, with what is "
-    "queued\n"
-    "and done a second. Keys: tab, arrows, j and k select a pane and a row;\n"
-    "s stops a running task, r queues a failed one again, p pauses or resumes "
-    "a\n"
-    "group, d disables or resumes a worker, each after a question; / shows "
-    "only\n"
-    "rows with a text; ? explains, q quits.\n";
+    "usage: stint top [options]\n"
+    "\n"
+    "Shows a live screen of groups, workers, running and failed tasks, and\n"
+    "how many tasks are queued and done each second.\n"
+    "\n"
+    "  --interval S      Refresh every S seconds. Default: 2.\n"
+    "  --once            Measure for one interval, print one frame as text,\n"
+    "                    and end.\n"
+    "\n"
+    "Tab, the arrows, j and k select a pane and a row. s stops a running\n"
+    "task, r requeues a failed one, p pauses or resumes a group, and d\n"
+    "disables or resumes a worker. Each of these asks first. / shows only\n"
+    "the rows with a text, ? explains the keys, and q quits.\n";
 
 /* Of the terminal; else COLUMNS, else 80. */
 static size_t columns_here(void)
