@@ -12,6 +12,8 @@ import {Driver} from './driver.mjs';
 import {Server, libraries} from './server.mjs';
 
 const page = readFileSync(new URL('../README.md', import.meta.url), 'utf8');
+const reference = readFileSync(
+    new URL('../../../docs/reference/node.md', import.meta.url), 'utf8');
 const types = readFileSync(new URL('../index.d.cts', import.meta.url), 'utf8');
 const [first, app, tasks, fetching, queueing, refusing] =
     [...page.matchAll(/```js\n(.*?)```/gs)].map((m) => m[1]);
@@ -101,7 +103,7 @@ test('the declarations name what there is', () => {
     assert.deepEqual(methods.sort(),
                      Object.getOwnPropertyNames(stint.Client.prototype).sort());
     for (const name of methods.filter((m) => m !== 'constructor'))
-        assert.ok(page.includes(name), `${name} is on the page`);
+        assert.ok(reference.includes(`Client.${name}\n`), `${name} is in the reference`);
     const options = [...body('TaskOptions').matchAll(/^    (\w+)\?:/gm)]
         .map((m) => m[1]);
     const {errors} = optionsRead(Object.fromEntries(
