@@ -81,8 +81,8 @@ static void on_info(const struct redisReply *reply, const struct stint_err *err,
     if (info_find(reply->str, "aof_enabled") != NULL &&
         info_count(reply->str, "aof_enabled") == 0) {
         log_warn(&sw->log, log_event("settings"), log_text("appendonly", "no"),
-                 log_text("text", "Redis keeps no append-only file: what it "
-                                  "is told is lost when it stops"));
+                 log_text("text", "Redis keeps no append-only file: it loses "
+                                  "tasks when it stops"));
         sw->has_warned = 1;
     }
 }
@@ -225,7 +225,7 @@ static void on_state(int connected, const struct stint_err *why, void *arg)
     if (connected && why != NULL) {
         log_warn(&sw->log, log_event("disconnect"),
                  log_text("error", why->text),
-                 log_text("text", "other parts of the cluster go on"));
+                 log_text("text", "the other shards go on"));
         waits_refresh(sw);
         return;
     }

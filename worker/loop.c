@@ -191,9 +191,9 @@ static int loop_verdict(const stint_worker *sw, struct stint_err *err)
                        "many for one worker: give it fewer groups",
                        SERVED_MAX);
     if (sw->w.stop.is_spent)
-        return err_set(err, STINT_STATE,
-                       "all its threads are lost to "
-                       "functions that do not return");
+        return err_set(
+            err, STINT_STATE,
+            "all its threads are stuck in functions that do not return");
     return 0;
 }
 
@@ -222,7 +222,7 @@ static int events_make(stint_worker *sw, struct stint_err *err)
     if (sw->timer == NULL || sw->end == NULL || sw->stop == NULL)
         return err_set(err, STINT_NOMEM, "out of memory");
     if (event_add(sw->stop, NULL) < 0) /* it would not hear SIGTERM */
-        return err_errno(err, "cannot wait for the word to stop");
+        return err_errno(err, "cannot watch for the request to stop");
     return 0;
 }
 

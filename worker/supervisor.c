@@ -345,7 +345,9 @@ static int hello_line(const struct life *l, char what, int n, char *text,
 static void life_describe(const struct life *l, char text[static 80])
 {
     if (l->status == -1) {
-        snprintf(text, 80, "how is not known: somebody else reaped it");
+        snprintf(
+            text, 80,
+            "the cause is unknown, because other code has reaped the process");
     } else if (WIFEXITED(l->status)) {
         snprintf(text, 80, "exit status %d", WEXITSTATUS(l->status));
     } else {

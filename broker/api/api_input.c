@@ -48,7 +48,7 @@ static void query_look(struct http_call *c, const char *names, json_t *errors)
     const char *name;
     for (size_t i = 0; (name = call_query_name(c, i)); i++)
         if (!words_have(names, name))
-            wrong_add(errors, name, "is not a parameter of this");
+            wrong_add(errors, name, "is not a parameter of this route");
 }
 
 bool query_allows(struct http_call *c, const char *names)
@@ -65,7 +65,7 @@ bool body_allows(struct http_call *c, const char *query, const char *body)
     query_look(c, query, errors);
     json_object_foreach (call_body(c), name, v) {
         if (!words_have(body, name))
-            wrong_add(errors, name, "is not a field of this");
+            wrong_add(errors, name, "is not a field of this request");
     }
     return errors_answer(c, "unknown fields", errors);
 }

@@ -190,7 +190,7 @@ static bool name_add(struct http_call *c, json_t *o, const char *name,
     if (!member_text(c, o, name, &given))
         return false;
     if (given && value && strcmp(given, value))
-        return input_refuse(c, name, "is another one in the URL");
+        return input_refuse(c, name, "differs from the one in the URL");
     if (value)
         json_put(o, name, json_of_text(value));
     return true;

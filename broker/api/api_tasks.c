@@ -62,7 +62,7 @@ int api_task_wait(stint *s, struct http_call *c, struct stint_err *err)
     if (rc && err->code == STINT_NOT_FOUND) {
         *err = (struct stint_err){0};
         before->status = "GONE";
-        before->reason = "it was deleted while it was waited for";
+        before->reason = "the task was deleted during the wait";
         before->worker = "";
         call_json(c, 200, api_status(c, before, flags));
         rc = 0;

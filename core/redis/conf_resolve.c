@@ -44,9 +44,8 @@ static int access_refuse(struct stint_err *err)
 
     if (!getenv("STINT_WORKER"))
         return err_set(err, STINT_AUTH,
-                       "this program runs inside of a task, "
-                       "whose environment was taken from it: STINT_URL is "
-                       "missing");
+                       "this program runs inside a task, but its environment "
+                       "was cleared: STINT_URL is missing");
     return err_set(err, STINT_AUTH,
                    "this run has no access to Redis: "
                    "\"may_queue\": true for %.60s in the worker's "

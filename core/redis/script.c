@@ -349,10 +349,10 @@ static int script_is_refused(const struct redisReply *reply,
         strtol(reply->str + sizeof(speaks) - 1, NULL, 10) <
             strtol(SCRIPT_PROTOCOL, NULL, 10))
         return 0;
-    err_set(err, STINT_PROTOCOL,
-            "a newer Stint is at work in this Redis, and "
-            "this one is too old for it (%.60s)",
-            reply->str + 9);
+    err_set(
+        err, STINT_PROTOCOL,
+        "a newer Stint uses this Redis, and this one is too old for it (%.60s)",
+        reply->str + 9);
     return 1;
 }
 

@@ -97,7 +97,7 @@ struct task_state {
     int64_t waits;
     /* The task's worker has been told to stop the run. */
     int stopping;
-    /* The hash `:run` holds output or progress of the run that is going on. */
+    /* The hash `:run` has output or progress of the run that is going on. */
     int live;
     /* How many copies the running broadcast has, one for each worker. */
     int64_t parts;

@@ -84,7 +84,7 @@ run c no "$STINT queue-task sh"
 contains "who may not is told what gives access" \
     '"may_queue": true for no in the worker' "$out"
 run d no "env -i $STINT queue-task sh"
-contains "also without an environment" "inside of a task" "$out"
+contains "also without an environment" "inside a task" "$out"
 [ ! -e "$STINT_HOME/redis" ] || fail "an embedded Redis was started"
 ok "no Redis is started inside of a run"
 

@@ -51,7 +51,7 @@ equal "in order, whatever else they name" "$(seq 40)" "$(cat "$tmp/order")"
 until_true 10 "it runs" has_status RUNNING held
 "$STINT" queue-task nap --args '[0]' --id behind --limit one/dead >/dev/null
 contains "why tells of the limit" \
-    "waits for limit one/dead: as many run as may. Task held keeps a slot, and is running." \
+    "waits for limit one/dead: the most tasks that it allows are running. Task held keeps a slot, and is running." \
     "$("$STINT" why behind)"
 case $(field worker held) in
 w1*) kill_hard "$w1" ;;

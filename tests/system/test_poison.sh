@@ -56,7 +56,7 @@ equal "no worker is left" 0 "$("$STINT" workers | grep -c ACTIVE)"
 supervise
 "$STINT" queue-task --file "$tmp/tasks" >"$tmp/ids"
 timeout 150 "$STINT" wait - <"$tmp/ids" 2>"$tmp/others"
-contains "one of 601" "1 of 601 ended otherwise" "$(cat "$tmp/others")"
+contains "one of 601" "1 of 601 tasks are not COMPLETED" "$(cat "$tmp/others")"
 equal "it is that one" FAILED "$(field status among)"
 kill -TERM "$supervisor"
 wait "$supervisor"
@@ -73,7 +73,7 @@ keeper=$!
 pids+=("$keeper")
 "$STINT" queue-task --file "$tmp/again" >"$tmp/ids"
 timeout 150 "$STINT" wait - <"$tmp/ids" 2>"$tmp/others"
-contains "one of 601 again" "1 of 601 ended otherwise" "$(cat "$tmp/others")"
+contains "one of 601 again" "1 of 601 tasks are not COMPLETED" "$(cat "$tmp/others")"
 equal "it is that one again" FAILED "$(field status alone)"
 contains "after three" "lost 3 times" "$("$STINT" task-status alone)"
 exits "the last one ends" 0 "$STINT" terminate --worker w2

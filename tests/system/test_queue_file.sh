@@ -108,5 +108,5 @@ equal "of five there are three" "5 3" \
 "$STINT" stop-task e1 >/dev/null
 printf '\xef\xbb\xbfe1 \r\n' | "$STINT" wait - >"$tmp/out" 2>"$tmp/errout"
 equal "ids as people save them" 1 "${PIPESTATUS[1]}"
-contains "are found" "1 of 1 ended otherwise" "$(cat "$tmp/errout")"
+contains "are found" "1 of 1 tasks are not COMPLETED" "$(cat "$tmp/errout")"
 passed

@@ -147,7 +147,7 @@ next_port=$((next_port + 1))
 
 serve mutual good --tls-auth-clients yes
 mutual="rediss://localhost:$port?$ca"
-refused "no certificate where one is wanted" "wants a certificate of ours" \
+refused "no certificate where one is wanted" "wants a client certificate" \
     "$mutual"
 exits "the right one" 0 \
     "$STINT" stats --url "$mutual&tls_cert=$tmp/client.crt&tls_key=$tmp/client.key"

@@ -91,7 +91,7 @@ why "next" "It is due and the next in line." q2
 exits "as JSON" 0 "$STINT" why q5 --json
 equal "so many" 3 "$(json_field ahead <<<"$out")"
 until_true 3 "the slots are taken" \
-    says "The only slot of its worker is taken." q5
+    says "Its only worker is busy." q5
 "$STINT" stop-task running >/dev/null || fail "stop-task"
 why "stopping" "It is being stopped." running
 "$STINT" disable --all >/dev/null || fail "disable"

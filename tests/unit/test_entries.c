@@ -150,10 +150,10 @@ TEST(what_is_wrong_in_csv_has_a_place)
          "1 !args.1000: must be args.0 to args.999\n"
          "1 !vars.: must be vars.NAME\n1 !size: unknown option\n"},
         {"function,args,args.0,id,vars.a,vars.a,id,vars\n",
-         "1 !args.0: an earlier column says that, too\n"
-         "1 !vars.a: an earlier column says that, too\n"
-         "1 !id: an earlier column says that, too\n"
-         "1 !vars: an earlier column says that, too\n"},
+         "1 !args.0: an earlier column sets the same option\n"
+         "1 !vars.a: an earlier column sets the same option\n"
+         "1 !id: an earlier column sets the same option\n"
+         "1 !vars: an earlier column sets the same option\n"},
         {HEAD "f,\"a\"b\nf,a,b,,c\nf,\"b\n",
          "2 !column 2: has text behind its closing quote\n"
          "3 !column 5: has no name in the first row\n"

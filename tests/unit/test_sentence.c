@@ -14,7 +14,7 @@ TEST(test_formats)
                     "present rate."},
         {"keeps_signals", "It keeps 2 signals for later waits."},
         {"waits_for_limit",
-         "It is due, and waits for limit api: as many have started as may."},
+         "It is due, and waits for limit api: its rate is used up."},
         {"of_tomorrow",
          "A newer version of Stint can explain the reason of_tomorrow."}};
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {

@@ -184,7 +184,7 @@ static int matching_read(const struct command *c, struct plan *p,
                          const struct words *ids)
 {
     if (ids->n)
-        return usage_fail(c, "--matching takes the place of IDs");
+        return usage_fail(c, "give either IDs or --matching, not both");
     p->m.act.dependents = p->dependents;
     if (p->group)
         p->m.filter.group = p->group;
@@ -193,7 +193,7 @@ static int matching_read(const struct command *c, struct plan *p,
         return usage_fail(c, "--%s has no value, and would match every task",
                           empty);
     if (!filter_is_given(&p->m.filter))
-        return usage_fail(c, "--matching needs one of its options, at least");
+        return usage_fail(c, "--matching needs at least one filter");
     return matching_check(c, &p->m);
 }
 
@@ -204,7 +204,7 @@ static int ids_check(const struct command *c, struct plan *p,
         p->group = p->m.filter.group;
     p->m.filter.group = NULL;
     if (filter_is_given(&p->m.filter) || p->m.dry_run || p->m.yes)
-        return usage_fail(c, "to choose tasks by options takes --matching");
+        return usage_fail(c, "add --matching to choose tasks by filters");
     return ids->n ? -1 : usage_fail(c, "%s needs an ID", c->name);
 }
 

@@ -104,7 +104,7 @@ static int next_check(const struct command *c, struct cron_next *next,
                           "in quotes",
                           words->at[2]);
     if (next->count < 1 || next->count > COUNT_MAX)
-        return usage_fail(c, "--count: from 1 to %d is wanted, not %" PRId64,
+        return usage_fail(c, "--count: must be from 1 to %d, not %" PRId64,
                           COUNT_MAX, next->count);
     next->o.expression = words->at[1];
     return -1;

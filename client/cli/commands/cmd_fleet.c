@@ -7,28 +7,27 @@
 #define FLEET_USAGE(verb)                                                      \
     "usage: stint " verb " WORKER|--group G|--all [options]\n\n"               \
     "  --worker WORKER   Choose the worker with this name, as stint workers\n" \
-    "                    shows it. You may leave out what follows its last\n" \
-    "                    dot.\n" \
-    "  --group G         Choose the workers that serve this group.\n" \
-    "  --limit N         Choose at most N of them, or all with 0. Default:\n" \
-    "                    0.\n" \
-    "  --all             Choose every worker.\n" \
+    "                    shows it. You may leave out what follows its last\n"  \
+    "                    dot.\n"                                               \
+    "  --group G         Choose the workers that serve this group.\n"          \
+    "  --limit N         Choose at most N of them, or all with 0. Default:\n"  \
+    "                    0.\n"                                                 \
+    "  --all             Choose every worker.\n"                               \
     "\n"
 
 const char cmd_disable_usage[] =
-    FLEET_USAGE("disable")
-    "The worker lets its runs finish, and takes no new tasks until stint\n"
-    "resume.\n";
+    FLEET_USAGE("disable") "The worker lets its runs finish, and takes no new "
+                           "tasks until stint\n"
+                           "resume.\n";
 const char cmd_resume_usage[] =
-    FLEET_USAGE("resume")
-    "A disabled worker takes tasks again.\n";
+    FLEET_USAGE("resume") "A disabled worker takes tasks again.\n";
 const char cmd_terminate_usage[] =
-    FLEET_USAGE("terminate")
-    "The worker takes no new tasks, lets its runs finish, and ends.\n";
+    FLEET_USAGE("terminate") "The worker takes no new tasks, lets its runs "
+                             "finish, and ends.\n";
 const char cmd_kill_usage[] =
-    FLEET_USAGE("kill")
-    "The worker kills its runs, gives their tasks back to the queue, and\n"
-    "ends.\n";
+    FLEET_USAGE("kill") "The worker kills its runs, gives their tasks back to "
+                        "the queue, and\n"
+                        "ends.\n";
 
 static int worker_told(const struct stint_worker_status *w, void *arg)
 {
@@ -80,7 +79,7 @@ static int fleet_run(const struct command *c, int argc, char **argv)
     if (status < 0 && common.words.n == 1 && !o.worker)
         o.worker = common.words.at[0];
     else if (status < 0 && common.words.n)
-        status = usage_fail(c, "one worker, or a --group of them");
+        status = usage_fail(c, "name either one worker or a --group, not both");
     if (status < 0 && limit < 0)
         status = usage_fail(c, "--limit: must be 0 or more");
     if (status < 0 && !o.worker && !o.group && !limit && !all)

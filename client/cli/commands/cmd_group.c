@@ -207,7 +207,8 @@ static int group_show(const struct common *common,
                            stint_set_parts(s, g->group, (int)g->parts, &err))
             : 0;
     if (!rc && g->parts > 1)
-        message("order and priority of tasks hold within a part of the group");
+        message("order and priority of tasks apply only within a part of the "
+                "group");
     if (!rc && g->keep >= 0)
         rc = group_record(s, g->group, "events",
                           stint_keep_events(s, g->group, g->keep, &err));

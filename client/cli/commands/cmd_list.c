@@ -11,8 +11,7 @@ const char cmd_list_usage[] =
     "usage: stint list [options]\n"
     "\n"
     "Lists the tasks that fit all filters.\n"
-    "\n"
-    FILTER_USAGE
+    "\n" FILTER_USAGE
     "  --limit N         Print at most N tasks, or all with 0. Default:\n"
     "                    100.\n"
     "  --page            Print one page, which may be empty, and the cursor\n"

@@ -366,8 +366,9 @@ int cmd_queue_task_run(const struct command *c, int argc, char **argv)
     if (status < 0 && q.waits && (q.file || common.spool))
         status = usage_fail(c, "--wait goes with neither --file nor --spool");
     if (status < 0 && q.file && has_task_option(&q))
-        status =
-            usage_fail(c, "--file goes with no option of a task but --batch");
+        status = usage_fail(
+            c,
+            "with --file, the file has the options; only --batch may be added");
     if (status < 0 && q.file && q.task.batch && !batch_is_valid(q.task.batch))
         status = usage_fail(c, "--batch: must be 1 to 64 of A-Za-z0-9_.:-");
     if (status < 0 && common.spool_max < 0)

@@ -193,8 +193,8 @@ static int wait_end(const struct waited *w, bool json)
             len += (size_t)snprintf(names + len, sizeof names - len,
                                     "%s%.*s %s", named++ ? ", " : "",
                                     STINT_ID_LEN, w->ids->at[i], w->ends[i]);
-    message("%zu of %zu ended otherwise than COMPLETED: %s%s", w->other,
-            w->ids->n, names, named < w->other ? " …" : "");
+    message("%zu of %zu tasks are not COMPLETED: %s%s", w->other, w->ids->n,
+            names, named < w->other ? " …" : "");
     return EXIT_FAILED;
 }
 

@@ -18,8 +18,8 @@ struct going {
 int matching_check(const struct command *c, const struct matching *m)
 {
     if (!m->dry_run && !m->yes && !isatty(STDIN_FILENO))
-        return usage_fail(c, "stdin is no terminal, so nobody can be asked: "
-                             "say --yes, or --dry-run");
+        return usage_fail(c, "cannot ask, because stdin is not a terminal: "
+                             "pass --yes or --dry-run");
     return -1;
 }
 

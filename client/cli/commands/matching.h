@@ -14,11 +14,10 @@ struct matching {
     int dry_run, yes;
 };
 
-#define MATCHING_USAGE \
-    "  --matching        Change all tasks that fit these filters, instead\n" \
-    "                    of the IDs.\n" \
-    FILTER_USAGE \
-    "  --dry-run         Only count the tasks.\n" \
+#define MATCHING_USAGE                                                         \
+    "  --matching        Change all tasks that fit these filters, instead\n"   \
+    "                    of the IDs.\n" FILTER_USAGE                           \
+    "  --dry-run         Only count the tasks.\n"                              \
     "  --yes             Do not ask. Without it, stdin must be a terminal.\n"
 
 /* Returns -1 to go on. Otherwise nobody can be asked, and it returns the exit

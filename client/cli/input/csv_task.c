@@ -114,7 +114,7 @@ static void column_add(struct csv_head *h, const char *text,
     const char *why = column_read(col);
     for (size_t i = 0; !why && i + 1 < h->n; i++)
         if (*h->columns[i].name && columns_clash(&h->columns[i], col))
-            why = "an earlier column says that, too";
+            why = "an earlier column sets the same option";
     if (why)
         fault_add(errors, col->name, why);
 }

@@ -16,26 +16,27 @@ const char *filter_empty(struct stint_search_options *o);
 bool filter_is_given(const struct stint_search_options *o);
 
 /* Their part of a command's usage. */
-#define FILTER_USAGE \
-    "  --status QUEUED|ASSIGNED|RUNNING|COMPLETED|FAILED|TIMEOUT|STOPPED|EXPIRED\n" \
+#define FILTER_USAGE                                                           \
+    "  --status "                                                              \
+    "QUEUED|ASSIGNED|RUNNING|COMPLETED|FAILED|TIMEOUT|STOPPED|EXPIRED\n"       \
     "                    Only tasks with this status. Separate several with\n" \
-    "                    commas.\n" \
-    "  --group G         Only tasks of this group.\n" \
-    "  --function F      Only tasks of this function.\n" \
-    "  --id ID           Only the task with this id, or else those whose\n" \
-    "                    ids begin with it.\n" \
-    "  --task-name TEXT  Only tasks with this text in their label.\n" \
-    "  --tag T           Only tasks with this tag.\n" \
-    "  --batch B         Only members of this batch.\n" \
-    "  --error TEXT      Only tasks with this text in their last error.\n" \
-    "  --error-digest D  Only tasks with this digest in stint errors.\n" \
-    "  --text TEXT       Only tasks with this text in their function, id,\n" \
-    "                    label, args, vars or error. Like --task-name and\n" \
-    "                    --error, it ignores case.\n" \
-    "  --from T          Only tasks that are due, began to run or ended at\n" \
-    "                    this time or later. Write it as for queue-task.\n" \
-    "  --until T         Only those at this time or earlier.\n" \
-    "  --scheduled       Only tasks with a cronline, or repeats other than\n" \
+    "                    commas.\n"                                            \
+    "  --group G         Only tasks of this group.\n"                          \
+    "  --function F      Only tasks of this function.\n"                       \
+    "  --id ID           Only the task with this id, or else those whose\n"    \
+    "                    ids begin with it.\n"                                 \
+    "  --task-name TEXT  Only tasks with this text in their label.\n"          \
+    "  --tag T           Only tasks with this tag.\n"                          \
+    "  --batch B         Only members of this batch.\n"                        \
+    "  --error TEXT      Only tasks with this text in their last error.\n"     \
+    "  --error-digest D  Only tasks with this digest in stint errors.\n"       \
+    "  --text TEXT       Only tasks with this text in their function, id,\n"   \
+    "                    label, args, vars or error. Like --task-name and\n"   \
+    "                    --error, it ignores case.\n"                          \
+    "  --from T          Only tasks that are due, began to run or ended at\n"  \
+    "                    this time or later. Write it as for queue-task.\n"    \
+    "  --until T         Only those at this time or earlier.\n"                \
+    "  --scheduled       Only tasks with a cronline, or repeats other than\n"  \
     "                    1.\n"
 
 #endif

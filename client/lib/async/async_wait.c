@@ -83,6 +83,7 @@ void async_reload(struct stint_async *a)
         return;
     a->is_ready = 0;
     a->why = (struct stint_err){0};
-    err_set(&a->why, STINT_NOSCRIPT, "Redis is being given our functions");
+    err_set(&a->why, STINT_NOSCRIPT,
+            "Stint's functions are being loaded into Redis");
     async_load(a);
 }

@@ -113,7 +113,8 @@ static int edit_run(struct edit *e, const char *group, struct stint_err *err)
         if (rc != EDIT_STALE)
             return rc;
         if (client_pause(e->s, tries, until_ms))
-            return err_set(err, STINT_BUSY, "others keep changing the task");
+            return err_set(err, STINT_BUSY,
+                           "other clients keep changing the task");
     }
 }
 

@@ -31,8 +31,8 @@ static int look_clock(struct doctor *d, struct finding *f)
     double off_ms = (double)u.time_off_us / 1000;
     if (off_ms > CLOCK_OFF_MS || off_ms < -CLOCK_OFF_MS)
         finding_say(f, WARNING,
-                    "Redis's clock decides when tasks start: let "
-                    "both hosts keep time by NTP",
+                    "Redis's clock decides when tasks start: synchronize both "
+                    "hosts by NTP",
                     "Redis's clock is %+.1f s off this host's", off_ms / 1000);
     else
         finding_say(f, OK, NULL,
@@ -90,29 +90,31 @@ static int look_workers(struct doctor *d, struct finding *f)
         return -1;
     if (seen.active == 0)
         finding_say(f, WARNING,
-                    seen.other > 0 ? "stint resume, or start another"
+                    seen.other > 0 ? "run stint resume, or start another worker"
                                    : "start one: stint worker --config FILE",
                     "no worker takes tasks%s",
-                    seen.other > 0 ? ": those there are are disabled or leaving"
+                    seen.other > 0
+                        ? ": all live workers are disabled or leaving"
                     : seen.dead > 0 ? ": all have died"
                                     : "");
     else if (seen.troubled > 0)
         finding_say(f, WARNING,
                     "remove the cause; stint workers shows all troubles",
-                    "%s has trouble (%zu such): %s", seen.troubled_one,
+                    "%s has trouble (%zu in all): %s", seen.troubled_one,
                     seen.troubled, seen.trouble);
     else if (seen.dead > 0)
         finding_say(f, WARNING,
-                    "look for the reason in its log; what it had "
-                    "runs elsewhere, and it is forgotten an hour after",
-                    "%s has died (%zu such); %zu workers take tasks",
+                    "look for the reason in its log. Other workers run its "
+                    "tasks, and Stint forgets it after an hour",
+                    "%s has died (%zu in all); %zu workers take tasks",
                     seen.dead_one, seen.dead, seen.active);
     else if (seen.skewed > 0)
-        finding_say(f, WARNING,
-                    "let it keep time by NTP: nothing is decided "
-                    "by it, but its logs mislead",
-                    "the clock of %s's host is %+.1f s off Redis's (%zu such)",
-                    seen.skewed_one, (double)seen.skew_ms / 1000, seen.skewed);
+        finding_say(
+            f, WARNING,
+            "synchronize that host by NTP. Stint does not rely on its clock, "
+            "but its logs show wrong times",
+            "the clock of %s's host is %+.1f s off Redis's (%zu in all)",
+            seen.skewed_one, (double)seen.skew_ms / 1000, seen.skewed);
     else if (seen.versions > 1)
         finding_say(f, OK, "finish the upgrade",
                     "%zu workers take tasks, of "

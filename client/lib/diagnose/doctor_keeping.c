@@ -209,13 +209,13 @@ int look_disk_state(struct doctor *d, struct finding *f)
     char rewritten[16];
     info_text(d->info, "aof_last_rewrite_time_sec", rewritten,
               sizeof(rewritten));
-    finding_say(f, OK,
-                strcmp(rewritten, "-1") == 0 &&
-                        info_count(d->info, "aof_enabled") > 0
-                    ? "its log was not rewritten since it started: if it did "
-                      "not stop cleanly before, run BGREWRITEAOF once"
-                    : NULL,
-                "the last writes to disk went well");
+    finding_say(
+        f, OK,
+        strcmp(rewritten, "-1") == 0 && info_count(d->info, "aof_enabled") > 0
+            ? "the append-only file has not been rewritten since Redis "
+              "started. If Redis crashed before that, run BGREWRITEAOF once"
+            : NULL,
+        "the last writes to disk went well");
     return 0;
 }
 

@@ -54,8 +54,8 @@ static int look_memory(struct doctor *d, struct finding *f)
         return 0;
     if (max > 0 && used > max)
         finding_say(f, FAULT,
-                    "raise maxmemory, or let workers drain: they "
-                    "can; queueing is refused (OOM)",
+                    "raise maxmemory, or wait for the workers, which go on. "
+                    "Until then, queueing is refused (OOM)",
                     "%.1f MiB used, above maxmemory %.1f MiB", used / MIB,
                     max / MIB);
     else if (max > 0 && used > 0.9 * max)
@@ -94,9 +94,9 @@ static int look_clients(struct doctor *d, struct finding *f)
                     (long long)max);
     else
         finding_say(f, OK,
-                    refused > 0 ? "raise maxclients, if that was not "
-                                  "long ago"
-                                : NULL,
+                    refused > 0
+                        ? "raise maxclients, if Redis has refused them recently"
+                        : NULL,
                     "%lld connections of maxclients %lld, %lld refused since "
                     "its start",
                     (long long)n, (long long)max, (long long)refused);
@@ -114,8 +114,8 @@ static const struct limit_row limit_rows[] = {
      "CONFIG SET timeout 0: idle workers are cut off, and "
      "come back each time"},
     {"tcp-keepalive", 1, 60,
-     "CONFIG SET tcp-keepalive 60: who is gone holds "
-     "its connection for long"},
+     "CONFIG SET tcp-keepalive 60: Redis keeps the connections of dead clients "
+     "open for a long time"},
     {"busy-reply-threshold", 1000, 60000,
      "CONFIG SET busy-reply-threshold "
      "5000"},

@@ -84,12 +84,12 @@ int look_version(struct doctor *d, struct finding *f)
         finding_say(f, STINT_FINDING_UNKNOWN,
                     "this line has security fixes "
                     "from distributions only: keep the package up to date",
-                    "%s %s may have holes", name, text);
+                    "%s %s may have security holes", name, text);
     else if (state == RELEASE_UNKNOWN)
         finding_say(f, STINT_FINDING_UNKNOWN,
-                    "this Stint is older: look for "
-                    "security fixes in the release notes of the server",
-                    "%s %s may have holes", name, text);
+                    "the server is newer than this Stint: look for security "
+                    "fixes in its release notes",
+                    "%s %s may have security holes", name, text);
     else
         finding_say(f, STINT_FINDING_OK, NULL, "%s %s", name, text);
     return 0;

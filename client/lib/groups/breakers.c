@@ -88,7 +88,8 @@ int stint_breakers(stint *s, const char *group, int64_t *failures,
     if (s == NULL || fn == NULL)
         return err_null(err, "s, fn");
     if (group == NULL || !task_group_is_valid(group, strlen(group)))
-        return err_set(err, STINT_INVALID, "there is no such group name");
+        return err_set(err, STINT_INVALID,
+                       "that is not a valid name of a group");
     do {
         group_name part;
         part_name(part, group, n);

@@ -207,12 +207,13 @@ static int forget_news(struct stint *s, const char *group,
     free(groups);
     group_deliver(s, group);
     int is = group_is_telling(s, group, 0, err);
-    return is <= 0 ? is
-                   : err_set(err, STINT_STATE,
-                             "group %.60s has still to tell others how tasks "
-                             "that they depend on ended: try again when a "
-                             "worker or the broker has done so",
-                             group);
+    return is <= 0
+               ? is
+               : err_set(
+                     err, STINT_STATE,
+                     "group %.60s has yet to tell children how their parents "
+                     "ended: try again when a worker or the broker has done so",
+                     group);
 }
 
 int stint_forget_group(stint *s, const char *group, uint64_t *n,
@@ -224,7 +225,8 @@ int stint_forget_group(stint *s, const char *group, uint64_t *n,
     struct forgotten f = {0};
     uint64_t total = 0;
     if (group == NULL || !task_group_is_valid(group, strlen(group)))
-        return err_set(err, STINT_INVALID, "there is no such group name");
+        return err_set(err, STINT_INVALID,
+                       "that is not a valid name of a group");
     if (parts_refresh(s, group, err) < 0 || forget_news(s, group, err) ||
         stint_stats(s, group, forget_see, &f, err) ||
         forget_parts(s, group, parts_of(s, group), 0, f.retained, &total, err))

@@ -14,7 +14,8 @@ static int limit_check(const char *group, const char *limit,
                        struct stint_err *err)
 {
     if (group == NULL || !task_group_is_valid(group, strlen(group)))
-        return err_set(err, STINT_INVALID, "there is no such group name");
+        return err_set(err, STINT_INVALID,
+                       "that is not a valid name of a group");
     if (limit != NULL && !task_limit_is_valid(limit, strlen(limit)))
         return err_set(err, STINT_INVALID,
                        "a limit is NAME or NAME/KEY of A-Za-z0-9_.-");

@@ -120,7 +120,8 @@ static int group_check(struct stint *s, const char *group,
                        struct stint_err *err)
 {
     if (group == NULL || !task_group_is_valid(group, strlen(group)))
-        return err_set(err, STINT_INVALID, "there is no such group name");
+        return err_set(err, STINT_INVALID,
+                       "that is not a valid name of a group");
     return parts_refresh(s, group, err) < 0 ? -1 : 0;
 }
 
@@ -196,7 +197,8 @@ int stint_close_breaker(stint *s, const char *group, const char *function,
     if (s == NULL || function == NULL)
         return err_null(err, "s, function");
     if (!task_name_is_valid(function, strlen(function)))
-        return err_set(err, STINT_INVALID, "there is no such function name");
+        return err_set(err, STINT_INVALID,
+                       "that is not a valid name of a function");
     struct args a;
     args_init(&a);
     args_add_str(&a, function);

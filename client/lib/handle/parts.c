@@ -236,8 +236,8 @@ group_name *client_groups(struct stint *s, size_t *n, struct stint_err *err)
     free(g.names);
     if (store_is_cluster(s->store) &&
         (err->code == STINT_UNREACHABLE || err->code == STINT_UNKNOWN))
-        err_wrap(err, "the part of the cluster with the list of groups is "
-                      "missing (name a group)");
+        err_wrap(err,
+                 "the shard with the list of groups is missing (name a group)");
     return NULL;
 }
 

@@ -320,9 +320,10 @@ static int search_groups(struct search *q, group_name *groups, size_t n,
     struct missing m;
     if (q->o.cursor != NULL && *q->o.cursor != '\0' &&
         cursor_read(q->o.cursor, at.group, &at.part, at.rest))
-        return err_set(err, STINT_INVALID, "cursor: it is none of ours");
+        return err_set(err, STINT_INVALID,
+                       "cursor: is not a cursor that a search has returned");
     if (q->o.group != NULL && *at.group && strcmp(q->o.group, at.group) != 0)
-        return err_set(err, STINT_INVALID, "cursor: it is of another group");
+        return err_set(err, STINT_INVALID, "cursor: belongs to another group");
     if (*q->f.id && !*at.group && !q->is_prefix) {
         int found = search_id(q, groups, n, err);
         q->is_exact |= strlen(q->f.id) == ID_MADE_LEN;

@@ -54,7 +54,7 @@ static int owner_check(int fd, int is_dir, const char *path,
                        "spool %.100s: belongs to another user", path);
     if ((st.st_mode & 077) != 0)
         return err_set(err, STINT_INVALID,
-                       "spool %.100s: others may come in (chmod %s)", path,
+                       "spool %.100s: other users have access (chmod %s)", path,
                        is_dir ? "700" : "600");
     return 0;
 }

@@ -203,7 +203,7 @@ const char *tls_reason(const struct tls *t, const char *otherwise)
     if (text_has(text, "unexpected eof"))
         text = NULL;
     if (!t->is_heard && t->trust.is_asked)
-        return "it wants a certificate of ours (tls_cert, tls_key)";
+        return "it wants a client certificate (tls_cert, tls_key)";
     if (!t->is_heard && t->is_shaken && SSL_get_certificate(t->ssl) != NULL &&
         text == NULL)
         return "it closed the connection: our TLS certificate was refused?";
