@@ -106,8 +106,8 @@ function assignment.take(a, id, task, r, score, tally, is_copy)
     local status = (is_copy or a.taken < a.n_run) and 'RUNNING' or 'ASSIGNED'
     local record = r and next_record(a, status, id, r, tally)
         or first_record(a, status, score, tally)
-    local event = a.w.told ~= false
-        and events.told(a.w, status, a.worker, r and r.fence or a.fence, tally.fn)
+    local event = a.w.event_lines ~= false
+        and events.id_list(a.w, status, a.worker, r and r.fence or a.fence, tally.fn)
     if event then
         event[#event + 1] = id
     end

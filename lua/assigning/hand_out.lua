@@ -129,7 +129,7 @@ end
 local function take_copies(a)
     local w, base = a.w, a.base
     local most = math.min(a.n_copies, bounds.COPIES_STEP)
-    for _, id in ipairs(broadcasts.due_parts(w, a.worker, a.now, most)) do
+    for _, id in ipairs(broadcasts.due_copies(w, a.worker, a.now, most)) do
         local r, task = reads.look_up(base, id)
         -- The copies of a large broadcast have only a stub as their own payload.
         task = r and r.copy_of and redis.call('HGET', base .. keys.TASK, r.copy_of) or task

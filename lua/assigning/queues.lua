@@ -30,7 +30,7 @@ function queues.survey(a)
     end
     a.is_plain = n == (a.has_large and 1 or 0) + (a.has_settings and 1 or 0)
     if not a.has_settings then
-        a.w.told = false -- Events are off then, and features/events.lua need not ask.
+        a.w.event_lines = false -- Events are off then, and features/events.lua need not ask.
     end
 end
 
@@ -78,7 +78,7 @@ function queues.put_in_order(a)
     if a.known['!zone'] then
         leave_zoned_levels(a, levels)
     end
-    a.breakers = a.has_settings and breaker.begin(a.w, a.now, levels, a.known)
+    a.breakers = a.has_settings and breaker.read_for_assign(a.w, a.now, levels, a.known)
     if not a.has_suspect and a.n_run > 0 then
         order[1] = {key = a.base .. keys.SUSPECTS, has_suspects = true}
     end

@@ -143,7 +143,7 @@ end
 -- tasks behind it in the same way.
 function alike.report(c, from, result, fence)
     return end_tasks(c, from, from + 1, result, c.states[#c.states],
-                     events.told(c.w, 'COMPLETED', c.worker, fence))
+                     events.id_list(c.w, 'COMPLETED', c.worker, fence))
 end
 
 -- For report: if the running task `from` has no rules, this ends it and the tasks like it,
@@ -156,7 +156,7 @@ function alike.report_plain(c, from, result)
     -- The text is "RUNNING ... START 0". START has 13 digits until the year 2286.
     measures.tally(result, sub(text, -15, -3), c.now)
     local record = result.status .. sub(text, 8, -2) .. c.now_text .. COUNTED[result.status]
-    local event = events.told(c.w, result.status, c.worker, string.match(c.ticket, '^%d+'),
+    local event = events.id_list(c.w, result.status, c.worker, string.match(c.ticket, '^%d+'),
                               result.fn ~= measures.OTHER and result.fn or nil)
     return end_tasks(c, from, from, result, record, event)
 end

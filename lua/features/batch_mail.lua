@@ -17,7 +17,7 @@ local RECEIVERS = {
 
 -- Delivers about MAIL_STEP messages, including those that the receivers send, and moves the
 -- rest to :messages. The flush calls this after the verb's own writes.
-function batch_mail.settle(w, now)
+function batch_mail.deliver(w, now)
     local work, room, i = w.batches, batches.MAIL_STEP, 1
     batches.save(w, now)
     w.ended, w.parts = {}, {}

@@ -185,7 +185,7 @@ end
 -- ---- Messages ---------------------------------------------------------------------
 
 -- Sends a message about the batch `name` to the part `to`. A few messages to the call's own
--- part are kept for batch_mail.settle. All others go to dependencies.post, with @NAME as the
+-- part are kept for batch_mail.deliver. All others go to dependencies.post, with @NAME as the
 -- id. `from` is the sender, by default this part.
 function batches.send(w, now, kind, to, name, word, from)
     local work = work_of(w)

@@ -6,7 +6,8 @@
 --            trial succeeds, the breaker begins to close
 --   closing  More and more tasks run. The breaker is deleted when it holds no task any more
 --
--- An error that its function calls final says nothing about a service, and does not count.
+-- A function can mark an error as final, so that its task is not retried. Such an error says
+-- nothing about a service, and does not count.
 --
 -- Keys:
 --   :settings  `breaker` failures within `window` ms open a breaker
@@ -15,8 +16,8 @@
 --
 -- Fields of a record:
 --   parked         HELD while a breaker holds the task
---   trial          the breaker has let the task run. The value is the breaker's `since`. So
---                  report needs to read the breakers only for failures and for such tasks
+--   trial          the task was let run by the breaker, whose `since` is the value. After a
+--                  success, report reads the breakers only if the task has this field
 --   free_failures  how often the task has failed while the breaker was open
 --
 -- The rule that must not break: nothing waits for the end of a trial. A trial may be lost
@@ -240,9 +241,10 @@ end
 
 -- Tells the breaker how a run has ended. report calls this for each trial, and for each
 -- failure in a group with breakers. `result` is the worker's result, as report has parsed
--- it. Returns true if the failure costs no attempt. This function has then queued the task
--- again.
-function breaker.hear(w, id, r, result, now, outcome)
+-- it.
+--
+-- If the failure costs no attempt, this queues the task again and returns true.
+function breaker.note_run(w, id, r, result, now, outcome)
     local all, trial = breakers_of(w, now), r.trial
     local b = all[result.fn]
     r.trial = nil
@@ -356,7 +358,7 @@ end
 --
 -- Returns the table of read_breakers, which also maps the key of each set to its breaker.
 -- Returns nil if the group has no breakers.
-function breaker.begin(w, now, levels, known)
+function breaker.read_for_assign(w, now, levels, known)
     local all = breaker.read_breakers(w.base, now, levels)
     for _, fn in ipairs(all) do
         local b = all[fn]
@@ -408,7 +410,7 @@ function breaker.admit(w, b, id, r, task, turn)
 end
 
 -- Writes the breakers whose room admit() has used.
-function breaker.note(w, all, now)
+function breaker.save_changes(w, all, now)
     for _, fn in ipairs(all) do
         local b = all[fn]
         if b and b.is_changed then

@@ -1,8 +1,8 @@
 -- A broadcast is a task that runs once on every live worker of its group. When it is due, it
 -- *fires*: it becomes RUNNING, and each worker gets a *copy*, with the id ID@NUMBER. A copy
 -- is an ordinary task, except that only its own worker can take it. When a copy ends, it is
--- erased, and becomes a run in the history of the broadcast. The last copy decides how the
--- broadcast goes on.
+-- erased, and becomes a run in the history of the broadcast. When its last copy has ended,
+-- the broadcast ends too, or is queued for its next run.
 --
 -- Keys:
 --   :broadcast    the QUEUED broadcasts
@@ -31,7 +31,7 @@ local match = string.match
 
 local COPIES_STEP = 150     -- how many copies a call makes, unless one broadcast needs more
 local COPIES_BYTES = 524288 -- how many bytes the payloads of a broadcast's copies may have
-local ZONE_PAUSE = 60000    -- ms until a broadcast fires again whose time zone no worker had
+local ZONE_PAUSE = 60000    -- ms until the next try, if no worker had the task's time zone
 
 local broadcasts = {}
 
@@ -96,8 +96,8 @@ local function judge_broadcast(r, now)
         return nil, now + ZONE_PAUSE -- This costs no attempt.
     end
     local status, outcome = sum_up(r)
-    -- Failed copies have had their own retries, so the broadcast is not retried for them. It is
-    -- retried if no worker knew its function. With renew_at, it was declared anew meanwhile.
+    -- Failed copies have had their own retries, so a broadcast is not retried for them. It is
+    -- judged like any task if no worker knew its function, or if it was changed during the run.
     if status == 'COMPLETED' or status == 'FAILED' and (r.copies_run == '0' or r.renew_at) then
         local ended, due = series.judge(r, status, now, r.next_match and tonumber(r.next_match))
         return ended, due, outcome
@@ -118,7 +118,7 @@ end
 
 -- Adds the copies that have ended in this call, as gather() has counted them in `ended`, to
 -- the record of their broadcast. After its last copy, the broadcast ends or is queued again.
-function broadcasts.parts_ended(w, id, ended, now)
+function broadcasts.copies_ended(w, id, ended, now)
     local r = reads.look_up(w.base, id)
     if not r or r.status ~= 'RUNNING' or not r.broadcast then
         return
@@ -201,7 +201,7 @@ local function make_copies(w, id, r, task, workers, now)
         tasks[#tasks + 1] = task
         put(w, 'ZADD', base .. keys.CAST_OF .. worker, num(now), name)
         writer.signal(w, worker)
-        local event = w.told ~= false and events.told(w, 'QUEUED', worker, '0', fn)
+        local event = w.event_lines ~= false and events.id_list(w, 'QUEUED', worker, '0', fn)
         if event then
             event[#event + 1] = name
         end
@@ -254,7 +254,7 @@ end
 -- This also corrects for a clock that was set back. Only a retry can rightly be due later.
 -- So a copy that has never run is due now, whatever its score says. And if a copy's last try
 -- seems to end in the future, its retry delay counts from now.
-function broadcasts.due_parts(w, worker, now, n)
+function broadcasts.due_copies(w, worker, now, n)
     local key = w.base .. keys.CAST_OF .. worker
     local ids = redis.call('ZRANGEBYSCORE', key, '-inf', '(' .. num(now + 1),
                            'LIMIT', '0', num(n))

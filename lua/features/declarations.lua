@@ -16,7 +16,7 @@ local declarations = {}
 
 -- Returns true if the declaration leaves the task's start_time as it is. For a task that has
 -- no declared start, "+0" equals any start_time that has passed.
-function declarations.has_start(r, new, now)
+function declarations.has_same_start(r, new, now)
     if r.declared_start then
         return r.declared_start == new.declared_start
     end
@@ -70,7 +70,7 @@ function declarations.replace(base, id, task, new, now, now_us)
         return {num(now_us), '0', 'STATE', field, why}
     end
     r.start_time = r.start_time or num(r.next)
-    new.is_restarted = not declarations.has_start(r, new, now)
+    new.is_restarted = not declarations.has_same_start(r, new, now)
     if new.declared_stop and new.declared_stop == r.declared_stop then
         new.stop_time = r.stop_time
     end

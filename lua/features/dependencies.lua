@@ -10,18 +10,19 @@
 --   :parents:ID    the refs of the parents for which the task still waits
 --   :children:ID   the refs of its children. The score is 1 if the child has been told of the
 --                  end, and otherwise 0 or less: see untold()
---   :endings       the ended tasks that have more children to tell than one call can
+--   :endings       the ended tasks whose children have not all been told yet
 --   :ending:ENTRY  the children of a life that is over: see end_life()
 --   :messages      the messages to other groups and parts: see post()
 --
 -- Fields of a record: has_children in a parent, and open_parents, waiting_since and
 -- has_many_parents in a child.
 --
--- The rule that must not break: news about one *life* of a task never affects another life.
--- A new life begins when a task is requeued, or when its id is deleted and queued again, and
--- news may be under way then. So all news for a child carries the child's *mark*, which is
--- its waiting_since. And a child hears how that life of its parent ended for which it
--- waited, whatever the parent has done since.
+-- A task begins a new *life* when it is requeued, or when its id is deleted and queued again.
+-- Messages about the old life may still be under way then.
+--
+-- The rule that must not break: news about one life never affects another. So all news for a
+-- child carries the child's *mark*, which is its waiting_since. And when a parent begins a new
+-- life, its children still hear how the old one ended.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local reads = require 'base.reads'
@@ -66,8 +67,8 @@ function dependencies.describe_end(ref, status)
     return dependencies.shown(ref) .. ', which ended ' .. status
 end
 
--- Sends a message to the task with the ref `to`. It waits in :messages as "KIND GROUP ID
--- FROM WORD". verbs/duties/deliver.lua lists the kinds and their words.
+-- Sends a message to the task with the ref `to`. verbs/duties/deliver.lua lists the kinds and
+-- their words. The message waits in :messages as "KIND GROUP ID FROM WORD".
 function dependencies.post(w, now, kind, to, from, word)
     local group, id = string.match(to, '^([^/]+)/(.+)$')
     put(w, 'ZADD', w.base .. keys.MESSAGES, num(now), kind .. ' ' .. group .. ' '
@@ -173,7 +174,7 @@ function dependencies.parent_ended(w, id, from, word, now, cache)
     end
     put(w, 'ZREM', old_set, id)
     -- Only the event needs the payload, so it is not read if events are off.
-    local task = w.told ~= false and reads.small_task(w.base, id)
+    local task = w.event_lines ~= false and reads.small_task(w.base, id)
     -- Tasks that were queued in the same ms keep their order.
     local turn = math.floor(since_us / 1000) == r.next and since_us % 1000
         or turns.turn_in(old_set, id)

@@ -1,11 +1,10 @@
 -- Writes events, which tell readers what has happened to the tasks of a group. They go to
 -- the capped stream :events, if the group has switched them on.
 --
--- An entry of the stream says what one call has done to at most EVENT_TASKS tasks. Its
--- fields are `verb`, `n`, the number of tasks, and `tasks`. The last has a line for each row
--- of tasks to which the same has happened:
---
---      STATUS WORKER FENCE FUNCTION ID ID...
+-- An entry of the stream says what one call has done to at most EVENT_TASKS tasks:
+--   verb   the name of the verb
+--   n      how many tasks the entry names
+--   tasks  lines of the form "STATUS WORKER FENCE FUNCTION ID ID..."
 --
 -- WORKER is the worker that has the task or has just had it, or "-". FUNCTION is "*" if the
 -- script had not read the payload. A reader then looks the function up.
@@ -47,21 +46,22 @@ end
 -- Returns the list for one line of an event, to which the caller appends the ids of tasks.
 -- Returns nil if events are off. `fn` may be nil.
 --
--- The list begins with the head of the line, so that one concat makes the whole line. w.told
--- collects the lines by verb. It is nil until the first use, and false if events are off.
-function events.told(w, status, worker, fence, fn)
-    if w.told == nil then
+-- The list begins with the head of the line, so that one concat makes the whole line.
+-- w.event_lines collects the lines by verb. It is nil until the first use, and false if
+-- events are off.
+function events.id_list(w, status, worker, fence, fn)
+    if w.event_lines == nil then
         w.kept = events.events_kept(w.base)
-        w.told = w.kept > 0 and {}
+        w.event_lines = w.kept > 0 and {}
     end
-    if not w.told then
+    if not w.event_lines then
         return nil
     end
-    local lines_of_verb = w.told[w.verb]
+    local lines_of_verb = w.event_lines[w.verb]
     if not lines_of_verb then
         lines_of_verb = {verb = w.verb}
-        w.told[w.verb] = lines_of_verb
-        w.told[#w.told + 1] = lines_of_verb
+        w.event_lines[w.verb] = lines_of_verb
+        w.event_lines[#w.event_lines + 1] = lines_of_verb
     end
     local head = status .. ' ' .. worker .. ' ' .. fence .. ' ' .. (fn or '*')
     local last = lines_of_verb[#lines_of_verb]
@@ -74,7 +74,7 @@ end
 
 -- Tells that a task has got the status in `r`. Pass its function as `fn` if you have it.
 function events.tell(w, id, r, fn)
-    local ids = events.told(w, r.status, r.worker, r.fence, fn)
+    local ids = events.id_list(w, r.status, r.worker, r.fence, fn)
     if not ids then
         return
     end
@@ -82,7 +82,7 @@ function events.tell(w, id, r, fn)
         and tonumber(r.result_ttl) <= SOON_GONE then
         local task = redis.pcall('HGET', w.base .. keys.TASK, id)
         ids = type(task) == 'string'
-            and events.told(w, r.status, r.worker, r.fence, payloads.function_of(task)) or ids
+            and events.id_list(w, r.status, r.worker, r.fence, payloads.function_of(task)) or ids
     end
     ids[#ids + 1] = id
 end
@@ -118,7 +118,7 @@ end
 
 -- Writes all events of the call. The flush calls this last.
 function events.write_events(w)
-    for _, lines_of_verb in ipairs(w.told) do
+    for _, lines_of_verb in ipairs(w.event_lines) do
         local n = #lines_of_verb == 1 and #lines_of_verb[1] - 1
         if n and n > 0 and n <= EVENT_TASKS then -- One short line is the usual case.
             events.add_event(w.base, w.kept, lines_of_verb.verb, n,
@@ -127,7 +127,7 @@ function events.write_events(w)
             write_lines(w, lines_of_verb)
         end
     end
-    w.told = nil
+    w.event_lines = nil
 end
 
 -- Tells that a run has failed and gets no retry, although its series goes on. Otherwise

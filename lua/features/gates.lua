@@ -308,7 +308,7 @@ end
 -- new lines would delay the tasks of every other limit.
 function gates.open_gates(w, now)
     local key, budget = w.base .. keys.GATES, GATES_STEP
-    if w.touched then
+    if w.gate_entries then
         limits.mark_gates(w, now)
     end
     while budget > 0 do

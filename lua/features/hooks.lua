@@ -58,9 +58,9 @@ end
 -- A task becomes QUEUED, be it new or not. `r` still has the status that it had before.
 -- Returns when the task is due, which a feature may have changed.
 function hooks.on_requeue(w, id, r, due, task, turn)
-    if w.told ~= false then
+    if w.event_lines ~= false then
         local has_worker = r.copy_of or r.status == 'ASSIGNED' or r.status == 'RUNNING'
-        local ids = events.told(w, 'QUEUED', has_worker and r.worker or '-', r.fence,
+        local ids = events.id_list(w, 'QUEUED', has_worker and r.worker or '-', r.fence,
                                 task and payloads.function_of(task))
         if ids then
             ids[#ids + 1] = id
@@ -199,7 +199,7 @@ function hooks.check_types(w)
 end
 
 function hooks.before_write(w, now)
-    if w.touched then
+    if w.gate_entries then
         limits.mark_gates(w, now)
     end
 end
@@ -209,7 +209,7 @@ end
 function hooks.settle(w, now)
     local verb = events.tell_as(w, 'settle')
     for id, copies in pairs(w.parts) do
-        broadcasts.parts_ended(w, id, copies, now)
+        broadcasts.copies_ended(w, id, copies, now)
     end
     dependencies.settle(w, now)
     events.tell_as(w, verb)
@@ -222,9 +222,9 @@ function hooks.after_write(w, now)
         writer.write(w)
     end
     if w.batches then
-        batch_mail.settle(w, now)
+        batch_mail.deliver(w, now)
     end
-    if w.touched or w.is_gated then
+    if w.gate_entries or w.is_gated then
         gates.open_gates(w, now)
     end
 end
@@ -237,7 +237,7 @@ function hooks.after_flush(w, now)
     if w.watched then
         watch.wake(w)
     end
-    if w.told then
+    if w.event_lines then
         events.write_events(w)
     end
 end

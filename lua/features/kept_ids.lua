@@ -199,7 +199,7 @@ function kept_ids.prune_ids(w, ids, now, n_ids, is_full)
     local base = w.base
     local verb = events.tell_as(w, 'prune')
     local n_tasks, n = #ids - (n_ids or 0), 0
-    local event = n_tasks > 0 and events.told(w, 'GONE', '-', '0')
+    local event = n_tasks > 0 and events.id_list(w, 'GONE', '-', '0')
     local states = reads.fetch(base .. keys.STATE, ids)
     -- Remove the ids last, so that prune finds them again if an error cuts this call off.
     list(w, 'ZREM', base .. keys.FINISHED).pass = writer.LAST_PASS

@@ -51,7 +51,7 @@ local find, format, match = string.find, string.format, string.match
 local NAME_MAX = 128    -- bytes in the name of a limit
 local NAMES_STEP = 40   -- how many limits the tasks of one call may name; each costs up to 80 us
 local NOT_STARTED = '0' -- the score in :slots of a task whose run has not begun
-local LISTED = 1        -- in w.touched, in place of true: this call adds the line to :lines
+local LISTED = 1        -- in w.gate_entries, in place of true: this call adds the line to :lines
 
 -- How long a parked task keeps its slots for the worker that has sought it, in ms. This has
 -- to be longer than the longest pause between two trials of a breaker.
@@ -172,8 +172,8 @@ end
 --   *LINE   all lines whose names sort after LINE. A bare "*" means every line
 --   -ID     this parked task, which gives back its slots if it still has them
 function limits.touch(w, entry)
-    w.touched = w.touched or {}
-    w.touched[entry] = true
+    w.gate_entries = w.gate_entries or {}
+    w.gate_entries[entry] = true
 end
 
 -- Moves the entries of touch() into :gates, due now. This comes before the call's other
@@ -184,14 +184,14 @@ function limits.mark_gates(w, now)
     writer.check_type(base .. keys.LINES, 'zset')
     writer.check_type(base .. keys.WAKE, 'zset')
     local entries, at = {}, num(now)
-    for entry in pairs(w.touched) do
+    for entry in pairs(w.gate_entries) do
         entries[#entries + 1], entries[#entries + 2] = at, entry
     end
     for i = 1, #entries, 1000 do -- unpack() fails on very long lists
         redis.call('ZADD', base .. keys.GATES, 'LT',
                    unpack(entries, i, math.min(i + 999, #entries)))
     end
-    w.touched, w.is_gated = nil, true -- is_gated makes the flush call gates.open_gates
+    w.gate_entries, w.is_gated = nil, true -- is_gated makes the flush call gates.open_gates
 end
 
 -- ---- The tasks that wait ----------------------------------------------------------
@@ -371,10 +371,10 @@ function limits.line_up(w, id, r, score)
         end
     end
     local entry = '=' .. line_name(r)
-    if not r.parked and not (w.touched and w.touched[entry] == LISTED) then
+    if not r.parked and not (w.gate_entries and w.gate_entries[entry] == LISTED) then
         put(w, 'ZADD', w.base .. keys.LINES, '0', line_name(r))
         limits.touch(w, entry)
-        w.touched[entry] = LISTED
+        w.gate_entries[entry] = LISTED
     end
 end
 

@@ -102,7 +102,7 @@ end
 -- Parses a worker's result "CONTINUED[ MATCH] !MS" or "CONTINUED[ MATCH] !signalMS". The
 -- task goes on after MS, or in the second form at a signal if that comes sooner. Returns a
 -- result as report uses it, or nil if the text is malformed.
-function steps.read_word(text, fn)
+function steps.read_result(text, fn)
     local what, ms = match(text, '^CONTINUED[ %d]* !(%l*)(%d+)$')
     if (what == '' or what == 'signal') and #ms <= MS_DIGITS then
         return {fn = fn, is_ruled = true, ms = tonumber(ms),

@@ -40,7 +40,7 @@ local ORIGIN_DIGITS = 12
 -- Returns true if the task still owns its key. If the clock was set back by more than
 -- unique_for, the key is free. That is too early, but otherwise it could stay taken for
 -- years.
-function unique.holds_key(r, now)
+function unique.owns_key(r, now)
     if r.unique_for then
         return math.abs(now - tonumber(r.unique_since or 0)) < tonumber(r.unique_for)
     end
@@ -48,11 +48,11 @@ function unique.holds_key(r, now)
 end
 
 -- Returns the id and the record of the task that owns the key, or nil.
-function unique.holder_of(base, key, now)
+function unique.owner_of(base, key, now)
     local id = redis.call('HGET', base .. keys.UNIQUE, key)
     local text = id and redis.call('HGET', base .. keys.STATE, id)
     local r = text and records.decode(text)
-    if r and r.unique == key and unique.holds_key(r, now) then
+    if r and r.unique == key and unique.owns_key(r, now) then
         return id, r
     end
 end
@@ -68,7 +68,7 @@ end
 
 -- Gives a requeued task its key again. Returns an error reply if another task owns it.
 function unique.take_again(w, id, r, now)
-    local other = unique.holder_of(w.base, r.unique, now)
+    local other = unique.owner_of(w.base, r.unique, now)
     if other and other ~= id then
         return redis.error_reply('EXISTS another task has its unique key')
     elseif not r.unique_for then
@@ -96,7 +96,7 @@ function unique.follow_edit(w, id, r, task, key, now)
     if not key or key == r.unique then
         return nil
     end
-    local other = unique.holder_of(w.base, key, now)
+    local other = unique.owner_of(w.base, key, now)
     if other then
         return redis.error_reply(format('EXISTS task %s has these arguments, and is unique',
                                         other))
@@ -114,7 +114,7 @@ end
 
 -- Takes unique=KEY out of the rules of a task. Returns the key and the other rules. If the
 -- key is invalid, it also returns the option to blame and the reason. `n_parts` is text.
-function unique.ask_key(base, text, n_parts)
+function unique.read_key(base, text, n_parts)
     local key = match(' ' .. text, ' unique=(%S+)') or ''
     local rest = string.gsub(text, 'unique=%S* ?', '', 1)
     if #key == 0 or #key > KEY_MAX or find(key, '[^!-~]') then
@@ -139,7 +139,7 @@ end
 function unique.is_duplicate(base, id, key, rules, may_keep, now)
     local how = match(rules, 'dup=(%d)') or KEEP
     return (how == REPLACE or how == KEEP and may_keep)
-        and unique.holder_of(base, key, now) == id
+        and unique.owner_of(base, key, now) == id
 end
 
 -- Returns why task i of the call cannot replace the task with the record `r`, or nil.
@@ -236,7 +236,7 @@ function unique.find_duplicates(q)
         if earlier then
             id, r = q.ids[earlier], pending_record(q, earlier)
         elseif key then
-            id, r = unique.holder_of(q.base, key, q.now)
+            id, r = unique.owner_of(q.base, key, q.now)
         end
         local word, why
         if id then

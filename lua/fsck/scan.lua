@@ -117,8 +117,8 @@ local function check_types(f, name, is_first)
             ok = faults.check_type(f, f.base .. known[1], known[2]) and ok
         end
     else
-        for _, set in ipairs({keys.TASK, keys.STATE}) do
-            local is = faults.type_of(f, f.base .. set)
+        for _, key in ipairs({f.base .. keys.TASK, f.base .. keys.STATE}) do
+            local is = faults.type_of(f, key)
             ok = (is == 'hash' or is == 'none') and ok
         end
     end

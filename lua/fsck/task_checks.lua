@@ -134,7 +134,7 @@ local function check_task(f, id, text, r, task)
     elseif r.broadcast and r.status == 'RUNNING' then
         dependency_checks.check_broadcast(f, id, r)
     end
-    if r.unique and unique.holds_key(r, f.now) then
+    if r.unique and unique.owns_key(r, f.now) then
         unique_checks.check_key(f, id, r)
     end
     check_worker(f, id, r)

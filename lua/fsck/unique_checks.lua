@@ -14,7 +14,7 @@ local unique_checks = {}
 function unique_checks.check_key(f, id, r)
     local key = f.base .. keys.UNIQUE
     if faults.check_type(f, key, 'hash')
-        and not unique.holder_of(f.base, r.unique, f.now) then
+        and not unique.owner_of(f.base, r.unique, f.now) then
         faults.report(f, id .. ': has a unique key, but is not in ' .. key)
         if f.w then
             put(f.w, 'HSET', key, r.unique, id)

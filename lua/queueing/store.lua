@@ -75,7 +75,7 @@ local function store_plain(w, q, out, i)
             and string.format('%s batch=%s', row.record, q.batches[i]) or row.record
     end
     if fn ~= out.last_function then
-        out.last_function, out.event = fn, events.told(w, 'QUEUED', '-', '0', fn)
+        out.last_function, out.event = fn, events.id_list(w, 'QUEUED', '-', '0', fn)
     end
     if out.event then
         out.event[#out.event + 1] = id
@@ -95,7 +95,7 @@ local function queue_with_record(w, q, out, i, r)
     moves.requeue(w, id, r, tonumber(due), q.tasks[i], row.turn)
     if out.alike_until > i and r.was_simple and not r.stop_time and not r.has_children then
         return alike.store(q, out, i, row, writer.list(w, 'ZADD', key), out.states[#out.states],
-                           events.told(w, 'QUEUED', '-', '0', q.argv[6 * i + FUNCTION]))
+                           events.id_list(w, 'QUEUED', '-', '0', q.argv[6 * i + FUNCTION]))
     end
     return i
 end

@@ -60,7 +60,7 @@ end
 local function read_feature_rules(q, i, rules)
     if find(rules, 'unique=', 1, true) then -- This goes first: a key may look like a rule.
         local option, why
-        q.unique_keys[i], rules, option, why = unique.ask_key(q.base, rules, q.parts)
+        q.unique_keys[i], rules, option, why = unique.read_key(q.base, rules, q.parts)
         if why then
             refuse(q, i, 'INVALID', option, why)
         end

@@ -56,7 +56,7 @@ return function(KEYS, ARGV)
         pick.in_order(a)
     end
     if a.breakers then
-        breaker.note(a.w, a.breakers, now)
+        breaker.save_changes(a.w, a.breakers, now)
     end
 
     -- Write, and wake other workers for the tasks that are left.

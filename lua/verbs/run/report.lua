@@ -79,7 +79,7 @@ local function read_result(w, text, i)
     head = fn and digest and #digest <= 40 and rest or head
     local before, late = match(head, '^(.-) ~(%d+)$')
     local status, next_match, advice = match(before or head, '^(%u+) ?(%d*) ?(!?%w*)$')
-    local step = status == 'CONTINUED' and steps.read_word(before or head, fn)
+    local step = status == 'CONTINUED' and steps.read_result(before or head, fn)
     if step then
         return step
     elseif not measures.ENDS[status or ''] or #(fn or '') > 128
@@ -111,7 +111,7 @@ end
 -- The general path for one run. Returns true if fast/alike.lua may copy what it has done.
 local function end_run(c, id, r, result, outcome)
     local w, now, status = c.w, c.now, result.status
-    if (result.is_watched or r.trial) and breaker.hear(w, id, r, result, now, outcome) then
+    if (result.is_watched or r.trial) and breaker.note_run(w, id, r, result, now, outcome) then
         return false -- The breaker has queued the task again.
     elseif result.awaits then
         steps.continue(w, id, r, result, outcome, now, c.turn)
