@@ -52,9 +52,9 @@ function assignment.has_lease(a)
     return lease and tonumber(lease) >= a.now
 end
 
--- If the worker can run the task, returns the tally that measures how long tasks of its
--- function have waited. Returns nil if the worker lacks the function, the key or the time
--- zone. `r` is the task's record, if it has one.
+-- Returns nil if the worker cannot run the task, because it lacks the function, the key or
+-- the time zone. Otherwise it returns the function's tally: the counter in which this call
+-- measures how long tasks have waited. `r` is the task's record, if it has one.
 function assignment.tally_for(a, task, r)
     local known = a.known
     if r and (r.seal and not known[payloads.asked_as(r, task)]

@@ -21,7 +21,8 @@ local byte, find = string.byte, string.find
 local FIRE_STEP = 5 -- how many due broadcasts a call starts
 local QUOTE = byte('"')
 
--- The record of a task that has one only because it has a turn. It says nothing new.
+-- Matches a record that exists only because its task has a turn (base/turns.lua). Such a task
+-- is treated like one without a record.
 local UNTOUCHED = '^QUEUED 0 %- %- %d+ 0 0$'
 
 local hand_out = {}
@@ -31,7 +32,8 @@ local function record_of(text, score, task)
     if text then
         return not find(text, UNTOUCHED) and records.decode(text)
     end
-    -- Only the payload may know the task's batch. Its last but one byte rules most tasks out.
+    -- A member of a batch needs a record from now on. Its payload ends with "batch":"NAME"},
+    -- so looking for that last quote rules most tasks out quickly.
     return task and byte(task, -2) == QUOTE and payloads.batch_of(task)
         and records.fresh(score, task)
 end
@@ -60,8 +62,9 @@ local function park(a, id, score, r, task)
     moves.requeue(a.w, id, r, r.next, task, turns.turn_of(score))
 end
 
--- A task has to pass its limits after it was parked, and a suspect that a breaker has held
--- has to go back to the other suspects. Returns true in these cases.
+-- Returns true if a parked task cannot go straight to the worker. That is so if it has given
+-- up its slots, and has to pass its limits again. It is also so for a suspect that a breaker
+-- has held, which has to go back to the queue of suspects.
 local function must_queue_again(r)
     return r.limits and not r.slot or r.suspect_losses and r.parked == breaker.HELD
 end

@@ -40,7 +40,7 @@ keys.IDS = ':ids'                   -- zset: deleted tasks whose ids an older ve
 -- The group
 keys.LEVELS = ':levels'             -- zset: each LEVEL that has a set QUEUED_OF, by priority
 keys.SETTINGS = ':settings'         -- hash: the pause, and the settings of events and breakers
-keys.PARTS = ':parts'               -- string: how many parts the group has. Fleet: a hash of these
+keys.PARTS = ':parts'               -- string: how many parts the group has; a hash in the fleet
 keys.ENDED = ':ended'               -- hash: end state -> how many tasks have reached it
 keys.LARGE = ':large'               -- string: exists once the group has had a large task
 keys.WRITTEN = ':written'           -- string: clients write it before they wait for replicas
@@ -53,7 +53,7 @@ keys.QUARANTINE = ':quarantine'     -- hash: what repairs have set aside
 keys.QUARANTINE_OF = ':quarantine:' -- NAME:TIME: a whole key that a repair has set aside
 
 -- Workers
-keys.WORKERS = ':workers'           -- zset: worker -> the end of its lease. Fleet: a hash of descriptions
+keys.WORKERS = ':workers'           -- zset: worker -> the end of its lease; a hash in the fleet
 keys.RESTING = ':resting'           -- zset: the same for workers that take no new tasks
 keys.WAKE = ':wake'                 -- zset: the marker on which idle workers block
 keys.WAKE_OF = ':wake:'             -- FUNCTION, zset: the marker for parked tasks of a function
@@ -81,7 +81,7 @@ keys.LIMITS = ':limits'             -- hash: limit -> its values
 keys.LINES = ':lines'               -- zset: each LIMITS that has a set LINE_OF
 keys.GATES = ':gates'               -- zset: the limits and lines to look at, by time
 keys.SLOTS_OF = ':slots:'           -- LIMIT, zset: the tasks that have a slot
-keys.NAMING_OF = ':naming:'         -- LIMIT, zset: waiting tasks that are not in the limit's own line
+keys.NAMING_OF = ':naming:'         -- LIMIT, zset: its waiting tasks that stand in other lines
 keys.STARTS_OF = ':starts:'         -- LIMIT, zset: recent starts, for a rate
 keys.TURNS_OF = ':turns:'           -- LIMIT, zset: the lines that wait for the limit
 keys.CLAIMS_OF = ':claims:'         -- LIMIT, zset: the lines for which the limit keeps a slot free

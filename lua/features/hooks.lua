@@ -126,14 +126,16 @@ function hooks.before_end(w, id, r, status)
         batches.drop_held(w, id, r)
     end
     r.open_parents, r.waiting_since, r.batch_requeue_mark = nil, nil, nil
-    r.doomed_until = r.is_swept and r.doomed_until -- see verbs/change/postpone_task.lua
+    -- A task that was to be stopped anyway, and that its parent has taken along, keeps that
+    -- mark for the stop_task that follows (verbs/change/postpone_task.lua).
+    r.doomed_until = r.is_swept and r.doomed_until
     if r.limits then
         limits.free_slots(w, id, r)
     end
     if r.batch then
         batches.end_member(w, r, status)
     end
-    if r.renew_at or r.has_outdated_state then -- The saved state belongs to the task that was replaced.
+    if r.renew_at or r.has_outdated_state then -- The saved state is that of an earlier task.
         steps.restart(w, id, r)
     end
     r.renew_at, r.moved_due, r.prior_declaration, r.has_outdated_state = nil, nil, nil, nil

@@ -30,9 +30,9 @@ local store = {}
 -- Adds the task `id` to its row in the set `key`, and returns the row.
 local function join_row(q, out, key, start, id)
     local due = time_of(q, start)
-    -- Asking Redis for a turn costs half as much as queueing a task. So a large call does
-    -- not ask for a task that has its ms to itself, unless that ms is a whole second, which
-    -- other calls are likely to name as well.
+    -- Asking Redis for a turn costs half as much as queueing a task. So if a call has several
+    -- tasks and only this one has that start, it gets turn 0 without asking. Whole seconds are
+    -- an exception, because other calls are likely to name the same time.
     if q.n > 1 and q.start_counts[start] == 1 and string.sub(due, -3) ~= '000' then
         return {id = id, turn = 0, score = due}
     end
@@ -90,7 +90,7 @@ local function queue_with_record(w, q, out, i, r)
     local due, key = time_of(q, start), placement.queued_set(q.base, r, q.tasks[i])
     local row = limits.line_of(r) and {turn = limits.next_turn(w, id, r, due, q.now)}
         or join_row(q, out, key, start, id)
-    r.is_new = true
+    r.is_new = true -- It has held up no other task at a limit (features/limits.lua).
     r.turn = r.limits and row.turn > 0 and num(row.turn) or nil
     moves.requeue(w, id, r, tonumber(due), q.tasks[i], row.turn)
     if out.alike_until > i and r.was_simple and not r.stop_time and not r.has_children then
@@ -122,7 +122,7 @@ local function store_with_record(w, q, out, i)
 end
 
 function store.all_tasks(w, q)
-    local out = {
+    local out = { -- the writer's lists, and what the functions above remember between tasks
         tasks = {cmd = 'HSET', key = q.base .. keys.TASK, pass = writer.RECORDS},
         queued = writer.list(w, 'ZADD', q.base .. keys.QUEUED),
         states = writer.list(w, 'HSET', q.base .. keys.STATE),

@@ -113,8 +113,9 @@ function validate.all_tasks(q)
         if rules ~= '' then
             check_rules(q, i, read_feature_rules(q, i, rules))
         end
+        -- If this task is valid, the tasks behind it that are like it need only a short check.
         local uses_no_feature = (q.rules[i] or '') == rules
-        if has_prefix and uses_no_feature and #q.reply == 1 then
+        if has_prefix and uses_no_feature and not request.has_faults(q) then
             i = alike.validate(q, i)
         end
         i = i + 1

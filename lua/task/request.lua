@@ -49,7 +49,7 @@ function request.new(base, argv, now, now_us)
         batches = {},      -- the batch of which it is a member
         unique_keys = {},
         replaced = {},     -- the record of the unique task that it replaces
-        existing = false,  -- a true value if Redis has it already, so it is not written
+        existing = false,  -- a true value if Redis has it already (queueing/duplicates.lua)
         alike_until = {},  -- the last of the tasks behind it that are like it (fast/alike.lua)
 
         index_of = {},     -- id -> index

@@ -36,7 +36,7 @@ function series.next_run(r, now, next_match)
 end
 
 -- Returns when to retry a run that has failed `tries` times. retry_max_delay bounds only
--- what the back-off adds, so the pause is never shorter than retry_delay for its sake.
+-- what the back-off adds: it never cuts the pause below retry_delay.
 local function next_try(r, now, tries)
     local first = tonumber(r.retry_delay or r.period or PERIOD)
     local factor, delay = tonumber(r.retry_backoff or 1), first
@@ -82,7 +82,8 @@ local function judge_success(r, now, next_match)
     series.reset_failures(r)
     local due, repeats = series.next_run(r, now, next_match), tonumber(r.repeats or 1)
     if repeats ~= 0 and tonumber(r.times_run) >= repeats then
-        r.next = r.start_time and due or r.next -- Without start_time, r.next stands for it.
+        -- A record without start_time keeps r.next, which readers then show as the start time.
+        r.next = r.start_time and due or r.next
         return 'COMPLETED'
     elseif r.stopping then
         return 'STOPPED'

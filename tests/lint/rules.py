@@ -10,6 +10,7 @@ name: habits of the sources that keep data as they are. Run: rules.py SOURCE.
   is a literal, num(...), a key, a field of a record, or a name in lua_texts.
 - No error reply carries what a client sent: its first word is a code, and a
   line feed would end it.
+- lua/base requires only itself, and lua/task only these two: no feature.
 - Only base/keys.lua spells the names of keys.
 - Nothing walks through a whole key that may be large.
 - C gives Redis commands as arguments with lengths, never as a format.
@@ -102,6 +103,13 @@ def lua_faults(name, text):
             yield f'an error reply tells what a client sent: {said}'
 
 
+def layer_faults(folder, text):
+    allowed = {'base': {'base'}, 'task': {'base', 'task'}}.get(folder)
+    for other in re.findall(r"= require[ (]'(\w+)", text) if allowed else ():
+        if other not in allowed:
+            yield f'{folder}/ may not require {other}/: use features/hooks.lua'
+
+
 def c_faults(name, text):
     text = re.sub(r'/\*.*?\*/', '', text, flags=re.S)
     for m in re.finditer(r'\bredis\w*(?:Command|AppendCommand)\s*\(\s*[^,]+,'
@@ -156,6 +164,8 @@ def check_itself():
         assert old in GOOD
         bad = GOOD.replace(old, new, 1)
         assert list(lua_faults('verb.lua', bad)), f'not seen: {new}'
+    assert list(layer_faults('task', "local a = require 'features.limits'"))
+    assert list(layer_faults('base', "local a = require('task.moves').save"))
     for bad in BAD_C:
         assert list(c_faults('x.c', bad)), f'not seen: {bad}'
     assert not list(c_faults('embedded.c', 'r = redisCommand(c, command);'))
@@ -174,6 +184,10 @@ def main():
             for fault in faults(path.name, path.read_text()):
                 print(f'{path.relative_to(root)}: {fault}')
                 bad += 1
+    for path in files:
+        for fault in layer_faults(path.parent.name, path.read_text()):
+            print(f'{path.relative_to(root)}: {fault}')
+            bad += 1
     n_clocks = sum(f.read_text().count("'TIME'") for f in files)
     if n_clocks != 1:
         print(f'TIME is read at {n_clocks} places')
