@@ -34,19 +34,10 @@ local records = {}
 -- The end states.
 records.ENDED = {COMPLETED = 1, FAILED = 1, TIMEOUT = 1, STOPPED = 1, EXPIRED = 1}
 
--- Returns the record as a table. A text that is no record gets the status BROKEN.
--- r.was_simple says that the text had only fields that the paths in fast/ can copy.
-function records.decode(text)
-    local status, fence, token, worker, due, start, stop, rest = match(
-        text, '^(%u+) (%d+) (%S+) (%S+) (%d+) (%d+) (%d+)(.*)$')
-    if not status then
-        return {status = 'BROKEN', fence = '0', token = '-', worker = '-',
-                next = 0, start = 0, stop = 0}
-    end
-    -- Adding 0 makes a number, too, and tonumber would parse each text twice.
-    local r = {status = status, fence = fence, token = token, worker = worker,
-               next = due + 0, start = start + 0, stop = stop + 0, was_simple = true}
-    for key, value in gmatch(rest, ' (%l+)=(%S+)') do
+-- Adds the pairs in the text to the record, and returns the record. r.was_simple says that
+-- it has only fields that fast/alike.lua can copy.
+local function add_pairs(r, text)
+    for key, value in gmatch(text, ' (%l+)=(%S+)') do
         local name = NAME_BY_KEY[key]
         r.was_simple = r.was_simple and SIMPLE[key]
         if name then
@@ -56,6 +47,29 @@ function records.decode(text)
         end
     end
     return r
+end
+
+-- Returns the record as a table. A text that is no record gets the status BROKEN.
+function records.decode(text)
+    local status, fence, token, worker, due, start, stop, rest = match(
+        text, '^(%u+) (%d+) (%S+) (%S+) (%d+) (%d+) (%d+)(.*)$')
+    if not status then
+        return {status = 'BROKEN', fence = '0', token = '-', worker = '-',
+                next = 0, start = 0, stop = 0}
+    end
+    -- Adding 0 makes a number faster than tonumber does. The ninth entry makes Lua allocate
+    -- room for 16 at once, instead of growing the table later.
+    return add_pairs({status = status, fence = fence, token = token, worker = worker,
+                      next = due + 0, start = start + 0, stop = stop + 0, was_simple = true,
+                      start_time = nil}, rest)
+end
+
+-- Returns the record of a new task with these rules ("key=value ..."), which may be nil.
+-- `start_time` applies unless the rules have their own.
+function records.of_rules(rules, start_time)
+    local r = {status = 'QUEUED', fence = '0', token = '-', worker = '-',
+               next = 0, start = 0, stop = 0, was_simple = true, start_time = start_time}
+    return rules and rules ~= '' and add_pairs(r, ' ' .. rules) or r
 end
 
 -- Returns the record as text, with its pairs in the order of base/fields.lua.

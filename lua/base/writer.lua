@@ -30,7 +30,7 @@ function writer.new(base, verb, hooks)
         verb = verb,  -- the name under which events are told
         hooks = hooks,
         order = {},   -- the commands, in the order of their first use: see list()
-        by = {},      -- the same commands, by command .. key
+        by = {},      -- key -> its latest command, whose same_key is the one before
         heads = {},   -- {key, n}: remove the first n members of a sorted set
         runs = {},    -- {key, line, n}: push a line to a list that keeps n lines
         counts = {},  -- end state -> how many tasks have reached it in this call
@@ -43,15 +43,17 @@ end
 -- Returns the list of the arguments of `cmd key`, to which the caller appends. A caller
 -- that knows that the key has the right type may set is_ours in the list.
 function writer.list(w, cmd, key)
-    local name = cmd .. key
-    local l = w.by[name]
+    local l = w.by[key]
+    while l and l.cmd ~= cmd do
+        l = l.same_key
+    end
     if not l then
-        l = {cmd = cmd, key = key, pass = PASS_OF[cmd] or ADDITIONS}
+        l = {cmd = cmd, key = key, pass = PASS_OF[cmd] or ADDITIONS, same_key = w.by[key]}
         if (cmd == 'HSET' or cmd == 'HDEL')
             and (key == w.base .. keys.STATE or key == w.base .. keys.TASK) then
             l.pass = writer.RECORDS
         end
-        w.by[name] = l
+        w.by[key] = l
         w.order[#w.order + 1] = l
     end
     return l

@@ -5,6 +5,8 @@
 -- two cannot require the features in turn. They call this module as w.hooks instead. A
 -- feature that has to follow the life of tasks gets a line here, and nowhere in base/ or
 -- task/. The order of the lines in a hook matters.
+--
+-- Lua grows a table even to store nil in a new field. So a hook clears a field only if it is set.
 local keys = require 'base.keys'
 local payloads = require 'base.payloads'
 local turns = require 'base.turns'
@@ -85,7 +87,9 @@ function hooks.on_requeue(w, id, r, due, task, turn)
             limits.free_slots(w, id, r)
         end
     end
-    r.restart_at, r.prior_declaration, r.has_outdated_state = nil, nil, nil
+    if r.restart_at or r.prior_declaration or r.has_outdated_state then
+        r.restart_at, r.prior_declaration, r.has_outdated_state = nil, nil, nil
+    end
     if r.limits then
         limits.line_up(w, id, r, turns.score_of(due, turn))
     end
@@ -125,10 +129,14 @@ function hooks.before_end(w, id, r, status)
         writer.put(w, 'UNLINK', w.base .. keys.PARENTS_OF .. id)
         batches.drop_held(w, id, r)
     end
-    r.open_parents, r.waiting_since, r.batch_requeue_mark = nil, nil, nil
-    -- A task that was to be stopped anyway, and that its parent has taken along, keeps that
-    -- mark for the stop_task that follows (verbs/change/postpone_task.lua).
-    r.doomed_until = r.is_swept and r.doomed_until
+    if r.open_parents or r.waiting_since or r.batch_requeue_mark then
+        r.open_parents, r.waiting_since, r.batch_requeue_mark = nil, nil, nil
+    end
+    -- If the end of a parent has stopped a doomed task, the task keeps that mark, by which
+    -- its client finds it (verbs/change/postpone_task.lua).
+    if r.doomed_until and not r.is_swept then
+        r.doomed_until = nil
+    end
     if r.limits then
         limits.free_slots(w, id, r)
     end
@@ -137,9 +145,14 @@ function hooks.before_end(w, id, r, status)
     end
     if r.renew_at or r.has_outdated_state then -- The saved state is that of an earlier task.
         steps.restart(w, id, r)
+        r.renew_at, r.has_outdated_state = nil, nil
     end
-    r.renew_at, r.moved_due, r.prior_declaration, r.has_outdated_state = nil, nil, nil, nil
-    r.copies, r.open_copies = nil, nil
+    if r.moved_due or r.prior_declaration then
+        r.moved_due, r.prior_declaration = nil, nil
+    end
+    if r.copies or r.open_copies then
+        r.copies, r.open_copies = nil, nil
+    end
     if r.unique and not r.unique_for then
         unique.drop_key(w, id, r)
     end

@@ -85,14 +85,21 @@ end
 
 -- Queues task i with the record `r`, and perhaps tasks behind it. Returns the index of the
 -- last one.
-local function queue_with_record(w, q, out, i, r)
-    local id, start = q.ids[i], q.argv[6 * i + START]
-    local due, key = time_of(q, start), placement.queued_set(q.base, r, q.tasks[i])
-    local row = limits.line_of(r) and {turn = limits.next_turn(w, id, r, due, q.now)}
-        or join_row(q, out, key, start, id)
-    r.is_new = true -- It has held up no other task at a limit (features/limits.lua).
-    r.turn = r.limits and row.turn > 0 and num(row.turn) or nil
-    moves.requeue(w, id, r, tonumber(due), q.tasks[i], row.turn)
+local function queue_with_record(w, q, out, i, r, due)
+    local id = q.ids[i]
+    local key, row, turn
+    if r.limits and limits.line_of(r) then -- It waits for its limits, which have their own order.
+        turn = limits.next_turn(w, id, r, due, q.now)
+    else
+        key = placement.queued_set(q.base, r, q.tasks[i])
+        row = join_row(q, out, key, q.argv[6 * i + START], id)
+        turn = row.turn
+    end
+    if r.limits then
+        r.is_new = true -- It has held up no other task yet (features/limits.lua).
+        r.turn = turn > 0 and num(turn) or nil
+    end
+    moves.requeue(w, id, r, due + 0, q.tasks[i], turn)
     if out.alike_until > i and r.was_simple and not r.stop_time and not r.has_children then
         return alike.store(q, out, i, row, writer.list(w, 'ZADD', key), out.states[#out.states],
                            events.id_list(w, 'QUEUED', '-', '0', q.argv[6 * i + FUNCTION]))
@@ -103,8 +110,7 @@ end
 -- Stores task i, which is not plain. Returns the index of the last task that it has stored.
 local function store_with_record(w, q, out, i)
     local id, due, stop = q.ids[i], time_of(q, q.argv[6 * i + START]), q.argv[6 * i + STOP]
-    local r = records.decode('QUEUED 0 - - 0 0 0 ' .. (q.rules[i] or ''))
-    r.start_time = r.start_time or due
+    local r = records.of_rules(q.rules[i], due)
     if stop ~= '' then -- A worker has to wake up then, to let the task expire.
         r.stop_time = time_of(q, stop)
         writer.wake(w, tonumber(r.stop_time) + 1)
@@ -116,7 +122,7 @@ local function store_with_record(w, q, out, i)
         r.next = tonumber(due)
         moves.finish(w, id, r, 'FAILED', q.now, failure)
     else
-        return queue_with_record(w, q, out, i, r)
+        return queue_with_record(w, q, out, i, r, due)
     end
     return i
 end

@@ -86,6 +86,10 @@ end
 
 -- Each rule that is left must be a field of the record, with a number as its value.
 local function check_rules(q, i, rules)
+    q.rules[i] = rules
+    if rules == '' then
+        return
+    end
     for rule in gmatch(rules, '%S+') do
         local key, value = match(rule, '^(%l+)=(-?%d[%d.]*)$')
         local name = fields.RULES[key or '']
@@ -96,26 +100,29 @@ local function check_rules(q, i, rules)
             refuse(q, i, 'INVALID', 'id', 'must be up to 120 characters with broadcast')
         end
     end
-    q.rules[i] = rules
 end
 
 function validate.all_tasks(q)
     if q.n < 1 or q.n % 1 ~= 0 then
         error({err = 'INVALID queue_task takes six arguments a task'})
     end
-    local i = 1
-    while i <= q.n do
-        local id, fn, start, stop, rules, text = unpack(q.argv, 6 * i + request.ID,
-                                                        6 * i + request.PAYLOAD)
+    local argv, n, i = q.argv, q.n, 1
+    while i <= n do
+        local at = 6 * i + request.ID
+        local id, fn, start = argv[at], argv[at + 1], argv[at + 2]
+        local stop, rules, text = argv[at + 3], argv[at + 4], argv[at + 5]
         check_id(q, i, id)
         local has_prefix = check_payload(q, i, fn, text)
-        check_times(q, i, start, stop)
+        if start ~= '+0' or stop ~= '' then
+            check_times(q, i, start, stop)
+        end
         if rules ~= '' then
             check_rules(q, i, read_feature_rules(q, i, rules))
         end
-        -- If this task is valid, the tasks behind it that are like it need only a short check.
-        local uses_no_feature = (q.rules[i] or '') == rules
-        if has_prefix and uses_no_feature and not request.has_faults(q) then
+        -- Tasks that are like this one need only a short check, provided that it is valid and
+        -- no feature has taken a rule from it. The first conditions look at the next task.
+        if has_prefix and argv[at + 7] == fn and argv[at + 8] == start
+            and (q.rules[i] or '') == rules and not request.has_faults(q) then
             i = alike.validate(q, i)
         end
         i = i + 1
