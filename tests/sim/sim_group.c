@@ -57,12 +57,20 @@ void sim_group_queued(struct sim *s, const struct sim_task *t,
 
 /* ---- The end ------------------------------------------------------------ */
 
+static int by_name(const void *a, const void *b)
+{
+    const redisReply *const *x = a, *const *y = b;
+    return strcmp((*x)->str, (*y)->str);
+}
+
 static void group_read(struct sim *s, const char *part, char text[static 200])
 {
     redisReply *number = sim_redis_ask(s, "GET {stint:%s}:parts", part);
     redisReply *r = sim_redis_ask(s, "HGETALL {stint:%s}:settings", part);
     int n = snprintf(text, 200, "parts %s",
                      number->type == REDIS_REPLY_STRING ? number->str : "1");
+    if (reply_n(r) > 0) /* A hash lists its fields in any order. */
+        qsort(r->element, reply_n(r) / 2, 2 * sizeof(r->element[0]), by_name);
     for (size_t i = 0; i + 1 < reply_n(r) && n < 200; i += 2) {
         const char *name = r->element[i]->str, *value = r->element[i + 1]->str;
         if (strcmp(name, "ids") == 0)

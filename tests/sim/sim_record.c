@@ -279,13 +279,29 @@ static void fate_lost(struct sim *s, struct sim_task *t,
     t->n_calm += calm;
 }
 
+/* Is the newest line of the task's history that of this run, as LOST? */
+static int history_has_loss(struct sim *s, const struct sim_task *t,
+                            const struct task_state *run)
+{
+    char line[40];
+    int len = snprintf(line, sizeof(line), "LOST %" PRIu64 " ", run->fence);
+    redisReply *r = sim_redis_ask(s, "LINDEX {stint:%s}:run:%s 0",
+                                  sim_groups[t->group], t->id);
+    int has = r->type == REDIS_REPLY_STRING &&
+              strncmp(r->str, line, (size_t)len) == 0;
+    sim_redis_free(s, r);
+    return has;
+}
+
 /* Does the recovered task count a run as lost? Not one that was handed over and
- * still waited for its worker to read it. */
-static int has_lost_run(const struct sim_task *t,
+ * still waited for its worker to read it. A task that starts over has no start in
+ * its record either way, so its history has to tell. */
+static int has_lost_run(struct sim *s, const struct sim_task *t,
                         const struct task_state *before)
 {
     return strcmp(before->status, "RUNNING") == 0 &&
-           (strchr(before->ticket, 'h') == NULL || t->rec.start_ms != 0);
+           (strchr(before->ticket, 'h') == NULL || t->rec.start_ms != 0 ||
+            (t->redo_ms != 0 && history_has_loss(s, t, before)));
 }
 
 void sim_check_fate(struct sim *s, const struct sim_call_view *c,
@@ -306,7 +322,7 @@ void sim_check_fate(struct sim *s, const struct sim_call_view *c,
         if (!is_excused(s, life))
             sim_fail(s, "%s was taken from %s, which did nothing wrong", t->id,
                      life->worker.name);
-        if (has_lost_run(t, before))
+        if (has_lost_run(s, t, before))
             fate_lost(s, t, before, life->lease_ms[t->group]);
         else if (before->status[0] == 'R' && r->start_ms != 0 &&
                  s->back_at_ms == 0)
@@ -372,7 +388,7 @@ const char *sim_lost_status(const struct sim_task *t)
 
 static void check_lost(struct sim *s, const struct sim_task *t)
 {
-    int is_running = has_lost_run(t, &t->before);
+    int is_running = has_lost_run(s, t, &t->before);
     const char *status = t->redo_ms != 0   ? "QUEUED"
                          : t->was_stopping ? "STOPPED"
                          : is_running      ? sim_lost_status(t)
