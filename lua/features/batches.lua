@@ -45,20 +45,12 @@ function batches.awaited_by(task)
     return name and batches.is_name(name) and format('%s/@%s', batches.HOME, name) or nil
 end
 
--- Returns the message that links a requeued task to the batch for which it waits.
--- requeue_task delays this message while it requeues further tasks, which may be members of
--- that batch.
-function batches.held_message(w, id, r, batch)
-    return format('link %s %s/%s @%s@held', string.gsub(batch, '/', ' '),
-                  dependencies.own_group(w.base), id, r.waiting_since)
-end
-
--- Deletes that delayed message, because its task ends or is deleted.
+-- Deletes the link that requeue_task has delayed, because its task ends or is deleted.
 function batches.drop_held(w, id, r)
     local batch = r.batch_requeue_mark and r.waiting_since
         and batches.awaited_by(redis.call('HGET', w.base .. keys.TASK, id) or '')
     if batch then
-        put(w, 'ZREM', w.base .. keys.MESSAGES, batches.held_message(w, id, r, batch))
+        put(w, 'ZREM', w.base .. keys.MESSAGES, dependencies.held_message(w, id, r, batch))
     end
 end
 

@@ -97,6 +97,21 @@ function dependencies.link(w, now, id, r, ref)
     end
 end
 
+-- Returns the message that links a requeued task to the batch for which it waits.
+-- requeue_task delays this message while it requeues further tasks, which may be members of
+-- that batch.
+function dependencies.held_message(w, id, r, batch)
+    return format('link %s %s/%s @%s@held', string.gsub(batch, '/', ' '),
+                  dependencies.own_group(w.base), id, r.waiting_since)
+end
+
+-- Returns true if the task's link to the parent `ref` is still delayed in that way.
+local function is_link_held(w, id, r, ref, now)
+    local due = r.batch_requeue_mark
+        and redis.call('ZSCORE', w.base .. keys.MESSAGES, dependencies.held_message(w, id, r, ref))
+    return due and tonumber(due) > now
+end
+
 -- Sends a message "link" with `word` to each of the parents in `refs`. This does what post()
 -- does, but is quicker for many parents.
 function dependencies.link_later(w, now, id, refs, word)
@@ -136,9 +151,11 @@ function dependencies.parent_ended(w, id, from, word, now, cache)
         return
     elseif mark ~= '' and mark ~= r.waiting_since then
         -- The news is for an earlier life of this task. A parent that is linked by messages
-        -- may have mistaken this life for that one, so link to it again.
-        if match(from, '^[^/]+') ~= dependencies.own_group(w.base) or find(from, '/@')
-            or r.has_many_parents then
+        -- may have mistaken this life for that one, so link to it again. A link that is
+        -- delayed has not been sent yet, and must not be sent early.
+        local is_far = match(from, '^[^/]+') ~= dependencies.own_group(w.base)
+            or find(from, '/@') or r.has_many_parents
+        if is_far and not is_link_held(w, id, r, from, now) then
             dependencies.link(w, now, id, r, from)
         end
         return

@@ -267,6 +267,22 @@ TEST(test_a_held_callback_hears_of_members_that_were_requeued_with_it)
     REDIS("0", "EXISTS {stint:main}:messages");
 }
 
+TEST(test_news_for_its_earlier_life_does_not_release_a_held_callback)
+{
+    fail_batch();
+    EXPECT("OK HELD", "requeue_task", "then", "0", "5", "requeued hold");
+    EXPECT("1", "deliver", "ended", "then", "main/@b", "FAILED@1");
+    deliver_all();
+    WAITS("then", "1");
+    EXPECT("OK", "requeue_task", "a", "0", "5", "requeued hold");
+    EXPECT("OK MORE", "requeue_task", "then", "0", "5", "requeued release");
+    deliver_all();
+    WAITS("then", "1");
+    rules_run_once("a", "COMPLETED");
+    assert_string_equal(rules_assign("w1", 1, 0, "g"), "then");
+    REDIS("0", "EXISTS {stint:main}:messages");
+}
+
 TEST(test_a_held_callback_that_is_removed_leaves_no_message)
 {
     for (int i = 0; i < 2; i++) {

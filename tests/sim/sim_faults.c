@@ -4,11 +4,13 @@
  * leave. */
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "bounds.h"
 #include "err.h"
 #include "sim.h"
 
+#define HOLD_MS 600000 /* as in requeue_task.lua */
 #define SETTLE_MS_MAX 400000 /* simulated, after the last fault */
 #define LEAVE_MS_MAX  60000
 
@@ -288,10 +290,30 @@ static int end_leavers_are_missed(struct sim *s)
     return n == 0;
 }
 
+/* Does a requeued callback still wait for the end of its hold? It does if a fault
+ * has kept the client from releasing it. */
+static int end_has_held_link(struct sim *s)
+{
+    int64_t now_ms = sim_redis_ms(s);
+    int has = 0;
+    for (int i = 0; i < SIM_GROUPS && s->faults != 0; i++) {
+        redisReply *r = sim_redis_ask(
+            s, "ZRANGEBYSCORE {stint:%s}:messages (%lld %lld", sim_groups[i],
+            (long long)now_ms, (long long)now_ms + HOLD_MS);
+        for (size_t k = 0; k < reply_n(r); k++)
+            has |= strstr(r->element[k]->str, "@held") != NULL;
+        sim_redis_free(s, r);
+    }
+    return has;
+}
+
 /* Returns the time from which tasks have to settle. If Redis forgets that a bulk
- * change removed a task, but not that it postponed it, the task waits that long. */
+ * change removed a task, but not that it postponed it, the task waits that long.
+ * So does a callback whose requeue was cut short. */
 static int64_t end_settles_from_ms(struct sim *s)
 {
+    if (s->features & FEATURE_BATCH && end_has_held_link(s))
+        s->postponed_ms = s->now_ms;
     for (int i = 0; i < s->n_tasks && s->back_at_ms != 0; i++) {
         const struct sim_task *t = &s->tasks[i];
         if (t->exists && t->ended == NULL && !t->is_to_stop &&

@@ -49,7 +49,7 @@ return function(KEYS, ARGV)
 
     -- Returns the last word of the reply.
     local function ask_batch()
-        local held = batches.held_message(w, id, r, batch)
+        local held = dependencies.held_message(w, id, r, batch)
         if hold == 'hold' then
             put(w, 'ZADD', base .. keys.MESSAGES, num(now + HOLD_MS), held)
             return 'HELD'
