@@ -3,6 +3,7 @@
  * hundred, queued again, in groups that are forgotten. */
 #include "links/parents.h"
 
+#include "bounds.h"
 #include "handle.h"
 
 static struct stint_err err;
@@ -458,6 +459,57 @@ TEST(test_redis_forgets_a_delivery)
         run_one("other", "p");
         parents_deliver(s, "other");
         assert_int_equal(waits(), 0);
+    }
+}
+
+/* Redis has lost the batch, and the name of its home, so no reaper looks there. */
+TEST(test_an_interrupted_delivery_leaves_no_answer_behind)
+{
+    freeReplyObject(redisCommand(redis, "ZADD {stint:other}:messages 1 %s",
+                                 "counted main @b other 5,1,busy,0"));
+    real_ops = s->store->ops;
+    struct store_ops ops = *real_ops;
+    ops.call = crashing_call;
+    calls_to_crash = 2;
+    s->store->ops = &ops;
+    parents_deliver(s, "other");
+    s->store->ops = real_ops;
+    assert_true(calls_to_crash < 0);
+    redisReply *r = redisCommand(
+        redis, "EXISTS {stint:main}:messages {stint:other}:messages");
+    assert_int_equal(r->integer, 0);
+    freeReplyObject(r);
+}
+
+static int most_words;
+
+static void measuring_call(struct store *store, int argc,
+                           const char *const *argv, const size_t *argv_len,
+                           store_reply_fn fn, void *arg)
+{
+    most_words = argc > most_words ? argc : most_words;
+    real_ops->call(store, argc, argv, argv_len, fn, arg);
+}
+
+/* test_bounded shows that a call with BATCH_TIED_MAX of them is short enough. */
+TEST(test_unique_tasks_and_children_are_queued_in_small_calls)
+{
+    enum { WORDS_A_TASK = 6 };
+    static const char *const ties[] = {"'unique':true", "'depends_on':['p']"};
+    add("{'function':'f','id':'p'}");
+    queue_batch();
+    for (int k = 0; k < 2; k++) {
+        for (int i = 0; i < 250; i++)
+            add("{'function':'f','args':[%d],%s}", i, ties[k]);
+        real_ops = s->store->ops;
+        struct store_ops ops = *real_ops;
+        ops.call = measuring_call;
+        most_words = 0;
+        s->store->ops = &ops;
+        queue_batch();
+        s->store->ops = real_ops;
+        assert_in_range(most_words / WORDS_A_TASK, BATCH_TIED_MAX / 2,
+                        BATCH_TIED_MAX + 1);
     }
 }
 

@@ -53,9 +53,13 @@ exits "in a file" 2 "$STINT" queue-task --file "$tmp/long"
 contains "the same" "long:3: longer than 8388608 bytes" "$errout"
 exits "nothing was queued" 1 "$STINT" task-status c1
 
-exits "a file of NUL bytes without an end" 2 "$STINT" queue-task --file /dev/zero
+# If stint failed to refuse these, it would fill the disk.
+with_small_files=(prlimit --fsize=67108864)
+exits "a file of NUL bytes without an end" 2 \
+    "${with_small_files[@]}" "$STINT" queue-task --file /dev/zero
 contains "is refused, too" "longer than 8388608 bytes" "$errout"
-yes '' | timeout 120 "$STINT" queue-task --file - 2>"$tmp/errout"
+yes '' | "${with_small_files[@]}" timeout 120 "$STINT" queue-task --file - \
+    2>"$tmp/errout"
 equal "and so are blank lines" 2 "${PIPESTATUS[1]}"
 
 # A line may be longer than its task: each letter as six.

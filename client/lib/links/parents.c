@@ -119,8 +119,12 @@ static int message_deliver(struct courier *c, const char *text, int answers)
     int rc = r != NULL ? 0 : -1;
     args_close(&a);
     client_reply_free(r);
-    if (rc == 0 && answers && strcmp(words[0], "link") == 0)
-        return deliver(c, words[1], 0); /* "it has ended already" */
+    /* The answer to a link may be that the parent has ended already. After an
+     * interruption any answer is delivered: Redis may have lost the name of that
+     * group, and then no reaper looks there. */
+    if (rc == 0 && answers &&
+        (strcmp(words[0], "link") == 0 || c->n_breaks > 0))
+        return deliver(c, words[1], 0);
     return rc;
 }
 
