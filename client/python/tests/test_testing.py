@@ -85,7 +85,7 @@ class Scenarios(unittest.TestCase):
         store = (ROOT / "testing/lua/store.lua").read_text()
         rules = Path(os.environ["STINT_LIBRARY"]).read_text()
         for name in set(re.findall(
-                r"(?:call\(|(?:put|list)\([\w.]+, )'([A-Z]+)'", rules)):
+                r"(?:call\(|\b(?:put|list)\([\w.]+, )'([A-Z]+)'", rules)):
             self.assertTrue(re.search(r"\b%s( =|\()" % name, store), name)
 
 
