@@ -745,6 +745,11 @@ foreach(name test_pip test_npm)
 endforeach()
 set_property(TEST system/test_nestjs system/test_node_libraries system/test_python_apps
              PROPERTY FIXTURES_REQUIRED packages)
+foreach(language python node)
+  install_test(tutorial_${language} ../system/test_tutorial ${language} packages)
+  set_tests_properties(install/tutorial_${language} PROPERTIES
+    FIXTURES_REQUIRED packages LABELS "install;plain;long")
+endforeach()
 install_test(test_bare_root test_bare_root)
 set_tests_properties(install/test_bare_root PROPERTIES FIXTURES_REQUIRED packages
   LABELS "install;plain;long" SKIP_RETURN_CODE 77) # it needs root

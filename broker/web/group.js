@@ -53,7 +53,7 @@ function tiles(g) {
         tile('Workers', count(g.workers), g.unknown
             ? `${tasks(g.unknown)} none of them knows` : 'serve it',
         {href: '#/workers', bad: g.due > 0 && g.workers === 0}),
-        tile('Held back', count((g.disabled ?? 0) + (g.waiting ?? 0)),
+        tile('Not ready', count((g.disabled ?? 0) + (g.waiting ?? 0)),
             `${count(g.disabled)} disabled, ${count(g.waiting)} wait for others`),
     ];
 }

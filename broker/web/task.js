@@ -155,7 +155,7 @@ function timeline(told, error) {
         Number(e.fence) > 0 && [' · ', h('span', {class: 'nowrap'}, 'fence ',
             h('span', {class: 'mono'}, e.fence))])))),
     !told.complete && h('p', {class: 'muted'}, 'The beginning is no longer kept: this '
-        + 'is what the event stream and the runs still hold.')];
+        + 'is what the event stream and the runs still have.')];
 }
 
 class View {

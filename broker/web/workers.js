@@ -89,7 +89,7 @@ function table(state) {
         {label: 'Heartbeat', class: 'num', cell: (worker) => h('span', {
             class: worker.status === 'DEAD' ? 'bad-text' : ''},
         duration(worker.heartbeat_age_ms / 1000))},
-        {label: 'Holds', cell: details},
+        {label: 'Tasks', cell: details},
         {say: 'What can be done', cell: (worker) => commands(worker, state.look)},
     ], {key: (worker) => worker.name, steady: true, sorted: true});
 }

@@ -1,18 +1,29 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
-# test_tutorial.sh python|node: follows docs/tutorial from step 2 on, with the
-# clients of this checkout. tests/install tries the commands of step 1.
+# test_tutorial.sh python|node [packages]: follows a page of docs/tutorial.
+# With "packages", step 1 installs those of the fixture. Otherwise the clients of
+# this checkout stand in for them, which is quicker.
 . "$(dirname "$0")/lib.sh"
 . "$here/doc_lib.sh"
 language=$1
 doc_start "tutorial/$language.md"
 
-# What step 1 installs for the tests of the application.
-"$here/../with_lua" "$language" "${PYTHON:-/usr/bin/python3}" -c '' || exit 77
-installed=$here/../../build/testing/$language
-PYTHONPATH=$installed NODE_PATH=$installed/node_modules
-export PYTEST_PLUGINS=stint.pytest_plugin
-doc_clients
+if [ "${2:-}" = packages ]; then
+    rm bin/stint # the package brings its own
+    unset PYTHONPATH NODE_PATH STINT_LIBRARY
+    while read -r line; do
+        eval "${line//PATH\/TO/$(dirname "$STINT")}" >install.log 2>&1 </dev/null ||
+            fail "$line"
+        ok "$line"
+    done < <(sed -n '/^## 1\./,/^## 2\./s/^    //p' "$doc")
+    contains "step 1 has installed the program" "$tmp/" "$(command -v stint)"
+else
+    "$here/../with_lua" "$language" "${PYTHON:-/usr/bin/python3}" -c '' || exit 77
+    installed=$here/../../build/testing/$language
+    PYTHONPATH=$installed NODE_PATH=$installed/node_modules
+    export PYTEST_PLUGINS=stint.pytest_plugin
+    doc_clients
+fi
 
 doc_pause=0 # the page waits for what it starts
 doc_run

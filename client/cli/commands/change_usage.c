@@ -9,7 +9,7 @@ const char cmd_stop_task_usage[] =
     "usage: stint stop-task ID... [options]\n"
     "       stint stop-task --matching [options]\n"
     "\n"
-    "  --group-name G    The group of the tasks. Default: look in all.\n"
+    "  --group-name G    The group of the tasks. Default: any.\n"
     MATCHING_USAGE
     "\n"
     "Stops a task. A task that is QUEUED or ASSIGNED is STOPPED at once. If it is\n"
@@ -23,7 +23,7 @@ const char cmd_requeue_task_usage[] =
     "\n"
     "  --dependents      Also requeue the tasks that failed because of it.\n"
     "  --reset           Also reset times_run, and drop the saved state.\n"
-    "  --group-name G    The group of the tasks. Default: look in all.\n"
+    "  --group-name G    The group of the tasks. Default: any.\n"
     MATCHING_USAGE
     "\n"
     "Queues an ended task again. The task is due now, and its failures are\n"
@@ -36,7 +36,7 @@ const char cmd_delete_task_usage[] =
     "usage: stint delete-task ID... [options]\n"
     "       stint delete-task --matching [options]\n"
     "\n"
-    "  --group-name G    The group of the tasks. Default: look in all.\n"
+    "  --group-name G    The group of the tasks. Default: any.\n"
     MATCHING_USAGE
     "\n"
     "Deletes a task that is QUEUED or has ended. Its runs are deleted with it,\n"
@@ -48,7 +48,7 @@ const char cmd_enable_task_usage[] =
     "usage: stint enable-task ID... [options]\n"
     "       stint enable-task --matching [options]\n"
     "\n"
-    "  --group-name G    The group of the tasks. Default: look in all.\n"
+    "  --group-name G    The group of the tasks. Default: any.\n"
     MATCHING_USAGE
     "\n"
     "Lets a disabled task run. It is no error if the task is enabled already. The\n"
@@ -59,7 +59,7 @@ const char cmd_disable_task_usage[] =
     "usage: stint disable-task ID... [options]\n"
     "       stint disable-task --matching [options]\n"
     "\n"
-    "  --group-name G    The group of the tasks. Default: look in all.\n"
+    "  --group-name G    The group of the tasks. Default: any.\n"
     MATCHING_USAGE
     "\n"
     "Keeps a task from starting until it is enabled. A run that has started goes\n"
@@ -70,7 +70,7 @@ const char cmd_set_priority_usage[] =
     "usage: stint set-priority ID... N [options]\n"
     "       stint set-priority --matching N [options]\n"
     "\n"
-    "  --group-name G    The group of the tasks. Default: look in all.\n"
+    "  --group-name G    The group of the tasks. Default: any.\n"
     MATCHING_USAGE
     "\n"
     "Changes the priority of a task. A priority is a whole number from -100 to\n"
@@ -83,7 +83,7 @@ const char cmd_run_now_usage[] =
     "usage: stint run-now ID... [options]\n"
     "       stint run-now --matching [options]\n"
     "\n"
-    "  --group-name G    The group of the tasks. Default: look in all.\n"
+    "  --group-name G    The group of the tasks. Default: any.\n"
     MATCHING_USAGE
     "\n"
     "Makes a QUEUED task due now. The times of a cronline and the grid of\n"
