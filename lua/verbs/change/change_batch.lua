@@ -1,9 +1,12 @@
--- change_batch: changes a batch at its home, the group main. The caller changes the
--- members. close: only runs may add tasks, and it ends with its last one. stop: nobody
--- may add tasks, and it ends STOPPED. delete: it is gone, and its callbacks hear that.
+-- change_batch: closes, stops or deletes a batch. Call it on the group main, which is the
+-- home of all batches. It leaves the members alone: the caller stops or deletes those.
 -- FLAGS: allow-oom
--- ARGV[3] name  ARGV[4] close, stop or delete
--- Returns now_us, then its parts. Refuses: NOTFOUND, INVALID
+--
+-- ARGV[3] is the name of the batch, and ARGV[4] is one of these:
+--   close   only running tasks may still add members, and the batch ends with its last member
+--   stop    nobody may add members, and the batch ends as STOPPED
+--   delete  the batch is deleted, and the tasks that wait for it are told so
+-- Returns now_us, and the parts that have members of the batch.
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local writer = require 'base.writer'
@@ -11,18 +14,18 @@ local batch_home = require 'features.batch_home'
 local hooks = require 'features.hooks'
 
 return function(KEYS, ARGV)
-    local base, verb = KEYS[1], ARGV[4]
+    local base, name, change = KEYS[1], ARGV[3], ARGV[4]
     local now, now_us = protocol.enter(ARGV, base)
-    local w, b = hooks.writer(base, 'change_batch'), batch_home.load(base, ARGV[3])
-    if not b then
+    local w, batch = hooks.writer(base, 'change_batch'), batch_home.load(base, name)
+    if not batch then
         return redis.error_reply('NOTFOUND no such batch')
-    elseif verb == 'delete' then
-        batch_home.delete(w, now, b)
-    elseif verb == 'close' or verb == 'stop' then
-        batch_home.close(w, now, b, verb == 'stop' and 'STOPPED' or 'COMPLETED')
+    elseif change == 'delete' then
+        batch_home.delete(w, now, batch)
+    elseif change == 'close' or change == 'stop' then
+        batch_home.close(w, now, batch, change == 'stop' and 'STOPPED' or 'COMPLETED')
     else
         return redis.error_reply('INVALID it is close, stop or delete')
     end
     writer.flush(w, now)
-    return {num(now_us), unpack(b.parts)}
+    return {num(now_us), unpack(batch.parts)}
 end

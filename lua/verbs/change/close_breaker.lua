@@ -1,7 +1,8 @@
--- close_breaker: open -> closing, as after a trial that succeeded.
+-- close_breaker: begins to close the open breaker of a function, as a successful trial does.
 -- FLAGS: allow-oom
--- ARGV[3] function
--- Returns now_us, 1, or 0 if its breaker was not open
+--
+-- ARGV[3] is the function.
+-- Returns now_us, and 1 if the breaker was open, otherwise 0.
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local writer = require 'base.writer'

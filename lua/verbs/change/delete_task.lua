@@ -1,8 +1,8 @@
--- delete_task: QUEUED or ended -> gone, with its runs; its id is free again.
--- What depends on a QUEUED one fails: it was deleted.
+-- delete_task: deletes a task that is QUEUED or has ended, together with its runs. Its id
+-- is free at once. For the children of a QUEUED task, the deletion counts as a failure.
 -- FLAGS: allow-oom
--- ARGV[3] id
--- Returns now_us, OK. Refuses: NOTFOUND, STATE (the status is the last word)
+--
+-- ARGV[3] is the id. Returns now_us and OK.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
@@ -28,6 +28,7 @@ return function(KEYS, ARGV)
     if r.status == 'ASSIGNED' or r.status == 'RUNNING' then
         return redis.error_reply('STATE stop it first: it is ' .. r.status)
     end
+
     local w = hooks.writer(base, 'delete_task')
     moves.leave(w, id, r, task)
     if r.limits and not ENDED[r.status] then
@@ -36,7 +37,8 @@ return function(KEYS, ARGV)
     if r.batch and not ENDED[r.status] then
         batches.end_member(w, r, 'DELETED')
     end
-    events.tell(w, id, {status = 'GONE', worker = '-', fence = r.fence}, payloads.function_of(task))
+    events.tell(w, id, {status = 'GONE', worker = '-', fence = r.fence},
+                payloads.function_of(task))
     batches.drop_held(w, id, r)
     moves.erase(w, id, r)
     put(w, 'UNLINK', base .. keys.RUN_OF .. id)
@@ -47,6 +49,7 @@ return function(KEYS, ARGV)
         return refusal
     end
     writer.flush(w, now)
+    -- flush() needs the set of children to tell them of the end, so the set is deleted last.
     redis.call('UNLINK', base .. keys.CHILDREN_OF .. id)
     return {num(now_us), 'OK'}
 end

@@ -1,8 +1,8 @@
--- disable_task: a task that has not begun waits until it is enabled, ASSIGNED
--- -> QUEUED; of one that runs the next run does.
+-- disable_task: keeps a task from starting until it is enabled. An ASSIGNED task is QUEUED
+-- again. A RUNNING task finishes its run, and its next run has to wait.
 -- FLAGS: allow-oom
--- ARGV[3] id
--- Returns now_us, OK. Refuses: NOTFOUND, STATE (the status is the last word)
+--
+-- ARGV[3] is the id. Returns now_us and OK.
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
 local protocol = require 'base.protocol'
@@ -16,6 +16,22 @@ local events = require 'features.events'
 local hooks = require 'features.hooks'
 local limits = require 'features.limits'
 
+-- Disables a QUEUED or ASSIGNED task, and moves it to the set of disabled tasks.
+local function disable_waiting(w, id, r, task)
+    local old_set, kind = placement.set_of(w.base, r, task)
+    if r.status == 'ASSIGNED' then
+        r.token = '-' -- The worker gets STALE when it tries to start the task.
+    end
+    r.disabled = '1'
+    put(w, kind .. 'REM', old_set, id)
+    -- A disabled task stands in no line of a limit. So it needs the mark of postpone_task
+    -- only if it waits for parents.
+    r.doomed_until = r.open_parents and r.doomed_until
+    local turn = r.slot and limits.step_back(w, id, r)
+        or kind == 'Z' and turns.turn_in(old_set, id)
+    moves.requeue(w, id, r, r.next, task, turn)
+end
+
 return function(KEYS, ARGV)
     local base, id = KEYS[1], ARGV[3]
     local now, now_us = protocol.enter(ARGV, base)
@@ -24,21 +40,12 @@ return function(KEYS, ARGV)
         return refusal
     end
     local w = hooks.writer(base, 'disable_task')
-    if not r.disabled then
-        local before, kind = placement.set_of(base, r, task)
-        if r.status == 'ASSIGNED' then -- its worker finds out when it starts it
-            r.token = '-'
-        end
+    if not r.disabled and r.status == 'RUNNING' then
         r.disabled = '1'
-        if r.status ~= 'RUNNING' then
-            put(w, kind .. 'REM', before, id)
-            r.doomed_until = r.open_parents and r.doomed_until -- it holds up its line no longer
-            moves.requeue(w, id, r, r.next, task, r.slot and limits.step_back(w, id, r)
-                    or kind == 'Z' and turns.turn_in(before, id))
-        else
-            moves.save(w, id, r)
-            events.tell(w, id, r, payloads.function_of(task))
-        end
+        moves.save(w, id, r)
+        events.tell(w, id, r, payloads.function_of(task))
+    elseif not r.disabled then
+        disable_waiting(w, id, r, task)
     end
     writer.flush(w, now)
     return {num(now_us), 'OK'}

@@ -1,13 +1,17 @@
--- edit_task: QUEUED, ASSIGNED -> QUEUED, with other arguments, times or rules. Lua reads no
--- JSON, so a caller first asks with the id alone, and then sends what it made of the answer.
+-- edit_task: changes the arguments, times or rules of a QUEUED or ASSIGNED task. The task is
+-- QUEUED afterwards. Scripts do not edit JSON, so an edit takes two calls: the caller reads
+-- the task, changes it, and sends it back.
 -- FLAGS:
--- ARGV[3] id  ARGV[4] the version that was read  ARGV[5] a mark (a number) of this edit:
--- the same mark again changes nothing  ARGV[6] 1: start_time is edited
--- ARGV[7...] start, stop, rules and task as for a declared one of queue_task. Of the rules
--- only declared.EDITABLE count, and unique=KEY for a key that was made of the arguments
--- Returns now_us, and for the id alone: version, record, task. Otherwise CHANGED, UNCHANGED,
--- or STALE: read it again. Refuses: NOTFOUND, STATE (the status is the last word), INVALID,
--- EXISTS (another task has the new key)
+--
+-- The first call passes only the id, in ARGV[3]. It returns now_us, a version, the record
+-- and the payload. The second call also passes:
+--   ARGV[4]      that version
+--   ARGV[5]      a number that marks this edit. A repeated call with it changes nothing
+--   ARGV[6]      1 if the edit changes start_time
+--   ARGV[7...]   start, stop, rules and payload, as for a declaration in queue_task
+-- Of the rules, only those in declared.EDITABLE count, and unique=KEY if the key is made from
+-- the arguments. The second call returns now_us and CHANGED, UNCHANGED or STALE. After STALE
+-- the caller must read the task again.
 local bounds = require 'base.bounds'
 local numbers = require 'base.numbers'
 local num = require('base.numbers').num
@@ -22,6 +26,37 @@ local unique = require 'features.unique'
 
 local find, format = string.find, string.format
 
+-- The fields that must be numbers if the edit sets them.
+local NUMBER_FIELDS = {'start_time', 'next_match', unpack(declared.EDITABLE)}
+
+-- Returns what the second call asks for, as a record with the payload in `task`. Returns nil
+-- if an argument is invalid. `r` and `task` are the task as it is stored.
+local function read_edit(argv, r, task, now)
+    local new = records.decode('QUEUED 0 - - 0 0 0 ' .. (argv[9] or ''))
+    local start = numbers.read_time(argv[7], now)
+    new.task, new.is_restarted = argv[10], argv[6] == '1'
+    new.stop_time = numbers.read_time(argv[8], now)
+    local is_valid = #argv == 10 and find(argv[5], '^%d+$')
+        and start and (new.stop_time or argv[8] == '')
+        and (not new.unique or r.unique and #new.unique == 40 and find(new.unique, '^%x+$'))
+        and find(new.task, payloads.function_of(task) .. ' {', 1, true) == 1
+        and #new.task <= bounds.PAYLOAD_MAX
+    for _, name in ipairs(NUMBER_FIELDS) do
+        is_valid = is_valid and find(new[name] or '0', '^-?%d+%.?%d*$')
+    end
+    if not is_valid then
+        return nil
+    end
+    new.next, new.start_time = tonumber(start), new.start_time or start
+    new.limits, new.disabled, new.meaning = r.limits, r.disabled, nil
+    return new
+end
+
+local function changes_nothing(r, task, new)
+    return task == new.task and not declared.differs(r, new, declared.EDITABLE)
+        and (not new.is_restarted or new.next == r.next and new.start_time == r.start_time)
+end
+
 return function(KEYS, ARGV)
     local base, id, mark = KEYS[1], ARGV[3], ARGV[5]
     local now, now_us = protocol.enter(ARGV, base)
@@ -33,33 +68,27 @@ return function(KEYS, ARGV)
     elseif r.status ~= 'QUEUED' and r.status ~= 'ASSIGNED' then
         return redis.error_reply('STATE it is ' .. r.status)
     end
+
     r.start_time = r.start_time or num(r.next)
-    local version = redis.sha1hex(format('%s %s', records.encode(r), num(payloads.digest_of(task))))
+    local record = records.encode(r)
+    local version = redis.sha1hex(format('%s %s', record, num(payloads.digest_of(task))))
     if #ARGV == 3 then
-        return {num(now_us), version, records.encode(r), task}
+        return {num(now_us), version, record, task}
     elseif ARGV[4] ~= version then
         return {num(now_us), 'STALE'}
     end
 
-    local new, start = records.decode('QUEUED 0 - - 0 0 0 ' .. (ARGV[9] or '')), numbers.read_time(ARGV[7], now)
-    new.task, new.stop_time, new.is_restarted = ARGV[10], numbers.read_time(ARGV[8], now), ARGV[6] == '1'
-    local is_valid = #ARGV == 10 and find(mark, '^%d+$') and start and (new.stop_time or ARGV[8] == '')
-        and (not new.unique or r.unique and #new.unique == 40 and find(new.unique, '^%x+$'))
-        and find(new.task, payloads.function_of(task) .. ' {', 1, true) == 1 and #new.task <= bounds.PAYLOAD_MAX
-    for _, name in ipairs({'start_time', 'next_match', unpack(declared.EDITABLE)}) do
-        is_valid = is_valid and find(new[name] or '0', '^-?%d+%.?%d*$')
-    end
-    if not is_valid then
+    local new = read_edit(ARGV, r, task, now)
+    if not new then
         return redis.error_reply('INVALID a time, a rule or the task is out of range')
-    end
-    new.next, new.start_time = tonumber(start), new.start_time or start
-    new.limits, new.disabled, new.meaning = r.limits, r.disabled, nil
-    if task == new.task and not declared.differs(r, new, declared.EDITABLE)
-        and (not new.is_restarted or new.next == r.next and new.start_time == r.start_time) then
+    elseif changes_nothing(r, task, new) then
         return {num(now_us), 'UNCHANGED'}
     end
+
+    -- Forget how an edited time was declared, so that the next declaration sets it again.
     r.declared_start = not new.is_restarted and r.declared_start or nil
-    r.declared_stop, r.edit_mark = new.stop_time == r.stop_time and r.declared_stop or nil, mark
+    r.declared_stop = new.stop_time == r.stop_time and r.declared_stop or nil
+    r.edit_mark = mark
     local w = hooks.writer(base, 'edit_task')
     local refusal = r.unique and unique.follow_edit(w, id, r, task, new.unique, now)
     if refusal then

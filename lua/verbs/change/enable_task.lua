@@ -1,7 +1,7 @@
--- enable_task: what disable_task or --disabled held back may run.
+-- enable_task: lets a disabled task run.
 -- FLAGS: allow-oom
--- ARGV[3] id
--- Returns now_us, OK. Refuses: NOTFOUND, STATE (the status is the last word)
+--
+-- ARGV[3] is the id. Returns now_us and OK.
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
 local protocol = require 'base.protocol'
@@ -23,11 +23,11 @@ return function(KEYS, ARGV)
     end
     local w = hooks.writer(base, 'enable_task')
     if r.disabled then
-        local before = placement.set_of(base, r, task)
+        local old_set = placement.set_of(base, r, task)
         r.disabled = nil
         if r.status == 'QUEUED' then
-            put(w, 'ZREM', before, id)
-            moves.requeue(w, id, r, r.next, task, turns.turn_in(before, id))
+            put(w, 'ZREM', old_set, id)
+            moves.requeue(w, id, r, r.next, task, turns.turn_in(old_set, id))
         else
             moves.save(w, id, r)
             events.tell(w, id, r, payloads.function_of(task))

@@ -1,11 +1,15 @@
--- join_batch: a client is about to queue members or callbacks of batches. Makes those
--- that are not there. KEYS[1] is their home, the group main.
+-- join_batch: announces that a client is about to queue members of batches, or tasks that wait
+-- for batches. It creates the batches that do not exist. Call it on the group main.
 -- FLAGS:
--- ARGV[3] the part that the tasks go to  ARGV[4] 1: the client is a running task, and
--- may add to a closed batch  ARGV[5...] batch=NAME or behind=NAME, as in their rules
--- Returns now_us, the tickets for ARGV[3] of queue_task, then parts. A run delivers the
--- messages of these and calls once more: its batch seems to have ended, but the run may
--- be a member that was requeued. Refuses: INVALID
+--
+--   ARGV[3]     the part that the tasks go to
+--   ARGV[4]     1 if the client is a running task, which may add members to a closed batch
+--   ARGV[5...]  batch=NAME or behind=NAME, as in the rules of the tasks
+-- Returns now_us, and the tickets that the client passes on to queue_task.
+--
+-- If a running task finds that a batch has ended, the reply goes on with the parts of that
+-- batch. The task may be a requeued member, and the message that reopens its batch may still
+-- be on its way. So the client delivers the messages of these parts, and calls once more.
 local bounds = require 'base.bounds'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
@@ -17,10 +21,14 @@ local hooks = require 'features.hooks'
 
 local find, format, match = string.find, string.format, string.match
 
+local function is_part_name(name)
+    return #name <= 128 and find(name, '^[%w_.~-]+$')
+end
+
 return function(KEYS, ARGV)
     local base, part, is_run = KEYS[1], ARGV[3] or '', ARGV[4] == '1'
     local now, now_us = protocol.enter(ARGV, base)
-    if dependencies.own_group(base) ~= batches.HOME or #part > 128 or not find(part, '^[%w_.~-]+$') then
+    if dependencies.own_group(base) ~= batches.HOME or not is_part_name(part) then
         return redis.error_reply('INVALID call it for the group main, and name a part')
     end
     local w, reply, tickets, seen = hooks.writer(base, 'join_batch'), {num(now_us), ''}, {}, {}
@@ -30,12 +38,12 @@ return function(KEYS, ARGV)
             return redis.error_reply('INVALID a batch is 1 to 64 of A-Za-z0-9_.:-')
         elseif not seen[ARGV[i]] then
             seen[ARGV[i]] = true
-            local word, life = batch_home.join(w, now, now_us, name, kind == 'batch' and part,
-                                            is_run)
-            if kind == 'batch' then
-                tickets[#tickets + 1] = format(' %s=%s,%s', name, word, life)
+            local is_member = kind == 'batch'
+            local state, life = batch_home.join(w, now, now_us, name, is_member and part, is_run)
+            if is_member then
+                tickets[#tickets + 1] = format(' %s=%s,%s', name, state, life)
             end
-            if kind == 'batch' and is_run and word == 'ended' and #reply < bounds.STEP then
+            if is_member and is_run and state == 'ended' and #reply < bounds.STEP then
                 for _, other in ipairs(batch_home.load(base, name).parts) do
                     reply[#reply + 1] = other
                 end

@@ -1,8 +1,8 @@
--- pause_group: nothing more of the group is assigned, until it is resumed; also
--- no broadcast begins. What is ASSIGNED or RUNNING goes on, and what is past its
--- stop_time expires.
+-- pause_group: pauses a group. Until it is resumed, workers get none of its tasks, and no
+-- broadcast begins. ASSIGNED and RUNNING tasks go on, and tasks still expire.
 -- FLAGS: allow-oom
--- Returns now_us, since when it has been paused (ms)
+--
+-- Returns now_us, and since when the group has been paused, in ms.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'

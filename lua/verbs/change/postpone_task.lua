@@ -1,16 +1,19 @@
--- postpone_task: a task that waits for others, or for a limit, does not start before the
--- time given. Whoever stops, deletes or disables many tasks says so first, so that none
--- of them runs because another one, for which it waits, went before it. Its start_time
--- stays.
+-- postpone_task: keeps a task that waits for parents or for a limit from starting before a
+-- given time. The task's start_time does not change.
+--
+-- A client that stops, deletes or disables many tasks does so one by one. Ending one of them
+-- could let another one start, by freeing a slot or by ending its last parent. So the client
+-- postpones them all first.
 -- FLAGS: allow-oom
--- ARGV[3] id  ARGV[4] ms since the epoch
--- ARGV[5] "doom": the task gets that time as its mark `doomed`, even if it is disabled. Until
--- then, a parent that does not complete makes it STOPPED and not FAILED. It keeps the mark,
--- by which the caller finds it. In the line of a limit it stays where it is, so that no
--- later task passes it. "line": the same, but only for a task in a line. Absent: the task
--- is due at that time
--- Returns now_us, OK. Refuses: NOTFOUND, STATE (it does not wait for others, or
--- is disabled), INVALID
+--
+-- ARGV[3] is the id, and ARGV[4] the time in ms since the epoch. ARGV[5] says how to postpone:
+--   absent  the task becomes due at that time, unless it is due later anyway
+--   doom    the record also gets that time as doomed_until, even if the task is disabled.
+--           Until then, a parent that does not complete makes the task STOPPED, not FAILED.
+--           The field stays when the task ends, so that the client can find the task.
+--           A task in the line of a limit keeps its place, and no later task passes it
+--   line    like doom, but the call is refused unless the task is in the line of a limit
+-- Returns now_us and OK.
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local reads = require 'base.reads'
@@ -23,8 +26,20 @@ local limits = require 'features.limits'
 
 local find = string.find
 
+local function is_in_line(r)
+    return r.status == 'QUEUED' and r.limits and not r.slot
+        and not r.parked and not r.disabled and not r.open_parents
+end
+
+local function may_postpone(r, how)
+    if is_in_line(r) then
+        return true
+    end
+    return r.open_parents and how ~= 'line' and (not r.disabled or how == 'doom')
+end
+
 return function(KEYS, ARGV)
-    local base, id, at = KEYS[1], ARGV[3], ARGV[4]
+    local base, id, at, how = KEYS[1], ARGV[3], ARGV[4], ARGV[5]
     local now, now_us = protocol.enter(ARGV, base)
     if not find(at, '^%d+$') or #at > 15 then
         return redis.error_reply('INVALID not a time')
@@ -32,23 +47,23 @@ return function(KEYS, ARGV)
     local r, _, refusal = reads.live_task(base, id)
     if refusal then
         return refusal
-    end
-    local is_in_line = r.status == 'QUEUED' and r.limits and not r.slot
-        and not r.parked and not r.disabled and not r.open_parents
-    local dooms = ARGV[5] == 'doom'
-    local stays = is_in_line and (dooms or ARGV[5] == 'line')
-    if not is_in_line and (not r.open_parents or ARGV[5] == 'line') or r.disabled and not dooms then
+    elseif not may_postpone(r, how) then
         return redis.error_reply('STATE it does not wait for others')
     end
+
     local w = hooks.writer(base, 'postpone_task')
+    local dooms = how == 'doom' or how == 'line'
+    local stays = dooms and is_in_line(r)
     if r.next < tonumber(at) and not stays then
         r.next = tonumber(at)
-        if is_in_line then
+        if is_in_line(r) then
             limits.line_up(w, id, r, at)
         end
         put(w, 'ZADD', (placement.set_of(base, r)), at, id)
     end
-    r.doomed_until = (dooms or stays) and at or r.doomed_until
+    if dooms then
+        r.doomed_until = at
+    end
     moves.save(w, id, r)
     writer.flush(w, now)
     return {num(now_us), 'OK'}

@@ -1,21 +1,26 @@
--- requeue_task: any end state -> QUEUED, due now: a new life. Its last run goes
--- to the history. Failures and losses are counted anew, runs on request. If its
--- stop_time has passed it runs once (with the retries that it has). A task that has
--- ended between two steps goes on waiting.
--- A task with after_batch waits for its batch again. Its field `lenient` has the mark:
--- a batch that had ended badly fails it only if members were requeued with that mark.
+-- requeue_task: makes an ended task QUEUED again, and due now. Its last run goes into its
+-- history, and its failures and losses are counted anew.
+--
+-- If its stop_time has passed, the task runs once more, with its retries. If it has ended
+-- between two steps, it goes on waiting for the next step. It also waits again for its parents
+-- and for the batch in its option after_batch. A batch that had already ended badly fails the
+-- task only if members of the batch were requeued with the same mark.
 -- FLAGS:
--- ARGV[3] id  ARGV[4] 1: count its runs anew
--- ARGV[5] a mark (a number) of this requeueing, or absent: the same mark again
--- (its answer was lost) changes nothing, whatever has become of the task since
--- ARGV[7...] its parents, PART/ID: it waits for those that have not ended
--- ARGV[6] which parents fail it if they have failed: all; or requeued: those with
--- the same mark. Behind a blank "hold": more tasks follow, which may be members of its
--- batch. The task then asks its batch after ten minutes, or at a call with "release" there,
--- which does nothing else
--- Returns now_us, OK, or ONCE: its stop_time has passed; then HELD, or MORE if there are
--- messages to deliver for its parents. Refuses: NOTFOUND, STATE
--- (the status is the last word), EXISTS (another task has its unique key)
+--
+--   ARGV[3]     the id
+--   ARGV[4]     1 if the successful runs are counted anew, too
+--   ARGV[5]     the mark: a number that is the same for all tasks that are requeued together.
+--               A repeated call with it changes nothing, whatever has become of the task
+--   ARGV[6]     "RULE[ HOLD]", see below
+--   ARGV[7...]  the parents, each as PART/ID
+-- RULE says which failed parents fail the task: "all", or "requeued" for those that were
+-- requeued with the same mark. HOLD is one of these:
+--   hold     the caller will requeue more tasks, which may be members of the awaited batch.
+--            So the task asks whether that batch has ended only after ten minutes
+--   release  the caller is through, so the task asks now. The call does nothing else
+--
+-- Returns now_us, and OK, or ONCE if the stop_time has passed. Then follows HELD after hold,
+-- or MORE if the call has posted messages that the caller should deliver.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
@@ -35,6 +40,113 @@ local unique = require 'features.unique'
 
 local find, format, match, sub = string.find, string.format, string.match, string.sub
 
+local HOLD_MS = 600000
+local FIRST_PARENT, PARENTS_MAX = 7, 1000
+
+-- Returns an error reply if the mark or a parent is malformed.
+local function check_arguments(argv)
+    if argv[5] and not find(argv[5], '^%d+$') then
+        return redis.error_reply('INVALID a mark is a number')
+    elseif #argv - FIRST_PARENT + 1 > PARENTS_MAX then
+        return redis.error_reply('INVALID too many parents')
+    end
+    for i = FIRST_PARENT, #argv do
+        if not find(argv[i], '^[%w_.~-]+/[%w_.:-]+$') then
+            return redis.error_reply('INVALID a parent is GROUP/ID')
+        end
+    end
+end
+
+-- Posts the message that asks the awaited batch to tell the task of its end. With "hold", the
+-- message is not due until later. Returns the last word of the reply.
+local function ask_batch(w, id, r, batch, hold, now)
+    local held = dependencies.held_message(w, id, r, batch)
+    if hold == 'hold' then
+        put(w, 'ZADD', w.base .. keys.MESSAGES, num(now + HOLD_MS), held)
+        return 'HELD'
+    end
+    put(w, 'ZREM', w.base .. keys.MESSAGES, held)
+    dependencies.link(w, now, id, r, batch)
+    return 'MORE'
+end
+
+-- Sorts the parents, and drops those that are named twice. Returns the ids of the parents that
+-- this call looks at itself. Appends PART/ID of the others to `open`: they get a message.
+local function sort_parents(argv, r, own, id, open)
+    local near, seen = {}, {[own .. '/' .. id] = true}
+    for i = FIRST_PARENT, #argv do
+        local ref = argv[i]
+        if not seen[ref] and (r.has_many_parents or find(ref, own .. '/', 1, true) ~= 1) then
+            open[#open + 1] = ref
+        elseif not seen[ref] then
+            near[#near + 1] = sub(ref, #own + 2)
+        end
+        seen[ref] = true
+    end
+    return near
+end
+
+-- Notes at a parent in this part that `child` waits for it. `record` is the parent's record as
+-- text. There may be hundreds of parents, so this appends has_children without decoding it.
+local function add_child(w, parent, record, child, waiting_since)
+    put(w, 'ZADD', w.base .. keys.CHILDREN_OF .. parent, dependencies.untold(waiting_since), child)
+    if not find(record, ' kids=1', 1, true) then
+        put(w, 'HSET', w.base .. keys.STATE, parent, record .. ' kids=1')
+    end
+end
+
+-- Makes the task wait for its batch, and for the parents that have not ended. `counts` says
+-- which failed parents count: it is 'all', or the mark with which they were requeued.
+-- Returns {id, status} of a parent in this part that fails the task at once, or a false value.
+local function wait_for_parents(w, id, r, argv, batch, counts, now, now_us)
+    local base, own = w.base, dependencies.own_group(w.base)
+    r.waiting_since = num(now_us)
+    r.has_many_parents = #argv - FIRST_PARENT + 1 > dependencies.LINKS_MAX and '1' or nil
+    local open = list(w, 'SADD', base .. keys.PARENTS_OF .. id)
+    local near = sort_parents(argv, r, own, id, open)
+    if open[1] then
+        dependencies.link_later(w, now, id, open, format('@%s@%s', r.waiting_since, counts or ''))
+    end
+
+    local failed
+    for i, record in ipairs(reads.fetch(base .. keys.STATE, near)) do
+        local parent = near[i]
+        record = record or redis.call('ZSCORE', base .. keys.QUEUED, parent)
+            and records.encode(reads.look_up(base, parent) or records.fresh(0))
+        local status = record and match(record, '^%u+') or 'COMPLETED' -- if the parent is gone
+        local fails = ENDED[status] and status ~= 'COMPLETED'
+            and not r.run_if_parent_failed and not failed
+            and (counts == 'all' or match(record, ' again=(%d+)') == counts) -- its requeue_mark
+        if fails or not ENDED[status] then
+            failed = failed or fails and {parent, status}
+            open[#open + 1] = own .. '/' .. parent
+            add_child(w, parent, record, own .. '/' .. id, r.waiting_since)
+        end
+    end
+    open[#open + 1] = batch
+    r.open_parents = #open > 0 and num(#open) or nil
+    r.waiting_since = r.open_parents and r.waiting_since
+    return failed
+end
+
+-- Takes the task out of the ended tasks, and resets its counts. The task keeps its saved state,
+-- and goes on from it, unless it has completed or the caller wants the runs counted anew.
+local function reopen(w, id, r, mark, resets_runs, now)
+    local has_completed = r.status == 'COMPLETED'
+    series.reopen(w, id, r)
+    r.requeue_mark, r.doomed_until = mark, nil
+    if r.batch then
+        batches.requeue_member(w, r, now)
+    end
+    if resets_runs then
+        r.times_run = nil
+    end
+    if resets_runs or has_completed then
+        steps.drop(w, id, r)
+    end
+    r.late = r.stop_time and tonumber(r.stop_time) < now and '1' or nil
+end
+
 return function(KEYS, ARGV)
     local base, id = KEYS[1], ARGV[3]
     local now, now_us = protocol.enter(ARGV, base)
@@ -42,111 +154,40 @@ return function(KEYS, ARGV)
     if not r then
         return redis.error_reply('NOTFOUND no such task')
     end
-    local HOLD_MS = 600000
     local mark, batch = ARGV[5], batches.awaited_by(task)
-    local which, hold = match(ARGV[6] or '', '^(%l*) ?(%l*)')
-    local w, ended = hooks.writer(base, 'requeue_task'), r.status
+    local rule, hold = match(ARGV[6] or '', '^(%l*) ?(%l*)')
+    local w, old_status = hooks.writer(base, 'requeue_task'), r.status
 
-    -- Returns the last word of the reply.
-    local function ask_batch()
-        local held = dependencies.held_message(w, id, r, batch)
-        if hold == 'hold' then
-            put(w, 'ZADD', base .. keys.MESSAGES, num(now + HOLD_MS), held)
-            return 'HELD'
-        end
-        put(w, 'ZREM', base .. keys.MESSAGES, held)
-        dependencies.link(w, now, id, r, batch)
-        return 'MORE'
-    end
-
+    -- An earlier call has requeued the task, so at most the question to its batch is left.
     if mark and r.requeue_mark == mark or hold == 'release' then
-        local more = batch and r.batch_requeue_mark == mark and r.waiting_since
-            and (hold == 'hold' and 'HELD' or ask_batch())
+        local note = batch and r.batch_requeue_mark == mark and r.waiting_since
+            and (hold == 'hold' and 'HELD' or ask_batch(w, id, r, batch, hold, now))
         writer.flush(w, now)
-        return {num(now_us), r.late and 'ONCE' or 'OK', more or nil}
-    end
-    if mark and not string.find(mark, '^%d+$') then
-        return redis.error_reply('INVALID a mark is a number')
-    end
-    if #ARGV > 1006 then
-        return redis.error_reply('INVALID too many parents')
-    end
-    for i = 7, #ARGV do
-        if not find(ARGV[i], '^[%w_.~-]+/[%w_.:-]+$') then
-            return redis.error_reply('INVALID a parent is GROUP/ID')
-        end
-    end
-    if not ENDED[r.status] then
-        return redis.error_reply('STATE it is ' .. r.status)
+        return {num(now_us), r.late and 'ONCE' or 'OK', note or nil}
     end
 
-    -- Returns the id and status of a parent here that fails the task at once, or nil.
-    local function wait_for_parents()
-        local own, counts = dependencies.own_group(base), which == 'all' and 'all' or mark
-        local open, near, seen = list(w, 'SADD', base .. keys.PARENTS_OF .. id), {}, {}
-        local failed
-        local child, is_many = own .. '/' .. id, #ARGV - 6 > dependencies.LINKS_MAX
-        r.waiting_since, r.has_many_parents, seen[child] = num(now_us), is_many and '1' or nil, true
-        for i = 7, #ARGV do
-            local ref = ARGV[i]
-            if not seen[ref] and (is_many or find(ref, own .. '/', 1, true) ~= 1) then
-                open[#open + 1] = ref
-            elseif not seen[ref] then
-                near[#near + 1] = sub(ref, #own + 2)
-            end
-            seen[ref] = true
-        end
-        if open[1] then
-            dependencies.link_later(w, now, id, open, format('@%s@%s', r.waiting_since, counts or ''))
-        end
-        for i, text in ipairs(reads.fetch(base .. keys.STATE, near)) do
-            local parent = near[i]
-            text = text or redis.call('ZSCORE', base .. keys.QUEUED, parent)
-                and records.encode(reads.look_up(base, parent) or records.fresh(0))
-            local status = text and match(text, '^%u+') or 'COMPLETED'
-            local fails = ENDED[status] and status ~= 'COMPLETED' and not r.run_if_parent_failed
-                and not failed and (counts == 'all' or match(text, ' again=(%d+)') == mark)
-            if fails or not ENDED[status] then
-                failed = failed or fails and {parent, status}
-                open[#open + 1] = own .. '/' .. parent
-                put(w, 'ZADD', base .. keys.CHILDREN_OF .. parent, dependencies.untold(r.waiting_since), child)
-                if not find(text, ' kids=1', 1, true) then
-                    put(w, 'HSET', base .. keys.STATE, parent, text .. ' kids=1')
-                end
-            end
-        end
-        open[#open + 1] = batch
-        r.open_parents = #open > 0 and num(#open) or nil
-        r.waiting_since = r.open_parents and r.waiting_since
-        return failed
-    end
-
-    local taken = r.unique and unique.take_again(w, id, r, now)
-    if taken then
-        return taken
-    end
-    series.reopen(w, id, r)
-    r.requeue_mark, r.batch_requeue_mark, r.doomed_until = mark, batch and (mark or '0'), nil
-    if r.batch then
-        batches.requeue_member(w, r, now)
-    end
-    if ARGV[4] == '1' then
-        r.times_run = nil
-    end
-    if ARGV[4] == '1' or ended == 'COMPLETED' then -- others go on from their state
-        steps.drop(w, id, r)
-    end
-    r.late = r.stop_time and tonumber(r.stop_time) < now and '1' or nil
-    local failed = (ARGV[7] or batch) and wait_for_parents()
-    local more = batch and ask_batch()
-    moves.requeue(w, id, r, r.awaits and math.max(r.next, now) or now, task, now_us % 1000)
-    local refusal = r.has_children and dependencies.end_life(w, id, ended, now, now_us)
+    local refusal = check_arguments(ARGV)
+        or not ENDED[r.status] and redis.error_reply('STATE it is ' .. r.status)
+        or r.unique and unique.take_again(w, id, r, now)
     if refusal then
         return refusal
     end
-    if failed then
-        w.ended[#w.ended + 1], w.family = failed, true
+
+    reopen(w, id, r, mark, ARGV[4] == '1', now)
+    r.batch_requeue_mark = batch and (mark or '0')
+    local failed_parent = (ARGV[FIRST_PARENT] or batch)
+        and wait_for_parents(w, id, r, ARGV, batch, rule == 'all' and 'all' or mark, now, now_us)
+    local note = batch and ask_batch(w, id, r, batch, hold, now)
+    moves.requeue(w, id, r, r.awaits and math.max(r.next, now) or now, task, now_us % 1000)
+
+    refusal = r.has_children and dependencies.end_life(w, id, old_status, now, now_us)
+    if refusal then
+        return refusal
+    end
+    if failed_parent then -- flush() tells the task of that parent's end, which fails the task.
+        w.ended[#w.ended + 1], w.family = failed_parent, true
     end
     writer.flush(w, now)
-    return {num(now_us), r.late and 'ONCE' or 'OK', more or ARGV[7] and w.posted and 'MORE'}
+    return {num(now_us), r.late and 'ONCE' or 'OK',
+            note or ARGV[FIRST_PARENT] and w.posted and 'MORE'}
 end

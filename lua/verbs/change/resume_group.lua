@@ -1,6 +1,7 @@
--- resume_group: ends a pause of the group, and wakes workers.
+-- resume_group: ends the pause of a group, and wakes its workers.
 -- FLAGS: allow-oom
--- Returns now_us, since when it was paused (ms), 0: it was not
+--
+-- Returns now_us, and since when the group had been paused, in ms, or 0 if it was not paused.
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local reads = require 'base.reads'

@@ -1,11 +1,11 @@
--- run_now: QUEUED and due later -> due now. The series of a task with a cronline
--- or a grid (prevent_drift) goes on as if this were a run more; with a start_time
--- to come, at that. Of another task the start_time is now. Fine if it is due. A task
--- that names limits waits for them as ever.
+-- run_now: makes a QUEUED task due now. The task still waits for its limits. It is no error if
+-- the task is due already.
+--
+-- If the task has a cronline or prevent_drift, this run is an extra one, and the times of the
+-- later runs do not move. Any other task whose start_time lies ahead gets the start_time now.
 -- FLAGS: allow-oom
--- ARGV[3] id
--- Returns now_us, QUEUED. Refuses: NOTFOUND, STATE (the status is the last word
--- of one that is not QUEUED)
+--
+-- ARGV[3] is the id. Returns now_us and QUEUED.
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local reads = require 'base.reads'
@@ -21,8 +21,7 @@ return function(KEYS, ARGV)
     local r, task, refusal = reads.live_task(base, id)
     if refusal then
         return refusal
-    end
-    if r.status ~= 'QUEUED' then
+    elseif r.status ~= 'QUEUED' then
         return redis.error_reply('STATE it is ' .. r.status)
     elseif r.disabled then
         return redis.error_reply('STATE it is disabled: enable it first')
@@ -31,11 +30,11 @@ return function(KEYS, ARGV)
     end
     local w = hooks.writer(base, 'run_now')
     if r.next > now then
-        local begin = tonumber(r.start_time or r.next)
-        if begin > now and not r.prevent_drift and not r.has_cronline then
-            begin = now
+        local start_time = tonumber(r.start_time or r.next)
+        if start_time > now and not r.prevent_drift and not r.has_cronline then
+            start_time = now
         end
-        r.start_time, r.slot = num(begin), r.slot and num(now)
+        r.start_time, r.slot = num(start_time), r.slot and num(now)
         put(w, 'ZREM', (placement.set_of(base, r, task)), id)
         moves.requeue(w, id, r, now, task, now_us % 1000)
     end

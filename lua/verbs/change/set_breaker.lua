@@ -1,8 +1,9 @@
--- set_breaker: after how many failures with the same error the tasks of a function are
--- held.
+-- set_breaker: sets when the circuit breaker of a group opens for a function, and holds that
+-- function's tasks (features/breaker.lua).
 -- FLAGS: allow-oom
--- ARGV[3] so many; 0: never, and open breakers close  ARGV[4] within so many ms
--- Returns now_us, OK. Refuses: INVALID
+--
+-- The breaker opens after ARGV[3] failures with the same error within ARGV[4] ms. If ARGV[3]
+-- is 0, it never opens, and the open breakers close. Returns now_us and OK.
 local keys = require 'base.keys'
 local DAY = require('base.numbers').DAY
 local num = require('base.numbers').num
@@ -15,8 +16,11 @@ local settings = require 'features.settings'
 
 local match = string.match
 
+-- The breaker keeps the last failures in a ring, and stores its position in that ring in the
+-- three decimal places of a score. So the ring cannot be larger than this.
+local FAILURES_MAX = 1000
+
 return function(KEYS, ARGV)
-    local FAILURES_MAX = 1000 -- the fraction of a score has room for so many places
     local base = KEYS[1]
     local now, now_us = protocol.enter(ARGV, base)
     local failures = tonumber(match(ARGV[3] or '', '^%d+$') or -1)

@@ -1,12 +1,14 @@
--- set_limit: how many tasks that name a limit may run, start and wait. Tasks that wait
--- for it may pass at once: some are let through here, the others by those who look at
--- :gates. If the limit has become stricter, assign and start send the tasks that have a
--- slot back into their lines.
+-- set_limit: sets how many tasks that name a limit may run, start and wait.
+--
+-- If the limit now has more room, this call lets some waiting tasks pass, and later calls let
+-- the others pass (features/gates.lua). If it has become stricter, assign and start send tasks
+-- that have a slot and have not begun back into their lines.
 -- FLAGS: allow-oom
--- ARGV[3] NAME, for each of its keys, or NAME/KEY, for that one
--- ARGV[4...] two a value: running, rate (starts), per (ms), burst or waiting, and how
--- many; 0: no limit; '': as it is for NAME, of NAME itself no limit. None: all of them
--- Returns now_us, OK, or NONE: nothing is set any more. Refuses: INVALID, STATE
+--
+-- ARGV[3] is NAME, for every key of the limit, or NAME/KEY, for one key. ARGV[4...] has pairs
+-- of a setting (see MOST) and its value. The value 0 means no limit. An empty value removes the
+-- setting, so that NAME/KEY follows NAME again. A call without pairs removes all settings.
+-- Returns now_us, and OK, or NONE if no setting is left.
 local keys = require 'base.keys'
 local DAY = require('base.numbers').DAY
 local num = require('base.numbers').num
@@ -18,50 +20,67 @@ local limits = require 'features.limits'
 
 local find, match = string.find, string.match
 
+local LIMITS_MAX = 100000 -- in one group
+
+-- The settings, each with its highest value. `rate` counts the starts within `per` ms.
+local MOST = {running = 1000000, rate = 100000, per = 31 * DAY, burst = 100000, waiting = 10 ^ 9}
+
+-- Returns `values` with the settings of the call applied, or nil if one of them is invalid.
+local function apply_settings(values, argv)
+    if #argv == 3 then
+        return {}
+    end
+    for i = 4, #argv, 2 do
+        local setting, value = argv[i], argv[i + 1]
+        local n = tonumber(value or nil)
+        if not MOST[setting]
+            or value ~= '' and not (find(value, '^%d+$') and n <= MOST[setting]) then
+            return nil
+        end
+        values[setting] = n
+    end
+    return values
+end
+
+-- Returns true if the key NAME/KEY now runs one task at a time, and several lines wait for it.
+-- Such a key serves its tasks strictly in order, so these lines must give up their turns.
+local function needs_new_order(base, name, plain_name, values)
+    local running = values.running
+        or limits.read_values(redis.call('HGET', base .. keys.LIMITS, plain_name)).running
+    return running == 1 and redis.call('ZCARD', base .. keys.TURNS_OF .. name) > 1
+end
+
 return function(KEYS, ARGV)
-    local RATE_MAX, PER_MAX, LIMITS_MAX = 100000, 31 * DAY, 100000
-    local MOST = {running = 1000000, rate = RATE_MAX, per = PER_MAX, burst = RATE_MAX,
-                  waiting = 10 ^ 9}
     local base, name = KEYS[1], ARGV[3]
     local now, now_us = protocol.enter(ARGV, base)
-    local key = base .. keys.LIMITS
     if not limits.is_name(name) then
         return redis.error_reply('INVALID a limit is NAME or NAME/KEY, of up to 128 of '
                                  .. 'A-Za-z0-9_.-')
     elseif (redis.call('GET', base .. keys.PARTS) or '1') ~= '1' then
         return redis.error_reply('STATE limits need a group in one part')
     end
-    local values = limits.read_values(redis.call('HGET', key, name))
-    for i = 4, #ARGV, 2 do
-        local n = tonumber(ARGV[i + 1] or nil)
-        if not MOST[ARGV[i]] or ARGV[i + 1] ~= '' and not (
-                find(ARGV[i + 1], '^%d+$') and n <= MOST[ARGV[i]]) then
-            return redis.error_reply('INVALID a value of a limit is unknown or too high')
-        end
-        values[ARGV[i]] = n
-    end
-    if #ARGV == 3 then
-        values = {}
-    end
-    if (values.rate or 0) > 0 and (values.per or 0) == 0 then
+    local key = base .. keys.LIMITS
+    local stored = redis.call('HGET', key, name)
+    local values = apply_settings(limits.read_values(stored), ARGV)
+    if not values then
+        return redis.error_reply('INVALID a value of a limit is unknown or too high')
+    elseif (values.rate or 0) > 0 and (values.per or 0) == 0 then
         return redis.error_reply('INVALID a rate needs a time: per')
-    elseif not redis.call('HGET', key, name) and redis.call('HLEN', key) >= LIMITS_MAX then
+    elseif not stored and redis.call('HLEN', key) >= LIMITS_MAX then
         return redis.error_reply('STATE the group has 100000 limits already')
     end
-    local text = limits.write_values(values)
-    local w = hooks.writer(base, 'set_limit')
+
+    local w, text = hooks.writer(base, 'set_limit'), limits.write_values(values)
     if text == '' then
         put(w, 'HDEL', key, name)
     else
         put(w, 'HSET', key, name, text)
     end
-    local first = match(name, '^[^/]+')
-    put(w, 'ZREM', base .. keys.UNSET, first)
-    -- With running=1, all lines that wait for it must give up their tickets and claims.
-    local is_strict = (values.running or limits.read_values(
-        redis.call('HGET', key, first)).running) == 1
-    local is_reordered = is_strict and redis.call('ZCARD', base .. keys.TURNS_OF .. name) > 1
-    limits.touch(w, (name == first or is_reordered) and '*' or '+' .. name)
+    local plain_name = match(name, '^[^/]+')
+    put(w, 'ZREM', base .. keys.UNSET, plain_name)
+    -- '*' has all lines of the group looked at again, and '+' only those of this limit.
+    local is_reordered = needs_new_order(base, name, plain_name, values)
+    limits.touch(w, (name == plain_name or is_reordered) and '*' or '+' .. name)
     writer.flush(w, now)
     return {num(now_us), text == '' and 'NONE' or 'OK'}
 end

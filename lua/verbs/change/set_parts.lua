@@ -1,20 +1,21 @@
--- set_parts: over how many parts a group is spread, as one of the parts keeps
--- it; KEYS[1] is that part. A change closes all parts (queue_task then puts
--- nothing there), and opens them with the new number, part 0 first. A part is
--- closed only while it holds nothing, or for the number its tasks were put
--- there by; what is closed can be closed by somebody else, who then owns it.
+-- set_parts: does one step of spreading a group over another number of parts. KEYS[1] is one of
+-- the parts, and each part stores the number itself.
+--
+-- The caller first closes all parts, so that queue_task refuses new tasks there. Then it opens
+-- them with the new number, part 0 first. The number decides in which part an id belongs. So a
+-- part that holds tasks can be closed only for the number that it has already. If the caller
+-- dies, another one may close the closed parts again, and so takes the change over.
 -- FLAGS: allow-oom
--- ARGV[3] see, close or open; settings: see, with those of the group; take: the
--- part takes these over, unless it is open and has newer ones  ARGV[4] the caller's token
--- ARGV[5] close, open: the number to be  ARGV[6] close: how many parts are
--- touched  ARGV[7] take: the settings; open: those that the part has to have
--- (absent: any); close: who changed it last, as see told (absent: anybody)
--- Returns now_us, a word, the number, 1 if it is closed, how many parts were
--- touched by whoever closed it (of part 0, if it is open: how many there ever
--- were), tasks, ended ones of these, ids kept; settings: besides these, see
--- features/settings.lua; see: who changed it last, within an hour, or -.
--- Words: OK; HELD: it holds tasks, put there by another number; TAKEN: it is
--- not the caller's to open, or to close any more; CHANGED: it has other settings
+--
+-- ARGV[3] is the step, and ARGV[4] a token that is the same in all calls of one change:
+--   see       only reads. The reply ends with the token that has last changed the part, or -
+--   settings  only reads. The reply ends with the settings (features/settings.lua)
+--   close     ARGV[5] is the new number, and ARGV[6] how many parts the change touches.
+--             ARGV[7], if present, is the token that must have changed the part last
+--   open      ARGV[5] is the new number. ARGV[7], if present, has the settings that the part
+--             must have
+--   take      the part stores the settings in ARGV[7], unless it is open and has newer ones
+-- schema/verbs/groups.toml describes the reply. Its numbers are those from before the step.
 local keys = require 'base.keys'
 local HOUR = require('base.numbers').HOUR
 local num = require('base.numbers').num
@@ -24,77 +25,103 @@ local settings = require 'features.settings'
 
 local match = string.match
 
-return function(KEYS, ARGV)
-    local base, verb, token, want = KEYS[1], ARGV[3], ARGV[4], ARGV[5]
-    local now, now_us = protocol.enter(ARGV, base)
-    local key, part = base .. keys.PARTS, tonumber(match(base, '~(%d+)}$') or 0)
-    local value = redis.call('GET', key) or '1'
-    local owner, reach, number = string.match(value, '^0 (%S+) (%d+) (%d+)$')
-    local closed = owner and '1' or '0'
-    -- A group that had more parts before: what they have counted stays there.
-    local had = part == 0 and redis.call('HGET', base .. keys.ENDED, 'parts') or '0'
-    reach = reach or num(math.max(tonumber(value), tonumber(had)))
-    number = number or value
+-- Returns what a part has stored about itself. The key PARTS of an open part holds the number
+-- of parts. That of a closed part holds "0 OWNER TOUCHED NUMBER".
+local function read_part(base, now)
+    local stored = redis.call('GET', base .. keys.PARTS) or '1'
+    local owner, touched, number = match(stored, '^0 (%S+) (%d+) (%d+)$')
+    local index = tonumber(match(base, '~(%d+)}$') or 0)
+    -- Part 0 remembers how many parts the group once had, because these keep their counts.
+    local most_ever = tonumber(index == 0 and redis.call('HGET', base .. keys.ENDED, 'parts') or 0)
     local kept = kept_ids.count_kept(kept_ids.hours_of(base, now))
-    local ids = redis.call('ZCARD', base .. keys.IDS) + kept
-    local tasks = redis.call('HLEN', base .. keys.TASK) + kept
-    local pending = redis.call('EXISTS', base .. keys.MESSAGES, base .. keys.ENDINGS)
-    local word = 'OK'
+    return {
+        base = base, index = index, stored = stored, most_ever = most_ever,
+        owner = owner, -- the token of the caller that has closed the part, or nil if it is open
+        number = number or stored,
+        touched = touched or num(math.max(tonumber(stored), most_ever)),
+        ids = redis.call('ZCARD', base .. keys.IDS) + kept,
+        tasks = redis.call('HLEN', base .. keys.TASK) + kept,
+        has_messages = redis.call('EXISTS', base .. keys.MESSAGES, base .. keys.ENDINGS) > 0,
+        changed_by = redis.call('GET', base .. keys.CHANGED) or '-',
+    }
+end
 
-    -- Who changed the part last. A call to close may come late, from a connection that
-    -- is dead: nobody would open the part again.
-    local changed = base .. keys.CHANGED
-    local last = redis.call('GET', changed) or '-'
-    local function note_change()
-        redis.call('SET', changed, token, 'PX', num(HOUR))
+local function note_change(base, token)
+    redis.call('SET', base .. keys.CHANGED, token, 'PX', num(HOUR))
+end
+
+-- Closes the part. Returns the verdict.
+local function close(part, token, wanted, touched, changed_by)
+    local base = part.base
+    -- A call from a dead connection may arrive after a later change has finished. If it closed
+    -- the part, nobody would open the part again.
+    if part.owner ~= token and changed_by and changed_by ~= part.changed_by then
+        return 'TAKEN'
     end
+    -- Workers already serve the new parts, so note that even if the part cannot be closed.
+    if part.index == 0 and tonumber(touched) > settings.served_parts(base) then
+        redis.call('HSET', base .. keys.ENDED, 'served', touched)
+    end
+    if (part.tasks > 0 or part.has_messages) and part.number ~= wanted then
+        return 'HELD'
+    end
+    local most = math.max(tonumber(part.touched), tonumber(touched))
+    note_change(base, token)
+    redis.call('SET', base .. keys.PARTS, '0 ' .. token .. ' ' .. num(most) .. ' ' .. part.number)
+    return 'OK'
+end
 
-    if verb == 'close' and owner ~= token and ARGV[7] and ARGV[7] ~= last then
-        word = 'TAKEN'
-    elseif verb == 'close' then
-        -- Workers serve the new parts already, even if this is refused.
-        if part == 0 and tonumber(ARGV[6]) > settings.served_parts(base) then
-            redis.call('HSET', base .. keys.ENDED, 'served', ARGV[6])
+-- Opens the part with the number `wanted`. Returns the verdict.
+local function open(part, token, wanted, expected_settings, now)
+    local base = part.base
+    if part.stored ~= wanted then -- Otherwise the part is open with that number already.
+        if part.owner ~= token then
+            return 'TAKEN'
+        elseif expected_settings and expected_settings ~= settings.settings_text(base) then
+            return 'CHANGED'
         end
-        if tasks + pending > 0 and number ~= want then
-            word = 'HELD'
-        else
-            local most = math.max(tonumber(reach), tonumber(ARGV[6]))
-            note_change()
-            redis.call('SET', key, '0 ' .. token .. ' ' .. num(most) .. ' '
-                .. number)
-        end
-    elseif verb == 'open' then
-        if value ~= want and owner ~= token then
-            word = 'TAKEN'
-        elseif value ~= want and ARGV[7] and ARGV[7] ~= settings.settings_text(base) then
-            word = 'CHANGED'
-        else
-            if part >= tonumber(want) then -- it is used no more
-                settings.take_settings(base, now, '')
-            end
-            if part == 0 and tonumber(want) < tonumber(number) then
-                redis.call('HSET', base .. keys.ENDED, 'parts',
-                           num(math.max(tonumber(had), tonumber(number))))
-            end
-            note_change()
-            if want == '1' then
-                redis.call('HDEL', base .. keys.SETTINGS, 'version')
-                redis.call('DEL', key)
-            else
-                redis.call('SET', key, want)
-            end
-        end
-    elseif verb == 'take' and (owner or part < tonumber(number)
-                               and not settings.is_late_copy(base, ARGV[7])) then
+    end
+    if part.index >= tonumber(wanted) then -- The group gives this part up.
+        settings.take_settings(base, now, '')
+    end
+    if part.index == 0 and tonumber(wanted) < tonumber(part.number) then
+        redis.call('HSET', base .. keys.ENDED, 'parts',
+                   num(math.max(part.most_ever, tonumber(part.number))))
+    end
+    note_change(base, token)
+    if wanted == '1' then
+        redis.call('HDEL', base .. keys.SETTINGS, 'version')
+        redis.call('DEL', base .. keys.PARTS)
+    else
+        redis.call('SET', base .. keys.PARTS, wanted)
+    end
+    return 'OK'
+end
+
+-- A closed part takes any settings. An open part takes them only if the group uses that part,
+-- and if they are not older than its own.
+local function takes_settings(part, text)
+    return part.owner or part.index < tonumber(part.number)
+        and not settings.is_late_copy(part.base, text)
+end
+
+return function(KEYS, ARGV)
+    local base, step, token = KEYS[1], ARGV[3], ARGV[4]
+    local now, now_us = protocol.enter(ARGV, base)
+    local part, verdict = read_part(base, now), 'OK'
+    if step == 'close' then
+        verdict = close(part, token, ARGV[5], ARGV[6], ARGV[7])
+    elseif step == 'open' then
+        verdict = open(part, token, ARGV[5], ARGV[7], now)
+    elseif step == 'take' and takes_settings(part, ARGV[7]) then
         settings.take_settings(base, now, ARGV[7])
     end
-    local reply = {num(now_us), word, number, closed, reach, num(tasks),
-                   num(redis.call('ZCARD', base .. keys.FINISHED)), num(ids)}
-    if verb == 'settings' then
+    local reply = {num(now_us), verdict, part.number, part.owner and '1' or '0', part.touched,
+                   num(part.tasks), num(redis.call('ZCARD', base .. keys.FINISHED)), num(part.ids)}
+    if step == 'settings' then
         reply[#reply + 1] = settings.settings_text(base)
-    elseif verb == 'see' then
-        reply[#reply + 1] = last
+    elseif step == 'see' then
+        reply[#reply + 1] = part.changed_by
     end
     return reply
 end

@@ -1,9 +1,8 @@
--- set_priority: of a task that has not ended. One that is QUEUED changes its
--- place at once; of one a worker has, the next run does. Immediate stays so.
+-- set_priority: changes the priority of a task that has not ended. A QUEUED task changes its
+-- place at once. If a worker has the task, its next run has the new priority.
 -- FLAGS: allow-oom
--- ARGV[3] id  ARGV[4] priority, -100 to 100
--- Returns now_us, the status. Refuses: NOTFOUND, STATE (the status is the last
--- word), INVALID
+--
+-- ARGV[3] is the id, and ARGV[4] the priority. Returns now_us and the task's status.
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
 local protocol = require 'base.protocol'
@@ -29,18 +28,16 @@ return function(KEYS, ARGV)
     if refusal then
         return refusal
     end
-    local level = priority
-    if r.level and find(r.level, '.', 1, true) then -- it is immediate
-        level = priority + 0.5
-    end
+    -- The level of an immediate task is its priority plus 0.5, and the task stays immediate.
+    local is_immediate = r.level and find(r.level, '.', 1, true)
+    local level = is_immediate and priority + 0.5 or priority
     local w = hooks.writer(base, 'set_priority')
     if tonumber(r.level or '0') ~= level then
-        local before = placement.set_of(base, r, task)
-        r.level = level ~= 0 and (level == priority and num(level)
-                                  or format('%.1f', level)) or nil
+        local old_set = placement.set_of(base, r, task)
+        r.level = is_immediate and format('%.1f', level) or level ~= 0 and num(level) or nil
         if r.status == 'QUEUED' then
-            put(w, 'ZREM', before, id)
-            moves.requeue(w, id, r, r.next, task, turns.turn_in(before, id))
+            put(w, 'ZREM', old_set, id)
+            moves.requeue(w, id, r, r.next, task, turns.turn_in(old_set, id))
         else
             moves.save(w, id, r)
             events.tell(w, id, r, payloads.function_of(task))

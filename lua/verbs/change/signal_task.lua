@@ -1,11 +1,12 @@
--- signal_task: QUEUED and waiting for a signal -> due now. Any other task that has not
--- ended keeps the signal for its next wait.
+-- signal_task: sends a signal to a task (features/steps.lua). A task that waits for a signal is
+-- due now. Any other task that has not ended keeps the signal for its next wait.
 -- FLAGS:
--- ARGV[3] id  ARGV[4] a key: a call with that of one of the task's last 200 signals
--- changes nothing, even if the task has ended since
--- ARGV[5] {"signal": DATA}, perhaps encrypted
--- Returns now_us, then WOKEN, KEPT or AGAIN. Refuses: NOTFOUND, INVALID, STATE (it has
--- ended, is a broadcast, keeps too many signals, or is encrypted and the data is not)
+--
+--   ARGV[3]  the id
+--   ARGV[4]  a key that names this signal. If one of the task's last 200 signals had that key,
+--            the call changes nothing, even if the task has ended since
+--   ARGV[5]  {"signal": DATA}, which may be encrypted
+-- Returns now_us, and WOKEN, KEPT or AGAIN.
 local bounds = require 'base.bounds'
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
@@ -22,11 +23,27 @@ local steps = require 'features.steps'
 
 local find, sub = string.find, string.sub
 
+-- A task remembers the keys of its last signals, each as the first digits of its SHA1.
+local KEYS_KEPT, DIGITS = 200, 16
+
+-- Returns an error reply if the task cannot take the signal.
+local function check_receiver(r, task, data)
+    if ENDED[r.status] or r.status == 'BROKEN' then
+        return redis.error_reply('STATE it is ' .. r.status)
+    elseif r.broadcast then
+        return redis.error_reply('STATE a broadcast takes no signals')
+    elseif payloads.seal_of(task, #payloads.function_of(task) + 2)
+        and not payloads.seal_of(data) then
+        return redis.error_reply('STATE it is encrypted: a signal needs STINT_KEY_FILE')
+    elseif steps.unheard(r) >= steps.SIGNALS_MAX then
+        return redis.error_reply('STATE it keeps ' .. num(steps.SIGNALS_MAX) .. ' signals already')
+    end
+end
+
 return function(KEYS, ARGV)
-    local KEYS_KEPT, DIGITS = 200, 16
-    local base, id, data = KEYS[1], ARGV[3], ARGV[5]
+    local base, id, signal_key, data = KEYS[1], ARGV[3], ARGV[4], ARGV[5]
     local now, now_us = protocol.enter(ARGV, base)
-    if #ARGV[4] == 0 or #ARGV[4] > 128 then
+    if #signal_key == 0 or #signal_key > 128 then
         return redis.error_reply('INVALID key: must be 1 to 128 bytes')
     elseif #data == 0 or #data > bounds.PAYLOAD_MAX / 8 then
         return redis.error_reply('INVALID data: is empty or too large')
@@ -35,36 +52,34 @@ return function(KEYS, ARGV)
     if not r or r.copy_of then
         return redis.error_reply('NOTFOUND no such task')
     end
-    local key, entry = steps.key(base, id), sub(redis.sha1hex(ARGV[4]), 1, DIGITS) .. ' '
-    local seen = r.signals_sent and redis.call('HGET', key, 'keys') or ''
+    local hash, entry = steps.key(base, id), sub(redis.sha1hex(signal_key), 1, DIGITS) .. ' '
+    local seen = r.signals_sent and redis.call('HGET', hash, 'keys') or ''
     if find(seen, entry, 1, true) then
         return {num(now_us), 'AGAIN'}
-    elseif ENDED[r.status] or r.status == 'BROKEN' then
-        return redis.error_reply('STATE it is ' .. r.status)
-    elseif r.broadcast then
-        return redis.error_reply('STATE a broadcast takes no signals')
-    elseif payloads.seal_of(task, #payloads.function_of(task) + 2) and not payloads.seal_of(data) then
-        return redis.error_reply('STATE it is encrypted: a signal needs STINT_KEY_FILE')
-    elseif steps.unheard(r) >= steps.SIGNALS_MAX then
-        return redis.error_reply('STATE it keeps ' .. num(steps.SIGNALS_MAX)
-                                 .. ' signals already')
     end
+    local refusal = check_receiver(r, task, data)
+    if refusal then
+        return refusal
+    end
+
     local w, wakes = hooks.writer(base, 'signal_task'), r.awaits == steps.SIGNAL
     r.signals_sent = num(tonumber(r.signals_sent or 0) + 1)
-    put(w, 'HSET', key, r.signals_sent, data)
-    put(w, 'HSET', key, 'keys', sub(entry .. seen, 1, KEYS_KEPT * #entry))
+    put(w, 'HSET', hash, r.signals_sent, data)
+    put(w, 'HSET', hash, 'keys', sub(entry .. seen, 1, KEYS_KEPT * #entry))
     if wakes then
         steps.hear(r)
     end
-    local from = placement.set_of(base, r, task)
-    -- The next run needs the key of a signal that wakes it, which is mostly the newer one.
+    local old_set = placement.set_of(base, r, task)
+    -- A record names only one encryption key. If the signal wakes the task, name the signal's
+    -- key: the next run needs it, and it is usually newer than the key of the task.
     r.seal = wakes and payloads.seal_of(data) or r.seal or payloads.seal_of(data)
     if wakes and r.next > now then
         r.slot = r.slot and num(now)
-        put(w, 'ZREM', from, id)
+        put(w, 'ZREM', old_set, id)
         moves.requeue(w, id, r, now, task, now_us % 1000)
-    elseif from ~= placement.set_of(base, r, task) then -- it is parked, now under its key
-        put(w, 'ZREM', from, id)
+    elseif old_set ~= placement.set_of(base, r, task) then
+        -- The task is parked, and each encryption key has its own set of parked tasks.
+        put(w, 'ZREM', old_set, id)
         moves.requeue(w, id, r, r.next, task)
     else
         moves.save(w, id, r)

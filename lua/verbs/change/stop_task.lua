@@ -1,10 +1,9 @@
--- stop_task: QUEUED, ASSIGNED -> STOPPED. RUNNING: marked, and its worker told
--- at once; it ends STOPPED and is not run again. The first call for a task that was
--- STOPPED by its parent's end succeeds, too: see postpone_task.lua.
+-- stop_task: stops a task. A QUEUED or ASSIGNED task is STOPPED at once. For a RUNNING task, the
+-- call tells the worker, which ends the run and reports STOPPED. The task does not run again.
+-- Stopping a broadcast stops all its copies.
 -- FLAGS: allow-oom
--- ARGV[3] id
--- Returns now_us, STOPPED or STOPPING. Refuses: NOTFOUND, STATE (the status is
--- the last word)
+--
+-- ARGV[3] is the id. Returns now_us, and STOPPED, or STOPPING if a run has still to end.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
@@ -17,52 +16,63 @@ local moves = require 'task.moves'
 local events = require 'features.events'
 local hooks = require 'features.hooks'
 
+-- Marks a RUNNING task as stopping, and tells its worker. A broadcast has no worker of its own.
+local function stop_running(w, id, r, task, now)
+    if r.stopping and not r.restart_at then
+        return
+    end
+    r.stopping, r.restart_at = '1', nil
+    moves.save(w, id, r)
+    events.tell(w, id, r, payloads.function_of(task))
+    if not r.broadcast then
+        put(w, 'ZADD', w.base .. keys.STOPS_OF .. r.worker, num(now), id)
+        writer.signal(w, r.worker)
+    end
+end
+
+-- Stops a task or the copy of a broadcast. Returns true if it is still RUNNING.
+local function stop(w, id, r, task, now)
+    if r.status == 'RUNNING' then
+        stop_running(w, id, r, task, now)
+        return true
+    end
+    moves.leave(w, id, r, task)
+    r.token = '-'
+    if not r.copy_of then
+        r.worker = '-'
+    end
+    moves.finish(w, id, r, 'STOPPED', now)
+    return false
+end
+
+-- A client that stops many tasks dooms them first (postpone_task.lua). The end of a parent may
+-- then stop a child before the client gets to that child. The client's call for the child must
+-- succeed nevertheless, but only once. Returns true if this is that call.
+local function confirm_doomed(w, id)
+    local r = records.decode(redis.call('HGET', w.base .. keys.STATE, id) or '')
+    if r.status ~= 'STOPPED' or not r.doomed_until then
+        return false
+    end
+    r.doomed_until = nil
+    moves.save(w, id, r)
+    return true
+end
+
 return function(KEYS, ARGV)
     local base, id = KEYS[1], ARGV[3]
     local now, now_us = protocol.enter(ARGV, base)
     local r, task, refusal = reads.live_task(base, id)
-    local w = hooks.writer(base, 'stop_task')
-    local word = 'STOPPED'
-    if refusal then
-        r = records.decode(redis.call('HGET', base .. keys.STATE, id) or '')
-        if r.status ~= 'STOPPED' or not r.doomed_until then
-            return refusal
+    local w, is_running = hooks.writer(base, 'stop_task'), false
+    if r then
+        for i = 1, tonumber(r.copies or 0) do
+            local copy_id = id .. '@' .. num(i)
+            local copy, copy_task = reads.look_up(base, copy_id)
+            is_running = copy and stop(w, copy_id, copy, copy_task, now) or is_running
         end
-        r.doomed_until = nil
-        moves.save(w, id, r)
-        writer.flush(w, now)
-        return {num(now_us), word}
+        is_running = stop(w, id, r, task, now) or is_running
+    elseif not confirm_doomed(w, id) then
+        return refusal
     end
-
-    local function stop(key, s, text)
-        if s.status == 'RUNNING' then
-            word = 'STOPPING'
-            if not s.stopping or s.restart_at then
-                s.stopping, s.restart_at = '1', nil
-                moves.save(w, key, s)
-                events.tell(w, key, s, payloads.function_of(text))
-                if not s.broadcast then
-                    put(w, 'ZADD', base .. keys.STOPS_OF .. s.worker, num(now), key)
-                    writer.signal(w, s.worker)
-                end
-            end
-        else
-            moves.leave(w, key, s, text)
-            s.token = '-'
-            if not s.copy_of then
-                s.worker = '-'
-            end
-            moves.finish(w, key, s, 'STOPPED', now)
-        end
-    end
-
-    for i = 1, tonumber(r.copies or 0) do
-        local part, text = reads.look_up(base, id .. '@' .. num(i))
-        if part then
-            stop(id .. '@' .. num(i), part, text)
-        end
-    end
-    stop(id, r, task)
     writer.flush(w, now)
-    return {num(now_us), word}
+    return {num(now_us), is_running and 'STOPPING' or 'STOPPED'}
 end
