@@ -1,10 +1,17 @@
--- awaited: may tasks that others depend on still end, without anybody's help? For
--- a worker that drains, whose groups are idle, but have tasks that wait.
+-- awaited: tells a draining worker whether it is worth waiting for tasks that depend on others.
+--
+-- Such a worker exits when its groups have nothing more to run. A task that waits for parents
+-- counts only if a parent can end without anybody's help. A parent may be in another group, and
+-- may itself wait. So this verb returns the next parents, and the worker asks their groups.
 -- FLAGS: no-writes
--- ARGV[3] how many of the tasks that wait here were looked at; '': none are
--- ARGV[4...] ids of tasks here on which others depend
--- Returns now_us, MOVES (one of them may, or is just being told) or STANDS, where
--- to go on ('': that was all), then GROUP/ID of tasks on which it depends
+--
+-- ARGV[4...] are the ids of parents in this group that the worker asks about.
+-- ARGV[3] is '', or asks for the parents of this group's waiting tasks as well. Then it is the
+-- number of waiting tasks that earlier calls have covered.
+--
+-- Returns now_us, and MOVES or STANDS. MOVES means that one of the given tasks can end, or that
+-- the news of some end is still on its way to the children. Then come ARGV[3] for the next call
+-- ('' at the end), and GROUP/ID of each parent that the worker should ask about next.
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local num = require('base.numbers').num
@@ -20,94 +27,104 @@ local steps = require 'features.steps'
 
 local find, match = string.find, string.match
 
+-- A call stops going through the waiting tasks when it has read this many parents.
+local PARENTS_STEP = 1000
+
+-- In the functions below, `call` holds the base, the time and the reply of the call.
+
+-- Adds the parents that a task waits for to the reply. Returns how many parents it has read.
+-- With `skips_own`, it leaves out the tasks of this group, which the worker serves anyway.
+local function add_parents(call, id, skips_own)
+    local refs = redis.call('SRANDMEMBER', call.base .. keys.PARENTS_OF .. id, '1000')
+    for _, ref in ipairs(refs) do
+        local is_own_task = find(ref, call.own_prefix, 1, true) == 1 and not find(ref, '/@')
+        if not call.seen[ref] and not (skips_own and is_own_task) then
+            call.seen[ref] = true
+            call.reply[#call.reply + 1] = ref
+        end
+    end
+    return #refs
+end
+
+-- Returns true if this part has a live worker, and a task that runs or is going to run.
+local function part_moves(call)
+    if not call.n_moving then
+        local c = census.count_tasks(call.base, call.now, true)
+        call.n_moving = c.live == 0 and 0 or c.queued - c.dormant + c.assigned + c.running
+            + redis.call('EXISTS', call.base .. keys.BROADCAST, call.base .. keys.CASTING)
+    end
+    return call.n_moving > 0
+end
+
+-- A batch counts as a parent in two steps. @NAME is the batch in the group main. Once it is
+-- closed, it waits for PART/+NAME, which stands for its members in one part. No key lists these
+-- members, so assume that they can end as long as any task of the part can.
+local function batch_may_end(call, kind, name)
+    if kind == '@' then
+        local batch = batch_home.load(call.base, name)
+        for _, group in ipairs(batch and batch.closed and batch.parts or {}) do
+            call.reply[#call.reply + 1] = group .. '/+' .. name
+        end
+        return false
+    end
+    local counts = batches.decode(redis.call('HGET', call.base .. keys.BATCHED, name) or '')
+    return counts.pending > 0 and part_moves(call)
+end
+
+-- Returns true if the task or batch can end without help. If that depends on its own parents,
+-- this adds them to the reply and returns false.
+local function may_end(call, id, record)
+    if find(id, '^[@+]') then -- If the reply is too long for more parts, assume that it can.
+        return #call.reply > 2 * PARENTS_STEP or batch_may_end(call, match(id, '^(.)(.*)$'))
+    end
+    local r = record and records.decode(record)
+    if not r and redis.call('HSTRLEN', call.base .. keys.TASK, id) < 2 or r and ENDED[r.status] then
+        return false -- It is gone or has ended. The verb has checked for news on its way.
+    elseif r and r.status ~= 'QUEUED' then
+        return true
+    elseif r and (r.disabled or r.parked == '1' or r.next >= call.now + steps.DORMANT_MS) then
+        return false
+    elseif r and r.open_parents then
+        add_parents(call, id)
+        return false
+    elseif r and r.limits then -- The slot that it needs may belong to a task that sleeps for years.
+        return part_moves(call)
+    end
+    return redis.call('ZCOUNT', call.base .. keys.WORKERS, num(call.now), '+inf') > 0
+end
+
+-- Adds the batches and the tasks of other groups that the group's waiting tasks wait for,
+-- beginning at the rank `first`. Returns the rank at which to go on, or '' at the end.
+local function add_parents_of_waiting(call, first)
+    local n_parents = 0
+    for i, id in ipairs(redis.call('ZRANGE', call.base .. keys.WAITING, num(first),
+                                   num(first + bounds.STEP - 1))) do
+        n_parents = n_parents + add_parents(call, id, true)
+        if n_parents >= PARENTS_STEP or i == bounds.STEP then
+            return num(first + i)
+        end
+    end
+    return ''
+end
+
 return function(KEYS, ARGV)
-    local PARENTS = 1000 -- named by a call, and then those of one task more
     local base = KEYS[1]
     local now, now_us = protocol.enter(ARGV)
-    local own, seen = dependencies.own_group(base), {}
-    local reply = {num(now_us), 'STANDS', ''}
-
-    -- Whom the task waits for; `far`: in other groups.
-    local function add_parents(id, far)
-        local refs = redis.call('SRANDMEMBER', base .. keys.PARENTS_OF .. id, '1000')
-        for _, ref in ipairs(refs) do
-            if not seen[ref] and (find(ref, '/@')
-                    or not (far and find(ref, own .. '/', 1, true) == 1)) then
-                seen[ref] = true
-                reply[#reply + 1] = ref
-            end
-        end
-        return #refs
-    end
-
-    local n_moving
-
-    -- Has this part a worker, and any task that may run?
-    local function part_moves()
-        if not n_moving then
-            local c = census.count_tasks(base, now, true)
-            n_moving = c.live == 0 and 0 or c.queued - c.dormant + c.assigned + c.running
-                + redis.call('EXISTS', base .. keys.BROADCAST, base .. keys.CASTING)
-        end
-        return n_moving > 0
-    end
-
-    -- @NAME is a batch at its home, which waits for +NAME, its members in each part. No
-    -- key lists these: they may end as long as the part has any task that may.
-    local function batch_may_end(kind, name)
-        if kind == '@' then
-            local b = batch_home.load(base, name)
-            for _, group in ipairs(b and b.closed and b.parts or {}) do
-                reply[#reply + 1] = group .. '/+' .. name
-            end
-            return false
-        end
-        local c = batches.decode(redis.call('HGET', base .. keys.BATCHED, name) or '')
-        return c.pending > 0 and part_moves()
-    end
-
-    local function may_end(id, text)
-        if find(id, '^[@+]') then
-            return #reply > PARENTS * 2 or batch_may_end(match(id, '^(.)(.*)$'))
-        end
-        local r = text and records.decode(text)
-        if not r and redis.call('HSTRLEN', base .. keys.TASK, id) < 2
-            or r and ENDED[r.status] then
-            return false -- who waits for it is told, see below
-        elseif r and r.status ~= 'QUEUED' then
-            return true
-        elseif r and (r.disabled or r.parked == '1' or r.next >= now + steps.DORMANT_MS) then
-            return false
-        elseif r and r.open_parents then
-            add_parents(id)
-            return false
-        elseif r and r.limits then -- a dormant task may keep its slot
-            return part_moves()
-        end
-        return redis.call('ZCOUNT', base .. keys.WORKERS, num(now), '+inf') > 0
-    end
-
+    local own, reply = dependencies.own_group(base), {num(now_us), 'STANDS', ''}
+    local call = {base = base, now = now, reply = reply, seen = {}, own_prefix = own .. '/'}
     local ids = {}
     for i = 4, #ARGV do
         ids[#ids + 1] = ARGV[i]
     end
-    local moves = redis.call('EXISTS', base .. keys.MESSAGES, base .. keys.ENDINGS) > 0
-    local states = reads.fetch(base .. keys.STATE, ids)
-    for i, id in ipairs(ids) do
-        moves = moves or may_end(id, states[i])
+    -- Messages and endings are news that some child has not heard yet.
+    local is_moving = redis.call('EXISTS', base .. keys.MESSAGES, base .. keys.ENDINGS) > 0
+    for i, record in ipairs(reads.fetch(base .. keys.STATE, ids)) do
+        is_moving = is_moving or may_end(call, ids[i], record)
     end
-    if ARGV[3] ~= '' and not moves then
-        local at, n = tonumber(ARGV[3]), 0
-        local waiting = redis.call('ZRANGE', base .. keys.WAITING, num(at),
-                                   num(at + bounds.STEP - 1))
-        for i, id in ipairs(waiting) do
-            n = n + add_parents(id, true)
-            if n >= PARENTS or i == bounds.STEP then
-                reply[3] = num(at + i)
-                break
-            end
-        end
+    if is_moving then
+        reply[2] = 'MOVES'
+    elseif ARGV[3] ~= '' then
+        reply[3] = add_parents_of_waiting(call, tonumber(ARGV[3]))
     end
-    reply[2] = moves and 'MOVES' or 'STANDS'
     return reply
 end

@@ -1,8 +1,9 @@
--- close_offer: a worker takes its offer back, see features/offers.lua. If a task has taken
--- the offer, the reply brings that task, whether or not it is under way already.
+-- close_offer: takes back a worker's offer to run a task (features/offers.lua). If a task has
+-- taken the offer already, the reply brings that task, even if the worker has received it.
 -- FLAGS: allow-oom
--- ARGV[3] worker  ARGV[4] the offer's number, without a sign
--- Returns now_us; then, of that task: id, state record, task
+--
+-- ARGV[3] is the worker, and ARGV[4] the number of the offer, without its sign.
+-- Returns now_us. The id, the record and the payload follow if a task has taken the offer.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
@@ -12,24 +13,24 @@ local offers = require 'features.offers'
 
 local find = string.find
 
+local HELD_READ = 500 -- more tasks than a worker holds while it makes offers
+
 return function(KEYS, ARGV)
-    local HELD_READ = 500 -- more than a worker holds while it offers
     local base, worker = KEYS[1], ARGV[3]
     local _, now_us = protocol.enter(ARGV)
-    local reply = {num(now_us)}
-    if redis.pcall('ZREM', base .. keys.IDLE, worker) == 1 then
-        return reply
+    if redis.pcall('ZREM', base .. keys.IDLE, worker) == 1 then -- The offer was still open.
+        return {num(now_us)}
     end
+    -- The task that has taken the offer has the token hNUMBER in its record.
+    local token_and_worker = ' h' .. ARGV[4] .. ' ' .. worker .. ' '
     local ids = ranges.some_of(base .. keys.RUNNING_OF .. worker, '0', HELD_READ)
-    local mark = ' h' .. ARGV[4] .. ' ' .. worker .. ' '
-    for i, text in ipairs(reads.fetch(base .. keys.STATE, ids)) do
-        local task = text and find(text, mark, 1, true)
+    for i, record in ipairs(reads.fetch(base .. keys.STATE, ids)) do
+        local task = record and find(record, token_and_worker, 1, true)
             and redis.call('HGET', base .. keys.TASK, ids[i])
         if task then
-            reply[2], reply[3], reply[4] = ids[i], text, task
             offers.drop_unread(base, worker)
-            break
+            return {num(now_us), ids[i], record, task}
         end
     end
-    return reply
+    return {num(now_us)}
 end

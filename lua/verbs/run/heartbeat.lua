@@ -1,21 +1,26 @@
--- heartbeat: renews a worker's lease on a group's tasks. With what the worker
--- holds (after every loss of the connection) it also brings both sides into
--- step: what Redis thinks it holds, but it does not, is given back at once (an
--- assign reply that was lost); what it holds, but does not own, is named.
+-- heartbeat: renews a worker's lease on its tasks of one group, and tells the worker what is new.
+--
+-- When a connection breaks, replies may be lost, so the worker and Redis may disagree about what
+-- the worker holds. The worker then sends the list of its tasks. Redis takes back the tasks that
+-- are missing from the list, and names the listed ones that the worker has lost.
 -- FLAGS: allow-oom
--- ARGV[3] worker  ARGV[4] lease in ms, 0: the worker leaves
--- ARGV[5] 1: the list follows; an r behind it: it rests (takes nothing new);
--- behind a blank Redis's time (us) as the worker heard it last: what it was
--- assigned since, it cannot list, and a list that comes late (from a connection
--- that is dead) gives none of it back. Older workers leave it out
--- ARGV[6...] two a task: id, ticket. Without a list, 'waits': it wants to know
--- whether its blocking calls have missed something
--- Returns now_us, OK or NEW (there was no lease: it should send its list), 1 if
--- somebody's lease has ended (recover is due; with 'waits' the words marker and
--- signal follow, if the group has one), 1 if parts of broadcasts wait for it,
--- how many tasks it holds as Redis sees it (behind the list: after what
--- was given back), how many it has lost, these
--- (id and ticket of each), then the ids it is to stop
+--
+--   ARGV[3]     the worker
+--   ARGV[4]     how long the lease lasts, in ms. With 0, the worker leaves
+--   ARGV[5]     "LISTED[r][ HEARD]". LISTED is 1 if the list follows, otherwise 0. With r, the
+--               worker rests: it takes no new tasks. HEARD is the last now_us that the worker has
+--               had from Redis. Older workers leave it out
+--   ARGV[6...]  the list: the id and the ticket of each task. Instead of a list, the word
+--               "waits" asks whether the worker's blocking calls have missed a wake-up
+-- Returns:
+--   1. now_us
+--   2. OK, or NEW if the worker had no lease. Then it should send its list
+--   3. 1 if the lease of another worker has ended, so that recover is due, otherwise 0. After
+--      "waits", the words "marker" and "signal" follow if these wake-ups are waiting
+--   4. 1 if copies of broadcasts wait for the worker, otherwise 0
+--   5. how many tasks the worker holds, as Redis sees it, without those that it has taken back
+--   6. how many of the listed tasks the worker has lost
+-- Then come the id and the ticket of each lost task, and the ids of the tasks to be stopped.
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local num = require('base.numbers').num
@@ -31,136 +36,154 @@ local damage = require 'features.damage'
 local hooks = require 'features.hooks'
 local offers = require 'features.offers'
 
-local byte, find, format = string.byte, string.find, string.format
+local byte, find, format, match = string.byte, string.find, string.format, string.match
+
+local HELD_MAX = 5000 -- how many tasks a worker may hold
+local BLANK, R, A = byte(' RA', 1, 3)
+
+-- Returns true if the record begins with "RUNNING TICKET " or "ASSIGNED TICKET ". A list may have
+-- thousands of tasks, so this compares in place, and does not decode the record.
+local function is_held_by(record, ticket)
+    local at = record and find(record, ticket, 1, true)
+    return at and byte(record, at + #ticket) == BLANK
+        and (at == 9 and byte(record) == R or at == 10 and byte(record) == A)
+end
+
+-- Checks the worker's list. Appends the id and the ticket of each lost task to the reply, and
+-- returns the set of the other ids. An id may be listed twice, with an old and a new ticket.
+local function check_list(base, argv, reply)
+    local held, ids = {}, {}
+    for i = 6, #argv, 2 do
+        ids[#ids + 1] = argv[i]
+    end
+    local states = reads.fetch(base .. keys.STATE, ids)
+    for i, id in ipairs(ids) do
+        local ticket = argv[5 + 2 * i]
+        if is_held_by(states[i], ticket) then
+            held[id] = true
+        else
+            reply[#reply + 1] = id
+            reply[#reply + 1] = ticket
+        end
+    end
+    return held
+end
+
+-- Returns true if the task was assigned after the worker had last heard from Redis. The worker
+-- could not have listed such a task, and its list may be an old one from a dead connection.
+-- A fence is the time of the assignment in us, but one that lies in the future proves nothing.
+local function is_newer_than_list(r, heard_us, now_us)
+    local fence = tonumber(r.fence)
+    return fence > heard_us and fence <= now_us
+end
+
+-- Takes back the tasks of the worker's set `key` that are not in `held`, and returns their
+-- number. It takes at most bounds.STEP. If there are more, the worker sees that its count differs
+-- from that in the reply, and sends its list again.
+local function take_back_unlisted(w, key, worker, held, heard_us, now, now_us)
+    local base, ids, n = w.base, {}, 0
+    for _, id in ipairs(ranges.some_of(key, '0', HELD_MAX)) do
+        if not held[id] and #ids < bounds.STEP then
+            ids[#ids + 1] = id
+        end
+    end
+    local states, tasks = reads.fetch(base .. keys.STATE, ids), reads.fetch_heads(base, ids)
+    for i, id in ipairs(ids) do
+        local r = states[i] and records.decode(states[i])
+        if r and r.worker == worker and is_newer_than_list(r, heard_us, now_us) then
+            -- Leave the task alone. The worker's next list shows whether it has arrived.
+        elseif r and tasks[i] and placement.set_of(base, r, tasks[i]) == key then
+            moves.leave(w, id, r, tasks[i])
+            r.start = 0
+            moves.give_back(w, id, r, now, tasks[i])
+            n = n + 1
+        else
+            damage.give_up(w, key, 'S', id, r, tasks[i], now, now_us)
+            n = n + 1
+        end
+    end
+    return n
+end
+
+local function has_other_lease_ended(base, worker, now)
+    local ended = redis.call('ZRANGEBYSCORE', base .. keys.WORKERS, '-inf', '(' .. num(now),
+                             'LIMIT', '0', '2')
+    return ended[2] or ended[1] and ended[1] ~= worker
+end
+
+-- Returns the words that answer "waits".
+local function waiting_wake_ups(base, worker)
+    return redis.call('EXISTS', base .. keys.WAKE) == 1 and ' marker' or '',
+        redis.call('EXISTS', base .. keys.SIGNAL_OF .. worker) == 1 and ' signal' or ''
+end
+
+-- Stops the copies of broadcasts that wait for a resting worker, because it will not run them.
+local function stop_waiting_copies(w, worker, now)
+    local ids = redis.call('ZRANGE', w.base .. keys.CAST_OF .. worker, 0, bounds.COPIES_STEP - 1)
+    if #ids == bounds.COPIES_STEP then
+        writer.signal(w, worker) -- There may be more, so ask for another heartbeat at once.
+    end
+    for _, id in ipairs(ids) do
+        local r, task = reads.look_up(w.base, id)
+        if r and r.status == 'QUEUED' then
+            moves.leave(w, id, r, task)
+            moves.finish(w, id, r, 'STOPPED', now, '{"error":"its worker takes nothing new"}')
+        end
+    end
+end
+
+-- Removes a worker that leaves. If it still has tasks, it stays with a lease that ended at the
+-- time 0, so that recover finds these tasks at once.
+local function end_lease(w, worker)
+    local base = w.base
+    put(w, 'UNLINK', base .. keys.SIGNAL_OF .. worker)
+    if redis.call('EXISTS', base .. keys.RUNNING_OF .. worker, base .. keys.ASSIGNED_OF .. worker,
+                  base .. keys.CAST_OF .. worker) == 0 then
+        put(w, 'ZREM', base .. keys.WORKERS, worker)
+    else
+        put(w, 'ZADD', base .. keys.WORKERS, '0', worker)
+    end
+end
 
 return function(KEYS, ARGV)
-    local BLANK, R, A = 32, 82, 65 -- of " ", "RUNNING" and "ASSIGNED"
-    local HELD_MAX = 5000 -- tasks a worker may hold
-    local base, worker = KEYS[1], ARGV[3]
+    local base, worker, leaves = KEYS[1], ARGV[3], ARGV[4] == '0'
     local now, now_us = protocol.enter(ARGV)
-    local reply = {num(now_us), 'OK', '0', '0', '0', '0'}
-    local holds = redis.call('SCARD', base .. keys.RUNNING_OF .. worker)
-        + redis.call('SCARD', base .. keys.ASSIGNED_OF .. worker)
-    local listed, rests, heard = string.match(ARGV[5], '^(%d)(r?) ?(%d*)$')
-    rests = rests == 'r'
-    heard = tonumber(heard) or now_us
-    local w = hooks.writer(base, 'heartbeat')
+    local listed, rests, heard = match(ARGV[5], '^(%d)(r?) ?(%d*)$')
+    local running, assigned = base .. keys.RUNNING_OF .. worker, base .. keys.ASSIGNED_OF .. worker
+    local n_held = redis.call('SCARD', running) + redis.call('SCARD', assigned)
     local lease = redis.call('ZSCORE', base .. keys.WORKERS, worker)
-    if not lease or tonumber(lease) < now then
-        reply[2] = 'NEW'
-    end
-    for _, other in ipairs(redis.call('ZRANGEBYSCORE', base .. keys.WORKERS, '-inf',
-                                      '(' .. num(now), 'LIMIT', '0', '2')) do
-        if other ~= worker then
-            reply[3] = '1'
-        end
-    end
-    if listed == '0' and ARGV[6] == 'waits' then
-        reply[3] = format('%s%s%s', reply[3],
-            redis.call('EXISTS', base .. keys.WAKE) == 1 and ' marker' or '',
-            redis.call('EXISTS', base .. keys.SIGNAL_OF .. worker) == 1 and ' signal' or '')
-    end
-    -- Assigned after it was heard; a fence ahead of the clock tells nothing.
-    local function is_news(r)
-        local fence = tonumber(r.fence)
-        return fence > heard and fence <= now_us
-    end
-
-    -- Does the record say that the task is held by that ticket? Most of thousands are, so
-    -- none of these is taken apart.
-    local function is_held_by(text, ticket)
-        local at = text and find(text, ticket, 1, true)
-        return at and byte(text, at + #ticket) == BLANK
-            and (at == 9 and byte(text) == R or at == 10 and byte(text) == A)
-    end
-
-    -- What Redis thinks it holds, but it does not, goes back: at most STEP. With more the
-    -- counts differ, and it lists again.
-    local function give_back_others(held, kind)
-        local key, others = base .. kind .. worker, {}
-        for _, id in ipairs(ranges.some_of(key, '0', HELD_MAX)) do
-            if not held[id] and #others < bounds.STEP then
-                others[#others + 1] = id
-            end
-        end
-        local recs, tasks = reads.fetch(base .. keys.STATE, others), reads.fetch_heads(base, others)
-        for i, id in ipairs(others) do
-            local r = recs[i] and records.decode(recs[i])
-            if r and r.worker == worker and is_news(r) then
-                -- its next list will tell
-            elseif r and tasks[i] and placement.set_of(base, r, tasks[i]) == key then
-                moves.leave(w, id, r, tasks[i])
-                r.start = 0
-                moves.give_back(w, id, r, now, tasks[i])
-                holds = holds - 1
-            else
-                damage.give_up(w, key, 'S', id, r, tasks[i], now, now_us)
-                holds = holds - 1
-            end
-        end
-    end
+    local reply = {num(now_us), lease and tonumber(lease) >= now and 'OK' or 'NEW',
+                   has_other_lease_ended(base, worker, now) and '1' or '0',
+                   redis.call('EXISTS', base .. keys.CAST_OF .. worker) == 1 and '1' or '0',
+                   '0', '0'}
+    local w = hooks.writer(base, 'heartbeat')
 
     if listed == '1' then
-        local held, ids = {}, {}
-        for i = 6, #ARGV, 2 do
-            ids[#ids + 1] = ARGV[i]
-        end
-        local states = reads.fetch(base .. keys.STATE, ids)
-        for i, id in ipairs(ids) do -- it may hold an old assignment of one, too
-            local ticket = ARGV[5 + 2 * i]
-            if is_held_by(states[i], ticket) then
-                held[id] = true
-            else
-                reply[#reply + 1] = id
-                reply[#reply + 1] = ticket
-            end
-        end
-        give_back_others(held, keys.RUNNING_OF)
-        give_back_others(held, keys.ASSIGNED_OF)
+        local held, heard_us = check_list(base, ARGV, reply), tonumber(heard) or now_us
+        n_held = n_held - take_back_unlisted(w, running, worker, held, heard_us, now, now_us)
+        n_held = n_held - take_back_unlisted(w, assigned, worker, held, heard_us, now, now_us)
+    elseif listed == '0' and ARGV[6] == 'waits' then
+        reply[3] = format('%s%s%s', reply[3], waiting_wake_ups(base, worker))
     end
-    reply[5] = num(holds)
-    reply[6] = num((#reply - 6) / 2)
+    reply[5], reply[6] = num(n_held), num((#reply - 6) / 2)
     for _, id in ipairs(redis.call('ZRANGE', base .. keys.STOPS_OF .. worker, '0',
                                    num(bounds.STEP - 1))) do
         reply[#reply + 1] = id
     end
-    if redis.call('EXISTS', base .. keys.CAST_OF .. worker) == 1 then
-        reply[4] = '1'
-    end
-    if rests and ARGV[4] ~= '0' then
-        -- What it has not begun of broadcasts, it will not run.
-        local parts = redis.call('ZRANGE', base .. keys.CAST_OF .. worker, 0,
-                                 bounds.COPIES_STEP - 1)
-        if #parts == bounds.COPIES_STEP then
-            writer.signal(w, worker) -- it comes again at once, for the others
-        end
-        for _, id in ipairs(parts) do
-            local r, task = reads.look_up(base, id)
-            if r and r.status == 'QUEUED' then
-                moves.leave(w, id, r, task)
-                moves.finish(w, id, r, 'STOPPED', now,
-                       '{"error":"its worker takes nothing new"}')
-            end
-        end
+
+    if rests == 'r' and not leaves then
+        stop_waiting_copies(w, worker, now)
         put(w, 'ZADD', base .. keys.RESTING, num(now + tonumber(ARGV[4])), worker)
     else
         put(w, 'ZREM', base .. keys.RESTING, worker)
     end
-    if ARGV[4] == '0' then
-        put(w, 'UNLINK', base .. keys.SIGNAL_OF .. worker)
-        -- Holding nothing it may go; otherwise recover finds it at once.
-        if redis.call('EXISTS', base .. keys.RUNNING_OF .. worker,
-                      base .. keys.ASSIGNED_OF .. worker,
-                      base .. keys.CAST_OF .. worker) == 0 then
-            put(w, 'ZREM', base .. keys.WORKERS, worker)
-        else
-            put(w, 'ZADD', base .. keys.WORKERS, '0', worker)
-        end
+    if leaves then
+        end_lease(w, worker)
     else
         put(w, 'ZADD', base .. keys.WORKERS, num(now + tonumber(ARGV[4])), worker)
     end
     writer.flush(w, now)
-    if listed == '1' or ARGV[4] == '0' then -- it has no open offer
+    if listed == '1' or leaves then -- A worker closes its offer before it lists or leaves.
         offers.forget(base, worker)
     end
     return reply

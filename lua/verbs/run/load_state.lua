@@ -1,8 +1,11 @@
--- load_state: what a run begins with, if its record says saved or woken.
+-- load_state: returns the saved state and the signal with which a run begins. A worker calls it
+-- if the record has has_state or woken (features/steps.lua).
 -- FLAGS: no-writes
--- ARGV[3] id  ARGV[4] ticket ('fence token')
--- Returns now_us, then STALE; or LOST: what the record names is gone; or OK, the state
--- and the data of the signal ('': none)
+--
+-- ARGV[3] is the id, and ARGV[4] the ticket, "FENCE TOKEN". Returns now_us, and one of these:
+--   OK     the state and the data of the signal follow. Each is '' if the task has none
+--   STALE  the run does not belong to that ticket
+--   LOST   the record names a state or a signal that Redis does not have
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local steps = require 'features.steps'
@@ -15,8 +18,9 @@ return function(KEYS, ARGV)
         return {num(now_us), 'STALE'}
     end
     local found = redis.pcall('HMGET', steps.key(base, id), 'state', r.signals_heard or '0')
-    if r.has_state and not found[1] or r.woken and not found[2] then
+    local state, signal = found[1], found[2]
+    if r.has_state and not state or r.woken and not signal then
         return {num(now_us), 'LOST'}
     end
-    return {num(now_us), 'OK', r.has_state and found[1] or '', r.woken and found[2] or ''}
+    return {num(now_us), 'OK', r.has_state and state or '', r.woken and signal or ''}
 end

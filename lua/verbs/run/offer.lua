@@ -1,9 +1,11 @@
--- offer: a worker offers a free slot for one task, see features/offers.lua. Its later
--- offers may come with a report.
+-- offer: notes that a worker has room for one task, so that queue_task can hand a task straight
+-- to it (features/offers.lua). The worker may send its later offers along with a report.
 -- FLAGS: allow-oom
--- ARGV[3] worker  ARGV[4] the offer's number; below 0 if the worker runs nothing
--- ARGV[5...] functions the worker knows, as for assign
--- Returns now_us. Refuses: LEASE, INVALID
+--
+--   ARGV[3]     the worker
+--   ARGV[4]     the number of the offer. It is negative if the worker runs nothing
+--   ARGV[5...]  the functions that the worker knows, as for assign
+-- Returns now_us.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'

@@ -1,8 +1,9 @@
--- progress: RUNNING, and its output so far, for whoever looks at it.
+-- progress: stores the output that RUNNING tasks have made so far, so that clients can show it.
 -- FLAGS:
--- ARGV[3] worker  ARGV[4...] three a task: id, ticket ('fence token'), what
--- there is (JSON)
--- Returns now_us, then a word a task: OK or STALE
+--
+-- ARGV[3] is the worker. ARGV[4...] has three values for each task: the id, the ticket
+-- ("FENCE TOKEN"), and the output as JSON.
+-- Returns now_us, and for each task OK, or STALE if the run does not belong to the worker.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
@@ -24,18 +25,20 @@ return function(KEYS, ARGV)
     local states = reads.fetch(base .. keys.STATE, ids)
     local w, reply = hooks.writer(base, 'progress'), {num(now_us)}
     for i, id in ipairs(ids) do
+        local ticket, output = ARGV[2 + 3 * i], ARGV[3 + 3 * i]
         local r = states[i] and records.decode(states[i])
-        local word = 'STALE'
+        local verdict = 'STALE'
         if r and r.status == 'RUNNING' and r.worker == worker
-            and r.fence .. ' ' .. r.token == ARGV[2 + 3 * i] then
-            word = 'OK'
+            and r.fence .. ' ' .. r.token == ticket then
+            verdict = 'OK'
+            -- Saving the record also wakes the clients that follow the task's output.
             if not r.has_live_output or r.watch == watch.FOLLOWED then
                 r.has_live_output = '1'
                 moves.save(w, id, r)
             end
-            put(w, 'HSET', base .. keys.RUN, id, ARGV[3 + 3 * i])
+            put(w, 'HSET', base .. keys.RUN, id, output)
         end
-        reply[#reply + 1] = word
+        reply[#reply + 1] = verdict
     end
     writer.flush(w, now)
     return reply

@@ -1,16 +1,14 @@
--- release: ASSIGNED, RUNNING -> QUEUED, due as it was; no attempt is burned.
--- One that was to be stopped: -> STOPPED.
--- If the worker lacks the time zone of the task's cronline, it has not run the task. The
--- task is parked then, in a set that assign skips for such workers. A part of a broadcast
--- is skipped.
+-- release: takes back ASSIGNED and RUNNING tasks that a worker gives up. They are QUEUED again,
+-- due as before, and lose no attempt. A task that a user has asked to stop is STOPPED instead.
 -- FLAGS: allow-oom
--- ARGV[3] worker  ARGV[4...] two a task: id, ticket ('fence token'). Behind the ticket
--- may stand a blank and a reason:
---   !zone   the worker lacks the task's time zone
---   @KEY    the run needs that key, which the worker lacks
---   apart   its call of many tasks has failed as a whole. The record says `apart` from
---           then on, so that workers give it calls of its own
--- Returns now_us, then a word a task: OK or STALE
+--
+-- ARGV[3] is the worker. ARGV[4...] has two values for each task: the id, and the ticket
+-- ("FENCE TOKEN"). A blank and one of these reasons may follow the ticket:
+--   !zone  the worker lacks the time zone of the task's cronline, and has not run the task
+--   @KEY   the run needs that encryption key, and the worker lacks it
+--   apart  the task was collected with others into one call of its function, and that call has
+--          failed. The record gets runs_alone, so that workers give the task its own call
+-- Returns now_us, and for each task OK, or STALE if the ticket is not the task's present one.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
@@ -22,8 +20,65 @@ local hooks = require 'features.hooks'
 
 local find, format, match, sub = string.find, string.format, string.match, string.sub
 
+local KEY_PAUSE_MS = 2000
+
+-- Parks the task in a set that assign skips for workers that lack a time zone. The copy of a
+-- broadcast cannot go to another worker, so it ends as SKIPPED.
+local function release_for_zone(w, id, r, task, now, turn)
+    if r.copy_of then
+        moves.finish(w, id, r, 'SKIPPED', now)
+        w.parts[r.copy_of].zoned = '1'
+    else
+        r.status, r.start = 'ASSIGNED', 0 -- No run has begun.
+        r.parked, r.zone_was_missing = '1', '1'
+        moves.give_back(w, id, r, now, task, turn)
+    end
+end
+
+-- Leaves the task to workers that have the encryption key. A record names only one key, but a
+-- run may need several. If no worker has them all, the task goes from worker to worker for ever.
+-- So it pauses each time, except the first.
+local function release_for_key(w, id, r, task, now, turn, key)
+    local pauses = r.key_was_missing and not r.stopping
+    r.seal, r.key_was_missing = key, '1'
+    if pauses then
+        r.token = '-'
+        moves.requeue(w, id, r, now + KEY_PAUSE_MS, task, turn)
+    else
+        moves.give_back(w, id, r, now, task, turn)
+    end
+end
+
+-- Returns the outcome that the task's history shows for the released run.
+local function outcome_of(reason)
+    return format('{"error":"released: %s"}',
+        reason == 'apart' and 'its call of many tasks has failed, and it is tried alone'
+        or find(reason, '^@%d+$') and 'its worker lacks key ' .. sub(reason, 2)
+        or 'its worker was shut down or reloaded, or its shared process ended')
+end
+
+local function release(w, id, r, task, now, turn, reason)
+    moves.leave(w, id, r, task)
+    if r.status == 'RUNNING' and reason ~= '!zone' then
+        if not r.copy_of then
+            moves.add_to_history(w, id, r, 'STOPPED', now, outcome_of(reason))
+        end
+        r.stop = now
+    end
+    if reason == 'apart' then
+        r.runs_alone = '1'
+    end
+    local key = match(reason, '^@([1-9]%d*)$')
+    if reason == '!zone' then
+        release_for_zone(w, id, r, task, now, turn)
+    elseif key and #key <= 9 then
+        release_for_key(w, id, r, task, now, turn, key)
+    else
+        moves.give_back(w, id, r, now, task, turn)
+    end
+end
+
 return function(KEYS, ARGV)
-    local KEYS_PAUSE_MS = 2000
     local base = KEYS[1]
     local now, now_us = protocol.enter(ARGV)
     local ids = {}
@@ -31,66 +86,20 @@ return function(KEYS, ARGV)
         ids[#ids + 1] = ARGV[i]
     end
     local states, tasks = reads.fetch(base .. keys.STATE, ids), reads.fetch_heads(base, ids)
-    local w, reply, seen = hooks.writer(base, 'release'), {num(now_us)}, {}
-
-    local function leave_to_others(id, r, task, turn)
-        if r.copy_of then
-            moves.finish(w, id, r, 'SKIPPED', now)
-            w.parts[r.copy_of].zoned = '1'
-        else
-            r.status, r.start, r.parked, r.zone_was_missing = 'ASSIGNED', 0, '1', '1' -- it has not begun
-            moves.give_back(w, id, r, now, task, turn)
-        end
-    end
-
-    -- A record names one key (`seal`), but a run may need several. If no worker has them all,
-    -- the task goes from one worker to the next. So from the second time on (`asked`) it pauses.
-    local function wait_for_key(id, r, key, task, turn)
-        local pauses = r.key_was_missing and not r.stopping
-        r.seal, r.key_was_missing = key, '1'
-        if pauses then
-            r.token = '-'
-            moves.requeue(w, id, r, now + KEYS_PAUSE_MS, task, turn)
-        else
-            moves.give_back(w, id, r, now, task, turn)
-        end
-    end
-
-    -- What the history says of the run.
-    local function outcome_of(reason)
-        return format('{"error":"released: %s"}',
-            reason == 'apart' and 'its call of many tasks has failed, and it is tried alone'
-            or find(reason, '^@%d+$') and 'its worker lacks key ' .. sub(reason, 2)
-            or 'its worker was shut down or reloaded, or its shared process ended')
-    end
-
+    local w, reply = hooks.writer(base, 'release'), {num(now_us)}
+    local released = {} -- A call may name a task twice, with an old ticket and the present one.
     for i, id in ipairs(ids) do
         local ticket, reason = match(ARGV[3 + 2 * i] or '', '^(%S+ %S+) ?(.*)$')
         local r = states[i] and records.decode(states[i])
-        local word = 'STALE'
-        if r and not seen[id] and tasks[i]
+        local verdict = 'STALE'
+        if r and not released[id] and tasks[i]
             and (r.status == 'ASSIGNED' or r.status == 'RUNNING')
             and r.fence .. ' ' .. r.token == ticket then
-            word = 'OK'
-            moves.leave(w, id, r, tasks[i])
-            if r.status == 'RUNNING' and reason ~= '!zone' then
-                if not r.copy_of then
-                    moves.add_to_history(w, id, r, 'STOPPED', now, outcome_of(reason))
-                end
-                r.stop = now
-            end
-            local key, turn = match(reason, '^@([1-9]%d*)$'), math.min(i - 1, 999)
-            r.runs_alone = reason == 'apart' and '1' or r.runs_alone
-            if reason == '!zone' then
-                leave_to_others(id, r, tasks[i], turn)
-            elseif key and #key <= 9 then
-                wait_for_key(id, r, key, tasks[i], turn)
-            else
-                moves.give_back(w, id, r, now, tasks[i], turn)
-            end
-            seen[id] = true -- and only now: a stale ticket says nothing of others
+            -- The turn keeps tasks that are due in the same ms in the order of the call.
+            release(w, id, r, tasks[i], now, math.min(i - 1, 999), reason)
+            verdict, released[id] = 'OK', true
         end
-        reply[#reply + 1] = word
+        reply[#reply + 1] = verdict
     end
     writer.flush(w, now)
     return reply

@@ -1,9 +1,11 @@
--- save_state: RUNNING, with a state that later runs of the task get.
+-- save_state: stores the state of a running task. Later runs of the task begin with that state.
 -- FLAGS: allow-oom
--- ARGV[3] id  ARGV[4] ticket ('fence token')
--- ARGV[5] which save of this run it is: a call that comes late overwrites no later one
--- ARGV[6] the state
--- Returns now_us, then OK, AGAIN or STALE. Refuses: INVALID
+--
+--   ARGV[3]  the id
+--   ARGV[4]  the ticket, "FENCE TOKEN"
+--   ARGV[5]  counts the saves of this run, so that a late call cannot overwrite a newer state
+--   ARGV[6]  the state
+-- Returns now_us, and OK, STALE, or AGAIN if this save or a newer one is stored already.
 local bounds = require 'base.bounds'
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
@@ -17,22 +19,24 @@ local steps = require 'features.steps'
 local find, match = string.find, string.match
 
 return function(KEYS, ARGV)
-    local base, id, ticket, state = KEYS[1], ARGV[3], ARGV[4], ARGV[6]
+    local base, id, ticket, number, state = KEYS[1], ARGV[3], ARGV[4], ARGV[5], ARGV[6]
     local now, now_us = protocol.enter(ARGV)
-    if not find(ARGV[5], '^%d+$') or #state == 0 or #state > bounds.PAYLOAD_MAX / 2 then
+    if not find(number, '^%d+$') or #state == 0 or #state > bounds.PAYLOAD_MAX / 2 then
         return redis.error_reply('INVALID a number and a state are wanted')
     end
     local r, key = steps.held_with(base, id, ticket), steps.key(base, id)
     if not r then
         return {num(now_us), 'STALE'}
     end
-    local by, n = match(r.has_state and redis.call('HGET', key, 'save') or '', '^(.*) (%d+)$')
-    if by == ticket and tonumber(n) >= tonumber(ARGV[5]) then
+    local last_ticket, last_number = match(r.has_state and redis.call('HGET', key, 'save') or '',
+                                           '^(.*) (%d+)$')
+    if last_ticket == ticket and tonumber(last_number) >= tonumber(number) then
         return {num(now_us), 'AGAIN'}
     end
     local w = hooks.writer(base, 'save_state')
     put(w, 'HSET', key, 'state', state)
-    put(w, 'HSET', key, 'save', ticket .. ' ' .. ARGV[5])
+    put(w, 'HSET', key, 'save', ticket .. ' ' .. number)
+    -- If the state is encrypted, only a worker with the key may get the next run.
     local seal = r.seal or payloads.seal_of(state)
     if not r.has_state or seal ~= r.seal then
         r.has_state, r.seal = '1', seal

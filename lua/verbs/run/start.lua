@@ -1,11 +1,13 @@
--- start: ASSIGNED -> RUNNING, of tasks the worker had prefetched.
--- A task is released, and is STALE, if one of its limits has become stricter.
+-- start: makes ASSIGNED tasks RUNNING. A worker calls it for tasks that it has prefetched.
 -- FLAGS: allow-oom
--- ARGV[3] worker  ARGV[4...] two a task: id, ticket ('fence token');
--- behind it ' @FUNCTION', which an older worker does not tell
--- Returns now_us, then a word a task: OK (also when it was started before by a
--- call whose answer got lost), STALE (stopped, or not its own any more) or
--- EXPIRED
+--
+-- ARGV[3] is the worker. ARGV[4...] has two values for each task: the id, and
+-- "FENCE TOKEN @FUNCTION". Older workers leave the function out.
+-- Returns now_us, and one word for each task:
+--   OK       the worker may run the task. A repeated call gets this answer, too
+--   STALE    the task was stopped or has gone to another worker, or it is QUEUED again because
+--            one of its limits has become stricter
+--   EXPIRED  the task's stop_time has passed
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
@@ -21,6 +23,49 @@ local measures = require 'features.measures'
 
 local match, sub = string.match, string.sub
 
+-- Reads "FENCE TOKEN @FUNCTION". Returns the tally that measures how long the function's tasks
+-- have waited, with the ticket in its field `ticket`. Tasks that were assigned together mostly
+-- have the same text, so `tallies` keeps the result for each text.
+local function read_ticket(w, tallies, text)
+    local tally = tallies[text]
+    if not tally then
+        local ticket, fn = match(text, '^(%d+ %S+) @([%w_.:/-]+)$')
+        tally = measures.new_tally(w, 'q', sub(fn or '', 1, 128))
+        tally.ticket = ticket or text
+        tallies[text] = tally
+    end
+    return tally
+end
+
+-- Starts an ASSIGNED task, unless it has expired or must wait again. Returns the verdict.
+local function start(w, id, r, tally, now)
+    local base, worker = w.base, r.worker
+    put(w, 'SREM', base .. keys.ASSIGNED_OF .. worker, id)
+    if r.stop_time then
+        put(w, 'ZREM', base .. keys.EXPIRY, id)
+    end
+    if (records.deadline(r) or now) < now then
+        r.token, r.worker = '-', '-'
+        moves.finish(w, id, r, 'EXPIRED', now)
+        return 'EXPIRED'
+    elseif r.limits and limits.is_tightened(w, r) then
+        r.token = '-'
+        local verb = events.tell_as(w, 'release')
+        moves.requeue(w, id, r, r.next, nil, limits.step_back(w, id, r))
+        events.tell_as(w, verb)
+        return 'STALE'
+    end
+    measures.tally(tally, r.next, now)
+    r.status, r.start, r.stop = 'RUNNING', now, 0
+    if r.limits then
+        limits.note_start(w, id, r, now)
+    end
+    moves.save(w, id, r)
+    events.tell(w, id, r)
+    put(w, 'SADD', base .. keys.RUNNING_OF .. worker, id)
+    return 'OK'
+end
+
 return function(KEYS, ARGV)
     local base, worker = KEYS[1], ARGV[3]
     local now, now_us = protocol.enter(ARGV)
@@ -28,58 +73,22 @@ return function(KEYS, ARGV)
     for i = 4, #ARGV, 2 do
         ids[#ids + 1] = ARGV[i]
     end
-    local w, reply = hooks.writer(base, 'start'), {num(now_us)}
+    local w, reply, tallies = hooks.writer(base, 'start'), {num(now_us)}, {}
     local states = reads.fetch(base .. keys.STATE, ids)
-    local seen, said = {}, {}
-
-    -- The ticket, and where runs of the function are counted.
-    local function read_ticket(text)
-        local t = said[text]
-        if not t then
-            local ticket, fn = match(text, '^(%d+ %S+) @([%w_.:/-]+)$')
-            t = measures.new_tally(w, 'q', sub(fn or '', 1, 128))
-            t.ticket = ticket or text
-            said[text] = t
-        end
-        return t.ticket, t
-    end
-
+    local handled = {} -- A call may name a task twice, with an old ticket and the present one.
     for i, id in ipairs(ids) do
         local r = states[i] and records.decode(states[i])
-        local word = 'STALE'
-        local ticket, t = read_ticket(ARGV[3 + 2 * i])
-        local own = r and not seen[id] and r.worker == worker
-            and r.fence .. ' ' .. r.token == ticket
-        seen[id] = seen[id] or own -- a stale ticket says nothing of others
-        if own and r.status == 'RUNNING' then
-            word = 'OK'
-        elseif own and r.status == 'ASSIGNED' then
-            put(w, 'SREM', base .. keys.ASSIGNED_OF .. worker, id)
-            if r.stop_time then
-                put(w, 'ZREM', base .. keys.EXPIRY, id)
-            end
-            if (records.deadline(r) or now) < now then
-                word = 'EXPIRED'
-                r.token, r.worker = '-', '-'
-                moves.finish(w, id, r, 'EXPIRED', now)
-            elseif r.limits and limits.is_tightened(w, r) then
-                r.token = '-'
-                local verb = events.tell_as(w, 'release')
-                moves.requeue(w, id, r, r.next, nil, limits.step_back(w, id, r))
-                events.tell_as(w, verb)
-            else
-                word = 'OK'
-                measures.tally(t, r.next, now)
-                r.status, r.start, r.stop = 'RUNNING', now, 0
-                if r.limits then
-                    limits.note_start(w, id, r, now)
-                end
-                moves.save(w, id, r)
-                events.tell(w, id, r)
-                put(w, 'SADD', base .. keys.RUNNING_OF .. worker, id)
+        local tally, verdict = read_ticket(w, tallies, ARGV[3 + 2 * i]), 'STALE'
+        if r and not handled[id] and r.worker == worker
+            and r.fence .. ' ' .. r.token == tally.ticket then
+            handled[id] = true
+            if r.status == 'RUNNING' then
+                verdict = 'OK'
+            elseif r.status == 'ASSIGNED' then
+                verdict = start(w, id, r, tally, now)
             end
         end
-        reply[#reply + 1] = word
+        reply[#reply + 1] = verdict
     end
     writer.flush(w, now)
     return reply
