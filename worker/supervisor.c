@@ -357,7 +357,7 @@ static void life_describe(const struct life *l, char text[static 80])
     }
 }
 
-/* {"how":"…", …}: recover.lua needs "how" to be the first key. */
+/* {"how":"…", …}: recover.lua reads only the start, so "stderr" is last. */
 static char *life_evidence(const struct life *l, const char *how)
 {
     struct buf text;

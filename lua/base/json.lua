@@ -1,15 +1,45 @@
--- Reads one member of a JSON object without decoding the object. cjson would have to go
+-- Reads members of a JSON object without decoding the whole object. cjson would have to go
 -- through all arguments of a task, and the testing modes do not have it.
---
--- Clients write the options of a task behind its arguments. So this module parses the object
--- backwards, member by member, and gives up after REACH bytes. It works on a reversed copy,
--- because Lua can search only forwards. All positions below are in that copy.
 local find, match, reverse, sub = string.find, string.match, string.reverse, string.sub
 
 local REACH = 4096
 local DEPTH = {['}'] = 1, [']'] = 1, ['{'] = -1, ['['] = -1}
 
 local json = {}
+
+-- Returns the string or whole number that begins at `at`, and the position behind it. A string
+-- keeps its escapes. Returns nil for any other value.
+local function read_simple_value(text, at)
+    if sub(text, at, at) ~= '"' then
+        local digits, behind = match(text, '^(-?%d+)()%s*[,}]', at)
+        return digits and tonumber(digits), behind
+    end
+    local stop = find(text, '["\\]', at + 1)
+    while stop and sub(text, stop, stop) == '\\' do
+        stop = find(text, '["\\]', stop + 2)
+    end
+    return stop and sub(text, at + 1, stop - 1), stop and stop + 1
+end
+
+-- Returns a table of the object's first members, as far as they are strings and whole numbers
+-- within REACH bytes. The table is empty if the text is no object.
+function json.leading_members(object)
+    local text, members = sub(object, 1, REACH), {}
+    local name, at = match(text, '^%s*{%s*"([^"\\]*)"%s*:%s*()')
+    while name do
+        local value, behind = read_simple_value(text, at)
+        if not value then
+            break
+        end
+        members[name] = value
+        name, at = match(text, '^%s*,%s*"([^"\\]*)"%s*:%s*()', behind)
+    end
+    return members
+end
+
+-- Clients write the options of a task behind its arguments. So string_member() parses the object
+-- backwards, member by member, and gives up after REACH bytes. It works on a reversed copy,
+-- because Lua can search only forwards. All positions below are in that copy.
 
 -- Returns the position behind the string whose first quote is at `at`, or nil if it is cut off.
 local function skip_string(text, at)

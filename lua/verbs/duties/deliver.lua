@@ -1,14 +1,17 @@
--- deliver: messages from other groups to tasks of this one. Each may come
--- twice.
--- link: FROM (GROUP/ID) waits for task ID of this group; if that has ended, a
--- message says so. word: @ and the child's mark (`born`), or -. A requeued child
--- adds @all, or @ and the mark of requeue_task: an end without it counts as COMPLETED
--- ended: FROM, on which ID may depend, has ended; word: as what, and the child's
--- mark, STATUS@MARK
--- An ID @NAME is a batch: see features/batch_home.lua
+-- deliver: applies messages from other groups and parts to the tasks of this one. No script can
+-- touch two groups, so parents and children in different groups talk by messages
+-- (features/dependencies.lua). A message may arrive twice.
 -- FLAGS: allow-oom
--- ARGV[3...] four a message: kind, id, from, word
--- Returns now_us, how many
+--
+-- ARGV[3...] has four values for each message: KIND, ID, FROM and WORD. ID is a task of this
+-- group, and FROM is GROUP/ID of the sender. BORN below is the child's waiting_since. It tells
+-- the child from earlier tasks with the same id.
+--   link   FROM waits for ID. WORD is @BORN, or - for a child without waiting_since. A requeued
+--          child sends @BORN@all if any failure of ID fails it, and @BORN@MARK if only a failure
+--          after a requeue with that mark does
+--   ended  FROM has ended, and ID may be waiting for it. WORD is STATUS@BORN
+-- If ID is @NAME, the message is about a batch (features/batch_mail.lua).
+-- Returns now_us, and the number of messages.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
@@ -23,50 +26,68 @@ local dependencies = require 'features.dependencies'
 local hooks = require 'features.hooks'
 local kept_ids = require 'features.kept_ids'
 
-local find, sub = string.find, string.sub
+local find, match, sub = string.find, string.match, string.sub
+
+local TOLD = '1' -- in CHILDREN_OF, the score of a child that knows of its parent's end
+
+-- Returns what is left of the record of a task that prune has deleted, or a false value.
+local function record_of_pruned(base, id, now)
+    local text = redis.call('HGET', base .. keys.STATE, id)
+        or kept_ids.kept_record(base, kept_ids.hours_of(base, now), id)
+    return text and records.decode(text)
+end
+
+-- Returns the status that a child is told of a parent that has ended or is gone. `counts` is what
+-- a requeued child has added to its message. An end that does not count is told as COMPLETED.
+local function status_for_child(r, born, counts)
+    if born and counts ~= '' and not (r and (counts == 'all' or counts == r.requeue_mark)) then
+        return 'COMPLETED'
+    end
+    return r and r.status or 'GONE'
+end
+
+local function add_child(w, id, r, child, score)
+    put(w, 'ZADD', w.base .. keys.CHILDREN_OF .. id, score, child)
+    if not r.has_children then
+        r.has_children = '1'
+        moves.save(w, id, r)
+    end
+end
+
+-- Applies a link: notes the child at its parent `id`, or answers that the parent has ended.
+-- `decoded` has the records that this call has read, with the changes of its earlier messages.
+local function link(w, own, id, child, word, now, decoded)
+    local born, counts = match(word, '^@(%d+)@?(%w*)$')
+    decoded[id] = decoded[id] or reads.look_up(w.base, id)
+    local r = decoded[id] or record_of_pruned(w.base, id, now)
+    if r and not ENDED[r.status] then
+        add_child(w, id, r, child, dependencies.untold(born))
+        return
+    end
+    local status = status_for_child(r, born, counts)
+    dependencies.post(w, now, 'ended', child, own .. '/' .. id,
+                      born and status .. '@' .. born or status)
+    -- A failed parent remembers the child, so that a user can requeue the two together.
+    if decoded[id] and status ~= 'COMPLETED'
+        and not redis.call('ZSCORE', w.base .. keys.CHILDREN_OF .. id, child) then
+        add_child(w, id, r, child, TOLD)
+    end
+end
 
 return function(KEYS, ARGV)
     local base = KEYS[1]
     local now, now_us = protocol.enter(ARGV, base)
     local own = dependencies.own_group(base)
-    local w, recs = hooks.writer(base, 'deliver'), {}
-    local n = 0
+    local w, decoded, n = hooks.writer(base, 'deliver'), {}, 0
     for i = 3, #ARGV, 4 do
         local kind, id, from, word = ARGV[i], ARGV[i + 1], ARGV[i + 2], ARGV[i + 3]
         n = n + 1
         if find(id, '^@') then
             batches.send(w, now, kind, own, sub(id, 2), word, from)
         elseif kind == 'ended' then
-            dependencies.parent_ended(w, id, from, word, now, recs)
-        elseif kind == 'link' and string.find(from, '^[^/ ]+/[^/ ]+$') then
-            local r, born, counts = recs[id], string.match(word, '^@(%d+)@?(%w*)$')
-            if not r then
-                r = reads.look_up(base, id)
-                recs[id] = r -- what follows in this call builds on it
-            end
-            local text = not r and (redis.call('HGET', base .. keys.STATE, id)
-                                    or kept_ids.kept_record(base, kept_ids.hours_of(base, now), id))
-            r = r or text and records.decode(text) -- pruned: what it ended as
-            local key, score = base .. keys.CHILDREN_OF .. id, dependencies.untold(born)
-            if not r or ENDED[r.status] then
-                local status = r and r.status or 'GONE'
-                if born and counts ~= ''
-                    and not (r and (counts == 'all' or counts == r.requeue_mark)) then
-                    status = 'COMPLETED'
-                end
-                dependencies.post(w, now, 'ended', from, own .. '/' .. id,
-                     born and status .. '@' .. born or status)
-                -- A failed parent notes the child as told, for a requeue with dependents.
-                score = recs[id] and status ~= 'COMPLETED'
-                    and not redis.call('ZSCORE', key, from) and '1'
-            end
-            if score then
-                put(w, 'ZADD', key, score, from)
-                if not r.has_children then
-                    r.has_children = '1'
-                    moves.save(w, id, r)
-                end
-            end
+            dependencies.parent_ended(w, id, from, word, now, decoded)
+        elseif kind == 'link' and find(from, '^[^/ ]+/[^/ ]+$') then
+            link(w, own, id, from, word, now, decoded)
         end
     end
     writer.flush(w, now)

@@ -1,7 +1,8 @@
--- expire: QUEUED, ASSIGNED -> EXPIRED, past their stop_time.
+-- expire: ends QUEUED and ASSIGNED tasks as EXPIRED if their stop_time has passed.
 -- FLAGS: allow-oom
--- ARGV[3] at most so many
--- Returns now_us, how many, 1 if there may be more
+--
+-- ARGV[3] is the most tasks to handle.
+-- Returns now_us, how many it has handled, and 1 if there may be more, otherwise 0.
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local writer = require 'base.writer'

@@ -1,8 +1,9 @@
--- fire: due broadcasts, QUEUED -> RUNNING: one part for each live worker of the
--- group. With no such worker they stay QUEUED.
+-- fire: starts the broadcasts that are due. Each becomes RUNNING, with one copy for each live
+-- worker of the group. If the group has no such worker, they stay QUEUED.
 -- FLAGS:
--- ARGV[3] at most so many
--- Returns now_us, how many, 1 if there may be more
+--
+-- ARGV[3] is the most broadcasts to handle.
+-- Returns now_us, how many it has handled, and 1 if there may be more, otherwise 0.
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local writer = require 'base.writer'

@@ -1,9 +1,11 @@
--- prune: ended tasks past their retention, and the oldest above a number kept,
--- -> gone. An id is kept for an hour or two after the end, so that a retry cannot
--- run it twice.
+-- prune: deletes the ended tasks whose retention is over. If there are none, and the group keeps
+-- too many ended tasks, it deletes the oldest of them. The id of a deleted task stays known for
+-- an hour or two after its end, so that a repeated queue_task cannot run the task again
+-- (features/kept_ids.lua).
 -- FLAGS: allow-oom
--- ARGV[3] at most so many  ARGV[4] ended tasks kept at most
--- Returns now_us, how many, 1 if there may be more
+--
+-- ARGV[3] is the most tasks to handle, and ARGV[4] the most ended tasks that the group keeps.
+-- Returns now_us, how many it has handled, and 1 if there may be more, otherwise 0.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
@@ -15,37 +17,47 @@ local dependencies = require 'features.dependencies'
 local hooks = require 'features.hooks'
 local kept_ids = require 'features.kept_ids'
 
+local function append(ids, more)
+    for _, id in ipairs(more) do
+        ids[#ids + 1] = id
+    end
+end
+
+-- Returns up to `limit` tasks whose retention is over. Failures that are kept longer than other
+-- tasks have their own range of scores (task/retention.lua).
+local function past_retention(finished, now, limit)
+    local ids = redis.call('ZRANGEBYSCORE', finished, retention.BORDER, num(now), 'LIMIT', 0, limit)
+    local ended_by = math.min(now - retention.FAILURES, retention.BORDER * 1000 - 1)
+    append(ids, redis.call('ZRANGEBYSCORE', finished, '-inf', retention.score(ended_by),
+                           'LIMIT', 0, limit - #ids))
+    return ids
+end
+
 return function(KEYS, ARGV)
     local base = KEYS[1]
     local now, now_us = protocol.enter(ARGV)
-    local limit, kept = tonumber(ARGV[3]), tonumber(ARGV[4])
-    local key = base .. keys.FINISHED
-    local ids = redis.call('ZRANGEBYSCORE', key, retention.BORDER, num(now), 'LIMIT', 0,
-                           limit)
-    local spared = math.min(now - retention.FAILURES, retention.BORDER * 1000 - 1)
-    for _, id in ipairs(redis.call('ZRANGEBYSCORE', key, '-inf', retention.score(spared),
-                                   'LIMIT', 0, limit - #ids)) do
-        ids[#ids + 1] = id
-    end
-    local over = redis.call('ZCARD', key) - kept
-    local more = #ids == limit
-    local is_full = #ids == 0 and over > 0
+    local limit, most_kept = tonumber(ARGV[3]), tonumber(ARGV[4])
+    local finished = base .. keys.FINISHED
+    local ids = past_retention(finished, now, limit)
+    local excess = redis.call('ZCARD', finished) - most_kept
+    local has_more, is_full = #ids == limit, #ids == 0 and excess > 0
     if is_full then
-        ids = redis.call('ZRANGE', key, 0, math.min(over, limit) - 1)
-        more = over > limit
+        ids = redis.call('ZRANGE', finished, 0, math.min(excess, limit) - 1)
+        has_more = excess > limit
     end
-    local old = redis.call('ZRANGEBYSCORE', base .. keys.IDS, '-inf', num(now),
-                           'LIMIT', 0, limit - #ids)
-    for _, id in ipairs(old) do
-        ids[#ids + 1] = id
-    end
-    more = more or (#old > 0 and #ids == limit)
+
+    -- Older versions kept the ids of deleted tasks in a set of their own. Empty that set, too.
+    local old_ids = redis.call('ZRANGEBYSCORE', base .. keys.IDS, '-inf', num(now),
+                               'LIMIT', 0, limit - #ids)
+    append(ids, old_ids)
+    has_more = has_more or #old_ids > 0 and #ids == limit
+
     local w = hooks.writer(base, 'prune')
-    local n = kept_ids.prune_ids(w, ids, now, #old, is_full)
-    more = kept_ids.drop_hour(w, now, ARGV[2] ~= '0') or more or w.has_more
+    local n = kept_ids.prune_ids(w, ids, now, #old_ids, is_full)
+    has_more = kept_ids.drop_hour(w, now, ARGV[2] ~= '0') or has_more or w.has_more
     if dependencies.own_group(base) == batches.HOME then
         batch_home.prune(w, now)
     end
     writer.flush(w, now)
-    return {num(now_us), num(n), more and '1' or '0'}
+    return {num(now_us), num(n), has_more and '1' or '0'}
 end

@@ -1,15 +1,20 @@
--- recover: ASSIGNED, RUNNING of workers whose lease has ended -> QUEUED, due
--- as they were; the run is LOST. A task that seems to kill its workers, or is lost
--- as often as its max_crashes, is FAILED, one that was to be stopped STOPPED. Parts
--- of broadcasts are LOST.
+-- recover: takes back the tasks of workers whose lease has ended. The tasks are QUEUED again,
+-- due as before, and a run that had begun goes into the task's history as LOST.
+--
+-- A task that has been lost too often is FAILED (task/series.lua), and one that a user has asked
+-- to stop is STOPPED. The copy of a broadcast cannot go to another worker, so it ends as LOST.
 -- FLAGS: allow-oom
--- ARGV[3] at most so many  ARGV[4] leases ended before this time only (ms,
--- 0: now): a reaper that saw Redis's clock jump holds back
--- ARGV[5], ARGV[6] a worker that has died, and how (JSON, or ''): evidence that
--- its supervisor saw. Its lease need not have ended
--- ARGV[7] leases that ended before this time are left alone (ms; absent: none):
--- a new reaper has not seen whether Redis's clock jumped
--- Returns now_us, how many, 1 if there may be more
+--
+--   ARGV[3]  the most tasks to handle
+--   ARGV[4]  only leases that ended before this time, in ms. 0 means now. A reaper that has seen
+--            Redis's clock jump passes an earlier time, so that live workers can renew first
+--   ARGV[5]  a worker whose supervisor has seen it die. If that worker has a lease, ended or
+--            not, the call handles only that worker
+--   ARGV[6]  how that worker has died, as JSON, or ''
+--   ARGV[7]  only leases that ended at this time or later. A new reaper passes it, because it
+--            cannot know whether older leases ended by a jump of the clock
+-- Returns now_us, how many tasks it has handled, and 1 if there may be more, otherwise 0.
+local json = require 'base.json'
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
@@ -27,128 +32,144 @@ local limits = require 'features.limits'
 local measures = require 'features.measures'
 local offers = require 'features.offers'
 
+local find, format = string.find, string.format
+
+local WORKERS_STEP = 20 -- how many workers a call handles
+local SIGKILL = 9
+
+-- A task that kills its worker mostly does so within this time from the start of its run.
+local SOON_MS = 60000
+
+-- Returns what is known about a lost worker. `death` is the JSON from its supervisor, or ''.
+local function describe_worker(base, name, lease_end, death)
+    local facts = json.leading_members(death)
+    return {name = name, lease_end = tonumber(lease_end), death = death,
+            how = type(facts.how) == 'string' and facts.how, signal = facts.signal,
+            unread_token = offers.unread(base, name)}
+end
+
+-- Returns how likely it is that the run has killed the worker, in the words of series.lose_run.
+local function blame_for(r, lost)
+    if lost.death ~= '' then
+        -- SIGKILL comes from a person or from a lack of memory, so the run may be innocent.
+        return lost.signal == SIGKILL and 'maybe' or 'crash'
+    end
+    -- A worker that has left in order has a lease that ended at 0, so no run gets the blame.
+    local ms = lost.lease_end - r.start
+    return ms >= 0 and ms < SOON_MS and 'maybe'
+end
+
+-- Returns the outcome of a lost run. Its error begins with `opening`, and names the worker.
+local function outcome_of(lost, opening)
+    return format('{"error":"%s %s was lost%s"%s}', opening, lost.name,
+                  lost.how and format(': %s', lost.how) or '',
+                  find(lost.death, '^{.+}$') and format(',"worker_end":%s', lost.death) or '')
+end
+
+-- Counts the lost run of a RUNNING task, and queues the task again or fails it.
+local function lose_run(w, id, r, task, lost, now)
+    r.stop = now
+    moves.add_to_history(w, id, r, 'LOST', now, outcome_of(lost, 'its worker'))
+    if series.lose_run(r, blame_for(r, lost)) then
+        local opening = format('its worker was lost %s (max_crashes); the last time',
+                               series.times_lost(r))
+        r.token = '-'
+        moves.finish(w, id, r, 'FAILED', now, outcome_of(lost, opening))
+    else
+        moves.give_back(w, id, r, now, task)
+    end
+end
+
+local function recover_task(w, id, r, task, lost, now)
+    moves.leave(w, id, r, task)
+    if r.token == lost.unread_token then
+        -- queue_task has handed the task over, but the worker never got it. So no run began.
+        r.status, r.start = 'ASSIGNED', 0
+    elseif r.status == 'RUNNING' then
+        local fn = payloads.function_of(task)
+        measures.tally_lost(w, fn ~= '*' and fn or measures.OTHER) -- * stands for a large task
+    end
+    if r.copy_of then
+        r.blame = r.status == 'RUNNING' and blame_for(r, lost)
+        moves.finish(w, id, r, 'LOST', now, outcome_of(lost, 'its worker'))
+    elseif r.status == 'RUNNING' then
+        lose_run(w, id, r, task, lost, now)
+    else
+        moves.give_back(w, id, r, now, task)
+    end
+end
+
+-- Recovers up to `room` tasks from one set of the worker. `kind` is Z for a sorted set, and S for
+-- a plain one. Returns how many tasks it has handled, and true if the set has more.
+local function recover_set(w, key, kind, lost, room, now, now_us)
+    local base, ids = w.base, {}
+    if room > 0 and kind == 'Z' then
+        ids = redis.call('ZRANGE', key, 0, room - 1)
+    elseif room > 0 then
+        -- SSCAN would begin each call with the buckets that the earlier calls have emptied.
+        ids = redis.call('SRANDMEMBER', key, num(room))
+    end
+    local has_more = redis.call(kind .. 'CARD', key) > #ids
+    local states, tasks = reads.fetch(base .. keys.STATE, ids), reads.fetch_heads(base, ids)
+    for i, id in ipairs(ids) do
+        if w.is_spent then -- Tasks with limits cost more, and have used up the time of the call.
+            return i - 1, true
+        end
+        local r = states[i] and records.decode(states[i])
+        if r and r.limits then
+            limits.charge(w, r)
+        end
+        if r and tasks[i] and placement.set_of(base, r, tasks[i]) == key then
+            recover_task(w, id, r, tasks[i], lost, now)
+        else
+            damage.give_up(w, key, kind, id, r, tasks[i], now, now_us)
+        end
+    end
+    return #ids, has_more
+end
+
+-- Recovers up to `room` tasks of a worker, and forgets the worker if it has no more.
+-- Returns how many tasks it has handled, and true if the worker has more.
+local function recover_worker(w, lost, room, now, now_us)
+    local base, worker, handled, has_more = w.base, lost.name, 0, false
+    for _, name in ipairs({keys.RUNNING_OF, keys.ASSIGNED_OF, keys.CAST_OF}) do
+        local n, set_has_more = recover_set(w, base .. name .. worker,
+                                            name == keys.CAST_OF and 'Z' or 'S', lost,
+                                            w.is_spent and 0 or room - handled, now, now_us)
+        handled, has_more = handled + n, has_more or set_has_more
+    end
+    if not has_more then
+        put(w, 'ZREM', base .. keys.WORKERS, worker)
+        put(w, 'ZREM', base .. keys.RESTING, worker)
+        put(w, 'UNLINK', base .. keys.SIGNAL_OF .. worker)
+        put(w, 'UNLINK', base .. keys.STOPS_OF .. worker)
+    end
+    return handled, has_more
+end
+
 return function(KEYS, ARGV)
-    local base = KEYS[1]
+    local base, dead_worker, death = KEYS[1], ARGV[5], ARGV[6] or ''
     local now, now_us = protocol.enter(ARGV)
     local limit, before = tonumber(ARGV[3]), tonumber(ARGV[4])
     if before == 0 or before > now then
         before = now
     end
-    local SOON = 60000 -- ms behind the start of a run
-    local w, moved, more = hooks.writer(base, 'recover'), 0, false
-    local lapsed = redis.call('ZRANGEBYSCORE', base .. keys.WORKERS,
-                              ARGV[7] or '-inf', '(' .. num(before), 'WITHSCORES',
-                              'LIMIT', 0, 20)
-    local died = ARGV[5]
-    if died and redis.call('ZSCORE', base .. keys.WORKERS, died) then
-        lapsed = {died, now}
+    local leases = redis.call('ZRANGEBYSCORE', base .. keys.WORKERS, ARGV[7] or '-inf',
+                              '(' .. num(before), 'WITHSCORES', 'LIMIT', 0, WORKERS_STEP)
+    if dead_worker and redis.call('ZSCORE', base .. keys.WORKERS, dead_worker) then
+        leases = {dead_worker, now}
     end
 
-    -- Does the end of the worker look like the doing of a run that it had? See lose_run.
-    -- ends: when it was there last. A task that kills its workers mostly does so soon. Who
-    -- left by itself, while a function did not return, has no lease any more (0).
-    local function blame_for(r, worker, ends)
-        if worker == died and ARGV[6] ~= '' then
-            -- SIGKILL comes from people, or where memory is short.
-            return string.find(ARGV[6], '"signal":9[,}]') and 'maybe' or 'crash'
-        end
-        local ms = tonumber(ends) - r.start
-        return ms >= 0 and ms < SOON and 'maybe'
-    end
-
-    -- How it was lost, for people.
-    local function evidence(worker)
-        local text = '{"error":"its worker ' .. worker .. ' was lost'
-        local seen = worker == died and ARGV[6] or ''
-        if string.find(seen, '^{"how":"[^"\\]*"') then
-            text = text .. ': ' .. string.match(seen, '^{"how":"([^"\\]*)"')
-        end
-        text = text .. '"'
-        if string.find(seen, '^{.+}$') then
-            text = text .. ',"worker_end":' .. seen
-        end
-        return text .. '}'
-    end
-
-    -- The last word on a task that was lost too often.
-    local function verdict(r, worker)
-        local n, text = series.times_lost(r), evidence(worker)
-        return '{"error":"its worker was lost ' .. n
-            .. ' (max_crashes); the last time '
-            .. string.match(text, '^{"error":"its worker (.*)$')
-    end
-
-    for k = 1, #lapsed, 2 do
-        local worker, left = lapsed[k], false
-        local unread = offers.unread(base, worker)
-        for _, kind in ipairs({keys.RUNNING_OF, keys.ASSIGNED_OF, keys.CAST_OF}) do
-            local key = base .. kind .. worker
-            local of = kind == keys.CAST_OF and 'Z' or 'S'
-            local ids = {}
-            if moved < limit and of == 'Z' then
-                ids = redis.call('ZRANGE', key, 0, limit - moved - 1)
-            elseif moved < limit then
-                -- Any of them: a scan would begin, each time, with all those
-                -- places that are empty by now.
-                ids = redis.call('SRANDMEMBER', key, num(limit - moved))
-            end
-            if redis.call(of .. 'CARD', key) > #ids then
-                left = true
-            end
-            local states, tasks = reads.fetch(base .. keys.STATE, ids),
-                                  reads.fetch_heads(base, ids)
-            for i, id in ipairs(ids) do
-                local r = states[i] and records.decode(states[i])
-                if w.is_spent then
-                    left, limit = true, 0
-                    break
-                elseif r and r.limits then
-                    limits.charge(w, r)
-                end
-                if r and tasks[i] and placement.set_of(base, r, tasks[i]) == key then
-                    moves.leave(w, id, r, tasks[i])
-                    if r.token == unread then -- handed over, and never received: no run began
-                        r.status, r.start = 'ASSIGNED', 0
-                    elseif r.status == 'RUNNING' then
-                        local fn = payloads.function_of(tasks[i])
-                        measures.tally_lost(w, fn ~= '*' and fn or measures.OTHER)
-                    end
-                    local blame = r.status == 'RUNNING'
-                        and blame_for(r, worker, lapsed[k + 1])
-                    if r.copy_of then
-                        r.blame = blame
-                        moves.finish(w, id, r, 'LOST', now, evidence(worker))
-                    elseif r.status == 'RUNNING' then
-                        r.stop = now
-                        moves.add_to_history(w, id, r, 'LOST', now, evidence(worker))
-                        if series.lose_run(r, blame) then
-                            r.token = '-'
-                            moves.finish(w, id, r, 'FAILED', now, verdict(r, worker))
-                        else
-                            moves.give_back(w, id, r, now, tasks[i])
-                        end
-                    else
-                        moves.give_back(w, id, r, now, tasks[i])
-                    end
-                else
-                    damage.give_up(w, key, of, id, r, tasks[i], now, now_us)
-                end
-                moved = moved + 1
-            end
-        end
-        if left then
-            more = true
-        else
-            put(w, 'ZREM', base .. keys.WORKERS, worker)
-            put(w, 'ZREM', base .. keys.RESTING, worker)
-            put(w, 'UNLINK', base .. keys.SIGNAL_OF .. worker)
-            put(w, 'UNLINK', base .. keys.STOPS_OF .. worker)
-        end
+    local w, handled, has_more = hooks.writer(base, 'recover'), 0, #leases == 2 * WORKERS_STEP
+    for k = 1, #leases, 2 do
+        local lost = describe_worker(base, leases[k], leases[k + 1],
+                                     leases[k] == dead_worker and death or '')
+        local n, worker_has_more = recover_worker(w, lost, limit - handled, now, now_us)
+        handled, has_more = handled + n, has_more or worker_has_more
     end
     writer.flush(w, now)
-    for k = 1, #lapsed, 2 do
-        offers.forget(base, lapsed[k])
+    for k = 1, #leases, 2 do
+        offers.forget(base, leases[k])
     end
-    return {num(now_us), num(moved),
-            (more or #lapsed == 40) and '1' or '0'}
+    return {num(now_us), num(handled), has_more and '1' or '0'}
 end

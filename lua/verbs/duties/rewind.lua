@@ -1,14 +1,22 @@
--- rewind: Redis's clock went back. Leases end as if it had not, and so do the
--- waits of retries and next runs, which count from a run. What waits for a date
--- (start_time, cronline, prevent_drift) goes on waiting for it: of a task that
--- has not run nobody can tell whether its time was asked for. Parts of broadcasts
--- are mended when their worker looks (due_parts). May be said again by others who
--- saw the jump: what was mended shows no sign of it.
+-- rewind: corrects stored times after Redis's clock has gone back. Leases end as if the clock had
+-- not jumped, and so do the waits that count from a run, such as the delay of a retry.
+--
+-- A task that waits for a date goes on waiting for that date. That holds for a cronline and for
+-- prevent_drift. It also holds for a task that has never run, because its record does not say
+-- whether the user gave a date or a delay. The copies of broadcasts are corrected when their
+-- worker asks for them (features/broadcasts.lua).
+--
+-- Several processes may report the same jump. That does no harm: the verb changes only what
+-- lies too far in the future, and a corrected time does not.
 -- FLAGS: allow-oom
--- ARGV[3] at most so many tasks  ARGV[4] by so many ms it went back
--- ARGV[5], ARGV[6] where to go on: a set (1 and 0: the beginning; 0: the leases of
--- the fleet, whose base it is, and no more), how many of it stay
--- Returns now_us, how many changed, where to go on (0: done), how many of it stay
+--
+--   ARGV[3]  the most tasks to look at
+--   ARGV[4]  how far the clock has gone back, in ms
+--   ARGV[5]  the position of the set in which to go on: 1 in the first call. On the base of the
+--            fleet, pass 0 to correct the fleet's leases
+--   ARGV[6]  how many tasks at the end of that set need no correction: 0 in the first call
+-- Returns now_us, how many tasks and leases it has changed, and ARGV[5] and ARGV[6] for the next
+-- call. The position is 0 at the end.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
@@ -20,118 +28,142 @@ local moves = require 'task.moves'
 local hooks = require 'features.hooks'
 local limits = require 'features.limits'
 
-local find, format, match = string.find, string.format, string.match
+local find, format, match, max = string.find, string.format, string.match, math.max
+
+local SETS_STEP = 250 -- how many sets a call looks into
+
+-- Each set of QUEUED tasks has a position, and the calls go through the positions in order:
+--   1 to 5                  the sets in FIXED_SETS
+--   PRIORITIES + 2 * LEVEL  the queue of a level. These queues come and go between two calls,
+--                           so their rank in keys.LEVELS would be no safe position
+--   PARKED + RANK           a set of parked tasks, by its rank in keys.LEVELS
+--   LINES + RANK            the line of a limit, by its rank in keys.LINES
+local FIXED_SETS = {keys.QUEUED, keys.SUSPECTS, keys.HELD, keys.WAITING, keys.BROADCAST}
+local PRIORITIES, PARKED, LINES = 2 ^ 32, 2 ^ 40, 2 ^ 44
+
+-- Finds the first queue of a level at or behind the position. Returns the same as find_set.
+local function find_level(base, position)
+    local from = position > #FIXED_SETS + 1 and format('%.1f', (position - PRIORITIES) / 2)
+        or '-inf'
+    local level, score = unpack(redis.call('ZRANGEBYSCORE', base .. keys.LEVELS, from, '+inf',
+                                           'WITHSCORES', 'LIMIT', '0', '1'))
+    if not level then
+        return nil, position, PARKED
+    end
+    -- The queue "5" sorts before the parked sets "5:FUNCTION", which have the same score. So if
+    -- the first name has a colon, this level has only parked tasks.
+    position = PRIORITIES + math.floor(2 * score)
+    return not find(level, ':', 1, true) and base .. keys.QUEUED_OF .. level, position, position + 1
+end
+
+-- Returns the key of the set at a position, or a false value if there is none. Then it returns
+-- that set's exact position, the next position (0 at the end), and for parked tasks their function.
+local function find_set(base, position)
+    if FIXED_SETS[position] then
+        return base .. FIXED_SETS[position], position, position + 1
+    elseif position < PARKED then
+        return find_level(base, position)
+    elseif position < LINES then
+        local rank = num(position - PARKED)
+        local level = redis.call('ZRANGE', base .. keys.LEVELS, rank, rank)[1]
+        local fn = level and match(level, ':(.+)$')
+        return fn and base .. keys.QUEUED_OF .. level, position, level and position + 1 or LINES, fn
+    end
+    local rank = num(position - LINES)
+    local line = redis.call('ZRANGE', base .. keys.LINES, rank, rank)[1]
+    return line and base .. keys.LINE_OF .. line, position, line and position + 1 or 0
+end
+
+-- In the functions below, `call` has the time `now`, the `jump` in ms, the count `changed` for the
+-- reply, and the count `skipped` of ARGV[6].
+
+-- Corrects up to `most` leases, and returns true if there may be more. A lease from before the
+-- jump ends about a whole jump from now, and one that was renewed since ends much sooner.
+local function correct_leases(w, call, key, most)
+    local far = redis.call('ZRANGEBYSCORE', key, '(' .. num(call.now + call.jump / 2), '+inf',
+                           'WITHSCORES', 'LIMIT', '0', num(most))
+    for i = 1, #far, 2 do
+        put(w, 'ZADD', key, num(max(0, tonumber(far[i + 1]) - call.jump)), far[i])
+    end
+    call.changed = call.changed + #far / 2
+    return #far == 2 * most
+end
+
+-- Returns true if the task's wait counts from a run that now seems to lie in the future.
+local function waits_by_old_clock(r, now)
+    return r.status == 'QUEUED' and (r.awaits or not r.has_cronline and not r.prevent_drift)
+        and (r.start > now or r.stop > now)
+end
+
+-- Corrects a task if it needs that, and returns true then. `task` stands in for its payload.
+local function correct_task(w, call, id, r, task)
+    local now, jump = call.now, call.jump
+    if waits_by_old_clock(r, now) then
+        r.start, r.stop = max(0, r.start - jump), max(0, r.stop - jump)
+        r.slot = r.slot and num(max(0, tonumber(r.slot) - jump))
+        moves.requeue(w, id, r, max(0, r.next - jump), task)
+        return true
+    elseif r.slot and r.next <= now then -- It is due, but got its slots at a time in the future.
+        r.slot = num(now)
+        moves.requeue(w, id, r, r.next, task)
+        return true
+    end
+    return false
+end
+
+-- Looks at up to `room` tasks of a set that are not due. It begins at the end of the set, because
+-- tasks leave at the front between two calls. Returns how many tasks it has looked at, and true if
+-- the set is done.
+local function correct_set(w, call, key, fn, room)
+    local left = redis.call('ZCOUNT', key, '(' .. num(call.now), '+inf') - call.skipped
+    local n = max(0, math.min(left, room))
+    local ids = n > 0 and redis.call('ZRANGE', key, num(-call.skipped - n), num(-call.skipped - 1))
+        or {}
+    for i, record in ipairs(reads.fetch(w.base .. keys.STATE, ids)) do
+        if record and correct_task(w, call, ids[i], records.decode(record), fn and fn .. ' ') then
+            call.changed = call.changed + 1
+        else
+            call.skipped = call.skipped + 1
+        end
+    end
+    return n, left <= n
+end
+
+-- Does what comes before the first set of a group. Returns true if there may be more leases.
+local function begin_group(w, call)
+    if redis.call('EXISTS', w.base .. keys.LINES) == 1 then
+        limits.touch(w, '*') -- The times at which the limits have room again follow the old clock.
+    end
+    local has_more = correct_leases(w, call, w.base .. keys.WORKERS, 1000)
+    return correct_leases(w, call, w.base .. keys.RESTING, 1000) or has_more
+end
 
 return function(KEYS, ARGV)
-    local names = {keys.QUEUED, keys.SUSPECTS, keys.HELD, keys.WAITING, keys.BROADCAST}
-    -- Behind these come the priorities, each at twice its value (5.5 at 11), and then
-    -- the parked tasks, by the rank of their set in :levels. Priorities come and go
-    -- while this goes on, so that their ranks do not stand still. Last are the lines of
-    -- limits, by their rank.
-    local PRIORITIES, PARKED, LINES = 2 ^ 32, 2 ^ 40, 2 ^ 44
-    local SETS_STEP = 250 -- in a call
     local base = KEYS[1]
     local now, now_us = protocol.enter(ARGV)
-    local limit, back = tonumber(ARGV[3]), tonumber(ARGV[4])
-    local at, stay = tonumber(ARGV[5]), tonumber(ARGV[6])
-    local w, changed = hooks.writer(base, 'rewind'), 0
-
-    -- A lease from before the jump lies that far ahead; one renewed since does not.
-    -- True if there may be more.
-    local function mend_leases(key, most)
-        local far = redis.call('ZRANGEBYSCORE', key, '(' .. num(now + back / 2),
-                               '+inf', 'WITHSCORES', 'LIMIT', '0', num(most))
-        for i = 1, #far, 2 do
-            put(w, 'ZADD', key, num(math.max(0, tonumber(far[i + 1]) - back)),
-                far[i])
-            changed = changed + 1
-        end
-        return #far == 2 * most
+    local room, position = tonumber(ARGV[3]), tonumber(ARGV[5])
+    local call = {now = now, jump = tonumber(ARGV[4]), changed = 0, skipped = tonumber(ARGV[6])}
+    local w = hooks.writer(base, 'rewind')
+    if position == 0 then
+        correct_leases(w, call, base .. keys.LEASES, 4000)
+    elseif position == 1 and call.skipped == 0 and begin_group(w, call) then
+        room = 0 -- Stay at the beginning, so that the next call corrects the other leases.
     end
-
-    -- What stands at a position: a set, if there is one; the function its tasks are
-    -- parked for; the position itself; the next one (0: that was all).
-    local function find_set(pos)
-        local levels = base .. keys.LEVELS
-        if names[pos] then
-            return base .. names[pos], nil, pos, pos + 1
-        elseif pos < PARKED then
-            local from = pos > #names + 1 and format('%.1f', (pos - PRIORITIES) / 2)
-                or '-inf'
-            local l = redis.call('ZRANGEBYSCORE', levels, from, '+inf', 'WITHSCORES',
-                                 'LIMIT', '0', '1')
-            if not l[1] then
-                return nil, nil, pos, PARKED
-            end
-            -- By name a priority alone comes before those with a function.
-            pos = PRIORITIES + math.floor(2 * l[2])
-            return not find(l[1], ':', 1, true) and base .. keys.QUEUED_OF .. l[1], nil,
-                pos, pos + 1
+    for _ = 1, SETS_STEP do
+        if position == 0 or room <= 0 then
+            break
         end
-        if pos >= LINES then
-            local at = num(pos - LINES)
-            local line = redis.call('ZRANGE', base .. keys.LINES, at, at)[1]
-            return line and base .. keys.LINE_OF .. line, nil, pos, line and pos + 1 or 0
-        end
-        local rank = num(pos - PARKED)
-        local l = redis.call('ZRANGE', levels, rank, rank)[1]
-        local fn = l and match(l, ':(.+)$')
-        return fn and base .. keys.QUEUED_OF .. l, fn, pos, l and pos + 1 or LINES
-    end
-
-    -- Tasks of one set, at most `room`, from the last one on: those that become due
-    -- meanwhile leave it at the front. Returns how many there were, and if that was all.
-    local function mend_tasks(key, fn, room)
-        local left = redis.call('ZCOUNT', key, '(' .. num(now), '+inf') - stay
-        local n = math.max(0, math.min(left, room))
-        local ids = n > 0 and redis.call('ZRANGE', key, num(-stay - n),
-                                         num(-stay - 1)) or {}
-        local states = reads.fetch(base .. keys.STATE, ids)
-        for i, id in ipairs(ids) do
-            local r = states[i] and records.decode(states[i])
-            if r and r.status == 'QUEUED' and (r.awaits or not r.has_cronline and not r.prevent_drift)
-                and (r.start > now or r.stop > now) then
-                r.start = math.max(0, r.start - back)
-                r.stop = math.max(0, r.stop - back)
-                r.slot = r.slot and num(math.max(0, tonumber(r.slot) - back))
-                moves.requeue(w, id, r, math.max(0, r.next - back), fn and fn .. ' ')
-                changed = changed + 1
-            elseif r and r.slot and r.next <= now then -- it was due, and has its slots
-                r.slot = num(now)
-                moves.requeue(w, id, r, r.next, fn and fn .. ' ')
-                changed = changed + 1
-            else
-                stay = stay + 1
-            end
-        end
-        return n, left <= n
-    end
-
-    if at == 0 then
-        mend_leases(base .. keys.LEASES, 4000)
-    elseif at == 1 and stay == 0 then
-        if redis.call('EXISTS', base .. keys.LINES) == 1 then
-            limits.touch(w, '*') -- when there is room again was told by the old clock
-        end
-        local more = mend_leases(base .. keys.WORKERS, 1000)
-        if mend_leases(base .. keys.RESTING, 1000) or more then
-            limit = 0 -- the rest of them first
-        end
-    end
-    local sets = SETS_STEP
-    while at ~= 0 and limit > 0 and sets > 0 do
-        local key, fn, here, behind = find_set(at)
+        local key, exact_position, next_position, fn = find_set(base, position)
         local n, is_done = 0, true
         if key then
-            n, is_done = mend_tasks(key, fn, limit)
+            n, is_done = correct_set(w, call, key, fn, room)
         end
-        at = here
+        position = exact_position
         if is_done then
-            at, stay = behind, 0
+            position, call.skipped = next_position, 0
         end
-        -- A set costs as much as a task.
-        limit, sets = limit - n - math.min(n, 1), sets - 1
+        room = room - n - math.min(n, 1) -- A set that had tasks counts as one more task.
     end
     writer.flush(w, now)
-    return {num(now_us), num(changed), num(at), num(stay)}
+    return {num(now_us), num(call.changed), num(position), num(call.skipped)}
 end

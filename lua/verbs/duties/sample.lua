@@ -1,35 +1,33 @@
--- sample: how the group is doing goes to its rings, :history:hour, :day and
--- :month, each at most once a step, and only if it is another than the last:
--- a group in which nothing happens writes nothing. Nor does one without tasks,
--- counts and workers: it may have been forgotten, or Redis emptied.
+-- sample: adds the present counts of a group to its histories of the hour, the day and the month,
+-- from which charts are drawn. Each history gets at most one sample in each of its steps, and only
+-- if the counts have changed. So an idle group writes nothing.
 -- FLAGS: allow-oom
--- Returns now_us, how many rings it was written to
+--
+-- Returns now_us, and to how many of the histories it has written.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local writer = require 'base.writer'
 local samples = require 'features.samples'
 
-local match = string.match
+local floor, match = math.floor, string.match
 
 return function(KEYS, ARGV)
     local base = KEYS[1]
     local now, now_us = protocol.enter(ARGV)
-    if redis.call('EXISTS', base .. keys.TASK, base .. keys.ENDED,
-                  base .. keys.WORKERS) == 0 then
+    -- Create no keys for a group that has been deleted, or in a Redis that has been emptied.
+    if redis.call('EXISTS', base .. keys.TASK, base .. keys.ENDED, base .. keys.WORKERS) == 0 then
         return {num(now_us), '0'}
     end
     local line, n = nil, 0
     for _, ring in ipairs(samples.RINGS) do
         local key = base .. keys.HISTORY_OF .. ring.name
         writer.check_type(key, 'list')
-        local last = redis.call('LINDEX', key, '0') or ''
-        local at, was = match(last, '^(%d+) (.*)$')
-        -- Not "later": Redis's clock may have gone back.
-        if math.floor(tonumber(at or 0) / ring.step)
-            ~= math.floor(now / ring.step) then
+        local last_time, last_line = match(redis.call('LINDEX', key, '0') or '', '^(%d+) (.*)$')
+        -- Any other step will do, even an earlier one, because Redis's clock may have gone back.
+        if floor(tonumber(last_time or 0) / ring.step) ~= floor(now / ring.step) then
             line = line or samples.take(base, now)
-            if line ~= was then
+            if line ~= last_line then
                 redis.call('LPUSH', key, num(now) .. ' ' .. line)
                 redis.call('LTRIM', key, '0', num(ring.n - 1))
                 redis.call('PEXPIRE', key, num(ring.step * (ring.n + 1)))

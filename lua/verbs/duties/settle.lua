@@ -1,8 +1,9 @@
--- settle: tells children of ended tasks that the script which ended them left
--- for later, because there were too many for one step.
+-- settle: tells children that their parent has ended. The call that ends a parent tells only some
+-- of its children. If there are more, it notes the parent in keys.ENDINGS for this verb.
 -- FLAGS: allow-oom
--- ARGV[3] at most so many parents
--- Returns now_us, how many, 1 if there may be more
+--
+-- ARGV[3] is the most parents to handle.
+-- Returns now_us, how many it has handled, and 1 if there may be more, otherwise 0.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
@@ -13,28 +14,30 @@ local writer = require 'base.writer'
 local put = require('base.writer').put
 local hooks = require 'features.hooks'
 
+local match = string.match
+
 return function(KEYS, ARGV)
     local base = KEYS[1]
     local now, now_us = protocol.enter(ARGV)
-    local limit = tonumber(ARGV[3])
     local w = hooks.writer(base, 'settle')
-    local ids = redis.call('ZRANGE', base .. keys.ENDINGS, 0, limit - 1)
-    local states = reads.fetch(base .. keys.STATE, ids)
-    for i, id in ipairs(ids) do
+    local entries = redis.call('ZRANGE', base .. keys.ENDINGS, 0, tonumber(ARGV[3]) - 1)
+    local states = reads.fetch(base .. keys.STATE, entries)
+    -- An entry is the id of a parent, or "ID STATUS MARK" if the parent has been requeued or
+    -- deleted since its end. flush() tells the children of all that is in w.ended.
+    for i, entry in ipairs(entries) do
         local r = states[i] and records.decode(states[i])
-        local parent, status = string.match(id, '^(%S+) (%u+~?%d*) %d')
-        if parent then -- a life that is over: see end_life
-            w.ended[#w.ended + 1] = {parent, status, id}
-            w.demands[base .. keys.ENDING_OF .. id] = 'zset'
+        local parent, status = match(entry, '^(%S+) (%u+~?%d*) %d')
+        if parent then
+            w.ended[#w.ended + 1] = {parent, status, entry}
+            w.demands[base .. keys.ENDING_OF .. entry] = 'zset'
             w.family = true
         elseif r and ENDED[r.status] then
-            w.ended[#w.ended + 1] = {id, r.status}
+            w.ended[#w.ended + 1] = {entry, r.status}
             w.family = true
         else
-            put(w, 'ZREM', base .. keys.ENDINGS, id)
+            put(w, 'ZREM', base .. keys.ENDINGS, entry)
         end
     end
     writer.flush(w, now)
-    local left = redis.call('EXISTS', base .. keys.ENDINGS)
-    return {num(now_us), num(#ids), num(left)}
+    return {num(now_us), num(#entries), num(redis.call('EXISTS', base .. keys.ENDINGS))}
 end

@@ -1,13 +1,9 @@
--- wake: the reaper's look at a group: puts a lost wake-up marker back, removes
--- breakers that hold nothing, and says when each duty is due.
+-- wake: tells the reaper when each of its duties is next due in a group. It also restores the
+-- markers that wake idle workers, because a worker may take a marker and die. And it removes the
+-- breakers that hold no task.
 -- FLAGS: allow-oom
--- ARGV[3] the worker that asks: its own lease is no news to it
--- Returns now_us, then, as ms since the epoch or '' for none: the next
--- stop_time, the next end of a lease, the next retention, the next broadcast;
--- then the number of ended tasks, of messages to deliver, and of ended tasks
--- whose children are not told yet; a word that is another one when something
--- has been queued, started or reported; and, if there may ever have been
--- several parts, how many: workers can be lost in those that the group has no more
+--
+-- ARGV[3] is the worker that asks. schema/verbs/duties.toml describes the reply.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
@@ -21,49 +17,71 @@ local dependencies = require 'features.dependencies'
 local hooks = require 'features.hooks'
 local settings = require 'features.settings'
 
+local format = string.format
+
+-- Returns when prune will next delete or spare an ended task, or nil.
+local function next_end_of_retention(base)
+    local first = ranges.first_score(base .. keys.FINISHED)
+    if not first or tonumber(first) >= tonumber(retention.BORDER) then
+        return first
+    end
+    -- The first task is a spared failure, and its score is its end in seconds (task/retention.lua).
+    local first_usual = redis.call('ZRANGE', base .. keys.FINISHED, retention.BORDER, '+inf',
+                                   'BYSCORE', 'LIMIT', '0', '1', 'WITHSCORES')[2]
+    return num(math.min((first + 1) * 1000 + retention.FAILURES,
+                        tonumber(first_usual or math.huge)))
+end
+
+-- Returns when prune next has work with tasks, with kept ids or with batches, or nil.
+local function next_prune(base)
+    local first, is_home = next_end_of_retention(base), dependencies.own_group(base) == batches.HOME
+    for _, name in ipairs({keys.IDS, is_home and keys.BATCHES or nil}) do
+        local at = ranges.first_score(base .. name)
+        if at and (not first or tonumber(at) < tonumber(first)) then
+            first = at
+        end
+    end
+    return first
+end
+
+-- Returns when the first lease of a worker other than the caller ends, or nil.
+local function next_end_of_lease(base, caller)
+    local leases = redis.call('ZRANGE', base .. keys.WORKERS, 0, 1, 'WITHSCORES')
+    return leases[leases[1] == caller and 4 or 2]
+end
+
+-- Returns a word that changes whenever a task is queued, started or reported. The measures qs and
+-- rs add up how long all tasks have waited and run.
+local function activity(base)
+    return format('%s/%s/%s', num(redis.call('HLEN', base .. keys.TASK)),
+                  redis.call('HGET', base .. keys.MEASURES, 'qs') or '-',
+                  redis.call('HGET', base .. keys.MEASURES, 'rs') or '-')
+end
+
 return function(KEYS, ARGV)
     local base = KEYS[1]
     local now, now_us = protocol.enter(ARGV)
-    -- A paused group has no markers: they would wake workers for nothing.
-    local paused = reads.paused_since(base)
-    for key, score in pairs(paused and {} or priorities.markers(base, now)) do
-        redis.call('ZADD', key, 'LT', num(score), 'w')
-    end
-    if not paused then
+    local next_broadcast
+    if not reads.paused_since(base) then -- In a paused group, a marker would wake workers in vain.
+        for key, score in pairs(priorities.markers(base, now)) do
+            redis.call('ZADD', key, 'LT', num(score), 'w')
+        end
         breaker.tidy(hooks.writer(base, 'wake'), now)
-    end
-    local retained = ranges.first_score(base .. keys.FINISHED) or ''
-    if retained ~= '' and tonumber(retained) < tonumber(retention.BORDER) then
-        local usual = redis.call('ZRANGE', base .. keys.FINISHED, retention.BORDER, '+inf',
-                                 'BYSCORE', 'LIMIT', '0', '1', 'WITHSCORES')[2]
-        retained = num(math.min((retained + 1) * 1000 + retention.FAILURES,
-                                tonumber(usual or math.huge)))
-    end
-    for _, name in ipairs({keys.IDS, dependencies.own_group(base) == batches.HOME and keys.BATCHES or nil}) do
-        local at = ranges.first_score(base .. name)
-        if at and (retained == '' or tonumber(at) < tonumber(retained)) then
-            retained = at
+        next_broadcast = ranges.first_score(base .. keys.BROADCAST)
+        if next_broadcast and tonumber(next_broadcast) > now then
+            redis.call('ZADD', base .. keys.WAKE, 'LT', next_broadcast, 'w')
         end
     end
-    local lease = ''
-    local leases = redis.call('ZRANGE', base .. keys.WORKERS, 0, 1, 'WITHSCORES')
-    for i = #leases - 1, 1, -2 do
-        if leases[i] ~= ARGV[3] then
-            lease = leases[i + 1]
-        end
-    end
-    local cast = not paused and ranges.first_score(base .. keys.BROADCAST)
-    if cast and tonumber(cast) > now then
-        redis.call('ZADD', base .. keys.WAKE, 'LT', cast, 'w')
-    end
-    local served = settings.served_parts(base)
-    return {num(now_us), ranges.first_score(base .. keys.EXPIRY) or '',
-            lease, retained, cast or '',
+    -- The reaper must also visit the parts that the group has given up, to find lost workers there.
+    local served_parts = settings.served_parts(base)
+    return {num(now_us),
+            ranges.first_score(base .. keys.EXPIRY) or '',
+            next_end_of_lease(base, ARGV[3]) or '',
+            next_prune(base) or '',
+            next_broadcast or '',
             num(redis.call('ZCARD', base .. keys.FINISHED)),
             num(redis.call('ZCARD', base .. keys.MESSAGES)),
             num(redis.call('ZCARD', base .. keys.ENDINGS)),
-            num(redis.call('HLEN', base .. keys.TASK)) .. '/'
-                .. (redis.call('HGET', base .. keys.MEASURES, 'qs') or '-') .. '/'
-                .. (redis.call('HGET', base .. keys.MEASURES, 'rs') or '-'),
-            served > 1 and num(served) or nil}
+            activity(base),
+            served_parts > 1 and num(served_parts) or nil}
 end
