@@ -21,7 +21,7 @@ static const struct {
     {"local EXPIRE_STEP = 50 ", "local EXPIRE_STEP = 2 "},
     {"assignment.BYTES_MAX = 524288", "assignment.BYTES_MAX = 150"},
     {"bounds.LARGE = 2048", "bounds.LARGE = 50"},
-    {"local BATCH = 100 ", "local BATCH = 2 "}, /* of search */
+    {"local SCAN_STEP = 100 ", "local SCAN_STEP = 2 "}, /* of search */
     {"local PROBES = 100 ", "local PROBES = 3 "},
     {"bounds.ROOM = 262144", "bounds.ROOM = 300"},
     {"local KEPT_STEP = 100 ", "local KEPT_STEP = 2 "},

@@ -1,8 +1,9 @@
--- fleet_audit: up to 200 entries of the audit log, newest first. KEYS[1] is the
--- base of the fleet.
+-- fleet_audit: returns up to 200 entries of the audit log, the newest first. KEYS[1] is the base
+-- of the fleet.
 -- FLAGS: no-writes
--- ARGV[3] only those before this time (us); 0: any
--- Returns now_us, then each entry and its time (us)
+--
+-- ARGV[3] asks only for entries before that time, in us. 0 means all entries.
+-- Returns now_us, and each entry with its time in us.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'

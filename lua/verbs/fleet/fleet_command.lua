@@ -1,33 +1,36 @@
--- fleet_command: commands for workers, each in the worker's own queue until it
--- has carried it out; no heartbeat overwrites them. KEYS[1] is the base of the
+-- fleet_command: sends a command to workers. Each worker has its own queue of commands, and a
+-- command stays there until the worker confirms it in fleet_heartbeat. KEYS[1] is the base of the
 -- fleet.
 -- FLAGS: allow-oom
--- ARGV[3] disable|resume|terminate|kill  ARGV[4...] workers
--- Returns now_us, then a word a worker: OK or GONE (its lease has ended)
+--
+-- ARGV[3] is the command, and ARGV[4...] are the workers.
+-- Returns now_us, and for each worker OK, or GONE if its lease has ended.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 
+local COMMANDS = {disable = true, resume = true, terminate = true, kill = true}
+local COMMANDS_KEPT = 100 -- in the queue of one worker
+
 return function(KEYS, ARGV)
-    local base, verb = KEYS[1], ARGV[3]
+    local base, command = KEYS[1], ARGV[3]
     local now, now_us = protocol.enter(ARGV, base)
-    local VERBS = {disable = 1, resume = 1, terminate = 1, kill = 1}
-    if not VERBS[verb] then
+    if not COMMANDS[command] then
         return redis.error_reply('INVALID no such command')
     end
-    -- Numbers stand above all before, also above those carried out already, and
-    -- also if the clock was set back.
+    -- A worker confirms all commands up to some number. So each command needs a higher number than
+    -- all before it, even if the clock has gone back.
     local last = tonumber(redis.call('GET', base .. keys.COMMAND) or 0)
     local reply = {num(now_us)}
     for i = 4, #ARGV do
-        local lease = redis.call('ZSCORE', base .. keys.LEASES, ARGV[i])
+        local worker = ARGV[i]
+        local lease = redis.call('ZSCORE', base .. keys.LEASES, worker)
         if lease and tonumber(lease) >= now then
-            local queue = base .. keys.COMMANDS_OF .. ARGV[i]
             last = math.max(last + 1, now_us)
-            local n = num(last)
-            redis.call('ZADD', queue, n, n .. ' ' .. verb)
-            redis.call('ZREMRANGEBYRANK', queue, 0, -101)
-            redis.call('ZADD', base .. keys.SIGNAL_OF .. ARGV[i], '0', 's')
+            local queue = base .. keys.COMMANDS_OF .. worker
+            redis.call('ZADD', queue, num(last), num(last) .. ' ' .. command)
+            redis.call('ZREMRANGEBYRANK', queue, 0, -COMMANDS_KEPT - 1)
+            redis.call('ZADD', base .. keys.SIGNAL_OF .. worker, '0', 's') -- Wake the worker.
             reply[#reply + 1] = 'OK'
         else
             reply[#reply + 1] = 'GONE'

@@ -1,18 +1,20 @@
--- fleet_heartbeat: the fleet's registry: who is there, who leads, which groups
--- there are. KEYS[1] is the fleet's base, {stint}.
+-- fleet_heartbeat: registers a worker and its groups in the fleet, elects the reaper, and returns
+-- the commands for the worker. KEYS[1] is the base of the fleet.
 -- FLAGS: allow-oom
--- ARGV[3] worker ('': only name the groups)  ARGV[4] its record (JSON; '': it
--- is no worker and only wants to lead)
--- ARGV[5] lease in ms, 0: it leaves; behind a blank the number of the last
--- command it has carried out  ARGV[6...] groups; behind a blank may stand
--- N: it is spread over N parts at least, N TOKEN: the same, and the caller is
--- about to change that, =N TOKEN: it has, and N is all, unless somebody else
--- has come since
--- Refuses: PROTOCOL, data of a newer major version
--- Returns now_us, 1 if this worker leads the reaping, a list of commands it has
--- not carried out yet ('number verb'), then groups, those in several parts with
--- their number behind a blank: those named, all in several parts, and of the
--- others up to 1,000, another page each time
+--
+--   ARGV[3]     the worker, or '' if the caller only registers groups
+--   ARGV[4]     what the worker says about itself, as JSON. It is '' if the caller is no worker,
+--               and only wants to be the reaper
+--   ARGV[5]     "LEASE[ DONE]". LEASE is in ms, and with 0 the worker leaves. DONE is the number of
+--               the last command that the worker has carried out
+--   ARGV[6...]  the groups, each in one of these forms:
+--                 NAME
+--                 NAME N         the group has at least N parts
+--                 NAME N TOKEN   the same, and the caller is about to change the number of parts
+--                 NAME =N TOKEN  the caller has finished that change, and the group has N parts
+-- Returns now_us, 1 if the caller is the reaper (otherwise 0), and a list of the commands that it
+-- has still to carry out, each as "NUMBER COMMAND". Then come groups, as NAME or "NAME PARTS":
+-- those that the call names, all that have several parts, and a page of the others.
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local HOUR = require('base.numbers').HOUR
@@ -22,111 +24,138 @@ local registry = require 'features.registry'
 
 local match = string.match
 
+-- Stores the number of parts after a change, unless another caller has taken the change over.
+local function set_parts(base, group, n, token)
+    local key = base .. keys.PARTS
+    if match(redis.call('HGET', key, group) or '1', ' (%S+)$') ~= token then
+        return
+    elseif n == '1' then
+        redis.call('HDEL', key, group)
+    else
+        redis.call('HSET', key, group, n)
+    end
+end
+
+-- Raises the number of parts to at least n, and notes the token of a change that begins.
+local function raise_parts(base, group, n, token, now)
+    local key = base .. keys.PARTS
+    local before = match(redis.call('HGET', key, group) or '1', '^%d+')
+    local most = math.max(tonumber(n), tonumber(before))
+    local has_grown = num(most) ~= before
+    if token ~= '' then
+        redis.call('HSET', key, group, num(most) .. ' ' .. token)
+    elseif has_grown then
+        redis.call('HSET', key, group, n)
+    end
+    if has_grown then -- Wake the workers, so that they serve the new parts at once.
+        for _, worker in ipairs(redis.call('ZRANGEBYSCORE', base .. keys.LEASES, num(now), '+inf',
+                                           'LIMIT', 0, 1000)) do
+            redis.call('ZADD', base .. keys.SIGNAL_OF .. worker, '0', 's')
+        end
+    end
+end
+
+local function register_group(base, text, now)
+    local name, equals, n, token = match(text, '^(%S+) (=?)(%d+) ?(%S*)$')
+    redis.call('ZADD', base .. keys.GROUPS, num(now), name or text)
+    if equals == '=' then
+        set_parts(base, name, n, token)
+    elseif name then
+        raise_parts(base, name, n, token, now)
+    end
+end
+
+-- Deletes the commands up to the number `done`, and returns the others.
+local function open_commands(base, worker, done)
+    local queue = base .. keys.COMMANDS_OF .. worker
+    if done ~= '' and done ~= '0' then
+        redis.call('ZREMRANGEBYSCORE', queue, '-inf', done)
+    end
+    return redis.call('ZRANGE', queue, 0, bounds.STEP - 1)
+end
+
+local function forget_worker(base, worker)
+    redis.call('HDEL', base .. keys.WORKERS, worker)
+    redis.call('ZREM', base .. keys.LEASES, worker)
+    redis.call('UNLINK', base .. keys.COMMANDS_OF .. worker, base .. keys.SIGNAL_OF .. worker)
+end
+
+-- Renews the worker's lease, or removes the worker if `lease` is 0. Returns true if the worker
+-- is the reaper.
+local function renew(base, worker, description, lease, now)
+    local key = base .. keys.LEADER
+    local reaper = redis.call('GET', key)
+    if lease == 0 then
+        forget_worker(base, worker)
+        if reaper == worker then
+            redis.call('DEL', key)
+        end
+        return false
+    elseif description ~= '' then
+        redis.call('HSET', base .. keys.WORKERS, worker, description)
+        redis.call('ZADD', base .. keys.LEASES, num(now + lease), worker)
+    end
+    -- If the reaper's key has far longer to live than any lease, Redis's clock has gone back. That
+    -- reaper may be dead, so take over.
+    if not reaper or reaper == worker or redis.call('PTTL', key) > 10 * lease + 600000 then
+        redis.call('SET', key, worker, 'PX', num(lease))
+        return true
+    end
+    return false
+end
+
+-- Removes some workers whose lease ended more than an hour ago.
+local function forget_dead_workers(base, now)
+    for _, worker in ipairs(redis.call('ZRANGEBYSCORE', base .. keys.LEASES, '-inf',
+                                       num(now - HOUR), 'LIMIT', 0, 20)) do
+        forget_worker(base, worker)
+    end
+end
+
+-- Appends the groups to the reply, each of them once.
+local function add_groups(reply, base, argv, now)
+    local parts, names = registry.parts_of_groups(base), {}
+    for i = 6, #argv do
+        names[#names + 1] = match(argv[i], '^%S+')
+    end
+    for name in pairs(parts) do
+        names[#names + 1] = name
+    end
+    local added = {}
+    for _, name in ipairs(names) do
+        if not added[name] then
+            added[name] = true
+            reply[#reply + 1] = registry.group_told(name, parts)
+        end
+    end
+    -- A caller that only registers groups has little use for the others, so it gets a short page.
+    local others = argv[3] == '' and redis.call('ZRANGE', base .. keys.GROUPS, 0, 99)
+        or registry.groups_in_turn(base, now, match(argv[5], '^%d+'))
+    local n = #reply
+    for _, name in ipairs(others) do
+        if not added[name] then
+            n = n + 1
+            reply[n] = name
+        end
+    end
+end
+
 return function(KEYS, ARGV)
     local base, worker = KEYS[1], ARGV[3]
     local now, now_us = protocol.enter(ARGV, base)
     if not protocol.check_format(base) then
         redis.call('SET', base .. keys.FORMAT, protocol.FORMAT)
     end
-    local lead, commands = '0', {}
-
-    local function keep_parts(group, exact, n, token)
-        local key = base .. keys.PARTS
-        local old = redis.call('HGET', key, group) or '1'
-        local most = math.max(tonumber(n), tonumber(string.match(old, '^%d+')))
-        if exact ~= '' then
-            if string.match(old, ' (%S+)$') ~= token then
-                return
-            elseif n == '1' then
-                redis.call('HDEL', key, group)
-            else
-                redis.call('HSET', key, group, n)
-            end
-            return
-        end
-        local more = num(most) ~= string.match(old, '^%d+')
-        if token ~= '' then
-            redis.call('HSET', key, group, num(most) .. ' ' .. token)
-        elseif more then
-            redis.call('HSET', key, group, n)
-        end
-        -- Workers hear of new parts at once.
-        local live = more and redis.call('ZRANGEBYSCORE', base .. keys.LEASES,
-                                         num(now), '+inf', 'LIMIT', 0, 1000) or {}
-        for _, name in ipairs(live) do
-            redis.call('ZADD', base .. keys.SIGNAL_OF .. name, '0', 's')
-        end
-    end
-
     for i = 6, #ARGV do
-        local name, exact, n, token = string.match(ARGV[i],
-                                                   '^(%S+) (=?)(%d+) ?(%S*)$')
-        redis.call('ZADD', base .. keys.GROUPS, num(now), name or ARGV[i])
-        if name then
-            keep_parts(name, exact, n, token)
-        end
+        register_group(base, ARGV[i], now)
     end
+    local reply = {num(now_us), '0', {}}
     if worker ~= '' then
-        local lease, acted = string.match(ARGV[5], '^(%d+) ?(%d*)$')
-        lease = tonumber(lease)
-        local queue = base .. keys.COMMANDS_OF .. worker
-        if acted ~= '' and acted ~= '0' then
-            redis.call('ZREMRANGEBYSCORE', queue, '-inf', acted)
-        end
-        commands = redis.call('ZRANGE', queue, 0, bounds.STEP - 1)
-        local leader = redis.call('GET', base .. keys.LEADER)
-        if lease == 0 then
-            redis.call('HDEL', base .. keys.WORKERS, worker)
-            redis.call('ZREM', base .. keys.LEASES, worker)
-            redis.call('UNLINK', queue, base .. keys.SIGNAL_OF .. worker)
-            if leader == worker then
-                redis.call('DEL', base .. keys.LEADER)
-            end
-        else
-            if ARGV[4] ~= '' then
-                redis.call('HSET', base .. keys.WORKERS, worker, ARGV[4])
-                redis.call('ZADD', base .. keys.LEASES, num(now + lease), worker)
-            end
-            -- A leader whose key has so long to live may be dead: Redis's clock
-            -- went back.
-            if not leader or leader == worker
-                or redis.call('PTTL', base .. keys.LEADER) > 10 * lease + 600000 then
-                redis.call('SET', base .. keys.LEADER, worker, 'PX', num(lease))
-                lead = '1'
-            end
-        end
-        local dead = redis.call('ZRANGEBYSCORE', base .. keys.LEASES, '-inf',
-                                num(now - HOUR), 'LIMIT', 0, 20)
-        for _, name in ipairs(dead) do
-            redis.call('HDEL', base .. keys.WORKERS, name)
-            redis.call('ZREM', base .. keys.LEASES, name)
-            redis.call('UNLINK', base .. keys.COMMANDS_OF .. name,
-                       base .. keys.SIGNAL_OF .. name)
-        end
+        local lease, done = match(ARGV[5], '^(%d+) ?(%d*)$')
+        reply[3] = open_commands(base, worker, done)
+        reply[2] = renew(base, worker, ARGV[4], tonumber(lease), now) and '1' or '0'
+        forget_dead_workers(base, now)
     end
-
-    local reply, parts, told = {num(now_us), lead, commands}, registry.parts_of_groups(base), {}
-    local function tell_group(name)
-        if not told[name] then
-            told[name] = true
-            reply[#reply + 1] = registry.group_told(name, parts)
-        end
-    end
-    for i = 6, #ARGV do
-        tell_group(match(ARGV[i], '^%S+'))
-    end
-    for name in pairs(parts) do
-        tell_group(name)
-    end
-    local n = #reply
-    -- Who only names groups hardly listens.
-    local others = worker == '' and redis.call('ZRANGE', base .. keys.GROUPS, 0, 99)
-        or registry.groups_in_turn(base, now, match(ARGV[5], '^%d+'))
-    for _, name in ipairs(others) do
-        if not told[name] then
-            n = n + 1
-            reply[n] = name
-        end
-    end
+    add_groups(reply, base, ARGV, now)
     return reply
 end

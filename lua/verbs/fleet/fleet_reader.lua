@@ -1,13 +1,15 @@
--- fleet_reader: where a named reader of events is, who goes on from there (one
--- at a time, as long as its lease lasts), and how far it has come. KEYS[1] is
--- the base of the fleet.
+-- fleet_reader: stores how far a named reader of events, such as a webhook, has come. Only one
+-- process at a time may read under a name: the one that has the lease. KEYS[1] is the base of the
+-- fleet.
 -- FLAGS: allow-oom
--- ARGV[3] the reader's name  ARGV[4] a word for who asks, the same each time
--- ARGV[5] its lease from now on (ms); 0: it goes, somebody else may go on
--- ARGV[6] where it is now, '': as it was. Only who has had the lease says so
--- Returns now_us, HELD, or TAKEN: somebody else goes on; where the reader is
--- ('' it has not begun)
--- Refuses: INVALID, STATE: there are too many readers
+--
+--   ARGV[3]  the name of the reader
+--   ARGV[4]  a token that is the same in all calls of one process
+--   ARGV[5]  how long the lease lasts from now on, in ms. With 0, the process gives it up
+--   ARGV[6]  the reader's new position, or '' to leave it. Only the process that has had the lease
+--            last may store a position
+-- Returns now_us, then HELD if the caller has the lease or TAKEN if another process has, and then
+-- the position. The position is '' if the reader has not begun.
 local keys = require 'base.keys'
 local DAY = require('base.numbers').DAY
 local num = require('base.numbers').num
@@ -15,38 +17,47 @@ local protocol = require 'base.protocol'
 
 local find, match = string.find, string.match
 
+local READERS_MAX = 1000
+local UNUSED_MS = 30 * DAY -- A reader whose lease ended so long ago may be deleted to make room.
+
+local function is_word(text)
+    return match(text, '^[%w_.:-]+$') and #text <= 128
+end
+
+-- Deletes the readers that are unused. Returns false if there are none.
+local function make_room(key, now)
+    local unused, all = {}, redis.call('HGETALL', key)
+    for i = 1, #all, 2 do
+        local lease_end = tonumber(match(all[i + 1], '^%S+ (%d+)') or 0)
+        if lease_end < now - UNUSED_MS and #unused < READERS_MAX then
+            unused[#unused + 1] = all[i]
+        end
+    end
+    if #unused > 0 then
+        redis.call('HDEL', key, unpack(unused))
+    end
+    return #unused > 0
+end
+
 return function(KEYS, ARGV)
-    local READERS_MAX, FORGOTTEN = 1000, 30 * DAY
-    local name, who, lease, cursor = ARGV[3], ARGV[4], tonumber(ARGV[5]), ARGV[6]
+    local name, token, lease, position = ARGV[3], ARGV[4], tonumber(ARGV[5]), ARGV[6]
     local now, now_us = protocol.enter(ARGV, KEYS[1])
-    local key = KEYS[1] .. keys.READERS
-    if not match(name, '^[%w_.:-]+$') or #name > 128
-        or not match(who, '^[%w_.:-]+$') or #who > 128 or not lease
-        or #cursor > 32768 or find(cursor, ' ', 1, true) then
+    if not is_word(name) or not is_word(token) or not lease
+        or #position > 32768 or find(position, ' ', 1, true) then
         return redis.error_reply('INVALID a reader has a name, a word and a lease')
     end
-    local entry = redis.call('HGET', key, name)
-    local holder, ends, at = match(entry or '', '^(%S+) (%d+) (%S*)$')
-    if holder and holder ~= who and (tonumber(ends) > now or cursor ~= '') then
-        return {num(now_us), 'TAKEN', at}
+    local key = KEYS[1] .. keys.READERS
+    local holder, lease_end, stored_position = match(redis.call('HGET', key, name) or '',
+                                                     '^(%S+) (%d+) (%S*)$')
+    if holder and holder ~= token and (tonumber(lease_end) > now or position ~= '') then
+        return {num(now_us), 'TAKEN', stored_position}
+    elseif not holder and redis.call('HLEN', key) >= READERS_MAX and not make_room(key, now) then
+        return redis.error_reply('STATE there are too many readers')
     end
-    if not holder and redis.call('HLEN', key) >= READERS_MAX then
-        local gone, all = {}, redis.call('HGETALL', key)
-        for i = 1, #all, 2 do
-            local ended = tonumber(match(all[i + 1], '^%S+ (%d+)') or 0)
-            if ended < now - FORGOTTEN and #gone < 1000 then
-                gone[#gone + 1] = all[i]
-            end
-        end
-        if #gone == 0 then
-            return redis.error_reply('STATE there are too many readers')
-        end
-        redis.call('HDEL', key, unpack(gone))
+    if position == '' then
+        position = stored_position or ''
     end
-    if cursor == '' then
-        cursor = at or ''
-    end
-    redis.call('HSET', key, name, who .. ' ' .. num(lease > 0 and now + lease or 0)
-        .. ' ' .. cursor)
-    return {num(now_us), 'HELD', cursor}
+    redis.call('HSET', key, name,
+               token .. ' ' .. num(lease > 0 and now + lease or 0) .. ' ' .. position)
+    return {num(now_us), 'HELD', position}
 end

@@ -1,8 +1,8 @@
--- fleet_session: how long a session at the brokers still lasts. KEYS[1] is the
--- base of the fleet.
+-- fleet_session: returns how long a user's login at the brokers still lasts. KEYS[1] is the base
+-- of the fleet.
 -- FLAGS: no-writes
--- ARGV[3] the session's name
--- Returns now_us, the ms that are left; 0: it has ended
+--
+-- ARGV[3] is the name of the session. Returns now_us, and the ms that are left, or 0.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'

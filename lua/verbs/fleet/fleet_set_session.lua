@@ -1,16 +1,19 @@
--- fleet_set_session: begins, renews or ends a session at the brokers. Above
--- 10,000, the one that ends first goes. KEYS[1] is the base of the fleet.
+-- fleet_set_session: begins, renews or ends a user's login at the brokers. If there are too many
+-- sessions, it removes the one that ends first. KEYS[1] is the base of the fleet.
 -- FLAGS: allow-oom
--- ARGV[3] the session's name  ARGV[4] it lasts so many ms from now; 0: end it
--- ARGV[5] 1: it is new. Otherwise a session that has ended stays ended
--- Returns now_us
--- Refuses: INVALID
+--
+--   ARGV[3]  the name of the session
+--   ARGV[4]  how long the session lasts from now on, in ms. 0 ends it
+--   ARGV[5]  1 begins a session. Otherwise a session that has ended stays ended
+-- Returns now_us.
 local keys = require 'base.keys'
 local DAY = require('base.numbers').DAY
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 
 local match = string.match
+
+local SESSIONS_MAX = 10000
 
 return function(KEYS, ARGV)
     local name, lasts = ARGV[3] or '', tonumber(match(ARGV[4] or '', '^%d+$'))
@@ -21,10 +24,9 @@ return function(KEYS, ARGV)
     end
     if lasts == 0 then
         redis.call('ZREM', key, name)
-    elseif ARGV[5] == '1'
-        or (tonumber(redis.call('ZSCORE', key, name)) or 0) > now then
+    elseif ARGV[5] == '1' or (tonumber(redis.call('ZSCORE', key, name)) or 0) > now then
         redis.call('ZADD', key, num(now + lasts), name)
-        redis.call('ZREMRANGEBYRANK', key, '0', '-10001')
+        redis.call('ZREMRANGEBYRANK', key, '0', num(-SESSIONS_MAX - 1))
     end
     return {num(now_us)}
 end

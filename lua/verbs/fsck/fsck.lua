@@ -1,14 +1,15 @@
--- fsck: looks at one step of one key and says what does not agree: every task
--- is in exactly the set its state demands, at its time, and nothing is in one
--- that should not be; keys are of their types. Changes nothing. KEYS[1] may be
--- the base of the fleet.
+-- fsck: checks a piece of one key, and says what is wrong. Each task must be in exactly the set
+-- that its record demands, with the right score, and each key must have its type. KEYS[1] is the
+-- base of a group or of the fleet. fsck/scan.lua leads to the checks.
 -- FLAGS: no-writes
--- ARGV[3] which key (from 1; 0: the one that the cursor names, alone)
--- ARGV[4] cursor: "0", or what the last step returned  ARGV[5] how many, about
--- ARGV[6] which part of its group this is  ARGV[7] how many parts it has
--- (absent: all of it)
--- Returns now_us, the next key (0: done, if the cursor is 0), the next cursor,
--- how many were looked at, then a sentence a fault
+--
+--   ARGV[3]  the number of the key, from 1. With 0, it checks only the key that the cursor names
+--   ARGV[4]  the cursor, which is 0 in the first call
+--   ARGV[5]  about how many entries to check
+--   ARGV[6]  which part of its group this is. Leave it out if the group has one part
+--   ARGV[7]  how many parts the group has
+-- Returns now_us, the key and the cursor for the next call (both 0 at the end), how many entries
+-- it has checked, and a sentence for each fault.
 local protocol = require 'base.protocol'
 local scan = require 'fsck.scan'
 

@@ -1,10 +1,12 @@
--- fsck_keys: looks at keys by their names, as SCAN finds them: does each belong
--- to something that is there? Changes nothing. KEYS[1] is the base of a group
--- or of the fleet.
+-- fsck_keys: checks that keys which SCAN has found belong to something that exists, such as a task
+-- or a worker. KEYS[1] is the base of a group or of the fleet. The checks are in
+-- fsck/key_checks.lua.
 -- FLAGS: no-writes
--- ARGV[3...] names behind the base: ":run:ID"
--- Returns now_us, how many of them hold tasks and are not led to by anything
--- else, these (fsck walks them: key 0, cursor "0NAME"), then a sentence a fault
+--
+-- ARGV[3...] are the names of the keys without the base, such as :run:ID.
+-- Returns now_us, a number N, N names, and a sentence for each fault. The named keys hold tasks,
+-- but no index leads to them. Check each of them by calling the verb fsck with the key 0 and the
+-- cursor 0NAME.
 local protocol = require 'base.protocol'
 local key_checks = require 'fsck.key_checks'
 

@@ -1,9 +1,10 @@
--- quarantine: what repairs have set aside. KEYS[1] is the base of a group or of
--- the fleet.
+-- quarantine: returns a page of the data that repairs have set aside. KEYS[1] is the base of a
+-- group or of the fleet.
 -- FLAGS: no-writes
--- ARGV[3] cursor  ARGV[4] how many, about
--- Returns now_us, the next cursor (0: done), then two an entry: its name (an id
--- or a key), and what was there and why, as JSON
+--
+-- ARGV[3] is the cursor, which is 0 in the first call. ARGV[4] is about how many entries to return.
+-- Returns now_us, the next cursor (0 at the end), and two values for each entry: the id of a task
+-- or the name of a key, and JSON that says what was there and why it was set aside.
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local num = require('base.numbers').num
@@ -12,9 +13,8 @@ local protocol = require 'base.protocol'
 return function(KEYS, ARGV)
     local now, now_us = protocol.enter(ARGV, KEYS[1])
     local reply, cursor, bytes = {num(now_us), '0'}, ARGV[3], 0
-    repeat -- one by one: each may be as large as a task
-        local found = redis.call('HSCAN', KEYS[1] .. keys.QUARANTINE, cursor, 'COUNT',
-                                 '1')
+    repeat -- An entry may be as large as a task, so read them one by one.
+        local found = redis.call('HSCAN', KEYS[1] .. keys.QUARANTINE, cursor, 'COUNT', '1')
         cursor = found[1]
         for _, text in ipairs(found[2]) do
             reply[#reply + 1] = text

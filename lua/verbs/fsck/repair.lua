@@ -1,18 +1,18 @@
--- repair: the same step as fsck, and puts right what it finds: the state record
--- is the authority. What it cannot decide is set aside in :quarantine, and its
--- task, unless it has ended or a worker holds it, is FAILED "record lost". A
--- repair may be repeated, and what agrees is not touched.
+-- repair: does the same step as fsck, and corrects what it finds. Where a record and a set
+-- disagree, the record is right. Data that it cannot correct go to keys.QUARANTINE, and their task
+-- is FAILED, unless it has ended or a worker holds it. It is safe to repeat a repair.
 -- FLAGS: allow-oom
--- ARGV as of fsck
--- Returns as fsck, but two a fault: the sentence, and MENDED, ASIDE (in
--- :quarantine now), LEFT (not for a script to decide) or PARENTS (to be
--- continued with repair_parents)
+--
+-- The arguments and the reply are those of fsck, but one of these words follows each fault:
+--   MENDED   the fault is corrected
+--   ASIDE    the data are in the quarantine
+--   LEFT     a person must decide
+--   PARENTS  the caller must go on with repair_parents
 local protocol = require 'base.protocol'
 local hooks = require 'features.hooks'
 local scan = require 'fsck.scan'
 
 return function(KEYS, ARGV)
     local now, now_us = protocol.enter(ARGV, KEYS[1])
-    return scan.step(KEYS[1], ARGV, now, now_us, hooks.writer(KEYS[1],
-                     'repair'))
+    return scan.step(KEYS[1], ARGV, now, now_us, hooks.writer(KEYS[1], 'repair'))
 end

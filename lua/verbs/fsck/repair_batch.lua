@@ -1,8 +1,11 @@
--- repair_batch: sets how many members of a batch have not ended, as fsck_batches found
--- them. Those that are missing count as FAILED.
+-- repair_batch: corrects how many members of a batch have not ended in this part. Members that
+-- were counted but are missing count as FAILED.
 -- FLAGS: allow-oom
--- ARGV[3] name  ARGV[4] how many  ARGV[5] the version of its counts before that walk
--- Returns now_us, MENDED, or LEFT: the counts have changed since
+--
+--   ARGV[3]  the name of the batch
+--   ARGV[4]  how many such members the caller has found with fsck_batches
+--   ARGV[5]  the version of the stored counts from before the caller began to count
+-- Returns now_us, and MENDED, or LEFT if the counts have changed meanwhile.
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local writer = require 'base.writer'
@@ -10,16 +13,17 @@ local batches = require 'features.batches'
 local hooks = require 'features.hooks'
 
 return function(KEYS, ARGV)
-    local base, name, n = KEYS[1], ARGV[3], tonumber(ARGV[4])
+    local base, name, pending = KEYS[1], ARGV[3], tonumber(ARGV[4])
     local now, now_us = protocol.enter(ARGV, base)
     local w = hooks.writer(base, 'repair')
-    local c = batches.counts(w, name)
-    if not c or c.version ~= tonumber(ARGV[5]) then
-        return {num(now_us), c and c.pending == n and 'MENDED' or 'LEFT'}
-    elseif n < c.pending then
-        batches.move(w, name, 'pending', 'FAILED', c.pending - n)
+    local counts = batches.counts(w, name)
+    if not counts or counts.version ~= tonumber(ARGV[5]) then
+        -- The call may be a repeated one, whose first attempt has raised the version.
+        return {num(now_us), counts and counts.pending == pending and 'MENDED' or 'LEFT'}
+    elseif pending < counts.pending then
+        batches.move(w, name, 'pending', 'FAILED', counts.pending - pending)
     else
-        batches.move(w, name, nil, 'pending', n - c.pending)
+        batches.move(w, name, nil, 'pending', pending - counts.pending)
     end
     writer.flush(w, now)
     return {num(now_us), 'MENDED'}

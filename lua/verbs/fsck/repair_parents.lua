@@ -1,9 +1,10 @@
--- repair_parents: whom a QUEUED task waits for, anew from what was queued: those
--- that have COMPLETED are not waited for, one that ended otherwise fails it, and
--- those in other groups are asked (a message) and answer.
+-- repair_parents: works out anew which parents a QUEUED task still waits for. A parent that has
+-- completed is dropped, and one that has ended otherwise fails the task. Parents in other groups
+-- and batches get a message, and answer it when they have ended.
 -- FLAGS: allow-oom
--- ARGV[3] id  ARGV[4...] all it was to wait for: GROUP/ID
--- Returns now_us, WAITS, RELEASED or FAILED; OK: it does not wait
+--
+-- ARGV[3] is the id. ARGV[4...] has GROUP/ID of each parent that the task was queued with.
+-- Returns now_us, and WAITS, RELEASED or FAILED, or OK if the task was not waiting for parents.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
@@ -21,92 +22,111 @@ local kept_ids = require 'features.kept_ids'
 
 local find, match = string.find, string.match
 
+-- Returns the record of a parent as text, even if prune has deleted the rest of that parent.
+-- Returns '' if the parent exists without a record, and a false value if nothing is left of it.
+local function record_of_parent(base, parent, now)
+    return redis.call('HGET', base .. keys.STATE, parent)
+        or redis.call('HSTRLEN', base .. keys.TASK, parent) > 1 and ''
+        or (kept_ids.kept_record(base, kept_ids.hours_of(base, now), parent))
+end
+
+-- Looks at a parent in this group, and notes in `found` what it means for the task with record `r`.
+local function look_at_parent(base, r, ref, parent, found, now)
+    local text = record_of_parent(base, parent, now)
+    local status = text and match(text, '^%u*')
+    if not text then
+        found.gone = found.gone or ref
+    elseif not ENDED[status] then
+        found.open[#found.open + 1], found.own_ids[ref] = ref, parent
+        if not find(text, ' kids=1', 1, true) then -- The record lacks has_children.
+            local p = text ~= '' and records.decode(text)
+                or records.fresh(redis.call('ZSCORE', base .. keys.QUEUED, parent) or 0,
+                                 reads.small_task(base, parent))
+            p.has_children = '1'
+            found.changed[parent] = p
+        end
+    elseif status ~= 'COMPLETED' and not r.run_if_parent_failed then
+        found.failure = found.failure or dependencies.describe_end(ref, status)
+    end
+end
+
+-- Returns what has become of the task's parents, or nil and an error reply.
+local function look_at_parents(base, r, argv, now)
+    local own, seen = dependencies.own_group(base), {}
+    local found = {
+        open = {},     -- GROUP/ID of each parent that the task must wait for
+        own_ids = {},  -- GROUP/ID -> id, for those of them that are in this group
+        changed = {},  -- id -> record, for parents whose record must be written
+        gone = nil,    -- GROUP/ID of a parent of which nothing is left
+        failure = nil, -- describes a parent that fails the task
+    }
+    for i = 4, #argv do
+        local ref = argv[i]
+        local group, parent = match(ref, '^([%w_.~-]+)/(@?[%w_.:-]+)$')
+        if not group then
+            return nil, redis.error_reply('INVALID not GROUP/ID: ' .. num(i))
+        elseif not seen[ref] and (group ~= own or find(parent, '^@')) then -- @NAME is a batch.
+            found.open[#found.open + 1] = ref
+        elseif not seen[ref] then
+            look_at_parent(base, r, ref, parent, found, now)
+        end
+        seen[ref] = true
+    end
+    -- A parent may be gone because it completed long ago. Then the task has counted it off. But if
+    -- the task waits for more parents than are left, it never heard how that parent ended.
+    if found.gone and #found.open < tonumber(r.open_parents) and not r.run_if_parent_failed then
+        found.failure = found.failure or dependencies.describe_end(found.gone, 'GONE')
+    end
+    return found
+end
+
+-- Makes the task wait for the open parents, and makes sure that each of them knows the task.
+local function wait_again(w, id, r, found, now)
+    local base = w.base
+    r.open_parents = num(#found.open)
+    moves.save(w, id, r)
+    for parent, p in pairs(found.changed) do
+        moves.save(w, parent, p)
+    end
+    local own, open = dependencies.own_group(base), list(w, 'SADD', base .. keys.PARENTS_OF .. id)
+    for i, ref in ipairs(found.open) do
+        local parent = found.own_ids[ref]
+        open[i] = ref
+        if not parent or redis.call('ZSCORE', base .. keys.CHILDREN_OF .. parent, own .. '/' .. id)
+            ~= dependencies.untold(r.waiting_since) then
+            dependencies.link(w, now, id, r, ref)
+        end
+    end
+end
+
 return function(KEYS, ARGV)
     local base, id = KEYS[1], ARGV[3]
     local now, now_us = protocol.enter(ARGV, base)
     local record = redis.call('HGET', base .. keys.STATE, id)
-    local r = record and redis.call('HSTRLEN', base .. keys.TASK, id) > 1
-        and records.decode(record)
+    local r = record and redis.call('HSTRLEN', base .. keys.TASK, id) > 1 and records.decode(record)
     if not r or r.status ~= 'QUEUED' or not r.open_parents or r.copy_of then
         return {num(now_us), 'OK'}
     end
-
-    -- The record of a parent as text, also of one of which only that is left; '': it
-    -- has none.
-    local function record_of_parent(parent)
-        return redis.call('HGET', base .. keys.STATE, parent)
-            or redis.call('HSTRLEN', base .. keys.TASK, parent) > 1 and ''
-            or (kept_ids.kept_record(base, kept_ids.hours_of(base, now), parent))
+    local found, refusal = look_at_parents(base, r, ARGV, now)
+    if refusal then
+        return refusal
     end
 
-    local own, key = dependencies.own_group(base), base .. keys.PARENTS_OF .. id
-    local w, open, seen, gone, failed = hooks.writer(base, 'repair_parents'), {}, {}, nil, nil
-    local changed, near = {}, {} -- near: ids of those in this group
-    for i = 4, #ARGV do
-        local ref = ARGV[i]
-        local group, parent = string.match(ref, '^([%w_.~-]+)/(@?[%w_.:-]+)$')
-        if not group then
-            return redis.error_reply('INVALID not GROUP/ID: ' .. num(i))
-        end
-        if seen[ref] then
-            -- named twice
-        elseif group ~= own or find(parent, '^@') then -- or a batch
-            open[#open + 1] = ref
-        else
-            local text = record_of_parent(parent)
-            local status = text and match(text, '^%u*')
-            if not text then
-                gone = gone or ref
-            elseif not ENDED[status] then
-                open[#open + 1], near[ref] = ref, parent
-                if not find(text, ' kids=1', 1, true) then
-                    local p = text ~= '' and records.decode(text) or records.fresh(
-                        redis.call('ZSCORE', base .. keys.QUEUED, parent) or 0,
-                        reads.small_task(base, parent))
-                    p.has_children = '1'
-                    changed[parent] = p
-                end
-            elseif status ~= 'COMPLETED' and not r.run_if_parent_failed then
-                failed = failed or dependencies.describe_end(ref, status)
-            end
-        end
-        seen[ref] = true
-    end
-    -- One of which nothing is left has ended and told it long ago, if those that
-    -- are left are as many as it waits for.
-    if gone and #open < tonumber(r.open_parents) and not r.run_if_parent_failed then
-        failed = failed or dependencies.describe_end(gone, 'GONE')
-    end
-    local word = 'WAITS'
-    local task = (failed or #open == 0)
-        and redis.call('HGET', base .. keys.TASK, id) -- it goes elsewhere
-    put(w, 'UNLINK', key)
-    if failed then
-        word = 'FAILED'
-        moves.leave(w, id, r, task)
-        moves.finish(w, id, r, 'FAILED', now, '{"error":"it depends on ' .. failed
-               .. '"}')
-    elseif #open == 0 then
-        word = 'RELEASED'
+    local w, verdict = hooks.writer(base, 'repair_parents'), 'WAITS'
+    put(w, 'UNLINK', base .. keys.PARENTS_OF .. id)
+    if found.failure then
+        verdict = 'FAILED'
+        moves.leave(w, id, r, redis.call('HGET', base .. keys.TASK, id))
+        moves.finish(w, id, r, 'FAILED', now, '{"error":"it depends on ' .. found.failure .. '"}')
+    elseif #found.open == 0 then
+        verdict = 'RELEASED'
+        local task = redis.call('HGET', base .. keys.TASK, id)
         put(w, 'ZREM', (placement.set_of(base, r, task)), id)
         r.open_parents, r.waiting_since = nil, nil
         moves.requeue(w, id, r, r.next, task)
     else
-        r.open_parents = num(#open)
-        moves.save(w, id, r)
-        for parent, p in pairs(changed) do
-            moves.save(w, parent, p)
-        end
-        local child, parents = own .. '/' .. id, list(w, 'SADD', key)
-        for i, ref in ipairs(open) do
-            local parent = near[ref]
-            parents[i] = ref
-            if not parent or redis.call('ZSCORE', base .. keys.CHILDREN_OF .. parent,
-                                        child) ~= dependencies.untold(r.waiting_since) then
-                dependencies.link(w, now, id, r, ref)
-            end
-        end
+        wait_again(w, id, r, found, now)
     end
     writer.flush(w, now)
-    return {num(now_us), word}
+    return {num(now_us), verdict}
 end

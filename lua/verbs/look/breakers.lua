@@ -1,8 +1,10 @@
--- breakers: what set_breaker has set, and which functions are held.
+-- breakers: shows what set_breaker has set, and the functions whose breaker is open or closing.
 -- FLAGS: no-writes
--- Returns now_us, failures (0: no breaker), window (ms), how many parts the group has;
--- then seven a function: its name, open or closing, since when, when the next task may go
--- (ms), how many tasks are held, the digest of the error, a task that failed with it
+--
+-- Returns now_us, the number of failures that opens a breaker, their window in ms, and the number
+-- of parts of the group. Then come seven values for each function: its name, open or closing,
+-- since when, when its next task may start, how many of its tasks are held, the digest of the
+-- error, and the id of a task that has failed with that error.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'

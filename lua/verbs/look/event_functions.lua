@@ -1,8 +1,9 @@
--- event_functions: which functions tasks are of, for events that do not say it.
+-- event_functions: returns the functions of tasks. Readers of events need it, because an event
+-- may have * in place of the function.
 -- FLAGS: no-writes
--- ARGV[3...] ids
--- Returns now_us, then a function an id, '' if the task is gone. Where tasks are
--- large there may be fewer: ask for the others again
+--
+-- ARGV[3...] are the ids. Returns now_us, and for each id its function, or '' if the task is gone.
+-- If the tasks are large, the reply leaves out the last ones, and the caller asks for these again.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
@@ -10,17 +11,18 @@ local protocol = require 'base.protocol'
 local reads = require 'base.reads'
 local damage = require 'features.damage'
 
+local BYTES_MAX = 1048576 -- of the payloads that a call reads
+
 return function(KEYS, ARGV)
-    local BYTES_MAX = 1048576 -- looked at
     local base = KEYS[1]
     local now, now_us = protocol.enter(ARGV, base)
+    local n = reads.has_large(base) and reads.fitting(base .. keys.TASK, ARGV, 3, BYTES_MAX)
+        or #ARGV - 2
     local reply, ids = {num(now_us)}, {}
-    for i = 1, reads.has_large(base) and reads.fitting(base .. keys.TASK, ARGV, 3, BYTES_MAX) or #ARGV - 2 do
+    for i = 1, n do
         ids[i] = ARGV[i + 2]
     end
-    local tasks = reads.fetch(base .. keys.TASK, ids)
-    for i = 1, #ids do
-        local task = tasks[i]
+    for _, task in ipairs(reads.fetch(base .. keys.TASK, ids)) do
         reply[#reply + 1] = task and task ~= '-' and task ~= damage.LOST
             and payloads.function_of(task) or ''
     end

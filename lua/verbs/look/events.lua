@@ -1,13 +1,17 @@
--- events: what a group's event stream holds, oldest first.
+-- events: returns entries of a group's stream of events, the oldest first.
 -- FLAGS: no-writes
--- ARGV[3] from which entry on: its id, or with a ( in front the one behind it;
--- -: the oldest; $: none, only where the stream ends; <MS: backwards from the
--- newest to that time
--- ARGV[4] events of about how many tasks: at least one entry
--- ARGV[5] only entries that may name this id, '': all
--- Returns now_us, how many entries are kept (0: none are written), the last
--- entry that was looked at (its id; '': there was none), then three an entry:
--- id, verb, tasks as features/events.lua has them
+--
+-- ARGV[3] says where to begin:
+--   ID, (ID  at the entry with that id, or behind it
+--   -        at the oldest entry
+--   <MS      at the newest entry, going backwards as far as that time
+--   $        nowhere: the caller only wants the id of the newest entry
+-- ARGV[4] is about how many tasks the entries may name in all. If ARGV[5] is not '', the reply has
+-- only entries that may name the task with that id.
+--
+-- Returns now_us, how many entries the group keeps, and the id of the last entry that the call has
+-- looked at, or ''. Then come three values for each entry: its id, the verb that wrote it, and its
+-- lines of tasks (features/events.lua).
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
@@ -15,45 +19,48 @@ local events = require 'features.events'
 
 local find, sub = string.find, string.sub
 
+local PAGE = 20 -- entries that one command reads
+local ENTRIES_MAX, BYTES_MAX = 1000, 1048576 -- that a call looks at
+
+-- Returns the verb, the number of tasks and the lines of an entry, or nil for a foreign entry.
+local function read_entry(values)
+    if values[1] == 'verb' and values[3] == 'n' and values[5] == 'tasks' then
+        return values[2], tonumber(values[4]) or 1, values[6]
+    end
+end
+
 return function(KEYS, ARGV)
-    local STEP_ENTRIES, LOOKED_MAX = 20, 1000
-    local BYTES_MAX = 1048576 -- of the entries that are looked at
-    local base, from, want, id = KEYS[1], ARGV[3], tonumber(ARGV[4]), ARGV[5]
+    local base, from, tasks_wanted, id = KEYS[1], ARGV[3], tonumber(ARGV[4]), ARGV[5]
     local now, now_us = protocol.enter(ARGV, base)
     local key = base .. keys.EVENTS
     local reply = {num(now_us), num(events.events_kept(base)), ''}
     if from == '$' then
-        local last = redis.call('XREVRANGE', key, '+', '-', 'COUNT', '1')[1]
-        reply[3] = last and last[1] or ''
+        local newest = redis.call('XREVRANGE', key, '+', '-', 'COUNT', '1')[1]
+        reply[3] = newest and newest[1] or ''
         return reply
     end
-    local n, looked, bytes = 0, 0, 0
-    local found
-    local is_back, to = sub(from, 1, 1) == '<', '+'
-    if is_back then
+    local is_backwards, to = sub(from, 1, 1) == '<', '+'
+    if is_backwards then
         from, to = '+', sub(from, 2)
     end
+    local n_tasks, n_entries, bytes = 0, 0, 0
     repeat
-        found = redis.call(is_back and 'XREVRANGE' or 'XRANGE', key, from, to,
-                           'COUNT', num(STEP_ENTRIES))
-        for _, entry in ipairs(found) do
-            local fields = entry[2]
-            local tasks = fields[1] == 'verb' and fields[3] == 'n'
-                and fields[5] == 'tasks' and fields[6]
-            bytes = bytes + #(tasks or '')
-            if tasks and (id == '' or find(tasks, id, 1, true)) then
+        local page = redis.call(is_backwards and 'XREVRANGE' or 'XRANGE', key, from, to,
+                                'COUNT', num(PAGE))
+        for _, entry in ipairs(page) do
+            local verb, n, lines = read_entry(entry[2])
+            if lines and (id == '' or find(lines, id, 1, true)) then
                 reply[#reply + 1] = entry[1]
-                reply[#reply + 1] = fields[2]
-                reply[#reply + 1] = tasks
-                n = n + (tonumber(fields[4]) or 1)
+                reply[#reply + 1] = verb
+                reply[#reply + 1] = lines
+                n_tasks = n_tasks + n
             end
             reply[3], from = entry[1], '(' .. entry[1]
-            looked = looked + 1
-            if n >= want then
+            n_entries, bytes = n_entries + 1, bytes + #(lines or '')
+            if n_tasks >= tasks_wanted then
                 break
             end
         end
-    until n >= want or #found < STEP_ENTRIES or looked >= LOOKED_MAX
-        or bytes >= BYTES_MAX
+    until n_tasks >= tasks_wanted or #page < PAGE or n_entries >= ENTRIES_MAX or bytes >= BYTES_MAX
     return reply
 end

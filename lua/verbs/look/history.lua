@@ -1,10 +1,9 @@
--- history: the samples of a group, as `sample` left them, and how it is doing
--- now.
+-- history: returns the present counts of a group, and those that the verb sample has stored.
 -- FLAGS: no-writes
--- ARGV[3] hour, day or month  ARGV[4] at most so many samples: the newest
--- Returns now_us, the step (ms), samples, newest first, the first of them of
--- now: 'MS QUEUED DUE RUNNING OLDEST TOTAL C F T S E QS RS q1=n … r1=n …', see
--- sample_of
+--
+-- ARGV[3] is hour, day or month. ARGV[4] is the most stored samples to return.
+-- Returns now_us, the time between two samples in ms, and the samples, the newest first. The first
+-- one is taken now. A sample is its time, a blank, and the line that samples.take describes.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
@@ -15,15 +14,10 @@ return function(KEYS, ARGV)
     local now, now_us = protocol.enter(ARGV, base)
     for _, ring in ipairs(samples.RINGS) do
         if ring.name == ARGV[3] then
-            local n = math.min(tonumber(ARGV[4]), ring.n)
-            local reply = {num(now_us), num(ring.step),
-                           num(now) .. ' ' .. samples.take(base, now)}
-            local key = base .. keys.HISTORY_OF .. ring.name
-            for _, sample in ipairs(n > 0 and redis.call('LRANGE', key, '0',
-                                                         num(n - 1)) or {}) do
-                reply[#reply + 1] = sample
-            end
-            return reply
+            local key, n = base .. keys.HISTORY_OF .. ring.name, math.min(tonumber(ARGV[4]), ring.n)
+            local present = num(now) .. ' ' .. samples.take(base, now)
+            local stored = n > 0 and redis.call('LRANGE', key, '0', num(n - 1)) or {}
+            return {num(now_us), num(ring.step), present, unpack(stored)}
         end
     end
     return redis.error_reply('INVALID there is no such history')

@@ -1,11 +1,18 @@
--- list: tasks of a group, a step at a time: running, assigned, queued (highest
--- level first), disabled, then ended ones, newest first. A task that moves
--- while the steps go on can be missed or come twice.
+-- list: returns a page of the tasks of a group. RUNNING tasks come first, then ASSIGNED ones, then
+-- QUEUED ones, and last the ended ones, the newest first. A task that moves between two calls may
+-- be missed or come twice.
 -- FLAGS: no-writes
--- ARGV[3] status or ''  ARGV[4] function or ''  ARGV[5] how many to look at
--- ARGV[6] cursor ('' at first)
--- Returns now_us, the next cursor ('' at the end), then four a task: id, state
--- record, task, due
+--
+--   ARGV[3]  only tasks with this status, or ''
+--   ARGV[4]  only tasks of this function, or ''
+--   ARGV[5]  how many tasks to look at
+--   ARGV[6]  the cursor, which is '' in the first call
+-- Returns now_us, and the next cursor ('' at the end). Then come four values for each task: the
+-- id, the record, the payload, and when it is due.
+--
+-- A cursor is "SET OFFSET[+DONE]". SET is the number of a set (task/walk.lua). OFFSET is a rank in
+-- a sorted set, or the cursor of SSCAN in a plain one. DONE says how many ids of that step of
+-- SSCAN an earlier call has covered.
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local numbers = require 'base.numbers'
@@ -14,126 +21,121 @@ local payloads = require 'base.payloads'
 local protocol = require 'base.protocol'
 local ranges = require 'base.ranges'
 local reads = require 'base.reads'
+local ENDED = require('base.records').ENDED
 local walk = require 'task.walk'
 
 local match = string.match
 
-return function(KEYS, ARGV)
-    local PROBES = 100 -- sets a call looks into
-    local base, status, fn = KEYS[1], ARGV[3], ARGV[4]
-    local now, now_us = protocol.enter(ARGV, base)
-    local step, large = tonumber(ARGV[5]), reads.has_large(base)
-    local places = {base = base, n = 0}
+local PROBES = 100 -- how many sets a call looks into
+local SINGLE_QUEUES = {keys.SUSPECTS, keys.QUEUED, keys.WAITING, keys.BROADCAST, keys.HELD}
 
-    local function want(...)
-        for _, s in ipairs({...}) do
-            if status == '' or status == s then
-                return true
-            end
-        end
-    end
-
-    if want('RUNNING') then
+-- Returns the plan of the sets that hold tasks with that status, or all tasks if it is ''.
+local function places_of(base, status)
+    local places, is_any = {base = base, n = 0}, status == ''
+    if is_any or status == 'RUNNING' then
         walk.add_places(places, keys.RUNNING_OF, 'worker')
         walk.add_places(places, keys.CASTING)
     end
-    if want('ASSIGNED') then
+    if is_any or status == 'ASSIGNED' then
         walk.add_places(places, keys.ASSIGNED_OF, 'worker')
     end
-    if want('QUEUED') then
+    if is_any or status == 'QUEUED' then
         walk.add_places(places, keys.QUEUED_OF, 'level')
-        for _, name in ipairs({keys.SUSPECTS, keys.QUEUED, keys.WAITING, keys.BROADCAST,
-                               keys.HELD}) do
+        for _, name in ipairs(SINGLE_QUEUES) do
             walk.add_places(places, name)
         end
         walk.add_places(places, keys.LINE_OF, 'line')
     end
-    if want('COMPLETED', 'FAILED', 'TIMEOUT', 'STOPPED', 'EXPIRED') then
+    if is_any or ENDED[status] then
         walk.add_places(places, keys.FINISHED)
     end
+    return places
+end
 
-    -- Where this step begins: a place, where in it, and how many of the ids there
-    -- were seen (of a set without scores: its order is by chance, and so by name).
-    local at, offset, seen = match(ARGV[6], '^(%d+) (%d+)%+?(%d*)$')
-    at, offset, seen = tonumber(at or 1), offset or '0', tonumber(seen or nil) or 0
-    local reply, bytes = {num(now_us), ''}, 0 -- of what it tells
-
-    -- Ids from there on, when they are due, and the offset behind them ('0': that was
-    -- all).
-    local function ids_of(key, of)
-        if of == 'worker' then
-            local some, behind = ranges.some_of(key, offset, step)
-            table.sort(some)
-            return some, {}, behind
-        end
-        local ids, dues = {}, {}
-        local found = redis.call(
-            key == base .. keys.FINISHED and 'ZREVRANGE' or 'ZRANGE', key,
-            offset, num(offset + step - 1), 'WITHSCORES')
-        for i = 1, #found, 2 do
-            ids[#ids + 1] = found[i]
-            dues[#dues + 1] = numbers.whole(found[i + 1])
-        end
-        return ids, dues, #ids == step and num(offset + step) or '0'
+-- Reads about `count` ids of a set. Returns them, their scores, and the offset behind them, which
+-- is '0' at the end of the set.
+local function read_ids(key, row, offset, count)
+    if row.of == 'worker' then
+        local ids, next_offset = ranges.some_of(key, offset, count)
+        table.sort(ids) -- A plain set has no order, and DONE needs one.
+        return ids, {}, next_offset
     end
-
-    -- Tells of as many as there is room for; returns how many were looked at.
-    local function tell_some(ids, dues)
-        local states, picked, which = reads.fetch(base .. keys.STATE, ids), {}, {}
-        for i = seen + 1, #ids do
-            local s = states[i] and match(states[i], '^%u+') or 'QUEUED'
-            if status == '' or s == status then
-                picked[#picked + 1], which[#which + 1] = ids[i], i
-            end
-        end
-        local n, behind = #picked, #ids
-        if large then
-            n = reads.fitting(base .. keys.TASK, picked, 1, bounds.ROOM - bytes)
-            behind = n < #picked and which[n + 1] - 1 or behind
-        end
-        for i = n + 1, #picked do
-            picked[i] = nil
-        end
-        for k, task in ipairs(reads.fetch(base .. keys.TASK, picked)) do
-            bytes = bytes + #(task or '')
-            if task and (fn == '' or payloads.function_of(task) == fn) then
-                reply[#reply + 1] = picked[k]
-                reply[#reply + 1] = states[which[k]] or ''
-                reply[#reply + 1] = task
-                reply[#reply + 1] = dues[which[k]] or '0'
-            end
-        end
-        return behind
+    local ids, scores = {}, {}
+    local found = redis.call(row.name == keys.FINISHED and 'ZREVRANGE' or 'ZRANGE', key,
+                             offset, num(offset + count - 1), 'WITHSCORES')
+    for i = 1, #found, 2 do
+        ids[#ids + 1], scores[#scores + 1] = found[i], numbers.whole(found[i + 1])
     end
+    return ids, scores, #ids == count and num(offset + count) or '0'
+end
 
-    local n_seen = 0
+-- Adds the wanted tasks to the reply, as far as the call has room for their bytes. It skips the
+-- first `done` ids, and returns how many of the ids are done afterwards.
+local function add_tasks(call, ids, scores, done)
+    local base, reply = call.base, call.reply
+    local states, picked, indexes = reads.fetch(base .. keys.STATE, ids), {}, {}
+    for i = done + 1, #ids do
+        local status = states[i] and match(states[i], '^%u+') or 'QUEUED'
+        if call.status == '' or status == call.status then
+            picked[#picked + 1], indexes[#indexes + 1] = ids[i], i
+        end
+    end
+    local n = call.has_large
+        and reads.fitting(base .. keys.TASK, picked, 1, bounds.ROOM - call.bytes) or #picked
+    for i = n + 1, #picked do
+        picked[i] = nil
+    end
+    for k, task in ipairs(reads.fetch(base .. keys.TASK, picked)) do
+        call.bytes = call.bytes + #(task or '')
+        if task and (call.fn == '' or payloads.function_of(task) == call.fn) then
+            reply[#reply + 1] = picked[k]
+            reply[#reply + 1] = states[indexes[k]] or ''
+            reply[#reply + 1] = task
+            reply[#reply + 1] = scores[indexes[k]] or '0'
+        end
+    end
+    return indexes[n + 1] and indexes[n + 1] - 1 or #ids
+end
+
+return function(KEYS, ARGV)
+    local base, count = KEYS[1], tonumber(ARGV[5])
+    local now, now_us = protocol.enter(ARGV, base)
+    local call = {base = base, status = ARGV[3], fn = ARGV[4], reply = {num(now_us), ''},
+                  bytes = 0, has_large = reads.has_large(base)}
+    local places = places_of(base, call.status)
+    local number, offset, done = match(ARGV[6], '^(%d+) (%d+)%+?(%d*)$')
+    number, offset, done = tonumber(number or 1), offset or '0', tonumber(done or nil) or 0
+
+    local looked_at = 0
     for _ = 1, PROBES do
-        local name, row = walk.place_name(places, at)
+        local name, row = walk.place_name(places, number)
         if not name then
             break
         end
-        local ids, dues, behind = ids_of(base .. name, row.of)
-        local n = #ids > 0 and tell_some(ids, dues) or 0
-        n_seen = n_seen + n - seen
-        if n < #ids then
-            seen = n
-            if row.of ~= 'worker' then
-                offset, seen = num(offset + n), 0
+        local ids, scores, next_offset = read_ids(base .. name, row, offset, count)
+        local n = #ids > 0 and add_tasks(call, ids, scores, done) or 0
+        looked_at = looked_at + n - done
+        if n < #ids then -- The call has no room for more bytes.
+            if row.of == 'worker' then
+                done = n
+            else
+                offset, done = num(offset + n), 0
             end
             break
         end
-        offset, seen = behind, 0
-        if behind == '0' then
-            at = at + 1
+        offset, done = next_offset, 0
+        if next_offset == '0' then
+            number = number + 1
         end
-        -- Of workers and levels there may be many, with few tasks each.
-        if n_seen >= (row.of and step or 1) or bytes >= bounds.ROOM then
+        -- There may be many workers, levels and lines with few tasks each, so a page spans several
+        -- of their sets. After any other set that had tasks, the page ends.
+        if looked_at >= (row.of and count or 1) or call.bytes >= bounds.ROOM then
             break
         end
     end
-    if at <= places.n then
-        local tail = seen > 0 and '+' .. num(seen) or ''
-        reply[2] = num(at) .. ' ' .. offset .. tail
+    if number <= places.n then
+        local tail = done > 0 and '+' .. num(done) or ''
+        call.reply[2] = num(number) .. ' ' .. offset .. tail
     end
-    return reply
+    return call.reply
 end

@@ -1,9 +1,13 @@
--- measures: what runs of each function were counted and timed, see
--- features/measures.lua.
+-- measures: returns a page of the counters that say how long tasks have waited and run.
+-- features/measures.lua explains their names, which are KIND or "KIND FUNCTION".
+--
+-- A run that was handed straight to a worker is counted only once, as HI for the bucket I. Clients
+-- do not know that kind, so this verb adds HI to both q1 and CI.
 -- FLAGS: no-writes
--- ARGV[3] where to go on ('0': from the start)  ARGV[4] about so many fields
--- Returns now_us, where to go on ('0': that was all), then field and number by
--- turns; one may come twice, the later is newer. qI and CI include HI
+--
+-- ARGV[3] is the cursor, which is 0 in the first call. ARGV[4] is about how many fields to read.
+-- Returns now_us, the next cursor (0 at the end), and pairs of a name and its count. If a name
+-- comes twice, the later count is the newer one.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
@@ -11,57 +15,60 @@ local reads = require 'base.reads'
 
 local find, match, sub = string.find, string.match, string.sub
 
+local BUCKETS = 19
+local HANDED_KINDS = {}
+for i = 1, BUCKETS do
+    HANDED_KINDS[i] = 'H' .. num(i)
+end
+
+-- Returns a table from each kind that includes handed runs to the list of the kinds that it sums.
+local function read_terms(key)
+    local terms = {}
+    for i, count in ipairs(reads.fetch(key, HANDED_KINDS)) do
+        if count then
+            terms['C' .. num(i)] = {'C' .. num(i), HANDED_KINDS[i]}
+            terms.q1 = terms.q1 or {'q1'}
+            table.insert(terms.q1, HANDED_KINDS[i])
+        end
+    end
+    return terms
+end
+
+-- Adds the sum for a kind to the reply, once. `rest` is a blank and the function, or ''.
+local function add_sum(call, kind, rest)
+    local field = kind .. rest
+    if not call.terms[kind] or call.added[field] then
+        return
+    end
+    call.added[field] = true
+    local names, sum = {}, 0
+    for i, name in ipairs(call.terms[kind]) do
+        names[i] = name .. rest
+    end
+    for _, count in ipairs(reads.fetch(call.key, names)) do
+        sum = sum + (tonumber(count) or 0)
+    end
+    call.reply[#call.reply + 1] = field
+    call.reply[#call.reply + 1] = num(sum)
+end
+
 return function(KEYS, ARGV)
     local base = KEYS[1]
     local _, now_us = protocol.enter(ARGV, base)
-    local found = redis.call('HSCAN', base .. keys.MEASURES, ARGV[3], 'COUNT',
-                             ARGV[4])
-    local reply = {num(now_us), found[1]}
-    local BUCKETS = 19
-
-    -- The kinds that each kind is the sum of, where the group has counted hand-overs.
-    local handed, terms = {}, {}
-    for i = 1, BUCKETS do
-        handed[i] = 'H' .. num(i)
-    end
-    for i, n in ipairs(reads.fetch(base .. keys.MEASURES, handed)) do
-        if n then
-            terms['C' .. num(i)] = {'C' .. num(i), handed[i]}
-            terms.q1 = terms.q1 or {'q1'}
-            table.insert(terms.q1, handed[i])
-        end
-    end
-
-    local added = {}
-
-    -- rest: a blank and the function, or ''.
-    local function add_sum(kind, rest)
-        if not terms[kind] or added[kind .. rest] then
-            return
-        end
-        added[kind .. rest] = true
-        local fields, sum = {}, 0
-        for i, name in ipairs(terms[kind]) do
-            fields[i] = name .. rest
-        end
-        for _, n in ipairs(reads.fetch(base .. keys.MEASURES, fields)) do
-            sum = sum + (tonumber(n) or 0)
-        end
-        reply[#reply + 1] = kind .. rest
-        reply[#reply + 1] = num(sum)
-    end
-
-    for i = 1, #found[2], 2 do
-        local field = found[2][i]
-        local kind, rest = match(field, '^(%S*)(.*)$')
-        if terms[kind] then
-            add_sum(kind, rest)
+    local key = base .. keys.MEASURES
+    local cursor, page = unpack(redis.call('HSCAN', key, ARGV[3], 'COUNT', ARGV[4]))
+    local reply = {num(now_us), cursor}
+    local call = {key = key, reply = reply, terms = read_terms(key), added = {}}
+    for i = 1, #page, 2 do
+        local kind, rest = match(page[i], '^(%S*)(.*)$')
+        if call.terms[kind] then
+            add_sum(call, kind, rest)
         elseif find(kind, '^[qrCFTSL][%ds]*$') then
-            reply[#reply + 1] = field
-            reply[#reply + 1] = found[2][i + 1]
-        elseif find(kind, '^H%d') then
-            add_sum('q1', rest)
-            add_sum('C' .. sub(kind, 2), rest)
+            reply[#reply + 1] = page[i]
+            reply[#reply + 1] = page[i + 1]
+        elseif find(kind, '^H%d') then -- The fields q1 and CI need not exist, so add them here.
+            add_sum(call, 'q1', rest)
+            add_sum(call, 'C' .. sub(kind, 2), rest)
         end
     end
     return reply

@@ -1,28 +1,19 @@
--- search: tasks of a group that fit, a page at a time, in the order of list. It
--- stands where it is by what it has seen last (a score and an id), not by how
--- many: what is taken away or comes behind it moves nothing. A task that moves
--- ahead of it comes again; one that moves behind it is missed. So a caller that must not
--- miss any searches a second time, with RECORDS: only a task with a record moves, and
--- HSCAN meets every record that is there throughout.
--- What is looked for in a payload is looked for in its bytes, and only where
--- these say for certain that it is not there the task is left out: no escaped
--- character (\), nothing encrypted and no such text.
--- The caller decides on what it has decoded.
+-- search: returns a page of the tasks of a group that fit a filter, in the order of the verb list.
+--
+-- The cursor names the last task that the search has seen, by its score and id. So tasks that
+-- come or go between two calls do not make it skip others. But a task that itself moves may come
+-- twice, or be missed. A caller that must not miss any task searches again with RECORDS: only
+-- tasks with a record move, and HSCAN meets every record that exists throughout the scan.
+--
+-- Texts are compared with the stored bytes. These may be escaped or encrypted, so the verb leaves
+-- a task out only if it certainly does not fit. The caller decodes the others and checks them.
 -- FLAGS: no-writes
--- ARGV[3] look at so many  ARGV[4] cursor ('' at first)
--- ARGV[5] states, with blanks ('': all); with WAITING: of those that are QUEUED
--- only what waits for others or for a limit; with BRIEF: outcomes only if a text is
--- looked for; with OLDEST: ended tasks in the order in which they will be deleted; with
--- RECORDS: all tasks that have a record, in no order and perhaps twice; with KEY=NUMBER:
--- a task whose record has that fits anyway  ARGV[6] function or ''
--- ARGV[7] how the id begins, or ''  ARGV[8] ARGV[9] from, until: ms or ''; of
--- what waits when it is due, else when it last began or ended
--- ARGV[10] 1: only those with a cronline or repeats other than 1
--- ARGV[11] in the error  ARGV[12] in anything: lower case, or ''
--- ARGV[13...] each of which the task has to have: lower case
--- Returns now_us, the next cursor ('' at the end), how many were looked at, then
--- six a task: id, state record, task, due ('0': see the record), outcome or '',
--- the cursor behind it
+--
+-- ARGV[3] is how many tasks to look at, and ARGV[4] the cursor, which is '' in the first call.
+-- read_filter() below shows the other arguments, and schema/verbs/look.toml explains them.
+-- Returns now_us, the next cursor ('' at the end), and how many tasks it has looked at. Then come
+-- six values for each task: the id, the record, the payload, when it is due, its outcome, and the
+-- cursor that goes on behind it.
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local numbers = require 'base.numbers'
@@ -35,312 +26,365 @@ local ENDED = require('base.records').ENDED
 local retention = require 'task.retention'
 local walk = require 'task.walk'
 
-local find, format, match, sub = string.find, string.format, string.match, string.sub
+local find, format, gmatch, lower = string.find, string.format, string.gmatch, string.lower
+local match, sub = string.match, string.sub
 
-return function(KEYS, ARGV)
-    local PROBES = 100        -- sorted sets a call looks into
-    local BATCH = 100         -- of a set without scores: always the same, as the
-                              -- place within such a batch is part of the cursor
-    local SMALL = 65536       -- bytes of a text that are looked through here
-    local ASSIGNED, LEVELS, FINISHED, RECORDED = 3, 4, 11, 12 -- kinds of places
-    local base = KEYS[1]
-    local now, now_us = protocol.enter(ARGV, base)
-    local left, probes = tonumber(ARGV[3]), PROBES
-    local seen_bytes = 0 -- looked through
-    local states, fn, prefix = {}, ARGV[6], ARGV[7]
-    local from, till = tonumber(ARGV[8] or nil), tonumber(ARGV[9] or nil)
-    local in_error, in_any = ARGV[11], ARGV[12]
-    local kind0, sub0, at0, id0 = match(ARGV[4],
-                                        '^(%d+),([^,]*),([^,]*),([^,]*)$')
-    kind0 = tonumber(kind0 or '0')
-    local reply = {num(now_us), '', '0'}
-    local large, mark = reads.has_large(base), match(ARGV[5], ' %l+=%d+')
-    for s in string.gmatch(ARGV[5], '%u+') do
-        states[s] = true
+local PROBES = 100 -- how many sets a call looks into
+local TEXT_MAX = 65536 -- A text of more bytes is not searched, and counts as fitting.
+
+-- A cursor may point into the middle of one step of a scan. So all steps have the same size.
+local SCAN_STEP = 100 -- entries
+
+-- The kinds of sets, in the order in which they are searched. A row has the name of the set, the
+-- statuses of its tasks, and what the name takes as a further word (task/walk.lua).
+local KINDS = {
+    {keys.RUNNING_OF, 'RUNNING', 'worker'},
+    {keys.CASTING, 'RUNNING'},
+    {keys.ASSIGNED_OF, 'ASSIGNED', 'worker'},
+    {keys.QUEUED_OF, 'QUEUED', 'level'},
+    {keys.SUSPECTS, 'QUEUED'},
+    {keys.QUEUED, 'QUEUED'},
+    {keys.WAITING, 'QUEUED'},
+    {keys.BROADCAST, 'QUEUED'},
+    {keys.HELD, 'QUEUED'},
+    {keys.LINE_OF, 'QUEUED', 'line'},
+    {keys.FINISHED, 'COMPLETED FAILED TIMEOUT STOPPED EXPIRED'},
+}
+
+-- A cursor is "KIND,WORD,AT,ID". KIND is an index into KINDS, or RECORDED for the scan of all
+-- records. WORD is the worker, level or line. AT is a score, or the cursor of a scan.
+local FIRST_QUEUED, FINISHED, RECORDED = 4, 11, 12
+
+-- ---- Which tasks fit -----------------------------------------------------------------------
+
+-- A call may go through thousands of records, so the filters read them without decoding them.
+
+local function read_filter(argv)
+    local words = {} -- the statuses, and WAITING, BRIEF, OLDEST and RECORDS
+    for word in gmatch(argv[5], '%u+') do
+        words[word] = true
     end
+    return {
+        words = words, any_status = argv[5] == '',
+        -- A record with this KEY=NUMBER has to fit only id_prefix, fn and in_payload.
+        mark = match(argv[5], ' %l+=%d+'),
+        fn = argv[6], id_prefix = argv[7],
+        from = tonumber(argv[8] or nil), till = tonumber(argv[9] or nil),
+        only_schedules = argv[10] == '1',
+        in_error = argv[11], in_any = argv[12], in_payload = {unpack(argv, 13)},
+    }
+end
 
-    -- ---- Where to look, in order ------------------------------------------------
+-- Returns false only if the stored bytes certainly do not contain the text, which is in lower
+-- case. `json_at` is where their JSON begins, if not at the start.
+local function may_contain(bytes, text, json_at)
+    return #bytes > TEXT_MAX or find(bytes, '\\', 1, true) or payloads.seal_of(bytes, json_at)
+        or find(lower(bytes), text, 1, true)
+end
 
-    local KINDS = {
-        {keys.RUNNING_OF, 'RUNNING', 'worker'}, {keys.CASTING, 'RUNNING'},
-        {keys.ASSIGNED_OF, 'ASSIGNED', 'worker'}, {keys.QUEUED_OF, 'QUEUED', 'level'},
-        {keys.SUSPECTS, 'QUEUED'}, {keys.QUEUED, 'QUEUED'}, {keys.WAITING, 'QUEUED'},
-        {keys.BROADCAST, 'QUEUED'}, {keys.HELD, 'QUEUED'}, {keys.LINE_OF, 'QUEUED', 'line'},
-        {keys.FINISHED, 'COMPLETED FAILED TIMEOUT STOPPED EXPIRED'}}
+local function payload_may_contain(task, text)
+    return may_contain(task, text, #payloads.function_of(task) + 2)
+end
 
-    local function is_wanted(statuses)
-        for s in string.gmatch(statuses, '%u+') do
-            if ARGV[5] == '' or states[s] then
-                return true
-            end
+local function fits_payload(filter, task)
+    if not task or task == '-' or filter.fn ~= '' and payloads.function_of(task) ~= filter.fn then
+        return false
+    end
+    for _, text in ipairs(filter.in_payload) do
+        if not payload_may_contain(task, text) then
+            return false
         end
     end
+    return true
+end
 
-    local places = {base = base, n = 0}
+-- The time of a task is when it is due, or when its run began, or when it ended, by its status.
+local function fits_time(filter, record, status, score)
+    local from, till = filter.from, filter.till
+    if not from and not till then
+        return true
+    end
+    local time = tonumber(numbers.whole(score))
+    if record then
+        local due, start, stop = match(record, '^%u+ %d+ %S+ %S+ (%d+) (%d+) (%d+)')
+        time = tonumber((status == 'QUEUED' or status == 'ASSIGNED') and due
+                        or status == 'RUNNING' and start or stop or 0)
+    end
+    return (not from or time >= from) and (not till or time <= till)
+end
+
+-- Returns true if the task has a cronline or repeats.
+local function is_schedule(record)
+    return record and (find(record, ' cron=1', 1, true)
+        or (match(record, ' repeats=(%d+)') or '1') ~= '1')
+end
+
+-- Returns true if the task has ended without completing, or if its last run has failed.
+local function may_have_error(record, status)
+    return record and status ~= 'COMPLETED' and (ENDED[status] or find(record, ' failed=', 1, true))
+end
+
+local function is_marked(filter, record)
+    return filter.mark and record and find(record .. ' ', filter.mark .. ' ', 1, true)
+end
+
+-- Applies the filters that need only the record. This saves reading the payloads of other tasks.
+local function fits_record(filter, record, score)
+    local status = record and match(record, '^%u+') or 'QUEUED'
+    if is_marked(filter, record) then
+        return true
+    elseif filter.words.WAITING and record and find(record, ' disabled=', 1, true)
+        and not find(record, ' wait=', 1, true) then
+        return false -- A disabled task counts as waiting only if it has open parents.
+    end
+    return (filter.any_status or filter.words[status]) and fits_time(filter, record, status, score)
+        and (not filter.only_schedules or is_schedule(record))
+        and (filter.in_error == '' or may_have_error(record, status))
+end
+
+local function fits_texts(filter, id, record, task, outcome)
+    local in_error, in_any = filter.in_error, filter.in_any
+    if is_marked(filter, record) then
+        return true
+    elseif in_error ~= '' and (outcome == '' or not may_contain(outcome, in_error)) then
+        return false
+    end
+    return in_any == '' or payload_may_contain(task, in_any)
+        or outcome ~= '' and may_contain(outcome, in_any)
+        or find(lower(id), in_any, 1, true)
+        or record and find(record, ' unique=', 1, true) and may_contain(record, in_any)
+end
+
+-- Returns the outcome of the task's last run if it may hold an error, otherwise ''. Unless a text
+-- is searched, only FAILED and TIMEOUT tasks get their outcome, and with BRIEF none does.
+local function read_outcome(base, filter, id, record)
+    local status = record and match(record, '^%u+')
+    local is_needed = filter.in_error ~= '' or filter.in_any ~= ''
+        or not filter.words.BRIEF and (status == 'FAILED' or status == 'TIMEOUT')
+    if not is_needed or not may_have_error(record, status) then
+        return ''
+    elseif ENDED[status] then
+        return redis.call('HGET', base .. keys.RUN, id) or ''
+    end
+    local last_run = redis.call('LINDEX', base .. keys.RUN_OF .. id, '0')
+    return last_run and match(last_run, '^%u+ %d+ %S+ %d+ %d+ (.*)$') or ''
+end
+
+-- ---- Looking at a list of ids --------------------------------------------------------------
+
+-- From here on, `call` has the filter and the reply, how many tasks are `left` to look at, and how
+-- many `bytes` have been read. `s` is the set that is being searched, and s.head is "KIND,WORD,".
+
+-- Returns the ids whose prefix and record fit, their records, and the index of each in `ids`.
+local function sift(call, ids, scores)
+    local prefix, named, index_of_named = call.filter.id_prefix, {}, {}
+    for i, id in ipairs(ids) do
+        if prefix == '' or sub(id, 1, #prefix) == prefix then
+            named[#named + 1], index_of_named[#index_of_named + 1] = id, i
+        end
+    end
+    local fitting, states, indexes = {}, {}, {}
+    for i, record in ipairs(reads.fetch(call.base .. keys.STATE, named)) do
+        if fits_record(call.filter, record, scores[index_of_named[i]]) then
+            local n = #fitting + 1
+            fitting[n], states[n], indexes[n] = named[i], record, index_of_named[i]
+        end
+    end
+    return fitting, states, indexes
+end
+
+-- Adds a task whose record fits to the reply, if its payload and outcome fit, too.
+local function look_at_task(call, s, id, record, task, score, at)
+    call.bytes = call.bytes + #(task or '')
+    if not fits_payload(call.filter, task) then
+        return
+    end
+    local outcome = read_outcome(call.base, call.filter, id, record)
+    call.bytes = call.bytes + #outcome
+    if fits_texts(call.filter, id, record, task, outcome) then
+        local reply, n = call.reply, #call.reply
+        reply[n + 1], reply[n + 2], reply[n + 3] = id, record or '', task
+        reply[n + 4] = s.kind >= FIRST_QUEUED and numbers.whole(score) or '0'
+        reply[n + 5], reply[n + 6] = outcome, s.head .. at .. ',' .. id
+    end
+end
+
+-- Looks at the tasks in order, until the call has read too many bytes. Returns how many of `ids`
+-- are done. Pass the `scores` of a sorted set, or else the cursor `at` of the scan that found them.
+local function look_at_tasks(call, s, ids, scores, at)
+    local fitting, states, indexes = sift(call, ids, scores)
+    local key, n = call.base .. keys.TASK, #fitting
+    if call.has_large and n > 0 then
+        n = reads.fitting(key, fitting, 1, bounds.ROOM)
+    end
+    for i = n + 1, #fitting do
+        fitting[i] = nil
+    end
+    for i, task in ipairs(reads.fetch(key, fitting)) do
+        local k = indexes[i]
+        look_at_task(call, s, fitting[i], states[i], task, scores[k], at or scores[k])
+        if call.bytes > bounds.ROOM then
+            return k
+        end
+    end
+    return indexes[n + 1] and indexes[n + 1] - 1 or #ids
+end
+
+-- ---- Going through the sets ----------------------------------------------------------------
+
+-- Returns true if the scores of the set are the times at which its tasks are due.
+local function is_by_due_time(s)
+    return s.kind >= FIRST_QUEUED and s.kind < FINISHED
+end
+
+-- Returns the rank at which the search of a sorted set goes on, behind the score `at` and the `id`.
+local function first_rank(filter, s, at, id)
+    if s.is_reversed then
+        return at ~= '' and redis.call('ZCARD', s.key) - ranges.rank_of(s.key, at, id) or 0
+    elseif at ~= '' then
+        local rank, is_there = ranges.rank_of(s.key, at, id)
+        return rank + (is_there and 1 or 0)
+    end
+    return filter.from and is_by_due_time(s)
+        and redis.call('ZCOUNT', s.key, '-inf', '(' .. num(filter.from)) or 0
+end
+
+-- Returns true if no task from this score on can fit the filter's times. The score of an ended
+-- task is the end of its retention, so the task has ended before that time.
+local function is_past_times(filter, s, score)
+    return filter.till and is_by_due_time(s) and score > filter.till
+        or filter.from and s.is_reversed and retention.usual(score) < filter.from
+end
+
+-- Searches a sorted set. Returns the next cursor, or nil if the set is done.
+local function search_sorted_set(call, s, at, id)
+    local rank = first_rank(call.filter, s, at, id)
+    local found = redis.call(s.is_reversed and 'ZREVRANGE' or 'ZRANGE', s.key,
+                             num(rank), num(rank + call.left - 1), 'WITHSCORES')
+    local ids, scores, is_all = {}, {}, #found < 2 * call.left
+    for i = 1, #found, 2 do
+        if is_past_times(call.filter, s, tonumber(numbers.whole(found[i + 1]))) then
+            is_all = true
+            break
+        end
+        ids[#ids + 1], scores[#scores + 1] = found[i], found[i + 1]
+    end
+    local n = look_at_tasks(call, s, ids, scores)
+    call.left = call.left - n
+    if n < #ids or not is_all then
+        return s.head .. scores[n] .. ',' .. ids[n]
+    end
+end
+
+-- Searches one step of a worker's plain set, in the order of the ids. Returns the next cursor, or
+-- nil if the set is done.
+local function search_plain_set(call, s, at, last_id)
+    at = at ~= '' and at or '0'
+    local found, next_at = ranges.some_of(s.key, at, SCAN_STEP)
+    local ids = {}
+    table.sort(found)
+    for _, id in ipairs(found) do
+        if last_id == '' or last_id < id then
+            ids[#ids + 1] = id
+        end
+    end
+    local n = look_at_tasks(call, s, ids, {}, at)
+    call.left = call.left - n
+    if n < #ids then
+        return s.head .. at .. ',' .. ids[n]
+    elseif next_at ~= '0' then
+        return s.head .. next_at .. ','
+    end
+end
+
+-- Searches all records with HSCAN, and returns the next cursor. Such a cursor has the end of one
+-- step of the scan as its WORD, the start of that step as AT, and the last id that is done there.
+-- If the hash has been resized, the step ends elsewhere and has other records. Then the whole step
+-- is searched again.
+local function search_records(call, step_end, at, last_id)
+    while call.left > 0 and call.bytes <= bounds.ROOM do
+        local found = redis.call('HSCAN', call.base .. keys.STATE, at, 'COUNT', num(SCAN_STEP))
+        local next_at, entries, ids = found[1], found[2], {}
+        for i = 1, #entries, 2 do
+            if (next_at ~= step_end or last_id < entries[i])
+                and fits_record(call.filter, entries[i + 1]) then
+                ids[#ids + 1] = entries[i]
+            end
+        end
+        table.sort(ids)
+        local s = {kind = RECORDED, head = format('%d,%s,', RECORDED, next_at)}
+        local n = look_at_tasks(call, s, {unpack(ids, 1, math.min(#ids, call.left))}, {}, at)
+        -- Scanning four records costs about as much as looking at one task.
+        call.left = math.max(call.left - n - math.floor(#entries / 8) - 1, 0)
+        if n < #ids then
+            return s.head .. at .. ',' .. ids[n]
+        elseif next_at == '0' then
+            return ''
+        end
+        step_end, at = '', next_at
+    end
+    return format('%d,,%s,', RECORDED, at)
+end
+
+-- Returns true if the sets of that row of KINDS may hold tasks with a wanted status.
+local function is_wanted(filter, row)
+    if filter.words.WAITING
+        and row[1] ~= keys.WAITING and row[1] ~= keys.HELD and row[1] ~= keys.LINE_OF then
+        return false
+    end
+    for status in gmatch(row[2], '%u+') do
+        if filter.any_status or filter.words[status] then
+            return true
+        end
+    end
+    return false
+end
+
+-- Searches the sets from the cursor on, and returns the next cursor.
+local function search_sets(call, first_kind, word, at, id)
+    local places = {base = call.base, n = 0}
     for kind, row in ipairs(KINDS) do
-        if kind >= kind0 and is_wanted(row[2])
-            and (not states.WAITING or row[1] == keys.WAITING or row[1] == keys.HELD
-                 or row[3] == 'line') then
+        if kind >= first_kind and is_wanted(call.filter, row) then
             walk.add_places(places, row[1], row[3])
             places[#places].kind = kind
         end
     end
-
-    -- ---- What fits --------------------------------------------------------------
-
-    -- May the text (lower case) be in those bytes?
-    local function may_have(bytes_of, text)
-        return #bytes_of > SMALL or find(bytes_of, '\\', 1, true)
-            or find(bytes_of, '"sealed":"', 1, true)
-            or find(string.lower(bytes_of), text, 1, true)
+    -- If the set that the cursor names is gone, begin at the start of the next one.
+    local first, is_there = 1, false
+    if places[1] and places[1].kind == first_kind then
+        first, is_there = walk.place_number(places, places[1], word)
     end
-
-    local function may_have_all(task)
-        for i = 13, #ARGV do
-            if not may_have(task, ARGV[i]) then
-                return false
-            end
-        end
-        return true
-    end
-
-    local function fits_time(record, status, due)
-        if not from and not till then
-            return true
-        end
-        local t = tonumber(numbers.whole(due))
-        if record then
-            local next_at, start, stop = match(
-                record, '^%u+ %d+ %S+ %S+ (%d+) (%d+) (%d+)')
-            t = tonumber((status == 'QUEUED' or status == 'ASSIGNED') and next_at
-                         or status == 'RUNNING' and start or stop or 0)
-        end
-        return (not from or t >= from) and (not till or t <= till)
-    end
-
-    local function is_scheduled(record)
-        return record and (find(record, ' cron=1', 1, true)
-            or (match(record, ' repeats=(%d+)') or '1') ~= '1')
-    end
-
-    -- May there be one, of the task or its last try?
-    local function has_error(record, status)
-        return record and status ~= 'COMPLETED'
-            and (ENDED[status] or find(record, ' failed=', 1, true)) and true
-    end
-
-    -- What came of the task, or of its last try, where it may have an error; '' for
-    -- nothing.
-    local function outcome(id, record, status)
-        local deep = in_error ~= '' or in_any ~= ''
-        if not has_error(record, status) or not deep
-            and (states.BRIEF or status ~= 'FAILED' and status ~= 'TIMEOUT') then
-            return ''
-        elseif not ENDED[status] then
-            local line = redis.call('LINDEX', base .. keys.RUN_OF .. id, '0')
-            return line and match(line, '^%u+ %d+ %S+ %d+ %d+ (.*)$') or ''
-        end
-        return redis.call('HGET', base .. keys.RUN, id) or ''
-    end
-
-    local function is_marked(record)
-        return mark and record and find(record .. ' ', mark .. ' ', 1, true)
-    end
-
-    local function fits_texts(id, task, run, record)
-        if is_marked(record) then
-            return true
-        elseif in_error ~= '' and (run == '' or not may_have(run, in_error)) then
-            return false
-        end
-        return in_any == '' or may_have(task, in_any)
-            or run ~= '' and may_have(run, in_any)
-            or find(string.lower(id), in_any, 1, true)
-            or record and find(record, ' unique=', 1, true) and may_have(record, in_any)
-    end
-
-    -- By its record alone: then what was queued need not be read.
-    local function fits_record(record, due)
-        local status = record and match(record, '^%u+') or 'QUEUED'
-        if is_marked(record) then
-            return true
-        elseif states.WAITING and record and find(record, ' disabled=', 1, true)
-            and not find(record, ' wait=', 1, true) then
-            return false
-        end
-        return (ARGV[5] == '' or states[status]) and fits_time(record, status, due)
-            and (ARGV[10] ~= '1' or is_scheduled(record))
-            and (in_error == '' or has_error(record, status))
-    end
-
-    local function look_at(s, id, record, task, due, at)
-        seen_bytes = seen_bytes + #(task or '')
-        if not task or task == '-' or fn ~= '' and payloads.function_of(task) ~= fn
-            or not may_have_all(task) then
-            return
-        end
-        local run = outcome(id, record, record and match(record, '^%u+'))
-        seen_bytes = seen_bytes + #run
-        if fits_texts(id, task, run, record) then
-            local n = #reply
-            reply[n + 1], reply[n + 2], reply[n + 3] = id, record or '', task
-            reply[n + 4] = s.kind > ASSIGNED and numbers.whole(due) or '0'
-            reply[n + 5] = run
-            reply[n + 6] = s.head .. at .. ',' .. id
-        end
-    end
-
-    -- Those that may fit, with their records, and which of the ids they are.
-    local function sift(ids, dues)
-        local named, some, records, where = {}, {}, {}, {}
-        for i, id in ipairs(ids) do
-            if prefix == '' or sub(id, 1, #prefix) == prefix then
-                named[#named + 1], where[#where + 1] = id, i
-            end
-        end
-        local all, kept = reads.fetch(base .. keys.STATE, named), {}
-        for i, id in ipairs(named) do
-            if fits_record(all[i], dues[where[i]]) then
-                some[#some + 1], records[#some + 1] = id, all[i]
-                kept[#some] = where[i]
-            end
-        end
-        return some, records, kept
-    end
-
-    -- Looks at them one by one until there were too many bytes; returns how many.
-    local function look(s, ids, dues, at)
-        local some, records, where = sift(ids, dues)
-        local n = #some
-        if large and n > 0 then
-            n = reads.fitting(base .. keys.TASK, some, 1, bounds.ROOM)
-        end
-        local behind = n < #some and where[n + 1] - 1 or #ids
-        for i = n + 1, #some do
-            some[i] = nil
-        end
-        for i, task in ipairs(reads.fetch(base .. keys.TASK, some)) do
-            local k = where[i]
-            look_at(s, some[i], records[i], task, dues[k], at or dues[k])
-            if seen_bytes > bounds.ROOM then
-                return k
-            end
-        end
-        return behind
-    end
-
-    -- ---- Going on from where it was -----------------------------------------------
-
-    -- Where the walk through a sorted set goes on.
-    local function offset_of(s, at, id)
-        if s.is_reversed then
-            return at ~= '' and redis.call('ZCARD', s.key) - ranges.rank_of(s.key, at, id)
-                or 0
-        elseif at ~= '' then
-            local rank, is_there = ranges.rank_of(s.key, at, id)
-            return rank + (is_there and 1 or 0)
-        end
-        return from and s.kind >= LEVELS and s.kind < FINISHED
-            and redis.call('ZCOUNT', s.key, '-inf', '(' .. num(from)) or 0
-    end
-
-    -- Returns the cursor to go on from, or nil: that was all of it.
-    local function walk_sorted(s, at, id)
-        local offset = offset_of(s, at, id)
-        local found = redis.call(s.is_reversed and 'ZREVRANGE' or 'ZRANGE',
-                                 s.key, num(offset), num(offset + left - 1),
-                                 'WITHSCORES')
-        local ids, dues, is_all = {}, {}, #found < 2 * left
-        for i = 1, #found, 2 do
-            local score = tonumber(numbers.whole(found[i + 1]))
-            -- By when it is due; what has ended is kept until after it has ended.
-            if till and s.kind >= LEVELS and s.kind < FINISHED and score > till
-                or from and s.is_reversed and retention.usual(score) < from then
-                is_all = true
-                break
-            end
-            ids[#ids + 1], dues[#dues + 1] = found[i], found[i + 1]
-        end
-        local n = look(s, ids, dues)
-        left = left - n
-        if n < #ids or not is_all then
-            return s.head .. dues[n] .. ',' .. ids[n]
-        end
-    end
-
-    local function walk_set(s, at, id)
-        at = at ~= '' and at or '0'
-        local found, next_at = ranges.some_of(s.key, at, BATCH)
-        local ids = {}
-        table.sort(found)
-        for _, one in ipairs(found) do
-            if id == '' or id < one then
-                ids[#ids + 1] = one
-            end
-        end
-        local n = look(s, ids, {}, at)
-        left = left - n
-        if n < #ids then
-            return s.head .. at .. ',' .. ids[n]
-        elseif next_at ~= '0' then
-            return s.head .. next_at .. ','
-        end
-    end
-
-    -- A cursor names a step of HSCAN by both its ends, and the last id that was looked at
-    -- there. That id counts only while the step has the same ends, and so the same records.
-    local function walk_records(ends, at, id)
-        while left > 0 and seen_bytes <= bounds.ROOM do
-            local found, ids = redis.call('HSCAN', base .. keys.STATE, at, 'COUNT', num(BATCH)), {}
-            local next_at, all = found[1], found[2]
-            for i = 1, #all, 2 do
-                if (next_at ~= ends or id < all[i]) and fits_record(all[i + 1]) then
-                    ids[#ids + 1] = all[i]
-                end
-            end
-            table.sort(ids)
-            local s = {kind = RECORDED, head = format('%d,%s,', RECORDED, next_at)}
-            local n = look(s, {unpack(ids, 1, math.min(#ids, left))}, {}, at)
-            left = math.max(left - n - math.floor(#all / 8) - 1, 0)
-            if n < #ids then
-                return s.head .. at .. ',' .. ids[n]
-            elseif next_at == '0' then
-                return ''
-            end
-            ends, at = '', next_at
-        end
-        return format('%d,,%s,', RECORDED, at)
-    end
-
-    if states.RECORDS then
-        reply[2] = walk_records(sub0, kind0 == RECORDED and at0 or '0', id0)
-        reply[3] = num(tonumber(ARGV[3]) - left)
-        return reply
-    end
-
-    -- The place it goes on from; what is gone there: the next one, from its start.
-    local number, is_there = 1, false
-    if places[1] and places[1].kind == kind0 then
-        number, is_there = walk.place_number(places, places[1], sub0)
-    end
-    while number <= places.n do
+    for number = first, places.n do
         local name, row = walk.place_name(places, number)
-        local rest = row.of and sub(name, #row.name + 1) or ''
-        local s = {kind = row.kind, key = base .. name,
-                   is_reversed = row.kind == FINISHED and not states.OLDEST,
-                   head = num(row.kind) .. ',' .. rest .. ','}
-        if left <= 0 or probes == 0 or seen_bytes > bounds.ROOM then
-            reply[2] = s.head .. ','
-            break
+        local s = {kind = row.kind, key = call.base .. name,
+                   is_reversed = row.kind == FINISHED and not call.filter.words.OLDEST,
+                   head = format('%d,%s,', row.kind, sub(name, #row.name + 1))}
+        if call.left <= 0 or number - first == PROBES or call.bytes > bounds.ROOM then
+            return s.head .. ','
         end
-        local walk_on = row.of == 'worker' and walk_set or walk_sorted
-        local more = walk_on(s, is_there and at0 or '', is_there and id0 or '')
-        if more then
-            reply[2] = more
-            break
+        local search_set = row.of == 'worker' and search_plain_set or search_sorted_set
+        local cursor = search_set(call, s, is_there and at or '', is_there and id or '')
+        if cursor then
+            return cursor
         end
-        probes, number, is_there = probes - 1, number + 1, false
+        is_there = false
     end
-    reply[3] = num(tonumber(ARGV[3]) - left)
+    return ''
+end
+
+return function(KEYS, ARGV)
+    local base, count = KEYS[1], tonumber(ARGV[3])
+    local now, now_us = protocol.enter(ARGV, base)
+    local reply = {num(now_us), '', '0'}
+    local call = {base = base, filter = read_filter(ARGV), reply = reply, left = count, bytes = 0,
+                  has_large = reads.has_large(base)}
+    local kind, word, at, id = match(ARGV[4], '^(%d+),([^,]*),([^,]*),([^,]*)$')
+    kind = tonumber(kind or '0')
+    if call.filter.words.RECORDS then
+        reply[2] = search_records(call, word, kind == RECORDED and at or '0', id)
+    else
+        reply[2] = search_sets(call, kind, word, at, id)
+    end
+    reply[3] = num(count - call.left)
     return reply
 end

@@ -1,9 +1,11 @@
 -- waiters: lists what waits for a task or a batch. A client follows these lists before it
 -- queues a member of a batch, because a member must not wait for its own batch.
 -- FLAGS: no-writes
--- ARGV[3] id, or @NAME of a batch  ARGV[4] PART/ID of what has named it as a waiter, or ''
--- Returns now_us, then OTHER: the id is of another task by now, or of none; or OK, and
--- PART/ID of up to 1,000 children and of its batch
+--
+-- ARGV[3] is an id, or @NAME of a batch. ARGV[4] is PART/ID of the task or batch in whose list the
+-- client has found that id, or ''. Returns now_us, and one of these:
+--   OK     PART/ID of the task's batch follows, and of up to 1,000 children
+--   OTHER  the task does not wait for ARGV[4], because it is gone or another task has its id
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
@@ -12,18 +14,22 @@ local batches = require 'features.batches'
 
 local find, format = string.find, string.format
 
+-- Returns true if the task waits for `parent`, or may do so again when it is requeued.
+local function waits_for(base, id, r, task, parent)
+    if r.open_parents then
+        return redis.call('SISMEMBER', base .. keys.PARENTS_OF .. id, parent) == 1
+    end
+    return batches.awaited_by(task) == parent or r.parents and not find(parent, '/@', 1, true)
+end
+
 return function(KEYS, ARGV)
-    local base, id, from = KEYS[1], ARGV[3], ARGV[4]
+    local base, id, parent = KEYS[1], ARGV[3], ARGV[4]
     local _, now_us = protocol.enter(ARGV, base)
     local reply = {num(now_us), 'OK'}
     if not find(id, '^@') then
         local r, task = reads.look_up(base, id)
-        local waits = r and r.open_parents and redis.call('SISMEMBER', base .. keys.PARENTS_OF .. id, from) == 1
-        if r and not r.open_parents then -- it waits again if it is requeued
-            waits = batches.awaited_by(task) == from or r.parents and not find(from, '/@', 1, true)
-        end
-        if not waits then
-            return {reply[1], 'OTHER'}
+        if not r or not waits_for(base, id, r, task, parent) then
+            return {num(now_us), 'OTHER'}
         end
         reply[3] = r.batch and format('%s/@%s', batches.HOME, r.batch)
     end

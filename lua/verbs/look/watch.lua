@@ -1,10 +1,11 @@
--- watch: the caller wants to be woken when one of these tasks ends or is deleted. It
--- blocks on :inbox:NAME then, see features/watch.lua. Call it again within a minute.
+-- watch: asks that the caller be woken when one of some tasks ends or is deleted. The caller then
+-- blocks on its inbox (features/watch.lua), and repeats this call within a minute.
 -- FLAGS:
--- ARGV[3] NAME, 2 to 20 digits  ARGV[4] end, or change: also wake it when a state or
--- an output changes  ARGV[5...] up to 100 ids
--- Returns now_us, and OK, or ENDED: one has ended or is gone, so do not block
--- Refuses: INVALID
+--
+--   ARGV[3]     the caller's name, a random number of 2 to 20 digits
+--   ARGV[4]     "end", or "change" if a new status or new output should wake the caller, too
+--   ARGV[5...]  up to 100 ids
+-- Returns now_us, and OK, or ENDED if a task has ended or is gone. After ENDED, do not block.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
@@ -15,21 +16,32 @@ local writer = require 'base.writer'
 local hooks = require 'features.hooks'
 local watch = require 'features.watch'
 
+local IDS_MAX = 100
+
+-- Returns the record of a task, given its stored text, or a false value if there is no such task.
+local function record_of(base, id, text)
+    if text then
+        return records.decode(text)
+    end
+    local due = redis.call('ZSCORE', base .. keys.QUEUED, id)
+    return due and records.fresh(due, reads.small_task(base, id))
+end
+
 return function(KEYS, ARGV)
-    local IDS_MAX = 100
     local base, name, follows = KEYS[1], ARGV[3], ARGV[4] == 'change'
     local now, now_us = protocol.enter(ARGV, base)
     if #ARGV < 5 or #ARGV > 4 + IDS_MAX or not watch.is_name(name)
         or not follows and ARGV[4] ~= 'end' then
         return redis.error_reply('INVALID watch takes a number, end or change, and 1 to 100 ids')
     end
+
     local w, ids, decoded = hooks.writer(base, 'watch'), {unpack(ARGV, 5)}, {}
     for i, text in ipairs(reads.fetch(base .. keys.STATE, ids)) do
-        local due = not text and redis.call('ZSCORE', base .. keys.QUEUED, ids[i])
-        local r = text and records.decode(text) or due and records.fresh(due, reads.small_task(base, ids[i]))
+        local r = record_of(base, ids[i], text)
         if not r or ENDED[r.status] then
-            watch.note(w, ids[i], {}, true) -- those that its end had no time to wake
-        elseif follows or (r.watch or name) ~= name then
+            -- The call that ended the task may have had no time to wake all clients. Wake the rest.
+            watch.note(w, ids[i], {}, true)
+        elseif follows or (r.watch or name) ~= name then -- The task needs a set of watchers.
             writer.check_type(base .. keys.WATCHERS_OF .. ids[i], 'zset')
         end
         decoded[i] = r
@@ -38,10 +50,11 @@ return function(KEYS, ARGV)
         watch.wake(w)
         return {num(now_us), 'ENDED'}
     end
+
     for i, r in ipairs(decoded) do
-        local was = r.watch
-        r.watch = watch.add(base, ids[i], was, name, follows, now)
-        if r.watch ~= was and r.status ~= 'BROKEN' then
+        local before = r.watch
+        r.watch = watch.add(base, ids[i], before, name, follows, now)
+        if r.watch ~= before and r.status ~= 'BROKEN' then
             redis.call('HSET', base .. keys.STATE, ids[i], records.encode(r))
         end
     end
