@@ -321,6 +321,9 @@ TEST(test_seen)
         {CRASH, 1},
         {"{\"how\":\"exit status 3\",\"exit_status\":3}", 1},
         {"{\"how\":\"killed by signal 9 (SIGKILL)\",\"signal\":9,\"x\":1}", 0},
+        {"{\"how\":\"a \\\"b\\\" \\\\\", \"signal\": 9}", 0},
+        {"{\"how\":\"signal 90\",\"signal\":90}", 1},
+        {"{\"exit_status\":3,\"child\":{\"signal\":9}}", 1},
         {"", 0}};
 
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {

@@ -24,8 +24,8 @@ local function disable_waiting(w, id, r, task)
     end
     r.disabled = '1'
     put(w, kind .. 'REM', old_set, id)
-    -- A disabled task stands in no line of a limit. So it needs the mark of postpone_task
-    -- only if it waits for parents.
+    -- A disabled task stands in no line of a limit. So it keeps doomed_until only if it
+    -- waits for parents (postpone_task.lua).
     r.doomed_until = r.open_parents and r.doomed_until
     local turn = r.slot and limits.step_back(w, id, r)
         or kind == 'Z' and turns.turn_in(old_set, id)

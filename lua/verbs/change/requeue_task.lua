@@ -17,7 +17,7 @@
 -- requeued with the same mark. HOLD is one of these:
 --   hold     the caller will requeue more tasks, which may be members of the awaited batch.
 --            So the task asks whether that batch has ended only after ten minutes
---   release  the caller is through, so the task asks now. The call does nothing else
+--   release  the caller has finished, so the task asks now. The call does nothing else
 --
 -- Returns now_us, and OK, or ONCE if the stop_time has passed. Then follows HELD after hold,
 -- or MORE if the call has posted messages that the caller should deliver.
@@ -113,10 +113,11 @@ local function wait_for_parents(w, id, r, argv, batch, counts, now, now_us)
         local parent = near[i]
         record = record or redis.call('ZSCORE', base .. keys.QUEUED, parent)
             and records.encode(reads.look_up(base, parent) or records.fresh(0))
-        local status = record and match(record, '^%u+') or 'COMPLETED' -- if the parent is gone
+        -- A parent that is gone counts as completed. In a record, again= is the requeue_mark.
+        local status = record and match(record, '^%u+') or 'COMPLETED'
         local fails = ENDED[status] and status ~= 'COMPLETED'
             and not r.run_if_parent_failed and not failed
-            and (counts == 'all' or match(record, ' again=(%d+)') == counts) -- its requeue_mark
+            and (counts == 'all' or match(record, ' again=(%d+)') == counts)
         if fails or not ENDED[status] then
             failed = failed or fails and {parent, status}
             open[#open + 1] = own .. '/' .. parent
@@ -158,7 +159,7 @@ return function(KEYS, ARGV)
     local rule, hold = match(ARGV[6] or '', '^(%l*) ?(%l*)')
     local w, old_status = hooks.writer(base, 'requeue_task'), r.status
 
-    -- An earlier call has requeued the task, so at most the question to its batch is left.
+    -- An earlier call has requeued the task. The task may still have to ask its batch.
     if mark and r.requeue_mark == mark or hold == 'release' then
         local note = batch and r.batch_requeue_mark == mark and r.waiting_since
             and (hold == 'hold' and 'HELD' or ask_batch(w, id, r, batch, hold, now))

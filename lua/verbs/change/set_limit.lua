@@ -43,7 +43,7 @@ local function apply_settings(values, argv)
 end
 
 -- Returns true if the key NAME/KEY now runs one task at a time, and several lines wait for it.
--- Such a key serves its tasks strictly in order, so these lines must give up their turns.
+-- These lines must give up their tickets and claims (rule 3 in features/gates.lua).
 local function needs_new_order(base, name, plain_name, values)
     local running = values.running
         or limits.read_values(redis.call('HGET', base .. keys.LIMITS, plain_name)).running
@@ -78,8 +78,9 @@ return function(KEYS, ARGV)
     end
     local plain_name = match(name, '^[^/]+')
     put(w, 'ZREM', base .. keys.UNSET, plain_name)
-    -- '*' has all lines of the group looked at again, and '+' only those of this limit.
     local is_reordered = needs_new_order(base, name, plain_name, values)
+    -- With '*', the gates look at all lines of the group again. With '+', they look only at the
+    -- lines that wait for this key.
     limits.touch(w, (name == plain_name or is_reordered) and '*' or '+' .. name)
     writer.flush(w, now)
     return {num(now_us), text == '' and 'NONE' or 'OK'}

@@ -3,8 +3,8 @@
 --
 -- The caller first closes all parts, so that queue_task refuses new tasks there. Then it opens
 -- them with the new number, part 0 first. The number decides in which part an id belongs. So a
--- part that holds tasks can be closed only for the number that it has already. If the caller
--- dies, another one may close the closed parts again, and so takes the change over.
+-- part that holds tasks refuses to close, unless the new number equals its present one. If the
+-- caller dies, another caller may close the parts again, and so takes the change over.
 -- FLAGS: allow-oom
 --
 -- ARGV[3] is the step, and ARGV[4] a token that is the same in all calls of one change:

@@ -48,13 +48,13 @@ local function describe_worker(base, name, lease_end, death)
             unread_token = offers.unread(base, name)}
 end
 
--- Returns how likely it is that the run has killed the worker, in the words of series.lose_run.
+-- Returns whether the run has killed the worker: 'crash', 'maybe' or false (task/series.lua).
 local function blame_for(r, lost)
     if lost.death ~= '' then
         -- SIGKILL comes from a person or from a lack of memory, so the run may be innocent.
         return lost.signal == SIGKILL and 'maybe' or 'crash'
     end
-    -- A worker that has left in order has a lease that ended at 0, so no run gets the blame.
+    -- If the worker has left by itself, its lease ended at the time 0, and no run gets the blame.
     local ms = lost.lease_end - r.start
     return ms >= 0 and ms < SOON_MS and 'maybe'
 end
@@ -112,7 +112,7 @@ local function recover_set(w, key, kind, lost, room, now, now_us)
     local has_more = redis.call(kind .. 'CARD', key) > #ids
     local states, tasks = reads.fetch(base .. keys.STATE, ids), reads.fetch_heads(base, ids)
     for i, id in ipairs(ids) do
-        if w.is_spent then -- Tasks with limits cost more, and have used up the time of the call.
+        if w.is_spent then -- The call has done as much work on limits as it may.
             return i - 1, true
         end
         local r = states[i] and records.decode(states[i])

@@ -6,8 +6,8 @@
 -- whether the user gave a date or a delay. The copies of broadcasts are corrected when their
 -- worker asks for them (features/broadcasts.lua).
 --
--- Several processes may report the same jump. That does no harm: the verb changes only what
--- lies too far in the future, and a corrected time does not.
+-- Several processes may report the same jump. That does no harm, because the verb changes only
+-- times that lie too far in the future, and a corrected time no longer lies there.
 -- FLAGS: allow-oom
 --
 --   ARGV[3]  the most tasks to look at
@@ -56,8 +56,11 @@ local function find_level(base, position)
     return not find(level, ':', 1, true) and base .. keys.QUEUED_OF .. level, position, position + 1
 end
 
--- Returns the key of the set at a position, or a false value if there is none. Then it returns
--- that set's exact position, the next position (0 at the end), and for parked tasks their function.
+-- Looks for the set at a position, and returns four values:
+--   1. the key of the set, or a false value if there is none
+--   2. the exact position of that set
+--   3. the next position, or 0 at the end
+--   4. the function of the set's tasks, if they are parked
 local function find_set(base, position)
     if FIXED_SETS[position] then
         return base .. FIXED_SETS[position], position, position + 1
@@ -74,8 +77,8 @@ local function find_set(base, position)
     return line and base .. keys.LINE_OF .. line, position, line and position + 1 or 0
 end
 
--- In the functions below, `call` has the time `now`, the `jump` in ms, the count `changed` for the
--- reply, and the count `skipped` of ARGV[6].
+-- The functions below share the table `call`. It has the time `now`, the `jump` in ms, and two
+-- counts: what the call has `changed`, and how many tasks of the present set were `skipped`.
 
 -- Corrects up to `most` leases, and returns true if there may be more. A lease from before the
 -- jump ends about a whole jump from now, and one that was renewed since ends much sooner.
@@ -95,7 +98,8 @@ local function waits_by_old_clock(r, now)
         and (r.start > now or r.stop > now)
 end
 
--- Corrects a task if it needs that, and returns true then. `task` stands in for its payload.
+-- Corrects a task if it needs that, and returns true then. For a parked task, `task` is the
+-- start of its payload, which names the function.
 local function correct_task(w, call, id, r, task)
     local now, jump = call.now, call.jump
     if waits_by_old_clock(r, now) then
@@ -129,7 +133,8 @@ local function correct_set(w, call, key, fn, room)
     return n, left <= n
 end
 
--- Does what comes before the first set of a group. Returns true if there may be more leases.
+-- Corrects the leases of a group, and has the gates look at all lines again. The first call for a
+-- group does this. Returns true if there may be more leases.
 local function begin_group(w, call)
     if redis.call('EXISTS', w.base .. keys.LINES) == 1 then
         limits.touch(w, '*') -- The times at which the limits have room again follow the old clock.

@@ -25,7 +25,7 @@ local function counts_of_part(base, name, life, now)
 end
 
 -- Returns the names of closed batches, and then those of the newest open and ended ones. The score
--- of a batch is the time when prune looks at it, and for a closed batch that is within ASK_MS.
+-- of a batch is the time when prune looks at it next. prune looks at a closed batch every ASK_MS.
 local function list_names(base, now)
     local key, soon = base .. keys.BATCHES, num(now + batch_home.ASK_MS)
     local names = redis.call('ZRANGE', key, '-inf', soon, 'BYSCORE', 'LIMIT', '0', num(CLOSED_MAX))

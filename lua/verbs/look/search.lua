@@ -64,6 +64,10 @@ local function read_filter(argv)
     for word in gmatch(argv[5], '%u+') do
         words[word] = true
     end
+    local in_payload = {}
+    for i = 13, #argv do
+        in_payload[i - 12] = argv[i]
+    end
     return {
         words = words, any_status = argv[5] == '',
         -- A record with this KEY=NUMBER has to fit only id_prefix, fn and in_payload.
@@ -71,7 +75,7 @@ local function read_filter(argv)
         fn = argv[6], id_prefix = argv[7],
         from = tonumber(argv[8] or nil), till = tonumber(argv[9] or nil),
         only_schedules = argv[10] == '1',
-        in_error = argv[11], in_any = argv[12], in_payload = {unpack(argv, 13)},
+        in_error = argv[11], in_any = argv[12], in_payload = in_payload,
     }
 end
 
@@ -98,7 +102,8 @@ local function fits_payload(filter, task)
     return true
 end
 
--- The time of a task is when it is due, or when its run began, or when it ended, by its status.
+-- The filter compares the time when a QUEUED or ASSIGNED task is due, when a RUNNING task began,
+-- or when an ended task ended.
 local function fits_time(filter, record, status, score)
     local from, till = filter.from, filter.till
     if not from and not till then

@@ -6,8 +6,8 @@
 -- FLAGS: no-writes
 --
 -- ARGV[4...] are the ids of parents in this group that the worker asks about.
--- ARGV[3] is '', or asks for the parents of this group's waiting tasks as well. Then it is the
--- number of waiting tasks that earlier calls have covered.
+-- If ARGV[3] is not '', the call also lists the parents of this group's waiting tasks. ARGV[3] is
+-- then the number of waiting tasks that earlier calls have covered.
 --
 -- Returns now_us, and MOVES or STANDS. MOVES means that one of the given tasks can end, or that
 -- the news of some end is still on its way to the children. Then come ARGV[3] for the next call
@@ -74,12 +74,12 @@ end
 -- Returns true if the task or batch can end without help. If that depends on its own parents,
 -- this adds them to the reply and returns false.
 local function may_end(call, id, record)
-    if find(id, '^[@+]') then -- If the reply is too long for more parts, assume that it can.
+    if find(id, '^[@+]') then -- If the reply is full, assume that the batch can end.
         return #call.reply > 2 * PARENTS_STEP or batch_may_end(call, match(id, '^(.)(.*)$'))
     end
     local r = record and records.decode(record)
     if not r and redis.call('HSTRLEN', call.base .. keys.TASK, id) < 2 or r and ENDED[r.status] then
-        return false -- It is gone or has ended. The verb has checked for news on its way.
+        return false -- The task is gone or has ended, so there is nothing more to wait for.
     elseif r and r.status ~= 'QUEUED' then
         return true
     elseif r and (r.disabled or r.parked == '1' or r.next >= call.now + steps.DORMANT_MS) then
@@ -116,7 +116,7 @@ return function(KEYS, ARGV)
     for i = 4, #ARGV do
         ids[#ids + 1] = ARGV[i]
     end
-    -- Messages and endings are news that some child has not heard yet.
+    -- While these keys exist, some child may be about to learn that its parent has ended.
     local is_moving = redis.call('EXISTS', base .. keys.MESSAGES, base .. keys.ENDINGS) > 0
     for i, record in ipairs(reads.fetch(base .. keys.STATE, ids)) do
         is_moving = is_moving or may_end(call, ids[i], record)

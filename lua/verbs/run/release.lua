@@ -37,7 +37,7 @@ end
 
 -- Leaves the task to workers that have the encryption key. A record names only one key, but a
 -- run may need several. If no worker has them all, the task goes from worker to worker for ever.
--- So it pauses each time, except the first.
+-- So from its second such release on, the task pauses before the next worker gets it.
 local function release_for_key(w, id, r, task, now, turn, key)
     local pauses = r.key_was_missing and not r.stopping
     r.seal, r.key_was_missing = key, '1'
