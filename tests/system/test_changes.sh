@@ -68,6 +68,12 @@ contains "an edit" '"changed":true' "$(send PATCH /tasks/e '{"args":["bob"]}')"
 equal "moves the key" "e2 e" "$(unique e2 ann) $(unique e3 bob)"
 contains "to none that is held" 409 "$(send PATCH /tasks/e '{"args":["ann"]}')"
 
+s stop-task e2
+unique e4 ann >/dev/null
+exits "a change of many that leaves one out" 1 \
+    "$STINT" requeue-task --matching --status STOPPED --text ann --yes
+contains "says so" "1 could not be" "$out"
+
 s stop-task --matching --text bob --yes
 send POST /tasks/actions '{"action":"stop","filter":{"text":"ann"}}' >/dev/null
 equal "the audit log hides texts" '"text":"(hidden)" "text":"(hidden)"' \
