@@ -107,6 +107,22 @@ TEST(parts_that_are_apart)
     assert_alike(4);
 }
 
+TEST(repair_finishes_a_change_that_reached_only_part_0)
+{
+    struct stint_repair_options o = STINT_REPAIR_OPTIONS_INIT;
+    struct stint_err err = {0};
+    set_parts(4);
+    freeReplyObject(
+        redisCommand(redis, "FCALL stint_pause_group 1 {stint:main} 1 0"));
+    assert_string_not_equal(setting(0, "paused"), "-");
+    o.is_dry = 1;
+    assert_int_equal(stint_repair(s, &o, NULL, &err), 0);
+    assert_string_equal(setting(1, "paused"), "-");
+    o.is_dry = 0;
+    assert_int_equal(stint_repair(s, &o, NULL, &err), 0);
+    assert_alike(4);
+}
+
 /* With a part that does not answer nothing is changed, and it takes tasks. */
 TEST(a_change_that_fails)
 {

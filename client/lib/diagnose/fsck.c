@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "err.h"
+#include "groups/settings.h"
 #include "handle/missing.h"
 #include "handle/parts.h"
 #include "links/parents.h"
@@ -162,7 +163,11 @@ static int fsck_parts(struct fsck *f, const char *group, int fleet,
     for (f->part = 0; f->part < f->parts; f->part++)
         if (part_check(f, group, err))
             return -1;
-    return 0;
+    /* A change of the settings that was cut short has reached only some parts.
+     * It looks like one that is under way, so it is finished but not reported. */
+    if (f->o->is_dry || f->parts == 1)
+        return 0;
+    return settings_spread(f->s, group, err);
 }
 
 /* ---- All of it ------------------------------------------------------------ */
