@@ -10,7 +10,7 @@
 #include "err.h"
 #include "sim.h"
 
-#define HOLD_MS 600000 /* as in requeue_task.lua */
+#define HOLD_MS       600000 /* as in requeue_task.lua */
 #define SETTLE_MS_MAX 400000 /* simulated, after the last fault */
 #define LEAVE_MS_MAX  60000
 
