@@ -640,6 +640,27 @@ TEST(test_a_key_is_requeued_in_its_order)
         assert_int_equal(atoi(taken.ids[i] + 1), i * 7 % 60);
 }
 
+TEST(test_dependents_are_requeued_in_their_order)
+{
+    add("{'function':'f','id':'p'}");
+    for (int i = 0; i < 14; i++)
+        add("{'function':'f','id':'t%d','limits':['one'],'depends_on':['p']}",
+            i);
+    queue_batch();
+    assert_int_equal(stint_stop_task(s, "main", "p", &err), 0);
+    struct stint_act_options o = STINT_ACT_OPTIONS_INIT;
+    char *cursor = NULL;
+    o.action = "requeue";
+    o.filter = &FILTER(.id = "p");
+    o.dependents = 1;
+    assert_int_equal(stint_act(s, &o, NULL, &cursor, &err), 0);
+    redisReply *r = redisCommand(redis, "ZRANGE {stint:main}:waiting 0 -1");
+    assert_int_equal(r->elements, 14);
+    for (int i = 0; i < 14; i++)
+        assert_int_equal(atoi(r->element[i]->str + 1), i);
+    freeReplyObject(r);
+}
+
 /* 300 tasks of a key, in two lines. Task number i has the id t(i * 7 % 300). */
 static void queue_key(void)
 {

@@ -43,9 +43,9 @@ struct act_task {
     group_name group;
     char id[STINT_ID_LEN + 1];
     /* For a requeue: */
-    int follows;      /* it is requeued after its parents */
-    int is_held;      /* it is requeued already, and to be released */
-    int64_t order[3]; /* its place in its line: start, turn, last run */
+    int follows; /* it is requeued after its parents */
+    int is_held; /* it is requeued already, and to be released */
+    int64_t order[REQUEUE_ORDER_LEN];
     struct client_answer answer;
 };
 
@@ -125,9 +125,7 @@ static int act_prepares(const struct acting *a, const struct task_state *st)
 static void act_note_order(struct acting *a, struct act_task *t)
 {
     const struct task_state *st = a->q.st;
-    t->order[0] = st->begin_ms != 0 ? st->begin_ms : st->next_ms;
-    t->order[1] = st->turn;
-    t->order[2] = st->fence != 0 ? (int64_t)st->fence : INT64_MAX;
+    requeue_order_read(t->order, st);
     if (st->n_limits > 0) {
         a->most = ORDERED_MAX;
         a->q.o.scan = a->q.o.scan > ORDERED_SCAN ? a->q.o.scan : ORDERED_SCAN;
@@ -254,10 +252,8 @@ static int act_flight(struct acting *a, struct act_task *t, size_t n,
 static int act_compare(const void *a, const void *b)
 {
     const struct act_task *x = a, *y = b;
-    for (size_t i = 0; i < sizeof(x->order) / sizeof(*x->order); i++)
-        if (x->order[i] != y->order[i])
-            return x->order[i] < y->order[i] ? -1 : 1;
-    return strcmp(x->id, y->id);
+    int rc = requeue_order_compare(x->order, y->order);
+    return rc ? rc : strcmp(x->id, y->id);
 }
 
 static void act_on_requeued(const struct stint_requeued *t, void *arg)

@@ -20,6 +20,22 @@ int requeue_has_marked(const struct change_order *order,
     return st->again == strtoll(order->mark, NULL, 10);
 }
 
+void requeue_order_read(int64_t order[static REQUEUE_ORDER_LEN],
+                        const struct task_state *st)
+{
+    order[0] = st->begin_ms != 0 ? st->begin_ms : st->next_ms;
+    order[1] = st->turn;
+    order[2] = st->fence != 0 ? (int64_t)st->fence : INT64_MAX;
+}
+
+int requeue_order_compare(const int64_t *a, const int64_t *b)
+{
+    for (size_t i = 0; i < REQUEUE_ORDER_LEN; i++)
+        if (a[i] != b[i])
+            return a[i] < b[i] ? -1 : 1;
+    return 0;
+}
+
 void requeue_join(char ref[static TASK_REF_CAP], const char *part,
                   const char *id)
 {

@@ -46,6 +46,13 @@ void requeue_join(char ref[static TASK_REF_CAP], const char *part,
                   const char *id);
 const char *requeue_split(const char *ref, group_name part, group_name group);
 
+/* A limit may promise an order, so tasks are requeued as they were queued: by their
+ * start, their turn and their last run. */
+#define REQUEUE_ORDER_LEN 3
+void requeue_order_read(int64_t order[static REQUEUE_ORDER_LEN],
+                        const struct task_state *st);
+int requeue_order_compare(const int64_t *a, const int64_t *b);
+
 /* Has this order requeued the task already? */
 int requeue_has_marked(const struct change_order *order,
                        const struct task_state *st);

@@ -4,8 +4,10 @@
 
 #include <hiredis/hiredis.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "array.h"
 #include "err.h"
 #include "handle/parts.h"
 #include "task/task.h"
@@ -86,15 +88,22 @@ static int child_choose(struct requeueing *q, const char *ref,
     return is_dependent ? task_choose(q, ref, 1, err) : 0;
 }
 
-/* most: how many tasks may be chosen in all. */
-static int children_choose(struct requeueing *q, const char *ref, size_t most,
+struct place {
+    const char *ref; /* a key of q->chosen */
+    int64_t order[REQUEUE_ORDER_LEN];
+};
+
+/* Chooses the dependents among the children of t->ref, and fills t->order.
+ * most: how many tasks may be chosen in all. */
+static int children_choose(struct requeueing *q, struct place *t, size_t most,
                            struct stint_err *err)
 {
     group_name part, group;
     char blame[TASK_REF_CAP + 32];
     struct args args;
+    struct task_state st;
     size_t len;
-    const char *id = requeue_split(ref, part, group);
+    const char *id = requeue_split(t->ref, part, group);
     snprintf(blame, sizeof(blame), "{\"error\":\"it depends on %.128s/%.128s,",
              group, id);
     args_init(&args);
@@ -104,6 +113,9 @@ static int children_choose(struct requeueing *q, const char *ref, size_t most,
     args_close(&args);
     if (r == NULL)
         return -1;
+    const char *record = reply_str(r, 1, &len);
+    if (task_state_decode(&st, record, len) == 0)
+        requeue_order_read(t->order, &st);
     const struct redisReply *children = reply_at(r, 4);
     int rc = 0;
     for (size_t i = 0; i < reply_n(children) && rc == 0; i++) {
@@ -119,17 +131,52 @@ static int children_choose(struct requeueing *q, const char *ref, size_t most,
     return rc;
 }
 
+static int place_compare(const void *a, const void *b)
+{
+    const struct place *x = a, *y = b;
+    int rc = requeue_order_compare(x->order, y->order);
+    return rc ? rc : strcmp(x->ref, y->ref);
+}
+
+/* Puts the keys of q->chosen into the order in which the tasks were queued. */
+static int chosen_sort(struct requeueing *q, struct place *places, size_t n,
+                       struct stint_err *err)
+{
+    json_t *sorted = json_object();
+    int rc = sorted == NULL;
+    if (n > 1)
+        qsort(places, n, sizeof(*places), place_compare);
+    for (size_t i = 0; i < n && rc == 0; i++)
+        rc = json_object_set_nocheck(sorted, places[i].ref,
+                                     json_object_get(q->chosen, places[i].ref));
+    rc = rc || json_object_clear(q->chosen) ||
+         json_object_update(q->chosen, sorted);
+    json_decref(sorted);
+    return rc ? err_set(err, STINT_NOMEM, "out of memory") : 0;
+}
+
 /* An object keeps its keys in order, so the loop meets those that it adds. */
 static int dependents_choose(struct requeueing *q, struct stint_err *err)
 {
     size_t most = json_object_size(q->chosen) + REQUEUE_CHOSEN_MAX;
     const char *ref;
     json_t *v;
+    struct place *places = NULL;
+    size_t n = 0, room = 0;
+    int rc = 0;
     json_object_foreach (q->chosen, ref, v) {
-        if (children_choose(q, ref, most, err))
-            return -1;
+        if (ARRAY_RESERVE(&places, &room, n + 1)) {
+            rc = err_set(err, STINT_NOMEM, "out of memory");
+            break;
+        }
+        places[n] = (struct place){.ref = ref};
+        if ((rc = children_choose(q, &places[n++], most, err)) != 0)
+            break;
     }
-    return 0;
+    if (rc == 0)
+        rc = chosen_sort(q, places, n, err);
+    free(places);
+    return rc;
 }
 
 /* ---- The calls ----------------------------------------------------------- */

@@ -8,7 +8,7 @@ import {ACTIONS} from './actions.js';
 import {StintError} from './errors.js';
 import {namesCheck} from './names.cjs';
 import {valuesRead} from './options.js';
-import {byQueueing, dependentsFind, requeueAll} from './requeue.js';
+import {byQueueing, dependentsFind, refOf, requeueAll} from './requeue.js';
 import {filterRead, searchPages} from './search.js';
 
 const POSTPONE_MS = 600000;
@@ -101,10 +101,10 @@ export async function act(caller, groups, action, given, options) {
                 found.set(`${part}/${task.id}`, {part, id: task.id, st});
     }
     const rows = [...found.values()].sort(action === 'enable' ? keepersFirst : byQueueing);
-    const refs = rows.map(({part, id}) => `${part}/${id}`);
+    const refs = rows.map(refOf);
     const more = options.dependents
         ? await dependentsFind(caller, refs.filter((_, i) => rows[i].st.rules.kids)) : [];
-    const dependents = more.filter((ref) => !found.has(ref));
+    const dependents = more.filter((row) => !found.has(refOf(row)));
     sum.matched = rows.length + dependents.length;
     if (options.dry_run)
         return sum;
@@ -113,7 +113,8 @@ export async function act(caller, groups, action, given, options) {
         await attemptAll(caller, rows.filter(mayWait), 'postpone_task', [until, postpones]);
     }
     sum.failed = action === 'requeue'
-        ? (await requeueAll(caller, groups, refs, args, dependents,
+        ? (await requeueAll(caller, groups, [...rows, ...dependents].sort(byQueueing).map(refOf),
+            args, dependents.map(refOf),
             new Set(refs.filter((_, i) => !rows[i].st.rules.parents)))).length
         : await attemptAll(caller, rows, verb, args, doneIn);
     sum.done = sum.matched - sum.failed;

@@ -28,7 +28,7 @@ import {groupOf} from './names.cjs';
 import {deliver, parentsAreFar, parentsOrder} from './parents.js';
 import {partName} from './parts.js';
 import {regroup} from './regroup.js';
-import {dependentsFind, parentsRead, requeueAll} from './requeue.js';
+import {dependentsFind, parentsRead, refOf, requeueAll} from './requeue.js';
 import {keysLoad, sealReady} from './seal.js';
 import {filterRead, searchPages} from './search.js';
 import {settingsChange} from './settings.js';
@@ -671,7 +671,7 @@ export class Client {
                                         ACTIONS.requeue.doneIn);
         if (options.dependents) {
             const part = await this.#locate(this.#groups, groupOf(options), id);
-            const more = await dependentsFind(this.#caller, [`${part}/${id}`]);
+            const more = (await dependentsFind(this.#caller, [refOf({part, id})])).map(refOf);
             for (const err of await requeueAll(this.#caller, this.#groups, [], args, more))
                 if (err.code === 'EXISTS')
                     throw err;

@@ -3,6 +3,7 @@
 import {StintError} from './errors.js';
 import {deliver, parentPlace} from './parents.js';
 import {groupOfPart} from './parts.js';
+import {stateRead} from './status.js';
 
 const DEPENDENTS_MAX = 10000;
 const FLIGHT = 100; // calls at once
@@ -15,6 +16,10 @@ export function byQueueing(a, b) {
         [rules.begin ?? next, rules.turn ?? 0, Number(fence) || Number.MAX_VALUE]);
     return x[0] - y[0] || x[1] - y[1] || x[2] - y[2] || (a.id < b.id ? -1 : 1);
 }
+
+/** Returns PART/ID of a task.
+ * @param {{part: string, id: string}} row */
+export const refOf = ({part, id}) => `${part}/${id}`;
 
 /** Returns PART/ID of the parents of a task.
  * @returns {Promise<string[]>} */
@@ -29,11 +34,12 @@ export async function parentsRead(caller, groups, part, id) {
     return refs.map((ref) => parentPlace(groups, ref));
 }
 
-/** Returns PART/ID of the tasks that failed because of these. One that keeps no
- * outcome counts if it failed without a run.
- * @param {string[]} refs */
+/** Returns the tasks that failed because of these, in the order in which they were
+ * queued. One that keeps no outcome counts if it failed without a run.
+ * @param {string[]} refs
+ * @returns {Promise<{part: string, id: string, st: any}[]>} */
 export async function dependentsFind(caller, refs) {
-    const found = new Set(refs), given = found.size;
+    const found = new Set(refs), given = found.size, rows = [];
     for (const ref of found) {
         const [part, id] = ref.split('/');
         const blame = `{"error":"it depends on ${groupOfPart(part)}/${id},`;
@@ -45,11 +51,13 @@ export async function dependentsFind(caller, refs) {
             const [, record, , , outcome] =
                 await caller.call('task_status', where, ['outcomes', name]);
             if (record.startsWith('FAILED ') && (record.includes(' discard=')
-                ? record.split(' ')[5] === '0' : outcome.startsWith(blame)))
+                ? record.split(' ')[5] === '0' : outcome.startsWith(blame))) {
                 found.add(child);
+                rows.push({part: where, id: name, st: stateRead(record)});
+            }
         }
     }
-    return [...found].slice(given);
+    return rows.sort(byQueueing);
 }
 
 /** Requeues each PART/ID, and returns the refusals. Any failed parent fails a

@@ -561,7 +561,7 @@ class Client:
             "1" if reset else "0", str(secrets.randbits(48))) == "ONCE"
         if dependents:
             ref = "%s/%s" % (self._locate(group, id), id)
-            more = dependents_find(self._link, [ref])
+            _, more = dependents_find(self._link, [ref])
             for why in requeue_all(self._link, (), reset, more):
                 if why.code == "EXISTS":
                     raise why.as_error()

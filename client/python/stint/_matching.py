@@ -45,7 +45,7 @@ def act(link: Link, action: str, filter: Mapping[str, Any],
     else:
         keys = sorted(found, key=found.__getitem__)
     refs = ["%s/%s" % (link.route(group, id), id) for group, id in keys]
-    more = dependents_find(link, refs) if dependents else []
+    refs, more = dependents_find(link, refs) if dependents else (refs, [])
     counts = {"matched": len(keys) + len(more), "done": 0, "failed": 0}
     if change is None:
         return counts

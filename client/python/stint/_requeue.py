@@ -37,14 +37,17 @@ def parents_read(link: Link, part: str, id: str) -> list[str]:
     return ["%s/%s" % (link.route(*ref), ref[1]) for ref in refs]
 
 
-def dependents_find(link: Link, refs: list[str]) -> list[str]:
-    """Returns PART/ID of the tasks that failed because of these. One that keeps
-    no outcome counts if it failed without a run."""
-    found, seen = list(refs), set(refs)
+def dependents_find(link: Link, refs: list[str]) -> tuple[list[str], list[str]]:
+    """Finds the tasks that failed because of these. One that keeps no outcome
+    counts if it failed without a run. Returns PART/ID of all tasks and of the
+    dependents alone, both in the order in which they were queued."""
+    found, seen, places = list(refs), set(refs), {}
     for ref in found:
         part, id = ref.split("/")
         blame = '{"error":"it depends on %s/%s,' % (part.partition("~")[0], id)
-        children = link.call("family", part, DEPENDENTS_MAX + 1, id)[4]
+        record, _, due, children = link.call(
+            "family", part, DEPENDENTS_MAX + 1, id)[1:5]
+        places[ref] = order_of(State(record, due), id)
         if max(len(children), len(found) - len(refs)) > DEPENDENTS_MAX:
             raise Error("over %d dependents" % DEPENDENTS_MAX, "TOOBIG")
         for child in (child for child in children if child not in seen):
@@ -56,7 +59,8 @@ def dependents_find(link: Link, refs: list[str]) -> list[str]:
                     else outcome.startswith(blame)):
                 seen.add(child)
                 found.append(child)
-    return found[len(refs):]
+    return (sorted(found, key=places.__getitem__),
+            sorted(found[len(refs):], key=places.__getitem__))
 
 
 def requeue_all(link: Link, refs: Iterable[str], reset: bool,

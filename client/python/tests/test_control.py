@@ -56,6 +56,19 @@ class Control(WithServer):
         c.act("delete", function="turn")
         c.delete_limit("turn")
 
+    def test_dependents_keep_their_order(self):
+        c, ids = self.client, ["open", "debit", "close"]
+        c.queue_task("heir", id="root")
+        for id in ids:
+            c.queue_task("heir", id=id, depends_on=["root"], limits=["k"])
+        for requeue in (lambda: c.requeue_task("root", dependents=True),
+                        lambda: c.act("requeue", id="root", dependents=True)):
+            c.stop_task("root")
+            requeue()
+            marks = [int(c._link.call("family", "main", 1, id)[1]
+                         .partition(" born=")[2].split()[0]) for id in ids]
+            self.assertEqual(marks, sorted(marks))
+
     def test_dependents(self):
         c, ids = self.client, ["d1", "d2", "d3"]
         for n, id in enumerate(ids):
