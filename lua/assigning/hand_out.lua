@@ -55,11 +55,17 @@ local function expire(a, id, r, task)
     events.tell_as(a.w, verb)
 end
 
+-- Returns the turn with which a task moves to another set. A task that has passed its limits
+-- is in the queue by the time when it passed, so its score does not tell its turn.
+local function turn_of(r, score)
+    return limits.turn_in_line(r) or turns.turn_of(score)
+end
+
 -- Moves a task that this worker cannot run to the queue of its function.
 local function park(a, id, score, r, task)
     r.parked = '1'
     limits.park(a.w, id, r, a.now)
-    moves.requeue(a.w, id, r, r.next, task, turns.turn_of(score))
+    moves.requeue(a.w, id, r, r.next, task, turn_of(r, score))
 end
 
 -- Returns true if a parked task cannot go straight to the worker. That is so if it has given
@@ -77,7 +83,7 @@ local function take_or_move(a, id, score, r, task)
     r = r or (b or not tally) and records.fresh(score)
     if not tally then
         park(a, id, score, r, task)
-    elseif b and not breaker.admit(a.w, b, id, r, task, turns.turn_of(score)) then
+    elseif b and not breaker.admit(a.w, b, id, r, task, turn_of(r, score)) then
         -- The breaker has parked it.
     elseif r and must_queue_again(r) then
         r.parked, r.sought_by = nil, r.limits and a.worker
@@ -104,7 +110,8 @@ local function decide(a, id, score, text, task)
         a.has_more = true
     elseif r and r.limits and limits.is_tightened(a.w, r) then -- It has to pass them again.
         r.parked = nil
-        moves.requeue(a.w, id, r, r.next, task, limits.step_back(a.w, id, r))
+        moves.requeue(a.w, id, r, r.next, task, limits.step_back(a.w, id, r)
+                      or turns.turn_of(score))
         a.has_more = true
     else
         return take_or_move(a, id, score, r, task)

@@ -228,11 +228,12 @@ local function tell_child(w, child, score, from, status, now, cache)
 end
 
 -- Tells at most `room` children of an ended task, and returns how many. If there may be
--- more, the task stays in :endings for the verb settle.
+-- more, the task stays in :endings for the verb settle. The oldest children hear first,
+-- because a limit may promise their order.
 local function tell_children(w, id, status, now, cache, room)
     local key = w.base .. keys.CHILDREN_OF .. id
-    local children = redis.call('ZRANGEBYSCORE', key, '-inf', '0', 'WITHSCORES',
-                            'LIMIT', '0', num(room))
+    local children = redis.call('ZRANGE', key, '0', '-inf', 'BYSCORE', 'REV',
+                                'LIMIT', '0', num(room), 'WITHSCORES')
     local own = dependencies.own_group(w.base)
     local from = own .. '/' .. id
     read_children(w, children, cache)

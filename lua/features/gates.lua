@@ -137,10 +137,10 @@ end
 
 -- ---- Giving and taking slots ------------------------------------------------------
 
--- Takes the task's slots away, and puts it first in the order of each of its limits.
-local function trade_slots_for_place(w, id, r, now)
+-- Takes the task's slots away, and gives it `score` in the order of each of its limits.
+local function trade_slots_for_place(w, id, r, score, now)
     for _, name in ipairs(limits.names(r.limits)) do
-        redis.call('ZADD', w.base .. keys.NAMING_OF .. name, '0', id)
+        redis.call('ZADD', w.base .. keys.NAMING_OF .. name, score, id)
         redis.call('ZREM', w.base .. keys.SLOTS_OF .. name, id)
         look_again(w, '+' .. name, now)
     end
@@ -154,7 +154,7 @@ local function free_old_slots(w, head, now)
                                        num(HOLDERS_STEP - 1))) do
             local r = stored_record(w, id)
             if r and r.holds_slot and not r.slot then
-                trade_slots_for_place(w, id, r, now)
+                trade_slots_for_place(w, id, r, '0', now)
             end
         end
     end
@@ -290,13 +290,14 @@ local function look_at_lines(w, after, now)
 end
 
 -- -ID: a parked task has kept its slots for a worker (see limits.park), and the time for
--- that is over. If the task is still parked, it gives back its slots and keeps its place.
+-- that is over. If the task is still parked, it gives back its slots.
 local function look_at_parked(w, id, now)
     local r = stored_record(w, id)
     if r and r.status == 'QUEUED' and r.parked and r.slot then
-        trade_slots_for_place(w, id, r, now)
+        r.holds_slot = limits.keeps_place(w, r) and '1' or nil
+        local score = r.holds_slot and '0' or turns.score_of(r.next, limits.turn_in_line(r))
+        trade_slots_for_place(w, id, r, score, now)
         r.slot, r.sought_by, r.passed_under, r.turn_in_line = nil, nil, nil, nil
-        r.holds_slot = '1'
         redis.call('HSET', w.base .. keys.STATE, id, records.encode(r))
     end
 end

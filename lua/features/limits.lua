@@ -13,14 +13,15 @@
 -- A limit with running=1 also runs its tasks in order, whichever line they are in. So a
 -- task that has passed and must pass again, such as a retry, can *keep its place*. It then
 -- waits in a line whose name ends with "!", and comes before the tasks that have not passed.
+-- Every limit keeps its order up to date, because it may get running=1 at any time.
 --
 -- Keys. All but the first are sorted sets:
 --   :limits        NAME or NAME/KEY -> its values, such as "running=5 rate=100 per=60000"
 --   :line:LINE     the tasks of a line, by the time when they are due
 --   :lines         the names of all lines
 --   :naming:LIMIT  the tasks that wait for the limit and are not in :line:LIMIT, because they
---                  name further limits or keep their place. The latter have the score 0.
---                  Merged by score, these two sets are the *order* of the limit
+--                  name further limits, are parked, or keep their place. The last have the
+--                  score 0. Merged by score, these two sets are the *order* of the limit
 --   :slots:LIMIT   the tasks that have a slot, by the start of their run, or 0 before it
 --   :starts:LIMIT  the recent starts, if the limit has a rate
 --   :gates         what features/gates.lua has to look at, by time: see touch()
@@ -140,10 +141,23 @@ local function is_lower(value, was)
     return value and (was == '0' or value < tonumber(was))
 end
 
+-- Returns true if one of the task's limits has running=1.
+local function runs_in_order(w, r)
+    for _, name in ipairs(limits.names(r.limits)) do
+        if limits.of(w, name).running == 1 then
+            return true
+        end
+    end
+    return false
+end
+
 -- Returns true if one of the task's limits has become stricter since the task got its
--- slots. assign and start then send the task back to its line.
+-- slots, or has got running=1 since the task was parked. assign and start then send the task
+-- back to its line.
 function limits.is_tightened(w, r)
-    if not r.slot or r.passed_under == limits.settings_of(w, r.limits) then
+    if not r.slot then
+        return r.parked and not r.holds_slot and runs_in_order(w, r)
+    elseif r.passed_under == limits.settings_of(w, r.limits) then
         return false
     end
     local next_old_values = string.gmatch(r.passed_under or '', '(%d+),(%d+),(%d+),(%d+)')
@@ -287,7 +301,7 @@ function limits.free_slots(w, id, r)
     end
     for _, name in ipairs(names) do
         put(w, 'ZREM', w.base .. keys.SLOTS_OF .. name, id)
-        if not r.slot and (#names > 1 or r.holds_slot) then
+        if not r.slot and (#names > 1 or r.holds_slot or r.parked) then
             put(w, 'ZREM', w.base .. keys.NAMING_OF .. name, id)
         end
         limits.touch(w, '+' .. name)
@@ -296,24 +310,33 @@ function limits.free_slots(w, id, r)
     r.slot, r.holds_slot, r.passed_under, r.turn_in_line = nil, nil, nil, nil
 end
 
--- Returns true if one of the task's limits has running=1.
-local function runs_in_order(w, r)
-    for _, name in ipairs(limits.names(r.limits)) do
-        if limits.of(w, name).running == 1 then
-            return true
-        end
-    end
-    return false
+-- Returns true if a task that has its slots has begun its work, or kept its place before it
+-- passed. Such a task keeps its place when it gives the slots back.
+--
+-- A run that was lost or released has no token, and is due at its old time. That puts it back
+-- at the front of its line, so it needs to keep its place only under running=1.
+local function is_under_way(w, r)
+    return r.status == 'RUNNING' and (r.token ~= '-' or runs_in_order(w, r))
+        or r.times_failed ~= r.earlier_failures or r.turn_in_line == 'first'
 end
 
--- Works like free_slots, but lets the task return to where it stood. A task that was
--- keeping its place goes on keeping it, and one that has run or failed under running=1
--- begins to. Returns the turn that the task had in its line, or nil if it had no slots.
+-- Returns true if a task keeps its place when it gives back its slots to run again or to be
+-- parked. One that is not under way does so only if it has passed under running=1. Otherwise
+-- many tasks would be first at once, and their order would be lost.
+function limits.keeps_place(w, r)
+    return is_under_way(w, r) or runs_in_order(w, r) and not limits.is_tightened(w, r)
+end
+
+-- Returns the turn that the task had in its line, or nil if it has no slots.
+function limits.turn_in_line(r)
+    return r.slot and (tonumber(r.turn_in_line or 0) or 0)
+end
+
+-- Works like free_slots, but lets the task return to where it stood. Returns its
+-- turn_in_line().
 function limits.step_back(w, id, r)
-    local has_begun = r.status == 'RUNNING' or r.times_failed ~= r.earlier_failures
-    local keeps_place = r.holds_slot or r.turn_in_line == 'first'
-        or r.slot and has_begun and runs_in_order(w, r)
-    local turn = r.slot and (tonumber(r.turn_in_line or 0) or 0)
+    local keeps_place = r.holds_slot or r.slot and is_under_way(w, r)
+    local turn = limits.turn_in_line(r)
     limits.free_slots(w, id, r)
     r.holds_slot = keeps_place and '1' or nil
     return turn
@@ -341,8 +364,8 @@ end
 -- its limits with `score`. The caller then adds it to its line. `r` still has its old
 -- status, and r.is_new is set if the task has just been created.
 --
--- A parked task keeps its place. So does a task that gives back a slot of a limit with
--- running=1, such as a retry. Call free_slots() first if the task is to lose its place.
+-- A task that gives back its slots may keep its place: see keeps_place(). Call free_slots()
+-- first if the task is to lose its place.
 function limits.line_up(w, id, r, score)
     if r.open_parents then -- The task lines up when its parents have ended.
         limits.free_slots(w, id, r)
@@ -357,14 +380,15 @@ function limits.line_up(w, id, r, score)
     if r.slot then
         for _, name in ipairs(names) do
             put(w, 'ZREM', w.base .. keys.SLOTS_OF .. name, id)
-            r.holds_slot = limits.of(w, name).running == 1 and '1' or r.holds_slot
         end
-        r.passed_under, r.turn_in_line = nil, nil
+        r.holds_slot = limits.keeps_place(w, r) and '1' or nil
+        r.slot, r.passed_under, r.turn_in_line = nil, nil, nil
     end
-    r.slot, r.holds_slot = nil, r.parked and '1' or r.holds_slot
     for _, name in ipairs(names) do
-        if #names > 1 or r.holds_slot then
+        if #names > 1 or r.holds_slot or r.parked then
             put(w, 'ZADD', w.base .. keys.NAMING_OF .. name, r.holds_slot and '0' or score, id)
+        elseif not r.is_new then -- It may have been parked.
+            put(w, 'ZREM', w.base .. keys.NAMING_OF .. name, id)
         end
         if not r.is_new then -- Other tasks may have been waiting for this one.
             limits.touch(w, '+' .. name)

@@ -32,7 +32,8 @@ local function belongs_in(r, name)
         if one == limit and kind == 'slots' then
             return r.slot or r.holds_slot -- Older versions: see free_old_slots in gates.lua.
         elseif one == limit then
-            return r.status == 'QUEUED' and not r.slot and r.holds_slot and not r.disabled
+            return r.status == 'QUEUED' and not r.slot and (r.holds_slot or r.parked)
+                and not r.disabled and not r.open_parents
                 or #names > 1 and limits.line_of(r)
         end
     end
@@ -57,7 +58,7 @@ function limit_checks.check_task(f, id, r)
     for _, name in ipairs(limits.names(r.limits)) do
         for _, set in ipairs({keys.SLOTS_OF, keys.NAMING_OF}) do
             local key = f.base .. set .. name
-            if not r.holds_slot and belongs_in(r, set .. name)
+            if (r.slot or not (r.holds_slot or r.parked)) and belongs_in(r, set .. name)
                 and not faults.score_in(f, key, id) then
                 faults.report(f, id .. ': belongs into ' .. key)
                 if f.w then

@@ -66,6 +66,27 @@ TEST(test_lowered_while_a_retry_waits)
     nothing_is_left();
 }
 
+/* The limit has other settings, or none, when the first run ends. */
+TEST(test_lowered_to_1_while_a_task_is_under_way)
+{
+    for (int i = 0; i < 4; i++) {
+        rules_clean(NULL);
+        if (i % 2)
+            limit("k", "2");
+        rules_queue("a0", "limit=k retry=1 delay=1000");
+        TAKES("a0");
+        EXPECT("OK", "report", "w1", "a0", rules_ticket("a0"),
+               i < 2 ? "FAILED" : "CONTINUED !1000", i < 2 ? "" : "0:");
+        rules_queue("a1", "limit=k");
+        limit("k", "1");
+        rules_queue("a2", "limit=k");
+        TAKES("");
+        rules_now += 1000;
+        run_in_order("a0 a1 a2");
+        nothing_is_left();
+    }
+}
+
 /* Each of the two has failed while another limit said running=1. */
 TEST(test_retries_do_not_wait_for_each_other)
 {
@@ -117,6 +138,31 @@ TEST(test_a_new_limit_reaches_tasks_that_have_slots)
     rules_report("f", "COMPLETED");
     run_in_order("e d c b a");
     nothing_is_left();
+}
+
+TEST(test_lowered_to_1_while_tasks_are_parked)
+{
+    limit("k", "2");
+    rules_queue_at("z", "g", "+0", "", "limit=k");
+    queue_backlog("limit=k");
+    for (int i = 0; i < 5; i++, rules_now++)
+        assert_string_equal(take("w2", "h"), "");
+    limit("k", "1");
+    for (int i = 0; i < 5; i++)
+        assert_string_equal(take("w2", "f"), "");
+    run_in_order("z f e d c b a");
+    nothing_is_left();
+}
+
+TEST(test_more_children_than_one_call_tells)
+{
+    rules_is_quick = 1;
+    limit("k", "1");
+    rules_queue("p", "");
+    for (int i = 0; i < 200; i++, rules_now++)
+        rules_queue(rules_text("c%d", i), "limit=k after=p");
+    rules_run_once("p", "COMPLETED");
+    TAKES("c0");
 }
 
 TEST(test_each_stricter_value_reaches_tasks_that_have_slots)
@@ -244,13 +290,11 @@ static void share_a_limit(void)
     assert_string_equal(take("w2", "f"), "f0");
     assert_string_equal(take("w2", "f"), "f1"); /* g takes no slot */
     assert_string_equal(take("w1", "g"), "");
-    EXPECT("OK", "report", "w2", "f0", rules_ticket("f0"), "COMPLETED", "");
-    assert_string_equal(take("w2", "f"), "f2");
 }
 
 static void free_a_slot(void)
 {
-    EXPECT("OK", "report", "w2", "f1", rules_ticket("f1"), "COMPLETED", "");
+    EXPECT("OK", "report", "w2", "f0", rules_ticket("f0"), "COMPLETED", "");
 }
 
 TEST(test_a_faster_worker_starves_no_function)
@@ -267,7 +311,7 @@ TEST(test_a_slot_is_not_kept_for_a_worker_that_is_gone)
     share_a_limit();
     ASK("heartbeat", "w1", "0", "0");
     free_a_slot();
-    assert_string_equal(take("w2", "f"), "f3");
+    assert_string_equal(take("w2", "f"), "f2");
 }
 
 TEST(test_a_slot_is_not_kept_for_ever)
@@ -276,7 +320,7 @@ TEST(test_a_slot_is_not_kept_for_ever)
     free_a_slot();
     assert_string_equal(take("w2", "f"), "");
     rules_now += 90000;
-    assert_string_equal(take("w2", "f"), "f3");
+    assert_string_equal(take("w2", "f"), "f2");
 }
 
 TEST(test_tasks_of_an_unknown_function_count_as_waiting)

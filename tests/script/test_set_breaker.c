@@ -165,6 +165,65 @@ TEST(test_held_tasks_keep_their_order_but_no_shared_slot)
     TAKES("x");
 }
 
+/* Lets the next trial come, and returns it. Tasks may first go back to their line. */
+static const char *next_trial(void)
+{
+    const char *ids = "";
+    rules_now += 60000;
+    ASK("heartbeat", "w1", "100000", "0");
+    for (int i = 0; i < 5 && *ids == '\0'; i++)
+        ids = take();
+    return ids;
+}
+
+static void queue_held_backlog(void)
+{
+    for (char id[] = "e"; *id >= 'a'; --*id)
+        rules_queue(id, "limit=k");
+    for (int i = 0; i < 3; i++, rules_now++)
+        TAKES("");
+}
+
+static void backlog_runs_in_order(void)
+{
+    for (char id[] = "e"; *id >= 'a'; --*id) {
+        assert_string_equal(next_trial(), id);
+        rules_report(id, WELL);
+    }
+    REDIS("", "KEYS *:naming:*");
+}
+
+/* After the trial of x, the breaker wants the newest task. */
+TEST(test_lowered_to_1_while_tasks_are_held)
+{
+    trip();
+    ASK("set_limit", "k", "running", "2");
+    rules_queue("x", "");
+    TAKES("");
+    assert_string_equal(next_trial(), "x");
+    rules_report("x", "FAILED !86400000 #aa @f");
+    queue_held_backlog();
+    ASK("set_limit", "k", "running", "1");
+    backlog_runs_in_order();
+}
+
+TEST(test_raised_or_deleted_and_lowered_again_while_tasks_are_held)
+{
+    for (int i = 0; i < 2; i++) {
+        rules_clean(NULL);
+        trip();
+        ASK("set_limit", "k", "running", "1");
+        queue_held_backlog();
+        assert_string_equal(next_trial(), "e");
+        rules_report("e", DOWN);
+        ASK("set_limit", "k", "running", i ? "2" : "");
+        for (int k = 0; k < 3; k++)
+            TAKES("");
+        ASK("set_limit", "k", "running", "1");
+        backlog_runs_in_order();
+    }
+}
+
 TEST(test_encrypted_tasks_are_held_with_their_function)
 {
     trip();

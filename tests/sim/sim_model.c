@@ -97,12 +97,14 @@ static int share_strict_limit(const struct model *m, const struct sim_place *a,
     return 0;
 }
 
-/* Order counts at running=1, and among tasks that name just the same limits. */
+/* Order counts at running=1, and among tasks that name just the same limits, unless
+ * the earlier one is parked. */
 static int are_ordered(const struct model *m, const struct sim_place *a,
                        const struct sim_place *b)
 {
     return share_strict_limit(m, a, b) ||
-           (a->names == b->names && !a->keeps && !b->keeps);
+           (a->names == b->names && !a->keeps && !b->keeps &&
+            a->stage != STAGE_PARKED);
 }
 
 /* ---- What has passed ------------------------------------------------------ */
@@ -212,9 +214,10 @@ static int follow(const struct model *m, struct sim_task *t, unsigned names)
     p->stage = stage_of(t);
     p->due_ms = t->rec.next_ms;
     /* One call may let a task pass, and then send an earlier one back because its
-     * limit has become stricter. With running=1, that one had the only slot. */
-    int is_back = was.stage == STAGE_READY && p->stage == STAGE_WAITING &&
-                  !share_strict_limit(m, p, p);
+     * limit has become stricter, or because it was parked. With running=1, that one
+     * had the only slot, or was ahead in the order. */
+    int is_back = (was.stage == STAGE_READY || was.stage == STAGE_PARKED) &&
+                  p->stage == STAGE_WAITING && !share_strict_limit(m, p, p);
     p->is_known = (was.stage != STAGE_AWAY || is_made) && !is_back;
     int has_passed = has_slots(p) && is_changed &&
                      (is_made || !has_slots(&was) ||
@@ -223,7 +226,7 @@ static int follow(const struct model *m, struct sim_task *t, unsigned names)
     if (!has_passed)
         p->keeps = strstr(t->text, " keeps=") != NULL;
     else if (has_run || is_made)
-        p->keeps = has_run && is_retry(t) && share_strict_limit(m, p, p);
+        p->keeps = has_run && is_retry(t);
     if (is_made && p->stage != STAGE_AWAY)
         p->arrival = ++s->n_arrivals;
     else if (is_changed && !(has_passed && was.stage == STAGE_WAITING &&
@@ -232,10 +235,11 @@ static int follow(const struct model *m, struct sim_task *t, unsigned names)
     int has_failed = has_run && is_retry(t) &&
                      t->rec.times_failed > t->before.times_failed &&
                      t->rec.next_ms >= t->begin_ms && t->moved_ms == 0;
+    int is_parked = p->stage == STAGE_PARKED && was.stage == STAGE_READY &&
+                    !t->before.parked;
     if (is_waiting(p) && !p->keeps &&
-        (p->stage == STAGE_PARKED ||
-         (has_failed && share_strict_limit(m, p, p) &&
-          !(s->features & FEATURE_DECLARE))))
+        ((is_parked && share_strict_limit(m, p, p)) ||
+         (has_failed && !(s->features & FEATURE_DECLARE))))
         sim_fail(s, "model: %s has lost its place: %s", t->id, t->text);
     return has_passed;
 }

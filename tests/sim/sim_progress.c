@@ -43,7 +43,7 @@ static void progress_stop(struct sim *s, struct sim_task *t)
 /* Without the small bounds, a breaker tries a task that always fails for a day. */
 static int never_ends(const struct sim *s, const struct sim_task *t)
 {
-    if (t->place.keeps &&
+    if ((t->place.keeps || t->place.stage == STAGE_PARKED) &&
         strncmp(t->function, SIM_NOBODY, strlen(SIM_NOBODY)) == 0)
         return 1;
     if (!sim_progress_keeps_rules(s))
