@@ -85,6 +85,31 @@ def _is_same(a: Any, b: Any) -> bool:
     return bool(x == y)
 
 
+def _may_be_left_out(model: Any, name: Any) -> bool:
+    """Is the field unset, and would the reader fill in the same value? A
+    Literal of one value may be what tells the members of a union apart."""
+    field = type(model).model_fields.get(name)
+    if field is None or name in model.model_fields_set or (
+            typing.get_origin(field.annotation) is typing.Literal
+            and len(typing.get_args(field.annotation)) == 1):
+        return False
+    make = field.default_factory
+    return _is_same(getattr(model, name),
+                    make() if make in (list, dict, set) else field.default)
+
+
+def _unset(v: Any) -> dict[Any, Any]:
+    """Returns the fields that need not travel, as pydantic's `exclude`. So a
+    model arrives with the same fields set."""
+    if getattr(v, "__pydantic_root_model__", False):
+        return _unset(v.root)
+    is_model, x = hasattr(v, "__pydantic_fields_set__"), _members(v)
+    members = (x.items() if isinstance(x, dict)
+               else enumerate(x) if isinstance(x, list) else ())
+    return {key: found for key, one in members if (
+        found := (is_model and _may_be_left_out(v, key)) or _unset(one))}
+
+
 def _changes(a: Any, b: Any) -> Iterator[tuple[type, type]]:
     """Yields the types at each place where two values have different ones."""
     x, y = _members(a), _members(b)
@@ -198,10 +223,11 @@ class Codec:
         return data
 
     def _write(self, boxed: list[Any]) -> Any:
-        read = boxed[0]
+        read, unset = boxed[0], _unset(boxed) or None
         for by_alias in True, False:  # a model may read only one of them
             data = json.loads(self._adapter.dump_json(
-                boxed, by_alias=by_alias, round_trip=True, warnings="error"))[0]
+                boxed, by_alias=by_alias, exclude=unset, round_trip=True,
+                warnings="error"))[0]
             _json.check(data)
             try:
                 read = self._read(data)

@@ -10,8 +10,8 @@ import unittest
 from datetime import date, datetime, timedelta, timezone
 from decimal import Decimal
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Optional, TypedDict, Union
-from uuid import UUID
+from typing import TYPE_CHECKING, Any, Literal, Optional, TypedDict, Union
+from uuid import UUID, uuid4
 from zoneinfo import ZoneInfo
 
 import pydantic
@@ -40,6 +40,18 @@ class Order(pydantic.BaseModel):
 
 class Login(pydantic.BaseModel):
     password: pydantic.SecretStr
+
+
+class Patch(pydantic.BaseModel):
+    kind: Literal["patch"] = "patch"
+    name: str | None = None
+    email: str | None = pydantic.Field(None, alias="eMail")
+    tags: list[str] = pydantic.Field(default_factory=list)
+    key: UUID = pydantic.Field(default_factory=uuid4)
+
+
+class Patches(pydantic.RootModel[list[Patch]]):
+    pass
 
 
 class Row(TypedDict):
@@ -104,6 +116,24 @@ class Values(unittest.TestCase):
                 status = job.status()
                 self.assertEqual([*status["args"], status["result"]],
                                  [plain] * 2)
+
+    def test_a_model_keeps_which_fields_were_set(self):
+        for kind, wrap, unwrap in (
+                (Patch, lambda p: p, lambda p: p),
+                (Patches, lambda p: Patches([p]), lambda p: p.root[0]),
+                (dict[UUID, tuple[int, Patch]], lambda p: {ID: (1, p)},
+                 lambda p: p[ID][1])):
+            for patch in Patch(name="n"), Patch(eMail=None, tags=[]):
+                back = echo_of(kind).delay(wrap(patch)).get()
+                for one in unwrap(got[-1]), unwrap(back):
+                    self.assertEqual(dict(one), dict(patch))
+                    self.assertEqual(one.model_fields_set,
+                                     patch.model_fields_set | {"kind", "key"})
+
+    def test_a_default_that_was_changed_in_place_travels(self):
+        patch = Patch()
+        patch.tags.append("a")
+        self.assertEqual(echo_of(Patch).delay(patch).get().tags, ["a"])
 
     def test_an_hour_that_comes_twice(self):
         at = datetime(2026, 10, 25, 2, 30, fold=1,
