@@ -19,7 +19,8 @@ pip_install() {
 built_find 'stint_queue-*-manylinux*.whl'
 {
     /usr/bin/python3 -m venv --without-pip "$tmp/venv" &&
-        pip_install "${built}[types]" -r "$examples/django/requirements.txt"
+        pip_install "${built}[types]" psycopg-pool \
+            -r "$examples/django/requirements.txt"
 } >"$tmp/install.log" 2>&1 || fail "installing the wheel"
 rm "$tmp/install.log"
 export VIRTUAL_ENV=$tmp/venv PATH=$tmp/venv/bin:$PATH
@@ -200,7 +201,9 @@ equal "and each run that missed the database" \
     "$(events_of away1)"
 equal "and nothing else" $((1 + $(events_of away1))) "$(grep -c . "$tmp/sentry.log")"
 
-for mode in threads preload; do
+for mode in threads preload pool; do
+    [ $mode != pool ] || echo 'DATABASES["default"].update(
+        CONN_MAX_AGE=0, OPTIONS={"pool": {"min_size": 8}})' >>settings.py
     options=(--django --concurrency 2 --preload)
     [ $mode = preload ] || options=(--django --threads 4)
     worker_up "${options[@]}"

@@ -4,6 +4,7 @@ treats the database connections of a run as Django treats those of a request."""
 from __future__ import annotations
 
 import contextlib
+import functools
 from collections.abc import AsyncIterator, Iterator
 from typing import Any
 
@@ -72,6 +73,24 @@ def _close_pools() -> None:
             connection.close_pool()
 
 
+def _check_pooled(pool: Any, connection: Any) -> None:
+    try:
+        pool.check_connection(connection)
+    except Exception:
+        pool.check()  # all at once: the pool pauses after each that it finds
+        raise
+
+
+def _guard_pools() -> None:
+    """Has each of psycopg's pools test a connection before it hands that out.
+    CONN_HEALTH_CHECKS would not reach a pool that exists already."""
+    for alias, settings in connections.settings.items():
+        if settings.get("OPTIONS", {}).get("pool"):
+            pool = connections[alias].pool
+            if hasattr(pool, "check_connection"):
+                pool._check = functools.partial(_check_pooled, pool)
+
+
 @contextlib.contextmanager
 def _around_def(run: Run) -> Iterator[None]:
     _close_broken()
@@ -121,6 +140,7 @@ def _around(run: Run) -> Any:
     is_async = handlers[run.function].is_async
     if _memory.active:
         return _around_async_in_test() if is_async else contextlib.nullcontext()
+    _guard_pools()
     return _around_async() if is_async else _around_def(run)
 
 
