@@ -91,6 +91,19 @@ test(`schemas of ${library}`, async (t) => {
     assert.equal((await queue.client.taskStatus(bad)).status, 'FAILED');
 });
 
+test('a value that its schema would not bring back is refused', async (t) => {
+    const queue = await testing(), at = new Date(5);
+    t.after(() => queue.close());
+    const echo = (name, one) => task(name, {schema: z.object({at: one})},
+                                     (run, arg) => typeof arg.at);
+    for (const [i, one] of [z.date().catch(new Date(0)), z.any(), z.unknown(),
+                            z.union([z.string(), z.date()])].entries())
+        await assert.rejects(echo(`lost${i}`, one).delay({at}),
+                             {name: 'Refused', message: /argument 1\.at: would arrive as/});
+    await assert.rejects(echo('big', z.any()).delay({at: [1n]}), /1\.at\.0: would arrive/);
+    assert.equal(await (await echo('coerced', z.coerce.date()).delay({at})).result(), 'object');
+});
+
 test('the lines of pino reach the worker unchanged, and their own runs', async (t) => {
     writeFileSync('loggers.mjs', `import pino from 'pino';
         const bare = {base: null, timestamp: false};

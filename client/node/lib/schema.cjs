@@ -95,17 +95,43 @@ async function valueRead(schema, what, json) {
     }
 }
 
+/** Returns the keys of a Date, a BigInt or bytes that the schema lets through, but that
+ * the receiver would not get. A schema that takes the JSON as it is revives nothing.
+ * @param {any} given @param {any} taken the schema's output for it
+ * @param {any} read the receiver's @returns {string[] | undefined} */
+function lostAt(given, taken, read, depth = 0) {
+    const kind = [types.isDate, types.isUint8Array, (v) => typeof v === 'bigint']
+        .find((is) => is(given));
+    if (kind !== undefined) {
+        const isGiven = (v) => kind(v) && isDeepStrictEqual(travelled(v), travelled(given));
+        return isGiven(taken) && !isGiven(read) ? [] : undefined;
+    }
+    if (given === null || typeof given !== 'object' || depth === DEPTH_MAX)
+        return undefined;
+    for (const key of Object.keys(given)) {
+        const keys = taken?.[key] === undefined ? undefined
+            : lostAt(given[key], taken[key], read?.[key], depth + 1);
+        if (keys !== undefined)
+            return [key, ...keys];
+    }
+    return undefined;
+}
+
 /** Returns the JSON to send for a value. Throws Mismatch, also if the receiver would.
  * @param {Schema} schema @param {string} what @param {unknown} value */
 async function valueWrite(schema, what, value) {
     const json = travelled(value); // at once: the caller may change its objects
-    const {issues} = await schema['~standard'].validate(value);
+    const {value: taken, issues} = await schema['~standard'].validate(value);
     if (issues)
         throw mismatch(what, issues);
-    await valueRead(schema, what, json).catch((err) => {
+    const read = await valueRead(schema, what, json).catch((err) => {
         throw err instanceof Mismatch
             ? new Mismatch(`${err.message} (after its way through JSON)`) : err;
     });
+    const path = lostAt(value, taken, read);
+    if (path !== undefined)
+        throw mismatch(what, [{path, message: 'would arrive as another value: ' +
+            'let the schema ask for its type alone, or convert it yourself'}]);
     return json;
 }
 
