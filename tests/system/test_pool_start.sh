@@ -43,6 +43,8 @@ ends COMPLETED beside
 touch driver
 ends COMPLETED lazy
 equal "and has lost no attempt" 0 "$(field times_failed lazy)"
+contains "its history says why" "could not start it" \
+    "$("$STINT" task-status lazy --runs --json)"
 leave
 
 # ---- More processes fail to start, and one works --------------------------------

@@ -201,12 +201,16 @@ void held_on_done(struct run *run, const struct run_result *result, void *arg)
         if (result->is_displaced && !h->is_released)
             log_warn(w->log, log_event("release"), log_text("id", h->run.id),
                      log_text("function", h->run.function),
-                     log_text("text", "the process that it shared has ended"));
+                     log_text("text", "the process that it shared has ended, "
+                                      "or another run may have failed it"));
         if (result->is_unrun && !h->is_released)
             log_warn(w->log, log_event("release"), log_text("id", h->run.id),
                      log_text("function", h->run.function),
                      log_text("error", h->run.is_secret ? NULL : result->error),
                      log_text("text", "it did not reach its function"));
+        if (result->is_unrun && !h->is_released)
+            snprintf(h->release, sizeof(h->release), "%s unrun",
+                     h->record.ticket);
         h->is_released |= result->is_displaced || result->is_unrun;
         held_await_key(w, h, result);
         if (!h->is_released)
@@ -247,7 +251,7 @@ void held_on_return(struct run *run, void *arg)
     struct held *h = (struct held *)run;
     log_warn(w->log, log_event("return"), log_text("id", h->run.id),
              log_text("function", h->run.function),
-             log_text("text", "its function has returned after all"));
+             log_text("text", "the worker no longer waits for its function"));
     held_free(w, h);
     worker_wake(w);
 }

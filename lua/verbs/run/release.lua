@@ -53,6 +53,7 @@ end
 local function outcome_of(reason)
     return format('{"error":"released: %s"}',
         reason == 'apart' and 'its call of many tasks has failed, and it is tried alone'
+        or reason == 'unrun' and 'its worker could not start it, and logs why'
         or find(reason, '^@%d+$') and 'its worker lacks key ' .. sub(reason, 2)
         or 'its worker was shut down or reloaded, or its shared process ended')
 end
