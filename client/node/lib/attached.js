@@ -9,6 +9,7 @@ import {current} from './current.cjs';
 import {StintError} from './errors.js';
 import {traceback} from './failure.js';
 import {hooksStart, hooksStop} from './hooks.cjs';
+import {intervalsUnwatch} from './intervals.js';
 import {groupOf, namesCheck} from './names.cjs';
 import {ownProgram} from './program.cjs';
 import {registry} from './registry.cjs';
@@ -62,9 +63,10 @@ async function hooksLeave() {
     hooksDone = hooksStop((err) =>
         process.stderr.write(`stint: onStop: ${traceback(err)}\n`));
     await hooksDone;
-    if (nWorkers === 0 && children.size === 0) { // both slow down every promise
+    if (nWorkers === 0 && children.size === 0) { // these slow down every promise
         current.storage.disable();
         connectionsUnwatch();
+        intervalsUnwatch();
     }
 }
 

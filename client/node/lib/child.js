@@ -6,6 +6,7 @@ import {connectionsWatch} from './connections.js';
 import {current} from './current.cjs';
 import {failureFrame, traceback} from './failure.js';
 import {FrameReader, frameBytes} from './frames.js';
+import {intervalsWatch} from './intervals.js';
 import {answerFrame, invoke} from './invoke.js';
 import {moduleName} from './origin.cjs';
 import {Outcomes} from './outcomes.js';
@@ -86,7 +87,8 @@ export class Child {
         this.#socket = socket;
         this.#host = host;
         outputWatch();
-        programsMark();
+        programsMark(host.isGuest);
+        intervalsWatch();
         connectionsWatch(socket);
         socket.on('data', (chunk) => this.#hear(chunk));
         socket.on('end', () => this.end(this.#reader.rest.length > 0

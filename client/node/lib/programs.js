@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Marks each program that a run starts, so that the worker can end it with that run
-// (worker/PROTOCOL.md).
+// (worker/PROTOCOL.md). Nobody replaces an application's process, and a library may keep
+// a program for the life of that process. So there only those programs get the mark that
+// end with one call: those of exec() and execFile(), and those with an AbortSignal.
 import {ChildProcess} from 'node:child_process';
 
 import {current} from './current.cjs';
@@ -8,7 +10,8 @@ import {current} from './current.cjs';
 const MARK = 'STINT_RUN=';
 let isMarking = false;
 
-export function programsMark() {
+/** @param {boolean} isGuest */
+export function programsMark(isGuest) {
     if (isMarking)
         return;
     isMarking = true;
@@ -16,7 +19,10 @@ export function programsMark() {
     const {prototype} = /** @type {any} */ (ChildProcess), plain = prototype.spawn;
     prototype.spawn = function (options) {
         const run = current.storage.getStore();
-        return plain.call(this, run === undefined || !Array.isArray(options?.envPairs)
+        // exec() and execFile() pass the key `signal` even if they have none.
+        const isMarked = run !== undefined && Array.isArray(options?.envPairs) &&
+            (!isGuest || 'signal' in options);
+        return plain.call(this, !isMarked
             ? options
             : {...options, envPairs: [
                 ...options.envPairs.filter((pair) => !pair.startsWith(MARK)),

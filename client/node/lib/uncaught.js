@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: MIT
 // Decides which run an error fails that nobody has caught. The error fails the run
-// that it points to if it comes from a promise or a timer of that run, or if no other
-// run is under way. Any error but the rejection of a run's own promise may also have
-// cut off a callback that another run waits for.
+// that it points to if it comes from a promise, a timer or the start of a program of that
+// run, or if no other run is under way. Any error but the rejection of a run's own promise
+// may also have cut off a callback that another run waits for. A promise of an interval
+// does not count as a run's own.
 import {executionAsyncResource} from 'node:async_hooks';
 
 import {uncaughtLog} from './child.js';
 import {callerGuess} from './connections.js';
+import {isInInterval} from './intervals.js';
 
 /** @typedef {import('./child.js').Child} Child */
 
@@ -19,17 +21,23 @@ function isInTimer() {
     return ['Timeout', 'Immediate'].includes(executionAsyncResource().constructor?.name);
 }
 
+/** @param {any} err */
+function isOfSpawn(err) {
+    return typeof err?.syscall === 'string' && err.syscall.startsWith('spawn');
+}
+
 /** Fails the guilty run if it is known, and else logs the error. Returns whether a
  * run fails. The caller must still be in the context of the error.
  * @param {Child[]} children all of this process
  * @param {unknown} err @param {boolean} isRejection */
 export function uncaughtJudge(children, err, isRejection) {
     const {run, isConnection} = callerGuess();
-    const isTraced = run !== undefined && !isConnection && (isRejection || isInTimer());
-    const isContained = isTraced && isRejection;
+    const isTraced = run !== undefined && !isConnection &&
+        (isRejection || isInTimer() || isOfSpawn(err));
+    const isContained = isTraced && isRejection && !isInInterval();
     const nRuns = children.reduce((n, child) => n + child.nRuns, 0);
     const isBlamed = (isTraced || nRuns === 1) &&
-        children.some((child) => child.blame(run, err, isContained));
+        children.some((child) => child.blame(run, err, isTraced && isRejection));
     if (!isBlamed)
         uncaughtLog(err, isTraced
             ? `that fails no task: it comes from task ${run.id}, which has ended`
@@ -49,14 +57,16 @@ export function runsSuspect(children, err, isBlamed = false) {
 }
 
 /** A listener for unhandledRejection, such as Sentry's, keeps a rejection from failing
- * a run. But if a run has asked a connection, its callback may be cut off all the same.
+ * a run. But if a run has asked a connection, or started an interval, a callback may be
+ * cut off all the same.
  * @param {Iterable<Child>} children all of this process, now and later */
 export function handledWatch(children) {
     process.emit = new Proxy(process.emit, {apply(emit, self, args) {
         const isHandled = Reflect.apply(emit, self, args);
         if (isHandled && args[0] === 'unhandledRejection') {
             const {run, isConnection} = callerGuess();
-            if (isConnection && [...children].some((child) => child.has(run)))
+            if (isConnection ? [...children].some((child) => child.has(run))
+                             : isInInterval())
                 runsSuspect([...children], args[1]);
         }
         return isHandled;

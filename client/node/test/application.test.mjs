@@ -18,7 +18,7 @@ const skip = Object.keys((await libraries(server)).found).length === 0;
 const at = (name) => path.join(server.folder, name);
 
 writeFileSync(at('tasks.mjs'), `
-import {execFile} from 'node:child_process';
+import {execFile, spawn} from 'node:child_process';
 import {once} from 'node:events';
 import {existsSync, writeFileSync} from 'node:fs';
 import net from 'node:net';
@@ -38,7 +38,8 @@ task('rejects', async (run) => { Promise.reject(new Error('mine'));
                                  await once(run.signal, 'abort'); });
 task('deaf', async (run, file) => { await until(file); });
 task('nan', () => NaN);
-task('blocks', async (run, isLate) => { if (isLate) await once(run.signal, 'abort');
+task('blocks', async (run, isLate) => {
+    if (isLate && !run.signal.aborted) await once(run.signal, 'abort');
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0); });
 // One connection serves all runs, and the first query opens it.
 const echo = net.createServer((peer) => peer.pipe(peer)).listen(0, '127.0.0.1').unref();
@@ -65,6 +66,16 @@ task('hides', () => new Promise(() => hide(async () => { throw new Error('bug');
 task('program', (run, file) => promisify(execFile)('sh', ['-c',
     'flock -nE 75 "$0" sh -c "trap \\\\"\\\\" TERM; sleep 999"; [ $? != 75 ] || : >"$0.twice"',
     file], {signal: run.signal}));
+task('executes', (run, file) => promisify(execFile)('sh', ['-c',
+    'echo $$ >"$0.new"; mv "$0.new" "$0"; exec sleep 999', file]));
+// One program serves all runs, and the first starts it.
+let helper;
+task('converts', async (run, file) => { helper ??= spawn('cat');
+    writeFileSync(file + '.begun', ''); await until(file, run.signal);
+    if (helper.signalCode !== null)
+        throw new Error('the helper is gone');
+    helper.stdin.write('7');
+    return Number(await once(helper.stdout, 'data')); });
 task('alone', {concurrent: false}, (run, file) => until(file));
 task('once', {max_tasks: 1}, () => process.pid);
 task('many', {collect: {tasks: 5, wait: 30}}, (runs) => runs.map(() => runs.length));
@@ -228,6 +239,27 @@ test('an error in a callback of a shared connection fails only its run', {skip},
     Promise.all([failsByBug(served(t).end, 'hides'), ...HOSTS.flatMap((host) => [
         failsAtOnceAlone(t, host, ''), failsAtOnceAlone(t, host, '1'),
         sparesOpener(t, host, 'throws'), sparesOpener(t, host, 'rejects_there')])]));
+
+async function sparesUserOfHelper(t, host) {
+    const {client, ended, end, gate, log} = host(t), ids = [];
+    for (const [name, file] of [['converts', `${gate}.never`], ['converts', gate],
+                                ['executes', `${gate}.pid.begun`]]) {
+        ids.push(await client.queueTask(name, [file]));
+        await until(() => existsSync(name === 'converts' ? `${file}.begun` : file), log);
+    }
+    for (const id of [ids[0], ids[2]]) {
+        await client.stopTask(id);
+        await client.wait(id, {timeout: 90});
+    }
+    assert.ok(!existsSync(`/proc/${Number(readFileSync(`${gate}.pid.begun`))}/cwd`));
+    writeFileSync(gate, '');
+    const {result, times_failed} = await ended(ids[1]);
+    assert.deepEqual([result, times_failed], [7, 0]);
+    assert.equal((await end('converts', [gate])).result, 7);
+}
+
+test('the cancel of the run that has started a shared program fails no other', {skip}, (t) =>
+    Promise.all(HOSTS.map((host) => sparesUserOfHelper(t, host))));
 
 test('startWorker runs tasks in the application, and close() waits', {skip}, async (t) => {
     const {app, said, says, exit, client, ended, end, gate} = application(t, {grace: 0.5});

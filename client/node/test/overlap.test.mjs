@@ -7,7 +7,7 @@ import test from 'node:test';
 import {Driver, frame} from './driver.mjs';
 
 const TASKS = `
-import {execFile} from 'node:child_process';
+import {execFile, spawn} from 'node:child_process';
 import {once} from 'node:events';
 import {write, writeSync} from 'node:fs';
 import {setTimeout as sleep} from 'node:timers/promises';
@@ -39,6 +39,10 @@ const thread = once(gate, 'thread').then(() => new Worker(
     'const port = require("worker_threads").parentPort; port.onmessage = () => port.postMessage(1)',
     {eval: true}).on('message', async () => { throw new Error('answered'); }));
 task('posts', async () => { (await thread).postMessage(1); await new Promise(() => {}); });
+const batch = [];
+task('ticks', () => void setInterval(() => batch.splice(0).forEach((call) => call()), 5));
+task('batches', () => new Promise(() => batch.push(async () => { throw new Error('tick'); })));
+task('spawns', async (run) => { spawn('/nope'); await once(run.signal, 'abort'); });
 task('prints', async (run) => {
     const bytes = Buffer.from('é\\n');
     console.log('console');
@@ -110,6 +114,24 @@ test('a listener for rejections leaves no run waiting for its callback', async (
     const {error, unsure} = await d.result('posts');
     assert.deepEqual([error, unsure], ['Error: answered', true]);
     await d.end();
+});
+
+for (const LISTENS of ['', '1'])
+test(`a rejection in a shared interval leaves no run waiting; listener: ${LISTENS}`, async () => {
+    const d = await started(true, {HURRIES: '1', LISTENS});
+    await d.result('ticks');
+    const {error, unsure} = await d.result('batches');
+    assert.deepEqual([error, unsure], ['Error: tick', true]);
+    await d.end();
+});
+
+test('a program that cannot start fails its own run', async () => {
+    const d = await started();
+    await beside(d, async () => {
+        d.run('spawns');
+        assert.equal((await d.next()).type, 'retire');
+        assert.match((await d.next()).error, /spawn \/nope ENOENT/);
+    });
 });
 
 test('a handler that goes on after its rejection is said to linger', async () => {

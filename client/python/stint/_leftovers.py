@@ -3,21 +3,26 @@
 task that has failed or was cancelled. A run that completes may leave anything.
 
 - A program gets STINT_RUN in its environment, and the worker ends it.
-- An asyncio task is cancelled. It may have served a pool of the module, so the
-  process is replaced afterwards.
-- A thread cannot be ended: the process is replaced before the run is reported.
+- A thread or an asyncio task may serve other runs too, so it is left alone. The
+  process is replaced when those have ended, and then the run is reported.
+- Nobody replaces an application's process, and a library may keep a program
+  for the life of that process. So there a program is ended only if the run
+  waits for its end.
 
 Python has no hooks for the start of threads and programs, so `install` wraps
 the calls that start them. Outside a run the wrappers change nothing."""
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import contextvars
 import functools
 import os
 import subprocess
+import sys
 import threading
 import time
+import traceback
 import weakref
 from collections.abc import Callable
 from concurrent.futures import Future, ThreadPoolExecutor
@@ -68,14 +73,56 @@ def _submit(plain: Callable[..., Any], pool: ThreadPoolExecutor,
     return future
 
 
+def _is_run_to_its_end() -> bool:
+    """Tells if a function of subprocess, such as run, is the caller.
+    Other libraries may have wrapped Popen too, so it looks at all callers."""
+    return any(at.f_globals is vars(subprocess)
+               for at, _ in traceback.walk_stack(sys._getframe()))
+
+
 def _popen(plain: Callable[..., None], popen: Any, /, *args: Any,
            **named: Any) -> None:
     run = _run.owner()
-    if run is not None and run._overlaps and len(args) <= _ENV_AT:
+    if (run is not None and run._overlaps and len(args) <= _ENV_AT
+            and (not run._is_guest or _is_run_to_its_end())):
         env = named.get("env")
         named["env"] = {**(os.environ if env is None else env),
                         "STINT_RUN": run.run_id}
     plain(popen, *args, **named)
+
+
+def _wait_for_program(plain: Callable[..., Any], popen: Any, /, *args: Any,
+                      **named: Any) -> Any:
+    run = _run.own.get()
+    if run is None or not run._is_guest or _is_run_to_its_end():
+        return plain(popen, *args, **named)
+    run._awaited.append(popen)
+    try:
+        return plain(popen, *args, **named)
+    finally:
+        run._awaited.remove(popen)
+
+
+def kill_awaited(run: Run) -> None:
+    """Kills the programs without STINT_RUN that a guest's run is blocked on."""
+    for popen in run._awaited.copy():
+        with contextlib.suppress(OSError):  # it may be another user's
+            popen.kill()
+
+
+async def _await_program(plain: Callable[..., Any], program: Any, /,
+                         *args: Any, **named: Any) -> Any:
+    """Kills the program if the cancel of a guest's run ends the wait for it."""
+    try:
+        return await plain(program, *args, **named)
+    except asyncio.CancelledError:
+        run = _run.own.get()
+        if run and run._is_guest and run.is_cancelled() and not run._is_over:
+            with contextlib.suppress(ProcessLookupError):
+                program.kill()
+            while program.returncode is None:  # `wait` needs its pipes closed
+                await asyncio.sleep(POLL_S)
+        raise
 
 
 def _wrap(kind: type, name: str, wrapper: Callable[..., Any]) -> None:
@@ -93,6 +140,9 @@ def install() -> None:
     _wrap(threading.Thread, "start", _start)
     _wrap(ThreadPoolExecutor, "submit", _submit)
     _wrap(subprocess.Popen, "__init__", _popen)
+    for name in "wait", "communicate":
+        _wrap(subprocess.Popen, name, _wait_for_program)
+        _wrap(asyncio.subprocess.Process, name, _await_program)
 
 
 def watch_tasks(loop: asyncio.AbstractEventLoop) -> Callable[[], None]:
@@ -119,30 +169,23 @@ def _goes_on(started: object, run: Run) -> bool:
         # common to replace the process for them.
         return started.is_alive() and (run.is_cancelled() or not started.daemon)
     if isinstance(started, Future):
-        return not started.cancel() and not started.done()
+        if not run._overlaps:  # else another run may wait for it
+            started.cancel()
+        return not started.done()
     return isinstance(started, asyncio.Task) and not started.done()
 
 
 def of(run: Run) -> list[object]:
-    """Returns what the run has started and what goes on. Work that still waits
-    for a thread of a pool is cancelled."""
+    """Returns what the run has started and what goes on. If the run has its
+    process to itself, work that waits for a thread of a pool is cancelled."""
     return [started for started in (one() for one in run._started.copy())
             if _goes_on(started, run)]
 
 
-async def _wait(run: Run, seconds: float) -> list[object]:
+async def linger(run: Run, seconds: float) -> bool:
+    """Gives the leftovers so many seconds to end by themselves. Returns True if
+    something still goes on."""
     until = time.monotonic() + seconds
     while (left := of(run)) and time.monotonic() < until:
         await asyncio.sleep(POLL_S)
-    return left
-
-
-async def end(run: Run, seconds: float, may_cancel: bool) -> tuple[bool, bool]:
-    """Gives the leftovers so many seconds to end by themselves, and as many
-    after a cancel. Returns whether it has cancelled asyncio tasks, and whether
-    something still goes on."""
-    tasks = [one for one in await _wait(run, seconds)
-             if may_cancel and isinstance(one, asyncio.Task)]
-    for task in tasks:
-        task.cancel()
-    return bool(tasks), bool(await _wait(run, seconds if tasks else 0))
+    return bool(left)

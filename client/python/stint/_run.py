@@ -116,6 +116,8 @@ class Run:
             self._until = time.monotonic() + frame["timeout"]
         self._send = send
         self._overlaps = False  # with other work of its process
+        self._is_guest = False  # its process is an application's
+        self._awaited: list[Any] = []  # programs that its cancel kills
         self._is_in_function = False
         self._is_over = False
         self._error: BaseException | None = None  # that it was answered with

@@ -174,6 +174,7 @@ class Session:
             one.cancel_reason = one.cancel_reason or reason
         active.run._saved.put(False)
         active.gate.knock()
+        _leftovers.kill_awaited(active.run)
 
     def _is_nagging(self) -> bool:
         """Signals a cancelled run. Returns True if that has to be repeated."""
@@ -237,6 +238,7 @@ class Session:
                         "@task(collect=True)" % run.function)
             return
         active = _Active(run, handlers[run.function])
+        run._is_guest = self.is_guest
         run._overlaps = self.is_guest or o.get("concurrent") is True
         if o.get("concurrent") is not True:
             if self._alone is not None:
@@ -302,11 +304,7 @@ class Session:
 
     async def _clear_up(self, active: _Active, out: Frame) -> Frame:
         grace = active.handler.settings.get("grace", self._grace)
-        has_cancelled, lingers = await _leftovers.end(
-            active.run, min(SETTLE_S, grace / 4), not self.is_guest)
-        if has_cancelled and not lingers:
-            self._send({"type": "retire", "reason": "a run of %s left asyncio "
-                        "tasks, which were cancelled" % active.run.function})
+        lingers = await _leftovers.linger(active.run, min(SETTLE_S, grace / 4))
         return dict(out, lingers=True) if lingers else out
 
     async def _do_async(self, active: _Active) -> Frame:

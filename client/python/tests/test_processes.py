@@ -46,6 +46,31 @@ def deaf():
 def program():
     subprocess.run(["flock", "-n", "lock", "sleep", "999"], check=True)
 
+helper = []
+
+@task
+def converts(gate):
+    if not helper:
+        helper.append(subprocess.Popen(["cat"], bufsize=0, stdin=-1, stdout=-1))
+    open("converts." + current_run().id, "w").close()
+    while not os.path.exists(gate):
+        time.sleep(0.05)
+    helper[0].stdin.write(b"7")
+    return int(helper[0].stdout.read(1))
+
+WAITER = ["sh", "-c", "echo $$ >new; mv new program; exec sleep 999"]
+
+@task
+def waits(how):
+    if how == "run":
+        subprocess.run(WAITER)
+    else:
+        getattr(subprocess.Popen(WAITER), how)()
+
+@task
+async def awaits(how):
+    await getattr(await asyncio.create_subprocess_exec(*WAITER), how)()
+
 @task(collect={"tasks": 3, "wait": 60})
 def three(runs):
     return [len(runs)] * len(runs)
@@ -154,6 +179,18 @@ class Flags(Case):
             worker.terminate()
             worker.wait()
 
+    def test_a_run_whose_helper_ends_with_a_neighbour_loses_no_attempt(self):
+        self.start("--python", "tasks", "--threads", "4")
+        for id, gate in ("a", "never"), ("b", "go"):
+            self.stint("queue-task", "converts", "--id", id, "--timeout", "600",
+                       "--args", '["%s"]' % gate)
+            self.until(lambda id=id: self.count("converts." + id))
+        self.stint("stop-task", "a")
+        self.ends("a", "STOPPED")
+        self.write("go", "")
+        task = self.ends("b")
+        self.assertEqual((task["result"], task["times_failed"]), (7, 0))
+
     def test_settings_of_a_function_need_no_file(self):
         self.start("--python", "tasks", "--concurrency", "3",
                    "--processes", "1")
@@ -227,6 +264,27 @@ class Inside(Case):
             [(t["status"], t["times_failed"])
              for t in map(self.status, ("late", "deaf", "cut"))],
             [("TIMEOUT", 1), ("TIMEOUT", 1), ("QUEUED", 0)])
+
+    def test_a_cancel_ends_only_programs_that_the_run_waits_for(self):
+        self.run_app('''
+            def stop(job, name):
+                until(name)
+                stint.default_client().stop_task(job.id)
+                stint.default_client().wait([job.id], 60)
+            with Worker(grace=60):
+                job = tasks.converts.delay("never")
+                stop(job, "converts." + job.id)
+                for f, how in ((tasks.waits, "run"), (tasks.waits, "wait"),
+                               (tasks.waits, "communicate"),
+                               (tasks.awaits, "wait"),
+                               (tasks.awaits, "communicate")):
+                    stop(f.delay(how), "program")
+                    with open("program") as file:
+                        pid = int(file.read())
+                    assert not os.path.exists("/proc/%d/cwd" % pid), (f, how)
+                    os.remove("program")
+                assert tasks.converts.delay(".").get(60) == 7
+            ''')
 
     def test_ctrl_c_in_wait_lets_runs_finish(self):
         self.run_app('''

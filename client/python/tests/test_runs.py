@@ -176,9 +176,24 @@ async def leaves_task():
             await asyncio.sleep(60)
         finally:
             seen.append("sibling ends")
+            os.write(1, b"the sibling ends\\n")
     async def first():
         raise KeyError
     await asyncio.gather(sibling(), first())
+
+shared = []
+
+@task
+async def shares(opens):
+    if not shared:
+        gate = asyncio.Event()
+        shared.extend([gate, asyncio.create_task(gate.wait())])
+    if opens:
+        shared[0].set()
+    else:
+        begun()
+    await asyncio.shield(shared[1])
+    return "token"
 
 class Slow:
     """A lock. Its first taker is cancelled just after it has got it."""
@@ -253,6 +268,10 @@ class Case(unittest.TestCase):
 
     def ask(self, function, *args, **more):
         self.begin(self.prefix + function, *args, **more)
+        return self.d.get()
+
+    def ask_plain(self, function, *args):
+        self.begin(function, *args)
         return self.d.get()
 
     def cancel(self, function, *args, **context):
@@ -369,11 +388,16 @@ class WithAsync(InEachMode):
     def test_work_on_a_thread_lingers_after_a_cancel(self):
         self.assertIs(self.cancel("in_thread")["lingers"], True)
 
-    def test_tasks_of_a_failed_run_end_before_it_does(self):
-        self.begin("leaves_task")
-        self.assertEqual(self.d.get()["type"], "retire")
-        self.assertNotIn("lingers", self.d.get())
-        self.assertEqual(self.history()[-1], "sibling ends")
+    def test_tasks_of_a_failed_run_linger_and_end_with_the_process(self):
+        self.d = self.start()
+        self.assertIs(self.ask_plain("leaves_task")["lingers"], True)
+        self.assertNotIn("sibling ends", self.history())
+        self.d.send(type="exit")
+        self.assertIn("the sibling ends", self.d.end(60)[1])
+
+    def test_a_task_that_runs_share_outlives_the_cancel_of_the_first(self):
+        self.assertIs(self.cancel("shares", False)["lingers"], True)
+        self.assertEqual(self.ask_plain("shares", True)["result"], "token")
 
 
 class DefAlone(WithDef, Case):

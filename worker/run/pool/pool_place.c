@@ -544,6 +544,8 @@ static void place_hear(struct place *p, const struct heard *h,
     if (h->hear == pool_run_on_failed && m == NULL &&
         json_is_true(json_object_get(frame, "unsure")))
         sharing_judge_unsure(e);
+    else if (h->hear == pool_run_on_failed && e->is_bereft)
+        sharing_judge_bereft(e);
     if (h->is_step && call != NULL)
         resident_break(&p->resident, AGAIN_COLLECTS);
     else if (m != NULL)

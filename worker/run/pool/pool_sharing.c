@@ -134,10 +134,20 @@ void sharing_judge(struct place *p)
     }
 }
 
-void sharing_judge_unsure(struct pool_run *e)
+static void failure_excuse(struct pool_run *e, int points)
 {
     e->is_displaced =
         e->ending == RUN_COMPLETED && points_of(e) < UNSURE_POINTS;
     if (e->is_displaced)
-        points_set(e, points_of(e) + ALONE_POINTS);
+        points_set(e, points_of(e) + points);
+}
+
+void sharing_judge_unsure(struct pool_run *e)
+{
+    failure_excuse(e, ALONE_POINTS);
+}
+
+void sharing_judge_bereft(struct pool_run *e)
+{
+    failure_excuse(e, 1);
 }
