@@ -72,7 +72,7 @@ void act_group_end(struct sim *s)
     if (sim_dice(s, FEATURE_PAUSE_AT) != NULL)
         sim_push(s, s->end_ms, group_on_end, NULL);
     if (sim_dice(s, FEATURE_LIMITS_AT) != NULL && !keeps_rules)
-        sim_client_new(s, s->end_ms + 1000, act_no_limits, s->seed);
+        sim_client_new(s, s->end_ms + NO_LIMITS_MS, act_no_limits, s->seed);
 }
 
 /* ---- Parts -------------------------------------------------------------- */

@@ -25,6 +25,17 @@ static void limit_set(struct sim_client *c, const char *name,
     }
 }
 
+/* Faults can delay a change until act_no_limits has passed. If the seed is to end
+ * without limits, such a change is taken back. */
+static void limit_change(struct sim_client *c, const char *name,
+                         const struct stint_limit_options *o)
+{
+    struct sim *s = c->sim;
+    limit_set(c, name, o);
+    if (!sim_progress_keeps_rules(s) && s->now_ms >= s->end_ms + NO_LIMITS_MS)
+        limit_set(c, name, NULL);
+}
+
 /* What suits its name. */
 void act_limit(struct sim_client *c)
 {
@@ -41,7 +52,7 @@ void act_limit(struct sim_client *c)
         o.rate = which;
         o.per_s = 1.5 * which - 0.4;
     }
-    limit_set(c, limits[which], &o);
+    limit_change(c, limits[which], &o);
 }
 
 /* Any limit becomes anything: once, or many times in seeds that are about that. */
@@ -58,7 +69,7 @@ void act_change_limit(struct sim_client *c)
             o.rate = dice_between(&c->dice, 0, 4);
             o.per_s = (double)dice_between(&c->dice, 1, 8) / 4;
         }
-        limit_set(c, name, dice_chance(&c->dice, 200) ? NULL : &o);
+        limit_change(c, name, dice_chance(&c->dice, 200) ? NULL : &o);
         sim_client_sleep(c, 0, 1500);
     }
 }

@@ -68,6 +68,7 @@ void act_close_breaker(struct sim_client *c);
 void act_limit(struct sim_client *c);
 void act_change_limit(struct sim_client *c);
 void act_no_limits(struct sim_client *c);
+#define NO_LIMITS_MS 1000 /* act_no_limits begins so long after end_ms */
 void act_change_breaker(struct sim_client *c);
 /* From the end on no group stays paused. Limits and breakers go, unless
  * sim_progress.c keeps them. */
