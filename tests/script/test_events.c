@@ -150,7 +150,7 @@ TEST_WITH(test_families, on, NULL)
     rules_queue("c", "after=a anyway=1");
     (void)news();
     EXPECT("STOPPED", "stop_task", "a");
-    NEWS("stop_task STOPPED - 0 * a; settle FAILED - 0 * b\nQUEUED - 0 f c");
+    NEWS("stop_task STOPPED - 0 * a; settle QUEUED - 0 f c\nFAILED - 0 * b");
 }
 
 TEST_WITH(test_broadcast, on, NULL)
