@@ -1,24 +1,24 @@
 -- The home of all batches, which is part 0 of the group main. It decides when a batch has
--- ended, and then tells the batch's *callbacks*. These are the tasks that wait for the
--- batch. They do so as for a parent with the ref main/@NAME. Read features/batches.lua
--- first.
+-- ended, and then tells the batch's *callbacks*, the tasks that name the batch in their option
+-- after_batch. A callback waits as if it had a parent called main/@NAME (see
+-- features/dependencies.lua). Read features/batches.lua first.
 --
--- Before a client queues members in a part, it registers that part here with join_batch. It
--- does not promise to queue any, so a client that dies keeps no batch from ending.
+-- Before a client queues members in a part, it registers that part here with join_batch.
+-- Registering is no promise to queue a member, so a batch still ends if that client dies.
 --
 -- Each part tells the home when it becomes busy or idle. That news may be outdated: before a
--- member ended, it may have added another member in a part that had reported idle. So when
--- all parts seem idle, the home asks all of them again. This is a *round*. If no part has
--- changed, all were idle when the round began, and no member was left that could add others.
--- Only then does the batch end. tests/model/batch.pml checks this.
+-- member ended, it may have added another member in a part that had reported idle. So when all
+-- parts seem idle, the home asks every part again. One such survey of the parts is a *round*.
+-- If no part has changed, all were idle when the round began, and no member was left that could
+-- add others. Only then does the batch end. tests/model/batch.pml checks this.
 --
 -- The hash :batch:NAME has these fields:
 --   life    when the batch was made, in us
 --   closed  once it is closed, the status with which it ends if all members complete
 --   ended   when it ended
---   mark    the last number that a round or an end has got
+--   mark    the latest of the rising numbers that identify the batch's rounds and ends
 --   round   the number of the round that is under way
---   again   the mark of the last requeue_task that requeued a member
+--   again   the number that the client passed to the last requeue_task of a member
 --   /PART   the last news from each part: "VERSION WORD ROUND"
 -- The set :batches says when prune has to look at each batch.
 local keys = require 'base.keys'
@@ -38,7 +38,7 @@ local KEPT_MS = DAY     -- how long an ended batch is kept
 local PARTS_MAX = 512   -- in how many parts a batch can have members
 local OWN_FIELDS = 5    -- about how many fields of :batch:NAME are not parts
 local PARTS_PER_MESSAGE = 8 -- handling so many parts costs as much as one message
-local PRUNE_BATCHES, PRUNE_PARTS = 8, 100 -- how many of each a call of prune handles
+local PRUNE_BATCHES, PRUNE_PARTS = 8, 100 -- batches and parts that one prune handles
 
 -- client/lib/groups/forget.c empties a group by calling prune with a time beyond this one.
 local FORGETTING = 9e12
@@ -80,8 +80,8 @@ local function set_field(w, b, field, value)
     b[field] = value
 end
 
--- Sets b.mark to a new number. It is based on the time, so that it is new even if a failover
--- has brought back older data.
+-- Sets b.mark to a new number, which identifies a round or an end of the batch. The number is
+-- based on the time, so that it is new even if a failover has brought back older data.
 local function next_mark(w, now, b)
     set_field(w, b, 'mark', num(math.max((b.mark or 0) + 1, now)))
 end
@@ -91,8 +91,9 @@ local function look_again(w, name, at)
     put(w, 'ZADD', w.base .. keys.BATCHES, num(at), name)
 end
 
--- Tells the callbacks that the batch has ended with `status`. They move to a key of their
--- own, as in dependencies.end_life, so that callbacks that come later do not get this news.
+-- Arranges that the tasks that wait for the batch (its callbacks) hear that it has ended with
+-- `status`. The set of these tasks is renamed, as in dependencies.end_life, so that a task that
+-- begins to wait later does not get this news.
 local function call_back(w, now, b, status)
     local id = format('@%s', b.name)
     local key = w.base .. keys.CHILDREN_OF .. id
@@ -108,8 +109,10 @@ end
 -- begins a round if all parts seem idle. With `must_ask`, it asks the parts even if some
 -- seem busy or a round is under way. Returns the cost of the work, counted in messages.
 --
--- If a batch ends badly for a second time, its callbacks hear "STATUS~MARK", with the mark
--- of the last requeue of a member. A requeued callback fails only if that mark is its own.
+-- If a batch ends badly for a second time, its callbacks hear "STATUS~MARK", as its status.
+-- MARK is b.again, the number that identifies the last requeue of a member. A callback that was
+-- requeued fails only if it was requeued with the same number, that is, together with that
+-- member.
 local function decide(w, now, b, must_ask)
     local words, has_answers = {}, true
     for _, news in pairs(b.news) do
@@ -144,9 +147,9 @@ end
 
 -- ---- Messages ---------------------------------------------------------------------
 
--- Receives "counted", the news "LIFE,VERSION,WORD,ROUND" from a part. News with an old
--- version is ignored, unless it answers the current round: a failover may have lowered the
--- part's version. Any change cancels the round.
+-- Receives "counted", the news "LIFE,VERSION,WORD,ROUND" from a part. News with an old version
+-- is ignored, unless it answers the current round: a failover may have lowered the part's
+-- version. If the part's version or word has changed, the current round is cancelled.
 function batch_home.on_counted(w, now, name, part, text)
     local life, version, word, round = match(text, '^(%d+),(%d+),(%l+),(%d+)$')
     local b = batch_home.load(w.base, name)
@@ -174,8 +177,8 @@ function batch_home.on_counted(w, now, name, part, text)
     return decide(w, now, b)
 end
 
--- Receives "link": the callback `child` waits for the batch. Even an ended batch then begins
--- a new round, because members may just have been requeued.
+-- Receives "link": the task `child` begins to wait for the batch. Even an ended batch then
+-- begins a new round, because members may just have been requeued.
 function batch_home.on_link(w, now, name, child, word)
     local b, mark = batch_home.load(w.base, name), match(word, '^@(%d+)')
     if not b then
@@ -187,7 +190,8 @@ function batch_home.on_link(w, now, name, child, word)
     return decide(w, now, b)
 end
 
--- Receives "again": a call of requeue_task with this mark has requeued a member.
+-- Receives "again": requeue_task has requeued a member. `mark` is the number that the client
+-- passes for all tasks that it requeues together.
 function batch_home.on_again(w, _, name, _, mark)
     local b = batch_home.load(w.base, name)
     if b then
@@ -195,8 +199,8 @@ function batch_home.on_again(w, _, name, _, mark)
     end
 end
 
--- Receives "look": ends the batch if it is done, and otherwise asks its parts if it is
--- closed.
+-- Receives "look": if the batch is closed, this ends it if it is done, and otherwise asks its
+-- parts for their state. An open batch stays as it is.
 function batch_home.on_look(w, now, name)
     local b = batch_home.load(w.base, name)
     return b and decide(w, now, b, true)
@@ -204,12 +208,13 @@ end
 
 -- ---- For verbs --------------------------------------------------------------------
 
--- Makes the batch unless it exists, and registers `part` as one that may get members. `part`
--- is a false value if the client queues only callbacks. `is_run` says that the client is a
--- running task, which may add members to a closed batch.
+-- Makes the batch unless it exists, and registers `part` as one that may get members. `part` is
+-- a false value if the client queues only tasks that wait for the batch. `is_run` says that the
+-- client is a running task, which may add members to a closed batch.
 --
--- Returns a word and the life. The word is the state of the batch, or "run" if a running
--- task may add members, or "full" if the batch is in too many parts.
+-- Returns a word and the batch's `life`, the time when it was made. The word is the state of
+-- the batch, or "run" if a running task may add members, or "full" if the batch is in too many
+-- parts.
 function batch_home.join(w, now, now_us, name, part, is_run)
     local key, field = w.base .. keys.BATCH_OF .. name, format('/%s', part or '')
     local life, closed, ended, news = unpack(
@@ -247,7 +252,8 @@ function batch_home.close(w, now, b, status)
     batches.send(w, now, 'look', batches.HOME, b.name, '-')
 end
 
--- Deletes the batch. Its parts drop their counts, and its callbacks hear DELETED.
+-- Deletes the batch. Each part drops its counts of the batch, and the tasks that wait for the
+-- batch hear DELETED.
 function batch_home.delete(w, now, b)
     put(w, 'UNLINK', b.key)
     put(w, 'ZREM', w.base .. keys.BATCHES, b.name)
@@ -259,8 +265,8 @@ function batch_home.delete(w, now, b)
     w.family = w.family or w.ended[1]
 end
 
--- Looks at the batches that are due in :batches. This deletes ended ones, closes those that
--- were left open, and makes closed ones ask their parts again.
+-- Looks at the batches that are due in :batches. An ended batch is deleted, a batch that was
+-- left open is closed, and a closed batch asks its parts for their state again.
 function batch_home.prune(w, now)
     local key, room = w.base .. keys.BATCHES, PRUNE_PARTS
     for _, name in ipairs(redis.call('ZRANGEBYSCORE', key, '-inf', num(now), 'LIMIT',

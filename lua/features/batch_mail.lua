@@ -1,14 +1,15 @@
--- Delivers the messages about batches that a call has sent to its own part. So a batch whose
--- members are all in its home ends in the same call as its last member. The verb deliver
--- sends messages from other parts this way, too.
+-- Delivers the messages about batches that a call has sent to its own part. So if all members
+-- of a batch are in the part that is its home (features/batch_home.lua), the batch ends in the
+-- same call as its last member. The verb deliver also uses this module, for the messages that
+-- arrive from other parts.
 local writer = require 'base.writer'
 local batch_home = require 'features.batch_home'
 local batches = require 'features.batches'
 
 local batch_mail = {}
 
--- The function that receives each kind of message. It may return its cost, counted in
--- messages. The default is 1.
+-- The function that receives each kind of message. The function may return how much work it has
+-- done, in units of one ordinary message. The default is 1.
 local RECEIVERS = {
     ask = batches.on_ask, adopt = batches.on_adopt, drop = batches.on_drop,
     counted = batch_home.on_counted, link = batch_home.on_link, again = batch_home.on_again,
@@ -24,7 +25,7 @@ function batch_mail.deliver(w, now)
     while work.mail[i] and room > 0 do
         local kind, name, from, word = unpack(work.mail[i])
         local receive = RECEIVERS[kind]
-        writer.write(w) -- The receiver reads what the one before has written.
+        writer.write(w) -- Each receiver must see what the previous receiver has written.
         room = room - (receive and receive(w, now, name, from, word) or 1)
         i = i + 1
     end
@@ -34,12 +35,13 @@ function batch_mail.deliver(w, now)
         batches.send(w, now, kind, work.own, name, word, from)
     end
     writer.write(w)
-    -- Tell the callbacks of ended batches, unless this call has told children already. In
-    -- that case its budget is spent, and the callbacks wait in :endings.
+    -- Tell the tasks that wait for a batch that has just ended. But if this call has already
+    -- told dependent tasks about an end, it has done enough work. The news then stays in
+    -- :endings for a later call.
     if w.ended[1] and not w.family then
         w.family = true
         w.hooks.settle(w, now)
-        batches.save(w, now) -- A callback that has failed may be a member of another batch.
+        batches.save(w, now) -- A waiting task may have failed, and belong to another batch.
         writer.write(w)
     end
     w.batches = nil

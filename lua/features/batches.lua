@@ -1,6 +1,7 @@
--- Counts the members of batches. A batch is a named set of tasks, its *members*, for whose
--- end other tasks can wait. Members may be in any group. Each part of a group counts its own
--- members, in the same call that queues, ends, requeues or deletes them. No key lists them.
+-- Counts the members of batches. A batch is a named set of tasks, which are its *members*.
+-- Other tasks can wait until the batch has ended. Members may be in any group. Each part of a
+-- group counts its own members, in the same call that queues, ends, requeues or deletes them.
+-- No key lists the members.
 --
 -- The parts send their counts to the *home* of the batch, features/batch_home.lua, which
 -- decides when the batch has ended. features/batch_mail.lua delivers the messages.
@@ -10,7 +11,7 @@
 --
 -- The hash :batched has the counts of each batch: see decode(). Fields of a record:
 --   batch    the name of the task's batch
---   counted  in an ended member, a short stamp of the life that has counted its end
+--   counted  in an ended member, which life of the batch counted the end: see stamp_of()
 --
 -- A small member without other rules has no record, and its JSON ends with "batch":"NAME".
 -- So whoever makes the first record of a task has to pass the payload to records.fresh.
@@ -45,7 +46,8 @@ function batches.awaited_by(task)
     return name and batches.is_name(name) and format('%s/@%s', batches.HOME, name) or nil
 end
 
--- Deletes the link that requeue_task has delayed, because its task ends or is deleted.
+-- Call this when a task ends or is deleted. requeue_task may have delayed the message that
+-- makes the task wait for its batch (dependencies.held_message). This deletes that message.
 function batches.drop_held(w, id, r)
     local batch = r.batch_requeue_mark and r.waiting_since
         and batches.awaited_by(redis.call('HGET', w.base .. keys.TASK, id) or '')
@@ -92,8 +94,9 @@ local function word_of(c)
     return c.pending > 0 and 'busy' or n_ended(c) > c.COMPLETED and 'bad' or 'good'
 end
 
--- Returns w.batches, where a call keeps its work on batches: the `counts` that it has read,
--- the names of those that it has `changed`, and the `mail` to its `own` part.
+-- Returns w.batches, where a call keeps its work on batches. `counts` has the counts that the
+-- call has read, and `changed` names the batches whose counts it has changed. `own` is the name
+-- of this part, and `mail` lists the messages that the call has sent to this part.
 local function work_of(w)
     if not w.batches then
         w.batches = {counts = {}, changed = {}, mail = {}, own = dependencies.own_group(w.base)}
@@ -129,14 +132,15 @@ local function store(w, name, c)
         c.t0, c.n0, c.t1, c.n1))
 end
 
--- Returns the value for r.counted. It is shorter than the life, because many records hold
--- it.
+-- Returns the value for r.counted: a short number that stands for c.life, the time when the
+-- batch was made. The whole time would take too much memory, because many records hold it.
 local function stamp_of(c)
     return num(c.life % STAMP_PRIME)
 end
 
 -- Moves n members from the count `from` to the count `to`. `from` is nil for new members.
--- Returns the counts, or nil if they are lost. batches.save writes them.
+-- Returns the counts, or nil if this part has lost its counts of the batch. batches.save writes
+-- the counts later.
 function batches.move(w, name, from, to, n)
     local c = batches.counts(w, name)
     if not c then
@@ -188,7 +192,8 @@ function batches.send(w, now, kind, to, name, word, from)
     end
 end
 
--- Sends this part's state to the home. `round` is the round that it answers, or '0'.
+-- Sends this part's state to the home. If the home has asked for the state, `round` is the
+-- number that came with the question. Otherwise it is '0'.
 local function tell_home(w, now, name, c, round)
     batches.send(w, now, 'counted', batches.HOME, name,
                  format('%d,%d,%s,%s', c.life, c.version, word_of(c), round))
@@ -208,7 +213,8 @@ function batches.on_ask(w, now, name, _, word)
     end
 end
 
--- Receives "adopt": this part's pending members belong to the given life from now on.
+-- Receives "adopt": a failover has lost the batch, and it was made again at the time `life`.
+-- From now on, this part's pending members belong to the new batch.
 function batches.on_adopt(w, now, name, _, life)
     local c = batches.counts(w, name)
     if c and c.pending > 0 and c.life < (tonumber(life) or 0) then
@@ -219,8 +225,8 @@ function batches.on_adopt(w, now, name, _, life)
     end
 end
 
--- Receives "drop": the batch is gone, so this deletes its counts. They stay while members
--- are pending. When the last one ends, the home hears of it and sends "drop" again.
+-- Receives "drop": the batch is gone, so this deletes its counts. The counts stay while members
+-- are pending. When the last member ends, the home hears of it and sends "drop" again.
 function batches.on_drop(w, _, name, _, life)
     local c = batches.counts(w, name)
     if c and c.life == tonumber(life) and c.pending == 0 then
@@ -229,8 +235,8 @@ function batches.on_drop(w, _, name, _, life)
     end
 end
 
--- Writes the changed counts, and tells the home. A part that was busy and still is sends
--- nothing, so most members cost no message.
+-- Writes the changed counts, and tells the home. A part that had pending members before and
+-- still has some sends nothing, so most members cost no message.
 function batches.save(w, now)
     for _, name in ipairs(w.batches.changed) do
         local c = w.batches.counts[name]
@@ -265,8 +271,9 @@ function batches.read_rules(text)
     return rest, names.batch, names.behind
 end
 
--- Returns why the batch takes no new member, as the end of a sentence, or nil if it takes
--- one. `tickets` is the answer of join_batch, with " NAME=STATE,LIFE" for each batch.
+-- Returns nil if the batch takes a new member. Otherwise returns the reason, as the end of a
+-- sentence for an error message. `tickets` is the answer of join_batch, with " NAME=STATE,LIFE"
+-- for each batch.
 function batches.obstacle(w, tickets, name)
     local _, at = find(tickets, ' ' .. name .. '=', 1, true)
     local word, life = match(at and tickets or '', '^(%l+),(%d+)', (at or 0) + 1)

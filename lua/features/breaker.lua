@@ -16,7 +16,7 @@
 --
 -- Fields of a record:
 --   parked         HELD while a breaker holds the task
---   trial          the task was let run by the breaker, whose `since` is the value. After a
+--   trial          set to the breaker's `since` when the breaker lets the task run. After a
 --                  success, report reads the breakers only if the task has this field
 --   free_failures  how often the task has failed while the breaker was open
 --
@@ -41,8 +41,8 @@ local breaker = {}
 
 local BREAKERS_MAX = 100    -- how many breakers a group can have at once
 local FAILURES_KEPT = 10000 -- how many members :failures keeps
-local FAILURES_STEP = 1000  -- how many of them a call deletes
-local LEVELS_MAX = 1000     -- how many levels are searched for held tasks
+local FAILURES_STEP = 1000  -- how many members of :failures a call deletes
+local LEVELS_MAX = 1000     -- how many queues in :levels are searched for held tasks
 local NEWEST_STEP = 40      -- how many held tasks newest_untried reads
 
 -- The pause between two trials is as long as the breaker has been open, within these bounds.
@@ -53,9 +53,9 @@ local PAUSE_MIN, PAUSE_MAX = 1000, 60000 -- ms
 local TICK, DOUBLING, RAMP = 100, 2000, 20000 -- ms
 
 -- A task that fails in every trial may itself be broken. So only SPARED_MAX of its failures
--- cost no attempt, which is a day of trials. A task that blocks others at a limit with
--- running=1 gets all their trials, so fewer of its failures are free: SPARED_AHEAD, or only
--- SPARED_FAILING if it has already used up an attempt.
+-- cost no attempt, which is a day of trials. A task that blocks other tasks at a limit with
+-- running=1 is chosen for every trial, because the others cannot run. So fewer of its failures
+-- are free: SPARED_AHEAD, or only SPARED_FAILING if it has already used up an attempt.
 local SPARED_MAX, SPARED_AHEAD, SPARED_FAILING = 1440, 30, 3
 
 breaker.HELD = '2' -- the value of r.parked for a held task
@@ -64,7 +64,7 @@ breaker.HELD = '2' -- the value of r.parked for a held task
 -- any other text. A decoded breaker, always called `b`, has these fields:
 --   is_open       true if STATE is open, and false if it is closing
 --   since         when the breaker entered that state
---   at, room      when it last let tasks run, and how many more may follow these
+--   at, room      when the breaker last let tasks run, and how many more may run before `next`
 --   digest, id    the error and the task whose failure opened it
 --   last          the id of the latest trial, or nil
 --   wants_newest  true with "+": the next trial is the newest task, and not the oldest
@@ -92,10 +92,10 @@ end
 -- also maps each function to its breaker. The second result lists the functions whose
 -- entries cannot be decoded.
 --
--- Each breaker gets the field `sets`. It maps the key of each set of the function's parked
--- tasks to the name by which workers ask for these tasks. The sets are taken from `levels`,
--- a list as priorities.levels_of returns it. Pass true to have that list read here, or nil
--- if you need no sets.
+-- Each breaker gets the field `sets`. The function's parked tasks wait in sorted sets, and
+-- `sets` maps the key of each such set to the name by which workers ask for its tasks. The sets
+-- are taken from `levels`, a list as priorities.levels_of returns it. Pass true to have that
+-- list read here, or nil if you need no sets.
 function breaker.read_breakers(base, now, levels)
     local all, broken = {}, {}
     local found = redis.call('HGETALL', base .. keys.BREAKERS)
@@ -130,13 +130,14 @@ local function save_breaker(w, fn, b)
     return text
 end
 
--- Returns the breakers with their sets, and caches them for the call.
+-- Returns the breakers as read_breakers does, with the field `sets`. They are read only once in
+-- a call.
 local function breakers_of(w, now)
     w.breakers = w.breakers or breaker.read_breakers(w.base, now, true)
     return w.breakers
 end
 
--- Tells the event that a breaker has opened or closed.
+-- Adds an event that says that a breaker has opened or closed.
 local function tell_switch(w, fn, b, is_open)
     events.tell(w, b.id, {status = is_open and 'BREAKER_OPEN' or 'BREAKER_CLOSED',
                           worker = '-', fence = '0'}, fn)
@@ -157,7 +158,7 @@ local function wake_for_held(w, b, now)
 end
 
 -- Begins to close the breaker of the function `only`, or every breaker if `only` is nil.
--- Returns how many of them were open.
+-- Returns how many open breakers have begun to close.
 function breaker.close(w, only, now)
     local all, n = breakers_of(w, now), 0
     for _, fn in ipairs(all) do
@@ -271,7 +272,8 @@ function breaker.note_run(w, id, r, result, now, outcome)
         measures.tally(result, r.start, now)
         moves.add_to_history(w, id, r, result.status, now, outcome)
         r.stop = now
-        -- The task goes behind the others, so that the next trial is another task.
+        -- The task is queued after the other held tasks, so that the next trial is another
+        -- task.
         moves.requeue(w, id, r, now + (tonumber(sub(result.advice, 2)) or 0))
         return true
     end
@@ -287,8 +289,8 @@ local function is_alive(base, id)
     return r and not ENDED[r.status] and not r.disabled
 end
 
--- Deletes the breakers that hold no task and are not needed any more, and flushes the
--- writer. A closing breaker goes when it has finished closing. An open one goes when it has
+-- Deletes the breakers that hold no task and are not needed any more, and flushes the writer. A
+-- closing breaker is deleted when it has finished closing. An open one is deleted when it has
 -- let no task run for a whole window, and the task that it tried last will not run again.
 function breaker.tidy(w, now)
     local base = w.base
@@ -312,8 +314,8 @@ end
 
 -- ---- For assign -------------------------------------------------------------------
 
--- Returns the key of the set whose first task has waited longest, among those that the
--- worker can run. Priorities do not count here. Otherwise one urgent task that always fails
+-- Returns the key of the set whose first task has waited longest, among the sets whose tasks
+-- the worker can run. Priorities do not count here. Otherwise one urgent task that always fails
 -- would get every trial, and keep the breaker open.
 local function oldest_set(sets, known)
     local oldest, since
@@ -352,9 +354,10 @@ local function newest_untried(w, sets, known, now)
     return newest
 end
 
--- Reads the breakers for a call of assign, and gives new room to those whose pause is over.
--- An open breaker with room gets b.source, the set from which its trial comes. It gets
--- b.newest if the trial is a particular task. `known` has the names that the worker can run.
+-- Reads the breakers for a call of assign, and renews b.room, the number of tasks that may run,
+-- in each breaker whose pause is over. An open breaker with room gets b.source, the set from
+-- which its trial comes. If the trial is to be the newest held task, the breaker also gets that
+-- task as b.newest. `known` has the names that the worker can run.
 --
 -- Returns the table of read_breakers, which also maps the key of each set to its breaker.
 -- Returns nil if the group has no breakers.
@@ -387,14 +390,16 @@ function breaker.room(b, key)
     return b.is_open and key ~= b.source and 0 or b.room
 end
 
--- Returns when the breaker lets a held task run that is due at `score`. Both are text.
+-- Takes `score`, the time when a held task is due, and returns the time when the breaker lets
+-- that task run. Both times are text.
 function breaker.due(b, score)
     return b.room > 0 and score or num(math.max(tonumber(score), b.next))
 end
 
--- Decides whether a due task may run. If it may, this uses up room and returns true.
--- Otherwise this parks the task and returns false. A task with limits comes here twice: when
--- it leaves parking, and again after it has passed its limits. It uses up room only once.
+-- Decides whether a due task may run. If it may, this takes one from b.room and returns true.
+-- Otherwise this parks the task and returns false. A task with limits comes here twice: when it
+-- leaves parking, and again after it has passed its limits. Such a task counts against b.room
+-- only once.
 function breaker.admit(w, b, id, r, task, turn)
     if r.trial == num(b.since) and not r.parked then
         return true

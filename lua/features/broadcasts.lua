@@ -9,8 +9,9 @@
 --   :casting      the RUNNING broadcasts
 --   :cast:WORKER  the QUEUED copies for one worker
 --
--- A copy has the id of its broadcast in the field copy_of. A RUNNING broadcast counts its
--- `copies`, and of these the open_copies, copies_run, copies_failed and copies_lost.
+-- A copy has the id of its broadcast in the field copy_of. The record of a RUNNING broadcast
+-- counts how many `copies` were made, how many have not ended (open_copies), and how many have
+-- run, failed or been lost (copies_run, copies_failed, copies_lost).
 --
 -- The rule that must not break: open_copies equals the number of copies that exist, or the
 -- broadcast never ends. So every end of a copy has to go through gather().
@@ -96,8 +97,9 @@ local function judge_broadcast(r, now)
         return nil, now + ZONE_PAUSE -- This costs no attempt.
     end
     local status, outcome = sum_up(r)
-    -- Failed copies have had their own retries, so a broadcast is not retried for them. It is
-    -- judged like any task if no worker knew its function, or if it was changed during the run.
+    -- Failed copies have had their own retries, so a broadcast is not retried for them. A
+    -- failed broadcast is treated like any failed task only if no worker knew its function, or
+    -- if it was changed during the run.
     if status == 'COMPLETED' or status == 'FAILED' and (r.copies_run == '0' or r.renew_at) then
         local ended, due = series.judge(r, status, now, r.next_match and tonumber(r.next_match))
         return ended, due, outcome
@@ -130,7 +132,8 @@ function broadcasts.copies_ended(w, id, ended, now)
         r.copies_lost = num(tonumber(r.copies_lost or 0) + ended.lost)
         r.blame = r.blame or ended.blame and '1'
     end
-    -- The last copy may have been skipped, so remember the match that any copy reports.
+    -- Workers report the next time that matches the cronline. The last copy may be skipped and
+    -- report none, so remember the time from any copy.
     r.next_match = ended.next_match and num(ended.next_match) or r.next_match
     r.zone_was_missing = ended.zoned or r.zone_was_missing
     if tonumber(r.open_copies) > 0 then
@@ -184,7 +187,7 @@ local function make_copies(w, id, r, task, workers, now)
                   discard_results = r.discard_results,
                   parents = r.parents, seal = r.seal}
     if r.has_cronline and tonumber(r.start_time or 0) > now then
-        copy.start_time = r.start_time -- The worker must not report a match before this time.
+        copy.start_time = r.start_time -- The next match of the cronline must not be earlier.
     end
     local head, tail = match(records.encode(copy), '^(%u+ %d+ %S+ )%S+(.*)$')
     -- A long payload is not copied. assign then reads it from the broadcast.
@@ -249,7 +252,7 @@ function broadcasts.fire_due(w, now, now_us, limit)
     return n
 end
 
--- Returns the ids of at most n due copies of a worker.
+-- Returns the ids of at most n copies that are due and belong to this worker.
 --
 -- This also corrects for a clock that was set back. Only a retry can rightly be due later.
 -- So a copy that has never run is due now, whatever its score says. And if a copy's last try

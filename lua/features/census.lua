@@ -13,9 +13,9 @@ local find, match = string.find, string.match
 
 local census = {}
 
-local SETS_COUNTED = 1000 -- how many workers, levels and lines are counted one by one
+local SETS_COUNTED = 1000 -- the most workers, queues and lines of limits that are counted singly
 local BROADCASTS_COUNTED = 20
-local DORMANT_LINES = 200 -- how many lines are searched for dormant tasks
+local DORMANT_LINES = 200 -- how many lines of limits count_dormant searches
 
 -- Returns how many copies the running broadcasts have. Copies are stored like tasks, but
 -- nobody has queued them, so the counts leave them out.
@@ -39,8 +39,9 @@ local function uncounted(base, c)
     return math.max(n, 0)
 end
 
--- Returns how many tasks of these queues and lines cannot start before the time `far`,
--- unless another task runs first. `n_lined` is the number of tasks in all lines.
+-- Returns how many tasks cannot start before the time `far`, unless another task runs first.
+-- This looks at the queues in `sets` and at `lines`, in which tasks wait for their limits
+-- (features/limits.lua). `n_lined` is the number of tasks in all lines.
 local function count_dormant(base, far, sets, lines, n_lined)
     local n, gates = 0, base .. keys.GATES
     for _, key in ipairs(sets) do
@@ -58,10 +59,10 @@ end
 
 -- Returns a table of counts:
 --   queued    the tasks that wait for a worker, their time, a limit or a breaker
---   limited   those of them that wait for a limit or a breaker
---   due       those of the others that are due
---   first     when the first of the others is due, or nil
---   oldest    the same if that time has come, and otherwise nil
+--   limited   the queued tasks that wait for a limit or a breaker
+--   due       the queued tasks that are due and not counted in `limited`
+--   first     the earliest due time of the queued tasks not counted in `limited`, or nil
+--   oldest    equal to `first` if that time has come, and otherwise nil
 --   parked    the tasks that no worker could run
 --   assigned, running
 --   live      the workers whose lease has not ended
@@ -85,7 +86,7 @@ function census.count_tasks(base, now, wants_dormant)
         local b = fn and breakers[fn]
         if b and b.is_over then
             sets[#sets + 1] = base .. keys.QUEUED_OF .. level
-        elseif b then -- A breaker holds them. As with a limit, more workers would not help.
+        elseif b then -- A breaker holds these tasks. As with a limit, more workers would not help.
             c.limited = c.limited + redis.call('ZCARD', base .. keys.QUEUED_OF .. level)
         elseif fn then
             c.parked = c.parked + redis.call('ZCARD', base .. keys.QUEUED_OF .. level)
@@ -116,7 +117,8 @@ function census.count_tasks(base, now, wants_dormant)
         c.limited = c.limited + redis.call('ZCARD', base .. keys.LINE_OF .. line)
     end
     c.live = redis.call('ZCOUNT', workers, now_text, '+inf')
-    -- If one kind of sets was too numerous to count, the missing tasks are in those sets.
+    -- If there were more than SETS_COUNTED sets of one kind, assume that the tasks that were
+    -- not counted are in sets of that kind.
     if redis.call('ZCARD', base .. keys.LINES) > SETS_COUNTED then
         c.limited = c.limited + uncounted(base, c)
     elseif redis.call('ZCARD', base .. keys.LEVELS) > SETS_COUNTED then

@@ -46,8 +46,9 @@ end
 -- Handles a task that has lost its record, its payload or both. `r` is nil or BROKEN if the
 -- record is lost, and `task` is nil if the payload is.
 --
--- The task becomes FAILED, with two exceptions if its record is intact. An ended task keeps
--- its status. A task that a worker has goes on, unless `is_worker_lost`.
+-- The task becomes FAILED, with two exceptions if its record is intact. An ended task keeps its
+-- status. A task that is assigned to a worker or running is left alone, unless
+-- `is_worker_lost`.
 function damage.lose(w, id, r, now, now_us, task, why, is_worker_lost)
     local base = w.base
     local is_readable = r and r.status ~= 'BROKEN'
@@ -75,7 +76,7 @@ function damage.lose(w, id, r, now, now_us, task, why, is_worker_lost)
     if is_readable then
         moves.leave(w, id, r, task or damage.LOST)
         r.token = '-'
-    else -- The new fence makes every ticket for this task stale.
+    else -- With a new fence, no worker that was given this task earlier can report on it.
         r = records.fresh(0)
         r.fence = num(now_us)
         r.has_children = redis.call('EXISTS', base .. keys.CHILDREN_OF .. id) == 1 and '1'
@@ -92,8 +93,9 @@ function damage.lose(w, id, r, now, now_us, task, why, is_worker_lost)
 end
 
 -- Removes an id from `key`, a set of a worker's tasks, when the task cannot go back to its
--- queue. Either it does not belong in that set, or its record or payload is lost, and then
--- this calls lose(). `kind` is S for a plain set, and Z for a sorted one.
+-- queue. That happens if the task does not belong in that set, or if its record or payload is
+-- lost. In the second case this also calls lose(). `kind` is S for a plain set, and Z for a
+-- sorted one.
 function damage.give_up(w, key, kind, id, r, task, now, now_us)
     put(w, kind .. 'REM', key, id)
     local is_readable = r and r.status ~= 'BROKEN'

@@ -1,6 +1,7 @@
 -- Handles a declaration of a task whose id exists. Applications declare their tasks at every
--- start, so the same declaration must change nothing. This module compares the two, and
--- features/declared.lua makes the changes. That file also explains `new` and the fields.
+-- start, so the same declaration must change nothing. This module compares the new declaration
+-- with the stored task, and features/declared.lua makes the changes. That file also explains
+-- `new` and the fields.
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
 local reads = require 'base.reads'
@@ -38,9 +39,9 @@ function declarations.obstacle(r, new)
     end
 end
 
--- Handles a declaration that changes nothing about the task. If another key encrypts the new
--- payload, this stores that payload, so that the old key can be retired. It also stores the
--- declaration's `meaning` if the record has another one or none.
+-- Handles a declaration that changes nothing about the task. If the new payload is encrypted
+-- with a different key than the stored one, this stores that payload, so that the old key can
+-- be retired. It also stores the declaration's `meaning` if the record has another one or none.
 function declarations.keep(base, id, r, task, new, now)
     local json_at = #payloads.function_of(task) + 2
     local has_other_key = payloads.seal_of(task, json_at) ~= payloads.seal_of(new.task, json_at)
@@ -77,8 +78,9 @@ function declarations.replace(base, id, task, new, now, now_us)
     if new.declared_disabled == r.declared_disabled then
         new.disabled = r.disabled
     end
-    -- With the rule same=MARK, the client says that it has compared the JSON itself, when the
-    -- task had that edit_mark.
+    -- With the rule same=NUMBER, the client says that it has found the old and the new JSON
+    -- equal. That counts only if NUMBER is still the task's edit_mark, which changes with every
+    -- change of the definition.
     local is_same_json = (task == new.task or new.same == (r.edit_mark or '0'))
         or new.meaning and new.meaning == r.meaning
     new.has_other_work = new.has_other_work and not is_same_json

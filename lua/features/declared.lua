@@ -6,7 +6,7 @@
 -- additions:
 --   task            the new payload
 --   next            when its first run would be due
---   next_match      the next match of its cronline
+--   next_match      the next time that matches its cronline
 --   is_restarted    true if its start_time has changed, and applies again
 --   has_other_work  true if its function, args or vars have changed
 --
@@ -15,13 +15,13 @@
 --       start_time, stop_time and disabled as they were last declared. These options apply
 --       again only if the declaration changes them. "+1h" means another time at each
 --       deployment, and an operator may have disabled the task meanwhile
---   meaning    the client's digest of the declared JSON, whichever key encrypts that JSON
---   edit_mark  a number that names the last change
+--   meaning    the client's digest of the declared JSON. A new encryption key does not change it
+--   edit_mark  a number that identifies the last change of the definition
 --
 -- A task that is changed during a run also has these, until the run ends:
 --   restart_at          if that run ends the task in any way, the task starts over at this
 --                       time. Only a later stop_task prevents that
---   moved_due           when the next run is due, because the worker has the old cronline
+--   moved_due           when the next run is due. The worker knows only the old cronline
 --   prior_declaration   "FINGERPRINT,START,STOP" of the declaration with which the run began
 --   has_outdated_state  the task got other arguments, so its saved state has to go
 local bounds = require 'base.bounds'
@@ -45,7 +45,7 @@ local find, format, match, sub = string.find, string.format, string.match, strin
 
 local declared = {}
 
--- The fields that an edit or a new declaration sets, and those that only a declaration sets.
+-- An edit or a new declaration sets the EDITABLE fields. Only a declaration sets the OTHERS.
 declared.EDITABLE = fields.EDITABLE
 declared.OTHERS = fields.DECLARED
 
@@ -189,7 +189,8 @@ function declared.change_running(w, id, r, task, new, now)
     events.tell(w, id, r, payloads.function_of(new.task))
 end
 
--- Queues a task with restart_at again, instead of letting its run end it with `status`.
+-- Queues a task again that was changed during its run, and so has r.restart_at. Without that
+-- change, the run would have ended the task with `status`.
 function declared.begin_anew(w, id, r, status, now, outcome)
     if not r.is_in_history and not r.broadcast then
         moves.add_to_history(w, id, r, status, now, outcome)
@@ -199,8 +200,8 @@ function declared.begin_anew(w, id, r, status, now, outcome)
     moves.requeue(w, id, r, now)
 end
 
--- Returns when a task that starts over is first due. If its start_time is unchanged, it does
--- not make up for the matches of its cronline since then.
+-- Returns when a task that starts over is first due. If its start_time is unchanged, the task
+-- does not catch up on the times that have matched its cronline since that start_time.
 function declared.first_due(new)
     return math.max(new.next, not new.is_restarted and new.next_match or 0)
 end
@@ -219,10 +220,10 @@ end
 
 -- ---- For queue_task ---------------------------------------------------------------
 
--- Reads the rules of a task that has declare=START. `stop` is its stop_time as the client
--- has passed it. Returns the rules without those that only a declaration has, and the table
--- `new`. If the declaration is malformed, this returns only the unchanged rules, which the
--- caller then refuses.
+-- Reads the rules of a task that has declare=START. `stop` is its stop_time as the client has
+-- passed it. Returns two values: the text of the rules, without the rules that only a
+-- declaration has, and the table `new` (see the top of this file). If the declaration is
+-- malformed, this returns only the unchanged rules, which the caller then refuses.
 function declared.read_rules(text, stop)
     local from = match(' ' .. text, ' declare=([-+]?%d+)')
     if not from or #from > TIME_MAX or #stop > TIME_MAX
@@ -272,9 +273,9 @@ function declared.fingerprint(r, task)
     return content and sub(redis.sha1hex(declared.describe(r, content)), 1, FINGERPRINT_DIGITS)
 end
 
--- Returns the number that prune keeps of a deleted task that was declared. By this number,
--- queue_task recognizes the same declaration, and does not run it again. A very long payload
--- gets the digest of an ordinary task.
+-- Returns the digest, a number, that prune keeps when it deletes a declared task. By this
+-- number, queue_task recognizes the same declaration, and does not run it again. A very long
+-- payload gets the digest of an ordinary task.
 function declared.digest(r, task)
     if #task > declared.HASHED_MAX then
         return payloads.digest_of(task)

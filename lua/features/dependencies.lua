@@ -21,8 +21,9 @@
 -- Messages about the old life may still be under way then.
 --
 -- The rule that must not break: news about one life never affects another. So all news for a
--- child carries the child's *mark*, which is its waiting_since. And when a parent begins a new
--- life, its children still hear how the old one ended.
+-- child carries the child's *mark*. The mark is the child's waiting_since, the time when it
+-- began to wait, which differs in each life. And when a parent begins a new life, its children
+-- still hear how the old one ended.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local reads = require 'base.reads'
@@ -67,8 +68,9 @@ function dependencies.describe_end(ref, status)
     return dependencies.shown(ref) .. ', which ended ' .. status
 end
 
--- Sends a message to the task with the ref `to`. verbs/duties/deliver.lua lists the kinds and
--- their words. The message waits in :messages as "KIND GROUP ID FROM WORD".
+-- Sends a message to the task with the ref `to`. verbs/duties/deliver.lua lists each `kind` of
+-- message, and what its argument `word` means. The message waits in :messages as "KIND GROUP ID
+-- FROM WORD".
 function dependencies.post(w, now, kind, to, from, word)
     local group, id = string.match(to, '^([^/]+)/(.+)$')
     put(w, 'ZADD', w.base .. keys.MESSAGES, num(now), kind .. ' ' .. group .. ' '
@@ -76,14 +78,16 @@ function dependencies.post(w, now, kind, to, from, word)
     w.posted = true
 end
 
--- Returns the score in :children for a child that has not been told: its mark, negated. A
--- child that an older version has queued has no mark. It gets 0, and accepts all news.
+-- Returns the score in :children for a child that has not been told of its parent's end. The
+-- score is minus `mark`, the child's waiting_since. A child that an older version has queued
+-- has no mark. It gets 0, and accepts all news.
 function dependencies.untold(mark)
     return mark and '-' .. mark or '0'
 end
 
--- Tells the parent `ref` that the task `id` waits for it. A parent in another part learns
--- that by a message. So does a batch, and so do the parents of a task that has very many.
+-- Tells the parent `ref` that the task `id` waits for it. A parent in another part learns that
+-- by a message. A message is also used if the parent is a batch, or if the task has very many
+-- parents.
 function dependencies.link(w, now, id, r, ref)
     local own = dependencies.own_group(w.base)
     local group, parent = string.match(ref, '^([^/]+)/(.+)$')
@@ -105,7 +109,8 @@ function dependencies.held_message(w, id, r, batch)
                   dependencies.own_group(w.base), id, r.waiting_since)
 end
 
--- Returns true if the task's link to the parent `ref` is still delayed in that way.
+-- Returns true if the task's link to the parent `ref` is still delayed by requeue_task (see
+-- held_message).
 local function is_link_held(w, id, r, ref, now)
     local due = r.batch_requeue_mark
         and redis.call('ZSCORE', w.base .. keys.MESSAGES, dependencies.held_message(w, id, r, ref))
@@ -125,11 +130,11 @@ function dependencies.link_later(w, now, id, refs, word)
 end
 
 -- Tells the task `id` that its parent `from` has ended. The task then fails, waits for its
--- other parents, or enters its queue. News that it has had before changes nothing.
+-- other parents, or enters its queue. If the task has heard this before, nothing changes.
 --
--- `word` is "STATUS[~REQUEUE][@MARK]". MARK is the mark of the child for which the news is
--- meant. Only a batch adds ~REQUEUE: see decide in features/batch_home.lua. `cache` holds
--- the records that this call has read, by id.
+-- `word` is "STATUS[~REQUEUE][@MARK]". MARK is the child's waiting_since, and says for which
+-- life of the child the news is meant. Only a batch adds ~REQUEUE: see decide in
+-- features/batch_home.lua. `cache` holds the records that this call has read, by id.
 function dependencies.parent_ended(w, id, from, word, now, cache)
     local r = cache[id]
     if w.gone[id] then
@@ -150,9 +155,9 @@ function dependencies.parent_ended(w, id, from, word, now, cache)
         or redis.pcall('SISMEMBER', key, from) ~= 1 then
         return
     elseif mark ~= '' and mark ~= r.waiting_since then
-        -- The news is for an earlier life of this task. A parent that is linked by messages
-        -- may have mistaken this life for that one, so link to it again. A link that is
-        -- delayed has not been sent yet, and must not be sent early.
+        -- The news is for an earlier life of this task. A parent that is linked by messages may
+        -- have mistaken the task's present life for the earlier one, so link to that parent
+        -- again. A link that is delayed has not been sent yet, and must not be sent early.
         local is_far = match(from, '^[^/]+') ~= dependencies.own_group(w.base)
             or find(from, '/@') or r.has_many_parents
         if is_far and not is_link_held(w, id, r, from, now) then
@@ -227,9 +232,9 @@ local function tell_child(w, child, score, from, status, now, cache)
     end
 end
 
--- Tells at most `room` children of an ended task, and returns how many. If there may be
--- more, the task stays in :endings for the verb settle. The oldest children hear first,
--- because a limit may promise their order.
+-- Tells at most `room` children of an ended task, and returns how many. If there may be more,
+-- the task stays in :endings for the verb settle. The oldest children hear first, because a
+-- limit with running=1 promises to run tasks in the order in which they were queued.
 local function tell_children(w, id, status, now, cache, room)
     local key = w.base .. keys.CHILDREN_OF .. id
     local children = redis.call('ZRANGE', key, '0', '-inf', 'BYSCORE', 'REV',
@@ -249,8 +254,9 @@ local function tell_children(w, id, status, now, cache, room)
     return #children / 2
 end
 
--- Works like tell_children, for children that end_life() has moved to :ending:ENTRY. They
--- return to the parent's :children as told, unless the parent has been deleted.
+-- Works like tell_children, for children that end_life() has moved to :ending:ENTRY. These
+-- children then return to the parent's :children with the score TOLD, unless the parent has
+-- been deleted.
 local function tell_former_children(w, id, status, entry, now, cache, room)
     local key = w.base .. keys.ENDING_OF .. entry
     local children = redis.call('ZRANGE', key, '0', num(room - 1), 'WITHSCORES')
@@ -281,9 +287,9 @@ end
 -- Ends a life of a parent, because the task is requeued or, with `is_gone`, deleted.
 -- Children that have not heard how this life ended hear it in this call.
 --
--- If they are too many for one call, the whole set :children:ID is renamed to :ending:ENTRY,
--- and the verb settle tells them. ENTRY is "ID STATUS NUMBER[ GONE]", and is listed in
--- :endings. The renaming happens at once, so call this last before the flush.
+-- If there are too many such children for one call, the whole set :children:ID is renamed to
+-- :ending:ENTRY, and the verb settle tells them. ENTRY is "ID STATUS NUMBER[ GONE]", and is
+-- listed in :endings. The renaming happens at once, so call this last before the flush.
 --
 -- Returns an error reply if the caller's Redis user may not rename keys, as with an older
 -- users.acl. Otherwise returns nil.

@@ -18,8 +18,8 @@ local ENDED = require('base.records').ENDED
 
 local events = {}
 
--- How many entries a group keeps by default. Events are off, because they make the life of a
--- task 5 % dearer, and queueing it 13 %.
+-- How many entries a group keeps by default. Events are off, because they add 5 % to the whole
+-- cost of a task, and 13 % to the cost of queueing it.
 events.EVENTS_KEPT = 0
 
 local EVENT_TASKS = 250 -- how many tasks an entry names
@@ -46,9 +46,9 @@ end
 -- Returns the list for one line of an event, to which the caller appends the ids of tasks.
 -- Returns nil if events are off. `fn` may be nil.
 --
--- The list begins with the head of the line, so that one concat makes the whole line.
--- w.event_lines collects the lines by verb. It is nil until the first use, and false if
--- events are off.
+-- The first item of the list is "STATUS WORKER FENCE FUNCTION", so that one concat makes the
+-- whole line. w.event_lines collects the lines by verb. It is nil until the first use, and
+-- false if events are off.
 function events.id_list(w, status, worker, fence, fn)
     if w.event_lines == nil then
         w.kept = events.events_kept(w.base)
@@ -72,7 +72,8 @@ function events.id_list(w, status, worker, fence, fn)
     return last
 end
 
--- Tells that a task has got the status in `r`. Pass its function as `fn` if you have it.
+-- Adds an event that says that a task has got the status in `r`. Pass its function as `fn` if
+-- you have it.
 function events.tell(w, id, r, fn)
     local ids = events.id_list(w, r.status, r.worker, r.fence, fn)
     if not ids then
@@ -130,9 +131,9 @@ function events.write_events(w)
     w.event_lines = nil
 end
 
--- Tells that a run has failed and gets no retry, although its series goes on. Otherwise
--- readers would see only that the task is QUEUED again. This does nothing after any other
--- run.
+-- Adds an event for a failed run that gets no retry, when the task repeats and will run again
+-- later. Otherwise readers would see only that the task is QUEUED again. This does nothing
+-- after any other run.
 function events.tell_failed(w, id, r, status, fn)
     if r.times_failed and r.earlier_failures == r.times_failed and status ~= 'STOPPED' then
         events.tell(w, id, {status = status, worker = r.worker, fence = r.fence}, fn)

@@ -1,20 +1,21 @@
--- Lets tasks pass from their lines into the queue when their limits have room. Read
--- features/limits.lua first. Begin here with open_gates(), at the end of the file.
+-- Moves tasks into the queue when their limits have room. Until then, tasks that name the same
+-- limits wait together in a *line*. Read features/limits.lua first. Begin here with
+-- open_gates(), at the end of the file.
 --
 -- Nothing polls the lines. The set :gates lists what has to be looked at, and when (see
--- limits.touch). A call that frees a slot adds the limit to it, and a task that is due
--- later adds its line with that time.
+-- limits.touch). A call that frees a slot adds the limit to it, and a task that is due later
+-- adds its line, with the time when the task is due.
 --
--- If the first task of a line cannot pass, the line waits at the one limit that stops it.
--- These rules ensure that no line waits for ever. tests/model/limits.pml checks them.
+-- If the first task of a line cannot pass, the line waits at the one limit that stops it. The
+-- three rules below ensure that no line waits for ever. tests/model/limits.pml checks them.
 --
--- 1. A line that has to wait draws a *ticket*, and a limit serves its lines in the order of
---    their tickets. The line keeps its ticket until its first task passes, even if it moves
---    on to wait at another limit.
+-- 1. A line that has to wait draws a *ticket*, a number that gives its place among the waiting
+--    lines. A limit serves its lines in the order of their tickets. The line keeps its ticket
+--    until its first task passes, even if it moves on to wait at another limit.
 -- 2. A line with two busy limits might never find both free at once. So when it has to go
 --    back to a limit that it had got past, it makes a *claim* on all of its limits. A limit
 --    with claims keeps one slot free from all lines with later tickets.
--- 3. A limit with running=1 serves tasks in its order, and not by tickets. A line that waits
+-- 3. A limit with running=1 serves tasks by their due times, not by tickets. A line that waits
 --    there has neither ticket nor claim. Otherwise one line could be first by ticket and
 --    another first by order, and each would wait for the other. All limits order tasks in the
 --    same way, by score and then by id, so no limit's order stops the earliest task.
@@ -23,10 +24,11 @@
 --   :turns:LIMIT   the lines that wait at the limit, by ticket. With running=1, the score is
 --                  that of the line's first task, or 0 if that task keeps its place
 --   :claims:LIMIT  the lines that have a claim on the limit, by ticket
---   :unset         limits that tasks have passed and nobody has set, by the last such time
+--   :unset         the limits that nobody has set, by the last time when a task passed them
 --
--- This module writes to Redis at once, not through the writer, because each look has to see
--- what the one before has done.
+-- This module writes to Redis at once, not through the writer, because each *look* (one test of
+-- a line or an entry of :gates) has to see what the previous look has done. A variable called
+-- `head` describes a line and its first task, as obstacles.head_of returns it.
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local numbers = require 'base.numbers'
@@ -43,7 +45,7 @@ local match, sub = string.match, string.sub
 
 local GATES_STEP = 20    -- how many looks a call takes; each costs about 20 us
 local LINES_STEP = 50    -- how many lines one look at an entry *LINE adds to :gates
-local STARTS_STEP = 1000 -- how many old starts one look deletes
+local STARTS_STEP = 1000 -- how many outdated entries of :starts:LIMIT one look deletes
 local HOLDERS_STEP = 5   -- how many tasks of each limit free_old_slots reads
 local UNSET_MAX = 100    -- how many limits :unset lists
 
@@ -115,12 +117,13 @@ local function wait_at(w, head, i, task_score, now)
     redis.call('ZADD', base .. keys.TURNS_OF .. name, score, line)
 end
 
--- The head waits at the limit `name` because the task `id` comes first. That task's line
--- may stand behind the head's line in :turns, where no look would reach it. So this asks
--- for a look at that line.
+-- The first task of head.line waits at the limit `name`, because the task `id` has to run
+-- first. The line of `id` may come after head.line in :turns, where it would never be tested.
+-- So this adds the line of `id` to :gates.
 --
--- In data of older versions, the task's score in :naming may lack its turn. This corrects
--- the score from the line, and has the head tested again.
+-- In data of older versions, the task's score in :naming may lack the fraction that orders
+-- tasks of the same ms (base/turns.lua). This function then copies the score from the task's
+-- line, and has head.line tested again.
 local function wake_line_ahead(w, head, name, id, now)
     local base, r = w.base, stored_record(w, id)
     local line = r and not r.holds_slot and limits.line_of(r)
@@ -146,8 +149,9 @@ local function trade_slots_for_place(w, id, r, score, now)
     end
 end
 
--- In data of older versions, a task that keeps its place may still be in :slots. Two such
--- tasks could wait for each other. So when one has to wait, this takes their slots away.
+-- In data of older versions, a task that keeps its place may still be in :slots. Two such tasks
+-- could wait for each other. So when one such task has to wait, this takes the slots from such
+-- tasks at its limits.
 local function free_old_slots(w, head, now)
     for _, name in ipairs(head.names) do
         for _, id in ipairs(redis.call('ZRANGE', w.base .. keys.SLOTS_OF .. name, '0',
@@ -172,8 +176,8 @@ local function note_if_unset(w, name, now)
     end
 end
 
--- Gives the head its slots, and moves it from its line to the end of its queue. If its
--- record says that it does not belong in this line, it is only removed from the line.
+-- Gives the first task of a line its slots, and moves the task to the end of its queue. If the
+-- task's record says that it does not belong in this line, it is only removed from the line.
 --
 -- A task that a bulk change is about to stop (verbs/change/postpone_task.lua) stays, and
 -- blocks its line. Then this returns the time until which it stays, and otherwise nothing.
@@ -201,15 +205,16 @@ local function let_pass(w, head, now)
         writer.wake(w, now, r.suspect_losses and placement.SUSPECTS)
     end
     redis.call('ZREM', key, id)
-    if line ~= names[1] then -- Only the tasks of a limit's own line are not in :naming.
+    if line ~= names[1] then -- A task is in :naming unless its line is named after one limit.
         for i = 1, #names do
             redis.call('ZREM', base .. keys.NAMING_OF .. names[i], id)
         end
     end
 end
 
--- Deletes the starts that are too old to count for the limit's rate. If some remain, this
--- asks for another look when the last of them is too old, so that no key is left behind.
+-- Deletes the recorded starts of runs that are too old to count for the limit's rate. If some
+-- starts remain, this has the limit looked at again when the newest start is too old, so that
+-- no key is left behind.
 local function forget_starts(w, name, now)
     local key, ms = w.base .. keys.STARTS_OF .. name, limits.of(w, name).per or 0
     local n_old = redis.call('ZCOUNT', key, '-inf', num(now - ms))
@@ -259,8 +264,8 @@ local function look_at_line(w, line, now)
     return nil, waited_at
 end
 
--- +LIMIT: looks at the lines that wait at the limit, in turn, until the limit stops one or
--- none is left. Takes at most `budget` looks, and returns how many it has taken.
+-- +LIMIT: looks at the lines that wait at the limit, one after the other, until the limit stops
+-- a line or no line is left. Takes at most `budget` looks, and returns how many it has taken.
 local function look_at_limit(w, name, now, budget)
     local key = w.base .. keys.TURNS_OF .. name
     for n = 1, budget do
@@ -274,8 +279,9 @@ local function look_at_limit(w, name, now, budget)
     return budget
 end
 
--- *LINE: asks for a look at each of the next lines after `after`, and leaves an entry for
--- the rest. A change of a limit starts this, because it may concern any line.
+-- *LINE: adds to :gates the next LINES_STEP lines whose names come after `after`, and a new
+-- *LINE entry for the remaining lines. A change of a limit starts this walk through all lines,
+-- because the change may concern any line.
 local function look_at_lines(w, after, now)
     local key = w.base .. keys.LINES
     local rank, is_there = ranges.rank_of(key, '0', after)
@@ -303,7 +309,8 @@ local function look_at_parked(w, id, now)
 end
 
 -- Handles the due entries of :gates, oldest first, with at most GATES_STEP looks. If entries
--- remain, this wakes a worker when the first of them is due, and its assign continues.
+-- remain, this wakes a worker when the first of them is due, and that worker's call of assign
+-- continues the work.
 --
 -- If very many entries are due, half of the looks go to the newest ones. Otherwise a million
 -- new lines would delay the tasks of every other limit.
@@ -334,7 +341,7 @@ function gates.open_gates(w, now)
             budget = budget - 1
         else
             local waits_at, waited_at = look_at_line(w, name, now)
-            if waited_at and waited_at ~= waits_at then -- Other lines may have stood behind it.
+            if waited_at and waited_at ~= waits_at then -- Other lines may be next at that limit.
                 look_again(w, '+' .. waited_at, now)
             end
             budget = budget - 1
