@@ -1,4 +1,4 @@
--- Reads what decides when a task can run. It writes nothing.
+-- Reads the facts that decide when a task can run, for the verb why. This file writes nothing.
 --
 -- facts.of_task() returns a table `t`, which the other functions take:
 --   base, id, now
@@ -35,8 +35,8 @@ end
 -- many tasks have ended in the last minute, and since when the group has been paused.
 function facts.of_group(t)
     local base, now = t.base, t.now
-    -- An ended task has the end of its retention as its score, so this counts only the
-    -- tasks that are kept for the default of one day.
+    -- The score of an ended task is the time until which it is kept. So this count finds only the
+    -- tasks that are kept for one day, which is the default.
     local ended = redis.call('ZCOUNT', base .. keys.FINISHED,
                              num(now + numbers.DAY - MINUTE), num(now + numbers.DAY))
     return {workers = redis.call('ZCOUNT', base .. keys.WORKERS, num(now), '+inf'),
@@ -58,8 +58,8 @@ local function waits_for_worker(t)
         and not (r.disabled or r.open_parents or r.limits and not r.slot)
 end
 
--- Returns the priority of each set that workers take tasks from. Sets of parked tasks have
--- a colon in their name, and are left out.
+-- Returns a table from the key of each queue that workers take tasks from to that queue's priority.
+-- Sets of parked tasks are left out. Their entries in :levels contain a colon.
 local function queue_levels(base)
     local sets = {[base .. keys.QUEUED] = 0, [base .. keys.SUSPECTS] = SUSPECT_LEVEL}
     local levels = priorities.levels_of(base)
@@ -124,7 +124,8 @@ function facts.limit_wait(t)
                                    redis.call('ZSCORE', line, t.id) or r.next)
     local i, lack, room_at, other = obstacles.find(w, head, t.now)
     if not i then
-        -- The limits have room, but a task that is about to go may hold up the line.
+        -- The limits have room. But the first task of the line may be *doomed*: a client is about
+        -- to stop it (see postpone_task.lua). Such a task holds up the tasks after it.
         other = redis.call('ZRANGE', line, '0', '0')[1]
         if not other or doing(t, other) ~= 'doomed' then
             return nil
@@ -148,7 +149,8 @@ function facts.unset_limit(t)
     return nil
 end
 
--- Returns the breaker of the function `fn` if it is open or still has tasks to let go.
+-- Returns the circuit breaker of the function `fn` if the breaker is open or is still releasing the
+-- tasks that it has held back. Otherwise returns nil.
 function facts.active_breaker(t, fn)
     local b = breaker.read_breakers(t.base, t.now, true)[fn]
     if not b or not b.is_over then

@@ -15,11 +15,12 @@ local facts = require 'explaining.facts'
 local PARKED_FOR_WORKER = '1' -- the field `parked` of a task that no worker could run
 local NO_DEADLINE_MS = 315576000000 -- Clients send ten years for a wait without a deadline.
 local PARENTS_NAMED = 5
-local PARENTS_BYTES = 400 -- C has room for only 600 bytes of sentences.
+local PARENTS_BYTES = 400 -- The C client has room for only 600 bytes of sentences.
 
 local reasons = {}
 
--- Adds a reason as a list: its name, and then the name and the text of each value.
+-- Adds a reason to e.reasons. A reason is a list: the reason's name, and then the key and the text
+-- of each entry of `values`.
 local function say(e, name, values)
     local names, reason = {}, {name}
     for key in pairs(values or {}) do
@@ -44,7 +45,7 @@ end
 local function explain_parents(e)
     local named, bytes = {}, 0
     for _, ref in ipairs(facts.parents(e.t, PARENTS_NAMED)) do
-        -- The client adds the status of a task, or the counts of a batch.
+        -- Leave room for what the client adds to each name: a task's status or a batch's counts.
         bytes = bytes + #ref + (string.find(ref, '/@', 1, true) and 64 or 12)
         if bytes < PARENTS_BYTES then
             named[#named + 1] = ref
@@ -133,7 +134,7 @@ local function explain_limit(e, wait)
     end
 end
 
--- Says which worker is missing, if there is none that can run the task.
+-- If no worker can run the task, adds the reasons why none can.
 local function explain_workers(e, group)
     local r, fleet = e.r, e.fleet
     if r.parked == PARKED_FOR_WORKER and r.zone_was_missing then
@@ -189,7 +190,7 @@ local function explain_queued(e)
             explain_limit(e, wait)
         end
     end
-    -- A user wants to hear that no worker can run the task even before it is due.
+    -- If no worker can run the task, the user wants to know that even before the task is due.
     explain_workers(e, group)
     if #e.reasons == 0 then
         explain_turn(e, group)

@@ -10,8 +10,9 @@ local faults = require 'fsck.faults'
 
 local batch_checks = {}
 
--- Checks that this part has counts for the batch of a member that has not ended. A repair
--- makes counts with the life 0, which get the true life from the batch's home later.
+-- Checks a task that belongs to the batch `name` and has not ended: this part of the group must
+-- have counts for that batch. A repair creates the counts with 0 as their *life*, the number that
+-- tells batches of the same name apart. The true number comes later from features/batch_home.lua.
 function batch_checks.check_batch_member(f, id, name)
     local key = f.base .. keys.BATCHED
     if faults.check_type(f, key, 'hash') and redis.call('HSTRLEN', key, name) == 0 then
@@ -23,8 +24,8 @@ function batch_checks.check_batch_member(f, id, name)
     end
 end
 
--- Checks `key`, which is the hash of a batch or the set of its callbacks. The batch must
--- exist, and must be in :batches, or prune would never look at it.
+-- Checks `key`, which is the hash of a batch or the set of the tasks that wait for the batch. The
+-- batch must exist. It must also be in :batches, or prune would never look at it.
 function batch_checks.check_batch_key(f, key, name)
     if not batch_home.load(f.base, name) then
         faults.orphan(f, key, 'is of a batch that is not there')

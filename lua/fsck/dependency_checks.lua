@@ -16,8 +16,8 @@ local PARENTS_MAX = 1000  -- how many parents a task can have
 
 local dependency_checks = {}
 
--- Returns the entries of :endings for earlier lives of the parent. Each has a key
--- :ending:ENTRY.
+-- Returns the entries of :endings for earlier ends of a task with the id `parent`. For each entry,
+-- the key :ending:ENTRY holds the children that must still be told of that end.
 local function former_endings(f, parent)
     local key = f.base .. keys.ENDINGS
     if not f.former then
@@ -34,9 +34,9 @@ local function former_endings(f, parent)
     return f.former[parent] or {}
 end
 
--- Returns the child's score in a set of children. A missing child gets 1, like one that has
--- been told. There may be very many such sets, so this asks for the type only after an
--- error.
+-- Returns the child's score in a parent's set of children. The score 1 means that the child has
+-- been told of the parent's end, and a child that is not in the set also gets 1. There may be very
+-- many such sets, so this function checks the key's type only after ZSCORE has failed.
 local function untold_score(f, key, child)
     local score = redis.pcall('ZSCORE', key, child)
     if type(score) == 'table' then
@@ -45,7 +45,7 @@ local function untold_score(f, key, child)
     return tonumber(score or 1)
 end
 
--- Returns true if the parent lists the child as one that it still has to tell of its end.
+-- Returns true if the parent lists the child among those that it must still tell when it ends.
 local function knows_child(f, parent, child, r)
     local function is_in(key)
         local score = untold_score(f, f.base .. key, child)
@@ -61,8 +61,8 @@ local function knows_child(f, parent, child, r)
     end
 end
 
--- Checks that :endings lists the key :ending:ENTRY. Otherwise its children would never be
--- told.
+-- Checks that :endings lists the key :ending:ENTRY. Otherwise the children in that key would never
+-- be told that their parent has ended.
 function dependency_checks.check_ending(f, key, entry)
     if not faults.score_in(f, f.base .. keys.ENDINGS, entry) then
         faults.report(f, key .. ': holds children that nobody tells')
@@ -72,9 +72,9 @@ function dependency_checks.check_ending(f, key, entry)
     end
 end
 
--- Checks a task that waits for parents. Its set :parents:ID must have as many members as its
--- record counts, and each parent in this part must know of it. Only the payload says who the
--- parents were, so the client mends a fault with the verb repair_parents.
+-- Checks a task that waits for parents. The set :parents:ID must have as many members as the task's
+-- record says. Each parent in this part must list the task as a child. Only the payload says who
+-- the parents were, so the client mends a fault with the verb repair_parents.
 function dependency_checks.check_parents(f, id, r)
     local base = f.base
     local key = base .. keys.PARENTS_OF .. id
@@ -89,7 +89,8 @@ function dependency_checks.check_parents(f, id, r)
     f.effort = f.effort + faults.TASK_COST / 4 * #refs
     for _, ref in ipairs(refs) do
         local group, parent = string.match(ref, '^([^/]+)/(.+)$')
-        -- A parent that is linked by a message cannot be checked here.
+        -- Some parents learn of the task by a message, such as a batch or a parent in another part.
+        -- Those parents cannot be checked here.
         local is_near = group == own and not find(parent, '^@') and not r.has_many_parents
         if not group or is_near
             and not knows_child(f, parent, own .. '/' .. id, r) then
@@ -102,7 +103,8 @@ function dependency_checks.check_parents(f, id, r)
     end
 end
 
--- Checks that an ended task has told all its children, or is in :endings to do so.
+-- Checks that all children of an ended task have been told of the end. If some have not, the task
+-- must be in :endings, which lists the tasks whose children must still be told.
 function dependency_checks.check_children(f, id)
     local key = f.base .. keys.CHILDREN_OF .. id
     if faults.type_of(f, key) == 'zset' and redis.call('ZCOUNT', key, '-inf', '0') > 0

@@ -21,15 +21,15 @@ local sub = string.sub
 
 local faults = {}
 
--- A repair gives a worker without a lease one of so many ms. If the worker is dead, the reaper
--- recovers its tasks after that.
+-- If a worker has no lease, a repair gives it a lease of this many ms. If the worker is dead, the
+-- reaper recovers the worker's tasks when that lease ends.
 faults.LEASE_GRACE = 60000
 
--- A step measures its work in bytes, and stops at bounds.ROOM. Checking one task takes as long
--- as reading so many bytes.
+-- A step measures its work in bytes, and stops at bounds.ROOM. Checking one task counts as reading
+-- this many bytes.
 faults.TASK_COST = 4000
 
--- A step of a repair stops when it has mended so many faults.
+-- A step of a repair stops when it has mended this many faults.
 faults.MENDED_MAX = 15
 
 -- The statuses that a record may have.
@@ -61,7 +61,7 @@ function faults.type_of(f, key)
     return t
 end
 
--- Reports a fault. `action` tells the caller of a repair what has become of it:
+-- Reports a fault. In a repair, `action` tells the client what has become of the fault:
 --   MENDED   it is corrected. This is the default
 --   ASIDE    something was moved to the quarantine
 --   LEFT     a person has to decide
@@ -138,9 +138,9 @@ end
 
 -- Ends a step: appends its faults to `reply`, and flushes the writes of a repair.
 --
--- If a repair has found keys to set aside, it only moves those, and drops its other writes.
--- They were planned without knowing what these keys should hold. This function returns true
--- then, and the caller has to repeat the step.
+-- If a repair has found keys to set aside, it only moves those keys to the quarantine. It drops its
+-- other writes, because it planned them without knowing what those keys should hold. In that case
+-- this function returns true, and the caller has to repeat the step.
 function faults.end_step(f, reply)
     local w = f.w
     if w then

@@ -46,8 +46,8 @@ end
 -- Returns a true value if the walk of fsck/scan.lua reaches the set :KIND:REST. It finds
 -- such sets through :levels, :lines and :workers.
 local function is_walked(f, kind, rest)
-    -- The walk never reaches :slots and :naming. Looking in :gates gives that answer, because
-    -- none of its entries is the bare name of a limit.
+    -- The walk never reaches a set :slots or :naming, so the answer for them must be false. They
+    -- are looked up in :gates, where no entry is the bare name of a limit, so nothing is found.
     local lists = {queued = keys.LEVELS, line = keys.LINES, slots = keys.GATES,
                    naming = keys.GATES}
     local key = f.base .. (lists[kind] or keys.WORKERS)

@@ -1,11 +1,12 @@
--- The keys that fsck knows, with their types. A new key in base/keys.lua needs a line here,
--- or fsck reports it as nobody's.
+-- The keys that fsck knows, with their types. A new key in base/keys.lua needs an entry here, or
+-- fsck reports the key as unknown ("is nobody's").
 local keys = require 'base.keys'
 
 local known_keys = {}
 
--- The keys of a group that have a fixed name. fsck/scan.lua walks through the first N_WALKED
--- of them, and its callers depend on their order. The first N_HASHES are hashes by id.
+-- The keys of a group that have a fixed name. fsck/scan.lua walks through the first N_WALKED keys.
+-- Clients name those keys by number, so their order must not change. The first N_HASHES keys are
+-- hashes whose fields are ids of tasks.
 known_keys.GROUP = {
     {keys.TASK, 'hash'}, {keys.STATE, 'hash'}, {keys.RUN, 'hash'},
     {keys.EXPIRY, 'zset'}, {keys.FINISHED, 'zset'}, {keys.QUEUED, 'zset'},

@@ -1,5 +1,7 @@
--- Checks that tasks, lines and limits agree, and that no line waits for a look that will
--- never come. features/limits.lua and features/gates.lua explain the keys.
+-- Checks that tasks, lines and limits agree, and that no line waits for ever. A *line* holds the
+-- waiting tasks that name the same limits. A line moves only when an entry of :gates makes
+-- features/gates.lua test it, and such a test is called a *look*. That file and features/limits.lua
+-- explain the keys.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local ranges = require 'base.ranges'
@@ -24,7 +26,8 @@ function limit_checks.set_of(name)
     return (kind == 'slots' or kind == 'naming') and limit, kind
 end
 
--- Returns a true value if the task belongs in the set `name`, a :slots or a :naming.
+-- Returns a true value if the task belongs in the set `name`, which is :slots:LIMIT or
+-- :naming:LIMIT.
 local function belongs_in(r, name)
     local limit, kind = limit_checks.set_of(name)
     local names = r.limits and not ENDED[r.status] and limits.names(r.limits) or {}
@@ -39,7 +42,8 @@ local function belongs_in(r, name)
     end
 end
 
--- Checks an id that was found in a :slots or a :naming. `r` is nil if there is no such task.
+-- Checks an id that was found in :slots:LIMIT or :naming:LIMIT. `r` is the task's record, or nil if
+-- there is no such task.
 function limit_checks.check_member(f, id, name, r)
     if r and belongs_in(r, name) then
         return
@@ -52,8 +56,8 @@ function limit_checks.check_member(f, id, name, r)
     end
 end
 
--- Checks that a task with limits is in each :slots and :naming where it belongs. A parked
--- task with slots also needs its entry in :gates.
+-- Checks that a task with limits is in each set :slots:LIMIT and :naming:LIMIT where it belongs. A
+-- parked task that has slots also needs an entry in :gates, or it would never give them back.
 function limit_checks.check_task(f, id, r)
     for _, name in ipairs(limits.names(r.limits)) do
         for _, set in ipairs({keys.SLOTS_OF, keys.NAMING_OF}) do
@@ -83,7 +87,8 @@ local function has_due_gates(f)
         and tonumber(ranges.first_score(gates_key) or f.now + 1) <= f.now
 end
 
--- Returns the head of a line (features/obstacles.lua), or false if the line does not exist.
+-- Returns a description of the first task of a line (head_of in features/obstacles.lua), or false
+-- if the line does not exist.
 local function head_in(f, line)
     local key = f.base .. keys.LINE_OF .. line
     local first = faults.type_of(f, key) == 'zset'
@@ -91,10 +96,10 @@ local function head_in(f, line)
     return first and obstacles.head_of(f, line, first[1], first[2])
 end
 
--- Returns true if nothing will ever let the first task of the line pass. If that task waits
--- for a task in another line, this follows the chain. The chain is sound if it ends at a
--- task that is in no line, or at a line for which :gates has a look. It is stuck if it forms
--- a circle.
+-- Returns true if nothing will ever let the first task of the line pass its limits. That task may
+-- wait for a task in another line, which may wait for a third, so this function follows the chain.
+-- All is well if the chain ends at a task that is in no line, or at a line for which :gates plans a
+-- look. If the chain forms a circle, the line is stuck.
 local function is_stuck(f, line)
     local gates_key, seen = f.base .. keys.GATES, {}
     for _ = 1, CHAIN_MAX do
@@ -135,8 +140,8 @@ local function check_line(f, key, line)
     end
 end
 
--- Checks that the limit really stops the first line that waits at it, unless a look is
--- planned.
+-- Checks :turns:LIMIT, the set of the lines that wait at a limit. The limit must really hold back
+-- the first of these lines, unless :gates already plans a look at the limit.
 local function check_turns(f, key, name)
     local head = head_in(f, redis.call('ZRANGE', key, '0', '0')[1])
     if has_due_gates(f) or faults.score_in(f, f.base .. keys.GATES, '+' .. name)
@@ -149,7 +154,8 @@ local function check_turns(f, key, name)
     end
 end
 
--- Checks that each line with a claim on the limit still has tasks.
+-- Checks that each line in :claims:LIMIT still has tasks. The limit keeps a slot free for such a
+-- line (features/gates.lua).
 local function check_claims(f, key, name)
     for _, line in ipairs(redis.call('ZRANGE', key, '0', num(CLAIMS_READ - 1))) do
         if faults.type_of(f, f.base .. keys.LINE_OF .. line) ~= 'zset' and not has_due_gates(f) then
@@ -162,7 +168,7 @@ local function check_claims(f, key, name)
     end
 end
 
--- Checks the key :KIND:NAME if it is a :line, a :turns or a :claims.
+-- Checks the key :KIND:NAME if KIND is line, turns or claims.
 function limit_checks.check_key(f, kind, key, name)
     if kind == 'line' then
         check_line(f, key, name)

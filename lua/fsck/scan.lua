@@ -21,8 +21,8 @@ local FEW, MANY = 10, 100
 
 local scan = {}
 
--- Returns the plan of the places of a group. The first places are those of known_keys.GROUP,
--- with the same numbers.
+-- Returns the places of a group, as a plan for task/walk.lua. The first places are the keys in
+-- known_keys.GROUP, and a place's number is its index in that list.
 local function places_of(f)
     local places = {base = f.base, n = 0}
     for i = 1, known_keys.N_WALKED do
@@ -45,8 +45,8 @@ local function places_of(f)
     return places
 end
 
--- Finds where a walk continues. Returns the number of the place, the position in it, and its
--- name, which is nil at the end of the walk.
+-- Finds where a walk continues. Returns the number of the place, the position in the place, and the
+-- name of the place. The name is nil at the end of the walk.
 --
 -- The caller's `cursor` is a position followed by the name of the place. The name is needed
 -- because numbers shift when workers come and go. If that place is gone, the walk continues
@@ -89,9 +89,10 @@ end
 -- done enough. Returns the next position, which is '0' at the end, and how many entries it
 -- checked.
 --
--- `visit` gets each page of the scan, and returns how many entries it has checked. If it
--- stops within the page, it also returns the last id that it has checked. The position is
--- then "CURSOR(ID)", and the next step reads the same page and skips the ids up to that one.
+-- The function `visit` is called with each page of the scan, and returns how many entries it has
+-- checked. If `visit` stops within the page, it also returns the last id that it has checked. The
+-- position is then "CURSOR(ID)". The next step reads the same page again, and skips the ids up to
+-- ID.
 local function scan_on(f, command, key, from, count, visit)
     local cursor, after = match(from, '^(%d+)%(?([^()]*)%)?$')
     local n = 0
@@ -107,9 +108,9 @@ local function scan_on(f, command, key, from, count, visit)
     return cursor, n
 end
 
--- Returns true if the place `name` exists and can be checked. That needs its own type to be
--- right, and those of :task and :state. The first step of a walk checks the types of all
--- keys that have a fixed name.
+-- Returns true if the place `name` exists and can be checked. For that, the place, :task and :state
+-- must all have the right Redis type. The first step of a walk also checks the types of all keys
+-- that have a fixed name.
 local function check_types(f, name, is_first)
     local ok = true
     if is_first then
@@ -206,7 +207,8 @@ function scan.step(base, argv, now, now_us, w)
             at = at + 1
             name, row = walk.place_name(places, at)
         end
-        -- There may be many workers, levels and lines with few tasks each, so go on to the next.
+        -- There is a set for each worker, level of priority and line of a limit. There may be many
+        -- such sets with few tasks each, so one step goes on from one set to the next.
     until cursor ~= '0' or not name or not row.of or n >= f.want
         or is_enough(f)
     if name then

@@ -1,6 +1,6 @@
--- Checks that the saved state and the signals exist that a record names
--- (features/steps.lua). A repair cannot restore them. It lets the task go on without a state
--- and without signals.
+-- If a task's record says that the task has a saved state or signals (features/steps.lua), this
+-- file checks that they exist. A repair cannot restore lost ones. It lets the task go on without a
+-- state and without signals.
 local num = require('base.numbers').num
 local moves = require 'task.moves'
 local steps = require 'features.steps'
@@ -14,7 +14,8 @@ function step_checks.check_task(f, id, r)
     if not faults.check_type(f, key, 'hash') then
         return
     end
-    -- The unheard signals must be there, and so must the one that began the current step.
+    -- The signals that the task has not received yet must exist. So must the signal that woke the
+    -- task for its current step, if one did.
     local first = tonumber(r.signals_heard or 0) + (r.woken and 0 or 1)
     local last = tonumber(r.signals_sent or 0)
     local is_whole = not r.has_state or redis.call('HSTRLEN', key, 'state') > 0

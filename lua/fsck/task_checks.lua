@@ -26,8 +26,8 @@ local find, match = string.find, string.match
 
 local task_checks = {}
 
--- Checks that the task is in the set where its record places it, with the right score. If
--- that set is the queue of a level, :levels has to list the level.
+-- Checks that the task is in the set that its record calls for, with the right score. If that set
+-- is a queue :queued:LEVEL, such as that of a priority, :levels has to list LEVEL.
 local function check_placement(f, id, r, task)
     local base, w = f.base, f.w
     local home, kind = placement.set_of(base, r, task)
@@ -65,8 +65,8 @@ local function check_placement(f, id, r, task)
     end
 end
 
--- Checks that the task's worker has a lease, without which the task would never be
--- recovered. If the task is to be stopped, the worker must have that order.
+-- Checks that the task's worker has a lease. Without one, the task would never be recovered if the
+-- worker died. If the task is to be stopped, it must also be in the worker's set :stops:WORKER.
 local function check_worker(f, id, r)
     local base, w = f.base, f.w
     local workers = base .. keys.WORKERS
@@ -90,8 +90,8 @@ local function check_worker(f, id, r)
     end
 end
 
--- Runs all checks for one task of :task. `text` is its stored record, or false if it has
--- none. `task` is its payload, or "-" if only its id is kept.
+-- Runs all checks for one task of the hash :task. `text` is the stored record, or false if the task
+-- has none. `task` is the payload, or "-" if only the id of the task is kept.
 local function check_task(f, id, text, r, task)
     local base, w = f.base, f.w
     f.effort = f.effort + faults.TASK_COST
@@ -157,7 +157,8 @@ local function report_missing_payload(f, id, name, key, text, r)
             put(w, 'ZREM', key, id)
         end
     elseif text and ENDED[r.status] and faults.score_in(f, f.base .. keys.IDS, id) then
-        -- An older version has kept this id, and only its stand-in for the payload is lost.
+        -- An older version of Stint has kept only the id of this ended task. All that is lost is
+        -- the "-" that stands in :task instead of the payload.
         faults.report(f, sentence)
         if w then
             put(w, 'HSET', f.base .. keys.TASK, id, '-')
@@ -215,13 +216,13 @@ local function check_member(f, id, name, key, r, task)
     end
 end
 
--- Checks the ids on one page of a scan. `at` and `name` are the number and the name of the
--- place, and `key` is its key. This skips the ids up to `after`, and those in `seen`,
--- because a scan may return an id twice.
+-- Checks the ids on one page of a scan. `at`, `name` and `key` are the number, the name and the key
+-- of the scanned place (fsck/scan.lua). This function skips the ids up to `after`, which an earlier
+-- step has checked. It also skips those in `seen`, because a scan may return an id twice.
 --
--- Returns how many ids it has checked. If a repair has mended enough before the end of the
--- page, this also returns the last id. That is why a repair goes through the ids in sorted
--- order.
+-- Returns how many ids it has checked. A repair may reach faults.MENDED_MAX before the end of the
+-- page. Then this function also returns the last id that it has checked, and the next step goes on
+-- after that id. That is why a repair goes through the ids in sorted order.
 function task_checks.check_ids(f, at, name, key, found, after, seen)
     local ids, values = {}, {}
     for i = 1, #found, f.is_plain_set[key] and 1 or 2 do

@@ -9,8 +9,9 @@ local faults = require 'fsck.faults'
 
 local unique_checks = {}
 
--- Checks that :unique names an owner for the key of a task that owns it by its record. The
--- owner may be another task, because two can own a key after the clock was set back.
+-- Checks a task whose record says that it owns a unique key: the hash :unique must name an owner
+-- for that key. The owner may be another task, because two tasks can own the same key after the
+-- clock was set back.
 function unique_checks.check_key(f, id, r)
     local key = f.base .. keys.UNIQUE
     if faults.check_type(f, key, 'hash')
@@ -22,8 +23,8 @@ function unique_checks.check_key(f, id, r)
     end
 end
 
--- Checks that each entry of :unique names a task that has this key. `found` is a flat list
--- of key and id. Returns how many entries it has checked.
+-- Checks that each entry of :unique names a task that really has the entry's unique key. In the
+-- list `found`, unique keys and ids alternate. Returns how many entries it has checked.
 function unique_checks.check_unique_keys(f, found)
     local ids = {}
     for i = 2, #found, 2 do

@@ -1,8 +1,8 @@
--- Checks that the lists of workers agree with their leases. Only the end of a lease makes the
--- reaper remove a worker, so an entry without a lease would stay for ever.
+-- Checks that the lists of workers agree with the workers' leases. The reaper removes a worker only
+-- when its lease ends, so a listed worker without a lease would stay for ever.
 --
--- Each function takes what one SCAN has found, a flat list of worker and value, and returns
--- how many workers it has checked.
+-- Each function takes `found`, one page of a scan, in which workers and their values alternate. It
+-- returns how many workers it has checked.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local put = require('base.writer').put
@@ -10,7 +10,7 @@ local faults = require 'fsck.faults'
 
 local worker_checks = {}
 
--- Checks that each resting worker of a group has a lease there.
+-- Checks that each worker in a group's :resting, the disabled workers, has a lease in that group.
 function worker_checks.check_resting(f, found)
     for i = 1, #found, 2 do
         if not faults.score_in(f, f.base .. keys.WORKERS, found[i]) then
@@ -24,7 +24,7 @@ function worker_checks.check_resting(f, found)
     return #found / 2
 end
 
--- Checks that each worker that the fleet describes has a lease.
+-- Checks that each worker with a description in the fleet's hash :workers has a lease.
 function worker_checks.check_descriptions(f, found)
     local leases = f.base .. keys.LEASES
     for i = 1, #found, 2 do

@@ -16,7 +16,8 @@ return function(KEYS, ARGV)
         return redis.error_reply('INVALID an entry has 1 to 2048 bytes')
     end
     if not redis.call('ZSCORE', key, entry) then
-        -- The times are the cursors of readers, so they must grow even if the clock does not.
+        -- Readers page through the log by the entries' times. So each entry needs a later time than
+        -- the one before, even if the clock has not advanced.
         local last = redis.call('ZRANGE', key, '-1', '-1', 'WITHSCORES')[2]
         redis.call('ZADD', key, num(math.max(now_us, (tonumber(last) or 0) + 1)), entry)
         redis.call('ZREMRANGEBYRANK', key, '0', num(-ENTRIES_KEPT - 1))

@@ -10,7 +10,7 @@ local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 
 local COMMANDS = {disable = true, resume = true, terminate = true, kill = true}
-local COMMANDS_KEPT = 100 -- in the queue of one worker
+local COMMANDS_KEPT = 100 -- the most commands that one worker's queue keeps
 
 return function(KEYS, ARGV)
     local base, command = KEYS[1], ARGV[3]

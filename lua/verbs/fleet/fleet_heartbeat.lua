@@ -24,7 +24,8 @@ local registry = require 'features.registry'
 
 local match = string.match
 
--- Stores the number of parts after a change, unless another caller has taken the change over.
+-- Stores the number of parts when the caller has finished changing it. Does nothing if the stored
+-- token is not the caller's, as when another caller has taken the change over.
 local function set_parts(base, group, n, token)
     local key = base .. keys.PARTS
     if match(redis.call('HGET', key, group) or '1', ' (%S+)$') ~= token then
@@ -36,7 +37,8 @@ local function set_parts(base, group, n, token)
     end
 end
 
--- Raises the number of parts to at least n, and notes the token of a change that begins.
+-- Raises the number of parts to at least n. A caller that begins to change the number passes a
+-- `token` that identifies the change. The token is stored with the number.
 local function raise_parts(base, group, n, token, now)
     local key = base .. keys.PARTS
     local before = match(redis.call('HGET', key, group) or '1', '^%d+')
@@ -95,8 +97,8 @@ local function renew(base, worker, description, lease, now)
         redis.call('HSET', base .. keys.WORKERS, worker, description)
         redis.call('ZADD', base .. keys.LEASES, num(now + lease), worker)
     end
-    -- If the reaper's key has far longer to live than any lease, Redis's clock has gone back. That
-    -- reaper may be dead, so take over.
+    -- If the key that names the reaper expires far later than any lease would, Redis's clock has
+    -- gone back. That reaper may be dead, so this worker takes over.
     if not reaper or reaper == worker or redis.call('PTTL', key) > 10 * lease + 600000 then
         redis.call('SET', key, worker, 'PX', num(lease))
         return true
@@ -128,7 +130,8 @@ local function add_groups(reply, base, argv, now)
             reply[#reply + 1] = registry.group_told(name, parts)
         end
     end
-    -- A caller that only registers groups has little use for the others, so it gets a short page.
+    -- A caller that only registers groups has little use for the groups that it has not named, so
+    -- it gets at most 100 of them.
     local others = argv[3] == '' and redis.call('ZRANGE', base .. keys.GROUPS, 0, 99)
         or registry.groups_in_turn(base, now, match(argv[5], '^%d+'))
     local n = #reply

@@ -18,7 +18,7 @@ local protocol = require 'base.protocol'
 local find, match = string.find, string.match
 
 local READERS_MAX = 1000
-local UNUSED_MS = 30 * DAY -- A reader whose lease ended so long ago may be deleted to make room.
+local UNUSED_MS = 30 * DAY -- A reader whose lease ended this long ago may make room for another.
 
 local function is_word(text)
     return match(text, '^[%w_.:-]+$') and #text <= 128

@@ -3,7 +3,8 @@
 -- base of a group or of the fleet. fsck/scan.lua leads to the checks.
 -- FLAGS: no-writes
 --
---   ARGV[3]  the number of the key, from 1. With 0, it checks only the key that the cursor names
+--   ARGV[3]  the number of the key in the walk of fsck/scan.lua, from 1. With 0, the verb checks
+--            only the key that the cursor names
 --   ARGV[4]  the cursor, which is 0 in the first call
 --   ARGV[5]  about how many entries to check
 --   ARGV[6]  which part of its group this is. Leave it out if the group has one part

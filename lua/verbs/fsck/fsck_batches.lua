@@ -15,7 +15,8 @@ local records = require 'base.records'
 local ENDED = require('base.records').ENDED
 local batches = require 'features.batches'
 
--- A damaged key is the business of the verb fsck. So this verb uses pcall, and goes on.
+-- The verb fsck reports keys of the wrong type. So this verb reads with pcall, and ignores such
+-- errors.
 return function(KEYS, ARGV)
     local base, wants_counts = KEYS[1], ARGV[3] == 'counts'
     local now, now_us = protocol.enter(ARGV, base)

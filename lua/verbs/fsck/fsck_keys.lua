@@ -4,9 +4,9 @@
 -- FLAGS: no-writes
 --
 -- ARGV[3...] are the names of the keys without the base, such as :run:ID.
--- Returns now_us, a number N, N names, and a sentence for each fault. The named keys hold tasks,
--- but no index leads to them. Check each of them by calling the verb fsck with the key 0 and the
--- cursor 0NAME.
+-- Returns now_us, a number N, the names of N keys, and a sentence for each fault. Those N keys hold
+-- tasks, but the walk of the verb fsck does not reach them. Check each of them by calling fsck with
+-- 0 as the number of the key, and with "0" followed by the key's name as the cursor.
 local protocol = require 'base.protocol'
 local key_checks = require 'fsck.key_checks'
 

@@ -1,6 +1,7 @@
 -- repair: does the same step as fsck, and corrects what it finds. Where a record and a set
--- disagree, the record is right. Data that it cannot correct go to keys.QUARANTINE, and their task
--- is FAILED, unless it has ended or a worker holds it. It is safe to repeat a repair.
+-- disagree, the record is right. Data that cannot be corrected go to keys.QUARANTINE. The task to
+-- which they belong becomes FAILED, unless it has ended or a worker holds it. It is safe to repeat
+-- a repair.
 -- FLAGS: allow-oom
 --
 -- The arguments and the reply are those of fsck, but one of these words follows each fault:

@@ -1,9 +1,9 @@
--- repair_batch: corrects how many members of a batch have not ended in this part. Members that
--- were counted but are missing count as FAILED.
+-- repair_batch: corrects this part's stored count of the members of a batch that have not ended. If
+-- the stored count is too high, the missing members count as FAILED.
 -- FLAGS: allow-oom
 --
 --   ARGV[3]  the name of the batch
---   ARGV[4]  how many such members the caller has found with fsck_batches
+--   ARGV[4]  how many members that have not ended the caller has found with fsck_batches
 --   ARGV[5]  the version of the stored counts from before the caller began to count
 -- Returns now_us, and MENDED, or LEFT if the counts have changed meanwhile.
 local num = require('base.numbers').num

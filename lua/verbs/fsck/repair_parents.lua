@@ -1,6 +1,6 @@
--- repair_parents: works out anew which parents a QUEUED task still waits for. A parent that has
--- completed is dropped, and one that has ended otherwise fails the task. Parents in other groups
--- and batches get a message, and answer it when they have ended.
+-- repair_parents: works out anew which parents a QUEUED task still waits for. The task stops
+-- waiting for a parent that has completed, and fails if a parent has ended in another way. If a
+-- parent is a batch or is in another group, it gets a message, and answers when it has ended.
 -- FLAGS: allow-oom
 --
 -- ARGV[3] is the id. ARGV[4...] has GROUP/ID of each parent that the task was queued with.
@@ -30,7 +30,8 @@ local function record_of_parent(base, parent, now)
         or (kept_ids.kept_record(base, kept_ids.hours_of(base, now), parent))
 end
 
--- Looks at a parent in this group, and notes in `found` what it means for the task with record `r`.
+-- Looks at one parent in this group of the task with the record `r`. Notes in `found` whether the
+-- parent is gone, has not ended yet, or makes the task fail.
 local function look_at_parent(base, r, ref, parent, found, now)
     local text = record_of_parent(base, parent, now)
     local status = text and match(text, '^%u*')
@@ -72,15 +73,17 @@ local function look_at_parents(base, r, argv, now)
         end
         seen[ref] = true
     end
-    -- A parent may be gone because it completed long ago. Then the task has counted it off. But if
-    -- the task waits for more parents than are left, it never heard how that parent ended.
+    -- A parent may be gone because it completed long ago. Then the task's open_parents no longer
+    -- counts that parent. But if open_parents is more than the parents that have not ended, the
+    -- task never heard how the missing parent ended.
     if found.gone and #found.open < tonumber(r.open_parents) and not r.run_if_parent_failed then
         found.failure = found.failure or dependencies.describe_end(found.gone, 'GONE')
     end
     return found
 end
 
--- Makes the task wait for the open parents, and makes sure that each of them knows the task.
+-- Makes the task wait for the parents in found.open, and makes sure that each of these parents
+-- lists the task as a child.
 local function wait_again(w, id, r, found, now)
     local base = w.base
     r.open_parents = num(#found.open)

@@ -24,8 +24,9 @@ local function counts_of_part(base, name, life, now)
         num(c.EXPIRED), num(c.DELETED), num(batches.per_day(c, now))
 end
 
--- Returns the names of closed batches, and then those of the newest open and ended ones. The score
--- of a batch is the time when prune looks at it next. prune looks at a closed batch every ASK_MS.
+-- Returns the names of closed batches, and then those of the newest open and ended ones. A batch's
+-- score in :batches is the time when prune looks at it next. prune looks at a closed batch every
+-- ASK_MS, so the batches with a score within that time are taken as closed.
 local function list_names(base, now)
     local key, soon = base .. keys.BATCHES, num(now + batch_home.ASK_MS)
     local names = redis.call('ZRANGE', key, '-inf', soon, 'BYSCORE', 'LIMIT', '0', num(CLOSED_MAX))

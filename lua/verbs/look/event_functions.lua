@@ -11,7 +11,7 @@ local protocol = require 'base.protocol'
 local reads = require 'base.reads'
 local damage = require 'features.damage'
 
-local BYTES_MAX = 1048576 -- of the payloads that a call reads
+local BYTES_MAX = 1048576 -- the most bytes of payloads that one call reads
 
 return function(KEYS, ARGV)
     local base = KEYS[1]

@@ -2,7 +2,7 @@
 -- FLAGS: no-writes
 --
 -- ARGV[3] says where to begin:
---   ID, (ID  at the entry with that id, or behind it
+--   ID, (ID  at the entry with that id, or after it
 --   -        at the oldest entry
 --   <MS      at the newest entry, going backwards as far as that time
 --   $        nowhere: the caller only wants the id of the newest entry
@@ -20,9 +20,9 @@ local events = require 'features.events'
 local find, sub = string.find, string.sub
 
 local PAGE = 20 -- entries that one command reads
-local ENTRIES_MAX, BYTES_MAX = 1000, 1048576 -- that a call looks at
+local ENTRIES_MAX, BYTES_MAX = 1000, 1048576 -- the most that one call looks at
 
--- Returns the verb, the number of tasks and the lines of an entry, or nil for a foreign entry.
+-- Returns the verb, the number of tasks and the lines of an entry, or nil if it has other fields.
 local function read_entry(values)
     if values[1] == 'verb' and values[3] == 'n' and values[5] == 'tasks' then
         return values[2], tonumber(values[4]) or 1, values[6]

@@ -15,10 +15,11 @@ local kept_ids = require 'features.kept_ids'
 
 local match = string.match
 
--- A caller that does not ask again gets this many bytes, and then the stand-in "? {}" for payloads.
+-- An old client does not pass "some", so its reply must cover all tasks. After this many bytes, the
+-- reply has the stand-in "? {}" instead of each further payload.
 local OLD_CLIENTS_ROOM = 4194304
 
--- Naming one child takes as long as reading this many bytes.
+-- Each child in the reply counts as this many bytes, because it takes as long as reading them.
 local BYTES_PER_CHILD = 160
 
 return function(KEYS, ARGV)

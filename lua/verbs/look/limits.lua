@@ -36,7 +36,7 @@ return function(KEYS, ARGV)
                                                     num(now - DAY), '+inf', 'LIMIT', '0', '100'))}
     end
     local reply = {num(now_us), '0'}
-    local w = hooks.writer(base) -- limits.of() needs one for its cache. Nothing is written.
+    local w = hooks.writer(base) -- limits.of() keeps its cache in w. Nothing is written.
     if name then
         add_limit(reply, w, name, redis.call('HGET', base .. keys.LIMITS, name) or '', now)
         return reply

@@ -10,9 +10,9 @@
 -- Returns now_us, and the next cursor ('' at the end). Then come four values for each task: the
 -- id, the record, the payload, and when it is due.
 --
--- A cursor is "SET OFFSET[+DONE]". SET is the number of a set (task/walk.lua). OFFSET is a rank in
--- a sorted set, or the cursor of SSCAN in a plain one. DONE says how many ids of that step of
--- SSCAN an earlier call has covered.
+-- A cursor is "SET OFFSET[+DONE]". SET is the number of a set (task/walk.lua). OFFSET is a rank if
+-- the set is sorted, and otherwise a cursor of SSCAN. If an earlier call stopped within the page
+-- that SSCAN returns for that cursor, DONE says how many ids of the page that call has covered.
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local numbers = require 'base.numbers'
@@ -52,8 +52,8 @@ local function places_of(base, status)
     return places
 end
 
--- Reads about `count` ids of a set. Returns them, their scores, and the offset behind them, which
--- is '0' at the end of the set.
+-- Reads about `count` ids of a set. Returns the ids, their scores, and the offset at which to read
+-- on. That offset is '0' at the end of the set.
 local function read_ids(key, row, offset, count)
     if row.of == 'worker' then
         local ids, next_offset = ranges.some_of(key, offset, count)
@@ -69,8 +69,8 @@ local function read_ids(key, row, offset, count)
     return ids, scores, #ids == count and num(offset + count) or '0'
 end
 
--- Adds the wanted tasks to the reply, as far as the call has room for their bytes. It skips the
--- first `done` ids, and returns how many of the ids are done afterwards.
+-- Adds the tasks that fit the filters to the reply, until the reply has no room for more bytes.
+-- Skips the first `done` ids. Returns how many ids are dealt with, including the skipped ones.
 local function add_tasks(call, ids, scores, done)
     local base, reply = call.base, call.reply
     local states, picked, indexes = reads.fetch(base .. keys.STATE, ids), {}, {}
@@ -127,8 +127,9 @@ return function(KEYS, ARGV)
         if next_offset == '0' then
             number = number + 1
         end
-        -- There may be many workers, levels and lines with few tasks each, so a page spans several
-        -- of their sets. After any other set that had tasks, the page ends.
+        -- There is a set for each worker, level of priority and line of a limit. There may be many
+        -- such sets with few tasks each, so a page spans several of them. After any other set that
+        -- had tasks, the page ends.
         if looked_at >= (row.of and count or 1) or call.bytes >= bounds.ROOM then
             break
         end

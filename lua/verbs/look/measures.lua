@@ -1,8 +1,9 @@
 -- measures: returns a page of the counters that say how long tasks have waited and run.
 -- features/measures.lua explains their names, which are KIND or "KIND FUNCTION".
 --
--- A run that was handed straight to a worker is counted only once, as HI for the bucket I. Clients
--- do not know that kind, so this verb adds HI to both q1 and CI.
+-- To save a command, a run that was handed straight to a worker is stored under only one kind: "H"
+-- and the number of its duration's bucket, such as H3. Clients do not know the H kinds. So this
+-- verb adds H3 both to q1, the shortest waits, and to C3, the completed runs of that bucket.
 -- FLAGS: no-writes
 --
 -- ARGV[3] is the cursor, which is 0 in the first call. ARGV[4] is about how many fields to read.
@@ -21,7 +22,8 @@ for i = 1, BUCKETS do
     HANDED_KINDS[i] = 'H' .. num(i)
 end
 
--- Returns a table from each kind that includes handed runs to the list of the kinds that it sums.
+-- Returns a table that says which stored kinds must be added up for a kind in the reply, such as C3
+-- -> {C3, H3}. The table has only the kinds to which an H kind adds something.
 local function read_terms(key)
     local terms = {}
     for i, count in ipairs(reads.fetch(key, HANDED_KINDS)) do
@@ -34,7 +36,8 @@ local function read_terms(key)
     return terms
 end
 
--- Adds the sum for a kind to the reply, once. `rest` is a blank and the function, or ''.
+-- Adds the sum for a kind to the reply, unless the reply already has it. `rest` is the rest of the
+-- field's name: a blank and a function, or '' for the whole group.
 local function add_sum(call, kind, rest)
     local field = kind .. rest
     if not call.terms[kind] or call.added[field] then

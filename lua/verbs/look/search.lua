@@ -1,19 +1,21 @@
 -- search: returns a page of the tasks of a group that fit a filter, in the order of the verb list.
 --
--- The cursor names the last task that the search has seen, by its score and id. So tasks that
--- come or go between two calls do not make it skip others. But a task that itself moves may come
--- twice, or be missed. A caller that must not miss any task searches again with RECORDS: only
--- tasks with a record move, and HSCAN meets every record that exists throughout the scan.
+-- The cursor names the last task that the search has seen, by that task's score and id. So the
+-- search skips nothing when other tasks come or go between two calls. But a task that itself moves
+-- may come twice, or be missed. A caller that must not miss any task searches again with the word
+-- RECORDS in its filter, which scans all records with HSCAN. That is enough, because only tasks
+-- with a record move, and HSCAN finds every record that exists throughout the scan.
 --
--- Texts are compared with the stored bytes. These may be escaped or encrypted, so the verb leaves
--- a task out only if it certainly does not fit. The caller decodes the others and checks them.
+-- The verb looks for the filter's texts in the stored bytes, which may be escaped or encrypted. So
+-- it leaves a task out only if the task certainly does not fit. The caller decodes the tasks in the
+-- reply, and checks them again.
 -- FLAGS: no-writes
 --
 -- ARGV[3] is how many tasks to look at, and ARGV[4] the cursor, which is '' in the first call.
 -- read_filter() below shows the other arguments, and schema/verbs/look.toml explains them.
 -- Returns now_us, the next cursor ('' at the end), and how many tasks it has looked at. Then come
 -- six values for each task: the id, the record, the payload, when it is due, its outcome, and the
--- cursor that goes on behind it.
+-- cursor with which a search goes on after that task.
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local numbers = require 'base.numbers'
@@ -32,11 +34,13 @@ local match, sub = string.match, string.sub
 local PROBES = 100 -- how many sets a call looks into
 local TEXT_MAX = 65536 -- A text of more bytes is not searched, and counts as fitting.
 
--- A cursor may point into the middle of one step of a scan. So all steps have the same size.
+-- A cursor may point into the middle of a page of a scan, and the next call must read the same page
+-- again. So every scan asks for the same number of entries.
 local SCAN_STEP = 100 -- entries
 
--- The kinds of sets, in the order in which they are searched. A row has the name of the set, the
--- statuses of its tasks, and what the name takes as a further word (task/walk.lua).
+-- The kinds of sets, in the order in which they are searched. A row has the name of the set and the
+-- statuses of its tasks. If there is one such set for each worker, level or line (task/walk.lua), a
+-- third value says which of the three.
 local KINDS = {
     {keys.RUNNING_OF, 'RUNNING', 'worker'},
     {keys.CASTING, 'RUNNING'},
@@ -70,7 +74,8 @@ local function read_filter(argv)
     end
     return {
         words = words, any_status = argv[5] == '',
-        -- A record with this KEY=NUMBER has to fit only id_prefix, fn and in_payload.
+        -- `mark` is a field of a record, as " KEY=NUMBER". A task whose record has that field skips
+        -- all filters except id_prefix, fn and in_payload.
         mark = match(argv[5], ' %l+=%d+'),
         fn = argv[6], id_prefix = argv[7],
         from = tonumber(argv[8] or nil), till = tonumber(argv[9] or nil),
@@ -79,8 +84,8 @@ local function read_filter(argv)
     }
 end
 
--- Returns false only if the stored bytes certainly do not contain the text, which is in lower
--- case. `json_at` is where their JSON begins, if not at the start.
+-- Returns false only if the stored `bytes` certainly do not contain `text`, which must be in lower
+-- case. `json_at` is the position at which the JSON begins in `bytes`, if not at the start.
 local function may_contain(bytes, text, json_at)
     return #bytes > TEXT_MAX or find(bytes, '\\', 1, true) or payloads.seal_of(bytes, json_at)
         or find(lower(bytes), text, 1, true)
@@ -160,8 +165,9 @@ local function fits_texts(filter, id, record, task, outcome)
         or record and find(record, ' unique=', 1, true) and may_contain(record, in_any)
 end
 
--- Returns the outcome of the task's last run if it may hold an error, otherwise ''. Unless a text
--- is searched, only FAILED and TIMEOUT tasks get their outcome, and with BRIEF none does.
+-- Returns the outcome of the task's last run if the outcome may hold an error, otherwise ''. If the
+-- filter searches for no text in outcomes, only the outcomes of FAILED and TIMEOUT tasks are read,
+-- and with the word BRIEF in the filter none are.
 local function read_outcome(base, filter, id, record)
     local status = record and match(record, '^%u+')
     local is_needed = filter.in_error ~= '' or filter.in_any ~= ''
@@ -177,8 +183,9 @@ end
 
 -- ---- Looking at a list of ids --------------------------------------------------------------
 
--- From here on, `call` has the filter and the reply, how many tasks are `left` to look at, and how
--- many `bytes` have been read. `s` is the set that is being searched, and s.head is "KIND,WORD,".
+-- In the functions below, `call` holds the filter and the reply. call.left is how many more tasks
+-- to look at, and call.bytes is how many bytes have been read. `s` is the set that is being
+-- searched. s.head is "KIND,WORD,", the beginning of every cursor into that set.
 
 -- Returns the ids whose prefix and record fit, their records, and the index of each in `ids`.
 local function sift(call, ids, scores)
@@ -242,7 +249,8 @@ local function is_by_due_time(s)
     return s.kind >= FIRST_QUEUED and s.kind < FINISHED
 end
 
--- Returns the rank at which the search of a sorted set goes on, behind the score `at` and the `id`.
+-- Returns the rank at which the search of a sorted set goes on. The cursor says that the last task
+-- seen has the score `at` and the id `id`. `at` is '' if the search of this set only begins.
 local function first_rank(filter, s, at, id)
     if s.is_reversed then
         return at ~= '' and redis.call('ZCARD', s.key) - ranges.rank_of(s.key, at, id) or 0
@@ -254,8 +262,9 @@ local function first_rank(filter, s, at, id)
         and redis.call('ZCOUNT', s.key, '-inf', '(' .. num(filter.from)) or 0
 end
 
--- Returns true if no task from this score on can fit the filter's times. The score of an ended
--- task is the end of its retention, so the task has ended before that time.
+-- Returns true if neither the task with this score nor any task after it in the search can fit the
+-- filter's range of times. The score of an ended task is the time until which it is kept, so the
+-- task has ended before that time.
 local function is_past_times(filter, s, score)
     return filter.till and is_by_due_time(s) and score > filter.till
         or filter.from and s.is_reversed and retention.usual(score) < filter.from
@@ -281,8 +290,8 @@ local function search_sorted_set(call, s, at, id)
     end
 end
 
--- Searches one step of a worker's plain set, in the order of the ids. Returns the next cursor, or
--- nil if the set is done.
+-- Searches one page of a worker's set, which has no scores, in the order of the ids. Returns the
+-- next cursor, or nil if the set is done.
 local function search_plain_set(call, s, at, last_id)
     at = at ~= '' and at or '0'
     local found, next_at = ranges.some_of(s.key, at, SCAN_STEP)
@@ -302,10 +311,10 @@ local function search_plain_set(call, s, at, last_id)
     end
 end
 
--- Searches all records with HSCAN, and returns the next cursor. Such a cursor has the end of one
--- step of the scan as its WORD, the start of that step as AT, and the last id that is done there.
--- If the hash has been resized, the step ends elsewhere and has other records. Then the whole step
--- is searched again.
+-- Searches all records with HSCAN, and returns the next cursor. A call may stop within a page of
+-- HSCAN. Then AT in the cursor is where the page begins, WORD is where it ends, and ID is the last
+-- id that is done. If Redis has resized the hash before the next call, the page ends elsewhere and
+-- has other records. Then the whole page is searched again.
 local function search_records(call, step_end, at, last_id)
     while call.left > 0 and call.bytes <= bounds.ROOM do
         local found = redis.call('HSCAN', call.base .. keys.STATE, at, 'COUNT', num(SCAN_STEP))

@@ -29,7 +29,8 @@ return function(KEYS, ARGV)
         num(waiting), num(broadcasts), reads.paused_since(base) or '0',
         redis.call('HGET', base .. keys.SETTINGS, 'events') or '',
     }
-    -- If the group once had more parts, these keep their counts, and the caller must ask them too.
+    -- If the group once had more parts than now, the parts that are no longer used still hold their
+    -- counts of ended tasks. former_parts tells the caller to ask those parts, too.
     if former_parts or counts.dormant then
         reply[#reply + 1] = former_parts or ''
     end

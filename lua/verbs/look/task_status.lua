@@ -4,7 +4,7 @@
 -- ARGV[4...] are the ids. ARGV[3] says what the caller wants besides their records:
 --   there     only whether each task exists
 --   outcomes  also the outcomes of their last runs. If the reply has no room for all tasks, it ends
---             with the bytes of the other outcomes, and the caller asks for these tasks again
+--             with the total size of the outcomes left out. The caller asks for those tasks again
 --   runs N    the earlier runs of one task, from the Nth on. The list ends with MORE if there may
 --             be others. With N = 0, which is the newest run, the reply also has the payload and
 --             the outcome, and ends with the saved state if the task has one
@@ -30,9 +30,9 @@ local find, match = string.find, string.match
 
 local OLD_CLIENTS_ROOM = 4194304 -- bytes in the reply to a client that does not ask again
 
--- Returns the earlier runs of a task from the nth on, and true if there may be more. It stops after
--- `room` bytes, but returns at least one run. Redis cannot tell the length of a list's element, so
--- this reads them one by one.
+-- Returns the earlier runs of a task from the nth on, and true if there may be more. This function
+-- stops after `room` bytes, but returns at least one run. Redis cannot tell the length of a list's
+-- element in advance, so the runs are read one by one.
 local function read_runs(base, id, n, room)
     local key, runs, bytes = base .. keys.RUN_OF .. id, {}, 0
     while n < bounds.COPIES_MAX do
@@ -57,7 +57,7 @@ local function look_for_presence(base, ids, found)
     end
 end
 
--- Removes the ids for whose outcomes the reply has no room.
+-- Reads as many outcomes as fit into the reply, and removes the other tasks from `ids`.
 local function look_at_outcomes(base, ids, found)
     local key, n_ids, other_bytes = base .. keys.RUN, #ids, 0
     local n = reads.fitting(key, ids, 1, bounds.ROOM)

@@ -1,5 +1,6 @@
--- waiters: lists what waits for a task or a batch. A client follows these lists before it
--- queues a member of a batch, because a member must not wait for its own batch.
+-- waiters: lists what waits for a task or a batch. A member of a batch must not wait for its own
+-- batch, not even through other tasks. Before a client queues a member, it calls this verb
+-- repeatedly to look for such a circle.
 -- FLAGS: no-writes
 --
 -- ARGV[3] is an id, or @NAME of a batch. ARGV[4] is PART/ID of the task or batch in whose list the

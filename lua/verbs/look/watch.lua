@@ -1,5 +1,6 @@
--- watch: asks that the caller be woken when one of some tasks ends or is deleted. The caller then
--- blocks on its inbox (features/watch.lua), and repeats this call within a minute.
+-- watch: asks that the caller be woken when one of the given tasks ends or is deleted. The caller
+-- then waits with a blocking read of its own key, its *inbox* (features/watch.lua). It repeats this
+-- call within a minute.
 -- FLAGS:
 --
 --   ARGV[3]     the caller's name, a random number of 2 to 20 digits
