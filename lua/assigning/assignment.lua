@@ -1,4 +1,5 @@
--- One call of assign, always called `a`, and the step that gives one task to its worker.
+-- Creates the table that describes one call of assign. All phases of assign call that table
+-- `a`. This file also has take(), which gives one task to the calling worker.
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local num = require('base.numbers').num
@@ -35,7 +36,7 @@ function assignment.new(base, argv, now, now_us)
         n_copies = rests == '' and (tonumber(copies) or bounds.COPIES_MAX) or 0,
         has_suspect = suspect ~= '', rests = rests ~= '', collects = collects ~= '',
 
-        -- What it has got so far. The three lists belong to the writer.
+        -- What the worker has got so far. The three lists belong to the writer.
         reply = {fence, '0', '0'},
         taken = 0,        -- how many tasks, not counting copies of broadcasts
         bytes = 0,        -- how many bytes of payloads count against BYTES_MAX
@@ -43,7 +44,7 @@ function assignment.new(base, argv, now, now_us)
         states = list(w, 'HSET', base .. keys.STATE),
         running = list(w, 'SADD', base .. keys.RUNNING_OF .. worker),
         assigned = list(w, 'SADD', base .. keys.ASSIGNED_OF .. worker),
-        -- assigning/queues.lua adds what it finds out about the group.
+        -- assigning/queues.lua adds fields that describe the group.
     }
 end
 
@@ -72,7 +73,8 @@ function assignment.tally_for(a, task, r)
     return a.last_tally
 end
 
--- Returns the first record of a task that has had none, and is due at `score`.
+-- Returns a record, as text, for a task that has had no record so far. The task is due at
+-- `score`.
 local function first_record(a, status, score, tally)
     local due, start = whole(score), '0'
     if status == 'RUNNING' then
@@ -99,9 +101,9 @@ local function next_record(a, status, id, r, tally)
     return records.encode(r)
 end
 
--- Gives a task to the worker, and adds it to the reply. The caller removes it from its queue.
--- A task without a record `r` needs its `score`. Returns the new record as text, and the list
--- of ids in the task's event, if the group keeps events.
+-- Gives a task to the worker, and adds it to the reply. The caller removes the task from its
+-- queue. A task without a record `r` needs its `score`. Returns the new record as text, and the
+-- list of ids in the task's event, if the group keeps events.
 function assignment.take(a, id, task, r, score, tally, is_copy)
     local status = (is_copy or a.taken < a.n_run) and 'RUNNING' or 'ASSIGNED'
     local record = r and next_record(a, status, id, r, tally)

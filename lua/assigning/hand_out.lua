@@ -55,8 +55,10 @@ local function expire(a, id, r, task)
     events.tell_as(a.w, verb)
 end
 
--- Returns the turn with which a task moves to another set. A task that has passed its limits
--- is in the queue by the time when it passed, so its score does not tell its turn.
+-- Returns the turn that a task keeps when it moves to another set. A turn orders the tasks that
+-- are due in the same ms (base/turns.lua), and is normally part of the score. But the score of
+-- a task that has passed its limits is the time when it passed, so that task's turn comes from
+-- its record.
 local function turn_of(r, score)
     return limits.turn_in_line(r) or turns.turn_of(score)
 end
@@ -68,15 +70,17 @@ local function park(a, id, score, r, task)
     moves.requeue(a.w, id, r, r.next, task, turn_of(r, score))
 end
 
--- Returns true if a parked task cannot go straight to the worker. That is so if it has given
--- up its slots, and has to pass its limits again. It is also so for a suspect that a breaker
--- has held, which has to go back to the queue of suspects.
+-- Returns true if a parked task cannot go straight to the worker. There are two cases. A task
+-- that has given up the slots of its limits has to pass those limits again. A suspect (a task
+-- that was lost with a worker) that a circuit breaker has parked has to go back to the queue of
+-- suspects.
 local function must_queue_again(r)
     return r.limits and not r.slot or r.suspect_losses and r.parked == breaker.HELD
 end
 
--- Gives a sound task to the worker, or queues it elsewhere. If fast/alike.lua may copy the
--- result to other tasks, this returns the task's tally, its new record and its event.
+-- Gives an undamaged task to the worker, or queues it elsewhere. If fast/alike.lua may copy the
+-- result to other tasks, this returns the task's tally (see assignment.tally_for), its new
+-- record and its event.
 local function take_or_move(a, id, score, r, task)
     local tally = assignment.tally_for(a, task, r)
     local b = a.breakers and tally and a.breakers[tally.fn]
@@ -104,11 +108,11 @@ local function decide(a, id, score, text, task)
     if not task or task == damage.LOST or r and r.status == 'BROKEN' then
         fail_damaged(a, id, score, r, task)
     elseif r and (r.status ~= 'QUEUED' or r.limits and not r.slot and not r.parked) then
-        -- The record says that the task does not belong in this queue, so it only leaves it.
+        -- The record says that the task does not belong in this queue, so just remove it.
     elseif r and (records.deadline(r) or a.now) < a.now then
         expire(a, id, r, task)
         a.has_more = true
-    elseif r and r.limits and limits.is_tightened(a.w, r) then -- It has to pass them again.
+    elseif r and r.limits and limits.is_tightened(a.w, r) then -- It must pass its limits anew.
         r.parked = nil
         moves.requeue(a.w, id, r, r.next, task, limits.step_back(a.w, id, r)
                       or turns.turn_of(score))
@@ -119,7 +123,9 @@ local function decide(a, id, score, text, task)
 end
 
 -- Deals with the tasks in `due` (see assigning/pick.lua), from the first on. Returns how many
--- it has dealt with, and the caller removes these from their queue.
+-- tasks were dealt with. The caller removes those tasks from their queue. If the next task has
+-- the same record as the one just taken, or no record and the same score, fast/alike.lua may
+-- hand it out more cheaply.
 function hand_out.tasks(a, due)
     local ids, scores, states, i = due.ids, due.scores, due.states, 1
     while ids[i] and not a.w.is_spent do
@@ -135,7 +141,7 @@ function hand_out.tasks(a, due)
     return i - 1
 end
 
--- Gives the worker its copies of broadcasts. It skips those that the worker cannot run.
+-- Gives the worker its copies of broadcasts. A copy that the worker cannot run ends as SKIPPED.
 local function take_copies(a)
     local w, base = a.w, a.base
     local most = math.min(a.n_copies, bounds.COPIES_STEP)
@@ -161,7 +167,7 @@ local function take_copies(a)
 end
 
 -- Gives the worker its copies of broadcasts, and then makes the copies of broadcasts that
--- have become due. The worker gets those with its next call.
+-- have become due. The worker gets the new copies with its next call.
 function hand_out.broadcasts(a)
     if a.is_plain then
         return

@@ -1,9 +1,11 @@
 -- The phase of assign that reads due tasks from the queues. It passes them to
 -- assigning/hand_out.lua as `due`: four parallel lists of ids, scores, states (the records,
--- as text) and tasks (the payloads). Then it removes from the queue what was dealt with.
+-- as text) and tasks (the payloads). Then this phase removes from the queue the tasks that
+-- hand_out.lua has dealt with.
 --
--- Besides the worker's slots, two budgets end a call early: assignment.BYTES_MAX, and the
--- work on limits, which sets w.is_spent (features/limits.lua).
+-- A call ends when the worker has all the tasks that it asked for, or when one of two budgets
+-- is used up. One budget is assignment.BYTES_MAX. The other bounds the work on limits, and
+-- features/limits.lua sets w.is_spent when that budget is used up.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local ranges = require 'base.ranges'
@@ -15,9 +17,9 @@ local hand_out = require 'assigning.hand_out'
 
 local match = string.match
 
-local PAGE = 100        -- how many tasks a collecting worker reads at once
+local PAGE = 100        -- how many tasks pick.of_one_function reads at once
 local PICK_PAST = 500   -- how many tasks of other functions it looks past
-local PARK_PAST = 100   -- the same while a breaker parks its tasks, which costs more
+local PARK_PAST = 100   -- the same if the function has a breaker, as parking costs more
 
 local pick = {}
 
@@ -48,8 +50,8 @@ end
 -- ---- A worker that takes any of its functions -------------------------------------
 
 -- Returns the highest score that may be taken from queue number `at`. That is usually "due
--- now". But parked tasks come before the other queues of their priority, and must not
--- overtake tasks there that have been due for longer.
+-- now". But parked tasks come before the other queues of their priority, and must not overtake
+-- tasks in those queues that have been due for longer.
 local function highest_score(a, at)
     local priority = a.queues[at].fn and match(a.queues[at].level, '^(%-?%d+)z?:')
     local time = a.now
@@ -65,7 +67,8 @@ end
 local function take_from(a, at)
     local w, key = a.w, a.queues[at].key
     local limit = a.queues[at].has_suspects and 1 or room_in(a, key)
-    -- An open breaker may want its newest task as a trial, instead of the first.
+    -- An open circuit breaker lets single tasks run as trials (features/breaker.lua). It may
+    -- ask for the newest task of the queue instead of the first.
     local newest = limit > 0 and a.breakers and a.breakers[key] and a.breakers[key].newest
     local ids, scores
     if newest then
@@ -80,12 +83,12 @@ local function take_from(a, at)
     local n = hand_out.tasks(a, {ids = ids, scores = scores,
                                  states = reads.fetch(a.states.key, ids),
                                  tasks = reads.fetch(a.base .. keys.TASK, ids)})
-    a.states.is_ours = true -- It was just read as a hash, so flush need not check its type.
+    a.states.is_ours = true -- :state was just read as a hash, so flush need not check its type.
     if newest or (a.n_expired or 0) > 0 then
         for i = 1, n do
             put(w, 'ZREM', key, ids[i])
         end
-    else -- They are exactly the first n of the queue, and removing by rank is quicker.
+    else -- The tasks are exactly the first n of the queue, and removing by rank is quicker.
         w.heads[#w.heads + 1] = {key, n}
     end
 end
@@ -103,8 +106,8 @@ end
 -- ---- A worker that collects tasks of one function ---------------------------------
 
 -- Reads a page of due tasks from the rank `from` on, and hands out those of the function.
--- Returns how many it has read. All of them count as bytes, because only the payload tells
--- the function of a task.
+-- Returns how many tasks were read. The payloads of all those tasks count against BYTES_MAX,
+-- because a payload has to be read to learn the task's function.
 local function collect_page(a, key, from, fn)
     local found = redis.call('ZRANGEBYSCORE', key, '-inf', '(' .. num(a.now + 1),
                              'WITHSCORES', 'LIMIT', num(from), num(PAGE))

@@ -15,8 +15,8 @@ local NONE = {}
 
 local queues = {}
 
--- Sets a.is_paused, a.has_large, a.has_settings and a.is_plain. A group is plain if all its
--- work is in the main queue. Most groups are, and one command shows it.
+-- Sets a.is_paused, a.has_large, a.has_settings and a.is_plain. A group is *plain* if all its
+-- work is in the main queue. Most groups are plain, and a single EXISTS finds that out.
 function queues.survey(a)
     local base = a.base
     local n = redis.call('EXISTS', base .. keys.SUSPECTS, base .. keys.CAST_OF .. a.worker,
@@ -34,9 +34,9 @@ function queues.survey(a)
     end
 end
 
--- Does what the passing of time has made due. Tasks whose limits have room now enter the
--- queues. Tasks that are past their stop_time expire, and a.expired has their ids: they stay
--- in the queues until the flush, so the later phases have to skip them.
+-- Does the work that has become due since the last call. Tasks whose limits have room now enter
+-- the queues. Tasks that are past their stop_time expire, and a.expired has their ids. The
+-- expired tasks stay in the queues until the flush, so the later phases have to skip them.
 function queues.catch_up(a)
     a.expired = NONE
     if a.is_plain then
@@ -50,8 +50,11 @@ function queues.catch_up(a)
     a.has_more = a.n_expired == EXPIRE_STEP
 end
 
--- Removes the levels that are parked for a time zone, as this worker lacks one. The worker
--- may have used up their marker, so a.passed_on notes the markers to set again for others.
+-- A level is a queue besides the main one (task/priorities.lua). Some levels hold tasks that
+-- were parked because a worker lacked their time zone. This worker lacks a time zone too, so
+-- this removes those levels from the list `levels`. A marker is a key that wakes one idle
+-- worker and is then used up (assigning/wakeups.lua). The marker of a removed level may have
+-- woken this worker. So a.passed_on notes each such marker, to be set again for other workers.
 local function leave_zoned_levels(a, levels)
     a.passed_on = {}
     for i = #levels - 1, 1, -2 do
@@ -65,9 +68,10 @@ local function leave_zoned_levels(a, levels)
     end
 end
 
--- Sets a.queues to the sorted sets that the worker may take from, in the order in which it
--- does. Each has its `key`, its `level` if it is one, and `fn` if it holds parked tasks.
--- Sets a.breakers if the group has circuit breakers that are open or closing.
+-- Sets a.queues to the sorted sets that the worker may take from, in the order in which the
+-- worker tries them. Each entry has the `key` of the set. It also has `level` if the set is a
+-- level (task/priorities.lua), and the function `fn` if the set holds parked tasks. Sets
+-- a.breakers if the group has circuit breakers that are open or closing.
 function queues.put_in_order(a)
     local main = {key = a.base .. keys.QUEUED}
     if a.is_plain then

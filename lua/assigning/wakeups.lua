@@ -1,8 +1,9 @@
--- The last phase of assign: sets the markers for the work that is left.
+-- The last phase of assign: makes sure that idle workers wake up for the work that is left.
 --
--- Idle workers block on markers (see wake in base/writer.lua). A marker wakes only one worker,
--- and is used up then. So every call of assign sets the markers again, each to the time when
--- the first task of its queues is due. That wakes the next worker, and so on.
+-- Idle workers block on *markers*. A marker is a sorted set with one member, whose score says
+-- when work is due (see wake in base/writer.lua). A marker wakes only one worker, and is used
+-- up then. So every call of assign sets the markers again, each to the time when the first task
+-- of its queues is due. That wakes the next worker, and so on.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local first_score = require('base.ranges').first_score
@@ -13,7 +14,8 @@ local NONE = {}
 
 local wakeups = {}
 
--- pass_on() writes after the flush. This makes the flush check the types of its keys first.
+-- pass_on() writes after the flush. This function makes the flush check the types of the keys
+-- that pass_on() will write.
 function wakeups.announce_keys(a)
     local demands = a.w.demands
     demands[a.base .. keys.WAKE] = 'zset'
@@ -31,7 +33,7 @@ function wakeups.announce_keys(a)
     end
 end
 
--- Sets a marker to `time` (text), unless it has an earlier time.
+-- Sets a marker to `time` (text), unless the marker already has an earlier time.
 local function set_marker(key, time)
     redis.call('ZADD', key, 'LT', time, 'w')
 end
@@ -41,8 +43,8 @@ local function earlier(time, other)
     return time and time < other and time or other
 end
 
--- Sets the markers of the worker's queues. Returns when their first task is due that is not
--- parked.
+-- Sets the markers of the worker's queues. Returns the earliest due time in those queues, or
+-- nil. Queues of parked tasks and of suspects do not count for that time.
 local function mark_queues(a)
     local next_due
     for _, queue in ipairs(a.queues) do
@@ -63,9 +65,9 @@ local function mark_queues(a)
     return next_due
 end
 
--- Some sets hold times at which assign has a duty: to expire a task, start a broadcast or
--- open a gate. Sets the marker for the first time in such a set, `delay` ms later. Returns
--- that time or `next_due`, whichever is earlier.
+-- Some sets hold times at which assign has a duty: to expire a task, start a broadcast or let
+-- tasks pass their limits. `name` is such a set. This sets the group's marker to the earliest
+-- time in the set, plus `delay` ms. Returns that time or `next_due`, whichever is earlier.
 local function mark_duty(a, name, delay, next_due)
     local score = first_score(a.base .. name)
     if not score then

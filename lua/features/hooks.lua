@@ -1,10 +1,10 @@
 -- What each feature does when a task is queued, requeued, assigned, ended or erased, and
 -- when a call writes.
 --
--- The features use the moves (task/moves.lua) and the writer (base/writer.lua), so these
--- two cannot require the features in turn. They call this module as w.hooks instead. A
--- feature that has to follow the life of tasks gets a line here, and nowhere in base/ or
--- task/. The order of the lines in a hook matters.
+-- The features use the moves (task/moves.lua) and the writer (base/writer.lua), so those two
+-- modules cannot require the features. They reach the features through this module, which they
+-- find in w.hooks. A feature that has to follow the life of tasks gets a line here, and nowhere
+-- in base/ or task/. The order of the lines in a hook matters.
 --
 -- Lua grows a table even to store nil in a new field. So a hook clears a field only if it is set.
 local keys = require 'base.keys'
@@ -28,7 +28,7 @@ local watch = require 'features.watch'
 
 local hooks = {}
 
--- Returns the writer for a call. Its events are told under the name `verb`.
+-- Returns the writer for a call. The events that the call records carry the name `verb`.
 function hooks.writer(base, verb)
     local w = writer.new(base, verb or 'change', hooks)
     w.ended = {} -- the tasks with children that have ended in this call
@@ -40,7 +40,7 @@ end
 
 -- queue_task creates task i of the call `q` (task/request.lua) with the record `r`. A task
 -- that needs no record does not come here. Returns the JSON of an error if the task has to
--- fail at once. Otherwise it goes on to on_requeue.
+-- fail at once. Otherwise the task goes on to on_requeue.
 function hooks.on_queue(w, q, i, r)
     r.has_children, r.limits, r.batch = q.has_children[i], q.lines[i], q.batches[i]
     if q.declaration then
@@ -132,8 +132,8 @@ function hooks.before_end(w, id, r, status)
     if r.open_parents or r.waiting_since or r.batch_requeue_mark then
         r.open_parents, r.waiting_since, r.batch_requeue_mark = nil, nil, nil
     end
-    -- If the end of a parent has stopped a doomed task, the task keeps that mark, by which
-    -- its client finds it (verbs/change/postpone_task.lua).
+    -- A task keeps r.doomed_until only if the end of a parent has stopped the task. The client
+    -- finds such a task by that field (verbs/change/postpone_task.lua).
     if r.doomed_until and not r.is_swept then
         r.doomed_until = nil
     end
@@ -161,7 +161,7 @@ end
 -- A task has ended, and `r` has its end state.
 function hooks.after_end(w, id, r)
     events.tell(w, id, r)
-    if r.has_children then -- settle() tells them.
+    if r.has_children then -- settle() tells the children.
         w.ended[#w.ended + 1] = {id, r.status}
         w.family = true
     end
@@ -230,7 +230,8 @@ function hooks.settle(w, now)
     events.tell_as(w, verb)
 end
 
--- The verb's own changes are in Redis, where the features read them.
+-- Does the work that follows from the verb's changes. Those changes are in Redis by now, so the
+-- features can read them.
 function hooks.after_write(w, now)
     if w.family then
         hooks.settle(w, now)
@@ -244,7 +245,8 @@ function hooks.after_write(w, now)
     end
 end
 
--- These come last because they only inform. If one of their writes fails, no task suffers.
+-- Writes the measures, the wake-ups for waiting clients, and the events. These writes come last
+-- because they only inform. If one of them fails, no task suffers.
 function hooks.after_flush(w, now)
     if w.tallies or w.lost then
         measures.count_runs(w, now)

@@ -12,9 +12,9 @@
 --       member  12 other digits of that SHA-1
 --       score   8 * a digest of what was queued + the index of the end state in ENDINGS
 --
--- The field `ids` of :settings lists the hours as "HOUR:DIGITS:COUNT ...". It stands there
--- because queue_task reads that hash anyway. An hour is listed once for each length of
--- BUCKET.
+-- The field `ids` of :settings lists the hours as "HOUR:DIGITS:COUNT ...". The list is in
+-- :settings because queue_task reads that hash anyway. An hour is listed once for each length
+-- of BUCKET.
 --
 -- Older versions kept an id in :ids, with its record, and with "-" as its payload.
 local keys = require 'base.keys'
@@ -74,7 +74,8 @@ function kept_ids.count_kept(hours)
 end
 
 -- Reads all that queue_task needs from :settings, with one command. Returns how many events
--- the group keeps, its hours, and since when it is paused, or a false value if it is not.
+-- the group keeps, the hours of its kept ids (see read_hours), and the time when the group was
+-- paused. That time is a false value if the group is not paused.
 function kept_ids.read_settings(base, now)
     local found = redis.pcall('HMGET', base .. keys.SETTINGS, 'events', 'ids', 'paused')
     return found[1] and tonumber(found[1]) or events.EVENTS_KEPT,
@@ -116,8 +117,8 @@ function kept_ids.kept_record(base, hours, id)
     end
 end
 
--- Returns the entry of `hours` that takes another id of this hour. If the hour's buckets are
--- full, this adds an entry with one more digit.
+-- Returns the entry of `hours` under which the next id of `hour` is to be kept. If the hour's
+-- buckets are full, this adds an entry with one more digit.
 local function open_hour(hours, hour)
     local digits = BUCKET_DIGITS
     for _, h in ipairs(hours) do
@@ -246,7 +247,7 @@ end
 --
 -- Redis has normally expired the hour's keys. But a client that empties a group passes a
 -- time ahead of Redis's clock. With `is_ahead`, this deletes the keys itself, BUCKETS_STEP
--- in each call. The field `ids_gone` of :settings says how far it has come.
+-- in each call. The field `ids_gone` of :settings counts the buckets that are deleted so far.
 function kept_ids.drop_hour(w, now, is_ahead)
     w.hours = w.hours or kept_ids.hours_of(w.base, now)
     local h = w.hours.over[1]

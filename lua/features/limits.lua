@@ -1,7 +1,8 @@
 -- Limits say how many tasks may run at once, start in a period, or wait. A task names its
 -- limits, such as api/acme and gpu. It waits in a *line* until all of them have room. Then
 -- it *passes*: it gets a *slot* in each of them, and goes to the end of the ordinary queue.
--- It gives the slots back when its run ends, so each run has to pass anew.
+-- The task gives the slots back when its run ends, so each run has to pass anew. (These slots
+-- are not the slots of a worker.)
 --
 -- This file reads the values of limits, and moves tasks into lines and out of slots.
 -- features/obstacles.lua says whether a task may pass, and features/gates.lua lets it pass.
@@ -152,8 +153,8 @@ local function runs_in_order(w, r)
 end
 
 -- Returns true if one of the task's limits has become stricter since the task got its
--- slots, or has got running=1 since the task was parked. assign and start then send the task
--- back to its line.
+-- slots, or has got running=1 since the task was parked. The verbs assign and start then send
+-- the task back to its line.
 function limits.is_tightened(w, r)
     if not r.slot then
         return r.parked and not r.holds_slot and runs_in_order(w, r)
@@ -174,13 +175,15 @@ end
 -- ---- The work of a call -----------------------------------------------------------
 
 -- Counts the task's limits against the budget of the call, and sets w.is_spent when the
--- budget is used up. A verb that chooses its own tasks stops then.
+-- budget is used up. A verb that chooses its own tasks, such as assign, then takes no further
+-- task.
 function limits.charge(w, r)
     w.n_limits = (w.n_limits or 0) + #limits.names(r.limits)
     w.is_spent = w.n_limits >= NAMES_STEP
 end
 
--- Asks features/gates.lua to look at something when the call has written. `entry` is one of:
+-- Asks features/gates.lua to test whether tasks may pass, after the call has written its
+-- changes. `entry` is one of:
 --   =LINE   the first task of this line
 --   +LIMIT  the lines that wait for this limit
 --   *LINE   all lines whose names sort after LINE. A bare "*" means every line
@@ -260,8 +263,9 @@ function limits.holds_up(w, r, now)
 end
 
 -- Returns the turn (base/turns.lua) of a new task that is due in the ms `due`, a text. The
--- task comes after all tasks of that ms that share a limit with it. If `due` is now, it
--- also comes after the tasks in its queue: they may have just passed, and may come back.
+-- task comes after all tasks of that ms that share a limit with it. If `due` is now, the task
+-- also comes after the tasks in its ordinary queue. Those tasks may have just passed their
+-- limits, and may return to their lines.
 function limits.next_turn(w, id, r, due, now)
     w.last_turns = w.last_turns or {} -- the turns that this call has given, not yet in Redis
     local names, turn = limits.names(r.limits), 0
@@ -283,7 +287,8 @@ end
 
 -- ---- The moves of a task ----------------------------------------------------------
 
--- Stops keeping the task's slots for the worker that has sought it (see park).
+-- Stops keeping the task's slots for the worker in r.sought_by, which has taken the task out of
+-- parking. See park().
 function limits.end_seeking(w, id, r)
     if r.sought_by and r.slot then
         put(w, 'ZREM', w.base .. keys.GATES, '-' .. id)
@@ -292,8 +297,8 @@ function limits.end_seeking(w, id, r)
 end
 
 -- Takes away the task's slots, or its place in the order of its limits if it has no slots.
--- Other tasks may pass then, so this touches the limits. moves.leave() takes the task out
--- of the line itself.
+-- Other tasks may pass then, so this calls touch() for each limit. moves.leave() takes the task
+-- out of the line itself.
 function limits.free_slots(w, id, r)
     local names = limits.names(r.limits)
     if not r.slot then
@@ -310,30 +315,33 @@ function limits.free_slots(w, id, r)
     r.slot, r.holds_slot, r.passed_under, r.turn_in_line = nil, nil, nil, nil
 end
 
--- Returns true if a task that has its slots has begun its work, or kept its place before it
--- passed. Such a task keeps its place when it gives the slots back.
+-- Returns true if a task that has its slots is *under way*: it is running, a run of it has
+-- failed, or it was keeping its place when it last passed. When such a task gives its slots
+-- back, it keeps its place ahead of the tasks that have not passed yet.
 --
--- A run that was lost or released has no token, and is due at its old time. That puts it back
--- at the front of its line, so it needs to keep its place only under running=1.
+-- A RUNNING task whose token is "-" is a special case: its run was lost or released. The task
+-- is queued again with its old due time, which puts it at the front of its line anyway. So that
+-- run counts only if one of the task's limits has running=1.
 local function is_under_way(w, r)
     return r.status == 'RUNNING' and (r.token ~= '-' or runs_in_order(w, r))
         or r.times_failed ~= r.earlier_failures or r.turn_in_line == 'first'
 end
 
--- Returns true if a task keeps its place when it gives back its slots to run again or to be
--- parked. One that is not under way does so only if it has passed under running=1. Otherwise
--- many tasks would be first at once, and their order would be lost.
+-- A task gives back its slots when it has to run again or is parked. Returns true if the task
+-- then keeps its place. A task that is under way (see above) always does. Any other task does
+-- so only if it passed while one of its limits had running=1. Without that condition, many
+-- tasks could keep their place at once, and the order among them would be lost.
 function limits.keeps_place(w, r)
     return is_under_way(w, r) or runs_in_order(w, r) and not limits.is_tightened(w, r)
 end
 
--- Returns the turn that the task had in its line, or nil if it has no slots.
+-- Returns the turn (base/turns.lua) that the task had in its line, or nil if it has no slots.
 function limits.turn_in_line(r)
     return r.slot and (tonumber(r.turn_in_line or 0) or 0)
 end
 
--- Works like free_slots, but lets the task return to where it stood. Returns its
--- turn_in_line().
+-- Works like free_slots, but for a task that is to return to its old position in its line.
+-- Returns what turn_in_line() said before the slots were freed.
 function limits.step_back(w, id, r)
     local keeps_place = r.holds_slot or r.slot and is_under_way(w, r)
     local turn = limits.turn_in_line(r)
@@ -346,9 +354,9 @@ end
 --
 -- A parked task normally gives back its slots (see line_up), so that an unknown function
 -- blocks no others. A worker that can run the task puts it back into its line, and writes
--- its own name into r.sought_by. After the task has passed again, the first worker could
--- park it again, and so on for ever. So while the worker in r.sought_by is alive, a parked
--- task keeps its slots for SOUGHT_MS.
+-- its own name into r.sought_by. After the task has passed again, the worker that cannot run it
+-- could park it again, and so on for ever. So while the worker in r.sought_by is alive, a
+-- parked task keeps its slots for SOUGHT_MS.
 function limits.park(w, id, r, now)
     local lease = r.sought_by and r.slot
         and redis.call('ZSCORE', w.base .. keys.WORKERS, r.sought_by)
@@ -403,7 +411,8 @@ function limits.line_up(w, id, r, score)
 end
 
 -- Notes that the task's run begins: in its slots, and in :starts of each limit with a rate.
--- Only a start tells when the rate has room again, so this touches those limits.
+-- The time when a rate has room again is known only once the run has started. So this calls
+-- touch() for each limit with a rate.
 function limits.note_start(w, id, r, now)
     r.passed_under, r.turn_in_line = nil, nil
     for _, name in ipairs(limits.names(r.limits)) do

@@ -35,9 +35,9 @@ measures.ENDS = {COMPLETED = 'C', FAILED = 'F', TIMEOUT = 'T', STOPPED = 'S'}
 -- flush.
 --
 -- t[I] counts the runs in bucket I, t.first and t.last are the lowest and highest such I,
--- and t.sum adds up their ms. Most runs began at the same time as the one before. So the
--- tally first counts such a row in t.n, with its time in t.at, and finds the bucket only
--- once.
+-- and t.sum adds up their ms. Most runs began at the same time as the one before. Consecutive
+-- runs that began at the same time form a *row*. The tally counts the current row in t.n, keeps
+-- the row's time in t.at, and looks up the bucket only once for the whole row.
 function measures.new_tally(w, kind, fn)
     local t = {kind = kind, fn = fn ~= '' and fn or measures.OTHER, at = '0', n = 0,
                sum = 0, first = #measures.BOUNDS + 1, last = 0}
@@ -78,7 +78,7 @@ function measures.tally(t, at, now)
     t.n = t.n + 1
 end
 
--- Counts n more that began at the same time as the last one.
+-- Counts n more waits or runs that began at the same time as the one counted last.
 function measures.tally_again(t, n)
     t.n = t.n + n
 end
@@ -106,8 +106,9 @@ local function admit_function(key, fn)
     end
     redis.pcall('HSET', key, 'f ' .. fn, '1')
     redis.pcall('HINCRBY', key, 'functions', fn ~= measures.OTHER and '1' or '0')
-    -- This value has over 64 bytes, which also makes Redis store the hash as a table. Redis
-    -- would search a small hash from end to end, at a higher cost than all else here.
+    -- This value has over 64 bytes, which also makes Redis store the hash as a table. Otherwise
+    -- Redis would keep the hash in its compact form and search it from end to end, which costs
+    -- more than all other work here.
     redis.pcall('HSETNX', key, 'bounds', table.concat(measures.BOUNDS, ' '))
     return true
 end

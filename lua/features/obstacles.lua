@@ -16,7 +16,7 @@ local UNKNOWN = 0       -- in place of a time that cannot be known yet
 
 local obstacles = {}
 
--- Tests whether the task may start if at most `most` tasks may start in `ms`. Tasks that
+-- Tests the task against a rate that allows `most` starts in any period of `ms`. Tasks that
 -- have a slot and have not started count as if they started now.
 --
 -- Returns false if the task may start. Otherwise returns the time when there will be room,
@@ -61,8 +61,9 @@ local function lack_of_room(w, name, id, now, spare)
     end
 end
 
--- Returns the id of a task that comes before the head in the order of the limit, or nil.
--- Tasks that keep their place come first, and have no order among themselves.
+-- Returns the id of a task that comes before `head` in the order of the limit, or nil. `head`
+-- describes the first task of a line: see head_of(). Tasks that keep their place come first,
+-- and have no order among themselves.
 local function task_ahead(w, name, head)
     if head.keeps_place then
         return nil
@@ -77,15 +78,16 @@ local function task_ahead(w, name, head)
     end
 end
 
--- Returns true if a line in the set `key` has an earlier ticket than `ticket`. A line
--- without a ticket passes nil, and comes after all others.
+-- Returns true if a line in the set `key` has an earlier ticket than `ticket`. Tickets give the
+-- order of the lines that wait for a limit (features/gates.lua). For a line without a ticket,
+-- `ticket` is nil, and that line comes after all others.
 local function has_earlier_ticket(key, ticket)
     local first = ranges.first_score(key)
     return first and (not ticket or tonumber(first) < ticket)
 end
 
--- Tests one limit. Returns nil if it lets the head pass, and otherwise the reason, the time
--- and the task ahead, as obstacles.find does.
+-- Tests one limit. Returns nil if the limit lets the first task of the line (`head`) pass.
+-- Otherwise returns the values 2 to 4 that are listed at obstacles.find.
 local function obstacle_at(w, name, head, now)
     local limit, base = limits.of(w, name), w.base
     local reason, at = lack_of_room(w, name, head.id, now, 0)
@@ -122,8 +124,9 @@ function obstacles.head_of(w, line, id, task_score)
     return head
 end
 
--- Finds a limit that stops the head. This tests the limit for which the line already waits,
--- and then the others in their order. Returns nil if the head may pass. Otherwise returns:
+-- Finds a limit that stops the first task of a line. `head` comes from head_of(). This tests
+-- the limit for which the line already waits, and then the others in their order. Returns nil
+-- if the head may pass. Otherwise returns:
 --   1. the index of the limit in head.names
 --   2. the reason: 'running' or 'rate' if that value is used up, or 'order' if there is
 --      room and another task comes first

@@ -9,11 +9,12 @@
 --            score is taken first. So idle workers come first, beginning with the one that
 --            offered last, and busy workers take turns
 --   :offers  worker -> its functions, each with a blank before and after it
--- Both are only hints. Without them, tasks wait for assign. So faults in them are ignored.
+-- Both keys are only hints: without them, tasks wait for assign. So errors on them are ignored.
 --
 -- The rule that must not break: a worker runs a handed task only if that offer is still
--- open, and closes its offer before it sends the list of its tasks. So that list misses no
--- task that the worker will run, and a task that arrives twice or late runs at most once.
+-- open. The worker also closes its offer before it sends the list of its tasks. So that list
+-- misses no task that the worker will run, and a task that arrives twice or late runs at most
+-- once.
 local keys = require 'base.keys'
 
 local find, match = string.find, string.match
@@ -34,9 +35,9 @@ function offers.forget(base, worker)
     redis.pcall('HDEL', base .. keys.OFFERS, worker)
 end
 
--- Takes the first offer of a live worker that knows the function. Returns the worker and the
--- score, or nil. Offers of live workers that lack the function are put back, and those of
--- dead workers are dropped. Callers pass 0 as `n_seen`, which counts the offers tried.
+-- Takes the first offer of a live worker that knows the function. Returns the worker and its
+-- score in :idle, or nil. Offers of live workers that lack the function are put back, and those
+-- of dead workers are dropped. Callers pass 0 as `n_seen`, which counts the offers tried.
 function offers.take(base, fn, now, n_seen)
     local first = redis.pcall('ZPOPMIN', base .. keys.IDLE)
     local worker, score = first[1], first[2]
@@ -58,8 +59,9 @@ function offers.take(base, fn, now, n_seen)
     return other, its_score
 end
 
--- Returns a true value if the task with this ticket was handed over. The tokens of assign
--- are hexadecimal, so none of them begins with h.
+-- Returns a true value if the task with this ticket was handed over. A ticket is the text
+-- "FENCE TOKEN" that identifies a run. The tokens of assign are hexadecimal, so none of them
+-- begins with h.
 function offers.is_ticket(ticket)
     return find(ticket, ' h', 1, true)
 end

@@ -1,6 +1,6 @@
--- The parents of the tasks that queue_task creates. This module reads them from the rules,
--- checks that they exist, and tells them about their new children. What happens when a
--- parent ends is in features/dependencies.lua.
+-- The parents of the tasks that queue_task creates. This module reads the parents from each
+-- task's rules, checks that the parents exist, and tells each parent about its new children.
+-- What happens when a parent ends is in features/dependencies.lua.
 --
 -- A task may have a thousand parents, and many tasks may share them. So the call has one
 -- table `p` for each parent, and q.parents[i] lists these tables. Their fields are:
@@ -60,7 +60,7 @@ local function list_of(q, i)
         q.group = dependencies.own_group(q.base)
         q.known_parents = {}  -- all parents, by each of their names
         q.own_parents = {}    -- those in our group
-        q.linked_parents = {} -- those of them that get children
+        q.linked_parents = {} -- those in our group that get children
     end
     q.parents[i] = q.parents[i] or {}
     return q.parents[i]
@@ -161,7 +161,7 @@ local function add_child(q, states, p, score, child)
     q.linked_parents[#q.linked_parents + 1] = p
     local record = p.record
     local due = p.is_fresh and redis.call('ZSCORE', q.base .. keys.QUEUED, p.id)
-    if due then -- Its first record has to name its batch, if it has one.
+    if due then -- The parent gets its first record, which has to name its batch, if any.
         record = q.group_has_batches
             and records.encode(records.fresh(due, reads.small_task(q.base, p.id)))
             or 'QUEUED 0 - - ' .. whole(due) .. ' 0 0'
@@ -188,8 +188,10 @@ local function sort_parents(q, i, r)
     return open, failed
 end
 
--- Makes the new task i wait for the parents in `open`, and tells them about it. If they
--- are too many for one call, messages tell even those in our group.
+-- Makes the new task i wait for the parents in `open`, and tells those parents about their new
+-- child. Normally only parents in other groups are told by a message
+-- (features/dependencies.lua). If the task has too many parents for one call, all of them are
+-- told by messages.
 local function wait_for_open(w, q, i, r, open, states)
     local id = q.ids[i]
     r.open_parents = num(#open)
@@ -226,8 +228,9 @@ function parents.wait_for(w, q, i, r)
         end
         return nil
     end
-    -- Unless that parent is deleted, it lists the child as told (score 1). A requeue of the
-    -- parent with its dependents finds the child there.
+    -- Unless the failed parent is deleted, add the task to that parent's set of children. The
+    -- score 1 means that the child has been told of the parent's end. If the parent is later
+    -- requeued with its dependents, the requeue finds the child in that set.
     if failed.links or not failed.record
         or redis.call('HSTRLEN', q.base .. keys.TASK, failed.id) > 1 then
         add_child(q, states, failed, '1', q.group .. '/' .. q.ids[i])
@@ -239,7 +242,7 @@ function parents.wait_for(w, q, i, r)
         .. '"}'
 end
 
--- Takes back the links of the first n parents.
+-- Undoes link_children() for the first n parents in q.linked_parents.
 local function unlink_children(q, n)
     for k = 1, n do
         local p = q.linked_parents[k]

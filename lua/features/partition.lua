@@ -1,6 +1,7 @@
--- Says to which part of a group an id or a unique key belongs. It is the CRC-16 of Redis
--- Cluster, modulo 16384, modulo the number of parts. Only the text before an "@" counts, so
--- the copies of a broadcast are where the broadcast is.
+-- Says to which part of a group an id or a unique key belongs. The number of the part is the
+-- CRC-16 of the id or key, as Redis Cluster computes it, modulo 16384, modulo the number of
+-- parts. Only the text before an "@" counts, so the copies of a broadcast are in the same part
+-- as the broadcast.
 --
 -- Clients compute the same in core/redis/, and both must always agree.
 local byte, match = string.byte, string.match
@@ -14,8 +15,8 @@ local CRC_HIGH, CRC_LOW = {[0] = 0}, {[0] = 0}
 
 local partition = {}
 
--- The CRC is linear: that of n + rest is the xor of those of n and of rest, if n is a power
--- of two above rest. So each round doubles the tables.
+-- If n is a power of two and rest < n, then CRC(n + rest) = CRC(n) xor CRC(rest). So each round
+-- of the loop doubles the size of the tables.
 local function fill_crc_tables()
     local xor = bit.bxor
     local n, crc = 1, POLYNOMIAL -- a power of two, and its CRC

@@ -22,9 +22,9 @@ end
 -- Returns the cursor that continues after the first n members of a page, or '' at the end of
 -- the set. `cursor` and `most` are what page_of() was given.
 --
--- The next page repeats the members that have this page's last score. Skipping them by
--- number could miss others if one of them moves. They are skipped only if they fill the
--- whole page.
+-- The next page repeats the members that have this page's last score. The cursor could skip a
+-- count of members instead, but if one of those got a new score meanwhile, another member would
+-- be missed. So the cursor skips members only if the whole page has one score.
 function registry.page_end(page, cursor, n, most)
     if n == 0 or (n < most and 2 * n == #page) then
         return ''
@@ -40,8 +40,9 @@ function registry.page_end(page, cursor, n, most)
     return at .. ' ' .. num(same + (from == at and skip or 0))
 end
 
--- Returns a table from the name of each group in parts to its number of parts. This is the
--- fleet's copy, for workers. The key :parts of the group itself has the last word.
+-- Returns a table that maps each group that is split into parts to its number of parts. The
+-- numbers come from the fleet's copy, which workers read. If that copy differs from the key
+-- :parts of the group itself, the group's key is right.
 function registry.parts_of_groups(base)
     local all, n_parts = redis.call('HGETALL', base .. keys.PARTS), {}
     for i = 1, #all, 2 do

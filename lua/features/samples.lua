@@ -1,5 +1,5 @@
 -- Makes the samples from which the charts of a group are drawn. The verb sample stores them
--- in the lists :history:RING, each after its time, and the verb history reads them.
+-- in the lists :history:RING, each preceded by its time, and the verb history reads them.
 --
 -- A sample is one line of numbers:
 --   1. how many tasks are queued, due and running
@@ -19,13 +19,14 @@ local KINDS = {'q', 'C', 'F', 'T', 'S', 'H'} -- the waits, and then all kinds of
 
 local samples = {}
 
--- Each ring keeps n samples, one for every `step` ms.
+-- A *ring* is a list that keeps the last n samples, one for every `step` ms.
 samples.RINGS = {{name = 'hour', step = 10000, n = 360},
                  {name = 'day', step = 300000, n = 288},
                  {name = 'month', step = HOUR, n = 720}}
 
--- Appends items 1 to 3 to `words`. No call counts the tasks that are queued. Their number is
--- that of the tasks that have not ended, plus all ends so far.
+-- Appends items 1 to 3 of a sample (see the top of this file) to `words`. Redis has no counter
+-- of the tasks that were ever queued. So this adds the number of tasks that have not ended to
+-- the number of ends so far.
 local function add_counts(words, base, now)
     local c = census.count_tasks(base, now)
     local ended = redis.call('HMGET', base .. keys.ENDED, unpack(END_STATES))
@@ -42,7 +43,7 @@ local function add_counts(words, base, now)
     end
 end
 
--- Appends items 4 and 5 to `words`.
+-- Appends items 4 and 5 of a sample (see the top of this file) to `words`.
 local function add_measures(words, base)
     local n_buckets, fields = #measures.BOUNDS + 1, {'qs', 'rs'}
     for _, kind in ipairs(KINDS) do

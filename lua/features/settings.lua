@@ -34,7 +34,7 @@ end
 
 -- Gives the settings a new version, if this is part 0 of a group in parts. Call this after
 -- each change, so that the other parts can recognize an outdated copy. The version is a
--- time, so it grows even if a failover has lost the last one.
+-- time, so it grows even if a failover has lost the previous version.
 function settings.note_settings(base, now)
     if not find(base, '~%d+}$') and redis.call('EXISTS', base .. keys.PARTS) == 1 then
         local last = tonumber(redis.call('HGET', base .. keys.SETTINGS, 'version') or 0)
@@ -48,16 +48,16 @@ function settings.is_late_copy(base, text)
         < tonumber(redis.call('HGET', base .. keys.SETTINGS, 'version') or 0)
 end
 
--- Returns the highest number of parts that workers may ever have served. Parts that the
--- group has given up since may still have lost workers.
+-- Returns the highest number of parts that workers may ever have served. The group may have
+-- fewer parts now, but a part that it has given up may still list workers that were lost.
 function settings.served_parts(base)
     local key = base .. keys.ENDED
     local most = redis.call('HMGET', key, 'served', 'parts')
     return math.max(tonumber(most[1] or 1), tonumber(most[2] or 1))
 end
 
--- Ends the pause of a group. A paused group has no markers, so this sets them again to wake
--- the workers.
+-- Ends the pause of a group. Idle workers block on markers, which are keys that say when work
+-- is due (see wake in base/writer.lua). A paused group has no markers, so this sets them again.
 function settings.end_pause(w, now)
     put(w, 'HDEL', w.base .. keys.SETTINGS, 'paused')
     for key, at in pairs(priorities.markers(w.base, now)) do
@@ -70,7 +70,7 @@ function settings.end_pause(w, now)
 end
 
 -- Makes the settings in `text` those of this part, and does what follows from each change.
--- This has a writer of its own, and flushes it.
+-- The function creates its own writer, and flushes that writer.
 function settings.take_settings(base, now, text)
     if text == settings.settings_text(base) then
         return

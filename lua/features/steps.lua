@@ -70,8 +70,8 @@ function steps.restart(w, id, r)
     end
 end
 
--- Carries the signals of the unique task `was` over to `r`, which replaces it. The state is
--- carried over only for a run that is going on.
+-- The record `r` replaces `was`, the record of a unique task. This copies the fields about
+-- signals from `was` to `r`. The saved state is kept only if the old task is RUNNING.
 function steps.replace(w, id, r, was)
     r.has_state, r.woken = was.has_state, was.woken
     r.signals_sent, r.signals_heard = was.signals_sent, was.signals_heard
@@ -91,7 +91,8 @@ function steps.hear(r)
     r.signals_heard, r.woken, r.awaits = num(tonumber(r.signals_heard or 0) + 1), '1', steps.TIME
 end
 
--- Returns the record of the task if a worker has it with this ticket, or else a false value.
+-- Returns the record of the task if a worker holds the task with this ticket, or else a false
+-- value. A ticket is the text "FENCE TOKEN" that identifies a run.
 function steps.held_with(base, id, ticket)
     local text = redis.call('HGET', base .. keys.STATE, id)
     local r = text and records.decode(text)
@@ -121,7 +122,7 @@ function steps.continue(w, id, r, result, report, now, turn)
         error({err = 'INVALID report: no length of a state'})
     end
     local outcome = sub(report, from + length)
-    local is_replaced = r.renew_at or r.has_outdated_state -- It starts over.
+    local is_replaced = r.renew_at or r.has_outdated_state -- The task starts over.
     if length ~= '0' and not is_replaced then
         put(w, 'HSET', steps.key(w.base, id), 'state',
             sub(report, from, from + length - 1))

@@ -1,6 +1,6 @@
 -- Lets only one task at a time *own* a unique key. Another task that is queued with that key
--- is a *duplicate*. Its option on_duplicate says what happens: the owner is kept and the
--- duplicate dropped, the duplicate is refused, or it replaces the owner.
+-- is a *duplicate*. The duplicate's option on_duplicate says what happens: the owner is kept
+-- and the duplicate dropped, the duplicate is refused, or it replaces the owner.
 --
 -- The hash :unique maps each key to a task. Fields of a record:
 --   unique        the key
@@ -13,7 +13,8 @@
 --
 -- The rule that must not break: the record of the task decides whether it still owns its
 -- key, and :unique only leads to that record. So no lock can be left behind. An entry is
--- deleted when its task ends, or with unique_for when its task is deleted.
+-- deleted when its task ends, unless the task has unique_for. Then the entry is deleted
+-- together with the task.
 local keys = require 'base.keys'
 local DAY = require('base.numbers').DAY
 local num = require('base.numbers').num
@@ -38,8 +39,8 @@ local ORIGIN_BYTES = 131072 -- how many bytes a call hashes for origins; after t
 local ORIGIN_DIGITS = 12
 
 -- Returns true if the task still owns its key. If the clock was set back by more than
--- unique_for, the key is free. That is too early, but otherwise it could stay taken for
--- years.
+-- unique_for, the key counts as free. That frees the key too early, but otherwise it could stay
+-- taken for years.
 function unique.owns_key(r, now)
     if r.unique_for then
         return math.abs(now - tonumber(r.unique_since or 0)) < tonumber(r.unique_for)
@@ -135,7 +136,7 @@ end
 
 -- Returns true if a new task whose id exists counts as a duplicate, and not as a clash of
 -- ids. For that, the stored task must own the key, and the new task's `rules` must ask to
--- replace it. With `may_keep`, they may also ask to keep it.
+-- replace the stored task. With `may_keep`, rules that ask to keep the stored task count too.
 function unique.is_duplicate(base, id, key, rules, may_keep, now)
     local how = match(rules, 'dup=(%d)') or KEEP
     return (how == REPLACE or how == KEEP and may_keep)
@@ -176,15 +177,16 @@ local function move_up(q, from, to)
     q.rules[to] = text .. rest
 end
 
--- Returns a stand-in for the record of task i of the call, which is not written yet. It
--- claims to have children, so that no task with parents replaces it.
+-- Returns a stand-in for the record of task i of the call, which is not written yet. The
+-- stand-in says that the task has children, so that no task with parents can replace the task.
 local function pending_record(q, i)
     return {status = q.replaced[i] and q.replaced[i].status or 'QUEUED', has_children = '1',
             batch = q.batches[i], limits = q.lines[i]}
 end
 
--- Decides about task i of the call, whose key the task `id` with the record `r` owns. Returns
--- KEPT or REPLACED, or nil and the reason if task i has to be refused.
+-- Decides what happens to task i of the call, which is a duplicate. The owner of its key is the
+-- task `id`, with the record `r`. Returns KEPT or REPLACED, or nil and the reason if task i has
+-- to be refused.
 --
 -- KEPT promises that the owner does the work. So an owner that is being stopped or is overdue
 -- is not kept. With unique_for there is no such promise: the key only throttles.
@@ -226,8 +228,9 @@ end
 -- may be a stored task, or an earlier task of the call.
 --
 -- A duplicate that is not refused gets four elements in q.duplicates for the reply: its index,
--- KEPT or REPLACED, "id" and the owner's id. If it replaces a stored task, q.replaced has that
--- task's record. Otherwise nothing is left to store for it, and q.existing says so.
+-- KEPT or REPLACED, "id" and the owner's id. If the duplicate replaces a stored task,
+-- q.replaced has the stored task's record. Otherwise nothing is left to store for the
+-- duplicate, and q.existing[i] is set so that it is skipped.
 function unique.find_duplicates(q)
     local owners = {} -- key -> the index of the task of this call that is going to own it
     for i = 1, #q.ids do
@@ -266,8 +269,8 @@ end
 -- Writes the unique key into `r`, the new record of task i.
 --
 -- If the task replaces another one, it inherits that task's id, earlier runs and children. A
--- run that is going on continues, and renew() then asks for one more. A worker that has only
--- prefetched the old task learns of the change when it tries to start it.
+-- run that is going on continues, and renew() then asks for one more run. A worker that has
+-- only prefetched the old task learns of the change when it tries to start it.
 function unique.take_key(w, q, i, r, now)
     local id, was = q.ids[i], q.replaced[i]
     r.unique, r.origin = q.unique_keys[i], q.origins[i]

@@ -6,12 +6,13 @@
 -- The score in :watchers:ID is the time when the watch runs out, negated.
 --
 -- A wake-up is a member of the inbox: the task's id. fast/lone.lua may add the record and
--- the outcome, each after a line feed. Its score is 1 if the call had no time to wake all
--- waiters. The receiver then calls the verb watch, which wakes more of them. A watch ends
--- with its wake-up.
+-- the outcome, each after a line feed. The score of the member is 1 if the call had no time to
+-- wake all waiters of the task. The woken waiter then calls the verb watch, which wakes more
+-- waiters. A watch ends with its wake-up.
 --
 -- All of this is only a hint, and must never make a task's transition fail. Waiters look at
--- their tasks every 20 s anyway. Both keys expire, so a dead waiter leaves nothing behind.
+-- their tasks every 20 s anyway. The keys :inbox:NAME and :watchers:ID expire, so a dead waiter
+-- leaves nothing behind.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local ENDED = require('base.records').ENDED
@@ -22,10 +23,10 @@ local watch = {}
 
 local KEPT = '60000'     -- how long a watch and both keys last, in ms
 local WAKES_MAX = 250    -- after waking so many waiters, a call wakes only one for each task
-local EXPIRED_STEP = '4' -- how many watches that have run out each new one deletes
+local EXPIRED_STEP = '4' -- adding a watch deletes up to so many expired watches
 local NAME_MAX = 20      -- digits in the name of a waiter
 
--- The values of r.watch that are no names.
+-- The two values of r.watch that are not the name of a waiter: see the top of this file.
 local SEVERAL = '0'
 watch.FOLLOWED = '1'
 
@@ -58,8 +59,8 @@ function watch.add(base, id, was, name, follows, now)
     return (follows or was == watch.FOLLOWED) and watch.FOLLOWED or SEVERAL
 end
 
--- Notes that the task's waiters have to be woken, if this change concerns them, and clears
--- r.watch then. Call this before the record of a watched task is written or deleted.
+-- If the task's waiters want to hear of this change, notes the task for wake() and clears
+-- r.watch. Call this before the record of a watched task is written or deleted.
 function watch.note(w, id, r, is_gone)
     if is_gone or ENDED[r.status] or r.watch == watch.FOLLOWED then
         w.watched = w.watched or {}
