@@ -9,8 +9,8 @@ bounds.PAYLOAD_MAX = 1048576
 -- counting their bytes.
 bounds.LARGE = 2048
 
--- A verb that only looks stops when it has read this many bytes, and tells its caller
--- where to go on. Redis needs 1.6 ms to pass a MiB through a script.
+-- A verb that only reads stops after this many bytes, and tells its caller where to continue.
+-- Redis needs 1.6 ms to pass a MiB through a script.
 bounds.ROOM = 262144
 
 -- How many entries a call handles when it tidies up beside its main job.

@@ -7,7 +7,7 @@ local DEPTH = {['}'] = 1, [']'] = 1, ['{'] = -1, ['['] = -1}
 
 local json = {}
 
--- Returns the string or whole number that begins at `at`, and the position behind it. A string
+-- Returns the string or whole number that begins at `at`, and the position after it. A string
 -- keeps its escapes. Returns nil for any other value.
 local function read_simple_value(text, at)
     if sub(text, at, at) ~= '"' then
@@ -37,11 +37,11 @@ function json.leading_members(object)
     return members
 end
 
--- Clients write the options of a task behind its arguments. So string_member() parses the object
+-- Clients write the options of a task after its arguments. So string_member() parses the object
 -- backwards, member by member, and gives up after REACH bytes. It works on a reversed copy,
 -- because Lua can search only forwards. All positions below are in that copy.
 
--- Returns the position behind the string whose first quote is at `at`, or nil if it is cut off.
+-- Returns the position after the string whose first quote is at `at`, or nil if it is cut off.
 local function skip_string(text, at)
     repeat -- A quote is escaped if an odd number of backslashes follows it.
         local quote, last = find(text, '"\\*', at + 1)
@@ -53,7 +53,7 @@ local function skip_string(text, at)
     return at + 1
 end
 
--- Returns the position behind the value that begins at `at`, or nil if it is cut off.
+-- Returns the position after the value that begins at `at`, or nil if it is cut off.
 local function skip_value(text, at)
     local depth = 0
     repeat

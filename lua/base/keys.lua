@@ -1,9 +1,9 @@
 -- The names of all keys. docs/keys.md describes the keys that others may read.
 --
--- A key is a base and one of these suffixes: base .. keys.STATE. The base is KEYS[1],
--- either {stint:GROUP} for a group or {stint} for the fleet. Its braces keep all keys of
--- a group in one slot of a cluster. A name that ends in _OF takes a further word, which
--- its comment names first: base .. keys.RUNNING_OF .. worker.
+-- A key is a base and one of these suffixes: base .. keys.STATE. The base is KEYS[1], either
+-- {stint:GROUP} for a group or {stint} for the fleet. The braces keep all keys of a group in
+-- one slot of a cluster. A name that ends in _OF needs a further word:
+-- base .. keys.RUNNING_OF .. worker. The comment on such a name begins with that word.
 --
 -- Tasks share a few hashes, because a hash for each task would double the memory and
 -- halve the speed. Queues are sorted sets: streams know no start times, and lists cannot
@@ -55,8 +55,8 @@ keys.QUARANTINE_OF = ':quarantine:' -- NAME:TIME: a whole key that a repair has 
 -- Workers
 keys.WORKERS = ':workers'           -- zset: worker -> the end of its lease; a hash in the fleet
 keys.RESTING = ':resting'           -- zset: the same for workers that take no new tasks
-keys.WAKE = ':wake'                 -- zset: the marker on which idle workers block
-keys.WAKE_OF = ':wake:'             -- FUNCTION, zset: the marker for parked tasks of a function
+keys.WAKE = ':wake'                 -- zset: idle workers block on it (base/writer.lua)
+keys.WAKE_OF = ':wake:'             -- FUNCTION, zset: like WAKE, for its parked tasks
 keys.SIGNAL_OF = ':signal:'         -- WORKER, zset: wakes one worker
 keys.STOPS_OF = ':stops:'           -- WORKER, zset: the tasks that the worker has to stop
 keys.IDLE = ':idle'                 -- zset: the workers that offer a free slot
@@ -79,9 +79,9 @@ keys.BATCHED = ':batched'           -- hash: batch -> the counts of its members 
 -- Limits and circuit breakers
 keys.LIMITS = ':limits'             -- hash: limit -> its values
 keys.LINES = ':lines'               -- zset: each LIMITS that has a set LINE_OF
-keys.GATES = ':gates'               -- zset: the limits and lines to look at, by time
+keys.GATES = ':gates'               -- zset: limit or line -> when to check it for room
 keys.SLOTS_OF = ':slots:'           -- LIMIT, zset: the tasks that have a slot
-keys.NAMING_OF = ':naming:'         -- LIMIT, zset: its waiting tasks that stand in other lines
+keys.NAMING_OF = ':naming:'         -- LIMIT, zset: tasks that need it, but wait in other sets
 keys.STARTS_OF = ':starts:'         -- LIMIT, zset: recent starts, for a rate
 keys.TURNS_OF = ':turns:'           -- LIMIT, zset: the lines that wait for the limit
 keys.CLAIMS_OF = ':claims:'         -- LIMIT, zset: the lines for which the limit keeps a slot free

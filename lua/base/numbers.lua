@@ -13,8 +13,8 @@ function numbers.num(n)
         or format(n % 1 == 0 and '%d' or '%.0f', n)
 end
 
--- Returns the time in a score, as text: the score without its fraction (base/turns.lua).
--- A missing score stays missing.
+-- Returns the time in a score, as text. This drops the fraction, which only orders the tasks of
+-- one ms (base/turns.lua). A missing score stays missing.
 function numbers.whole(score)
     return score and match(score, '^%d+')
 end

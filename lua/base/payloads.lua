@@ -21,9 +21,9 @@ function payloads.function_of(task)
     return sub(task, 1, (find(task, ' ', 1, true) or 1) - 1)
 end
 
--- Returns the name by which workers ask for the task: FUNCTION, or FUNCTION@KEY if the
--- task is encrypted. So a worker without the key treats it as an unknown function.
--- `task` may also begin with such a name instead of a function.
+-- Returns the name by which workers ask for the task: FUNCTION, or FUNCTION@KEY if the task is
+-- encrypted. So a worker that lacks the key treats the task like one of an unknown function.
+-- `task` may also begin with FUNCTION@KEY instead of a function.
 function payloads.asked_as(r, task)
     local fn = match(payloads.function_of(task), '^[^@]*')
     return r.seal and format('%s@%s', fn, r.seal) or fn
@@ -36,14 +36,14 @@ function payloads.batch_of(task)
         and match(task, '[{,]"batch":"([%w_.:-]+)"}$', -BATCH_LEN - 12)
 end
 
--- Returns the key that encrypts the JSON object at text[from], or nil if it is plain.
--- An encrypted object always begins with {"sealed":"KEY.
+-- Returns the number of the key that encrypts the JSON object at text[from], or nil if the
+-- object is not encrypted. An encrypted object always begins with {"sealed":"KEY.
 function payloads.seal_of(text, from)
     return match(text, '^{"sealed":"([1-9]%d?%d?%d?%d?%d?%d?%d?%d?)%.', from)
 end
 
--- Returns an option of the task that is a string, or nil. Of all escapes it undoes only \/,
--- because the options that scripts read have no other characters that need one.
+-- Returns an option of the task that is a string, or nil. The only JSON escape that is decoded
+-- is \/, because the options that scripts read contain no other escapes.
 function payloads.option(task, name)
     local value = json.string_member(task, name)
     return value and (gsub(value, '\\/', '/'))

@@ -24,11 +24,11 @@ protocol.LIBRARY = LIBRARY
 -- Returns true if the key base .. name may exist. Fails with TRYAGAIN if the key's slot
 -- is just moving to this node of a cluster.
 --
--- While a slot moves, some keys of a group are on the old node and some on the new one.
--- The old node turns every call away, because KEYS[1] never exists. A client that follows
--- its ASK reaches the new node, where the script would see half a group. That node
--- refuses a command with two keys unless it has both, and keys.NONE never exists. So this
--- command fails before the script has read or written anything.
+-- While a slot moves, some keys of a group are on the old node and some on the new one. The old
+-- node redirects every call with ASK, because KEYS[1] never exists. A client that follows the
+-- redirection reaches the new node, where the script would see half a group. But the new node
+-- refuses a command with two keys unless it has both, and keys.NONE never exists. So the EXISTS
+-- below fails before the script has read or written anything.
 function protocol.has_key(base, name)
     local found = redis.pcall('EXISTS', base .. name, base .. keys.NONE)
     if type(found) == 'number' then
@@ -41,9 +41,10 @@ function protocol.has_key(base, name)
     return true -- The caller's ACL forbids EXISTS, so assume that the key exists.
 end
 
--- Returns the time of the call, in ms and in us. Fails if the caller speaks another
--- protocol. With `base`, it also fails while the slot moves (see has_key). Verbs that only
--- workers call leave `base` out and save a command, because workers do not follow ASK.
+-- Returns the time of the call, in ms and in us. Fails if the caller speaks another protocol.
+-- With `base`, it also fails while the group's cluster slot moves (see has_key). Verbs that
+-- only workers call leave `base` out and save a command, because workers do not follow the
+-- cluster's ASK redirections.
 function protocol.enter(argv, base)
     if argv[1] ~= PROTOCOL then
         error({err = 'PROTOCOL this library speaks protocol ' .. PROTOCOL})

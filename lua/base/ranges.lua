@@ -4,7 +4,7 @@ local whole = require('base.numbers').whole
 
 local byte = string.byte
 
-local PROBE = 8 -- how many scores first_of reads before it looks for a run of equal ones
+local PROBE = 8 -- how many scores first_of reads before it looks for members with equal scores
 
 local ranges = {}
 
@@ -14,9 +14,10 @@ function ranges.first_score(key)
 end
 
 -- Returns the first `limit` members of a sorted set with scores up to `max`, and a list of
--- their scores. Redis 7.0 is slow to print a score, and tasks that were queued together
--- share theirs. So this reads a few members with scores, and then all further members
--- that have the last of these scores without it. It stops doing so when that gains little.
+-- their scores. Redis 7.0 is slow to print a score, and tasks that were queued together have
+-- the same score. So this function reads a few members with their scores. Then it reads,
+-- without scores, all further members whose score equals the last one read. If there are few
+-- such members, it reads the rest with scores.
 function ranges.first_of(key, max, limit)
     local ids, scores, n = {}, {}, 0
     local has_runs = true

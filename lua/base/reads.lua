@@ -26,7 +26,8 @@ function reads.fetch(key, ids)
     return out
 end
 
--- Returns true if the group has ever had a large task. If not, nobody has to count bytes.
+-- Returns true if the group has ever had a large task (bounds.LARGE). If not, a caller may read
+-- payloads without checking their sizes first.
 function reads.has_large(base)
     return redis.call('EXISTS', base .. keys.LARGE) == 1
 end
@@ -37,8 +38,8 @@ function reads.small_task(base, id)
     return redis.call('HSTRLEN', key, id) <= bounds.LARGE and redis.call('HGET', key, id)
 end
 
--- Returns the payloads of tasks, with HEAD in place of each large one. This is for callers
--- that want only the function, and can do without it.
+-- Returns the payloads of tasks, with reads.HEAD in place of each large one. This is for
+-- callers that want only the function's name, and can do without that name for a large task.
 function reads.fetch_heads(base, ids)
     local key, small, out = base .. keys.TASK, {}, {}
     if not reads.has_large(base) then
@@ -60,8 +61,9 @@ function reads.fetch_heads(base, ids)
     return out
 end
 
--- Tells which tasks exist. Returns for each id its payload, "-" if only the id is kept,
--- or false. In a group with large tasks, every payload is the stand-in "FN {}".
+-- Tells which tasks exist. Returns for each id its payload, "-" if the task was deleted but its
+-- id is kept, or false. In a group with large tasks no payload is read, and each existing task
+-- gets the stand-in "FN {}", where FN is `fn`.
 function reads.presence(base, ids, fn)
     local key = base .. keys.TASK
     if not reads.has_large(base) then
@@ -75,8 +77,9 @@ function reads.presence(base, ids, fn)
     return out
 end
 
--- Returns how many values of a hash fit into `room` bytes, beginning with that of
--- names[first]. The first value always counts as fitting, so that a caller gets on.
+-- Returns how many values of a hash fit into `room` bytes, beginning with the value of the
+-- field names[first]. The first value always counts as fitting, so that the caller makes
+-- progress.
 function reads.fitting(key, names, first, room)
     local bytes = 0
     for i = first, #names do
@@ -93,8 +96,8 @@ function reads.paused_since(base)
     return redis.call('HGET', base .. keys.SETTINGS, 'paused')
 end
 
--- Returns the record of a task that exists, even if none is stored. Pass its payload as
--- `task` if you have it.
+-- Returns the record of an existing task. If no record is stored, this builds the default one.
+-- Pass the task's payload as `task` if you have it.
 function reads.read_record(base, id, task)
     local text = redis.call('HGET', base .. keys.STATE, id)
     return text and records.decode(text)

@@ -3,12 +3,13 @@
 --     STATUS fence token worker next start stop[ key=value]...
 --
 --   fence        a number that grows each time a worker gets the task
---   token        names that assignment. Fence and token together are the worker's ticket
+--   token        names that assignment to a worker. Fence and token together are the ticket,
+--                which the worker passes to prove that the task is still its own
 --   worker       the worker that has the task, or had it last
 --   next         when the run is due, or was due
 --   start, stop  when the last run began and ended
 --
--- 0 and "-" mean "none yet". The pairs hold the task's rules and counts, and
+-- 0 and "-" mean "none yet". The key=value pairs hold the task's rules and counts, and
 -- schema/record.toml explains each of them. An absent pair has its default value.
 --
 -- A decoded record, always called `r`, has each pair under its readable name and as text:
@@ -34,8 +35,8 @@ local records = {}
 -- The end states.
 records.ENDED = {COMPLETED = 1, FAILED = 1, TIMEOUT = 1, STOPPED = 1, EXPIRED = 1}
 
--- Adds the pairs in the text to the record, and returns the record. r.was_simple says that
--- it has only fields that fast/alike.lua can copy.
+-- Adds the key=value pairs in the text to the record, and returns the record. r.was_simple
+-- stays true only if fast/alike.lua may copy all of the record's fields to other tasks.
 local function add_pairs(r, text)
     for key, value in gmatch(text, ' (%l+)=(%S+)') do
         local name = NAME_BY_KEY[key]
@@ -98,7 +99,8 @@ function records.fresh(due, task)
             batch = task and payloads.batch_of(task) or nil}
 end
 
--- Returns the fence for the task's next assignment. It grows even if the clock goes back.
+-- Returns the fence for the task's next assignment: normally the time in us, but always more
+-- than the last fence, even if the clock goes back.
 function records.next_fence(r, now_us)
     return num(math.max(tonumber(r.fence) + 1, now_us))
 end

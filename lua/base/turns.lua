@@ -1,8 +1,9 @@
 -- Keeps tasks that are due in the same ms in the order in which they were queued.
 --
--- The score of a QUEUED task is the time when it is due. Redis sorts equal scores by id,
--- so a task whose id would put it too far ahead gets a fraction, from .001 to .999. This
--- fraction is the task's turn. Hence a task is due if its score is below now + 1.
+-- The score of a QUEUED task is the time when it is due. Redis sorts equal scores by id. If its
+-- id would put a task before one that was queued earlier, the task's score gets a fraction,
+-- from .001 to .999. This fraction is called the task's turn. Because of the fraction, a task
+-- is due if its score is below now + 1.
 --
 -- A task with a turn always has a state record. Version 0.1.0 would otherwise copy the
 -- score, with its fraction, into the task's first record.
@@ -26,18 +27,19 @@ function turns.turn_of(score)
     return floor(score % 1 * 1000 + 0.5)
 end
 
--- Returns the turn that a task has in a set, so that it can keep it in another set.
+-- Returns the turn that a task has in the set `key`, so that the task can keep its turn when it
+-- moves to another set.
 function turns.turn_in(key, id)
     return turns.turn_of(redis.call('ZSCORE', key, id) or 0)
 end
 
--- Returns the turn that puts the task `id` behind the task `last`, which has `turn`.
+-- Returns the turn that puts the task `id` after the task `last`, which has `turn`.
 -- When the turns run out, all further tasks share the last one.
 function turns.turn_after(turn, last, id)
     return turns.IN_BYTES and last < id and turn or min(turn + 1, 999)
 end
 
--- Returns the turn that puts a task behind all tasks of a set that are due at `due` (text).
+-- Returns the turn that puts a task after all tasks of a set that are due at `due` (text).
 function turns.next_turn(key, due, id)
     local last = redis.pcall('ZRANGE', key, '(' .. num(due + 1), due, 'BYSCORE',
                              'REV', 'LIMIT', '0', '1', 'WITHSCORES')

@@ -4,8 +4,8 @@
 -- a writer, always called `w`, and calls flush() last. The writer also saves commands: all
 -- values for one command and key go out together, a thousand at a time.
 --
--- A verb gets its writer from features/hooks.lua. This module calls the features only
--- through w.hooks, and they keep what they know about the call in further fields of `w`.
+-- A verb gets its writer from features/hooks.lua. This module calls the features only through
+-- w.hooks. The features add fields of their own to `w`, for their state during the call.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 
@@ -27,21 +27,22 @@ writer.TYPE_FOR = {ZADD = 'zset', ZREM = 'zset', SADD = 'set', SREM = 'set',
 function writer.new(base, verb, hooks)
     return {
         base = base,
-        verb = verb,  -- the name under which events are told
+        verb = verb,  -- the verb's name, as it appears in events
         hooks = hooks,
         order = {},   -- the commands, in the order of their first use: see list()
-        by = {},      -- key -> its latest command, whose same_key is the one before
+        by = {},      -- key -> its latest command; the field same_key links to earlier ones
         heads = {},   -- {key, n}: remove the first n members of a sorted set
         runs = {},    -- {key, line, n}: push a line to a list that keeps n lines
         counts = {},  -- end state -> how many tasks have reached it in this call
-        wakes = {},   -- the key of a marker -> its time: see wake()
+        wakes = {},   -- a key on which idle workers block -> when to wake one: see wake()
         demands = {}, -- key -> type, of keys that the call writes without the writer
         gone = {},    -- id -> true, for each task that has ended in this call
     }
 end
 
--- Returns the list of the arguments of `cmd key`, to which the caller appends. A caller
--- that knows that the key has the right type may set is_ours in the list.
+-- Returns the list of the arguments of `cmd key`, to which the caller appends. If the caller
+-- knows that the key has the right type, it may set the list's field is_ours. Then
+-- check_types() skips the list.
 function writer.list(w, cmd, key)
     local l = w.by[key]
     while l and l.cmd ~= cmd do
@@ -70,9 +71,9 @@ function writer.put(w, cmd, key, a, b)
     end
 end
 
--- Tells an idle worker that a task is due at the time `at`. Idle workers block on a
--- marker: a sorted set with one member, whose score is the earliest such time. With `fn`,
--- this sets the marker that only workers with that function watch.
+-- Tells an idle worker that a task is due at the time `at`. Idle workers block on a marker. A
+-- marker is a sorted set with one member, whose score is the earliest time when a task is due.
+-- With `fn`, this sets the marker that only workers with that function watch.
 function writer.wake(w, at, fn)
     local key = fn and w.base .. keys.WAKE_OF .. fn or w.base .. keys.WAKE
     if not w.wakes[key] or at < w.wakes[key] then
@@ -85,7 +86,8 @@ function writer.signal(w, worker)
     writer.put(w, 'ZADD', w.base .. keys.SIGNAL_OF .. worker, '0', 's')
 end
 
--- Returns true if the key is the queue of a level (task/priorities.lua).
+-- Returns true if the key is the queue of a level: a queue for one priority, or for parked
+-- tasks (task/priorities.lua).
 local function is_level(base, key)
     return find(key, keys.QUEUED_OF, #base + 1, true) == #base + 1
 end
@@ -169,7 +171,7 @@ function writer.write(w)
             end
         end
     end
-    for _, key in ipairs(shrunk) do -- A level whose last task has left is forgotten.
+    for _, key in ipairs(shrunk) do -- Remove queues that are now empty from keys.LEVELS.
         if is_level(w.base, key) and redis.call('EXISTS', key) == 0 then
             redis.call('ZREM', w.base .. keys.LEVELS, sub(key, #w.base + #keys.QUEUED_OF + 1))
         end
@@ -177,7 +179,8 @@ function writer.write(w)
     w.heads, w.order, w.by = {}, {}, {}
 end
 
--- Writes everything, and lets the features do what follows from it.
+-- Checks the types of the keys and sends all collected writes. The features' hooks run before,
+-- between and after these steps.
 function writer.flush(w, now)
     local hooks = w.hooks
     hooks.before_checks(w, now)

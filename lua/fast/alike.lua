@@ -1,9 +1,10 @@
 -- Shortcuts for many tasks that are alike: they differ only in their ids and their JSON.
 -- Tasks that are queued together usually are.
 --
--- The general path handles the first such task. A function here then copies the result to
--- the tasks behind it, and stops at the first one about which it has a doubt. It returns the
--- index of the last task that it has handled. The general path goes on behind that one.
+-- The general path, which is a verb's ordinary code, handles the first such task. A function
+-- here then copies the result to the following tasks, and stops at the first task that may need
+-- other treatment. The function returns the index of the last task that it has handled, and the
+-- general path continues after that task.
 --
 -- These functions must leave exactly the data that the general path would leave, which
 -- tests/system/test_fast_paths.sh checks. For tasks with retries they save over half of
@@ -21,12 +22,14 @@ local byte, find, sub = string.byte, string.find, string.sub
 
 local CLOSE, QUOTE = byte('}'), byte('"')
 
--- What the record of a task without rules gains when its run ends in each way.
+-- For each way in which a run can end: the text to append to the record of a task without
+-- rules.
 local COUNTED = {COMPLETED = ' run=1', FAILED = ' failed=1', TIMEOUT = ' failed=1', STOPPED = ''}
 
 local alike = {}
 
--- For queueing/validate.lua: accepts the tasks that are like the valid task `from`.
+-- For queueing/validate.lua: the task with the index `from` is valid. This accepts the
+-- following tasks that are like it, and copies them into `q`.
 function alike.validate(q, from)
     local argv, ids, tasks, index_of, all_rules = q.argv, q.ids, q.tasks, q.index_of, q.rules
     local _, fn, start, stop, rules = unpack(argv, 6 * from + request.ID, 6 * from + request.RULES)
@@ -51,9 +54,11 @@ function alike.validate(q, from)
     return last
 end
 
--- For queueing/store.lua: stores the tasks behind `from` with its score and its record, as
--- long as their ids ascend, so that they can share its turn. `set` is the writer's list for
--- their sorted set. `record` and the list of ids `event` may be false values.
+-- For queueing/store.lua: the task with the index `from` has just been stored. This stores the
+-- following tasks with the same score and the same record. It stops when the ids no longer
+-- ascend, because Redis sorts equal scores by id. `set` is the writer's list for the sorted set
+-- that the tasks enter. `event` is the list of ids in their event. `record` and `event` may be
+-- false values.
 function alike.store(q, out, from, row, set, record, event)
     local ids, existing, has_children = q.ids, q.existing, q.has_children
     local new_tasks, tasks, states = q.tasks, out.tasks, out.states
@@ -78,8 +83,10 @@ function alike.store(q, out, from, row, set, record, event)
     return out.alike_until
 end
 
--- For assigning/hand_out.lua: gives the worker the candidates behind `from` that had the
--- same record. They all get the new `record` of that task, and join its tally and event.
+-- For assigning/hand_out.lua: the worker has just got the task with the index `from` in `due`.
+-- This also gives the worker the following tasks that had the same record as that task. They
+-- all get the same new `record`. They are counted in `tally` (features/measures.lua), and their
+-- ids are added to the list `event`.
 function alike.take(a, due, from, tally, record, event)
     local ids, scores, old_records, tasks = due.ids, due.scores, due.states, due.tasks
     local score, old_record = scores[from], old_records[from]
@@ -107,8 +114,10 @@ function alike.take(a, due, from, tally, record, event)
     return last
 end
 
--- Ends the tasks from `from` on that have the same record, ticket and result as the task
--- `model`. Each gets the new `record`. Returns the index of the last one.
+-- Ends the tasks from the index `from` on, as long as they match the task with the index
+-- `model`: the same old record, and the same ticket (base/records.lua) and result in the
+-- worker's report. Each task gets the new `record`. Returns the index of the last task that has
+-- ended.
 local function end_tasks(c, model, from, result, record, event)
     local w, argv, ids, old_records, seen, reply = c.w, c.argv, c.ids, c.records, c.seen, c.reply
     local old_record, ticket, word = old_records[model], argv[4 * model + 1], argv[4 * model + 2]
@@ -139,8 +148,8 @@ local function end_tasks(c, model, from, result, record, event)
     return last
 end
 
--- For report: the general path has just completed the simple task `from`. This completes the
--- tasks behind it in the same way.
+-- For report: the general path has just completed the task with the index `from`, and that
+-- task's record may be copied. This completes the following tasks that are like it.
 function alike.report(c, from, result, fence)
     return end_tasks(c, from, from + 1, result, c.states[#c.states],
                      events.id_list(c.w, 'COMPLETED', c.worker, fence))

@@ -1,12 +1,13 @@
 -- Shortcuts of queue_task and report for a single task that needs nothing special. Somebody
 -- usually waits for such a task, so every command counts.
 --
--- Each function either does the whole call, or returns a false value and has changed nothing.
--- The verb then takes its general path, which also words every refusal. Apart from the
--- hand-over to a worker, both paths leave the same data: see tests/system/test_fast_paths.sh.
+-- Each exported function either does the whole call, or returns a false value and has changed
+-- nothing. The verb then runs its ordinary code, the general path, which also produces all
+-- error messages. Only the shortcut can start a new task on a worker at once. Apart from that,
+-- both paths leave the same data: see tests/system/test_fast_paths.sh.
 --
--- These functions use no writer, because its checks of types would double the commands.
--- Instead, a write that fails undoes the writes before it.
+-- These functions do not use base/writer.lua, because its checks of key types would double the
+-- number of commands. Instead, if a write fails, the function undoes its earlier writes.
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local HANDED = require('base.fields').HANDED
@@ -25,11 +26,11 @@ local watch = require 'features.watch'
 
 local find, format, match, sub = string.find, string.format, string.match, string.sub
 
-local LEVELS_MAX = 8 -- in a group with more levels, assign chooses the next task
+local LEVELS_MAX = 8 -- with more queues in keys.LEVELS, a new task is left to the verb assign
 
 local lone = {}
 
--- About one in so many lone reports looks for old tasks to delete.
+-- About one in this many reports of a single task looks for old tasks to delete.
 lone.PRUNE_EVERY = 16
 
 -- Returns true if a command that answers with a number has succeeded.
@@ -37,7 +38,7 @@ local function is_done(reply)
     return type(reply) == 'number'
 end
 
--- Returns true if a set has a score that is due. It also does so if the command fails.
+-- Returns true if a sorted set has a member that is due at `now`, or if the command fails.
 local function has_due(key, now, from)
     return redis.pcall('ZCOUNT', key, from or '-inf', '(' .. num(now + 1)) ~= 0
 end
@@ -69,7 +70,7 @@ local function payload_of(argv)
 end
 
 -- Returns true if a task outside the main queue may have to run before a new task of the
--- function, or if a breaker may hold that function.
+-- function `fn`, or if a circuit breaker may be holding back the tasks of `fn`.
 local function has_other_work(base, fn, now)
     local levels = redis.pcall('ZRANGE', base .. keys.LEVELS, '0', num(LEVELS_MAX))
     for _, level in ipairs(levels) do
@@ -83,11 +84,12 @@ local function has_other_work(base, fn, now)
         or redis.pcall('HSTRLEN', base .. keys.BREAKERS, fn) ~= 0
 end
 
--- Looks at the group. Returns nil if the task needs the general path. Otherwise it returns
--- the group's number of parts, how many events it keeps, and whether the task is the next
--- one to run.
+-- Reads the state of the group. Returns nil if the task needs the general path. Otherwise it
+-- returns the group's number of parts, how many events the group keeps, and whether the task is
+-- the next one to run.
 local function survey(base, id, fn, now)
-    -- Usually none of these keys exists. keys.NONE makes the command fail while a slot moves.
+    -- Usually none of these keys exists. keys.NONE makes the command fail while the group's
+    -- cluster slot moves (see has_key in base/protocol.lua).
     local n_keys = redis.pcall('EXISTS', base .. keys.NONE, base .. keys.QUEUED,
                                base .. keys.PARTS, base .. keys.SETTINGS, base .. keys.LEVELS,
                                base .. keys.GATES, base .. keys.SUSPECTS, base .. keys.BREAKERS)
@@ -100,7 +102,7 @@ local function survey(base, id, fn, now)
                              'BYSCORE', 'REV', 'LIMIT', '0', '1', 'WITHSCORES')
     if last.err or last[1] and tonumber(last[2]) >= now
         and turns.turn_after(turns.turn_of(last[2]), last[1], id) > 0 then
-        return nil -- The task needs a turn, and so a record.
+        return nil -- The task needs a fraction in its score, and so a record (base/turns.lua).
     end
     local is_next = not last[1]
     if n_keys == (last[1] and 1 or redis.call('EXISTS', base .. keys.QUEUED)) then
@@ -115,7 +117,8 @@ local function survey(base, id, fn, now)
 end
 
 -- Starts the task on a worker that has offered a slot (features/offers.lua). Returns that
--- worker, or nil. `at` and `fence` are the time as text, in ms and in us. `tail` ends the record.
+-- worker, or nil. `at` is the current time in ms and `fence` the same in us, both as text.
+-- `tail` is text to append to the record.
 local function hand_over(base, id, fn, task, rules, now, at, fence, tail)
     local worker, score = offers.take(base, fn, now, 0)
     if not worker then
@@ -132,7 +135,7 @@ local function hand_over(base, id, fn, task, rules, now, at, fence, tail)
         end
         redis.call('HDEL', base .. keys.TASK, id)
     end
-    offers.open(base, worker, score) -- The offer was not used, so it stands again.
+    offers.open(base, worker, score) -- The worker's offer was not used, so put it back.
 end
 
 -- Puts a task without rules into the main queue. Returns false if that has not worked.
@@ -176,8 +179,9 @@ function lone.queue(base, argv, now, now_us, waiter)
     return {fence}
 end
 
--- Queues one small task without rules that is due at any time. `q` is a call that has been
--- validated. Returns true if the task is queued.
+-- The second shortcut of queue_task, for one small task without rules. Unlike lone.queue(), it
+-- accepts any start time. `q` is the call (task/request.lua), after validation. Returns true if
+-- the task is queued.
 function lone.queue_for_later(q)
     local base, id, argv = q.base, q.ids[1], q.argv
     if q.n ~= 1 or request.has_faults(q) or q.is_repeated or argv[6 + request.STOP] ~= ''
@@ -186,7 +190,7 @@ function lone.queue_for_later(q)
     end
     local due = request.time_of(q, argv[6 + request.START])
     writer.check_type(base .. keys.WAKE, 'zset')
-    if turns.next_turn(base .. keys.QUEUED, due, id) > 0 -- A turn needs a record.
+    if turns.next_turn(base .. keys.QUEUED, due, id) > 0 -- It would need a record then.
         or #q.kept_hours > 0 and kept_ids.find_kept(base, q.kept_hours, id)
         or redis.call('HSETNX', base .. keys.TASK, id, q.tasks[1]) ~= 1 then
         return false
@@ -202,8 +206,8 @@ end
 
 -- ---- report -----------------------------------------------------------------------
 
--- Writes the end of a task, all but its record. Returns false, with nothing changed, if one
--- of the keys has a wrong type.
+-- Makes all writes that complete a task, except that of the task's record. Returns false, with
+-- nothing changed, if one of the keys has a wrong type.
 local function complete(base, worker, id, outcome, now)
     local running, finished = base .. keys.RUNNING_OF .. worker, base .. keys.FINISHED
     if redis.pcall('SREM', running, id) ~= 1 then
@@ -219,8 +223,10 @@ local function complete(base, worker, id, outcome, now)
     return false
 end
 
--- Accepts the record of a task that runs with that ticket, and has no field but perhaps one
--- waiter. Returns the record without the waiter, the start of the run, and the waiter.
+-- Parses the record of a task that runs on `worker` with that ticket (base/records.lua).
+-- Returns the record without watch=NAME, the start of the run, and NAME, which is the client
+-- that waits for the task, if any. The start is nil if the record does not match, or has any
+-- other field.
 local function read_plain_record(text, ticket, worker)
     local prefix = 'RUNNING ' .. ticket .. ' ' .. worker .. ' '
     if not text or find(text, prefix, 1, true) ~= 1 then
@@ -249,7 +255,7 @@ function lone.report(base, worker, argv, now, now_us)
     -- Replace the status at the record's beginning, and the stop time 0 at its end.
     text = 'COMPLETED' .. sub(text, 8, -2) .. format('%d', now) .. ' run=1'
     redis.call('HSET', base .. keys.STATE, id, text)
-    if waiter then -- The waiter gets a small result at once, and need not ask for it.
+    if waiter then -- Send a small result along, so that the waiting client need not fetch it.
         watch.post(base, waiter,
                    #outcome < bounds.LARGE and id .. '\n' .. text .. '\n' .. outcome or id)
     end

@@ -1,5 +1,5 @@
--- The limits and batches of new tasks: reads them from the rules, and checks that they
--- accept more tasks.
+-- Reads the limits and batches of new tasks from the tasks' rules, and checks that these limits
+-- and batches accept more tasks.
 local num = require('base.numbers').num
 local request = require 'task.request'
 local batches = require 'features.batches'
@@ -69,8 +69,9 @@ function admission.read_batches(q, i, rules)
     return last.rest
 end
 
--- Counts task i against the limit `name`, or refuses it. `counts` has, for each limit, how
--- many tasks wait for it and how many slots are free, with the call's earlier tasks counted.
+-- Counts task i against the limit `name`, or refuses the task. For each limit, `counts` says
+-- how many tasks wait and how many slots are free. These numbers include the earlier tasks of
+-- this call.
 local function count_against(w, q, i, name, counts)
     local most = limits.of(w, name).waiting
     if not most then
@@ -100,7 +101,7 @@ function admission.check_limits(w, q)
     local counts = {}
     for i = 1, q.n do
         local line, replaced = q.lines[i], q.replaced[i]
-        -- A task that replaces another one with the same limits makes the line no longer.
+        -- A task that replaces one with the same limits does not add to the waiting tasks.
         if line and not q.existing[i] and not (replaced and replaced.limits == line) then
             for _, name in ipairs(limits.names(line)) do
                 count_against(w, q, i, name, counts)
@@ -109,8 +110,8 @@ function admission.check_limits(w, q)
     end
 end
 
--- Counts each new member in its batch, and refuses it if the batch takes no more members.
--- The counts stay in the writer, so a refused call changes nothing.
+-- Counts each new task in its batch, or refuses the task if the batch takes no more members.
+-- The counts are only noted in the writer, so a refused call changes nothing in Redis.
 function admission.join_batches(w, q)
     if not next(q.batches) then
         return

@@ -12,9 +12,9 @@ local unique = require 'features.unique'
 
 local duplicates = {}
 
--- Sets q.existing[i] to the stored payload of each id that is in use. The id of a deleted
--- task stays in use for a while, with only a digest of its payload. Such an id gets the
--- new payload if the digest fits, and otherwise "-".
+-- Sets q.existing[i] to the stored payload of each id that is in use. The id of a deleted task
+-- stays in use for a while, but Redis keeps only a digest of that task's payload. For such an
+-- id, q.existing[i] is the new payload if it has the same digest, and otherwise "-".
 function duplicates.look_up_ids(q)
     local existing = reads.fetch(q.base .. keys.TASK, q.ids)
     q.existing = existing
@@ -31,8 +31,9 @@ function duplicates.look_up_ids(q)
     end
 end
 
--- Handles a declaration whose id is in use, and returns the reply of queue_task. Returns
--- nil if the declared task is new, and has to be queued like any other.
+-- Handles a call with the rule declare= (features/declared.lua) whose id is in use, and returns
+-- the reply of queue_task. Returns nil if the declared task is new, and has to be queued like
+-- any other.
 function duplicates.apply_declaration(q)
     if request.has_faults(q) then
         return q.reply
@@ -66,7 +67,7 @@ function duplicates.check_ids(q)
             local key = q.unique_keys[i]
             if key and unique.is_duplicate(q.base, q.ids[i], key, q.rules[i], q.is_repeated,
                                            q.now) then
-                existing[i] = false -- That task has the same unique key: the next phase decides.
+                existing[i] = false -- Both have the same unique key: see check_unique_keys().
             else
                 request.refuse(q, i, 'EXISTS', 'id', 'is there already in this group')
             end

@@ -1,11 +1,14 @@
 -- The last phase of queue_task: puts the new tasks into the writer.
 --
--- A plain task has no rules, no stop_time and no children. It needs only its payload and
--- its place in the queue. Any other task gets a record, and goes through moves.requeue().
+-- `q` is the call. task/request.lua describes its fields, and queueing/validate.lua fills most
+-- of them in. A plain task has no rules, no stop_time and no children. It needs only its
+-- payload and its place in the queue. Any other task gets a record, and goes through
+-- moves.requeue().
 --
--- The tasks of a call that enter one set with one start time form a row. A row gives them
--- turns (base/turns.lua), so that they run in the order of the call. Its fields describe
--- its last task: id, turn, score, and the record that a plain task needs for that turn.
+-- The tasks of a call that enter the same set with the same start time form a row. They have to
+-- run in the order of the call, so each gets a turn: a fraction in its score (base/turns.lua).
+-- The table of a row describes the row's last task: its id, turn and score. A plain task with a
+-- turn above 0 needs a record after all, and row.record is that record.
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local num = require('base.numbers').num
@@ -30,9 +33,10 @@ local store = {}
 -- Adds the task `id` to its row in the set `key`, and returns the row.
 local function join_row(q, out, key, start, id)
     local due = time_of(q, start)
-    -- Asking Redis for a turn costs half as much as queueing a task. So if a call has several
-    -- tasks and only this one has that start, it gets turn 0 without asking. Whole seconds are
-    -- an exception, because other calls are likely to name the same time.
+    -- To find a task's turn, we must ask Redis, which costs half as much as queueing the task.
+    -- So if a call has several tasks and only this one has that start time, it gets turn 0
+    -- without asking. Whole seconds are an exception, because other calls are likely to name
+    -- the same time.
     if q.n > 1 and q.start_counts[start] == 1 and string.sub(due, -3) ~= '000' then
         return {id = id, turn = 0, score = due}
     end
@@ -48,7 +52,8 @@ local function join_row(q, out, key, start, id)
     return row
 end
 
--- A small member of a batch is plain, too, if its payload names the batch.
+-- Returns true if task i is plain. A small task whose only rule is batch= counts as plain, too,
+-- if its payload names the same batch.
 local function is_plain(q, i)
     local rules, batch, task = q.argv[6 * i + RULES], q.batches[i], q.tasks[i]
     return q.argv[6 * i + STOP] == '' and not q.has_children[i]
@@ -56,7 +61,8 @@ local function is_plain(q, i)
                             and payloads.batch_of(task) == batch)
 end
 
--- Stores the plain task i, and perhaps tasks behind it. Returns the index of the last one.
+-- Stores the plain task i, and perhaps following tasks that are like it (fast/alike.lua).
+-- Returns the index of the last task that it has stored.
 local function store_plain(w, q, out, i)
     local id, fn, start = q.ids[i], q.argv[6 * i + FUNCTION], q.argv[6 * i + START]
     local queued, states, row = out.queued, out.states, out.last_row
@@ -83,12 +89,12 @@ local function store_plain(w, q, out, i)
     return out.alike_until > i and alike.store(q, out, i, row, queued, row.record, out.event) or i
 end
 
--- Queues task i with the record `r`, and perhaps tasks behind it. Returns the index of the
--- last one.
+-- Queues task i with the record `r`, and perhaps following tasks that are like it
+-- (fast/alike.lua). Returns the index of the last task that it has queued.
 local function queue_with_record(w, q, out, i, r, due)
     local id = q.ids[i]
     local key, row, turn
-    if r.limits and limits.line_of(r) then -- It waits for its limits, which have their own order.
+    if r.limits and limits.line_of(r) then -- The limits order the tasks that wait for them.
         turn = limits.next_turn(w, id, r, due, q.now)
     else
         key = placement.queued_set(q.base, r, q.tasks[i])
@@ -96,7 +102,7 @@ local function queue_with_record(w, q, out, i, r, due)
         turn = row.turn
     end
     if r.limits then
-        r.is_new = true -- It has held up no other task yet (features/limits.lua).
+        r.is_new = true -- No other task can be waiting for this one yet (features/limits.lua).
         r.turn = turn > 0 and num(turn) or nil
     end
     moves.requeue(w, id, r, due + 0, q.tasks[i], turn)
@@ -111,12 +117,12 @@ end
 local function store_with_record(w, q, out, i)
     local id, due, stop = q.ids[i], time_of(q, q.argv[6 * i + START]), q.argv[6 * i + STOP]
     local r = records.of_rules(q.rules[i], due)
-    if stop ~= '' then -- A worker has to wake up then, to let the task expire.
+    if stop ~= '' then -- A worker has to wake up at the stop time, to let the task expire.
         r.stop_time = time_of(q, stop)
         writer.wake(w, tonumber(r.stop_time) + 1)
     end
     local failure = hooks.on_queue(w, q, i, r)
-    if r.renew_at then -- It replaces a unique task that is running, and runs after it.
+    if r.renew_at then -- The task replaces a running unique task, and starts after that run.
         unique.renew(w, id, r, due, q.argv[6 * i + FUNCTION])
     elseif failure then
         r.next = tonumber(due)
@@ -152,8 +158,8 @@ function store.all_tasks(w, q)
     if out.first_due then
         writer.wake(w, out.first_due)
     end
-    -- The payloads are written last of all. A repeated call takes a task with a payload for
-    -- queued, so an error must not leave a payload without its place in a set.
+    -- The payloads are written last of all. If the client repeats the call, every task that has
+    -- a payload counts as queued. So an error must not leave a payload whose task is in no set.
     w.order[#w.order + 1] = tasks
 end
 

@@ -56,9 +56,9 @@ local function check_times(q, i, start, stop)
     end
 end
 
--- Lets each feature take its own rules out of the text. Returns the rules that are left.
+-- Lets each feature read and remove the rules that belong to it. Returns the remaining rules.
 local function read_feature_rules(q, i, rules)
-    if find(rules, 'unique=', 1, true) then -- This goes first: a key may look like a rule.
+    if find(rules, 'unique=', 1, true) then -- First, as a unique key may look like a rule.
         local option, why
         q.unique_keys[i], rules, option, why = unique.read_key(q.base, rules, q.parts)
         if why then
@@ -119,8 +119,9 @@ function validate.all_tasks(q)
         if rules ~= '' then
             check_rules(q, i, read_feature_rules(q, i, rules))
         end
-        -- Tasks that are like this one need only a short check, provided that it is valid and
-        -- no feature has taken a rule from it. The first conditions look at the next task.
+        -- Following tasks that are like this one need only a short check, provided that this
+        -- task is valid and no feature has removed one of its rules. argv[at + 7] and
+        -- argv[at + 8] are the function and the start time of the next task.
         if has_prefix and argv[at + 7] == fn and argv[at + 8] == start
             and (q.rules[i] or '') == rules and not request.has_faults(q) then
             i = alike.validate(q, i)

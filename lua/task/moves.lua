@@ -1,8 +1,9 @@
--- The moves of one task, of which the verbs are made. leave() takes a task out of its set.
--- Then requeue() or finish() changes its record and puts it into its next set.
+-- The state changes of one task, called moves, from which the verbs are built. leave() takes a
+-- task out of its set. Then requeue() or finish() changes the task's record and puts the task
+-- into its next set.
 --
--- The moves know no feature. They call w.hooks, and features/hooks.lua says what each
--- feature does then.
+-- This module calls no feature directly. It calls w.hooks, and features/hooks.lua says what
+-- each feature does in each hook.
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local DAY = require('base.numbers').DAY
@@ -25,8 +26,8 @@ function moves.save(w, id, r)
     put(w, 'HSET', w.base .. keys.STATE, id, records.encode(r))
 end
 
--- Takes a task out of the set in which its record places it. Call this before you change
--- the record.
+-- Takes a task out of its current set. Call this before you change the record, because the
+-- record says which set that is.
 function moves.leave(w, id, r, task)
     local key, kind = placement.set_of(w.base, r, task)
     put(w, kind .. 'REM', key, id)
@@ -35,8 +36,8 @@ function moves.leave(w, id, r, task)
     end
 end
 
--- Wakes a worker when the QUEUED task is due. A task that waits for more than its time
--- wakes nobody.
+-- Arranges that a worker wakes when the QUEUED task is due. Does nothing if the task is
+-- disabled, waits for its parents or limits, or is the copy of a broadcast.
 function moves.wake_for(w, r, task)
     if r.disabled or r.open_parents or r.copy_of
         or r.limits and not r.slot and not r.parked then
@@ -73,13 +74,15 @@ local function end_stopping(w, id, r)
     end
 end
 
--- Makes a task QUEUED and due at `due`. `turn` orders it among the tasks of that ms, and
--- may be nil. The payload `task` may be nil unless the task is parked.
+-- Makes a task QUEUED and due at `due`. `turn` orders it among the tasks that are due in the
+-- same ms (base/turns.lua), and may be nil. The payload `task` may be nil unless the task is
+-- parked (task/priorities.lua).
 function moves.requeue(w, id, r, due, task, turn)
     moves.forget_output(w, id, r)
     end_stopping(w, id, r)
-    -- A retry belongs to the same match of the cronline as the run that failed, so remember
-    -- that match. task/series.lua sets `planned` to false when the series moves on instead.
+    -- A retry is for the same scheduled time of the cronline as the run that failed, so
+    -- remember that time in r.planned. If the task goes on to its next scheduled run instead,
+    -- task/series.lua has set r.planned to false.
     if r.missed and r.status == 'RUNNING' and r.planned == nil then
         r.planned = not r.renew_at and num(r.next)
     end
@@ -100,8 +103,8 @@ function moves.requeue(w, id, r, due, task, turn)
     moves.wake_for(w, r, task)
 end
 
--- Adds a run to the task's history of earlier runs. `outcome` is the JSON that its worker
--- has reported. The runs of copies go to the history of their broadcast.
+-- Adds a run to the task's history of earlier runs. `outcome` is the JSON that the worker has
+-- reported. If the task is the copy of a broadcast, the run goes to the broadcast's history.
 function moves.add_to_history(w, id, r, status, now, outcome)
     r.is_in_history = true
     if not r.discard_results then

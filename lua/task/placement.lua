@@ -9,13 +9,14 @@ local format = string.format
 
 local placement = {}
 
--- A suspect is a task that may have killed its worker. A worker holds only one suspect at
--- a time, so suspects have their own marker. This word stands in the marker's key where
--- others have a function (see wake in base/writer.lua).
+-- A suspect is a task that may have killed its worker. A worker holds only one suspect at a
+-- time, so a separate key wakes idle workers for suspects. That key is keys.WAKE_OF with this
+-- word in place of a function's name (see wake in base/writer.lua).
 placement.SUSPECTS = '!lost'
 
--- Returns the sorted set in which a QUEUED task waits. If that is the queue of a level
--- (task/priorities.lua), it also returns the level. Only parked tasks need `task`.
+-- Returns the sorted set in which a QUEUED task waits. If that set is keys.QUEUED_OF .. LEVEL,
+-- this also returns LEVEL. The payload `task` is needed only if the task is parked.
+-- task/priorities.lua explains levels and parking.
 function placement.queued_set(base, r, task)
     if r.copy_of then
         return base .. keys.CAST_OF .. r.worker
@@ -58,9 +59,10 @@ function placement.set_of(base, r, task)
     return base .. keys.FINISHED, 'Z'
 end
 
--- Returns the score of a task that is in a sorted set, without its turn.
+-- Returns the score of a task that is in a sorted set, without the fraction that orders the
+-- tasks of one ms (base/turns.lua).
 function placement.score_of(r, task)
-    if r.status == 'QUEUED' then -- A task that has passed its limits queues from that moment.
+    if r.status == 'QUEUED' then -- r.slot is the time when the task has passed its limits.
         return tonumber(not r.parked and r.slot or r.next)
     elseif r.status == 'RUNNING' then -- It is a broadcast.
         return tonumber(r.fence)

@@ -13,15 +13,15 @@ local placement = require 'task.placement'
 
 local find, match = string.find, string.match
 
-local LEVELS_READ = 64  -- up to so many levels are read all at once
+local LEVELS_READ = 64  -- levels_of() reads all levels at once if there are at most this many
 local LEVELS_STEP = 500 -- how many levels markers() looks at
 
 local priorities = {}
 
--- Appends the parked levels of one priority that hold tasks of the given functions.
--- last_rank is the rank of that priority's last level.
+-- Appends to `out` the levels of one priority that hold parked tasks of functions[first] and
+-- the functions after it. last_rank is the rank of that priority's last level in keys.LEVELS.
 local function add_parked(out, base, priority, last_rank, functions, first)
-    -- Levels with a z sort last, so the last one shows whether there are any.
+    -- Levels such as 5z:resize sort last, so the last level shows whether there are any.
     local last = redis.call('ZRANGE', base .. keys.LEVELS, num(last_rank), num(last_rank))[1]
     local marks = find(last, '^[^:]*z:') and {':', 'z:'} or {':'}
     for i = first, #functions do
@@ -34,10 +34,10 @@ local function add_parked(out, base, priority, last_rank, functions, first)
     end
 end
 
--- Returns the levels as a flat list of level and priority, the lowest priority first.
--- There can be a parked level for every misspelt function. If there are many levels, the
--- list has only those parked ones that belong to functions[first], functions[first + 1]
--- and so on. `functions` may be nil.
+-- Returns the levels as a flat list of level and priority, the lowest priority first. There can
+-- be very many levels, because each misspelt function gets one for its parked tasks. If there
+-- are more than LEVELS_READ, the list includes levels of parked tasks only for
+-- functions[first], functions[first + 1] and so on. `functions` may be nil.
 function priorities.levels_of(base, functions, first)
     local key = base .. keys.LEVELS
     local at = redis.call('ZRANGE', key, '0', num(LEVELS_READ), 'WITHSCORES')
@@ -60,8 +60,10 @@ function priorities.levels_of(base, functions, first)
     return out
 end
 
--- Adds the markers of parked tasks to `marks`. If there are many levels, each second has
--- its own share of them. This also removes empty levels, which older versions have left.
+-- For each function with parked tasks, adds an entry to `marks`: the key that wakes the
+-- function's workers, and the time when its first task is due. If there are more than
+-- LEVELS_STEP levels, a call looks at only a part of them, and the part changes every second.
+-- This also removes empty levels, which older versions have left.
 local function add_parked_markers(base, now, marks)
     local key = base .. keys.LEVELS
     local n = redis.call('ZCARD', key)
@@ -85,8 +87,9 @@ local function earlier(time, key)
     return score and (not time or score < time) and score or time
 end
 
--- Returns the markers that idle workers should find (see wake in base/writer.lua), as a
--- table from each marker's key to the time when its first task is due.
+-- Works out which markers should be set. A marker is a key on which idle workers block (see
+-- wake in base/writer.lua). Returns a table from each marker's key to the time when the first
+-- task for that marker is due.
 function priorities.markers(base, now)
     local due = earlier(earlier(nil, base .. keys.QUEUED), base .. keys.GATES)
     local levels = priorities.levels_of(base)

@@ -1,4 +1,4 @@
--- One call of queue_task, always called `q`. The phases of that verb fill it in.
+-- The state of one call of queue_task, always called `q`. The modules in queueing/ fill it in.
 --
 -- A call may bring thousands of tasks, and a table for each would be slow. So `q` has one
 -- list for each property, and a task is an index into these lists.
@@ -39,7 +39,8 @@ function request.new(base, argv, now, now_us)
             or '1',
         reply = {num(now_us)},
 
-        -- By the index of a task. All but the first two have gaps.
+        -- These lists are indexed by task. `ids` and `tasks` have an entry for every task. The
+        -- others have entries only for the tasks that they apply to.
         ids = {},
         tasks = {},        -- the payload
         rules = {},        -- the rules that go into the record as they are
@@ -50,13 +51,13 @@ function request.new(base, argv, now, now_us)
         unique_keys = {},
         replaced = {},     -- the record of the unique task that it replaces
         existing = false,  -- a true value if Redis has it already (queueing/duplicates.lua)
-        alike_until = {},  -- the last of the tasks behind it that are like it (fast/alike.lua)
+        alike_until = {},  -- the index of the last following task that is like it (fast/alike.lua)
 
         index_of = {},     -- id -> index
         times = {},        -- a time as the caller wrote it -> the same in ms
         start_counts = {}, -- a start other than +0 -> how many tasks have it
         declaration = nil, -- the record that declare= asks for
-        duplicates = nil,  -- what the reply says about tasks that met a unique key
+        duplicates = nil,  -- what the reply says about tasks whose unique key was taken
         events_kept = nil, -- how many events the group keeps
         kept_hours = nil,  -- where the ids of deleted tasks are kept (features/kept_ids.lua)
     }

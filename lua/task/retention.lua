@@ -1,9 +1,9 @@
 -- How long failed tasks are kept.
 --
--- The score of a task in keys.FINISHED is the time when prune looks at it, by default one
--- day after its end. prune then spares a failure that has no result_ttl, and gives it a new
--- score: the time of its end in seconds. Such scores lie below all times in ms. So the
--- oldest failures stand first, and they go first when the set is full.
+-- The score of a task in keys.FINISHED is the time when the verb prune may delete it, by
+-- default one day after its end. If the task has failed and has no result_ttl, prune spares it
+-- and gives it a new score: the time of its end in seconds. Such scores lie below all times in
+-- ms. So the oldest failures sort first, and are deleted first when the set is full.
 local DAY = require('base.numbers').DAY
 
 local retention = {}

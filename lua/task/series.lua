@@ -1,9 +1,9 @@
--- Decides what follows when a run has ended: the next run of the task's series, a retry,
--- or an end state.
+-- Decides what follows when a run has ended: a retry, an end state, or the next run of the
+-- task's series. A series is all the runs of a task that repeats.
 --
--- r.times_failed counts the failures since the last success. If a series goes on after a
--- run has used up its retries, r.earlier_failures takes that count over. So the difference
--- of the two is how often the current run has failed.
+-- r.times_failed counts the failures since the last success. If a series goes on after a run
+-- has used up its retries, that count is copied to r.earlier_failures. So the difference of the
+-- two is how often the current run has failed.
 local keys = require 'base.keys'
 local HOUR = require('base.numbers').HOUR
 local num = require('base.numbers').num
@@ -56,8 +56,8 @@ function series.reset_failures(r)
     r.planned = false
 end
 
--- Prepares an ended task to be queued again. Its last run moves to its history. If it has
--- failed or expired without a run, the history gets a line with the fence 0.
+-- Prepares an ended task to be queued again, and moves its last run to its history. If the task
+-- has failed or expired without a run, the history gets an entry with the fence 0.
 function series.reopen(w, id, r)
     local last = redis.call('HGET', w.base .. keys.RUN, id)
     local line = redis.call('LINDEX', w.base .. keys.RUN_OF .. id, 0)
@@ -102,8 +102,8 @@ local function judge_failure(r, status, now, next_match, advice)
         local wait = tonumber(string.sub(advice or '', 2))
         return nil, wait and now + wait or next_try(r, now, tries)
     end
-    -- A cronline cannot go on without its next match. That is missing if no worker has run
-    -- the task, which can happen to a broadcast.
+    -- A task with a cronline can go on only if a worker has reported the next matching time.
+    -- There is no such report if no worker has run the task, which can happen to a broadcast.
     local due = r.continue_after_failure and (next_match or r.moved_due or not r.has_cronline)
         and series.next_run(r, now, next_match)
     if due and due <= tonumber(r.stop_time or due) then
@@ -117,7 +117,7 @@ end
 -- time when the task runs again. `advice` comes from the worker, and may be:
 --   !MS      retry after so many ms, if a retry is left
 --   !never   do not retry this run
---   !missed  with STOPPED: the worker has skipped a match that was too old
+--   !missed  with STOPPED: the worker has skipped a run of a cronline that was too late
 function series.judge(r, status, now, next_match, advice)
     if r.renew_at and not r.stopping and (status ~= 'STOPPED' or advice == '!missed') then
         -- The task was replaced during this run, so the run does not count for the new one.
@@ -141,9 +141,10 @@ end
 --   'maybe'  the task may have been the cause
 --   false    nothing points to the task
 --
--- Most lost tasks are not the cause, and run beside others again. A task becomes a suspect
--- after a crash, or after its second doubtful loss. Ten blameless losses count as one
--- doubtful loss, because a task may take a long time to kill its worker.
+-- Most lost tasks have not killed their worker, so they may run beside other tasks again. A
+-- task becomes a suspect (task/placement.lua) after a 'crash', or after its second doubtful
+-- loss. A 'maybe' is one doubtful loss. Ten losses without blame also count as one, because a
+-- task may take a long time to kill its worker.
 function series.lose_run(r, blame)
     local n = tonumber(r.suspect_losses or r.losses or 0) + 1
     local blameless = tonumber(r.blameless_losses or 0) + (blame and 0 or 1)

@@ -1,6 +1,8 @@
--- Numbers the sets that hold a group's tasks, for verbs that walk through them in several
--- calls. There is a set for each worker, level and line, so there may be thousands. A call
--- finds its set by number or by name, and never lists them all.
+-- Numbers the sets that hold a group's tasks, for verbs that walk through these sets in several
+-- calls. There is a set for each worker, for each level (a queue of one priority:
+-- task/priorities.lua) and for each line (the tasks that wait for the same limits:
+-- features/limits.lua). So there may be thousands of sets. A call finds its set by number or by
+-- name, and never lists them all.
 --
 -- The caller starts with a plan p = {base = base, n = 0}, and adds rows to it. A row stands
 -- for one set or for a family of sets, and p.n counts all sets.
@@ -21,8 +23,8 @@ local function workers_of(p)
     return p.workers
 end
 
--- Adds a row. Without `of`, it is the one set whose key ends in `name`. If `of` is
--- 'worker', 'level' or 'line', the row has one set for each of these.
+-- Adds a row to the plan. Without `of`, the row is the one set whose key ends in `name`. If
+-- `of` is 'worker', 'level' or 'line', the row has one set for each worker, level or line.
 function walk.add_places(p, name, of)
     local n = 1
     if of == 'worker' then
@@ -48,8 +50,8 @@ local function word_at(p, row, i)
     return ''
 end
 
--- Returns the key of the set with that number, without the base, and its row. Returns nil
--- if the plan has fewer sets.
+-- Returns the key of the set with that number, without the base, and the row to which the set
+-- belongs. Returns nil if the plan has fewer sets.
 function walk.place_name(p, number)
     for _, row in ipairs(p) do
         local i = number - row.first
