@@ -1,5 +1,5 @@
 -- change_batch: closes, stops or deletes a batch. Call it on the group main, which is the
--- home of all batches. It leaves the members alone: the caller stops or deletes those.
+-- home of all batches. The verb does not change the members: the caller stops or deletes them.
 -- FLAGS: allow-oom
 --
 -- ARGV[3] is the name of the batch, and ARGV[4] is one of these:

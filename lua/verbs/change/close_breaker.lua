@@ -1,4 +1,5 @@
--- close_breaker: begins to close the open breaker of a function, as a successful trial does.
+-- close_breaker: begins to close the open circuit breaker of a function, just as a successful
+-- trial run does (features/breaker.lua).
 -- FLAGS: allow-oom
 --
 -- ARGV[3] is the function.

@@ -49,7 +49,7 @@ return function(KEYS, ARGV)
         return refusal
     end
     writer.flush(w, now)
-    -- flush() needs the set of children to tell them of the end, so the set is deleted last.
+    -- flush() needs the set of children to tell them of the end, so delete that set last.
     redis.call('UNLINK', base .. keys.CHILDREN_OF .. id)
     return {num(now_us), 'OK'}
 end

@@ -24,8 +24,8 @@ local function disable_waiting(w, id, r, task)
     end
     r.disabled = '1'
     put(w, kind .. 'REM', old_set, id)
-    -- A disabled task stands in no line of a limit. So it keeps doomed_until only if it
-    -- waits for parents (postpone_task.lua).
+    -- postpone_task.lua sets doomed_until on tasks that wait for a limit or for parents. A
+    -- disabled task waits for no limit, so it keeps the field only if it waits for parents.
     r.doomed_until = r.open_parents and r.doomed_until
     local turn = r.slot and limits.step_back(w, id, r)
         or kind == 'Z' and turns.turn_in(old_set, id)

@@ -6,12 +6,13 @@
 -- The first call passes only the id, in ARGV[3]. It returns now_us, a version, the record
 -- and the payload. The second call also passes:
 --   ARGV[4]      that version
---   ARGV[5]      a number that marks this edit. A repeated call with it changes nothing
+--   ARGV[5]      a number that identifies this edit. A call that repeats it changes nothing
 --   ARGV[6]      1 if the edit changes start_time
 --   ARGV[7...]   start, stop, rules and payload, as for a declaration in queue_task
--- Of the rules, only those in declared.EDITABLE count, and unique=KEY if the key is made from
--- the arguments. The second call returns now_us and CHANGED, UNCHANGED or STALE. After STALE
--- the caller must read the task again.
+-- The verb ignores all rules but those in declared.EDITABLE, and unique=KEY for a task whose
+-- unique key is made from its arguments. The second call returns now_us and CHANGED, UNCHANGED or
+-- STALE. STALE means that the task has changed since the first call, so the caller must read it
+-- again.
 local bounds = require 'base.bounds'
 local numbers = require 'base.numbers'
 local num = require('base.numbers').num
@@ -85,7 +86,8 @@ return function(KEYS, ARGV)
         return {num(now_us), 'UNCHANGED'}
     end
 
-    -- Forget how an edited time was declared, so that the next declaration sets it again.
+    -- If the edit changes the start or the stop time, forget what was declared for that time. The
+    -- next declaration of the task then sets the time again.
     r.declared_start = not new.is_restarted and r.declared_start or nil
     r.declared_stop = new.stop_time == r.stop_time and r.declared_stop or nil
     r.edit_mark = mark

@@ -5,11 +5,12 @@
 --   ARGV[3]     the part that the tasks go to
 --   ARGV[4]     1 if the client is a running task, which may add members to a closed batch
 --   ARGV[5...]  batch=NAME or behind=NAME, as in the rules of the tasks
--- Returns now_us, and the tickets that the client passes on to queue_task.
+-- Returns now_us, and a text that the client passes on to queue_task as TICKETS. The text has one
+-- ticket for each batch that gets members. A ticket tells queue_task the state of that batch.
 --
--- If a running task finds that a batch has ended, the reply goes on with the parts of that
--- batch. The task may be a requeued member, and the message that reopens its batch may still
--- be on its way. So the client delivers the messages of these parts, and calls once more.
+-- If the client is a running task and a batch has ended, the parts of that batch follow in the
+-- reply. The running task may be a requeued member, and the message that reopens its batch may
+-- still wait in one of those parts. So the client delivers their messages, and calls once more.
 local bounds = require 'base.bounds'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'

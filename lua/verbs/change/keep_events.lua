@@ -1,5 +1,5 @@
 -- keep_events: sets about how many entries a group keeps in its stream of events, and deletes
--- the oldest entries above that number.
+-- the oldest entries if the stream has more.
 -- FLAGS: allow-oom
 --
 -- ARGV[3] is the number. With 0, the group deletes its events and writes no more.

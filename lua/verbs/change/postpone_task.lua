@@ -1,9 +1,9 @@
 -- postpone_task: keeps a task that waits for parents or for a limit from starting before a
 -- given time. The task's start_time does not change.
 --
--- A client that stops, deletes or disables many tasks does so one by one. Ending one of them
--- could let another one start, by freeing a slot or by ending its last parent. So the client
--- postpones them all first.
+-- A client that stops, deletes or disables many tasks does so one by one. Ending one of the tasks
+-- could let another one start: the ended task may free a slot of a limit, or be the other task's
+-- last parent. So the client first postpones all the tasks.
 -- FLAGS: allow-oom
 --
 -- ARGV[3] is the id, and ARGV[4] the time in ms since the epoch. ARGV[5] says how to postpone:
@@ -11,8 +11,9 @@
 --   doom    the record also gets that time as doomed_until, even if the task is disabled.
 --           Until then, a parent that does not complete makes the task STOPPED, not FAILED.
 --           The field stays when the task ends, so that the client can find the task.
---           A task in the line of a limit keeps its place, and no later task passes it
---   line    like doom, but the call is refused unless the task is in the line of a limit
+--           A task that waits in the line of a limit (features/limits.lua) keeps its place
+--           there, and no later task passes it
+--   line    like doom, but the call is refused unless the task waits in the line of a limit
 -- Returns now_us and OK.
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'

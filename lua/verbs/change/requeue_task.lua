@@ -1,26 +1,33 @@
 -- requeue_task: makes an ended task QUEUED again, and due now. Its last run goes into its
 -- history, and its failures and losses are counted anew.
 --
--- If its stop_time has passed, the task runs once more, with its retries. If it has ended
--- between two steps, it goes on waiting for the next step. It also waits again for its parents
--- and for the batch in its option after_batch. A batch that had already ended badly fails the
--- task only if members of the batch were requeued with the same mark.
+-- If its stop_time has passed, the task runs once more, with its retries. If the task ended
+-- between two steps, it goes on waiting for the next step. The task also waits again for its
+-- parents, and for the batch that its option after_batch names.
+--
+-- Tasks that a user requeues together all get the same number, which is called their *mark*. If
+-- the awaited batch had already failed or been stopped, that fails the task only if members of
+-- the batch were requeued together with the task, that is, with the same mark.
 -- FLAGS:
 --
 --   ARGV[3]     the id
 --   ARGV[4]     1 if the successful runs are counted anew, too
---   ARGV[5]     the mark: a number that is the same for all tasks that are requeued together.
---               A repeated call with it changes nothing, whatever has become of the task
+--   ARGV[5]     the mark. A call that repeats the task's last mark does not requeue the task again,
+--               whatever has become of the task since
 --   ARGV[6]     "RULE[ HOLD]", see below
 --   ARGV[7...]  the parents, each as PART/ID
--- RULE says which failed parents fail the task: "all", or "requeued" for those that were
--- requeued with the same mark. HOLD is one of these:
---   hold     the caller will requeue more tasks, which may be members of the awaited batch.
---            So the task asks whether that batch has ended only after ten minutes
---   release  the caller has finished, so the task asks now. The call does nothing else
+-- RULE says which of the parents that have already failed make the task fail again:
+--   all        each of them
+--   requeued   only those that were requeued with the same mark
+-- HOLD matters for a task that waits for a batch. Such a task asks the batch, by a message,
+-- whether the batch has ended. Without HOLD it asks at once.
+--   hold       the caller will requeue more tasks, which may be members of that batch. So the
+--              message is held back for ten minutes
+--   release    the caller has finished, so the message is sent now. The call does nothing else
 --
--- Returns now_us, and OK, or ONCE if the stop_time has passed. Then follows HELD after hold,
--- or MORE if the call has posted messages that the caller should deliver.
+-- Returns now_us, and then OK, or ONCE if the stop_time has passed. A third word may follow: HELD
+-- if the message to the batch is held back, or MORE if the call has posted messages that the
+-- caller should deliver.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
@@ -70,8 +77,9 @@ local function ask_batch(w, id, r, batch, hold, now)
     return 'MORE'
 end
 
--- Sorts the parents, and drops those that are named twice. Returns the ids of the parents that
--- this call looks at itself. Appends PART/ID of the others to `open`: they get a message.
+-- Divides the parents into two lists, and drops repeated names. Returns the ids of the parents
+-- whose records this call reads itself. The other parents will get a message instead, and the
+-- function appends PART/ID of each of them to `open`.
 local function sort_parents(argv, r, own, id, open)
     local near, seen = {}, {[own .. '/' .. id] = true}
     for i = FIRST_PARENT, #argv do
@@ -87,7 +95,8 @@ local function sort_parents(argv, r, own, id, open)
 end
 
 -- Notes at a parent in this part that `child` waits for it. `record` is the parent's record as
--- text. There may be hundreds of parents, so this appends has_children without decoding it.
+-- text. There may be hundreds of parents, so the function does not decode the record. It appends
+-- the field has_children as text, which is kids=1.
 local function add_child(w, parent, record, child, waiting_since)
     put(w, 'ZADD', w.base .. keys.CHILDREN_OF .. parent, dependencies.untold(waiting_since), child)
     if not find(record, ' kids=1', 1, true) then
@@ -95,9 +104,10 @@ local function add_child(w, parent, record, child, waiting_since)
     end
 end
 
--- Makes the task wait for its batch, and for the parents that have not ended. `counts` says
--- which failed parents count: it is 'all', or the mark with which they were requeued.
--- Returns {id, status} of a parent in this part that fails the task at once, or a false value.
+-- Makes the task wait for its batch, and for the parents that have not ended. `counts` says which
+-- failed parents fail the task: 'all' of them, or only those that were requeued with the mark
+-- that `counts` holds. Returns {id, status} of a parent in this part that fails the task at once,
+-- or a false value.
 local function wait_for_parents(w, id, r, argv, batch, counts, now, now_us)
     local base, own = w.base, dependencies.own_group(w.base)
     r.waiting_since = num(now_us)
@@ -130,8 +140,9 @@ local function wait_for_parents(w, id, r, argv, batch, counts, now, now_us)
     return failed
 end
 
--- Takes the task out of the ended tasks, and resets its counts. The task keeps its saved state,
--- and goes on from it, unless it has completed or the caller wants the runs counted anew.
+-- Takes the task out of the ended tasks, and resets its counts. The next run goes on from the
+-- task's saved state. That state is dropped only if the task has completed, or if the caller
+-- wants the runs counted anew.
 local function reopen(w, id, r, mark, resets_runs, now)
     local has_completed = r.status == 'COMPLETED'
     series.reopen(w, id, r)
@@ -159,7 +170,7 @@ return function(KEYS, ARGV)
     local rule, hold = match(ARGV[6] or '', '^(%l*) ?(%l*)')
     local w, old_status = hooks.writer(base, 'requeue_task'), r.status
 
-    -- An earlier call has requeued the task. The task may still have to ask its batch.
+    -- An earlier call has requeued the task. All that may be left is the message to its batch.
     if mark and r.requeue_mark == mark or hold == 'release' then
         local note = batch and r.batch_requeue_mark == mark and r.waiting_since
             and (hold == 'hold' and 'HELD' or ask_batch(w, id, r, batch, hold, now))

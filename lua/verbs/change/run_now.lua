@@ -2,7 +2,7 @@
 -- the task is due already.
 --
 -- If the task has a cronline or prevent_drift, this run is an extra one, and the times of the
--- later runs do not move. Any other task whose start_time lies ahead gets the start_time now.
+-- later runs do not move. For any other task, a start_time in the future is changed to now.
 -- FLAGS: allow-oom
 --
 -- ARGV[3] is the id. Returns now_us and QUEUED.

@@ -1,5 +1,5 @@
--- set_breaker: sets when the circuit breaker of a group opens for a function, and holds that
--- function's tasks (features/breaker.lua).
+-- set_breaker: sets when the circuit breaker of a group opens for a function. An open breaker
+-- holds back the tasks of that function (features/breaker.lua).
 -- FLAGS: allow-oom
 --
 -- The breaker opens after ARGV[3] failures with the same error within ARGV[4] ms. If ARGV[3]
@@ -16,8 +16,8 @@ local settings = require 'features.settings'
 
 local match = string.match
 
--- The breaker keeps the last failures in a ring, and stores its position in that ring in the
--- three decimal places of a score. So the ring cannot be larger than this.
+-- The breaker keeps the last failures in a ring buffer. It stores its position in that buffer in
+-- the three decimal places of a score, so the buffer can hold at most 1000 failures.
 local FAILURES_MAX = 1000
 
 return function(KEYS, ARGV)

@@ -1,8 +1,8 @@
 -- set_limit: sets how many tasks that name a limit may run, start and wait.
 --
--- If the limit now has more room, this call lets some waiting tasks pass, and later calls let
--- the others pass (features/gates.lua). If it has become stricter, assign and start send tasks
--- that have a slot and have not begun back into their lines.
+-- If the limit now has more room, this call lets some waiting tasks pass, and later calls let the
+-- others pass (features/gates.lua). If the limit has become stricter, some tasks may have passed
+-- it that have not begun to run. The verbs assign and start make such tasks wait again.
 -- FLAGS: allow-oom
 --
 -- ARGV[3] is NAME, for every key of the limit, or NAME/KEY, for one key. ARGV[4...] has pairs
@@ -42,8 +42,9 @@ local function apply_settings(values, argv)
     return values
 end
 
--- Returns true if the key NAME/KEY now runs one task at a time, and several lines wait for it.
--- These lines must give up their tickets and claims (rule 3 in features/gates.lua).
+-- Returns true if NAME/KEY now lets only one task run at a time, and several lines of tasks wait
+-- for it. Such a limit serves the tasks in their own order, so the order in which the lines have
+-- waited so far must be worked out anew (rule 3 in features/gates.lua).
 local function needs_new_order(base, name, plain_name, values)
     local running = values.running
         or limits.read_values(redis.call('HGET', base .. keys.LIMITS, plain_name)).running
@@ -79,8 +80,8 @@ return function(KEYS, ARGV)
     local plain_name = match(name, '^[^/]+')
     put(w, 'ZREM', base .. keys.UNSET, plain_name)
     local is_reordered = needs_new_order(base, name, plain_name, values)
-    -- With '*', the gates look at all lines of the group again. With '+', they look only at the
-    -- lines that wait for this key.
+    -- Have features/gates.lua check which waiting tasks can pass now. With '*', it checks all
+    -- lines of waiting tasks in the group. With '+', it checks only those that wait for this key.
     limits.touch(w, (name == plain_name or is_reordered) and '*' or '+' .. name)
     writer.flush(w, now)
     return {num(now_us), text == '' and 'NONE' or 'OK'}

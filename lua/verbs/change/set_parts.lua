@@ -1,5 +1,5 @@
--- set_parts: does one step of spreading a group over another number of parts. KEYS[1] is one of
--- the parts, and each part stores the number itself.
+-- set_parts: does one step of changing the number of parts over which a group is spread. KEYS[1]
+-- is one of the parts. Each part stores the number of parts for itself.
 --
 -- The caller first closes all parts, so that queue_task refuses new tasks there. Then it opens
 -- them with the new number, part 0 first. The number decides in which part an id belongs. So a
@@ -8,14 +8,15 @@
 -- FLAGS: allow-oom
 --
 -- ARGV[3] is the step, and ARGV[4] a token that is the same in all calls of one change:
---   see       only reads. The reply ends with the token that has last changed the part, or -
+--   see       only reads. The reply ends with the token of the part's last change, or with -
 --   settings  only reads. The reply ends with the settings (features/settings.lua)
 --   close     ARGV[5] is the new number, and ARGV[6] how many parts the change touches.
---             ARGV[7], if present, is the token that must have changed the part last
+--             If ARGV[7] is present, the part closes only if its last change had that token
 --   open      ARGV[5] is the new number. ARGV[7], if present, has the settings that the part
 --             must have
---   take      the part stores the settings in ARGV[7], unless it is open and has newer ones
--- schema/verbs/groups.toml describes the reply. Its numbers are those from before the step.
+--   take      the part stores the settings in ARGV[7], unless it is open and has newer settings
+-- schema/verbs/groups.toml describes the reply. The reply shows the part as it was before the
+-- step.
 local keys = require 'base.keys'
 local HOUR = require('base.numbers').HOUR
 local num = require('base.numbers').num
@@ -25,13 +26,15 @@ local settings = require 'features.settings'
 
 local match = string.match
 
--- Returns what a part has stored about itself. The key PARTS of an open part holds the number
--- of parts. That of a closed part holds "0 OWNER TOUCHED NUMBER".
+-- Returns what a part has stored about itself. In an open part, the key PARTS holds the number of
+-- parts. In a closed part, it holds "0 OWNER TOUCHED NUMBER": the token of the change, how many
+-- parts the change touches, and the number of parts before the change.
 local function read_part(base, now)
     local stored = redis.call('GET', base .. keys.PARTS) or '1'
     local owner, touched, number = match(stored, '^0 (%S+) (%d+) (%d+)$')
     local index = tonumber(match(base, '~(%d+)}$') or 0)
-    -- Part 0 remembers how many parts the group once had, because these keep their counts.
+    -- Part 0 remembers the highest number of parts that the group has had. A part that the group
+    -- has given up still holds its counts of ended tasks, so readers must be able to find it.
     local most_ever = tonumber(index == 0 and redis.call('HGET', base .. keys.ENDED, 'parts') or 0)
     local kept = kept_ids.count_kept(kept_ids.hours_of(base, now))
     return {
@@ -53,12 +56,13 @@ end
 -- Closes the part. Returns the verdict.
 local function close(part, token, wanted, touched, changed_by)
     local base = part.base
-    -- A call from a dead connection may arrive after a later change has finished. If it closed
-    -- the part, nobody would open the part again.
+    -- A call from a dead connection may arrive after a later change has finished. If that late
+    -- call closed the part, nobody would open the part again.
     if part.owner ~= token and changed_by and changed_by ~= part.changed_by then
         return 'TAKEN'
     end
-    -- Workers already serve the new parts, so note that even if the part cannot be closed.
+    -- Workers already serve the new parts. So record how many parts they serve, even if this part
+    -- then refuses to close.
     if part.index == 0 and tonumber(touched) > settings.served_parts(base) then
         redis.call('HSET', base .. keys.ENDED, 'served', touched)
     end
@@ -98,8 +102,9 @@ local function open(part, token, wanted, expected_settings, now)
     return 'OK'
 end
 
--- A closed part takes any settings. An open part takes them only if the group uses that part,
--- and if they are not older than its own.
+-- Returns true if the part accepts the settings in `text`. A closed part accepts any settings. An
+-- open part accepts them only if the group uses that part, and if they are not older than the
+-- settings that the part has.
 local function takes_settings(part, text)
     return part.owner or part.index < tonumber(part.number)
         and not settings.is_late_copy(part.base, text)

@@ -1,5 +1,5 @@
 -- set_priority: changes the priority of a task that has not ended. A QUEUED task changes its
--- place at once. If a worker has the task, its next run has the new priority.
+-- place in the queue at once. If a worker has the task, the task's next run has the new priority.
 -- FLAGS: allow-oom
 --
 -- ARGV[3] is the id, and ARGV[4] the priority. Returns now_us and the task's status.
@@ -28,7 +28,8 @@ return function(KEYS, ARGV)
     if refusal then
         return refusal
     end
-    -- The level of an immediate task is its priority plus 0.5, and the task stays immediate.
+    -- r.level orders the queues. It is the priority, plus 0.5 for a task with the option
+    -- immediate. A new priority must keep that 0.5.
     local is_immediate = r.level and find(r.level, '.', 1, true)
     local level = is_immediate and priority + 0.5 or priority
     local w = hooks.writer(base, 'set_priority')

@@ -70,8 +70,9 @@ return function(KEYS, ARGV)
         steps.hear(r)
     end
     local old_set = placement.set_of(base, r, task)
-    -- A record names only one encryption key. If the signal wakes the task, name the signal's
-    -- key: the next run needs it, and it is usually newer than the key of the task.
+    -- A record names only one encryption key, in r.seal. If the signal wakes the task, store the
+    -- key with which the signal is encrypted. The next run needs that key, and it is usually
+    -- newer than the key of the task.
     r.seal = wakes and payloads.seal_of(data) or r.seal or payloads.seal_of(data)
     if wakes and r.next > now then
         r.slot = r.slot and num(now)

@@ -45,9 +45,10 @@ local function stop(w, id, r, task, now)
     return false
 end
 
--- A client that stops many tasks dooms them first (postpone_task.lua). The end of a parent may
--- then stop a child before the client gets to that child. The client's call for the child must
--- succeed nevertheless, but only once. Returns true if this is that call.
+-- A client that stops many tasks first sets doomed_until on each of them (postpone_task.lua).
+-- When the client then stops a parent, the child becomes STOPPED too, before the client has
+-- called stop_task for the child. That call must still succeed, but only once. Returns true if
+-- this is the first call for such a child.
 local function confirm_doomed(w, id)
     local r = records.decode(redis.call('HGET', w.base .. keys.STATE, id) or '')
     if r.status ~= 'STOPPED' or not r.doomed_until then

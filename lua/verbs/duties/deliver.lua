@@ -4,11 +4,13 @@
 -- FLAGS: allow-oom
 --
 -- ARGV[3...] has four values for each message: KIND, ID, FROM and WORD. ID is a task of this
--- group, and FROM is GROUP/ID of the sender. BORN below is the child's waiting_since. It tells
--- the child from earlier tasks with the same id.
---   link   FROM waits for ID. WORD is @BORN, or - for a child without waiting_since. A requeued
---          child sends @BORN@all if any failure of ID fails it, and @BORN@MARK if only a failure
---          after a requeue with that mark does
+-- group, and FROM is GROUP/ID of the sender. BORN below is the child's waiting_since, which
+-- distinguishes the child from earlier tasks with the same id. KIND is one of these:
+--   link   the child FROM waits for the parent ID. WORD is @BORN, or - for a child without
+--          waiting_since. A requeued child adds which earlier failure of the parent fails it:
+--            @BORN@all   any failure
+--            @BORN@MARK  only a failure after the parent was requeued together with the child.
+--                        MARK is the number of that requeue (verbs/change/requeue_task.lua)
 --   ended  FROM has ended, and ID may be waiting for it. WORD is STATUS@BORN
 -- If ID is @NAME, the message is about a batch (features/batch_mail.lua).
 -- Returns now_us, and the number of messages.
@@ -37,8 +39,9 @@ local function record_of_pruned(base, id, now)
     return text and records.decode(text)
 end
 
--- Returns the status that a child is told of a parent that has ended or is gone. `counts` is what
--- a requeued child has added to its message. An end that does not count is told as COMPLETED.
+-- Returns the status to tell a child whose parent has ended or is gone. `r` is the parent's
+-- record. `counts` is 'all' or MARK from the link message of a requeued child, and otherwise ''.
+-- If the parent's end must not fail the requeued child, the function returns COMPLETED.
 local function status_for_child(r, born, counts)
     if born and counts ~= '' and not (r and (counts == 'all' or counts == r.requeue_mark)) then
         return 'COMPLETED'
@@ -54,8 +57,9 @@ local function add_child(w, id, r, child, score)
     end
 end
 
--- Applies a link: notes the child at its parent `id`, or answers that the parent has ended.
--- `decoded` has the records that this call has read, with the changes of its earlier messages.
+-- Applies a link message: notes the child at its parent `id`, or answers that the parent has
+-- ended. `decoded` caches the records that this call has read, including the changes that earlier
+-- messages of the call have made.
 local function link(w, own, id, child, word, now, decoded)
     local born, counts = match(word, '^@(%d+)@?(%w*)$')
     decoded[id] = decoded[id] or reads.look_up(w.base, id)

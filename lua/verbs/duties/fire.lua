@@ -1,5 +1,5 @@
 -- fire: starts the broadcasts that are due. Each becomes RUNNING, with one copy for each live
--- worker of the group. If the group has no such worker, they stay QUEUED.
+-- worker of the group. If the group has no such worker, the broadcasts stay QUEUED.
 -- FLAGS:
 --
 -- ARGV[3] is the most broadcasts to handle.

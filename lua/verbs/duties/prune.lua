@@ -1,5 +1,5 @@
 -- prune: deletes the ended tasks whose retention is over. If there are none, and the group keeps
--- too many ended tasks, it deletes the oldest of them. The id of a deleted task stays known for
+-- too many ended tasks, prune deletes the oldest ones. The id of a deleted task stays known for
 -- an hour or two after its end, so that a repeated queue_task cannot run the task again
 -- (features/kept_ids.lua).
 -- FLAGS: allow-oom

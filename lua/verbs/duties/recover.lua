@@ -6,13 +6,15 @@
 -- FLAGS: allow-oom
 --
 --   ARGV[3]  the most tasks to handle
---   ARGV[4]  only leases that ended before this time, in ms. 0 means now. A reaper that has seen
---            Redis's clock jump passes an earlier time, so that live workers can renew first
+--   ARGV[4]  the call handles only leases that ended before this time, in ms. 0 means now. If the
+--            caller has seen Redis's clock jump, it passes an earlier time, so that live workers
+--            can renew their leases first
 --   ARGV[5]  a worker whose supervisor has seen it die. If that worker has a lease, ended or
 --            not, the call handles only that worker
 --   ARGV[6]  how that worker has died, as JSON, or ''
---   ARGV[7]  only leases that ended at this time or later. A new reaper passes it, because it
---            cannot know whether older leases ended by a jump of the clock
+--   ARGV[7]  the call handles only leases that ended at this time or later. A caller that has just
+--            started passes it, because it cannot know whether older leases ended only because
+--            the clock jumped
 -- Returns now_us, how many tasks it has handled, and 1 if there may be more, otherwise 0.
 local json = require 'base.json'
 local keys = require 'base.keys'
@@ -83,11 +85,12 @@ end
 local function recover_task(w, id, r, task, lost, now)
     moves.leave(w, id, r, task)
     if r.token == lost.unread_token then
-        -- queue_task has handed the task over, but the worker never got it. So no run began.
+        -- queue_task has sent the task to the worker's offer (features/offers.lua), but the
+        -- worker never read it. So no run began.
         r.status, r.start = 'ASSIGNED', 0
     elseif r.status == 'RUNNING' then
         local fn = payloads.function_of(task)
-        measures.tally_lost(w, fn ~= '*' and fn or measures.OTHER) -- * stands for a large task
+        measures.tally_lost(w, fn ~= '*' and fn or measures.OTHER) -- a large task has the fn *
     end
     if r.copy_of then
         r.blame = r.status == 'RUNNING' and blame_for(r, lost)
@@ -106,13 +109,14 @@ local function recover_set(w, key, kind, lost, room, now, now_us)
     if room > 0 and kind == 'Z' then
         ids = redis.call('ZRANGE', key, 0, room - 1)
     elseif room > 0 then
-        -- SSCAN would begin each call with the buckets that the earlier calls have emptied.
+        -- Not SSCAN: in each call it would first walk over the hash buckets that the earlier
+        -- calls have emptied.
         ids = redis.call('SRANDMEMBER', key, num(room))
     end
     local has_more = redis.call(kind .. 'CARD', key) > #ids
     local states, tasks = reads.fetch(base .. keys.STATE, ids), reads.fetch_heads(base, ids)
     for i, id in ipairs(ids) do
-        if w.is_spent then -- The call has done as much work on limits as it may.
+        if w.is_spent then -- The call has used up its budget for work on limits.
             return i - 1, true
         end
         local r = states[i] and records.decode(states[i])

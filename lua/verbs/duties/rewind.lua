@@ -1,10 +1,10 @@
 -- rewind: corrects stored times after Redis's clock has gone back. Leases end as if the clock had
 -- not jumped, and so do the waits that count from a run, such as the delay of a retry.
 --
--- A task that waits for a date goes on waiting for that date. That holds for a cronline and for
--- prevent_drift. It also holds for a task that has never run, because its record does not say
--- whether the user gave a date or a delay. The copies of broadcasts are corrected when their
--- worker asks for them (features/broadcasts.lua).
+-- A task that waits for a date goes on waiting for that date. This applies to tasks with a
+-- cronline or with prevent_drift. It also applies to a task that has never run, because its
+-- record does not say whether the user gave a date or a delay. The copies of broadcasts are
+-- corrected when their worker asks for them (features/broadcasts.lua).
 --
 -- Several processes may report the same jump. That does no harm, because the verb changes only
 -- times that lie too far in the future, and a corrected time no longer lies there.
@@ -12,8 +12,8 @@
 --
 --   ARGV[3]  the most tasks to look at
 --   ARGV[4]  how far the clock has gone back, in ms
---   ARGV[5]  the position of the set in which to go on: 1 in the first call. On the base of the
---            fleet, pass 0 to correct the fleet's leases
+--   ARGV[5]  the position (see below) of the set of tasks in which to go on: 1 in the first call.
+--            If KEYS[1] is the base of the fleet, pass 0 to correct the fleet's leases
 --   ARGV[6]  how many tasks at the end of that set need no correction: 0 in the first call
 -- Returns now_us, how many tasks and leases it has changed, and ARGV[5] and ARGV[6] for the next
 -- call. The position is 0 at the end.
@@ -32,16 +32,17 @@ local find, format, match, max = string.find, string.format, string.match, math.
 
 local SETS_STEP = 250 -- how many sets a call looks into
 
--- Each set of QUEUED tasks has a position, and the calls go through the positions in order:
+-- Each set of QUEUED tasks has a number, its position, and the calls go through the positions in
+-- order. A level is a priority, plus 0.5 for immediate tasks, and each level has its own queue.
 --   1 to 5                  the sets in FIXED_SETS
---   PRIORITIES + 2 * LEVEL  the queue of a level. These queues come and go between two calls,
---                           so their rank in keys.LEVELS would be no safe position
+--   PRIORITIES + 2 * LEVEL  the queue of a level. Such queues come and go between two calls, so
+--                           their rank in keys.LEVELS could shift, and cannot serve as position
 --   PARKED + RANK           a set of parked tasks, by its rank in keys.LEVELS
---   LINES + RANK            the line of a limit, by its rank in keys.LINES
+--   LINES + RANK            a line of tasks that wait for limits, by its rank in keys.LINES
 local FIXED_SETS = {keys.QUEUED, keys.SUSPECTS, keys.HELD, keys.WAITING, keys.BROADCAST}
 local PRIORITIES, PARKED, LINES = 2 ^ 32, 2 ^ 40, 2 ^ 44
 
--- Finds the first queue of a level at or behind the position. Returns the same as find_set.
+-- Finds the first queue of a level at or after the position. Returns the same values as find_set.
 local function find_level(base, position)
     local from = position > #FIXED_SETS + 1 and format('%.1f', (position - PRIORITIES) / 2)
         or '-inf'
@@ -78,10 +79,12 @@ local function find_set(base, position)
 end
 
 -- The functions below share the table `call`. It has the time `now`, the `jump` in ms, and two
--- counts: what the call has `changed`, and how many tasks of the present set were `skipped`.
+-- counts. `changed` counts the tasks and leases that the call has corrected. `skipped` counts the
+-- tasks of the present set that needed no correction.
 
 -- Corrects up to `most` leases, and returns true if there may be more. A lease from before the
--- jump ends about a whole jump from now, and one that was renewed since ends much sooner.
+-- jump ends about `jump` ms from now, while a lease that was renewed since ends much sooner. So
+-- only leases that end more than half a jump from now are corrected.
 local function correct_leases(w, call, key, most)
     local far = redis.call('ZRANGEBYSCORE', key, '(' .. num(call.now + call.jump / 2), '+inf',
                            'WITHSCORES', 'LIMIT', '0', num(most))
@@ -98,8 +101,8 @@ local function waits_by_old_clock(r, now)
         and (r.start > now or r.stop > now)
 end
 
--- Corrects a task if it needs that, and returns true then. For a parked task, `task` is the
--- start of its payload, which names the function.
+-- Corrects the times of a task if they need it, and returns true if it has changed them. For a
+-- parked task, `task` is the start of the payload, which names the function.
 local function correct_task(w, call, id, r, task)
     local now, jump = call.now, call.jump
     if waits_by_old_clock(r, now) then
@@ -107,7 +110,7 @@ local function correct_task(w, call, id, r, task)
         r.slot = r.slot and num(max(0, tonumber(r.slot) - jump))
         moves.requeue(w, id, r, max(0, r.next - jump), task)
         return true
-    elseif r.slot and r.next <= now then -- It is due, but got its slots at a time in the future.
+    elseif r.slot and r.next <= now then -- It is due, but passed its limits at a future time.
         r.slot = num(now)
         moves.requeue(w, id, r, r.next, task)
         return true
@@ -115,9 +118,9 @@ local function correct_task(w, call, id, r, task)
     return false
 end
 
--- Looks at up to `room` tasks of a set that are not due. It begins at the end of the set, because
--- tasks leave at the front between two calls. Returns how many tasks it has looked at, and true if
--- the set is done.
+-- Looks at up to `room` of those tasks in a set that are not due yet. It begins at the end of the
+-- set, because tasks may leave the front of the set between two calls. Returns how many tasks it
+-- has looked at, and true if the set is done.
 local function correct_set(w, call, key, fn, room)
     local left = redis.call('ZCOUNT', key, '(' .. num(call.now), '+inf') - call.skipped
     local n = max(0, math.min(left, room))
@@ -133,8 +136,8 @@ local function correct_set(w, call, key, fn, room)
     return n, left <= n
 end
 
--- Corrects the leases of a group, and has the gates look at all lines again. The first call for a
--- group does this. Returns true if there may be more leases.
+-- Corrects the leases of a group, and has features/gates.lua check again all tasks that wait for
+-- limits. The first call for a group does this. Returns true if there may be more leases.
 local function begin_group(w, call)
     if redis.call('EXISTS', w.base .. keys.LINES) == 1 then
         limits.touch(w, '*') -- The times at which the limits have room again follow the old clock.

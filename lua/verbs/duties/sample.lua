@@ -1,6 +1,7 @@
 -- sample: adds the present counts of a group to its histories of the hour, the day and the month,
--- from which charts are drawn. Each history gets at most one sample in each of its steps, and only
--- if the counts have changed. So an idle group writes nothing.
+-- from which charts are drawn. Each history divides time into steps of a fixed length. It gets at
+-- most one sample in each step, and only if the counts have changed. So an idle group writes
+-- nothing.
 -- FLAGS: allow-oom
 --
 -- Returns now_us, and to how many of the histories it has written.
@@ -24,7 +25,8 @@ return function(KEYS, ARGV)
         local key = base .. keys.HISTORY_OF .. ring.name
         writer.check_type(key, 'list')
         local last_time, last_line = match(redis.call('LINDEX', key, '0') or '', '^(%d+) (.*)$')
-        -- Any other step will do, even an earlier one, because Redis's clock may have gone back.
+        -- Take a sample unless the last one is from the present step. The last one may even be
+        -- from a later step, because Redis's clock may have gone back.
         if floor(tonumber(last_time or 0) / ring.step) ~= floor(now / ring.step) then
             line = line or samples.take(base, now)
             if line ~= last_line then

@@ -1,5 +1,5 @@
 -- settle: tells children that their parent has ended. The call that ends a parent tells only some
--- of its children. If there are more, it notes the parent in keys.ENDINGS for this verb.
+-- of the children. If there are more, that call notes the parent in keys.ENDINGS for this verb.
 -- FLAGS: allow-oom
 --
 -- ARGV[3] is the most parents to handle.
@@ -22,8 +22,9 @@ return function(KEYS, ARGV)
     local w = hooks.writer(base, 'settle')
     local entries = redis.call('ZRANGE', base .. keys.ENDINGS, 0, tonumber(ARGV[3]) - 1)
     local states = reads.fetch(base .. keys.STATE, entries)
-    -- An entry is the id of a parent, or "ID STATUS MARK" if the parent has been requeued or
-    -- deleted since its end. flush() tells the children of all that is in w.ended.
+    -- An entry is the id of a parent. If the parent has been requeued or deleted since its end,
+    -- the entry is "ID STATUS NUMBER", where NUMBER only makes the entry unique. flush() tells
+    -- the children of each parent in w.ended.
     for i, entry in ipairs(entries) do
         local r = states[i] and records.decode(states[i])
         local parent, status = match(entry, '^(%S+) (%u+~?%d*) %d')

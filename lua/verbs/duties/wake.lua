@@ -1,6 +1,9 @@
--- wake: tells the reaper when each of its duties is next due in a group. It also restores the
--- markers that wake idle workers, because a worker may take a marker and die. And it removes the
--- breakers that hold no task.
+-- wake: tells the reaper when each of its duties is next due in a group. The reaper is the worker
+-- that calls the verbs of this folder.
+--
+-- The verb also sets the group's markers again. A marker is a key on which idle workers block
+-- until a task is due (base/writer.lua), and it is lost if a worker takes it and then dies.
+-- Finally, the verb removes the circuit breakers that hold back no task.
 -- FLAGS: allow-oom
 --
 -- ARGV[3] is the worker that asks. schema/verbs/duties.toml describes the reply.
@@ -19,7 +22,8 @@ local settings = require 'features.settings'
 
 local format = string.format
 
--- Returns when prune will next delete or spare an ended task, or nil.
+-- Returns the time when prune will next delete or spare an ended task, or nil. To spare a failed
+-- task means to keep it longer than other tasks (task/retention.lua).
 local function next_end_of_retention(base)
     local first = ranges.first_score(base .. keys.FINISHED)
     if not first or tonumber(first) >= tonumber(retention.BORDER) then
@@ -32,7 +36,8 @@ local function next_end_of_retention(base)
                         tonumber(first_usual or math.huge)))
 end
 
--- Returns when prune next has work with tasks, with kept ids or with batches, or nil.
+-- Returns the time when prune next has old tasks, ids of deleted tasks or batches to handle, or
+-- nil.
 local function next_prune(base)
     local first, is_home = next_end_of_retention(base), dependencies.own_group(base) == batches.HOME
     for _, name in ipairs({keys.IDS, is_home and keys.BATCHES or nil}) do

@@ -8,16 +8,19 @@
 -- FLAGS: allow-oom
 --
 -- ARGV[3]     the worker
--- ARGV[4]     the token for the tickets of these tasks
+-- ARGV[4]     the token for these tasks. Each task gets a ticket, "FENCE TOKEN", with which the
+--             worker later proves that the run is its own. FENCE is the time of the assignment
 -- ARGV[5]     "SLOTS[ [s][r][o][ COPIES]]":
---               SLOTS   how many tasks it can start
---               s       it holds a suspect already (a task that may have killed a worker)
---               r       it rests, and takes no copies of broadcasts either
---               o       it collects tasks of only the function ARGV[7]; others stay as they are
---               COPIES  for how many copies of broadcasts it has room (default: for all)
+--               SLOTS   how many tasks the worker can start
+--               s       the worker already holds a suspect: a task that may have killed a worker
+--               r       the worker rests: it takes nothing new, not even copies of broadcasts
+--               o       the worker collects tasks for one call of the function ARGV[7], so it
+--                       takes no tasks of other functions
+--               COPIES  how many copies of broadcasts the worker has room for (default: all)
 -- ARGV[6]     how many tasks to prefetch
--- ARGV[7...]  the functions that it knows, and FUNCTION@KEY for each of its keys. With the
---             word !zone, it takes no task that was parked for lack of a time zone
+-- ARGV[7...]  the functions that the worker knows, and FUNCTION@KEY for each encryption key that
+--             it has. With the word !zone, the worker takes no task that was parked because a
+--             worker lacked the task's time zone
 --
 -- Returns now_us, when the next task is due (ms, or 0 for none), and 1 if the worker should
 -- call again at once. Then come three values for each task: id, record and payload. Joining
@@ -42,7 +45,7 @@ return function(KEYS, ARGV)
 
     -- Find out where due tasks may be.
     queues.survey(a)
-    if a.is_paused then -- This sets no marker for idle workers. resume_group does that.
+    if a.is_paused then -- Wake no idle workers here. resume_group will wake them.
         return a.reply
     end
     queues.catch_up(a)

@@ -1,17 +1,19 @@
 -- awaited: tells a draining worker whether it is worth waiting for tasks that depend on others.
 --
--- Such a worker exits when its groups have nothing more to run. A task that waits for parents
--- counts only if a parent can end without anybody's help. A parent may be in another group, and
--- may itself wait. So this verb returns the next parents, and the worker asks their groups.
+-- A draining worker exits when its groups have nothing more to run. It stays for a task that
+-- waits for parents only if one of the parents can end without a user's help. A parent may be in
+-- another group, and may have parents of its own. So this verb returns the parents that it cannot
+-- judge, and the worker asks their groups about them.
 -- FLAGS: no-writes
 --
 -- ARGV[4...] are the ids of parents in this group that the worker asks about.
 -- If ARGV[3] is not '', the call also lists the parents of this group's waiting tasks. ARGV[3] is
 -- then the number of waiting tasks that earlier calls have covered.
 --
--- Returns now_us, and MOVES or STANDS. MOVES means that one of the given tasks can end, or that
--- the news of some end is still on its way to the children. Then come ARGV[3] for the next call
--- ('' at the end), and GROUP/ID of each parent that the worker should ask about next.
+-- Returns now_us, and MOVES or STANDS. MOVES means that one of the given parents can end, or that
+-- some task has ended and its children have not all been told yet. Then comes ARGV[3] for the
+-- next call ('' at the end), and then GROUP/ID of each parent that the worker should ask about
+-- next.
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local num = require('base.numbers').num
@@ -56,9 +58,12 @@ local function part_moves(call)
     return call.n_moving > 0
 end
 
--- A batch counts as a parent in two steps. @NAME is the batch in the group main. Once it is
--- closed, it waits for PART/+NAME, which stands for its members in one part. No key lists these
--- members, so assume that they can end as long as any task of the part can.
+-- Returns true if a batch that a task waits for can end. The worker asks about a batch in two
+-- steps:
+--   1. It asks the group main about @NAME. If the batch is closed, this adds PART/+NAME to the
+--      reply for each part that has members of the batch.
+--   2. It asks each of those parts about +NAME, which stands for the members in that part. No key
+--      lists the members, so assume that they can end as long as any task of the part can.
 local function batch_may_end(call, kind, name)
     if kind == '@' then
         local batch = batch_home.load(call.base, name)
@@ -71,8 +76,8 @@ local function batch_may_end(call, kind, name)
     return counts.pending > 0 and part_moves(call)
 end
 
--- Returns true if the task or batch can end without help. If that depends on its own parents,
--- this adds them to the reply and returns false.
+-- Returns true if the task or batch can end without a user's help. If the task itself waits for
+-- parents, this function adds those parents to the reply and returns false.
 local function may_end(call, id, record)
     if find(id, '^[@+]') then -- If the reply is full, assume that the batch can end.
         return #call.reply > 2 * PARENTS_STEP or batch_may_end(call, match(id, '^(.)(.*)$'))
@@ -87,14 +92,15 @@ local function may_end(call, id, record)
     elseif r and r.open_parents then
         add_parents(call, id)
         return false
-    elseif r and r.limits then -- The slot that it needs may belong to a task that sleeps for years.
+    elseif r and r.limits then -- A task that sleeps for years may be blocking the task's limit.
         return part_moves(call)
     end
     return redis.call('ZCOUNT', call.base .. keys.WORKERS, num(call.now), '+inf') > 0
 end
 
--- Adds the batches and the tasks of other groups that the group's waiting tasks wait for,
--- beginning at the rank `first`. Returns the rank at which to go on, or '' at the end.
+-- Goes through the group's waiting tasks, beginning at the rank `first` in keys.WAITING. Adds to
+-- the reply the batches and the tasks of other groups that they wait for. Returns the rank at
+-- which the next call goes on, or '' at the end.
 local function add_parents_of_waiting(call, first)
     local n_parents = 0
     for i, id in ipairs(redis.call('ZRANGE', call.base .. keys.WAITING, num(first),

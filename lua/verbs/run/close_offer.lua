@@ -1,5 +1,6 @@
 -- close_offer: takes back a worker's offer to run a task (features/offers.lua). If a task has
--- taken the offer already, the reply brings that task, even if the worker has received it.
+-- taken the offer already, the reply contains that task, even if the worker has received it
+-- before.
 -- FLAGS: allow-oom
 --
 -- ARGV[3] is the worker, and ARGV[4] the number of the offer, without its sign.

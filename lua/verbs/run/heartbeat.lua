@@ -10,15 +10,16 @@
 --   ARGV[5]     "LISTED[r][ HEARD]". LISTED is 1 if the list follows, otherwise 0. With r, the
 --               worker rests: it takes no new tasks. HEARD is the last now_us that the worker has
 --               had from Redis. Older workers leave it out
---   ARGV[6...]  the list: the id and the ticket of each task. Instead of a list, the word
---               "waits" asks whether the worker's blocking calls have missed a wake-up
+--   ARGV[6...]  the list: the id and the ticket ("FENCE TOKEN") of each task. Instead of a list,
+--               the word "waits" asks whether the worker's blocking calls have missed a wake-up
 -- Returns:
 --   1. now_us
 --   2. OK, or NEW if the worker had no lease. Then it should send its list
---   3. 1 if the lease of another worker has ended, so that recover is due, otherwise 0. After
---      "waits", the words "marker" and "signal" follow if these wake-ups are waiting
+--   3. 1 if the lease of another worker has ended, so that recover is due, otherwise 0. If the
+--      worker has sent "waits", a word follows for each wake-up that nobody has taken: "marker"
+--      for one to any idle worker (keys.WAKE), and "signal" for one to this worker
 --   4. 1 if copies of broadcasts wait for the worker, otherwise 0
---   5. how many tasks the worker holds, as Redis sees it, without those that it has taken back
+--   5. how many tasks the worker holds, as Redis sees it, not counting those just taken back
 --   6. how many of the listed tasks the worker has lost
 -- Then come the id and the ticket of each lost task, and the ids of the tasks to be stopped.
 local bounds = require 'base.bounds'
@@ -70,16 +71,17 @@ local function check_list(base, argv, reply)
 end
 
 -- Returns true if the task was assigned after the worker had last heard from Redis. The worker
--- could not have listed such a task, and its list may be an old one from a dead connection.
--- A fence is the time of the assignment in us, but one that lies in the future proves nothing.
+-- could not have listed such a task. Its list may even be an old one from a dead connection.
+-- r.fence is the time of the assignment in us. If that time lies in the future, it proves
+-- nothing, and the function returns false.
 local function is_newer_than_list(r, heard_us, now_us)
     local fence = tonumber(r.fence)
     return fence > heard_us and fence <= now_us
 end
 
 -- Takes back the tasks of the worker's set `key` that are not in `held`, and returns their
--- number. It takes at most bounds.STEP. If there are more, the worker sees that its count differs
--- from that in the reply, and sends its list again.
+-- number. One call takes back at most bounds.STEP tasks. If more are left, the worker sees that
+-- it holds fewer tasks than the reply says, and sends its list again.
 local function take_back_unlisted(w, key, worker, held, heard_us, now, now_us)
     local base, ids, n = w.base, {}, 0
     for _, id in ipairs(ranges.some_of(key, '0', HELD_MAX)) do
@@ -91,7 +93,7 @@ local function take_back_unlisted(w, key, worker, held, heard_us, now, now_us)
     for i, id in ipairs(ids) do
         local r = states[i] and records.decode(states[i])
         if r and r.worker == worker and is_newer_than_list(r, heard_us, now_us) then
-            -- Leave the task alone. The worker's next list shows whether it has arrived.
+            -- Leave the task alone. The worker's next list shows whether the task has arrived.
         elseif r and tasks[i] and placement.set_of(base, r, tasks[i]) == key then
             moves.leave(w, id, r, tasks[i])
             r.start = 0
@@ -111,13 +113,13 @@ local function has_other_lease_ended(base, worker, now)
     return ended[2] or ended[1] and ended[1] ~= worker
 end
 
--- Returns the words that answer "waits".
+-- Returns the two words that the reply gets if the worker has sent "waits". Each may be ''.
 local function waiting_wake_ups(base, worker)
     return redis.call('EXISTS', base .. keys.WAKE) == 1 and ' marker' or '',
         redis.call('EXISTS', base .. keys.SIGNAL_OF .. worker) == 1 and ' signal' or ''
 end
 
--- Stops the copies of broadcasts that wait for a resting worker, because it will not run them.
+-- Stops the copies of broadcasts that wait for a resting worker, which will never run them.
 local function stop_waiting_copies(w, worker, now)
     local ids = redis.call('ZRANGE', w.base .. keys.CAST_OF .. worker, 0, bounds.COPIES_STEP - 1)
     if #ids == bounds.COPIES_STEP then
@@ -132,8 +134,8 @@ local function stop_waiting_copies(w, worker, now)
     end
 end
 
--- Removes a worker that leaves. If it still has tasks, it stays with a lease that ended at the
--- time 0, so that recover finds these tasks at once.
+-- Removes a worker that leaves. If the worker still has tasks, it stays in keys.WORKERS with a
+-- lease that ended at the time 0, so that recover finds the tasks at once.
 local function end_lease(w, worker)
     local base = w.base
     put(w, 'UNLINK', base .. keys.SIGNAL_OF .. worker)
@@ -183,7 +185,7 @@ return function(KEYS, ARGV)
         put(w, 'ZADD', base .. keys.WORKERS, num(now + tonumber(ARGV[4])), worker)
     end
     writer.flush(w, now)
-    if listed == '1' or leaves then -- A worker closes its offer before it lists or leaves.
+    if listed == '1' or leaves then -- In both cases, the worker has closed its offer.
         offers.forget(base, worker)
     end
     return reply

@@ -4,7 +4,7 @@
 --
 -- ARGV[3] is the id, and ARGV[4] the ticket, "FENCE TOKEN". Returns now_us, and one of these:
 --   OK     the state and the data of the signal follow. Each is '' if the task has none
---   STALE  the run does not belong to that ticket
+--   STALE  the task is not held with that ticket, so the run is no longer this worker's
 --   LOST   the record names a state or a signal that Redis does not have
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'

@@ -1,5 +1,5 @@
 -- offer: notes that a worker has room for one task, so that queue_task can hand a task straight
--- to it (features/offers.lua). The worker may send its later offers along with a report.
+-- to that worker (features/offers.lua). The worker may send its later offers along with a report.
 -- FLAGS: allow-oom
 --
 --   ARGV[3]     the worker

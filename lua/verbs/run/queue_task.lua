@@ -1,5 +1,6 @@
 -- queue_task: creates any number of QUEUED tasks. If it refuses one, it creates none.
--- A single task may be RUNNING at once, if a worker has offered a slot (fast/lone.lua).
+-- If the call has only one task, and a worker has offered to run a task, that task may become
+-- RUNNING at once (fast/lone.lua).
 -- FLAGS:
 --
 -- ARGV[3] is "REPEATED[ PARTS[TICKETS]]":
@@ -14,8 +15,8 @@
 --   start     when it is due: ms since the epoch, or +MS or -MS from now
 --   stop      its stop_time, in the same form, or ''
 --   rules     "key=value ...", see below
---   payload   a JSON object. The function and a blank may stand before it, as they do
---             in Redis, which saves a copy
+--   payload   a JSON object. The caller may put the function and a blank before it. Redis stores
+--             payloads in that form, so the script then need not copy the payload
 --
 -- A rule is a field of the record that schema/record.toml marks as a rule, or one of these:
 --   after=ID, after=GROUP/ID    a parent, which exists or comes earlier in this call
@@ -26,20 +27,22 @@
 --
 -- These rules are allowed only in a call with one task:
 --   watch=NAME     must be the only rule. The client NAME waits for the task, as with the
---                  verb watch. If the script does not note that, it wakes the client
---                  at once, and the client calls watch itself
---   declare=START  if the id exists, that task is KEPT if it is the same, and otherwise
---                  REPLACED. START is the start time as the user wrote it
+--                  verb watch. If the script does not register the client as waiting, it wakes
+--                  the client at once, and the client then calls watch itself
+--   declare=START  makes the call a declaration. If a task with the id exists, it is KEPT if it
+--                  equals the new task, and otherwise REPLACED. START is the start time as the
+--                  user wrote it
 -- A declaration may add (see features/declarations.lua):
---   match=MS       the first match of its cronline from now on
---   meaning=HEX    a digest of what the JSON means
---   same=MARK      the stored JSON meant the same when the record had this edit_mark (or 0)
+--   match=MS       the first time from now on that matches the task's cronline
+--   meaning=HEX    a digest of what the payload's JSON means, however it is written
+--   same=MARK      the caller has found that the stored payload means the same as the new one.
+--                  MARK is the edit_mark that the record had then, or 0 if it had none
 --   anew=1         function, args or vars have changed, so the saved state is dropped
 --
--- Returns now_us. Then come four values for each fault: the task's index (from 0), a code,
--- the option, and a text. If there is no fault, four values come for each task that met
--- an existing one by its unique key or declaration: the index, KEPT or REPLACED, 'id', and
--- the id of the existing task.
+-- Returns now_us. Then come four values for each fault: the task's index (from 0), a code, the
+-- option, and a text. If there is no fault, four values come for each task whose unique key or
+-- declaration matched an existing task: the index, KEPT or REPLACED, 'id', and the id of the
+-- existing task.
 -- Refuses: PARTS and the true number of parts, which is 0 while it is being changed
 local protocol = require 'base.protocol'
 local writer = require 'base.writer'
@@ -63,7 +66,7 @@ return function(KEYS, ARGV)
         return reply
     end
 
-    -- Read the call. From here on, `q` holds all that is known about its tasks.
+    -- Parse the arguments into `q`. The later phases add to `q` what they learn about the tasks.
     local q = request.new(base, ARGV, now, now_us)
     if q.parts ~= q.expected_parts then
         return redis.error_reply('PARTS ' .. string.match(q.parts, '^%d+'))

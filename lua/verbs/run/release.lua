@@ -6,8 +6,8 @@
 -- ("FENCE TOKEN"). A blank and one of these reasons may follow the ticket:
 --   !zone  the worker lacks the time zone of the task's cronline, and has not run the task
 --   @KEY   the run needs that encryption key, and the worker lacks it
---   apart  the task was collected with others into one call of its function, and that call has
---          failed. The record gets runs_alone, so that workers give the task its own call
+--   apart  the worker ran the task together with others in one call of their function, and that
+--          call has failed. The record gets runs_alone, so that the task is next run by itself
 -- Returns now_us, and for each task OK, or STALE if the ticket is not the task's present one.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
@@ -35,9 +35,10 @@ local function release_for_zone(w, id, r, task, now, turn)
     end
 end
 
--- Leaves the task to workers that have the encryption key. A record names only one key, but a
--- run may need several. If no worker has them all, the task goes from worker to worker for ever.
--- So from its second such release on, the task pauses before the next worker gets it.
+-- Leaves the task to workers that have the encryption key. A record names only one key, but a run
+-- may need several. If no worker has all of those keys, the task goes from worker to worker for
+-- ever. So if the task has been released for a missing key before, it waits KEY_PAUSE_MS before
+-- the next worker gets it.
 local function release_for_key(w, id, r, task, now, turn, key)
     local pauses = r.key_was_missing and not r.stopping
     r.seal, r.key_was_missing = key, '1'
@@ -96,7 +97,8 @@ return function(KEYS, ARGV)
         if r and not released[id] and tasks[i]
             and (r.status == 'ASSIGNED' or r.status == 'RUNNING')
             and r.fence .. ' ' .. r.token == ticket then
-            -- The turn keeps tasks that are due in the same ms in the order of the call.
+            -- Tasks that are due in the same ms keep the order that they have in this call. For
+            -- that, each gets its index as its turn (base/turns.lua).
             release(w, id, r, tasks[i], now, math.min(i - 1, 999), reason)
             verdict, released[id] = 'OK', true
         end

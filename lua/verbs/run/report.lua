@@ -10,16 +10,16 @@
 --   result   "STATUS[ MATCH][ !ADVICE][ ~LATE][ #DIGEST][ @FUNCTION]":
 --              STATUS    COMPLETED, FAILED, TIMEOUT or STOPPED. For CONTINUED, see
 --                        features/steps.lua
---              MATCH     the next match of the task's cronline, in ms
---              ADVICE    see judge in task/series.lua
+--              MATCH     the next time that matches the task's cronline, in ms
+--              ADVICE    whether or when to run the task again: see judge in task/series.lua
 --              LATE      how many ms after its recorded start the run really began
---              DIGEST    tells errors apart, for the circuit breaker
+--              DIGEST    a digest of the error, by which the circuit breaker tells errors apart
 --              FUNCTION  the task's function. Older workers leave it out
 --   outcome  the JSON of what came of the run, or ''
 --
--- Returns now_us, then a word for each task: OK, AGAIN (it was counted before) or STALE (the
--- ticket is no longer valid). A last word MORE says that there are messages to deliver or
--- children to tell.
+-- Returns now_us, then a word for each task: OK, AGAIN (the result was counted before) or STALE
+-- (the ticket is no longer valid). The word MORE follows at the end if messages wait for the verb
+-- deliver, or if children have yet to be told of a parent's end by the verb settle.
 local keys = require 'base.keys'
 local DAY = require('base.numbers').DAY
 local num = require('base.numbers').num
@@ -45,7 +45,7 @@ local find, match = string.find, string.match
 
 local PRUNE_MAX = 50 -- how many old tasks a call deletes; the verb prune does the rest
 
--- Returns the table `c` for one call.
+-- Returns the table `c`, which holds what the functions below share during one call.
 local function new_call(base, worker, argv, now, now_us)
     local w, ids = hooks.writer(base, 'report'), {}
     for i = 1, #argv / 4 do
@@ -56,8 +56,8 @@ local function new_call(base, worker, argv, now, now_us)
         records = reads.fetch(base .. keys.STATE, ids), -- as text
         reply = {num(now_us)},
         seen = {},    -- the ids whose results this call has counted
-        results = {}, -- the results that it has read, by their text
-        turn = now_us % 1000, -- keeps tasks that are due again in the order of their reports
+        results = {}, -- the results that this call has parsed, by their text
+        turn = now_us % 1000, -- keeps requeued tasks in the reported order (base/turns.lua)
         kept_until = num(now + DAY),
         states = writer.list(w, 'HSET', base .. keys.STATE),
         running = writer.list(w, 'SREM', base .. keys.RUNNING_OF .. worker),
@@ -70,8 +70,9 @@ local function is_advice(advice, status)
         or #advice <= 13 and match(advice, '^!%d+$')
 end
 
--- Parses the result of task i. The table that it returns is also the tally that measures all
--- runs with this result. is_ruled says that even a task without rules needs the general path.
+-- Parses the result of task i, and returns it as a table. The same table serves as the tally
+-- (features/measures.lua) that counts and times all runs with this result. If its field is_ruled
+-- is set, even a task without rules must go through end_run, and not through fast/alike.lua.
 local function read_result(w, text, i)
     local head, fn = match(text, '^(.-) ?@([%w_.:/-]+)$')
     head = head or text
@@ -108,7 +109,8 @@ local function run_again(c, id, r, result, outcome, due)
     c.turn = math.min(c.turn + 1, 999)
 end
 
--- The general path for one run. Returns true if fast/alike.lua may copy what it has done.
+-- Ends one run, whatever rules its task has. Returns true if the case was so simple that
+-- fast/alike.lua may end the following tasks in the same way.
 local function end_run(c, id, r, result, outcome)
     local w, now, status = c.w, c.now, result.status
     if (result.is_watched or r.trial) and breaker.note_run(w, id, r, result, now, outcome) then
@@ -135,10 +137,10 @@ local function end_run(c, id, r, result, outcome)
     return r.was_simple and ended == 'COMPLETED' and not result.is_ruled
 end
 
--- Returns AGAIN or STALE for task i, which does not run with the reported ticket.
+-- Returns AGAIN or STALE for task i, which is not RUNNING with the reported ticket.
 local function word_for_old_ticket(c, i)
     local base, id = c.w.base, c.ids[i]
-    if not c.records[i] then -- It may have ended, and been deleted since.
+    if not c.records[i] then -- The task may have ended, and been deleted since.
         return kept_ids.find_kept(base, kept_ids.hours_of(base, c.now), id) and 'AGAIN' or 'STALE'
     end
     local r = records.decode(c.records[i])
@@ -146,7 +148,8 @@ local function word_for_old_ticket(c, i)
     return r.fence .. ' ' .. r.token == c.ticket and is_over and 'AGAIN' or 'STALE'
 end
 
--- Handles task i, and perhaps tasks behind it. Returns the index of the last one.
+-- Handles the result of task i, and perhaps those of the tasks after it in the call. Returns the
+-- index of the last task that it has handled.
 local function report_from(c, i)
     local id, ticket, word, outcome = unpack(c.argv, 4 * i, 4 * i + 3)
     local result, text = c.results[word] or read_result(c.w, word, i), c.records[i]
@@ -158,7 +161,7 @@ local function report_from(c, i)
         c.reply[i + 1] = word_for_old_ticket(c, i)
         return i
     end
-    if offers.is_ticket(ticket) then -- It was handed over, so nobody has counted its start.
+    if offers.is_ticket(ticket) then -- A task that took an offer has not had its start counted.
         measures.tally(measures.new_tally(c.w, 'q', result.fn), c.now, c.now)
     end
     local last = alike.report_plain(c, i, result)
@@ -170,7 +173,7 @@ local function report_from(c, i)
     return end_run(c, id, r, result, outcome) and alike.report(c, i, result, r.fence) or i
 end
 
--- Deletes about as many old tasks as the call reports, so that they do not pile up.
+-- Deletes about as many old tasks as the call reports, so that ended tasks do not pile up.
 local function prune_some(c)
     local most = math.min(math.max(#c.ids, lone.PRUNE_EVERY), PRUNE_MAX)
     local old = redis.call('ZRANGEBYSCORE', c.w.base .. keys.FINISHED, retention.BORDER,

@@ -3,7 +3,8 @@
 --
 --   ARGV[3]  the id
 --   ARGV[4]  the ticket, "FENCE TOKEN"
---   ARGV[5]  counts the saves of this run, so that a late call cannot overwrite a newer state
+--   ARGV[5]  the number of this save within the run. It keeps a call that arrives late from
+--            overwriting a newer state
 --   ARGV[6]  the state
 -- Returns now_us, and OK, STALE, or AGAIN if this save or a newer one is stored already.
 local bounds = require 'base.bounds'

@@ -23,9 +23,10 @@ local measures = require 'features.measures'
 
 local match, sub = string.match, string.sub
 
--- Reads "FENCE TOKEN @FUNCTION". Returns the tally that measures how long the function's tasks
--- have waited, with the ticket in its field `ticket`. Tasks that were assigned together mostly
--- have the same text, so `tallies` keeps the result for each text.
+-- Parses "FENCE TOKEN @FUNCTION". Returns a tally (features/measures.lua), which measures how
+-- long the function's tasks have waited. The tally's field `ticket` holds "FENCE TOKEN". Tasks
+-- that were assigned together mostly have the same text, so `tallies` caches the tally for each
+-- text.
 local function read_ticket(w, tallies, text)
     local tally = tallies[text]
     if not tally then
