@@ -1,5 +1,5 @@
--- wake: tells the reaper when each of its duties is next due in a group. The reaper is the worker
--- that calls the verbs of this folder.
+-- wake: tells the reaper when each of its duties is next due in a group. The reaper is the
+-- worker or broker that is elected to do the timed work, such as expiring tasks.
 --
 -- The verb also sets the group's markers again. A marker is a key on which idle workers block
 -- until a task is due (base/writer.lua), and it is lost if a worker takes it and then dies.
