@@ -23,8 +23,10 @@
 
 void pools_set_timer(struct pools *ps, int64_t now_ms)
 {
-    int64_t wait_ms = ps->next_ms - now_ms;
-    if (ps->next_ms == INT64_MAX)
+    /* Setting a timer that has just expired takes back its activation, also that
+     * by pool_run_is_over. */
+    int64_t wait_ms = ps->over != NULL ? 0 : ps->next_ms - now_ms;
+    if (ps->over == NULL && ps->next_ms == INT64_MAX)
         return;
     if (wait_ms < 0)
         wait_ms = 0;
