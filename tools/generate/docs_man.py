@@ -13,7 +13,8 @@ CODE = {'Fl': '-%s', 'Ar': '%s', 'Cm': '%s', 'Ic': '%s', 'Li': '%s', 'Ev': '%s',
 # Macros that add text and change nothing else. \0 joins two words.
 MARKS = {'Ns': '\0', 'Oo': '[\0', 'Oc': '\0]'}
 ENCLOSURES = {'Op': '[%s]', 'Pq': '(%s)', 'Dq': '"%s"'}
-ESCAPES = {r'\(dq': '"', r'\~': ' ', r'\&': '', r'\-': '-', r'\e': '\\'}
+ESCAPES = {r'\(dq': '"', r'\~': ' ', r'\&': '', r'\-': '-', r'\e': '\\',
+           r'\fB': '`', r'\fR': '`'}
 SKIPPED = {'\\"', 'Dd', 'Dt', 'Os'}
 PUNCTUATION = {',', '.', ';', ':', ')'}
 
@@ -37,8 +38,10 @@ def inline(words: list[str], macro: str = '') -> str:
         elif word == '|' or not macro:
             out.append(plain(word))
         else:
+            # A placeholder has capitals. Choices are shown as users type them.
+            is_placeholder = macro == 'Ar' and not re.search('[|=]', word)
             out.append(CODE[macro] % plain(
-                word.upper() if macro == 'Ar' else word))
+                word.upper() if is_placeholder else word))
     return re.sub(' ?\0 ?', '', ' '.join(out))
 
 
