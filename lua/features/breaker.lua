@@ -414,7 +414,7 @@ function breaker.admit(w, b, id, r, task, turn)
     return false
 end
 
--- Writes the breakers whose room admit() has used.
+-- Writes each breaker that has let a task run in this call. admit() has marked these.
 function breaker.save_changes(w, all, now)
     for _, fn in ipairs(all) do
         local b = all[fn]

@@ -74,7 +74,7 @@ local function look_at_parents(base, r, argv, now)
         seen[ref] = true
     end
     -- A parent may be gone because it completed long ago. Then the task's open_parents no longer
-    -- counts that parent. But if open_parents is more than the parents that have not ended, the
+    -- counts that parent. But if that stored count is higher than the one just made, the
     -- task never heard how the missing parent ended.
     if found.gone and #found.open < tonumber(r.open_parents) and not r.run_if_parent_failed then
         found.failure = found.failure or dependencies.describe_end(found.gone, 'GONE')
