@@ -195,6 +195,8 @@ exits "unknown key of the configuration" 2 "$STINT" worker \
     --config "$tmp/c.json" --drain
 contains "it is named" colour "$errout"
 exits "no such number of runs" 2 "$STINT" worker --max-empty-runs -1
+exits "a second --node would go unserved" 2 "$STINT" worker --node a.mjs --node b.mjs
+contains "and the message says what to do" "let it import the others" "$errout"
 printf '{"tasks": {"x": {"exec": ["true"]}}}' >"$tmp/c.json"
 exits "--max-empty-runs ends an idle worker" 0 "$STINT" worker \
     --config "$tmp/c.json" --heartbeat 0.1 --max-empty-runs 2

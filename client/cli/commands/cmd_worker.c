@@ -275,9 +275,10 @@ int cmd_worker_run(const struct command *c, int argc, char **argv)
                       .child = CHILD_FLAGS_INIT,
                       .level = "info",
                       .log = "text"};
+    struct words nodes = {0};
     const struct option_row rows[] = {
         {"python", OPTION_WORDS, &g.child.python},
-        {"node", OPTION_TEXT, &g.child.node},
+        {"node", OPTION_WORDS, &nodes},
         {"processes", OPTION_COUNT, &g.child.processes},
         {"django", OPTION_FLAG, &g.child.django},
         {"attach", OPTION_COUNT, &g.child.attach},
@@ -311,6 +312,10 @@ int cmd_worker_run(const struct command *c, int argc, char **argv)
     int status =
         options_parse(c, rows, sizeof rows / sizeof *rows, &common, argc, argv);
     g.child.logs_output = g.log_output == NULL;
+    g.child.node = nodes.n > 0 ? nodes.at[0] : NULL;
+    if (status < 0 && nodes.n > 1)
+        status = usage_fail(c, "--node takes one module: let it import the "
+                               "others");
     if (status < 0)
         status = directory_take(c, g.directory, &o, directory);
     if (status < 0)
@@ -345,6 +350,7 @@ int cmd_worker_run(const struct command *c, int argc, char **argv)
     words_free_copies(&groups);
     words_free(&g.groups);
     words_free(&g.child.python);
+    words_free(&nodes);
     words_free(&g.child.set);
     free(tasks);
     words_free(&common.words);
