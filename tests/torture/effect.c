@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "effect.h"
 
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,6 +23,17 @@ static void effect_pause(const struct effect *e, long ms)
     }
 }
 
+/* Moves a descriptor of the task to a number that the count of the worker's
+ * descriptors leaves out. */
+static int effect_set_apart(int fd)
+{
+    int moved = fcntl(fd, F_DUPFD_CLOEXEC, EFFECT_FIRST_DESCRIPTOR);
+    if (moved < 0)
+        return fd;
+    close(fd);
+    return moved;
+}
+
 /* 'y': taken, 'n': refused, 0: nobody answered. */
 static char effect_write(const struct effect *e, struct ticket ticket)
 {
@@ -29,7 +41,7 @@ static char effect_write(const struct effect *e, struct ticket ticket)
         .fence = e->fence, .token = ticket.token, .actor = ticket.actor};
     struct sockaddr_un a = {.sun_family = AF_UNIX};
     char answer = 0;
-    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    int fd = effect_set_apart(socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
     if (fd < 0)
         return 0;
     snprintf(r.id, sizeof(r.id), "%s", e->id);
@@ -59,6 +71,7 @@ int effect_run(const struct effect *e)
     }
     snprintf(path, sizeof(path), "%s/history", e->dir);
     history_open(&h, path, ticket.actor);
+    h.fd = effect_set_apart(h.fd);
     history_add(&h, HISTORY_EFFECT_BEGIN, OUTCOME_NONE, e->id, e->fence,
                 ticket.token, getpid(), e->attempt, 0, 0);
     effect_pause(e, ms / 2);

@@ -6,6 +6,11 @@
 
 #include <stdint.h>
 
+/* A task that runs on a thread holds two descriptors in its worker's process.
+ * They get this number or a larger one, and the check for leaks counts only the
+ * smaller ones. A leak of the worker would fill those first. */
+#define EFFECT_FIRST_DESCRIPTOR 512
+
 /* To the resource: a write, if its fence is not too old. */
 struct resource_request {
     char id[32];

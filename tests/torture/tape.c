@@ -10,6 +10,7 @@
 
 #include "calls/calls.h"
 #include "control.h"
+#include "effect.h"
 #include "history_file.h"
 #include "redis/connection/store.h"
 #include "redis/script.h"
@@ -118,12 +119,14 @@ void tape_leave(int outcome)
 
 /* ---- What we use ------------------------------------------------------------ */
 
-static int64_t usage_entries(const char *path)
+/* Counts the worker's own descriptors, without those of its tasks. */
+static int64_t usage_descriptors(void)
 {
     int64_t n = -3; /* . .. and the directory itself */
-    DIR *d = opendir(path);
-    while (d != NULL && readdir(d) != NULL)
-        n++;
+    DIR *d = opendir("/proc/self/fd");
+    const struct dirent *entry;
+    while (d != NULL && (entry = readdir(d)) != NULL)
+        n += strtol(entry->d_name, NULL, 10) < EFFECT_FIRST_DESCRIPTOR;
     if (d != NULL)
         closedir(d);
     return n;
@@ -170,7 +173,7 @@ static void tape_usage(void)
     char *rss = strchr(text, ' ');
     int64_t pages = rss != NULL ? strtoll(rss, NULL, 10) : 0;
     history_add(&tape.history, HISTORY_USAGE, OUTCOME_NONE, NULL, 0, 0,
-                usage_entries("/proc/self/fd"), children, zombies,
+                usage_descriptors(), children, zombies,
                 pages * (sysconf(_SC_PAGESIZE) / 1024));
 }
 
