@@ -130,9 +130,10 @@ struct task_state {
     /* Since when the task has a slot in each of its limits, in ms since the
      * epoch. */
     int64_t slot_ms;
-    /* The task waits for a retry, a step or a worker, and keeps its place at a
-     * limit that runs one task at a time. A disabled task gets that place again
-     * when it is enabled. */
+    /* The task has given back its slots, for example to wait for a retry, but
+     * keeps its place: at a limit that runs one task at a time, it comes before
+     * the tasks that have not had a slot yet. A disabled task gets that place
+     * again when it is enabled. */
     int keeps;
     /* 1 if the record has the field `batch`. */
     int is_member;

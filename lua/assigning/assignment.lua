@@ -19,7 +19,7 @@ local assignment = {}
 assignment.BYTES_MAX = 524288
 
 function assignment.new(base, argv, now, now_us)
-    local slots, suspect, rests, collects, copies = string.match(
+    local n_run, suspect, rests, collects, copies = string.match(
         argv[5], '^(%d+) ?(s?)(r?)(o?) ?(%d*)$')
     local w, worker, fence, known = hooks.writer(base, 'assign'), argv[3], num(now_us), {}
     for i = 7, #argv do
@@ -31,8 +31,8 @@ function assignment.new(base, argv, now, now_us)
         -- What the worker asks for.
         worker = worker, token = argv[4], fence = fence,
         known = known, -- its functions, each with true, or with its tally once it has one
-        n_run = tonumber(slots),
-        n_wanted = tonumber(slots) + tonumber(argv[6]),
+        n_run = tonumber(n_run),
+        n_wanted = tonumber(n_run) + tonumber(argv[6]),
         n_copies = rests == '' and (tonumber(copies) or bounds.COPIES_MAX) or 0,
         has_suspect = suspect ~= '', rests = rests ~= '', collects = collects ~= '',
 
@@ -108,7 +108,7 @@ function assignment.take(a, id, task, r, score, tally, is_copy)
     local status = (is_copy or a.taken < a.n_run) and 'RUNNING' or 'ASSIGNED'
     local record = r and next_record(a, status, id, r, tally)
         or first_record(a, status, score, tally)
-    local event = a.w.event_lines ~= false
+    local event = a.w.events ~= false
         and events.id_list(a.w, status, a.worker, r and r.fence or a.fence, tally.fn)
     if event then
         event[#event + 1] = id

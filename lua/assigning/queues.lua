@@ -30,7 +30,7 @@ function queues.survey(a)
     end
     a.is_plain = n == (a.has_large and 1 or 0) + (a.has_settings and 1 or 0)
     if not a.has_settings then
-        a.w.event_lines = false -- Events are off then, and features/events.lua need not ask.
+        a.w.events = false -- Events are off then, and features/events.lua need not ask.
     end
 end
 

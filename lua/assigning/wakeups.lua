@@ -45,7 +45,7 @@ end
 
 -- Sets the markers of the worker's queues. Returns the earliest due time in those queues, or
 -- nil. Queues of parked tasks and of suspects do not count for that time.
-local function mark_queues(a)
+local function wake_for_queues(a)
     local next_due
     for _, queue in ipairs(a.queues) do
         local time = not queue.has_suspects and first_score(queue.key)
@@ -68,7 +68,7 @@ end
 -- Some sets hold times at which assign has a duty: to expire a task, start a broadcast or let
 -- tasks pass their limits. `name` is such a set. This sets the group's marker to the earliest
 -- time in the set, plus `delay` ms. Returns that time or `next_due`, whichever is earlier.
-local function mark_duty(a, name, delay, next_due)
+local function wake_for_duty(a, name, delay, next_due)
     local score = first_score(a.base .. name)
     if not score then
         return next_due
@@ -83,7 +83,7 @@ end
 
 -- The worker's copies of broadcasts have no marker. If one is due and the worker has room
 -- for it, the worker gets a signal. A worker without room asks again when it has some.
-local function mark_copies(a, next_due)
+local function wake_for_copies(a, next_due)
     local time = tonumber(first_score(a.base .. keys.CAST_OF .. a.worker) or nil)
     if time and time > a.now then
         return earlier(next_due, time)
@@ -102,16 +102,16 @@ function wakeups.pass_on(a)
     if suspect_due then
         set_marker(a.base .. keys.WAKE_OF .. placement.SUSPECTS, suspect_due)
     end
-    local next_due = mark_queues(a)
+    local next_due = wake_for_queues(a)
     if not a.is_plain or a.w.is_gated then
-        next_due = mark_duty(a, keys.EXPIRY, 1, next_due) -- A task may start at its stop_time.
-        next_due = mark_duty(a, keys.BROADCAST, 0, next_due)
+        next_due = wake_for_duty(a, keys.EXPIRY, 1, next_due) -- A task may start at its stop_time.
+        next_due = wake_for_duty(a, keys.BROADCAST, 0, next_due)
     end
     if a.has_gates or a.w.is_gated then
-        next_due = mark_duty(a, keys.GATES, 0, next_due)
+        next_due = wake_for_duty(a, keys.GATES, 0, next_due)
     end
     if not a.is_plain then
-        next_due = mark_copies(a, next_due)
+        next_due = wake_for_copies(a, next_due)
     end
     return next_due
 end

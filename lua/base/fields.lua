@@ -21,7 +21,7 @@ fields.KEYS = {
 -- The names, in the same order.
 fields.NAMES = {
     'start_time', 'stop_time', 'repeats', 'period', 'prevent_drift', 'retry_failed',
-    'retry_delay', 'retry_backoff', 'retry_max_delay', 'level', 'disabled',
+    'retry_delay', 'retry_backoff', 'retry_max_delay', 'priority', 'disabled',
     'result_ttl', 'missed', 'planned', 'trial', 'declared_start', 'declared_stop',
     'declared_disabled', 'moved_due', 'edit_mark', 'restart_at', 'meaning',
     'prior_declaration', 'has_outdated_state', 'origin', 'doomed_until',
@@ -33,7 +33,7 @@ fields.NAMES = {
     'has_state', 'signals_sent', 'signals_heard', 'woken', 'awaits', 'copies_lost',
     'blame', 'next_match', 'copy_of', 'requeue_mark', 'waiting_since',
     'continue_after_failure', 'earlier_failures', 'late', 'limits', 'slot',
-    'holds_slot', 'unique', 'unique_for', 'unique_since', 'sought_by', 'free_failures',
+    'keeps_place', 'unique', 'unique_for', 'unique_since', 'sought_by', 'free_failures',
     'passed_under', 'turn_in_line', 'on_duplicate', 'renew_at', 'batch', 'counted',
     'watch', 'zone_was_missing'
 }
@@ -48,7 +48,7 @@ fields.SIMPLE = {
 fields.RULES = {
     begin = 'start_time', repeats = 'repeats', period = 'period',
     drift = 'prevent_drift', retry = 'retry_failed', delay = 'retry_delay',
-    backoff = 'retry_backoff', cap = 'retry_max_delay', level = 'level',
+    backoff = 'retry_backoff', cap = 'retry_max_delay', level = 'priority',
     disabled = 'disabled', ttl = 'result_ttl', missed = 'missed',
     discard = 'discard_results', crashes = 'max_crashes', cron = 'has_cronline',
     anyway = 'run_if_parent_failed', cast = 'broadcast', seal = 'seal',
@@ -64,7 +64,7 @@ fields.HANDED = {
 -- The names of the fields that an edit or a new declaration sets anew.
 fields.EDITABLE = {
     'stop_time', 'repeats', 'period', 'prevent_drift', 'retry_failed', 'retry_delay',
-    'retry_backoff', 'retry_max_delay', 'level', 'missed', 'has_cronline',
+    'retry_backoff', 'retry_max_delay', 'priority', 'missed', 'has_cronline',
     'continue_after_failure'
 }
 

@@ -11,8 +11,8 @@ local json = {}
 -- keeps its escapes. Returns nil for any other value.
 local function read_simple_value(text, at)
     if sub(text, at, at) ~= '"' then
-        local digits, behind = match(text, '^(-?%d+)()%s*[,}]', at)
-        return digits and tonumber(digits), behind
+        local digits, after = match(text, '^(-?%d+)()%s*[,}]', at)
+        return digits and tonumber(digits), after
     end
     local stop = find(text, '["\\]', at + 1)
     while stop and sub(text, stop, stop) == '\\' do
@@ -27,12 +27,12 @@ function json.leading_members(object)
     local text, members = sub(object, 1, REACH), {}
     local name, at = match(text, '^%s*{%s*"([^"\\]*)"%s*:%s*()')
     while name do
-        local value, behind = read_simple_value(text, at)
+        local value, after = read_simple_value(text, at)
         if not value then
             break
         end
         members[name] = value
-        name, at = match(text, '^%s*,%s*"([^"\\]*)"%s*:%s*()', behind)
+        name, at = match(text, '^%s*,%s*"([^"\\]*)"%s*:%s*()', after)
     end
     return members
 end
@@ -58,11 +58,11 @@ local function skip_value(text, at)
     local depth = 0
     repeat
         at = find(text, depth == 0 and '[]}":]' or '[][{}"]', at)
-        local mark = at and sub(text, at, at)
-        if mark == '"' then
+        local char = at and sub(text, at, at)
+        if char == '"' then
             at = skip_string(text, at)
-        elseif DEPTH[mark] then
-            depth, at = depth + DEPTH[mark], at + 1
+        elseif DEPTH[char] then
+            depth, at = depth + DEPTH[char], at + 1
         end -- Otherwise it is the colon, so the value was a number or a word.
     until not at or depth == 0
     return at
@@ -74,15 +74,15 @@ function json.string_member(object, name)
     local text, wanted = reverse(sub(object, -REACH)), reverse(name)
     local value = match(text, '^%s*}%s*()')
     while value do
-        local behind_value = skip_value(text, value)
-        local key = behind_value and match(text, '^%s*:%s*()"', behind_value)
-        local behind_key = key and skip_string(text, key)
-        if not behind_key then
+        local after_value = skip_value(text, value)
+        local key = after_value and match(text, '^%s*:%s*()"', after_value)
+        local after_key = key and skip_string(text, key)
+        if not after_key then
             return nil
-        elseif sub(text, key + 1, behind_key - 2) == wanted then
-            return match(reverse(sub(text, value, behind_value - 1)), '^"(.*)"$')
+        elseif sub(text, key + 1, after_key - 2) == wanted then
+            return match(reverse(sub(text, value, after_value - 1)), '^"(.*)"$')
         end
-        value = match(text, '^%s*,%s*()', behind_key)
+        value = match(text, '^%s*,%s*()', after_key)
     end
 end
 

@@ -13,7 +13,7 @@
 -- schema/record.toml explains each of them. An absent pair has its default value.
 --
 -- A decoded record, always called `r`, has each pair under its readable name and as text:
--- keeps=1 becomes r.holds_slot == '1'. encode() ignores names that are not fields, so a
+-- keeps=1 becomes r.keeps_place == '1'. encode() ignores names that are not fields, so a
 -- script may note things in `r` for the length of a call.
 --
 -- A task without a record is QUEUED in keys.QUEUED, and all its rules have their defaults.

@@ -17,7 +17,7 @@ local breaker = require 'features.breaker'
 local limits = require 'features.limits'
 local obstacles = require 'features.obstacles'
 
-local SUSPECT_LEVEL = 1000 -- Workers take suspects before tasks of any priority.
+local SUSPECT_PRIORITY = 1000 -- Workers take suspects before tasks of any priority.
 local MINUTE = 60000
 
 local facts = {}
@@ -60,8 +60,8 @@ end
 
 -- Returns a table from the key of each queue that workers take tasks from to that queue's priority.
 -- Sets of parked tasks are left out. Their entries in :levels contain a colon.
-local function queue_levels(base)
-    local sets = {[base .. keys.QUEUED] = 0, [base .. keys.SUSPECTS] = SUSPECT_LEVEL}
+local function queue_priorities(base)
+    local sets = {[base .. keys.QUEUED] = 0, [base .. keys.SUSPECTS] = SUSPECT_PRIORITY}
     local levels = priorities.levels_of(base)
     for i = 1, #levels, 2 do
         if not string.find(levels[i], ':', 1, true) then
@@ -78,11 +78,11 @@ function facts.ahead(t)
         return 0
     end
     local r, ahead = t.r or {}, 0
-    local own = r.suspect_losses and SUSPECT_LEVEL or tonumber(r.level or '0')
-    for key, level in pairs(queue_levels(t.base)) do
-        if level > own then
+    local own = r.suspect_losses and SUSPECT_PRIORITY or tonumber(r.priority or '0')
+    for key, priority in pairs(queue_priorities(t.base)) do
+        if priority > own then
             ahead = ahead + redis.call('ZCOUNT', key, '-inf', '(' .. num(t.now + 1))
-        elseif level == own then
+        elseif priority == own then
             ahead = ahead + (redis.call('ZRANK', key, t.id) or 0)
         end
     end

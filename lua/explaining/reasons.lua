@@ -157,7 +157,7 @@ local function explain_workers(e, group)
     end
 end
 
-local function explain_turn(e, group)
+local function explain_position(e, group)
     if e.r.broadcast then
         say(e, 'broadcast_due')
         return
@@ -170,11 +170,11 @@ local function explain_turn(e, group)
     else
         say(e, 'in_standing_line', {ahead = e.ahead})
     end
-    local slots, busy = e.fleet.slots, e.fleet.busy
-    if slots == 1 and busy >= 1 then
+    local capacity, busy = e.fleet.capacity, e.fleet.busy
+    if capacity == 1 and busy >= 1 then
         say(e, 'only_slot_taken')
-    elseif slots > 1 and busy >= slots then
-        say(e, 'all_slots_taken', {slots = slots})
+    elseif capacity > 1 and busy >= capacity then
+        say(e, 'all_slots_taken', {slots = capacity})
     end
 end
 
@@ -193,7 +193,7 @@ local function explain_queued(e)
     -- If no worker can run the task, the user wants to know that even before the task is due.
     explain_workers(e, group)
     if #e.reasons == 0 then
-        explain_turn(e, group)
+        explain_position(e, group)
     end
     if e.fleet.troubled > 0 then
         say(e, 'worker_has_trouble')

@@ -259,7 +259,7 @@ function lone.report(base, worker, argv, now, now_us)
         watch.post(base, waiter,
                    #outcome < bounds.LARGE and id .. '\n' .. text .. '\n' .. outcome or id)
     end
-    measures.count_run(base, offers.is_ticket(ticket) and 'H' or 'C', fn, now - start)
+    measures.count_run(base, offers.was_handed(ticket) and 'H' or 'C', fn, now - start)
     local events_kept = events.events_kept(base)
     if events_kept > 0 then
         events.add_event(base, events_kept, 'report', 1, 'COMPLETED ' .. worker .. ' '

@@ -262,7 +262,7 @@ function batch_home.delete(w, now, b)
     end
     writer.check_types(w) -- call_back writes at once, so nothing may fail after it.
     call_back(w, now, b, 'DELETED')
-    w.family = w.family or w.ended[1]
+    w.must_settle = w.must_settle or w.ended[1]
 end
 
 -- Looks at the batches that are due in :batches. An ended batch is deleted, a batch that was

@@ -21,7 +21,7 @@ local RECEIVERS = {
 function batch_mail.deliver(w, now)
     local work, room, i = w.batches, batches.MAIL_STEP, 1
     batches.save(w, now)
-    w.ended, w.parts = {}, {}
+    w.ended, w.ended_copies = {}, {}
     while work.mail[i] and room > 0 do
         local kind, name, from, word = unpack(work.mail[i])
         local receive = RECEIVERS[kind]
@@ -38,8 +38,8 @@ function batch_mail.deliver(w, now)
     -- Tell the tasks that wait for a batch that has just ended. But if this call has already
     -- told dependent tasks about an end, it has done enough work. The news then stays in
     -- :endings for a later call.
-    if w.ended[1] and not w.family then
-        w.family = true
+    if w.ended[1] and not w.must_settle then
+        w.must_settle = true
         w.hooks.settle(w, now)
         batches.save(w, now) -- A waiting task may have failed, and belong to another batch.
         writer.write(w)

@@ -272,11 +272,11 @@ function batches.read_rules(text)
 end
 
 -- Returns nil if the batch takes a new member. Otherwise returns the reason, as the end of a
--- sentence for an error message. `tickets` is the answer of join_batch, with " NAME=STATE,LIFE"
+-- sentence for an error message. `permits` is the answer of join_batch, with " NAME=STATE,LIFE"
 -- for each batch.
-function batches.obstacle(w, tickets, name)
-    local _, at = find(tickets, ' ' .. name .. '=', 1, true)
-    local word, life = match(at and tickets or '', '^(%l+),(%d+)', (at or 0) + 1)
+function batches.obstacle(w, permits, name)
+    local _, at = find(permits, ' ' .. name .. '=', 1, true)
+    local word, life = match(at and permits or '', '^(%l+),(%d+)', (at or 0) + 1)
     if not word then
         return 'was not joined: call join_batch first'
     elseif word == 'ended' then

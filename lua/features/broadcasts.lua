@@ -41,8 +41,8 @@ local broadcasts = {}
 -- has died. A copy that is STOPPED while QUEUED counts as lost too, because its worker has
 -- stopped taking tasks.
 function broadcasts.gather(w, id, r, status, now, outcome, next_match)
-    local ended = w.parts[r.copy_of] or {n = 0, ran = 0, failed = 0}
-    w.parts[r.copy_of] = ended
+    local ended = w.ended_copies[r.copy_of] or {n = 0, ran = 0, failed = 0}
+    w.ended_copies[r.copy_of] = ended
     ended.n = ended.n + 1
     ended.next_match = next_match or ended.next_match
     if status ~= 'SKIPPED' then
@@ -62,7 +62,7 @@ function broadcasts.gather(w, id, r, status, now, outcome, next_match)
     events.tell(w, id, {status = status == 'SKIPPED' and 'GONE' or status,
                         worker = r.worker, fence = r.fence})
     w.gone[id] = true
-    w.family = true
+    w.must_settle = true
 end
 
 -- Returns the status and the outcome of a broadcast whose copies have all ended. A lost copy
@@ -204,7 +204,7 @@ local function make_copies(w, id, r, task, workers, now)
         tasks[#tasks + 1] = task
         put(w, 'ZADD', base .. keys.CAST_OF .. worker, num(now), name)
         writer.signal(w, worker)
-        local event = w.event_lines ~= false and events.id_list(w, 'QUEUED', worker, '0', fn)
+        local event = w.events ~= false and events.id_list(w, 'QUEUED', worker, '0', fn)
         if event then
             event[#event + 1] = name
         end

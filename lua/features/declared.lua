@@ -51,7 +51,7 @@ declared.OTHERS = fields.DECLARED
 
 -- Stored digests cover these fields in this order, so the list must never change.
 local DESCRIBED = {'repeats', 'period', 'prevent_drift', 'retry_failed', 'retry_delay',
-                   'retry_backoff', 'retry_max_delay', 'level', 'has_cronline', 'missed',
+                   'retry_backoff', 'retry_max_delay', 'priority', 'has_cronline', 'missed',
                    'continue_after_failure', 'stop_time', 'result_ttl', 'discard_results',
                    'max_crashes'}
 local IS_DESCRIBED = {}
@@ -72,8 +72,8 @@ function declared.cronline(r, task)
     if not r.has_cronline then
         return nil
     end
-    local line, zone = payloads.option(task, 'cronline'), payloads.option(task, 'timezone')
-    return line and format('%s,%s', line, zone or 'UTC') or task
+    local cronline, zone = payloads.option(task, 'cronline'), payloads.option(task, 'timezone')
+    return cronline and format('%s,%s', cronline, zone or 'UTC') or task
 end
 
 -- Returns true if the two records differ in one of the fields in `names`.
@@ -147,7 +147,7 @@ function declared.change_waiting(w, id, r, task, new, now)
     local old_name = payloads.asked_as(r, task)
     local turn = r.status == 'QUEUED' and turns.turn_in(placement.set_of(w.base, r, task), id)
     moves.leave(w, id, r, task)
-    if r.limits and (r.limits ~= new.limits or (r.slot or r.holds_slot) and due ~= r.next) then
+    if r.limits and (r.limits ~= new.limits or (r.slot or r.keeps_place) and due ~= r.next) then
         limits.free_slots(w, id, r)
     end
     declared.take_over(w, id, r, new)

@@ -196,7 +196,7 @@ function dependencies.parent_ended(w, id, from, word, now, cache)
     end
     put(w, 'ZREM', old_set, id)
     -- Only the event needs the payload, so it is not read if events are off.
-    local task = w.event_lines ~= false and reads.small_task(w.base, id)
+    local task = w.events ~= false and reads.small_task(w.base, id)
     -- Tasks that were queued in the same ms keep their order.
     local turn = math.floor(since_us / 1000) == r.next and since_us % 1000
         or turns.turn_in(old_set, id)
@@ -300,7 +300,7 @@ function dependencies.end_life(w, id, status, now, now_us, is_gone)
     if n == 0 then
         return
     end
-    w.family = true
+    w.must_settle = true
     w.ended[1] = {id, status}
     if n < CHILDREN_STEP then
         return

@@ -47,27 +47,27 @@ end
 -- Returns nil if events are off. `fn` may be nil.
 --
 -- The first item of the list is "STATUS WORKER FENCE FUNCTION", so that one concat makes the
--- whole line. w.event_lines collects the lines by verb. It is nil until the first use, and
+-- whole line. w.events collects the lines by verb. It is nil until the first use, and
 -- false if events are off.
 function events.id_list(w, status, worker, fence, fn)
-    if w.event_lines == nil then
+    if w.events == nil then
         w.kept = events.events_kept(w.base)
-        w.event_lines = w.kept > 0 and {}
+        w.events = w.kept > 0 and {}
     end
-    if not w.event_lines then
+    if not w.events then
         return nil
     end
-    local lines_of_verb = w.event_lines[w.verb]
-    if not lines_of_verb then
-        lines_of_verb = {verb = w.verb}
-        w.event_lines[w.verb] = lines_of_verb
-        w.event_lines[#w.event_lines + 1] = lines_of_verb
+    local lists_of_verb = w.events[w.verb]
+    if not lists_of_verb then
+        lists_of_verb = {verb = w.verb}
+        w.events[w.verb] = lists_of_verb
+        w.events[#w.events + 1] = lists_of_verb
     end
     local head = status .. ' ' .. worker .. ' ' .. fence .. ' ' .. (fn or '*')
-    local last = lines_of_verb[#lines_of_verb]
+    local last = lists_of_verb[#lists_of_verb]
     if not last or last[1] ~= head then
         last = {head}
-        lines_of_verb[#lines_of_verb + 1] = last
+        lists_of_verb[#lists_of_verb + 1] = last
     end
     return last
 end
@@ -97,38 +97,38 @@ function events.tell_as(w, verb)
 end
 
 -- Writes the lines of one verb, in as many entries as they need.
-local function write_lines(w, lines_of_verb)
-    local lines, n = {}, 0
-    for _, ids in ipairs(lines_of_verb) do
+local function write_lists(w, lists_of_verb)
+    local texts, n = {}, 0
+    for _, ids in ipairs(lists_of_verb) do
         local from = 2
         while from <= #ids do
             local to = math.min(#ids, from + EVENT_TASKS - n - 1)
-            lines[#lines + 1] = ids[1] .. ' ' .. table.concat(ids, ' ', from, to)
+            texts[#texts + 1] = ids[1] .. ' ' .. table.concat(ids, ' ', from, to)
             n = n + to - from + 1
             from = to + 1
             if n == EVENT_TASKS then
-                events.add_event(w.base, w.kept, lines_of_verb.verb, n, table.concat(lines, '\n'))
-                lines, n = {}, 0
+                events.add_event(w.base, w.kept, lists_of_verb.verb, n, table.concat(texts, '\n'))
+                texts, n = {}, 0
             end
         end
     end
     if n > 0 then
-        events.add_event(w.base, w.kept, lines_of_verb.verb, n, table.concat(lines, '\n'))
+        events.add_event(w.base, w.kept, lists_of_verb.verb, n, table.concat(texts, '\n'))
     end
 end
 
 -- Writes all events of the call. The flush calls this last.
 function events.write_events(w)
-    for _, lines_of_verb in ipairs(w.event_lines) do
-        local n = #lines_of_verb == 1 and #lines_of_verb[1] - 1
+    for _, lists_of_verb in ipairs(w.events) do
+        local n = #lists_of_verb == 1 and #lists_of_verb[1] - 1
         if n and n > 0 and n <= EVENT_TASKS then -- One short line is the usual case.
-            events.add_event(w.base, w.kept, lines_of_verb.verb, n,
-                             table.concat(lines_of_verb[1], ' '))
+            events.add_event(w.base, w.kept, lists_of_verb.verb, n,
+                             table.concat(lists_of_verb[1], ' '))
         else
-            write_lines(w, lines_of_verb)
+            write_lists(w, lists_of_verb)
         end
     end
-    w.event_lines = nil
+    w.events = nil
 end
 
 -- Adds an event for a failed run that gets no retry, when the task repeats and will run again

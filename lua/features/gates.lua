@@ -69,7 +69,7 @@ end
 local function stop_waiting(w, head, now)
     for _, name in ipairs(head.names) do
         if head.waits_at then
-            redis.call('ZREM', w.base .. keys.TURNS_OF .. name, head.line)
+            redis.call('ZREM', w.base .. keys.ARRIVALS_OF .. name, head.line)
         end
         if #head.names > 1
             and redis.call('ZREM', w.base .. keys.CLAIMS_OF .. name, head.line) == 1 then
@@ -79,11 +79,11 @@ local function stop_waiting(w, head, now)
 end
 
 -- Returns a ticket that is later than every ticket at these limits.
-local function draw_ticket(w, names)
+local function next_arrival(w, names)
     local last = 0
     for _, name in ipairs(names) do
         if limits.of(w, name).running ~= 1 then
-            for _, set in ipairs({keys.TURNS_OF, keys.CLAIMS_OF}) do
+            for _, set in ipairs({keys.ARRIVALS_OF, keys.CLAIMS_OF}) do
                 last = math.max(last, redis.call('ZRANGE', w.base .. set .. name,
                                                  '-1', '-1', 'WITHSCORES')[2] or 0)
             end
@@ -100,21 +100,21 @@ local function wait_at(w, head, i, task_score, now)
     if limits.of(w, name).running == 1 then
         stop_waiting(w, head, now)
         score = head.keeps_place and '0' or task_score
-    elseif not head.ticket then
+    elseif not head.arrival then
         stop_waiting(w, head, now)
-        score = num(draw_ticket(w, head.names))
+        score = num(next_arrival(w, head.names))
     elseif i == head.waits_at then
         return
     else
-        score = num(head.ticket)
-        redis.call('ZREM', base .. keys.TURNS_OF .. head.names[head.waits_at], line)
+        score = num(head.arrival)
+        redis.call('ZREM', base .. keys.ARRIVALS_OF .. head.names[head.waits_at], line)
         if i < head.waits_at then -- Limits are tested in order, so the line had got past this one.
             for k = 1, #head.names do
                 redis.call('ZADD', base .. keys.CLAIMS_OF .. head.names[k], score, line)
             end
         end
     end
-    redis.call('ZADD', base .. keys.TURNS_OF .. name, score, line)
+    redis.call('ZADD', base .. keys.ARRIVALS_OF .. name, score, line)
 end
 
 -- The first task of head.line waits at the limit `name`, because the task `id` has to run
@@ -126,14 +126,14 @@ end
 -- line, and has head.line tested again.
 local function wake_line_ahead(w, head, name, id, now)
     local base, r = w.base, stored_record(w, id)
-    local line = r and not r.holds_slot and limits.line_of(r)
+    local line = r and not r.keeps_place and limits.line_of(r)
     local score = line and redis.call('ZSCORE', base .. keys.LINE_OF .. line, id)
     if not score then
         return
     elseif line ~= name and redis.call('ZSCORE', base .. keys.NAMING_OF .. name, id) ~= score then
         redis.call('ZADD', base .. keys.NAMING_OF .. name, score, id)
         look_again(w, '=' .. head.line, now)
-    elseif line ~= head.line and redis.call('ZSCORE', base .. keys.TURNS_OF .. name, line) then
+    elseif line ~= head.line and redis.call('ZSCORE', base .. keys.ARRIVALS_OF .. name, line) then
         look_again(w, '=' .. line, now)
     end
 end
@@ -157,7 +157,7 @@ local function free_old_slots(w, head, now)
         for _, id in ipairs(redis.call('ZRANGE', w.base .. keys.SLOTS_OF .. name, '0',
                                        num(HOLDERS_STEP - 1))) do
             local r = stored_record(w, id)
-            if r and r.holds_slot and not r.slot then
+            if r and r.keeps_place and not r.slot then
                 trade_slots_for_place(w, id, r, '0', now)
             end
         end
@@ -190,8 +190,8 @@ local function let_pass(w, head, now)
         end
         local turn = turns.turn_of(head.score)
         r.passed_under = limits.settings_of(w, r.limits)
-        r.turn_in_line = r.holds_slot and 'first' or turn > 0 and num(turn) or nil
-        r.slot, r.holds_slot = num(now), nil
+        r.turn_in_line = r.keeps_place and 'first' or turn > 0 and num(turn) or nil
+        r.slot, r.keeps_place = num(now), nil
         for _, name in ipairs(names) do
             redis.call('ZADD', base .. keys.SLOTS_OF .. name, '0', id)
             note_if_unset(w, name, now)
@@ -199,7 +199,7 @@ local function let_pass(w, head, now)
         local queue, level = placement.queued_set(base, r)
         redis.call('ZADD', queue, turns.score_of(now, turns.next_turn(queue, r.slot, id)), id)
         if level then
-            redis.call('ZADD', base .. keys.LEVELS, r.level or '0', level)
+            redis.call('ZADD', base .. keys.LEVELS, r.priority or '0', level)
         end
         redis.call('HSET', base .. keys.STATE, id, records.encode(r))
         writer.wake(w, now, r.suspect_losses and placement.SUSPECTS)
@@ -267,7 +267,7 @@ end
 -- +LIMIT: looks at the lines that wait at the limit, one after the other, until the limit stops
 -- a line or no line is left. Takes at most `budget` looks, and returns how many it has taken.
 local function look_at_limit(w, name, now, budget)
-    local key = w.base .. keys.TURNS_OF .. name
+    local key = w.base .. keys.ARRIVALS_OF .. name
     for n = 1, budget do
         local line = redis.call('ZRANGE', key, '0', '0')[1]
         if not line or look_at_line(w, line, now) == name then
@@ -300,8 +300,8 @@ end
 local function look_at_parked(w, id, now)
     local r = stored_record(w, id)
     if r and r.status == 'QUEUED' and r.parked and r.slot then
-        r.holds_slot = limits.keeps_place(w, r) and '1' or nil
-        local score = r.holds_slot and '0' or turns.score_of(r.next, limits.turn_in_line(r))
+        r.keeps_place = limits.keeps_place(w, r) and '1' or nil
+        local score = r.keeps_place and '0' or turns.score_of(r.next, limits.turn_in_line(r))
         trade_slots_for_place(w, id, r, score, now)
         r.slot, r.sought_by, r.passed_under, r.turn_in_line = nil, nil, nil, nil
         redis.call('HSET', w.base .. keys.STATE, id, records.encode(r))
@@ -317,7 +317,7 @@ end
 function gates.open_gates(w, now)
     local key, budget = w.base .. keys.GATES, GATES_STEP
     if w.gate_entries then
-        limits.mark_gates(w, now)
+        limits.save_gate_entries(w, now)
     end
     while budget > 0 do
         local entry = redis.call('ZRANGE', key, '0', '0', 'WITHSCORES')

@@ -32,7 +32,7 @@ local hooks = {}
 function hooks.writer(base, verb)
     local w = writer.new(base, verb or 'change', hooks)
     w.ended = {} -- the tasks with children that have ended in this call
-    w.parts = {} -- broadcast -> what its copies have done in this call
+    w.ended_copies = {} -- broadcast -> what its copies have done in this call
     return w
 end
 
@@ -60,7 +60,7 @@ end
 -- A task becomes QUEUED, be it new or not. `r` still has the status that it had before.
 -- Returns when the task is due, which a feature may have changed.
 function hooks.on_requeue(w, id, r, due, task, turn)
-    if w.event_lines ~= false then
+    if w.events ~= false then
         local has_worker = r.copy_of or r.status == 'ASSIGNED' or r.status == 'RUNNING'
         local ids = events.id_list(w, 'QUEUED', has_worker and r.worker or '-', r.fence,
                                 task and payloads.function_of(task))
@@ -163,7 +163,7 @@ function hooks.after_end(w, id, r)
     events.tell(w, id, r)
     if r.has_children then -- settle() tells the children.
         w.ended[#w.ended + 1] = {id, r.status}
-        w.family = true
+        w.must_settle = true
     end
 end
 
@@ -200,7 +200,7 @@ local SETTLE_WRITES = {keys.MESSAGES, keys.ENDINGS, keys.WAITING, keys.QUEUED, k
                        keys.CASTING, keys.EXPIRY}
 
 function hooks.check_types(w)
-    if not w.family then
+    if not w.must_settle then
         return
     end
     for _, name in ipairs(SETTLE_WRITES) do
@@ -215,15 +215,15 @@ end
 
 function hooks.before_write(w, now)
     if w.gate_entries then
-        limits.mark_gates(w, now)
+        limits.save_gate_entries(w, now)
     end
 end
 
 -- Passes the ends of this call on: from copies to their broadcasts, and from parents to
--- their children. w.family says that there are such ends.
+-- their children. w.must_settle says that there are such ends.
 function hooks.settle(w, now)
     local verb = events.tell_as(w, 'settle')
-    for id, copies in pairs(w.parts) do
+    for id, copies in pairs(w.ended_copies) do
         broadcasts.copies_ended(w, id, copies, now)
     end
     dependencies.settle(w, now)
@@ -233,7 +233,7 @@ end
 -- Does the work that follows from the verb's changes. Those changes are in Redis by now, so the
 -- features can read them.
 function hooks.after_write(w, now)
-    if w.family then
+    if w.must_settle then
         hooks.settle(w, now)
         writer.write(w)
     end
@@ -254,7 +254,7 @@ function hooks.after_flush(w, now)
     if w.watched then
         watch.wake(w)
     end
-    if w.event_lines then
+    if w.events then
         events.write_events(w)
     end
 end

@@ -30,7 +30,7 @@
 -- Fields of a record:
 --   limits        the limits that the task names, sorted and joined with "+"
 --   slot          since when the task has its slots
---   holds_slot    the task keeps its place. It has no slot meanwhile. A disabled task is in
+--   keeps_place    the task keeps its place. It has no slot meanwhile. A disabled task is in
 --                 no line, but keeps this field until it is enabled
 --   passed_under  the values of its limits when the task passed: see is_tightened()
 --   turn_in_line  its turn in the line (base/turns.lua), or "first" if it kept its place.
@@ -157,7 +157,7 @@ end
 -- the task back to its line.
 function limits.is_tightened(w, r)
     if not r.slot then
-        return r.parked and not r.holds_slot and runs_in_order(w, r)
+        return r.parked and not r.keeps_place and runs_in_order(w, r)
     elseif r.passed_under == limits.settings_of(w, r.limits) then
         return false
     end
@@ -195,7 +195,7 @@ end
 
 -- Moves the entries of touch() into :gates, due now. This comes before the call's other
 -- writes. If an error then cuts the script off, the next call still finds the entries.
-function limits.mark_gates(w, now)
+function limits.save_gate_entries(w, now)
     local base = w.base
     writer.check_type(base .. keys.GATES, 'zset')
     writer.check_type(base .. keys.LINES, 'zset')
@@ -214,7 +214,7 @@ end
 -- ---- The tasks that wait ----------------------------------------------------------
 
 local function line_name(r)
-    return r.holds_slot and r.limits .. '!' or r.limits
+    return r.keeps_place and r.limits .. '!' or r.limits
 end
 
 -- Returns the name of the line in which the task waits, or nil if it is in no line.
@@ -275,7 +275,7 @@ function limits.next_turn(w, id, r, due, now)
             turns.next_turn(w.base .. keys.LINE_OF .. name, due, id),
             turns.next_turn(w.base .. keys.NAMING_OF .. name, due, id),
             tonumber(due) == now
-                and turns.next_turn(placement.queued_set(w.base, {level = r.level}), due, id)
+                and turns.next_turn(placement.queued_set(w.base, {priority = r.priority}), due, id)
                 or 0))
     end
     local own = {turn = turn, id = id}
@@ -306,13 +306,13 @@ function limits.free_slots(w, id, r)
     end
     for _, name in ipairs(names) do
         put(w, 'ZREM', w.base .. keys.SLOTS_OF .. name, id)
-        if not r.slot and (#names > 1 or r.holds_slot or r.parked) then
+        if not r.slot and (#names > 1 or r.keeps_place or r.parked) then
             put(w, 'ZREM', w.base .. keys.NAMING_OF .. name, id)
         end
         limits.touch(w, '+' .. name)
     end
     limits.end_seeking(w, id, r)
-    r.slot, r.holds_slot, r.passed_under, r.turn_in_line = nil, nil, nil, nil
+    r.slot, r.keeps_place, r.passed_under, r.turn_in_line = nil, nil, nil, nil
 end
 
 -- Returns true if a task that has its slots is *under way*: it is running, a run of it has
@@ -343,10 +343,10 @@ end
 -- Works like free_slots, but for a task that is to return to its old position in its line.
 -- Returns what turn_in_line() said before the slots were freed.
 function limits.step_back(w, id, r)
-    local keeps_place = r.holds_slot or r.slot and is_under_way(w, r)
+    local keeps_place = r.keeps_place or r.slot and is_under_way(w, r)
     local turn = limits.turn_in_line(r)
     limits.free_slots(w, id, r)
-    r.holds_slot = keeps_place and '1' or nil
+    r.keeps_place = keeps_place and '1' or nil
     return turn
 end
 
@@ -389,12 +389,12 @@ function limits.line_up(w, id, r, score)
         for _, name in ipairs(names) do
             put(w, 'ZREM', w.base .. keys.SLOTS_OF .. name, id)
         end
-        r.holds_slot = limits.keeps_place(w, r) and '1' or nil
+        r.keeps_place = limits.keeps_place(w, r) and '1' or nil
         r.slot, r.passed_under, r.turn_in_line = nil, nil, nil
     end
     for _, name in ipairs(names) do
-        if #names > 1 or r.holds_slot or r.parked then
-            put(w, 'ZADD', w.base .. keys.NAMING_OF .. name, r.holds_slot and '0' or score, id)
+        if #names > 1 or r.keeps_place or r.parked then
+            put(w, 'ZADD', w.base .. keys.NAMING_OF .. name, r.keeps_place and '0' or score, id)
         elseif not r.is_new then -- It may have been parked.
             put(w, 'ZREM', w.base .. keys.NAMING_OF .. name, id)
         end

@@ -81,9 +81,9 @@ end
 -- Returns true if a line in the set `key` has an earlier ticket than `ticket`. Tickets give the
 -- order of the lines that wait for a limit (features/gates.lua). For a line without a ticket,
 -- `ticket` is nil, and that line comes after all others.
-local function has_earlier_ticket(key, ticket)
+local function has_earlier_arrival(key, arrival)
     local first = ranges.first_score(key)
-    return first and (not ticket or tonumber(first) < ticket)
+    return first and (not arrival or tonumber(first) < arrival)
 end
 
 -- Tests one limit. Returns nil if the limit lets the first task of the line (`head`) pass.
@@ -96,9 +96,9 @@ local function obstacle_at(w, name, head, now)
     elseif limit.running == 1 then
         local ahead = task_ahead(w, name, head)
         return ahead and 'order', nil, ahead
-    elseif has_earlier_ticket(base .. keys.TURNS_OF .. name, head.ticket) then
+    elseif has_earlier_arrival(base .. keys.ARRIVALS_OF .. name, head.arrival) then
         return 'order', nil
-    elseif has_earlier_ticket(base .. keys.CLAIMS_OF .. name, head.ticket) then
+    elseif has_earlier_arrival(base .. keys.CLAIMS_OF .. name, head.arrival) then
         reason, at = lack_of_room(w, name, head.id, now, 1) -- One slot stays free for the claim.
     end
     return reason and 'order', at
@@ -115,10 +115,10 @@ function obstacles.head_of(w, line, id, task_score)
     local head = {line = line, names = limits.names(line), id = id,
                   score = tonumber(task_score or nil), keeps_place = sub(line, -1) == '!'}
     for i, name in ipairs(head.names) do
-        local score = redis.call('ZSCORE', w.base .. keys.TURNS_OF .. name, line)
+        local score = redis.call('ZSCORE', w.base .. keys.ARRIVALS_OF .. name, line)
         if score then
             head.waits_at = i
-            head.ticket = limits.of(w, name).running ~= 1 and math.floor(score) or nil
+            head.arrival = limits.of(w, name).running ~= 1 and math.floor(score) or nil
         end
     end
     return head

@@ -62,7 +62,7 @@ end
 -- Returns a true value if the task with this ticket was handed over. A ticket is the text
 -- "FENCE TOKEN" that identifies a run. The tokens of assign are hexadecimal, so none of them
 -- begins with h.
-function offers.is_ticket(ticket)
+function offers.was_handed(ticket)
     return find(ticket, ' h', 1, true)
 end
 

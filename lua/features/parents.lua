@@ -166,7 +166,7 @@ local function add_child(q, states, p, score, child)
             and records.encode(records.fresh(due, reads.small_task(q.base, p.id)))
             or 'QUEUED 0 - - ' .. whole(due) .. ' 0 0'
     end
-    if record and not p.is_marked and not find(record, ' kids=1', 1, true) then
+    if record and not p.is_rewritten and not find(record, ' kids=1', 1, true) then
         local n = #states
         states[n + 1], states[n + 2] = p.id, record .. ' kids=1'
     end

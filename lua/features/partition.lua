@@ -7,7 +7,7 @@
 local byte, match = string.byte, string.match
 
 local POLYNOMIAL = 4129 -- 0x1021
-local SLOTS = 16384
+local HASH_SLOTS = 16384
 
 -- The high and the low byte of the CRC-16 of each byte. Only groups in parts need these
 -- tables, so they are filled at their first use.
@@ -42,7 +42,7 @@ function partition.finder(n_parts)
             index, high = bxor(high, CRC_HIGH[index], bytes[i]), low
             low = CRC_LOW[index]
         end
-        return (bxor(high, CRC_HIGH[index]) * 256 + low) % SLOTS % n_parts
+        return (bxor(high, CRC_HIGH[index]) * 256 + low) % HASH_SLOTS % n_parts
     end
 end
 

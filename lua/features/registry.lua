@@ -60,7 +60,7 @@ end
 -- Returns one page of the names of groups. The time chooses the page, so that a worker gets
 -- the next one with each heartbeat. `lease` is the length of its lease, which is 1.9
 -- heartbeats.
-function registry.groups_in_turn(base, now, lease)
+function registry.page_of_groups(base, now, lease)
     local key, pages = base .. keys.GROUPS, 1
     while redis.call('ZRANGE', key, num(pages * registry.GROUPS_STEP),
                      num(pages * registry.GROUPS_STEP))[1] do

@@ -204,7 +204,7 @@ local function judge_duplicate(q, i, id, r)
         -- If a task of this call depends on the owner, the new record has to say so.
         local parent = q.known_parents and q.known_parents[format('%s/%s', q.group, id)]
         if parent then
-            r.has_children, parent.is_marked = '1', true
+            r.has_children, parent.is_rewritten = '1', true
         end
         local why = why_not_replaceable(q, i, r)
         return not why and 'REPLACED' or nil, why
@@ -298,7 +298,7 @@ function unique.take_key(w, q, i, r, now)
         return
     end
     -- The run goes on, with its worker and its slots.
-    r.limits, r.slot, r.holds_slot = was.limits, was.slot, was.holds_slot
+    r.limits, r.slot, r.keeps_place = was.limits, was.slot, was.keeps_place
     r.status, r.token, r.worker, r.next = was.status, was.token, was.worker, was.next
     r.start, r.has_live_output, r.renew_at = was.start, was.has_live_output, '0'
 end

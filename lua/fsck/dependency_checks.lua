@@ -137,8 +137,8 @@ function dependency_checks.check_broadcast(f, id, r)
         r.open_copies = num(n)
         moves.save(f.w, id, r)
         if n == 0 then
-            f.w.parts[id] = f.w.parts[id] or {n = 0, ran = 0, failed = 0}
-            f.w.family = true
+            f.w.ended_copies[id] = f.w.ended_copies[id] or {n = 0, ran = 0, failed = 0}
+            f.w.must_settle = true
         end
     end
 end

@@ -33,9 +33,9 @@ local function belongs_in(r, name)
     local names = r.limits and not ENDED[r.status] and limits.names(r.limits) or {}
     for _, one in ipairs(names) do
         if one == limit and kind == 'slots' then
-            return r.slot or r.holds_slot -- Older versions: see free_old_slots in gates.lua.
+            return r.slot or r.keeps_place -- Older versions: see free_old_slots in gates.lua.
         elseif one == limit then
-            return r.status == 'QUEUED' and not r.slot and (r.holds_slot or r.parked)
+            return r.status == 'QUEUED' and not r.slot and (r.keeps_place or r.parked)
                 and not r.disabled and not r.open_parents
                 or #names > 1 and limits.line_of(r)
         end
@@ -62,7 +62,7 @@ function limit_checks.check_task(f, id, r)
     for _, name in ipairs(limits.names(r.limits)) do
         for _, set in ipairs({keys.SLOTS_OF, keys.NAMING_OF}) do
             local key = f.base .. set .. name
-            if (r.slot or not (r.holds_slot or r.parked)) and belongs_in(r, set .. name)
+            if (r.slot or not (r.keeps_place or r.parked)) and belongs_in(r, set .. name)
                 and not faults.score_in(f, key, id) then
                 faults.report(f, id .. ': belongs into ' .. key)
                 if f.w then
@@ -142,7 +142,7 @@ end
 
 -- Checks :turns:LIMIT, the set of the lines that wait at a limit. The limit must really hold back
 -- the first of these lines, unless :gates already plans a look at the limit.
-local function check_turns(f, key, name)
+local function check_arrivals(f, key, name)
     local head = head_in(f, redis.call('ZRANGE', key, '0', '0')[1])
     if has_due_gates(f) or faults.score_in(f, f.base .. keys.GATES, '+' .. name)
         or head and head.names[obstacles.find(f, head, f.now) or 0] == name then
@@ -173,7 +173,7 @@ function limit_checks.check_key(f, kind, key, name)
     if kind == 'line' then
         check_line(f, key, name)
     elseif kind == 'turns' then
-        check_turns(f, key, name)
+        check_arrivals(f, key, name)
     elseif kind == 'claims' then
         check_claims(f, key, name)
     end

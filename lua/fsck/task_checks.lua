@@ -60,7 +60,7 @@ local function check_placement(f, id, r, task)
         faults.report(f, id .. ': is of level ' .. level .. ', which is not in '
                       .. base .. keys.LEVELS)
         if w then
-            put(w, 'ZADD', base .. keys.LEVELS, r.level or '0', level)
+            put(w, 'ZADD', base .. keys.LEVELS, r.priority or '0', level)
         end
     end
 end

@@ -57,14 +57,14 @@ function admission.read_batches(q, i, rules)
     local last = q.last_batches
     if not last or last.rules ~= rules then
         last = {rules = rules}
-        last.rest, last.batch, last.behind = batches.read_rules(rules)
+        last.rest, last.batch, last.after_batch = batches.read_rules(rules)
         q.last_batches = last
     end
     q.batches[i] = last.batch
-    if last.behind and last.behind == last.batch then
+    if last.after_batch and last.after_batch == last.batch then
         refuse(q, i, 'INVALID', 'after_batch', 'must not be the batch of the task')
-    elseif last.behind then
-        parents.add_batch(q, i, string.format('%s/@%s', batches.HOME, last.behind))
+    elseif last.after_batch then
+        parents.add_batch(q, i, string.format('%s/@%s', batches.HOME, last.after_batch))
     end
     return last.rest
 end
@@ -121,7 +121,7 @@ function admission.join_batches(w, q)
         local name = q.batches[i]
         if name and not q.existing[i] then
             if name ~= last_name then
-                last_name, obstacle = name, batches.obstacle(w, q.tickets, name)
+                last_name, obstacle = name, batches.obstacle(w, q.permits, name)
             end
             if obstacle then
                 refuse(q, i, 'STATE', 'batch', obstacle)

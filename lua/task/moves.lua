@@ -94,7 +94,7 @@ function moves.requeue(w, id, r, due, task, turn)
     local key, level = placement.queued_set(w.base, r, task)
     put(w, 'ZADD', key, turns.score_of(placement.score_of(r), turn), id)
     if level then
-        put(w, 'ZADD', w.base .. keys.LEVELS, r.level or '0', level)
+        put(w, 'ZADD', w.base .. keys.LEVELS, r.priority or '0', level)
     end
     if records.deadline(r) then
         put(w, 'ZADD', w.base .. keys.EXPIRY, r.stop_time, id)
@@ -108,9 +108,9 @@ end
 function moves.add_to_history(w, id, r, status, now, outcome)
     r.is_in_history = true
     if not r.discard_results then
-        local line = status .. ' ' .. r.fence .. ' ' .. r.worker .. ' ' .. num(r.start)
+        local entry = status .. ' ' .. r.fence .. ' ' .. r.worker .. ' ' .. num(r.start)
             .. ' ' .. num(now) .. ' ' .. (outcome or '')
-        w.runs[#w.runs + 1] = {w.base .. keys.RUN_OF .. (r.copy_of or id), line,
+        w.runs[#w.runs + 1] = {w.base .. keys.RUN_OF .. (r.copy_of or id), entry,
                                r.copy_of and bounds.COPIES_MAX or RUNS_KEPT}
     end
 end

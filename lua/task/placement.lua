@@ -27,9 +27,9 @@ function placement.queued_set(base, r, task)
     elseif r.broadcast then
         return base .. keys.BROADCAST
     elseif r.limits and not r.slot and not r.parked then
-        return base .. keys.LINE_OF .. r.limits .. (r.holds_slot and '!' or '')
+        return base .. keys.LINE_OF .. r.limits .. (r.keeps_place and '!' or '')
     end
-    local level = r.level or '0'
+    local level = r.priority or '0'
     if r.parked then
         level = format('%s%s:%s', level, r.zone_was_missing and r.parked == '1' and 'z' or '',
                        payloads.asked_as(r, task))

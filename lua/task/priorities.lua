@@ -23,10 +23,10 @@ local priorities = {}
 local function add_parked(out, base, priority, last_rank, functions, first)
     -- Levels such as 5z:resize sort last, so the last level shows whether there are any.
     local last = redis.call('ZRANGE', base .. keys.LEVELS, num(last_rank), num(last_rank))[1]
-    local marks = find(last, '^[^:]*z:') and {':', 'z:'} or {':'}
+    local separators = find(last, '^[^:]*z:') and {':', 'z:'} or {':'}
     for i = first, #functions do
-        for _, mark in ipairs(marks) do
-            local level = priority .. mark .. functions[i]
+        for _, separator in ipairs(separators) do
+            local level = priority .. separator .. functions[i]
             if redis.call('ZCARD', base .. keys.QUEUED_OF .. level) > 0 then
                 out[#out + 1], out[#out + 2] = level, priority
             end
@@ -60,11 +60,11 @@ function priorities.levels_of(base, functions, first)
     return out
 end
 
--- For each function with parked tasks, adds an entry to `marks`: the key that wakes the
+-- For each function with parked tasks, adds an entry to `markers`: the key that wakes the
 -- function's workers, and the time when its first task is due. If there are more than
 -- LEVELS_STEP levels, a call looks at only a part of them, and the part changes every second.
 -- This also removes empty levels, which older versions have left.
-local function add_parked_markers(base, now, marks)
+local function add_parked_markers(base, now, markers)
     local key = base .. keys.LEVELS
     local n = redis.call('ZCARD', key)
     local share = math.floor(now / 1000) % math.ceil(math.max(n, 1) / LEVELS_STEP)
@@ -75,8 +75,8 @@ local function add_parked_markers(base, now, marks)
         local marker = base .. keys.WAKE_OF .. (fn or '')
         if not score then
             redis.call('ZREM', key, level)
-        elseif fn and (not marks[marker] or tonumber(score) < marks[marker]) then
-            marks[marker] = tonumber(score)
+        elseif fn and (not markers[marker] or tonumber(score) < markers[marker]) then
+            markers[marker] = tonumber(score)
         end
     end
 end
@@ -98,11 +98,11 @@ function priorities.markers(base, now)
             due = earlier(due, base .. keys.QUEUED_OF .. levels[i])
         end
     end
-    local marks = {}
-    add_parked_markers(base, now, marks)
-    marks[base .. keys.WAKE] = due
-    marks[base .. keys.WAKE_OF .. placement.SUSPECTS] = earlier(nil, base .. keys.SUSPECTS)
-    return marks
+    local markers = {}
+    add_parked_markers(base, now, markers)
+    markers[base .. keys.WAKE] = due
+    markers[base .. keys.WAKE_OF .. placement.SUSPECTS] = earlier(nil, base .. keys.SUSPECTS)
+    return markers
 end
 
 return priorities

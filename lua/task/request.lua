@@ -27,12 +27,12 @@ function request.take_waiter(argv)
 end
 
 function request.new(base, argv, now, now_us)
-    local repeated, expected_parts, tickets = match(argv[3] or '', '^([01]) ?(%d*)(.*)$')
+    local repeated, expected_parts, permits = match(argv[3] or '', '^([01]) ?(%d*)(.*)$')
     return {
         base = base, argv = argv, now = now, now_us = now_us,
         n = (#argv - 3) / 6,
         is_repeated = repeated == '1',
-        tickets = tickets,
+        permits = permits,
         expected_parts = expected_parts ~= '' and expected_parts or '1',
         -- has_key() also turns the call away while the slot moves.
         parts = protocol.has_key(base, keys.PARTS) and redis.call('GET', base .. keys.PARTS)

@@ -60,9 +60,9 @@ end
 -- has failed or expired without a run, the history gets an entry with the fence 0.
 function series.reopen(w, id, r)
     local last = redis.call('HGET', w.base .. keys.RUN, id)
-    local line = redis.call('LINDEX', w.base .. keys.RUN_OF .. id, 0)
+    local entry = redis.call('LINDEX', w.base .. keys.RUN_OF .. id, 0)
     if r.start > 0 and r.token ~= '-' and r.status ~= 'EXPIRED' and not r.broadcast
-        and (not line or string.match(line, '^%u+ (%d+)') ~= r.fence) then
+        and (not entry or string.match(entry, '^%u+ (%d+)') ~= r.fence) then
         moves.add_to_history(w, id, r, r.status, r.stop, last)
     elseif r.worker == '-' and not r.broadcast
         and (r.status == 'FAILED' or r.status == 'EXPIRED') then

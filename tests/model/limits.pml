@@ -3,7 +3,7 @@
  * that name both. A line may be looked at whenever it suits it least. No limit
  * gives out more slots than it has, and each line passes again and again. ROOM 1
  * stands for a rate of one: the order of running=1 is not modelled. Here all
- * tickets have one order. In the rules a line may draw an early one at a limit where
+ * arrivals have one order. In the rules a line may draw an early one at a limit where
  * the other does not stand, and so pass it once more. */
 #include "rules.pml"
 
@@ -17,14 +17,14 @@
 
 byte runs[LINES];         /* tasks of the line that have slots */
 byte at[LINES] = NOWHERE; /* the limit in whose :turns it is */
-byte ticket[LINES];       /* 1 is the earliest; 0: none */
-byte tickets;
+byte arrival[LINES];       /* 1 is the earliest; 0: none */
+byte arrivals;
 bit claims[LINES];
 byte watched;
 bit has_passed;           /* the watched line did, at its last look */
 hidden byte k, lacking;
 
-#define earlier(m, l) (ticket[m] && (!ticket[l] || ticket[m] < ticket[l]))
+#define earlier(m, l) (arrival[m] && (!arrival[l] || arrival[m] < arrival[l]))
 #define ahead(m, l, x) (at[m] == (x) && earlier(m, l))
 #define behind(l, x) (!MUTANT(M_turns_ignored) && \
     (ahead(x, l, x) || ahead(2, l, x) || ahead(3, l, x)))
@@ -35,18 +35,18 @@ inline pass(l) {
     runs[l]++;
     assert(slots(0) <= ROOM && slots(1) <= ROOM);
     for (k : 0 .. LINES - 1) {
-        ticket[k] = ticket[k] - (ticket[l] && ticket[k] > ticket[l])
+        arrival[k] = arrival[k] - (arrival[l] && arrival[k] > arrival[l])
     }
-    tickets = tickets - (ticket[l] > 0);
-    ticket[l] = 0;
+    arrivals = arrivals - (arrival[l] > 0);
+    arrival[l] = 0;
     claims[l] = 0;
     at[l] = NOWHERE
 }
 
 inline stand(l) {
     if
-    :: !ticket[l] -> tickets++; ticket[l] = tickets
-    :: ticket[l] && lacking < at[l] && !MUTANT(M_no_claims) -> claims[l] = 1
+    :: !arrival[l] -> arrivals++; arrival[l] = arrivals
+    :: arrival[l] && lacking < at[l] && !MUTANT(M_no_claims) -> claims[l] = 1
     :: else
     fi;
     at[l] = lacking

@@ -5,8 +5,8 @@
 --   ARGV[3]     the part that the tasks go to
 --   ARGV[4]     1 if the client is a running task, which may add members to a closed batch
 --   ARGV[5...]  batch=NAME or behind=NAME, as in the rules of the tasks
--- Returns now_us, and a text that the client passes on to queue_task as TICKETS. The text has one
--- ticket for each batch that gets members. A ticket tells queue_task the state of that batch.
+-- Returns now_us, and a text that the client passes on to queue_task as PERMITS. The text has one
+-- permit for each batch that gets members. A permit tells queue_task the state of that batch.
 --
 -- If the client is a running task and a batch has ended, the parts of that batch follow in the
 -- reply. The running task may be a requeued member, and the message that reopens its batch may
@@ -32,7 +32,7 @@ return function(KEYS, ARGV)
     if dependencies.own_group(base) ~= batches.HOME or not is_part_name(part) then
         return redis.error_reply('INVALID call it for the group main, and name a part')
     end
-    local w, reply, tickets, seen = hooks.writer(base, 'join_batch'), {num(now_us), ''}, {}, {}
+    local w, reply, permits, seen = hooks.writer(base, 'join_batch'), {num(now_us), ''}, {}, {}
     for i = 5, #ARGV do
         local kind, name = match(ARGV[i], '^(%l+)=(.*)$')
         if not name or not batches.is_name(name) then
@@ -42,7 +42,7 @@ return function(KEYS, ARGV)
             local is_member = kind == 'batch'
             local state, life = batch_home.join(w, now, now_us, name, is_member and part, is_run)
             if is_member then
-                tickets[#tickets + 1] = format(' %s=%s,%s', name, state, life)
+                permits[#permits + 1] = format(' %s=%s,%s', name, state, life)
             end
             if is_member and is_run and state == 'ended' and #reply < bounds.STEP then
                 for _, other in ipairs(batch_home.load(base, name).parts) do
@@ -52,6 +52,6 @@ return function(KEYS, ARGV)
         end
     end
     writer.flush(w, now)
-    reply[2] = '|' .. table.concat(tickets)
+    reply[2] = '|' .. table.concat(permits)
     return reply
 end

@@ -197,7 +197,7 @@ return function(KEYS, ARGV)
         return refusal
     end
     if failed_parent then -- flush() tells the task of that parent's end, which fails the task.
-        w.ended[#w.ended + 1], w.family = failed_parent, true
+        w.ended[#w.ended + 1], w.must_settle = failed_parent, true
     end
     writer.flush(w, now)
     return {num(now_us), r.late and 'ONCE' or 'OK',

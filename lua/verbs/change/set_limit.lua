@@ -48,7 +48,7 @@ end
 local function needs_new_order(base, name, plain_name, values)
     local running = values.running
         or limits.read_values(redis.call('HGET', base .. keys.LIMITS, plain_name)).running
-    return running == 1 and redis.call('ZCARD', base .. keys.TURNS_OF .. name) > 1
+    return running == 1 and redis.call('ZCARD', base .. keys.ARRIVALS_OF .. name) > 1
 end
 
 return function(KEYS, ARGV)

@@ -28,14 +28,14 @@ return function(KEYS, ARGV)
     if refusal then
         return refusal
     end
-    -- r.level orders the queues. It is the priority, plus 0.5 for a task with the option
+    -- r.priority orders the queues. It is the priority, plus 0.5 for a task with the option
     -- immediate. A new priority must keep that 0.5.
-    local is_immediate = r.level and find(r.level, '.', 1, true)
-    local level = is_immediate and priority + 0.5 or priority
+    local is_immediate = r.priority and find(r.priority, '.', 1, true)
+    local exact = is_immediate and priority + 0.5 or priority
     local w = hooks.writer(base, 'set_priority')
-    if tonumber(r.level or '0') ~= level then
+    if tonumber(r.priority or '0') ~= exact then
         local old_set = placement.set_of(base, r, task)
-        r.level = is_immediate and format('%.1f', level) or level ~= 0 and num(level) or nil
+        r.priority = is_immediate and format('%.1f', exact) or exact ~= 0 and num(exact) or nil
         if r.status == 'QUEUED' then
             put(w, 'ZREM', old_set, id)
             moves.requeue(w, id, r, r.next, task, turns.turn_in(old_set, id))

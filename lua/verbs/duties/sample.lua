@@ -20,17 +20,17 @@ return function(KEYS, ARGV)
     if redis.call('EXISTS', base .. keys.TASK, base .. keys.ENDED, base .. keys.WORKERS) == 0 then
         return {num(now_us), '0'}
     end
-    local line, n = nil, 0
+    local sample, n = nil, 0
     for _, ring in ipairs(samples.RINGS) do
         local key = base .. keys.HISTORY_OF .. ring.name
         writer.check_type(key, 'list')
-        local last_time, last_line = match(redis.call('LINDEX', key, '0') or '', '^(%d+) (.*)$')
+        local last_time, last_sample = match(redis.call('LINDEX', key, '0') or '', '^(%d+) (.*)$')
         -- Take a sample unless the last one is from the present step. The last one may even be
         -- from a later step, because Redis's clock may have gone back.
         if floor(tonumber(last_time or 0) / ring.step) ~= floor(now / ring.step) then
-            line = line or samples.take(base, now)
-            if line ~= last_line then
-                redis.call('LPUSH', key, num(now) .. ' ' .. line)
+            sample = sample or samples.take(base, now)
+            if sample ~= last_sample then
+                redis.call('LPUSH', key, num(now) .. ' ' .. sample)
                 redis.call('LTRIM', key, '0', num(ring.n - 1))
                 redis.call('PEXPIRE', key, num(ring.step * (ring.n + 1)))
                 n = n + 1

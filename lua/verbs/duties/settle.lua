@@ -31,10 +31,10 @@ return function(KEYS, ARGV)
         if parent then
             w.ended[#w.ended + 1] = {parent, status, entry}
             w.demands[base .. keys.ENDING_OF .. entry] = 'zset'
-            w.family = true
+            w.must_settle = true
         elseif r and ENDED[r.status] then
             w.ended[#w.ended + 1] = {entry, r.status}
-            w.family = true
+            w.must_settle = true
         else
             put(w, 'ZREM', base .. keys.ENDINGS, entry)
         end

@@ -133,7 +133,7 @@ local function add_groups(reply, base, argv, now)
     -- A caller that only registers groups has little use for the groups that it has not named, so
     -- it gets at most 100 of them.
     local others = argv[3] == '' and redis.call('ZRANGE', base .. keys.GROUPS, 0, 99)
-        or registry.groups_in_turn(base, now, match(argv[5], '^%d+'))
+        or registry.page_of_groups(base, now, match(argv[5], '^%d+'))
     local n = #reply
     for _, name in ipairs(others) do
         if not added[name] then

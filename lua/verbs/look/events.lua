@@ -48,15 +48,15 @@ return function(KEYS, ARGV)
         local page = redis.call(is_backwards and 'XREVRANGE' or 'XRANGE', key, from, to,
                                 'COUNT', num(PAGE))
         for _, entry in ipairs(page) do
-            local verb, n, lines = read_entry(entry[2])
-            if lines and (id == '' or find(lines, id, 1, true)) then
+            local verb, n, text = read_entry(entry[2])
+            if text and (id == '' or find(text, id, 1, true)) then
                 reply[#reply + 1] = entry[1]
                 reply[#reply + 1] = verb
-                reply[#reply + 1] = lines
+                reply[#reply + 1] = text
                 n_tasks = n_tasks + n
             end
             reply[3], from = entry[1], '(' .. entry[1]
-            n_entries, bytes = n_entries + 1, bytes + #(lines or '')
+            n_entries, bytes = n_entries + 1, bytes + #(text or '')
             if n_tasks >= tasks_wanted then
                 break
             end

@@ -39,12 +39,12 @@ local function read_runs(base, id, n, room)
         if bytes >= room and #runs > 0 then
             return runs, true
         end
-        local line = redis.call('LINDEX', key, num(n))
-        if not line then
+        local run = redis.call('LINDEX', key, num(n))
+        if not run then
             break
         end
-        runs[#runs + 1] = line
-        bytes, n = bytes + #line, n + 1
+        runs[#runs + 1] = run
+        bytes, n = bytes + #run, n + 1
     end
     return runs, false
 end
@@ -104,8 +104,8 @@ local function look_by_number(base, ids, detail, found)
     end
     for i = 1, detail == '3' and #ids or 0 do
         found.runs[i] = read_runs(base, ids[i], 0, room)
-        for _, line in ipairs(found.runs[i]) do
-            room = room - #line
+        for _, run in ipairs(found.runs[i]) do
+            room = room - #run
         end
     end
 end

@@ -22,7 +22,7 @@ local records = require 'base.records'
 local facts = require 'explaining.facts'
 local reasons = require 'explaining.reasons'
 
-local FLEET_COUNTS = {'knowing', 'active', 'slots', 'busy', 'troubled'}
+local FLEET_COUNTS = {'knowing', 'active', 'capacity', 'busy', 'troubled'}
 
 local function num_or_empty(n)
     return n and num(n) or ''

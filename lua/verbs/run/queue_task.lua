@@ -3,11 +3,11 @@
 -- RUNNING at once (fast/lone.lua).
 -- FLAGS:
 --
--- ARGV[3] is "REPEATED[ PARTS[TICKETS]]":
+-- ARGV[3] is "REPEATED[ PARTS[PERMITS]]":
 --   REPEATED  1 if the caller may have sent this call before, otherwise 0. With 1, a task
 --             that exists already with the same payload is no error
 --   PARTS     how many parts the caller believes the group has (default: 1)
---   TICKETS   the reply of join_batch, if the rules name batches
+--   PERMITS   the reply of join_batch, if the rules name batches
 --
 -- ARGV[4...] has six values for each task:
 --   id

@@ -27,7 +27,7 @@ local KEY_PAUSE_MS = 2000
 local function release_for_zone(w, id, r, task, now, turn)
     if r.copy_of then
         moves.finish(w, id, r, 'SKIPPED', now)
-        w.parts[r.copy_of].zoned = '1'
+        w.ended_copies[r.copy_of].zoned = '1'
     else
         r.status, r.start = 'ASSIGNED', 0 -- No run has begun.
         r.parked, r.zone_was_missing = '1', '1'

@@ -161,7 +161,7 @@ local function report_from(c, i)
         c.reply[i + 1] = word_for_old_ticket(c, i)
         return i
     end
-    if offers.is_ticket(ticket) then -- A task that took an offer has not had its start counted.
+    if offers.was_handed(ticket) then -- A task that took an offer has not had its start counted.
         measures.tally(measures.new_tally(c.w, 'q', result.fn), c.now, c.now)
     end
     local last = alike.report_plain(c, i, result)
@@ -190,7 +190,7 @@ local function report_all(base, worker, argv, now, now_us)
     end
     prune_some(c)
     writer.flush(c.w, now)
-    if c.w.posted or c.w.family and redis.call('EXISTS', base .. keys.ENDINGS) == 1 then
+    if c.w.posted or c.w.must_settle and redis.call('EXISTS', base .. keys.ENDINGS) == 1 then
         c.reply[#c.reply + 1] = 'MORE'
     end
     return c.reply
