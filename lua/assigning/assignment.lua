@@ -30,13 +30,16 @@ function assignment.new(base, argv, now, now_us)
 
         -- What the worker asks for.
         worker = worker, token = argv[4], fence = fence,
-        known = known, -- its functions, each with true, or with its tally once it has one
+        -- The names of the functions that the worker knows. Each name maps to true at first, and
+        -- later to the function's tally: see tally_for().
+        known = known,
         n_run = tonumber(n_run),
         n_wanted = tonumber(n_run) + tonumber(argv[6]),
         n_copies = rests == '' and (tonumber(copies) or bounds.COPIES_MAX) or 0,
         has_suspect = suspect ~= '', rests = rests ~= '', collects = collects ~= '',
 
-        -- What the worker has got so far. The three lists belong to the writer.
+        -- What the worker has got so far. `states`, `running` and `assigned` are lists of the
+        -- writer, so the flush writes whatever is appended to them.
         reply = {fence, '0', '0'},
         taken = 0,        -- how many tasks, not counting copies of broadcasts
         bytes = 0,        -- how many bytes of payloads count against BYTES_MAX
@@ -62,7 +65,7 @@ function assignment.tally_for(a, task, r)
               or r.zone_was_missing and known['!zone']) then
         return nil
     end
-    -- Most tasks have the function of the one before.
+    -- Most tasks have the same function as the previous task, so reuse that task's tally.
     if not a.last_prefix or find(task, a.last_prefix, 1, true) ~= 1 then
         local fn = payloads.function_of(task)
         if known[fn] == true then
@@ -85,7 +88,7 @@ local function first_record(a, status, score, tally)
         .. ' ' .. start .. ' 0'
 end
 
--- Changes the record `r` for the worker, and returns it as text.
+-- Changes the record `r` to say that the worker has the task, and returns the record as text.
 local function next_record(a, status, id, r, tally)
     r.fence = tonumber(r.fence) < a.now_us and a.fence or records.next_fence(r, a.now_us)
     r.status, r.token, r.worker = status, a.token, a.worker

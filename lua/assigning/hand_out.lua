@@ -27,13 +27,15 @@ local UNTOUCHED = '^QUEUED 0 %- %- %d+ 0 0$'
 
 local hand_out = {}
 
--- Returns the decoded record of a due task, or a false value if it needs none.
+-- Returns the decoded record of a due task. Returns a false value for a task without rules, which
+-- can be handed out without a decoded record. `text` is the stored record, if there is one.
 local function record_of(text, score, task)
     if text then
         return not find(text, UNTOUCHED) and records.decode(text)
     end
-    -- A member of a batch needs a record from now on. Its payload ends with "batch":"NAME"},
-    -- so looking for that last quote rules most tasks out quickly.
+    -- A member of a batch may be queued without a record. It needs one now, so that its end is
+    -- counted for the batch. The payload of such a member ends with "batch":"NAME"}. So if the
+    -- last byte but one is not a quote, the slower batch_of() need not be called.
     return task and byte(task, -2) == QUOTE and payloads.batch_of(task)
         and records.fresh(score, task)
 end
@@ -55,10 +57,9 @@ local function expire(a, id, r, task)
     events.tell_as(a.w, verb)
 end
 
--- Returns the turn that a task keeps when it moves to another set. A turn orders the tasks that
--- are due in the same ms (base/turns.lua), and is normally part of the score. But the score of
--- a task that has passed its limits is the time when it passed, so that task's turn comes from
--- its record.
+-- Returns the task's turn (base/turns.lua), so that the task can keep it in another set. The turn
+-- is normally the fraction of the task's score. But a task that has passed its limits got a new
+-- score when it passed, and its old turn is stored in its record.
 local function turn_of(r, score)
     return limits.turn_in_line(r) or turns.turn_of(score)
 end
@@ -70,17 +71,19 @@ local function park(a, id, score, r, task)
     moves.requeue(a.w, id, r, r.next, task, turn_of(r, score))
 end
 
--- Returns true if a parked task cannot go straight to the worker. There are two cases. A task
--- that has given up the slots of its limits has to pass those limits again. A suspect (a task
--- that was lost with a worker) that a circuit breaker has parked has to go back to the queue of
--- suspects.
+-- Returns true if a parked task cannot go straight to the worker, and must be queued again first.
+-- There are two cases:
+-- - The task gave up its slots when it was parked, so it has to pass its limits again.
+-- - A circuit breaker has parked a suspect, which is a task that may have killed a worker. Workers
+--   take suspects one at a time from a queue of their own, so the task has to go back there.
 local function must_queue_again(r)
     return r.limits and not r.slot or r.suspect_losses and r.parked == breaker.HELD
 end
 
--- Gives an undamaged task to the worker, or queues it elsewhere. If fast/alike.lua may copy the
--- result to other tasks, this returns the task's tally (see assignment.tally_for), its new
--- record and its event.
+-- Gives an undamaged task to the worker, or moves it to another queue. If the worker gets the
+-- task, this returns three values for fast/alike.lua: the function's tally (see
+-- assignment.tally_for), the new record, and the list of ids in the event. The first value is
+-- false if the record must not be copied to other tasks.
 local function take_or_move(a, id, score, r, task)
     local tally = assignment.tally_for(a, task, r)
     local b = a.breakers and tally and a.breakers[tally.fn]
@@ -88,7 +91,7 @@ local function take_or_move(a, id, score, r, task)
     if not tally then
         park(a, id, score, r, task)
     elseif b and not breaker.admit(a.w, b, id, r, task, turn_of(r, score)) then
-        -- The breaker has parked it.
+        -- breaker.admit has parked the task, so nothing is left to do.
     elseif r and must_queue_again(r) then
         r.parked, r.sought_by = nil, r.limits and a.worker
         moves.requeue(a.w, id, r, r.next, task, turns.turn_of(score))
@@ -96,7 +99,7 @@ local function take_or_move(a, id, score, r, task)
         local record, event = assignment.take(a, id, task, r, score, tally)
         return not b and (not r or r.was_simple) and tally, record, event
     end
-    a.has_more = true -- This task has taken no slot, so another one might.
+    a.has_more = true -- The worker did not get this task, so it still has room for another.
 end
 
 -- Deals with one due task, and returns what take_or_move returns.
@@ -108,11 +111,14 @@ local function decide(a, id, score, text, task)
     if not task or task == damage.LOST or r and r.status == 'BROKEN' then
         fail_damaged(a, id, score, r, task)
     elseif r and (r.status ~= 'QUEUED' or r.limits and not r.slot and not r.parked) then
-        -- The record says that the task does not belong in this queue, so just remove it.
+        -- The record says that the task does not belong in this queue. Do nothing here: the
+        -- caller removes the id from the queue.
     elseif r and (records.deadline(r) or a.now) < a.now then
         expire(a, id, r, task)
         a.has_more = true
-    elseif r and r.limits and limits.is_tightened(a.w, r) then -- It must pass its limits anew.
+    elseif r and r.limits and limits.is_tightened(a.w, r) then
+        -- One of the task's limits has become stricter, so the task has to wait for its limits
+        -- again.
         r.parked = nil
         moves.requeue(a.w, id, r, r.next, task, limits.step_back(a.w, id, r)
                       or turns.turn_of(score))
@@ -147,7 +153,8 @@ local function take_copies(a)
     local most = math.min(a.n_copies, bounds.COPIES_STEP)
     for _, id in ipairs(broadcasts.due_copies(w, a.worker, a.now, most)) do
         local r, task = reads.look_up(base, id)
-        -- The copies of a large broadcast have only a stub as their own payload.
+        -- A large payload is stored only once, with the broadcast, and not with each copy. So
+        -- read it from the broadcast.
         task = r and r.copy_of and redis.call('HGET', base .. keys.TASK, r.copy_of) or task
         a.bytes = a.bytes + #(task or '')
         if a.bytes > assignment.BYTES_MAX and #a.reply > 3 then

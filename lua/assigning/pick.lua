@@ -18,8 +18,10 @@ local hand_out = require 'assigning.hand_out'
 local match = string.match
 
 local PAGE = 100        -- how many tasks pick.of_one_function reads at once
-local PICK_PAST = 500   -- how many tasks of other functions it looks past
-local PARK_PAST = 100   -- the same if the function has a breaker, as parking costs more
+local PICK_PAST = 500   -- how many tasks of other functions pick.of_one_function skips at most
+-- Replaces PICK_PAST if the function has a circuit breaker. The breaker may park the tasks that
+-- are found, and that takes more time.
+local PARK_PAST = 100
 
 local pick = {}
 
@@ -33,8 +35,9 @@ local function room_in(a, key)
     return b and math.min(room, breaker.room(b, key)) or room
 end
 
--- In a group with large tasks, drops the ids whose payloads do not fit into the call. A
--- worker that has no task yet always gets the first.
+-- In a group with large tasks, shortens the list `ids` until their payloads fit into
+-- assignment.BYTES_MAX. If the worker has got no task in this call yet, the first id always
+-- stays.
 local function drop_what_does_not_fit(a, ids)
     for i = 1, a.has_large and #ids or 0 do
         a.bytes = a.bytes + redis.call('HSTRLEN', a.base .. keys.TASK, ids[i])
@@ -49,9 +52,11 @@ end
 
 -- ---- A worker that takes any of its functions -------------------------------------
 
--- Returns the highest score that may be taken from queue number `at`. That is usually "due
--- now". But parked tasks come before the other queues of their priority, and must not overtake
--- tasks in those queues that have been due for longer.
+-- Returns the highest score that a task in a.queues[at] may have to be taken, as a bound for
+-- ZRANGEBYSCORE. Usually any task that is due may be taken. A queue of parked tasks is an
+-- exception. It is tried before the other queues of the same priority, so its tasks could
+-- overtake older tasks there. To prevent that, its bound is the due time of the oldest task in
+-- those other queues.
 local function highest_score(a, at)
     local priority = a.queues[at].fn and match(a.queues[at].level, '^(%-?%d+)z?:')
     local time = a.now
@@ -93,7 +98,7 @@ local function take_from(a, at)
     end
 end
 
--- Takes the first due tasks of each queue in turn, until the worker has enough.
+-- Goes through the queues in their order, and takes due tasks until the worker has enough.
 function pick.in_order(a)
     for at = 1, #a.queues do
         if a.taken >= a.n_wanted or not has_budget(a) then

@@ -10,7 +10,7 @@ local gates = require 'features.gates'
 
 local match = string.match
 
-local EXPIRE_STEP = 50 -- how many tasks a call expires; each costs as much as one handed out
+local EXPIRE_STEP = 50 -- how many tasks a call expires; that costs as much as handing them out
 local NONE = {}
 
 local queues = {}
@@ -30,7 +30,9 @@ function queues.survey(a)
     end
     a.is_plain = n == (a.has_large and 1 or 0) + (a.has_settings and 1 or 0)
     if not a.has_settings then
-        a.w.events = false -- Events are off then, and features/events.lua need not ask.
+        -- Without settings the group keeps no events. Note that, so that features/events.lua does
+        -- not ask Redis.
+        a.w.events = false
     end
 end
 
@@ -44,17 +46,21 @@ function queues.catch_up(a)
     end
     a.has_gates = redis.call('EXISTS', a.base .. keys.GATES) == 1
     if a.has_gates then
-        gates.open_gates(a.w, a.now) -- This writes at once, so the later phases see the tasks.
+        -- This writes to Redis at once, so the later phases find the tasks that have passed their
+        -- limits.
+        gates.open_gates(a.w, a.now)
     end
     a.expired, a.n_expired = expiry.expire_due(a.w, a.now, EXPIRE_STEP)
     a.has_more = a.n_expired == EXPIRE_STEP
 end
 
--- A level is a queue besides the main one (task/priorities.lua). Some levels hold tasks that
--- were parked because a worker lacked their time zone. This worker lacks a time zone too, so
--- this removes those levels from the list `levels`. A marker is a key that wakes one idle
--- worker and is then used up (assigning/wakeups.lua). The marker of a removed level may have
--- woken this worker. So a.passed_on notes each such marker, to be set again for other workers.
+-- Called for a worker that lacks time zones. Some queues hold tasks that were parked because a
+-- worker lacked their time zone. This function removes those queues from `levels`, a flat list of
+-- level and priority (task/priorities.lua), so that this worker leaves their tasks to others.
+--
+-- The marker of such a queue may be what has woken this worker. A marker wakes only one worker
+-- and is then gone (assigning/wakeups.lua). So the function notes these markers in a.passed_on,
+-- and the last phase of assign sets them again for the other workers.
 local function leave_zoned_levels(a, levels)
     a.passed_on = {}
     for i = #levels - 1, 1, -2 do

@@ -74,15 +74,18 @@ local function wake_for_duty(a, name, delay, next_due)
         return next_due
     end
     local time = score + delay
-    -- If the time has come, this worker calls again by itself, unless it rests.
+    -- If the time has already come, no marker is needed: the reply makes this worker call again
+    -- at once. A worker that rests does not call again, so the marker has to wake another one.
     if time > a.now or a.rests then
         set_marker(a.base .. keys.WAKE, num(time))
     end
     return earlier(next_due, time)
 end
 
--- The worker's copies of broadcasts have no marker. If one is due and the worker has room
--- for it, the worker gets a signal. A worker without room asks again when it has some.
+-- Makes sure that the worker comes back for its next copy of a broadcast. No marker is used,
+-- because only this worker can take the copy. If the copy is due later, this returns that time or
+-- `next_due`, whichever is earlier. If it is due now and the worker has room for it, this wakes
+-- the worker directly. A worker without room calls assign anyway when it has room again.
 local function wake_for_copies(a, next_due)
     local time = tonumber(first_score(a.base .. keys.CAST_OF .. a.worker) or nil)
     if time and time > a.now then
@@ -104,7 +107,8 @@ function wakeups.pass_on(a)
     end
     local next_due = wake_for_queues(a)
     if not a.is_plain or a.w.is_gated then
-        next_due = wake_for_duty(a, keys.EXPIRY, 1, next_due) -- A task may start at its stop_time.
+        -- A task may still start at its stop_time, so it expires 1 ms later.
+        next_due = wake_for_duty(a, keys.EXPIRY, 1, next_due)
         next_due = wake_for_duty(a, keys.BROADCAST, 0, next_due)
     end
     if a.has_gates or a.w.is_gated then

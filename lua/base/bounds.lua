@@ -5,15 +5,15 @@ local bounds = {}
 -- The largest task, in bytes.
 bounds.PAYLOAD_MAX = 1048576
 
--- A task of more bytes than this is large. A call may read many small tasks without
--- counting their bytes.
+-- A payload of more bytes than this is *large*. A call has to count the bytes of the large
+-- payloads that it reads. Small payloads it may read without counting.
 bounds.LARGE = 2048
 
 -- A verb that only reads stops after this many bytes, and tells its caller where to continue.
 -- Redis needs 1.6 ms to pass a MiB through a script.
 bounds.ROOM = 262144
 
--- How many entries a call handles when it tidies up beside its main job.
+-- How many entries of a set one call handles, unless the module has a bound of its own.
 bounds.STEP = 250
 
 -- How many workers a broadcast can reach. Each of them gets a copy of the task.

@@ -1,5 +1,6 @@
--- Reads members of a JSON object without decoding the whole object. cjson would have to go
--- through all arguments of a task, and the testing modes do not have it.
+-- Reads members of a JSON object without decoding the whole object. Redis's own decoder, cjson,
+-- is not used for two reasons: it would have to go through all arguments of a task, and the
+-- imitations of Redis in testing/ do not have it.
 local find, match, reverse, sub = string.find, string.match, string.reverse, string.sub
 
 local REACH = 4096
@@ -21,8 +22,9 @@ local function read_simple_value(text, at)
     return stop and sub(text, at + 1, stop - 1), stop and stop + 1
 end
 
--- Returns a table of the object's first members, as far as they are strings and whole numbers
--- within REACH bytes. The table is empty if the text is no object.
+-- Returns the members at the beginning of a JSON object, as a table from name to value. It stops
+-- at the first value that is neither a string nor a whole number, and after REACH bytes. The
+-- table is empty if the text is no object.
 function json.leading_members(object)
     local text, members = sub(object, 1, REACH), {}
     local name, at = match(text, '^%s*{%s*"([^"\\]*)"%s*:%s*()')
@@ -43,7 +45,8 @@ end
 
 -- Returns the position after the string whose first quote is at `at`, or nil if it is cut off.
 local function skip_string(text, at)
-    repeat -- A quote is escaped if an odd number of backslashes follows it.
+    repeat
+        -- The text is reversed, so a quote is escaped if an odd number of backslashes follows it.
         local quote, last = find(text, '"\\*', at + 1)
         if not quote then
             return nil
@@ -63,7 +66,7 @@ local function skip_value(text, at)
             at = skip_string(text, at)
         elseif DEPTH[char] then
             depth, at = depth + DEPTH[char], at + 1
-        end -- Otherwise it is the colon, so the value was a number or a word.
+        end -- Otherwise `char` is the colon: the value was a number, true, false or null.
     until not at or depth == 0
     return at
 end

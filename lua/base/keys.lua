@@ -1,40 +1,42 @@
 -- The names of all keys. docs/keys.md describes the keys that others may read.
 --
 -- A key is a base and one of these suffixes: base .. keys.STATE. The base is KEYS[1], either
--- {stint:GROUP} for a group or {stint} for the fleet. The braces keep all keys of a group in
--- one slot of a cluster. A name that ends in _OF needs a further word:
--- base .. keys.RUNNING_OF .. worker. The comment on such a name begins with that word.
+-- {stint:GROUP} for a group or {stint} for the fleet. The braces keep all keys of a group in one
+-- hash slot of a cluster. A name that ends in _OF needs a further word, as in base ..
+-- keys.RUNNING_OF .. worker. The comment on such a name begins with that word in capitals, such
+-- as WORKER. lua/README.md defines words such as level, line and slot.
 --
--- Tasks share a few hashes, because a hash for each task would double the memory and
--- halve the speed. Queues are sorted sets: streams know no start times, and lists cannot
--- find a task by its id. The suffixes are constants because a function for each key
--- would cost a call for each use.
+-- Tasks share a few hashes, because a hash for each task would double the memory and halve the
+-- speed. Queues are sorted sets, because a stream cannot hold a task back until its start time,
+-- and a list cannot find a task by its id. The suffixes are constants because a function for each
+-- key would cost a call for each use.
 local keys = {}
 
-keys.NONE = ':' -- never exists: see has_key in base/protocol.lua
+keys.NONE = ':' -- this key never exists; has_key in base/protocol.lua explains its use
 
 -- What is known about tasks
-keys.TASK = ':task'                 -- hash: id -> what was queued (base/payloads.lua)
+keys.TASK = ':task'                 -- hash: id -> the task's payload (base/payloads.lua)
 keys.STATE = ':state'               -- hash: id -> state record (base/records.lua)
-keys.RUN = ':run'                   -- hash: id -> what came of the last run
+keys.RUN = ':run'                   -- hash: id -> the result or error of the task's last run
 keys.RUN_OF = ':run:'               -- ID, list: the earlier runs of a task
 keys.EXPIRY = ':expiry'             -- zset: id -> stop_time, of tasks that have not started
 keys.STEP_OF = ':step:'             -- ID, hash: the state and the signals of a task
 keys.UNIQUE = ':unique'             -- hash: unique key -> the id of the task that has it
 
--- Where tasks are. Each task is in exactly one of these (task/placement.lua)
+-- The sets of tasks. Each task is in exactly one of them (task/placement.lua). Each comment says
+-- which tasks the set holds
 keys.QUEUED = ':queued'             -- zset: QUEUED with priority 0
 keys.QUEUED_OF = ':queued:'         -- LEVEL, zset: QUEUED with another priority, or parked
 keys.HELD = ':held'                 -- zset: QUEUED and disabled
 keys.WAITING = ':waiting'           -- zset: QUEUED until its parents have ended
-keys.LINE_OF = ':line:'             -- LIMITS, zset: QUEUED until its limits have room
+keys.LINE_OF = ':line:'             -- LINE, zset: QUEUED until its limits have room
 keys.SUSPECTS = ':suspects'         -- zset: QUEUED, and may have killed a worker
 keys.BROADCAST = ':broadcast'       -- zset: QUEUED broadcasts
 keys.CAST_OF = ':cast:'             -- WORKER, zset: QUEUED copies of broadcasts
 keys.ASSIGNED_OF = ':assigned:'     -- WORKER, set: ASSIGNED
 keys.RUNNING_OF = ':running:'       -- WORKER, set: RUNNING
 keys.CASTING = ':casting'           -- zset: RUNNING broadcasts
-keys.FINISHED = ':finished'         -- zset: ended, by the time when they are deleted
+keys.FINISHED = ':finished'         -- zset: ended; the score says when to delete the task
 keys.IDS = ':ids'                   -- zset: deleted tasks whose ids an older version has kept
 
 -- The group
@@ -48,18 +50,18 @@ keys.CHANGED = ':changed'           -- string: the caller that last changed the 
 keys.KEPT_OF = ':kept:'             -- HOUR:BUCKET, zset: the ids of deleted tasks
 keys.EVENTS = ':events'             -- stream: what happened to tasks
 keys.MEASURES = ':measures'         -- hash: how long tasks waited and ran
-keys.HISTORY_OF = ':history:'       -- RING, list: samples for charts
+keys.HISTORY_OF = ':history:'       -- PERIOD, list: samples for the charts (features/samples.lua)
 keys.QUARANTINE = ':quarantine'     -- hash: what repairs have set aside
 keys.QUARANTINE_OF = ':quarantine:' -- NAME:TIME: a whole key that a repair has set aside
 
 -- Workers
 keys.WORKERS = ':workers'           -- zset: worker -> the end of its lease; a hash in the fleet
-keys.RESTING = ':resting'           -- zset: the same for workers that take no new tasks
-keys.WAKE = ':wake'                 -- zset: idle workers block on it (base/writer.lua)
-keys.WAKE_OF = ':wake:'             -- FUNCTION, zset: like WAKE, for its parked tasks
+keys.RESTING = ':resting'           -- zset: like WORKERS, for workers that take no new tasks
+keys.WAKE = ':wake'                 -- zset: the marker that wakes an idle worker (base/writer.lua)
+keys.WAKE_OF = ':wake:'             -- FUNCTION, zset: the marker for that function's parked tasks
 keys.SIGNAL_OF = ':signal:'         -- WORKER, zset: wakes one worker
 keys.STOPS_OF = ':stops:'           -- WORKER, zset: the tasks that the worker has to stop
-keys.IDLE = ':idle'                 -- zset: the workers that offer a free slot
+keys.IDLE = ':idle'                 -- zset: the workers that offer to run a task at once
 keys.OFFERS = ':offers'             -- hash: worker -> the functions that it offers to run
 
 -- Clients that wait for tasks
@@ -73,16 +75,16 @@ keys.ENDINGS = ':endings'           -- zset: ended tasks whose children have not
 keys.ENDING_OF = ':ending:'         -- ENTRY, zset: the children of one entry of ENDINGS
 keys.MESSAGES = ':messages'         -- zset: messages to other groups and parts
 keys.BATCH_OF = ':batch:'           -- NAME, hash: a batch, in the group main
-keys.BATCHES = ':batches'           -- zset: batch -> when prune looks at it
+keys.BATCHES = ':batches'           -- zset: batch -> when the verb prune next checks the batch
 keys.BATCHED = ':batched'           -- hash: batch -> the counts of its members in this part
 
 -- Limits and circuit breakers
 keys.LIMITS = ':limits'             -- hash: limit -> its values
-keys.LINES = ':lines'               -- zset: each LIMITS that has a set LINE_OF
+keys.LINES = ':lines'               -- zset: the name of each LINE that has a set LINE_OF
 keys.GATES = ':gates'               -- zset: limit or line -> when to check it for room
 keys.SLOTS_OF = ':slots:'           -- LIMIT, zset: the tasks that have a slot
-keys.NAMING_OF = ':naming:'         -- LIMIT, zset: tasks that need it, but wait in other sets
-keys.STARTS_OF = ':starts:'         -- LIMIT, zset: recent starts, for a rate
+keys.NAMING_OF = ':naming:'         -- LIMIT, zset: its waiting tasks outside of :line:LIMIT
+keys.STARTS_OF = ':starts:'         -- LIMIT, zset: when recent runs began, if the limit has a rate
 keys.ARRIVALS_OF = ':turns:'           -- LIMIT, zset: the lines that wait for the limit
 keys.CLAIMS_OF = ':claims:'         -- LIMIT, zset: the lines for which the limit keeps a slot free
 keys.UNSET = ':unset'               -- zset: limits that tasks name and nobody has set
@@ -92,7 +94,7 @@ keys.FAILURES = ':failures'         -- zset: recent failures, which may open a b
 -- The fleet only
 keys.FORMAT = ':format'             -- string: the version of the data
 keys.LEASES = ':leases'             -- zset: worker -> the end of its lease
-keys.GROUPS = ':groups'             -- zset: group -> when it was last named
+keys.GROUPS = ':groups'             -- zset: group -> when a worker or client last registered it
 keys.LEADER = ':leader'             -- string: the process that does the reaper's duties
 keys.COMMAND = ':command'           -- string: the number of the last command to workers
 keys.COMMANDS_OF = ':commands:'     -- WORKER, zset: commands that the worker has not confirmed

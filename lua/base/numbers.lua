@@ -9,12 +9,13 @@ numbers.HOUR, numbers.DAY = 3600000, 86400000
 
 -- Returns the number as text, without a fraction.
 function numbers.num(n)
-    return n == 0 and '0' or n == 1 and '1' -- format is slow, and these two are common
+    return n == 0 and '0' or n == 1 and '1' -- format() is slow, and 0 and 1 are common
         or format(n % 1 == 0 and '%d' or '%.0f', n)
 end
 
--- Returns the time in a score, as text. This drops the fraction, which only orders the tasks of
--- one ms (base/turns.lua). A missing score stays missing.
+-- Returns the whole part of a score, as text. That part is a time in ms. The fraction, which is
+-- dropped, only orders the tasks that are due in the same ms (base/turns.lua). If `score` is nil
+-- or false, that value is returned.
 function numbers.whole(score)
     return score and match(score, '^%d+')
 end

@@ -21,9 +21,10 @@ function payloads.function_of(task)
     return sub(task, 1, (find(task, ' ', 1, true) or 1) - 1)
 end
 
--- Returns the name by which workers ask for the task: FUNCTION, or FUNCTION@KEY if the task is
--- encrypted. So a worker that lacks the key treats the task like one of an unknown function.
--- `task` may also begin with FUNCTION@KEY instead of a function.
+-- Returns the name by which workers ask for the task. That name is FUNCTION, or FUNCTION@KEY if
+-- the task is encrypted, where KEY is the number of the encryption key. A worker that lacks the
+-- key does not ask for that name, and so never gets the task. Instead of a real payload, `task`
+-- may be a stand-in that begins with FUNCTION@KEY.
 function payloads.asked_as(r, task)
     local fn = match(payloads.function_of(task), '^[^@]*')
     return r.seal and format('%s@%s', fn, r.seal) or fn
@@ -49,8 +50,9 @@ function payloads.option(task, name)
     return value and (gsub(value, '\\/', '/'))
 end
 
--- Returns a number of 44 bits that tells payloads apart. It covers all of a payload of up
--- to 1 KiB, and the length and both ends of a longer one.
+-- Returns a digest of a payload: a number of 44 bits that is almost always different for
+-- different payloads. For a payload of over 1 KiB, the digest covers only the length, the
+-- beginning and the end.
 function payloads.digest_of(task)
     if #task > 2 * DIGEST_BYTES then
         task = num(#task) .. ' ' .. sub(task, 1, DIGEST_BYTES) .. sub(task, -DIGEST_BYTES)

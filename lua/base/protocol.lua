@@ -10,7 +10,8 @@ local find, floor = string.find, math.floor
 
 local PROTOCOL = '1'
 local FORMAT = '1'
--- Clients search the library's text for the next line, so it must keep its form.
+-- Clients find the library's version by searching its source for the following statement. So do
+-- not change the form of that statement.
 local LIBRARY = '3 @LIBRARY_SHA1@'
 
 local protocol = {}
@@ -21,14 +22,15 @@ protocol.FORMAT = FORMAT
 -- The library's version (SCRIPT_LIBRARY in script.h), and the SHA1 of its text.
 protocol.LIBRARY = LIBRARY
 
--- Returns true if the key base .. name may exist. Fails with TRYAGAIN if the key's slot
--- is just moving to this node of a cluster.
+-- Returns true if the key base .. name may exist. Fails with TRYAGAIN if the key's hash slot is
+-- just moving to this node of a cluster.
 --
--- While a slot moves, some keys of a group are on the old node and some on the new one. The old
--- node redirects every call with ASK, because KEYS[1] never exists. A client that follows the
--- redirection reaches the new node, where the script would see half a group. But the new node
--- refuses a command with two keys unless it has both, and keys.NONE never exists. So the EXISTS
--- below fails before the script has read or written anything.
+-- While a hash slot moves, some keys of a group are on the old node and some on the new one. No
+-- script may run then, because it would see only half of the group:
+-- - The old node redirects every call with ASK, because the key KEYS[1] never exists.
+-- - A client that follows the redirection reaches the new node. That node refuses a command with
+--   two keys unless it has both of them, and keys.NONE never exists. So the EXISTS below fails
+--   before the script has read or written anything.
 function protocol.has_key(base, name)
     local found = redis.pcall('EXISTS', base .. name, base .. keys.NONE)
     if type(found) == 'number' then
@@ -42,9 +44,9 @@ function protocol.has_key(base, name)
 end
 
 -- Returns the time of the call, in ms and in us. Fails if the caller speaks another protocol.
--- With `base`, it also fails while the group's cluster slot moves (see has_key). Verbs that
--- only workers call leave `base` out and save a command, because workers do not follow the
--- cluster's ASK redirections.
+-- With `base`, it also fails while the group's hash slot moves to another node of a cluster (see
+-- has_key). That check costs a command. Verbs that only workers call leave `base` out, because a
+-- worker never follows a redirection to the new node.
 function protocol.enter(argv, base)
     if argv[1] ~= PROTOCOL then
         error({err = 'PROTOCOL this library speaks protocol ' .. PROTOCOL})

@@ -4,7 +4,7 @@ local whole = require('base.numbers').whole
 
 local byte = string.byte
 
-local PROBE = 8 -- how many scores first_of reads before it looks for members with equal scores
+local PROBE = 8 -- how many members first_of reads with their scores at a time
 
 local ranges = {}
 
@@ -13,11 +13,14 @@ function ranges.first_score(key)
     return whole(redis.call('ZRANGE', key, '0', '0', 'WITHSCORES')[2])
 end
 
--- Returns the first `limit` members of a sorted set with scores up to `max`, and a list of
--- their scores. Redis 7.0 is slow to print a score, and tasks that were queued together have
--- the same score. So this function reads a few members with their scores. Then it reads,
--- without scores, all further members whose score equals the last one read. If there are few
--- such members, it reads the rest with scores.
+-- Returns the first `limit` members of a sorted set with scores up to `max`, and a list of their
+-- scores.
+--
+-- Redis 7.0 is slow to print a score, so this function avoids asking for scores. It relies on the
+-- fact that tasks that were queued together have the same score. It reads a few members with
+-- their scores. Then it reads, without scores, all further members that have the same score as
+-- the last of those few. It repeats these two steps as long as the second one finds many members,
+-- and otherwise reads the rest with scores.
 function ranges.first_of(key, max, limit)
     local ids, scores, n = {}, {}, 0
     local has_runs = true

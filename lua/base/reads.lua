@@ -38,8 +38,9 @@ function reads.small_task(base, id)
     return redis.call('HSTRLEN', key, id) <= bounds.LARGE and redis.call('HGET', key, id)
 end
 
--- Returns the payloads of tasks, with reads.HEAD in place of each large one. This is for
--- callers that want only the function's name, and can do without that name for a large task.
+-- Returns the payloads of tasks, with reads.HEAD in place of each large one. This is for callers
+-- that read a payload only to learn the name of the task's function. For a large task they get
+-- the name "*".
 function reads.fetch_heads(base, ids)
     local key, small, out = base .. keys.TASK, {}, {}
     if not reads.has_large(base) then
@@ -63,7 +64,7 @@ end
 
 -- Tells which tasks exist. Returns for each id its payload, "-" if the task was deleted but its
 -- id is kept, or false. In a group with large tasks no payload is read, and each existing task
--- gets the stand-in "FN {}", where FN is `fn`.
+-- gets a stand-in for its payload: the function `fn` with empty JSON, such as "mail {}".
 function reads.presence(base, ids, fn)
     local key = base .. keys.TASK
     if not reads.has_large(base) then
@@ -77,9 +78,9 @@ function reads.presence(base, ids, fn)
     return out
 end
 
--- Returns how many values of a hash fit into `room` bytes, beginning with the value of the
--- field names[first]. The first value always counts as fitting, so that the caller makes
--- progress.
+-- Goes through the fields names[first], names[first + 1] and so on of the hash `key`. Returns how
+-- many of their values fit into `room` bytes together. The first value always counts as fitting,
+-- so that the caller makes progress.
 function reads.fitting(key, names, first, room)
     local bytes = 0
     for i = first, #names do

@@ -1,4 +1,4 @@
--- Reads and writes state records. The record of a task is one line in keys.STATE:
+-- Reads and writes state records. The record of a task is one text in the hash keys.STATE:
 --
 --     STATUS fence token worker next start stop[ key=value]...
 --
@@ -12,9 +12,10 @@
 -- 0 and "-" mean "none yet". The key=value pairs hold the task's rules and counts, and
 -- schema/record.toml explains each of them. An absent pair has its default value.
 --
--- A decoded record, always called `r`, has each pair under its readable name and as text:
--- keeps=1 becomes r.keeps_place == '1'. encode() ignores names that are not fields, so a
--- script may note things in `r` for the length of a call.
+-- A decoded record is a table, always called `r`. It has each pair under a readable name, with
+-- the value as text: for example, keeps=1 becomes r.keeps_place == '1'. encode() ignores names
+-- that are not fields of a record. So a script may put notes of its own into `r`, and they are
+-- never stored.
 --
 -- A task without a record is QUEUED in keys.QUEUED, and all its rules have their defaults.
 -- Most tasks get their first record when a worker takes them.
@@ -35,8 +36,9 @@ local records = {}
 -- The end states.
 records.ENDED = {COMPLETED = 1, FAILED = 1, TIMEOUT = 1, STOPPED = 1, EXPIRED = 1}
 
--- Adds the key=value pairs in the text to the record, and returns the record. r.was_simple
--- stays true only if fast/alike.lua may copy all of the record's fields to other tasks.
+-- Adds the key=value pairs in the text to the record, and returns the record. It also clears
+-- r.was_simple if one of the fields needs special treatment (see `simple` in schema/record.toml).
+-- fast/alike.lua copies a record to other tasks only if r.was_simple is true.
 local function add_pairs(r, text)
     for key, value in gmatch(text, ' (%l+)=(%S+)') do
         local name = NAME_BY_KEY[key]
@@ -58,8 +60,9 @@ function records.decode(text)
         return {status = 'BROKEN', fence = '0', token = '-', worker = '-',
                 next = 0, start = 0, stop = 0}
     end
-    -- Adding 0 makes a number faster than tonumber does. The ninth entry makes Lua allocate
-    -- room for 16 at once, instead of growing the table later.
+    -- Adding 0 turns text into a number faster than tonumber does. `start_time = nil` is only
+    -- there as a ninth entry: it makes Lua allocate room for 16 entries at once, so that the
+    -- table need not grow later.
     return add_pairs({status = status, fence = fence, token = token, worker = worker,
                       next = due + 0, start = start + 0, stop = stop + 0, was_simple = true,
                       start_time = nil}, rest)
@@ -77,7 +80,9 @@ end
 function records.encode(r)
     local text = r.status .. ' ' .. r.fence .. ' ' .. r.token .. ' ' .. r.worker
         .. ' ' .. num(r.next) .. ' ' .. num(r.start) .. ' ' .. num(r.stop)
-    local present = {} -- A record has few fields, so sorting beats a loop over all.
+    -- A record has few fields, so it is quicker to sort these than to loop over all possible
+    -- fields.
+    local present = {}
     for name, value in pairs(r) do
         if INDEX_BY_NAME[name] and value then
             present[#present + 1] = INDEX_BY_NAME[name]
@@ -91,8 +96,9 @@ function records.encode(r)
     return r.unknown_pairs and text .. r.unknown_pairs or text
 end
 
--- Returns the record of a task that has none stored. `due` is the task's score. Pass the
--- payload as `task` if there is one, because it may name the task's batch.
+-- Builds the default record for a task that has no stored record. `due` is the task's score in
+-- its queue. Pass the payload as `task` if you have it, because the payload may name the task's
+-- batch.
 function records.fresh(due, task)
     return {status = 'QUEUED', fence = '0', token = '-', worker = '-',
             next = math.floor(due), start = 0, stop = 0,

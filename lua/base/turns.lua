@@ -1,12 +1,14 @@
 -- Keeps tasks that are due in the same ms in the order in which they were queued.
 --
--- The score of a QUEUED task is the time when it is due. Redis sorts equal scores by id. If its
--- id would put a task before one that was queued earlier, the task's score gets a fraction,
--- from .001 to .999. This fraction is called the task's turn. Because of the fraction, a task
--- is due if its score is below now + 1.
+-- The score of a QUEUED task is the time when it is due, and Redis sorts equal scores by id. So a
+-- task could come before one that was queued earlier. To prevent that, the later task's score
+-- gets a fraction from .001 to .999. That fraction, as a number from 1 to 999, is the task's
+-- *turn*. For example, if "b" and then "a" are queued for the time 5000, their scores are 5000
+-- and 5000.001. Because of the fraction, a task is due if its score is below now + 1.
 --
--- A task with a turn always has a state record. Version 0.1.0 would otherwise copy the
--- score, with its fraction, into the task's first record.
+-- A task with a turn above 0 always gets a state record. This protects it from the scripts of
+-- version 0.1.0. When those make the first record of a task, they copy the score into it, and a
+-- fraction would make the record unreadable.
 local num = require('base.numbers').num
 local writer = require 'base.writer'
 
@@ -14,7 +16,8 @@ local floor, format, min = math.floor, string.format, math.min
 
 local turns = {}
 
--- Lua compares strings by the locale, and Redis by bytes. This is true if both agree.
+-- Lua compares strings by the server's locale, and Redis compares them by their bytes. IN_BYTES
+-- is true if both give the same order, so that Lua can tell how Redis will sort two ids.
 turns.IN_BYTES = 'B' < 'a' and 'a-c' < 'ab'
 
 -- Returns the score for a time and a turn, as text. The turn may be nil.
@@ -33,13 +36,15 @@ function turns.turn_in(key, id)
     return turns.turn_of(redis.call('ZSCORE', key, id) or 0)
 end
 
--- Returns the turn that puts the task `id` after the task `last`, which has `turn`.
--- When the turns run out, all further tasks share the last one.
+-- Returns the turn for the task `id`, which has to come after the task `last`. `turn` is the turn
+-- of `last`. If the ids already sort in the right order, both tasks share that turn. The highest
+-- turn is 999, and all further tasks share it.
 function turns.turn_after(turn, last, id)
     return turns.IN_BYTES and last < id and turn or min(turn + 1, 999)
 end
 
--- Returns the turn that puts a task after all tasks of a set that are due at `due` (text).
+-- Returns the turn for the task `id`, which has to come after all tasks in the set `key` that are
+-- due in the same ms. `due` is that ms, as text.
 function turns.next_turn(key, due, id)
     local last = redis.pcall('ZRANGE', key, '(' .. num(due + 1), due, 'BYSCORE',
                              'REV', 'LIMIT', '0', '1', 'WITHSCORES')

@@ -13,9 +13,10 @@ local find, sub = string.find, string.sub
 
 local writer = {}
 
--- write() sends the commands in passes. Removals go before additions, because a task may
--- leave a set and enter it again. Records and payloads go last: if an error cuts the
--- script off before them, a repeated call finds that nothing has happened yet.
+-- write() sends the commands in numbered passes, the lowest number first. Removals go before
+-- additions, because a task may leave a set and enter it again. Records and payloads go last. If
+-- an error stops the script before that pass, the client repeats the call, and the repeated call
+-- does all of the work again.
 local PASS_OF = {UNLINK = 0, HDEL = 1, ZREM = 2, SREM = 2}
 local ADDITIONS = 3
 writer.ADDITIONS, writer.RECORDS, writer.LAST_PASS = ADDITIONS, 4, 5
@@ -30,12 +31,12 @@ function writer.new(base, verb, hooks)
         verb = verb,  -- the verb's name, as it appears in events
         hooks = hooks,
         order = {},   -- the commands, in the order of their first use: see list()
-        by = {},      -- key -> its latest command; the field same_key links to earlier ones
+        by = {},      -- key -> its newest command; a command's same_key leads to the one before
         heads = {},   -- {key, n}: remove the first n members of a sorted set
-        runs = {},    -- {key, line, n}: push a line to a list that keeps n lines
+        runs = {},    -- {key, text, n}: push the text to a list, and keep the newest n entries
         counts = {},  -- end state -> how many tasks have reached it in this call
-        wakes = {},   -- a key on which idle workers block -> when to wake one: see wake()
-        demands = {}, -- key -> type, of keys that the call writes without the writer
+        wakes = {},   -- the key of a marker -> when it should wake a worker: see wake()
+        demands = {}, -- key -> type; flush() also checks these keys, which the call writes directly
         gone = {},    -- id -> true, for each task that has ended in this call
     }
 end
@@ -81,13 +82,14 @@ function writer.wake(w, at, fn)
     end
 end
 
--- Makes one worker send its heartbeat now. The reply tells the worker what is new.
+-- Wakes one worker, which then sends its heartbeat at once. From the reply to that heartbeat, the
+-- worker learns what has changed, for example that it has to stop a task.
 function writer.signal(w, worker)
     writer.put(w, 'ZADD', w.base .. keys.SIGNAL_OF .. worker, '0', 's')
 end
 
--- Returns true if the key is the queue of a level: a queue for one priority, or for parked
--- tasks (task/priorities.lua).
+-- Returns true if the key is :queued:LEVEL, which holds the tasks of one priority or the parked
+-- tasks of one function (task/priorities.lua).
 local function is_level(base, key)
     return find(key, keys.QUEUED_OF, #base + 1, true) == #base + 1
 end
@@ -103,8 +105,9 @@ end
 
 local check_type, TYPE_FOR = writer.check_type, writer.TYPE_FOR
 
--- Checks the type of every key that flush() is going to write. Otherwise a foreign key
--- with one of our names would stop the script halfway through its writes.
+-- Checks the type of every key that flush() is going to write. If another program had stored a
+-- key of another type under one of these names, the script would otherwise stop halfway through
+-- its writes.
 function writer.check_types(w)
     local seen, has_level = {}, false
     for _, l in ipairs(w.order) do
@@ -152,7 +155,8 @@ end
 -- Sends the commands that have been collected so far. Verbs call flush() instead.
 function writer.write(w)
     local order, shrunk = w.order, {}
-    for _, head in ipairs(w.heads) do -- These go first, while the ranks are as they were read.
+    for _, head in ipairs(w.heads) do
+        -- Remove by rank first, because any other write could shift the ranks.
         redis.call('ZREMRANGEBYRANK', head[1], '0', num(head[2] - 1))
         shrunk[#shrunk + 1] = head[1]
     end

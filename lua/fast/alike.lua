@@ -22,14 +22,15 @@ local byte, find, sub = string.byte, string.find, string.sub
 
 local CLOSE, QUOTE = byte('}'), byte('"')
 
--- For each way in which a run can end: the text to append to the record of a task without
--- rules.
+-- When the run of a task without rules ends, its record gets one count: of successful runs, or of
+-- failed runs. This table has that text for each status.
 local COUNTED = {COMPLETED = ' run=1', FAILED = ' failed=1', TIMEOUT = ' failed=1', STOPPED = ''}
 
 local alike = {}
 
--- For queueing/validate.lua: the task with the index `from` is valid. This accepts the
--- following tasks that are like it, and copies them into `q`.
+-- queueing/validate.lua calls this when it has found the task with the index `from` valid. This
+-- function accepts the following tasks that have the same function, times and rules, and copies
+-- them into the call `q` (task/request.lua).
 function alike.validate(q, from)
     local argv, ids, tasks, index_of, all_rules = q.argv, q.ids, q.tasks, q.index_of, q.rules
     local _, fn, start, stop, rules = unpack(argv, 6 * from + request.ID, 6 * from + request.RULES)
@@ -54,11 +55,14 @@ function alike.validate(q, from)
     return last
 end
 
--- For queueing/store.lua: the task with the index `from` has just been stored. This stores the
--- following tasks with the same score and the same record. It stops when the ids no longer
--- ascend, because Redis sorts equal scores by id. `set` is the writer's list for the sorted set
--- that the tasks enter. `event` is the list of ids in their event. `record` and `event` may be
--- false values.
+-- queueing/store.lua calls this when it has stored the task with the index `from`. This function
+-- stores the following tasks, and gives them the same score and the same record as that task.
+-- Redis sorts equal scores by id, so the function stops at the first id that is lower than the
+-- one before.
+--   row     has the score, and the id of the last task that was stored with it
+--   set     the writer's list for the sorted set that the tasks enter
+--   record  the record as text, or a false value if the tasks need none
+--   event   the list of ids in the tasks' event, or a false value if events are off
 function alike.store(q, out, from, row, set, record, event)
     local ids, existing, has_children = q.ids, q.existing, q.has_children
     local new_tasks, tasks, states = q.tasks, out.tasks, out.states
@@ -83,10 +87,11 @@ function alike.store(q, out, from, row, set, record, event)
     return out.alike_until
 end
 
--- For assigning/hand_out.lua: the worker has just got the task with the index `from` in `due`.
--- This also gives the worker the following tasks that had the same record as that task. They
--- all get the same new `record`. They are counted in `tally` (features/measures.lua), and their
--- ids are added to the list `event`.
+-- assigning/hand_out.lua calls this when it has given the worker the task with the index `from`
+-- in `due`. This function gives the worker the following tasks, too, as long as their stored
+-- record equals the one that the first task had. They all get the first task's new `record`.
+-- Their waiting times are counted in `tally` (features/measures.lua), and their ids are added to
+-- the list `event`.
 function alike.take(a, due, from, tally, record, event)
     local ids, scores, old_records, tasks = due.ids, due.scores, due.states, due.tasks
     local score, old_record = scores[from], old_records[from]
@@ -114,10 +119,10 @@ function alike.take(a, due, from, tally, record, event)
     return last
 end
 
--- Ends the tasks from the index `from` on, as long as they match the task with the index
--- `model`: the same old record, and the same ticket (base/records.lua) and result in the
--- worker's report. Each task gets the new `record`. Returns the index of the last task that has
--- ended.
+-- Ends the reported tasks from the index `from` on, as long as they are like the task with the
+-- index `model`. A task is like the model if it has the same stored record, and if the worker has
+-- reported the same ticket and the same result for it. Each task gets the new `record`. `c` is
+-- the call (new_call in verbs/run/report.lua). Returns the index of the last task that has ended.
 local function end_tasks(c, model, from, result, record, event)
     local w, argv, ids, old_records, seen, reply = c.w, c.argv, c.ids, c.records, c.seen, c.reply
     local old_record, ticket, word = old_records[model], argv[4 * model + 1], argv[4 * model + 2]
@@ -148,21 +153,24 @@ local function end_tasks(c, model, from, result, record, event)
     return last
 end
 
--- For report: the general path has just completed the task with the index `from`, and that
--- task's record may be copied. This completes the following tasks that are like it.
+-- The verb report calls this when it has completed the task with the index `from`, and nothing in
+-- that task's new record is special to that task. This function completes the following tasks
+-- that are like it, and gives them the same record.
 function alike.report(c, from, result, fence)
     return end_tasks(c, from, from + 1, result, c.states[#c.states],
                      events.id_list(c.w, 'COMPLETED', c.worker, fence))
 end
 
--- For report: if the running task `from` has no rules, this ends it and the tasks like it,
--- without decoding a record. It returns nil if the task needs the general path.
+-- The verb report calls this before it decodes the record of the running task with the index
+-- `from`. If that task has no rules, this function ends it and the following tasks that are like
+-- it, by editing the text of the record. It returns nil if the task needs the general path.
 function alike.report_plain(c, from, result)
     local text = c.records[from]
     if result.is_ruled or find(text, '=', #c.prefix, true) then
         return nil
     end
-    -- The text is "RUNNING ... START 0". START has 13 digits until the year 2286.
+    -- The record ends with "START 0", where START is the time when the run began. That time has
+    -- 13 digits until the year 2286, so it can be cut out at a fixed position.
     measures.tally(result, sub(text, -15, -3), c.now)
     local record = result.status .. sub(text, 8, -2) .. c.now_text .. COUNTED[result.status]
     local event = events.id_list(c.w, result.status, c.worker, string.match(c.ticket, '^%d+'),

@@ -26,11 +26,14 @@ local watch = require 'features.watch'
 
 local find, format, match, sub = string.find, string.format, string.match, string.sub
 
-local LEVELS_MAX = 8 -- with more queues in keys.LEVELS, a new task is left to the verb assign
+-- If keys.LEVELS lists more queues than this, checking them all costs too much, and a new task is
+-- never handed straight to a worker.
+local LEVELS_MAX = 8
 
 local lone = {}
 
--- About one in this many reports of a single task looks for old tasks to delete.
+-- About one in this many calls of lone.report checks whether old tasks are due to be deleted. If
+-- there are any, the call takes the general path, which deletes them.
 lone.PRUNE_EVERY = 16
 
 -- Returns true if a command that answers with a number has succeeded.
@@ -45,6 +48,8 @@ end
 
 -- ---- queue_task -------------------------------------------------------------------
 
+-- Returns true if a task with these rules may be handed straight to a worker. That is so if none
+-- of the rules affects when or where the task's first run begins.
 local function may_be_handed(rules)
     for rule in string.gmatch(rules, '%S+') do
         local key, value = match(rule, '^(%l+)=(-?%d[%d.]*)$')
@@ -88,8 +93,8 @@ end
 -- returns the group's number of parts, how many events the group keeps, and whether the task is
 -- the next one to run.
 local function survey(base, id, fn, now)
-    -- Usually none of these keys exists. keys.NONE makes the command fail while the group's
-    -- cluster slot moves (see has_key in base/protocol.lua).
+    -- Usually none of these keys exists. keys.NONE makes the command fail while the group's hash
+    -- slot moves to another node (see has_key in base/protocol.lua).
     local n_keys = redis.pcall('EXISTS', base .. keys.NONE, base .. keys.QUEUED,
                                base .. keys.PARTS, base .. keys.SETTINGS, base .. keys.LEVELS,
                                base .. keys.GATES, base .. keys.SUSPECTS, base .. keys.BREAKERS)
@@ -102,7 +107,7 @@ local function survey(base, id, fn, now)
                              'BYSCORE', 'REV', 'LIMIT', '0', '1', 'WITHSCORES')
     if last.err or last[1] and tonumber(last[2]) >= now
         and turns.turn_after(turns.turn_of(last[2]), last[1], id) > 0 then
-        return nil -- The task needs a fraction in its score, and so a record (base/turns.lua).
+        return nil -- The task needs a turn (base/turns.lua), and only the general path gives one.
     end
     local is_next = not last[1]
     if n_keys == (last[1] and 1 or redis.call('EXISTS', base .. keys.QUEUED)) then
@@ -116,9 +121,9 @@ local function survey(base, id, fn, now)
     return parts, events_kept, is_next and not paused and not has_other_work(base, fn, now)
 end
 
--- Starts the task on a worker that has offered a slot (features/offers.lua). Returns that
--- worker, or nil. `at` is the current time in ms and `fence` the same in us, both as text.
--- `tail` is text to append to the record.
+-- Starts the task on a worker that has offered to run a task (features/offers.lua). Returns that
+-- worker, or nil. `at` is the current time in ms and `fence` the same in us, both as text. `tail`
+-- is text to append to the record.
 local function hand_over(base, id, fn, task, rules, now, at, fence, tail)
     local worker, score = offers.take(base, fn, now, 0)
     if not worker then
@@ -190,7 +195,7 @@ function lone.queue_for_later(q)
     end
     local due = request.time_of(q, argv[6 + request.START])
     writer.check_type(base .. keys.WAKE, 'zset')
-    if turns.next_turn(base .. keys.QUEUED, due, id) > 0 -- It would need a record then.
+    if turns.next_turn(base .. keys.QUEUED, due, id) > 0 -- Only the general path gives turns.
         or #q.kept_hours > 0 and kept_ids.find_kept(base, q.kept_hours, id)
         or redis.call('HSETNX', base .. keys.TASK, id, q.tasks[1]) ~= 1 then
         return false
@@ -223,10 +228,11 @@ local function complete(base, worker, id, outcome, now)
     return false
 end
 
--- Parses the record of a task that runs on `worker` with that ticket (base/records.lua).
--- Returns the record without watch=NAME, the start of the run, and NAME, which is the client
--- that waits for the task, if any. The start is nil if the record does not match, or has any
--- other field.
+-- Parses the record `text` without decoding it. The task must be running on `worker` with that
+-- `ticket`, and the record may have no other pair than watch=NAME. Returns three values:
+--   1. the record without watch=NAME
+--   2. the time when the run began, or nil if the record is not as required
+--   3. NAME, which is the client that waits for the task, or nil
 local function read_plain_record(text, ticket, worker)
     local prefix = 'RUNNING ' .. ticket .. ' ' .. worker .. ' '
     if not text or find(text, prefix, 1, true) ~= 1 then
@@ -252,7 +258,8 @@ function lone.report(base, worker, argv, now, now_us)
     if not start or must_prune or not complete(base, worker, id, outcome, now) then
         return nil
     end
-    -- Replace the status at the record's beginning, and the stop time 0 at its end.
+    -- In the record's text, replace RUNNING at the beginning with COMPLETED. Replace the 0 at the
+    -- end, which stands for the end of the run, with the current time.
     text = 'COMPLETED' .. sub(text, 8, -2) .. format('%d', now) .. ' run=1'
     redis.call('HSET', base .. keys.STATE, id, text)
     if waiter then -- Send a small result along, so that the waiting client need not fetch it.

@@ -8,11 +8,14 @@ local parents = require 'features.parents'
 
 local refuse = request.refuse
 
-local LIMITS_LEN = 150 -- bytes of all limits of a task; workers read records of bounded size
+-- The most bytes that the names of a task's limits may have together. The names go into the
+-- task's record, and workers read only records of a bounded size.
+local LIMITS_LEN = 150
 
 local admission = {}
 
--- Returns the limits that the rules name, sorted and joined by +.
+-- Returns the name of the line in which task i will wait: the names of its limits, sorted and
+-- joined by "+". Refuses the task if the limits are invalid.
 local function line_of(q, i, rules)
     local names, is_named = {}, {}
     for name in string.gmatch(rules, 'limit=(%S+)') do
@@ -41,7 +44,7 @@ end
 
 -- Notes the limits of task i, and returns its rules without limit=.
 function admission.read_limits(q, i, rules)
-    local last = q.last_limits -- Most tasks have the rules of the one before.
+    local last = q.last_limits -- Most tasks have the same rules as the previous task.
     if not last or last.rules ~= rules then
         local n_before = #q.reply
         last = {rules = rules, line = line_of(q, i, rules),
@@ -52,7 +55,8 @@ function admission.read_limits(q, i, rules)
     return last.rest
 end
 
--- Notes the batches of task i, and returns its rules without batch= and behind=.
+-- Reads two rules of task i: batch=NAME, the batch of which the task is a member, and
+-- behind=NAME, the batch for which it waits. Notes both in `q`, and returns the other rules.
 function admission.read_batches(q, i, rules)
     local last = q.last_batches
     if not last or last.rules ~= rules then
@@ -69,9 +73,10 @@ function admission.read_batches(q, i, rules)
     return last.rest
 end
 
--- Counts task i against the limit `name`, or refuses the task. For each limit, `counts` says
--- how many tasks wait and how many slots are free. These numbers include the earlier tasks of
--- this call.
+-- Refuses task i if the limit `name` already has as many waiting tasks as its setting `waiting`
+-- allows. Otherwise counts the task in counts[name], which says how many tasks wait for the limit
+-- and how many slots are free. So each task of the call is checked against numbers that include
+-- the tasks before it.
 local function count_against(w, q, i, name, counts)
     local most = limits.of(w, name).waiting
     if not most then

@@ -1,6 +1,6 @@
--- The phases of queue_task that find out which tasks Redis has already, by their id or by
--- their unique key. Such a task is either refused, or marked in q.existing and skipped, or
--- it replaces the task that is there.
+-- The phases of queue_task that find out which tasks Redis has already, by their id or by their
+-- unique key. Such a task is either refused, or noted in q.existing and skipped, or it replaces
+-- the task that is there.
 local keys = require 'base.keys'
 local payloads = require 'base.payloads'
 local reads = require 'base.reads'
@@ -18,7 +18,8 @@ local duplicates = {}
 function duplicates.look_up_ids(q)
     local existing = reads.fetch(q.base .. keys.TASK, q.ids)
     q.existing = existing
-    if #q.kept_hours == 0 or q.declaration then -- A declaration may use such an id again.
+    if #q.kept_hours == 0 or q.declaration then
+        -- A declaration may use the id of a deleted task again.
         return
     end
     for i = 1, q.n do
@@ -48,7 +49,8 @@ function duplicates.apply_declaration(q)
     end
     local ending, digest = kept_ids.find_kept(q.base, q.kept_hours, id)
     if ending and digest == declared.digest(new, new.task) then
-        return {q.reply[1], '0', 'KEPT', 'id', id} -- The same task has run and was deleted.
+        -- This same declaration has already run, and its task was deleted since.
+        return {q.reply[1], '0', 'KEPT', 'id', id}
     end
 end
 
@@ -67,7 +69,9 @@ function duplicates.check_ids(q)
             local key = q.unique_keys[i]
             if key and unique.is_duplicate(q.base, q.ids[i], key, q.rules[i], q.is_repeated,
                                            q.now) then
-                existing[i] = false -- Both have the same unique key: see check_unique_keys().
+                -- The new task and the stored one have the same unique key. So this is no clash
+                -- of ids, and check_unique_keys() decides what happens.
+                existing[i] = false
             else
                 request.refuse(q, i, 'EXISTS', 'id', 'is there already in this group')
             end

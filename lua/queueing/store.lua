@@ -5,10 +5,11 @@
 -- payload and its place in the queue. Any other task gets a record, and goes through
 -- moves.requeue().
 --
--- The tasks of a call that enter the same set with the same start time form a row. They have to
--- run in the order of the call, so each gets a turn: a fraction in its score (base/turns.lua).
--- The table of a row describes the row's last task: its id, turn and score. A plain task with a
--- turn above 0 needs a record after all, and row.record is that record.
+-- The tasks of a call that enter the same set with the same start time form a *row*. They have to
+-- run in the order of the call, so each gets a turn, which is a fraction in its score
+-- (base/turns.lua). A row is a table with the id, the turn and the score of the last task that
+-- has joined it. A plain task whose turn is above 0 does need a record, and row.record has the
+-- text for it.
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local num = require('base.numbers').num
@@ -33,10 +34,11 @@ local store = {}
 -- Adds the task `id` to its row in the set `key`, and returns the row.
 local function join_row(q, out, key, start, id)
     local due = time_of(q, start)
-    -- To find a task's turn, we must ask Redis, which costs half as much as queueing the task.
-    -- So if a call has several tasks and only this one has that start time, it gets turn 0
-    -- without asking. Whole seconds are an exception, because other calls are likely to name
-    -- the same time.
+    -- Finding a task's turn takes a command to Redis, which adds half to the cost of queueing the
+    -- task. A turn matters only if another task is due in the same ms. That is unlikely if a call
+    -- has several tasks and only this one has that start time, so such a task gets turn 0 without
+    -- the command. A start time in whole seconds is an exception, because other calls are likely
+    -- to name the same time.
     if q.n > 1 and q.start_counts[start] == 1 and string.sub(due, -3) ~= '000' then
         return {id = id, turn = 0, score = due}
     end
@@ -67,7 +69,7 @@ local function store_plain(w, q, out, i)
     local id, fn, start = q.ids[i], q.argv[6 * i + FUNCTION], q.argv[6 * i + START]
     local queued, states, row = out.queued, out.states, out.last_row
     if start == out.last_start and turns.IN_BYTES and row.id < id then
-        row.id = id -- It shares the turn of the plain task before it.
+        row.id = id -- This id sorts after the previous one, so both tasks can have the same score.
     else
         row = join_row(q, out, queued.key, start, id)
         out.last_row, out.last_start = row, start
@@ -94,7 +96,9 @@ end
 local function queue_with_record(w, q, out, i, r, due)
     local id = q.ids[i]
     local key, row, turn
-    if r.limits and limits.line_of(r) then -- The limits order the tasks that wait for them.
+    if r.limits and limits.line_of(r) then
+        -- The task is going to wait for its limits, so its turn has to put it after the tasks
+        -- that already wait for them.
         turn = limits.next_turn(w, id, r, due, q.now)
     else
         key = placement.queued_set(q.base, r, q.tasks[i])
@@ -102,7 +106,9 @@ local function queue_with_record(w, q, out, i, r, due)
         turn = row.turn
     end
     if r.limits then
-        r.is_new = true -- No other task can be waiting for this one yet (features/limits.lua).
+        -- A new task cannot have held up other tasks at its limits. With is_new, limits.line_up
+        -- skips the work of checking for such tasks.
+        r.is_new = true
         r.turn = turn > 0 and num(turn) or nil
     end
     moves.requeue(w, id, r, due + 0, q.tasks[i], turn)
@@ -139,7 +145,7 @@ function store.all_tasks(w, q)
         queued = writer.list(w, 'ZADD', q.base .. keys.QUEUED),
         states = writer.list(w, 'HSET', q.base .. keys.STATE),
         rows = {},
-        alike_until = 0, -- the tasks up to this index are like the current one
+        alike_until = 0, -- up to this index, the tasks differ from task i only in id and JSON
     }
     local i, tasks, has_large = 1, out.tasks, false
     while i <= q.n do

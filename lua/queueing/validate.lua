@@ -25,9 +25,10 @@ local function check_id(q, i, id)
     q.ids[i], q.index_of[id] = id, q.index_of[id] or i
 end
 
--- Returns true if the caller has put the function before the JSON, as Redis stores it.
+-- Checks the function and the JSON of task i, and puts its payload into q.tasks. Returns true if
+-- `text` already begins with the function's name, which is the form in which Redis stores it.
 local function check_payload(q, i, fn, text)
-    if fn ~= q.last_function then -- Most tasks have the function of the one before.
+    if fn ~= q.last_function then -- Most tasks have the same function as the previous task.
         q.last_function = fn
         q.last_prefix = #fn > 0 and #fn <= 128 and not find(fn, '[^%w_.:/-]') and fn .. ' '
     end
@@ -58,7 +59,9 @@ end
 
 -- Lets each feature read and remove the rules that belong to it. Returns the remaining rules.
 local function read_feature_rules(q, i, rules)
-    if find(rules, 'unique=', 1, true) then -- First, as a unique key may look like a rule.
+    if find(rules, 'unique=', 1, true) then
+        -- Remove unique=KEY first. KEY may contain a text such as "after=", which the searches
+        -- below would mistake for a rule.
         local option, why
         q.unique_keys[i], rules, option, why = unique.read_key(q.base, rules, q.parts)
         if why then
@@ -84,7 +87,8 @@ local function read_feature_rules(q, i, rules)
     return rules
 end
 
--- Each rule that is left must be a field of the record, with a number as its value.
+-- Checks the rules that no feature has taken for itself. Each of them must be key=NUMBER, where
+-- key is a field of the record that clients may set.
 local function check_rules(q, i, rules)
     q.rules[i] = rules
     if rules == '' then
@@ -96,7 +100,9 @@ local function check_rules(q, i, rules)
         if not name or not tonumber(value) then
             refuse(q, i, 'INVALID', 'rules', 'are not rules=number')
             break
-        elseif name == 'broadcast' and #q.ids[i] > 120 then -- Its copies are named ID@N.
+        elseif name == 'broadcast' and #q.ids[i] > 120 then
+            -- The copies of a broadcast get the ids ID@NUMBER, and these must fit into 128
+            -- characters, too.
             refuse(q, i, 'INVALID', 'id', 'must be up to 120 characters with broadcast')
         end
     end

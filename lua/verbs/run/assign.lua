@@ -1,10 +1,10 @@
--- assign: gives a worker tasks that are due. They become RUNNING as long as the worker has
--- free slots, and after that ASSIGNED, which means prefetched.
+-- assign: gives a worker tasks that are due. They become RUNNING as long as the worker has room
+-- to start them. Further tasks become ASSIGNED, which means prefetched.
 --
--- The highest priority goes first, and within a priority the task that has been due longest.
--- No task starts after its stop_time. If the worker does not know the function of a due
--- task, the task is parked for other workers, so that it does not block the queue. The
--- worker's copies of broadcasts become RUNNING without taking a slot.
+-- The highest priority goes first, and within a priority the task that has been due longest. No
+-- task starts after its stop_time. If the worker does not know the function of a due task, the
+-- task is parked for other workers, so that it does not block the queue. The worker's copies of
+-- broadcasts always become RUNNING, and do not count against its room for other tasks.
 -- FLAGS: allow-oom
 --
 -- ARGV[3]     the worker

@@ -48,7 +48,8 @@ local function add_parents(call, id, skips_own)
     return #refs
 end
 
--- Returns true if this part has a live worker, and a task that runs or is going to run.
+-- Returns true if this part of the group has a live worker, and a task that runs or is going to
+-- run.
 local function part_moves(call)
     if not call.n_moving then
         local c = census.count_tasks(call.base, call.now, true)
@@ -58,8 +59,8 @@ local function part_moves(call)
     return call.n_moving > 0
 end
 
--- Returns true if a batch that a task waits for can end. The worker asks about a batch in two
--- steps:
+-- Returns true if a batch that a task waits for can end. The worker finds that out in two steps,
+-- and `kind`, which is @ or +, says which step this is:
 --   1. It asks the group main about @NAME. If the batch is closed, this adds PART/+NAME to the
 --      reply for each part that has members of the batch.
 --   2. It asks each of those parts about +NAME, which stands for the members in that part. No key
@@ -92,7 +93,10 @@ local function may_end(call, id, record)
     elseif r and r.open_parents then
         add_parents(call, id)
         return false
-    elseif r and r.limits then -- A task that sleeps for years may be blocking the task's limit.
+    elseif r and r.limits then
+        -- The task has limits. Another task may hold it up there for years, for example while
+        -- that task waits for a signal. So the task counts as able to end only if some task of
+        -- this part runs or is going to run.
         return part_moves(call)
     end
     return redis.call('ZCOUNT', call.base .. keys.WORKERS, num(call.now), '+inf') > 0

@@ -14,7 +14,9 @@ local offers = require 'features.offers'
 
 local find = string.find
 
-local HELD_READ = 500 -- more tasks than a worker holds while it makes offers
+-- How many of the worker's running tasks are searched. A worker that makes offers holds fewer
+-- tasks than this.
+local HELD_READ = 500
 
 return function(KEYS, ARGV)
     local base, worker = KEYS[1], ARGV[3]

@@ -70,10 +70,12 @@ local function check_list(base, argv, reply)
     return held
 end
 
--- Returns true if the task was assigned after the worker had last heard from Redis. The worker
--- could not have listed such a task. Its list may even be an old one from a dead connection.
--- r.fence is the time of the assignment in us. If that time lies in the future, it proves
--- nothing, and the function returns false.
+-- Returns true if the task was assigned after `heard_us`, the time when the worker last heard
+-- from Redis. The worker could not have listed such a task, so its absence from the list means
+-- nothing. This also guards against an old list that arrives late over a dead connection.
+--
+-- r.fence is the time of the assignment in us. If that time lies in the future, the clock has
+-- gone back and the times cannot be compared. The function returns false then.
 local function is_newer_than_list(r, heard_us, now_us)
     local fence = tonumber(r.fence)
     return fence > heard_us and fence <= now_us
@@ -113,7 +115,9 @@ local function has_other_lease_ended(base, worker, now)
     return ended[2] or ended[1] and ended[1] ~= worker
 end
 
--- Returns the two words that the reply gets if the worker has sent "waits". Each may be ''.
+-- A worker sends "waits" to find out whether its blocking calls have missed a wake-up. This
+-- returns " marker" if a wake-up for any idle worker is still in Redis, and " signal" if one for
+-- this worker is. Each of the two values is otherwise ''.
 local function waiting_wake_ups(base, worker)
     return redis.call('EXISTS', base .. keys.WAKE) == 1 and ' marker' or '',
         redis.call('EXISTS', base .. keys.SIGNAL_OF .. worker) == 1 and ' signal' or ''
@@ -185,7 +189,9 @@ return function(KEYS, ARGV)
         put(w, 'ZADD', base .. keys.WORKERS, num(now + tonumber(ARGV[4])), worker)
     end
     writer.flush(w, now)
-    if listed == '1' or leaves then -- In both cases, the worker has closed its offer.
+    if listed == '1' or leaves then
+        -- A worker withdraws its offer to run a task (features/offers.lua) before it sends its
+        -- list or leaves. So delete what Redis still has of that offer.
         offers.forget(base, worker)
     end
     return reply

@@ -35,10 +35,10 @@ local function release_for_zone(w, id, r, task, now, turn)
     end
 end
 
--- Leaves the task to workers that have the encryption key. A record names only one key, but a run
--- may need several. If no worker has all of those keys, the task goes from worker to worker for
--- ever. So if the task has been released for a missing key before, it waits KEY_PAUSE_MS before
--- the next worker gets it.
+-- Queues the task again for the workers that have the encryption key `key`. A run may need
+-- several keys, but the record can name only one. So if no worker has all of them, the task goes
+-- from worker to worker for ever. To keep that loop slow, a task that was already released for a
+-- missing key waits KEY_PAUSE_MS before the next worker gets it.
 local function release_for_key(w, id, r, task, now, turn, key)
     local pauses = r.key_was_missing and not r.stopping
     r.seal, r.key_was_missing = key, '1'

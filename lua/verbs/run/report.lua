@@ -57,7 +57,9 @@ local function new_call(base, worker, argv, now, now_us)
         reply = {num(now_us)},
         seen = {},    -- the ids whose results this call has counted
         results = {}, -- the results that this call has parsed, by their text
-        turn = now_us % 1000, -- keeps requeued tasks in the reported order (base/turns.lua)
+        -- The turn (base/turns.lua) of the next task that is queued again. It rises with each
+        -- such task, so that the tasks keep the order in which they were reported.
+        turn = now_us % 1000,
         kept_until = num(now + DAY),
         states = writer.list(w, 'HSET', base .. keys.STATE),
         running = writer.list(w, 'SREM', base .. keys.RUNNING_OF .. worker),
@@ -70,9 +72,11 @@ local function is_advice(advice, status)
         or #advice <= 13 and match(advice, '^!%d+$')
 end
 
--- Parses the result of task i, and returns it as a table. The same table serves as the tally
--- (features/measures.lua) that counts and times all runs with this result. If its field is_ruled
--- is set, even a task without rules must go through end_run, and not through fast/alike.lua.
+-- Parses `text`, the worker's result for task i, and returns it as a table. All tasks with the
+-- same text share that table, so it also serves as their tally, in which features/measures.lua
+-- counts and times the runs. The table's field is_ruled says that the result needs special
+-- treatment. Then even a task without rules must go through end_run, and not through
+-- fast/alike.lua.
 local function read_result(w, text, i)
     local head, fn = match(text, '^(.-) ?@([%w_.:/-]+)$')
     head = head or text
@@ -103,7 +107,9 @@ local function run_again(c, id, r, result, outcome, due)
     events.tell_failed(w, id, r, result.status, result.fn ~= measures.OTHER and result.fn or nil)
     r.stop = c.now
     if r.limits and (not r.times_failed or r.earlier_failures == r.times_failed) then
-        limits.free_slots(w, id, r) -- Only a retry may keep its place at a limit.
+        -- The next run is not a retry but a new run of the series. So the task loses its place at
+        -- its limits, and waits like a new task.
+        limits.free_slots(w, id, r)
     end
     moves.requeue(w, id, r, due, nil, c.turn)
     c.turn = math.min(c.turn + 1, 999)
@@ -124,12 +130,16 @@ local function end_run(c, id, r, result, outcome)
     measures.tally(result, r.start, now)
     if (r.has_state or r.woken)
         and (status == 'COMPLETED' or not ended and r.earlier_failures == r.times_failed) then
-        steps.restart(w, id, r) -- Each run of a series has its own steps.
+        -- This run of the series is over, so the next one begins at the first step, without the
+        -- saved state.
+        steps.restart(w, id, r)
     end
     if not ended then
         run_again(c, id, r, result, outcome, due)
         return false
-    elseif ended ~= status and status == 'COMPLETED' then -- The series is stopped or expires.
+    elseif ended ~= status and status == 'COMPLETED' then
+        -- The run has succeeded, but the task ends as STOPPED or EXPIRED. So the run's outcome
+        -- goes into the history, and does not become the outcome of the task.
         moves.add_to_history(w, id, r, status, now, outcome)
         outcome = ''
     end
@@ -161,7 +171,9 @@ local function report_from(c, i)
         c.reply[i + 1] = word_for_old_ticket(c, i)
         return i
     end
-    if offers.was_handed(ticket) then -- A task that took an offer has not had its start counted.
+    if offers.was_handed(ticket) then
+        -- queue_task has handed this task straight to the worker, and has not counted its start
+        -- in the measures. Count it now, with a wait of 0 ms.
         measures.tally(measures.new_tally(c.w, 'q', result.fn), c.now, c.now)
     end
     local last = alike.report_plain(c, i, result)

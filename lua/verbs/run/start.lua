@@ -38,7 +38,8 @@ local function read_ticket(w, tallies, text)
     return tally
 end
 
--- Starts an ASSIGNED task, unless it has expired or must wait again. Returns the verdict.
+-- Starts an ASSIGNED task, unless it has expired or must wait again. Returns the task's word for
+-- the reply: OK, EXPIRED or STALE.
 local function start(w, id, r, tally, now)
     local base, worker = w.base, r.worker
     put(w, 'SREM', base .. keys.ASSIGNED_OF .. worker, id)
