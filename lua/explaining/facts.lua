@@ -58,8 +58,9 @@ local function waits_for_worker(t)
         and not (r.disabled or r.open_parents or r.limits and not r.slot)
 end
 
--- Returns a table from the key of each queue that workers take tasks from to that queue's priority.
--- Sets of parked tasks are left out. Their entries in :levels contain a colon.
+-- Returns a table from the key of each queue that workers take tasks from to that queue's
+-- priority. It leaves out the sets of parked tasks, which it recognizes by the colon in their
+-- names in :levels.
 local function queue_priorities(base)
     local sets = {[base .. keys.QUEUED] = 0, [base .. keys.SUSPECTS] = SUSPECT_PRIORITY}
     local levels = priorities.levels_of(base)

@@ -248,7 +248,7 @@ end
 -- Explains the task `t`. `fleet` may be nil if the task has ended. Returns a table with:
 --   status, reasons
 --   ahead  how many tasks come before this one, if it is due
---   ended  how many tasks have ended in the last minute, if this one only waits for its turn
+--   ended  how many tasks have ended in the last minute, if this one only waits for a worker
 function reasons.choose(t, fleet)
     local r = t.r or records.fresh(t.due or 0)
     local e = {t = t, r = r, fn = payloads.function_of(t.task), fleet = fleet, reasons = {}}

@@ -1,14 +1,15 @@
--- The home of all batches, which is part 0 of the group main. It decides when a batch has
--- ended, and then tells the batch's *callbacks*, the tasks that name the batch in their option
--- after_batch. A callback waits as if it had a parent called main/@NAME (see
--- features/dependencies.lua). Read features/batches.lua first.
+-- Decides when a batch has ended. This code runs in part 0 of the group main, which is called the
+-- *home* of all batches. When a batch ends, the home tells the tasks that wait for it, which name
+-- the batch in their option after_batch. Such a task waits as if it had a parent called
+-- main/@NAME (see features/dependencies.lua). Read features/batches.lua first.
 --
 -- Before a client queues members in a part, it registers that part here with join_batch.
 -- Registering is no promise to queue a member, so a batch still ends if that client dies.
 --
--- Each part tells the home when it becomes busy or idle. That news may be outdated: before a
--- member ended, it may have added another member in a part that had reported idle. So when all
--- parts seem idle, the home asks every part again. One such survey of the parts is a *round*.
+-- A part is *busy* while it has members that have not ended, and otherwise *idle*. Each part
+-- tells the home when that changes. But such news may be outdated. For example, part A reports
+-- idle, then a member in part B adds a new member in A and ends, and B reports idle, too. So when
+-- all parts seem idle, the home asks every part again. One such survey of the parts is a *round*.
 -- If no part has changed, all were idle when the round began, and no member was left that could
 -- add others. Only then does the batch end. tests/model/batch.pml checks this.
 --
@@ -16,9 +17,9 @@
 --   life    when the batch was made, in us
 --   closed  once it is closed, the status with which it ends if all members complete
 --   ended   when it ended
---   mark    the latest of the rising numbers that identify the batch's rounds and ends
+--   mark    the number that identifies the batch's latest round or end: see next_mark()
 --   round   the number of the round that is under way
---   again   the number that the client passed to the last requeue_task of a member
+--   again   the mark of the last requeue of a member (verbs/change/requeue_task.lua)
 --   /PART   the last news from each part: "VERSION WORD ROUND"
 -- The set :batches says when prune has to look at each batch.
 local keys = require 'base.keys'
@@ -37,10 +38,12 @@ local OPEN_MS = 7 * DAY -- an open batch that nobody joins for so long is closed
 local KEPT_MS = DAY     -- how long an ended batch is kept
 local PARTS_MAX = 512   -- in how many parts a batch can have members
 local OWN_FIELDS = 5    -- about how many fields of :batch:NAME are not parts
-local PARTS_PER_MESSAGE = 8 -- handling so many parts costs as much as one message
+-- For the budget of a call, going through this many parts counts as much as handling one message.
+local PARTS_PER_MESSAGE = 8
 local PRUNE_BATCHES, PRUNE_PARTS = 8, 100 -- batches and parts that one prune handles
 
--- client/lib/groups/forget.c empties a group by calling prune with a time beyond this one.
+-- To empty a group, client/lib/groups/forget.c calls prune with a made-up time far in the future.
+-- A time in ms above this one shows that the call is of that kind.
 local FORGETTING = 9e12
 
 -- A closed batch asks its parts again after so many ms, because a failover may lose news.
@@ -91,9 +94,9 @@ local function look_again(w, name, at)
     put(w, 'ZADD', w.base .. keys.BATCHES, num(at), name)
 end
 
--- Arranges that the tasks that wait for the batch (its callbacks) hear that it has ended with
--- `status`. The set of these tasks is renamed, as in dependencies.end_life, so that a task that
--- begins to wait later does not get this news.
+-- Arranges that the tasks that wait for the batch are told that it has ended with `status`. These
+-- tasks are in the set :children:@NAME. The function renames that set, as dependencies.end_life
+-- does. So a task that begins to wait later enters a new set, and is not told of this end.
 local function call_back(w, now, b, status)
     local id = format('@%s', b.name)
     local key = w.base .. keys.CHILDREN_OF .. id
@@ -109,10 +112,10 @@ end
 -- begins a round if all parts seem idle. With `must_ask`, it asks the parts even if some
 -- seem busy or a round is under way. Returns the cost of the work, counted in messages.
 --
--- If a batch ends badly for a second time, its callbacks hear "STATUS~MARK", as its status.
--- MARK is b.again, the number that identifies the last requeue of a member. A callback that was
--- requeued fails only if it was requeued with the same number, that is, together with that
--- member.
+-- An ended batch can end again, for example after some of its members were requeued. If it then
+-- ends with another status than COMPLETED, the waiting tasks are told "STATUS~MARK". MARK is
+-- b.again, the mark of the last requeue of a member. A waiting task that was itself requeued
+-- fails only if it has the same mark, which means that it was requeued together with that member.
 local function decide(w, now, b, must_ask)
     local words, has_answers = {}, true
     for _, news in pairs(b.news) do
@@ -147,14 +150,18 @@ end
 
 -- ---- Messages ---------------------------------------------------------------------
 
--- Receives "counted", the news "LIFE,VERSION,WORD,ROUND" from a part. News with an old version
--- is ignored, unless it answers the current round: a failover may have lowered the part's
--- version. If the part's version or word has changed, the current round is cancelled.
+-- Receives the message "counted", in which a part reports its state as "LIFE,VERSION,WORD,ROUND".
+-- WORD is busy, good or bad (word_of in features/batches.lua). A message whose VERSION is not
+-- newer than the part's last one is ignored, unless it answers the current round. That exception
+-- is needed because a failover may have lowered the part's version. If the part's version or word
+-- has changed, the current round is cancelled.
 function batch_home.on_counted(w, now, name, part, text)
     local life, version, word, round = match(text, '^(%d+),(%d+),(%l+),(%d+)$')
     local b = batch_home.load(w.base, name)
     if b and not b.ended and word == 'busy' and tonumber(life) < tonumber(b.life) then
-        -- A failover after join_batch has lost the batch, and it was made again.
+        -- The part counts members for an earlier batch of this name. A failover has lost that
+        -- batch, and a client has made it again. So tell the part to count those members for the
+        -- new batch.
         return batches.send(w, now, 'adopt', part, name, b.life)
     elseif not b or b.life ~= life then
         return life and batches.send(w, now, 'drop', part, name, life)
@@ -177,8 +184,9 @@ function batch_home.on_counted(w, now, name, part, text)
     return decide(w, now, b)
 end
 
--- Receives "link": the task `child` begins to wait for the batch. Even an ended batch then
--- begins a new round, because members may just have been requeued.
+-- Receives the message "link": the task `child` begins to wait for the batch. Even if the batch
+-- has ended, the home asks all parts again before it answers, because members may just have been
+-- requeued.
 function batch_home.on_link(w, now, name, child, word)
     local b, mark = batch_home.load(w.base, name), match(word, '^@(%d+)')
     if not b then
@@ -190,8 +198,8 @@ function batch_home.on_link(w, now, name, child, word)
     return decide(w, now, b)
 end
 
--- Receives "again": requeue_task has requeued a member. `mark` is the number that the client
--- passes for all tasks that it requeues together.
+-- Receives the message "again": requeue_task has requeued a member. `mark` is the number that the
+-- client passes for all tasks that it requeues together.
 function batch_home.on_again(w, _, name, _, mark)
     local b = batch_home.load(w.base, name)
     if b then
@@ -199,8 +207,9 @@ function batch_home.on_again(w, _, name, _, mark)
     end
 end
 
--- Receives "look": if the batch is closed, this ends it if it is done, and otherwise asks its
--- parts for their state. An open batch stays as it is.
+-- Receives the message "look", which asks the home to check a batch. A closed batch ends if all
+-- of its parts have confirmed that they are idle. Otherwise the home asks the parts for their
+-- state. An open batch stays as it is.
 function batch_home.on_look(w, now, name)
     local b = batch_home.load(w.base, name)
     return b and decide(w, now, b, true)
@@ -242,8 +251,9 @@ function batch_home.join(w, now, now_us, name, part, is_run)
     return word, life or num(now_us)
 end
 
--- Closes the batch. `status` is how it ends if all members complete. An earlier closing
--- stays in force, except that STOPPED overrides it until the batch has ended.
+-- Closes the batch. `status` is how it ends if all members complete. If the batch is closed
+-- already, it keeps its earlier status, with one exception: a batch that has not ended yet can
+-- still be changed to STOPPED.
 function batch_home.close(w, now, b, status)
     if not b.closed or status == 'STOPPED' and not b.ended then
         set_field(w, b, 'closed', status)
@@ -253,14 +263,16 @@ function batch_home.close(w, now, b, status)
 end
 
 -- Deletes the batch. Each part drops its counts of the batch, and the tasks that wait for the
--- batch hear DELETED.
+-- batch are told that it was DELETED.
 function batch_home.delete(w, now, b)
     put(w, 'UNLINK', b.key)
     put(w, 'ZREM', w.base .. keys.BATCHES, b.name)
     for _, part in ipairs(b.parts) do
         batches.send(w, now, 'drop', part, b.name, b.life)
     end
-    writer.check_types(w) -- call_back writes at once, so nothing may fail after it.
+    -- call_back() writes to Redis at once, and that cannot be undone. So check now that the other
+    -- writes will succeed.
+    writer.check_types(w)
     call_back(w, now, b, 'DELETED')
     w.must_settle = w.must_settle or w.ended[1]
 end

@@ -35,13 +35,15 @@ function batch_mail.deliver(w, now)
         batches.send(w, now, kind, work.own, name, word, from)
     end
     writer.write(w)
-    -- Tell the tasks that wait for a batch that has just ended. But if this call has already
-    -- told dependent tasks about an end, it has done enough work. The news then stays in
-    -- :endings for a later call.
+    -- Tell the tasks that wait for a batch that has just ended. A call does such work only once,
+    -- and w.must_settle shows that it has already told other tasks about an end. In that case the
+    -- batch stays in :endings, and a later call tells its waiting tasks.
     if w.ended[1] and not w.must_settle then
         w.must_settle = true
         w.hooks.settle(w, now)
-        batches.save(w, now) -- A waiting task may have failed, and belong to another batch.
+        -- A task that waited may just have failed. If it is a member of another batch, that
+        -- batch's counts have changed.
+        batches.save(w, now)
         writer.write(w)
     end
     w.batches = nil

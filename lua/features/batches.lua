@@ -11,7 +11,7 @@
 --
 -- The hash :batched has the counts of each batch: see decode(). Fields of a record:
 --   batch    the name of the task's batch
---   counted  in an ended member, which life of the batch counted the end: see stamp_of()
+--   counted  set when a member ends. It says in which life of the batch: see stamp_of()
 --
 -- A small member without other rules has no record, and its JSON ends with "batch":"NAME".
 -- So whoever makes the first record of a task has to pass the payload to records.fresh.
@@ -26,9 +26,9 @@ local find, format, match = string.find, string.format, string.match
 
 local batches = {}
 
-local RATE_MS = 30000      -- the least time between the two samples of the rate
+local RATE_MS = 30000      -- the least ms between the two samples from which per_day() estimates
 local NAME_LEN = 64        -- bytes in the name of a batch
-local STAMP_PRIME = 999983 -- a stamp is the life modulo this
+local STAMP_PRIME = 999983 -- stamp_of() shortens a batch's life modulo this number
 local COUNTS_PATTERN = '^(%d+)' .. string.rep(' (%d+)', 13)
 
 batches.MAIL_STEP = 12 -- how many messages to its own part a call delivers itself
@@ -46,8 +46,9 @@ function batches.awaited_by(task)
     return name and batches.is_name(name) and format('%s/@%s', batches.HOME, name) or nil
 end
 
--- Call this when a task ends or is deleted. requeue_task may have delayed the message that
--- makes the task wait for its batch (dependencies.held_message). This deletes that message.
+-- A requeued task that waits for a batch announces itself to that batch by a message, and
+-- requeue_task may have delayed that message (dependencies.held_message). This function deletes
+-- the delayed message. Call it when the task ends or is deleted.
 function batches.drop_held(w, id, r)
     local batch = r.batch_requeue_mark and r.waiting_since
         and batches.awaited_by(redis.call('HGET', w.base .. keys.TASK, id) or '')
@@ -105,9 +106,9 @@ local function work_of(w)
     return w.batches
 end
 
--- Returns this part's counts of a batch, or false if it has none. If `life` is given, this
--- makes fresh counts where there are none or only those of an earlier life. The pending
--- members of the earlier life then count as members of the new one.
+-- Returns this part's counts of a batch, or false if it has none. If the caller passes the
+-- batch's `life`, missing counts are created. Counts that belong to an earlier batch of the same
+-- name are then replaced, too, and only their number of pending members is carried over.
 function batches.counts(w, name, life)
     local counts = work_of(w).counts
     local c = counts[name]
@@ -144,7 +145,7 @@ end
 function batches.move(w, name, from, to, n)
     local c = batches.counts(w, name)
     if not c then
-        return -- fsck reports this.
+        return -- The counts are lost, which fsck will report.
     elseif not c.word_before then
         c.word_before = word_of(c)
         table.insert(w.batches.changed, name)
@@ -180,9 +181,10 @@ end
 
 -- ---- Messages ---------------------------------------------------------------------
 
--- Sends a message about the batch `name` to the part `to`. A few messages to the call's own
--- part are kept for batch_mail.deliver. All others go to dependencies.post, with @NAME as the
--- id. `from` is the sender, by default this part.
+-- Sends a message about the batch `name` to the part `to`. `from` is the sender, by default this
+-- part. If `to` is this same part, the message stays in memory, and batch_mail.deliver handles it
+-- at the end of the call. That works for up to MAIL_STEP messages. Any other message is stored in
+-- Redis by dependencies.post.
 function batches.send(w, now, kind, to, name, word, from)
     local work = work_of(w)
     if to == work.own and not work.is_full and #work.mail < batches.MAIL_STEP then
@@ -199,8 +201,8 @@ local function tell_home(w, now, name, c, round)
                  format('%d,%d,%s,%s', c.life, c.version, word_of(c), round))
 end
 
--- Receives "ask" with the word "LIFE,ROUND": the batch is closed, and the home wants to know
--- the state of this part.
+-- Receives the message "ask" with the word "LIFE,ROUND": the batch is closed, and the home wants
+-- to know the state of this part.
 function batches.on_ask(w, now, name, _, word)
     local life, round = match(word, '^(%d+),(%d+)$')
     local c = life and batches.counts(w, name, tonumber(life))
@@ -213,8 +215,8 @@ function batches.on_ask(w, now, name, _, word)
     end
 end
 
--- Receives "adopt": a failover has lost the batch, and it was made again at the time `life`.
--- From now on, this part's pending members belong to the new batch.
+-- Receives the message "adopt": a failover has lost the batch, and it was made again at the time
+-- `life`. From now on, this part's pending members belong to the new batch.
 function batches.on_adopt(w, now, name, _, life)
     local c = batches.counts(w, name)
     if c and c.pending > 0 and c.life < (tonumber(life) or 0) then
@@ -225,8 +227,9 @@ function batches.on_adopt(w, now, name, _, life)
     end
 end
 
--- Receives "drop": the batch is gone, so this deletes its counts. The counts stay while members
--- are pending. When the last member ends, the home hears of it and sends "drop" again.
+-- Receives the message "drop": the batch is gone, so this deletes its counts. The counts stay
+-- while members are pending. When the last member ends, the home hears of it and sends "drop"
+-- again.
 function batches.on_drop(w, _, name, _, life)
     local c = batches.counts(w, name)
     if c and c.life == tonumber(life) and c.pending == 0 then
@@ -242,7 +245,9 @@ function batches.save(w, now)
         local c = w.batches.counts[name]
         local n = n_ended(c)
         c.version = math.max(c.version + 1, now)
-        if c.t0 == 0 and n > 0 or n < c.n1 then -- The first end or a requeue resets the rate.
+        if c.t0 == 0 and n > 0 or n < c.n1 then
+            -- The first member has ended, or members were requeued. Begin the two samples anew,
+            -- from which per_day() estimates how fast members end.
             c.t0, c.n0, c.t1, c.n1 = now, n, now, n
         elseif n > 0 and math.abs(now - c.t1) >= RATE_MS then
             c.t0, c.n0, c.t1, c.n1 = c.t1, c.n1, now, n

@@ -1,16 +1,16 @@
 -- Circuit breakers keep the tasks of a failing function from using up their retries while a
--- service is down. When a function fails too often with the same error, its breaker opens.
--- assign then *holds* its due tasks: it parks them (task/priorities.lua), and lets only some
--- of them run. A breaker has two states:
+-- service is down. When a function fails too often with the same error, its breaker opens. The
+-- breaker then *holds* the function's due tasks: assign parks them (task/priorities.lua), and
+-- lets only some of them run. A breaker has two states:
 --   open     One task runs from time to time, as a *trial*. Failures cost no attempt. When a
 --            trial succeeds, the breaker begins to close
 --   closing  More and more tasks run. The breaker is deleted when it holds no task any more
 --
--- A function can mark an error as final, so that its task is not retried. Such an error says
--- nothing about a service, and does not count.
+-- A function can declare an error to be final, so that its task is not retried. Such an error
+-- says nothing about a service, so it does not count towards opening a breaker.
 --
 -- Keys:
---   :settings  `breaker` failures within `window` ms open a breaker
+--   :settings  has the fields `breaker` and `window`: so many failures in so many ms open a breaker
 --   :breakers  function -> its breaker: see decode_breaker()
 --   :failures  the times of recent failures: see count_failure()
 --
@@ -48,14 +48,16 @@ local NEWEST_STEP = 40      -- how many held tasks newest_untried reads
 -- The pause between two trials is as long as the breaker has been open, within these bounds.
 local PAUSE_MIN, PAUSE_MAX = 1000, 60000 -- ms
 
--- A closing breaker first lets one task run every TICK. The number doubles every DOUBLING,
--- and after RAMP the breaker holds nothing any more.
+-- A closing breaker at first lets one task run every TICK ms. That number of tasks doubles every
+-- DOUBLING ms. After RAMP ms, the breaker lets all tasks run.
 local TICK, DOUBLING, RAMP = 100, 2000, 20000 -- ms
 
--- A task that fails in every trial may itself be broken. So only SPARED_MAX of its failures
--- cost no attempt, which is a day of trials. A task that blocks other tasks at a limit with
--- running=1 is chosen for every trial, because the others cannot run. So fewer of its failures
--- are free: SPARED_AHEAD, or only SPARED_FAILING if it has already used up an attempt.
+-- While a breaker is open, a failure is *spared*: it costs the task no attempt. But a task that
+-- fails in every trial may itself be broken, so only a limited number of its failures are spared:
+--   SPARED_MAX      the usual number, which is a day of trials
+--   SPARED_AHEAD    for a task that holds up others at a limit with running=1. The others cannot
+--                   run, so this task is chosen for every trial and would keep the breaker open
+--   SPARED_FAILING  for such a task, if it has already used up an attempt
 local SPARED_MAX, SPARED_AHEAD, SPARED_FAILING = 1440, 30, 3
 
 breaker.HELD = '2' -- the value of r.parked for a held task
@@ -64,7 +66,7 @@ breaker.HELD = '2' -- the value of r.parked for a held task
 -- any other text. A decoded breaker, always called `b`, has these fields:
 --   is_open       true if STATE is open, and false if it is closing
 --   since         when the breaker entered that state
---   at, room      when the breaker last let tasks run, and how many more may run before `next`
+--   at, room      when the breaker last let tasks run, and how many more may run until `next`
 --   digest, id    the error and the task whose failure opened it
 --   last          the id of the latest trial, or nil
 --   wants_newest  true with "+": the next trial is the newest task, and not the oldest
@@ -92,10 +94,11 @@ end
 -- also maps each function to its breaker. The second result lists the functions whose
 -- entries cannot be decoded.
 --
--- Each breaker gets the field `sets`. The function's parked tasks wait in sorted sets, and
--- `sets` maps the key of each such set to the name by which workers ask for its tasks. The sets
--- are taken from `levels`, a list as priorities.levels_of returns it. Pass true to have that
--- list read here, or nil if you need no sets.
+-- Each breaker also gets the field `sets`, which describes the sorted sets that hold the
+-- function's parked tasks. It maps the key of each set to the name by which workers ask for those
+-- tasks, FUNCTION or FUNCTION@KEY. The argument `levels` says where to look for the sets: pass
+-- the list from priorities.levels_of, or true to have the levels read here, or nil if you need no
+-- sets.
 function breaker.read_breakers(base, now, levels)
     local all, broken = {}, {}
     local found = redis.call('HGETALL', base .. keys.BREAKERS)
@@ -201,9 +204,11 @@ end
 -- Notes a failure. Returns true if it is the Nth of its kind within the window, where N is
 -- the number that opens a breaker.
 --
--- A kind is a function with the digest of an error. For each kind, :failures has a ring of
--- the last N times, in the members "KIND 0" to "KIND N-1". The score of the member "KIND" is
--- the time of the last failure, and its fraction is that failure's position in the ring.
+-- Failures are of the same *kind* if they have the same function and the same digest of their
+-- error. For each kind, :failures keeps the times of the last N failures in a ring buffer. The
+-- times are the scores of the members "KIND 0" to "KIND N-1". One more member, "KIND", remembers
+-- which of them was written last: its score is the time of the last failure, and the fraction of
+-- that score is the position in the buffer.
 local function count_failure(w, fn, digest, now)
     local key, most = w.base .. keys.FAILURES, w.failures_max
     if not w.failures then
@@ -225,7 +230,8 @@ local function count_failure(w, fn, digest, now)
     if oldest <= now - w.window or oldest > now then
         return false
     end
-    for i = 0, most - 1 do -- Clear the ring, so that these failures open it only once.
+    for i = 0, most - 1 do
+        -- Clear the buffer, so that these same failures cannot open the breaker a second time.
         set(kind .. ' ' .. num(i), '0')
     end
     return true
@@ -256,7 +262,9 @@ function breaker.note_run(w, id, r, result, now, outcome)
     elseif r.copy_of or not breaker.is_set(w) then
         return false -- Breakers are off, or this is a broadcast, which is never held.
     elseif result.advice == '!never' then
-        if b and b.is_open and trial == num(b.since) then -- This trial has shown nothing.
+        if b and b.is_open and trial == num(b.since) then
+            -- The trial has ended with a final error, which says nothing about the service. So
+            -- let another trial run at once.
             b.room = 1
             save_breaker(w, result.fn, b)
             wake_for_held(w, b, now)
@@ -295,7 +303,8 @@ end
 function breaker.tidy(w, now)
     local base = w.base
     if redis.call('EXISTS', base .. keys.BREAKERS) == 0
-        or redis.call('ZCARD', base .. keys.LEVELS) > LEVELS_MAX then -- b.sets would be incomplete.
+        -- b.sets could miss held tasks.
+        or redis.call('ZCARD', base .. keys.LEVELS) > LEVELS_MAX then
         return
     end
     local all, window = breakers_of(w, now), breaker.is_set(w) and w.window or 0
@@ -345,7 +354,7 @@ local function newest_untried(w, sets, known, now)
             if newest and (at < newest.at or at == newest.at and key > newest.key) then
                 break
             elseif not find(redis.call('HGET', w.base .. keys.STATE, found[i]) or '',
-                            ' spared=', 1, true) then -- the key of r.free_failures
+                            ' spared=', 1, true) then -- r.free_failures is stored as spared=
                 newest = {key = key, id = found[i], score = found[i + 1], at = at}
                 break
             end
@@ -354,13 +363,14 @@ local function newest_untried(w, sets, known, now)
     return newest
 end
 
--- Reads the breakers for a call of assign, and renews b.room, the number of tasks that may run,
--- in each breaker whose pause is over. An open breaker with room gets b.source, the set from
--- which its trial comes. If the trial is to be the newest held task, the breaker also gets that
--- task as b.newest. `known` has the names that the worker can run.
+-- Reads the breakers for a call of assign. `known` has the names of the functions that the worker
+-- can run. This function also sets three fields of a breaker:
+--   room    how many tasks may run now. It is renewed if the breaker's pause is over
+--   source  in an open breaker with room: the key of the set from which the trial has to come
+--   newest  in such a breaker: the task for the trial, if that is to be the newest held task
 --
--- Returns the table of read_breakers, which also maps the key of each set to its breaker.
--- Returns nil if the group has no breakers.
+-- Returns the table of read_breakers. In addition, that table maps the key of each set of held
+-- tasks to its breaker. Returns nil if the group has no breakers.
 function breaker.read_for_assign(w, now, levels, known)
     local all = breaker.read_breakers(w.base, now, levels)
     for _, fn in ipairs(all) do
@@ -414,7 +424,8 @@ function breaker.admit(w, b, id, r, task, turn)
     return false
 end
 
--- Writes each breaker that has let a task run in this call. admit() has marked these.
+-- Writes each breaker that has let a task run in this call. admit() has set is_changed in those
+-- breakers.
 function breaker.save_changes(w, all, now)
     for _, fn in ipairs(all) do
         local b = all[fn]

@@ -46,7 +46,9 @@ function broadcasts.gather(w, id, r, status, now, outcome, next_match)
     ended.n = ended.n + 1
     ended.next_match = next_match or ended.next_match
     if status ~= 'SKIPPED' then
-        if r.status == 'QUEUED' then -- This run never began. Earlier tries are in the history.
+        if r.status == 'QUEUED' then
+            -- The copy was waiting, so no run has begun. Its record may still show the fence and
+            -- the start of an earlier try, which is in the history already.
             r.fence, r.start = '0', 0
         end
         ended.ran = ended.ran + 1
@@ -94,12 +96,14 @@ end
 -- one.
 local function judge_broadcast(r, now)
     if r.zone_was_missing and r.copies_run == '0' and not r.stopping then
-        return nil, now + ZONE_PAUSE -- This costs no attempt.
+        -- No worker had the task's time zone. Try again later, without using up an attempt.
+        return nil, now + ZONE_PAUSE
     end
     local status, outcome = sum_up(r)
-    -- Failed copies have had their own retries, so a broadcast is not retried for them. A
-    -- failed broadcast is treated like any failed task only if no worker knew its function, or
-    -- if it was changed during the run.
+    -- series.judge decides about the next run or a retry. Each failed copy has had its own
+    -- retries, so a broadcast is normally not retried. There are two exceptions, in which it is
+    -- judged like any failed task: no copy has run, because no worker knew the function, or the
+    -- task was changed during the run.
     if status == 'COMPLETED' or status == 'FAILED' and (r.copies_run == '0' or r.renew_at) then
         local ended, due = series.judge(r, status, now, r.next_match and tonumber(r.next_match))
         return ended, due, outcome
@@ -187,7 +191,9 @@ local function make_copies(w, id, r, task, workers, now)
                   discard_results = r.discard_results,
                   parents = r.parents, seal = r.seal}
     if r.has_cronline and tonumber(r.start_time or 0) > now then
-        copy.start_time = r.start_time -- The next match of the cronline must not be earlier.
+        -- The worker that runs a copy works out the next match of the cronline. It needs the
+        -- start_time, so that it reports no match before that time.
+        copy.start_time = r.start_time
     end
     local head, tail = match(records.encode(copy), '^(%u+ %d+ %S+ )%S+(.*)$')
     -- A long payload is not copied. assign then reads it from the broadcast.
@@ -211,9 +217,9 @@ local function make_copies(w, id, r, task, workers, now)
     end
 end
 
--- Fires at most `limit` due broadcasts, and returns how many. It stops before the call would
--- make more than COPIES_STEP copies, but always fires one. Nothing fires while the group is
--- paused or has no worker.
+-- Fires at most `limit` due broadcasts, and returns how many. It stops before the call would make
+-- more than COPIES_STEP copies. The first broadcast always fires, however many copies it needs.
+-- Nothing fires while the group is paused or has no worker.
 function broadcasts.fire_due(w, now, now_us, limit)
     local base = w.base
     local due = redis.call('ZRANGEBYSCORE', base .. keys.BROADCAST, '-inf',
@@ -254,9 +260,11 @@ end
 
 -- Returns the ids of at most n copies that are due and belong to this worker.
 --
--- This also corrects for a clock that was set back. Only a retry can rightly be due later.
--- So a copy that has never run is due now, whatever its score says. And if a copy's last try
--- seems to end in the future, its retry delay counts from now.
+-- The function also looks at the copies that are not due yet, in case Redis's clock was set back.
+-- A copy is due from the moment when it is made, and only the delay of a retry is a good reason
+-- for a later time. So a copy that has never run is returned as due, whatever its score says. If
+-- a copy's last try seems to have ended in the future, the delay of its retry starts again from
+-- now.
 function broadcasts.due_copies(w, worker, now, n)
     local key = w.base .. keys.CAST_OF .. worker
     local ids = redis.call('ZRANGEBYSCORE', key, '-inf', '(' .. num(now + 1),

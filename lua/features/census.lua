@@ -13,7 +13,9 @@ local find, match = string.find, string.match
 
 local census = {}
 
-local SETS_COUNTED = 1000 -- the most workers, queues and lines of limits that are counted singly
+-- A call counts the tasks of at most this many workers, this many queues, and this many lines
+-- (features/limits.lua).
+local SETS_COUNTED = 1000
 local BROADCASTS_COUNTED = 20
 local DORMANT_LINES = 200 -- how many lines of limits count_dormant searches
 
@@ -28,7 +30,8 @@ function census.count_copies(base)
     return n
 end
 
--- Returns how many tasks the counts in `c` have missed, because there were too many sets.
+-- Returns how many of the group's tasks are missing from the counts in `c`. Tasks are missing if
+-- the group has more than SETS_COUNTED sets of one kind.
 local function uncounted(base, c)
     local n = redis.call('HLEN', base .. keys.TASK) - census.count_copies(base) - c.queued
         - c.parked - c.assigned - c.running - c.limited
@@ -39,9 +42,12 @@ local function uncounted(base, c)
     return math.max(n, 0)
 end
 
--- Returns how many tasks cannot start before the time `far`, unless another task runs first.
--- This looks at the queues in `sets` and at `lines`, in which tasks wait for their limits
--- (features/limits.lua). `n_lined` is the number of tasks in all lines.
+-- Returns how many queued tasks are *dormant*: they will not start before `far`, a time years
+-- from now. A worker that drains its group does not wait for such tasks. A task is dormant if it
+-- is not due before `far`, or if it waits for a limit that will have no room before `far`.
+--   sets     the keys of the ordinary queues
+--   lines    the names of the lines, in which tasks wait for limits (features/limits.lua)
+--   n_lined  how many tasks are in all lines together
 local function count_dormant(base, far, sets, lines, n_lined)
     local n, gates = 0, base .. keys.GATES
     for _, key in ipairs(sets) do
@@ -49,7 +55,8 @@ local function count_dormant(base, far, sets, lines, n_lined)
     end
     local n_far = redis.call('ZCOUNT', gates, far, '+inf')
     if n_far > 0 and n_far == redis.call('ZCARD', gates) then
-        return n + n_lined -- No line is looked at before `far`.
+        -- :gates plans no test of any line before `far`, so every task in a line is dormant.
+        return n + n_lined
     end
     for i = 1, n_far > 0 and math.min(#lines, DORMANT_LINES) or 0 do
         n = n + redis.call('ZCOUNT', base .. keys.LINE_OF .. lines[i], far, '+inf')
@@ -86,7 +93,9 @@ function census.count_tasks(base, now, wants_dormant)
         local b = fn and breakers[fn]
         if b and b.is_over then
             sets[#sets + 1] = base .. keys.QUEUED_OF .. level
-        elseif b then -- A breaker holds these tasks. As with a limit, more workers would not help.
+        elseif b then
+            -- A circuit breaker holds these tasks. They count as `limited`, because more workers
+            -- would not help them, just as with a limit.
             c.limited = c.limited + redis.call('ZCARD', base .. keys.QUEUED_OF .. level)
         elseif fn then
             c.parked = c.parked + redis.call('ZCARD', base .. keys.QUEUED_OF .. level)

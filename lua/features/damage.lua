@@ -21,7 +21,7 @@ local damage = {}
 -- The stand-in for a lost payload. No function has this name, so the task can only fail.
 damage.LOST = '? {}'
 
-local FIELD_MAX = 500 -- bytes of a name that become its field in :quarantine
+local FIELD_MAX = 500 -- set_aside() cuts a name to this many bytes
 
 -- Returns any bytes as a JSON string, with its quotes. Each byte outside of ASCII becomes
 -- one escaped character.
@@ -46,16 +46,18 @@ end
 -- Handles a task that has lost its record, its payload or both. `r` is nil or BROKEN if the
 -- record is lost, and `task` is nil if the payload is.
 --
--- The task becomes FAILED, with two exceptions if its record is intact. An ended task keeps its
--- status. A task that is assigned to a worker or running is left alone, unless
--- `is_worker_lost`.
+-- The task normally becomes FAILED. If only its payload is lost, there are two exceptions. An
+-- ended task keeps its status. An ASSIGNED or RUNNING task is left to its worker, unless
+-- `is_worker_lost` says that this worker is gone.
 function damage.lose(w, id, r, now, now_us, task, why, is_worker_lost)
     local base = w.base
     local is_readable = r and r.status ~= 'BROKEN'
     local broadcast_id = not is_readable and match(id, '^(.+)@%d+$')
     local text = broadcast_id and redis.call('HGET', base .. keys.STATE, broadcast_id)
     local is_copy = text and records.decode(text).broadcast
-    if is_copy then -- A repair corrects the broadcast's count of its copies.
+    if is_copy then
+        -- The task is a copy of a broadcast, so just erase it. The broadcast then counts one open
+        -- copy too many, which the verb repair corrects.
         moves.erase(w, id)
         events.tell(w, id, {status = 'GONE', worker = '-', fence = '0'})
         if not task and not r then

@@ -1,7 +1,7 @@
 -- Handles a declaration of a task whose id exists. Applications declare their tasks at every
 -- start, so the same declaration must change nothing. This module compares the new declaration
--- with the stored task, and features/declared.lua makes the changes. That file also explains
--- `new` and the fields.
+-- with the stored task, and features/declared.lua makes the changes. That file also explains the
+-- table `new`, which holds the new declaration, and the fields of a record that declarations use.
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
 local reads = require 'base.reads'
@@ -15,8 +15,9 @@ local format = string.format
 
 local declarations = {}
 
--- Returns true if the declaration leaves the task's start_time as it is. For a task that has
--- no declared start, "+0" equals any start_time that has passed.
+-- Returns true if the declaration leaves the task's start_time as it is. If the task has never
+-- been declared with a start, a new start of "+0", which means now, counts as equal to any
+-- start_time in the past.
 function declarations.has_same_start(r, new, now)
     if r.declared_start then
         return r.declared_start == new.declared_start
@@ -39,9 +40,9 @@ function declarations.obstacle(r, new)
     end
 end
 
--- Handles a declaration that changes nothing about the task. If the new payload is encrypted
--- with a different key than the stored one, this stores that payload, so that the old key can
--- be retired. It also stores the declaration's `meaning` if the record has another one or none.
+-- Handles a declaration that changes nothing about the task. If the new payload is encrypted with
+-- a different key than the stored one, this stores that payload, so that the old key can be
+-- retired. It also updates r.meaning, the client's digest of the declared JSON.
 function declarations.keep(base, id, r, task, new, now)
     local json_at = #payloads.function_of(task) + 2
     local has_other_key = payloads.seal_of(task, json_at) ~= payloads.seal_of(new.task, json_at)
@@ -78,9 +79,10 @@ function declarations.replace(base, id, task, new, now, now_us)
     if new.declared_disabled == r.declared_disabled then
         new.disabled = r.disabled
     end
-    -- With the rule same=NUMBER, the client says that it has found the old and the new JSON
-    -- equal. That counts only if NUMBER is still the task's edit_mark, which changes with every
-    -- change of the definition.
+    -- Two payloads can differ in their bytes and still mean the same, for example if they are
+    -- encrypted. The client then compares them itself, and passes the rule same=MARK. MARK is the
+    -- edit_mark of the record that the client has read. If the task has another edit_mark by now,
+    -- it was changed since, and the client's comparison does not count.
     local is_same_json = (task == new.task or new.same == (r.edit_mark or '0'))
         or new.meaning and new.meaning == r.meaning
     new.has_other_work = new.has_other_work and not is_same_json

@@ -49,7 +49,8 @@ local declared = {}
 declared.EDITABLE = fields.EDITABLE
 declared.OTHERS = fields.DECLARED
 
--- Stored digests cover these fields in this order, so the list must never change.
+-- describe() puts these fields, in this order, into the text from which digests are made. Such
+-- digests are stored in Redis, so the list must never change.
 local DESCRIBED = {'repeats', 'period', 'prevent_drift', 'retry_failed', 'retry_delay',
                    'retry_backoff', 'retry_max_delay', 'priority', 'has_cronline', 'missed',
                    'continue_after_failure', 'stop_time', 'result_ttl', 'discard_results',
@@ -163,9 +164,12 @@ function declared.change_waiting(w, id, r, task, new, now)
     moves.requeue(w, id, r, due, new.task, turn)
 end
 
--- Changes a RUNNING task. Its run goes on. If that is its last run, the task starts over
--- afterwards, even where it would have been retried. But if the new declaration equals the
--- one with which the run began, the changes in between are forgotten.
+-- Changes a RUNNING task. The current run goes on with the old definition. If that run is the
+-- task's last one, the task starts over afterwards with the new definition, instead of ending or
+-- being retried.
+--
+-- A task may be changed several times during one run. If this change restores the declaration
+-- with which the run began, all those changes are forgotten, and the task does not start over.
 function declared.change_running(w, id, r, task, new, now)
     local due = declared.next_due(r, task, new, now)
     local fingerprint, old_start, old_stop = match(r.prior_declaration or '', '^(%x+),(%d+),(%d*)$')
@@ -189,8 +193,8 @@ function declared.change_running(w, id, r, task, new, now)
     events.tell(w, id, r, payloads.function_of(new.task))
 end
 
--- Queues a task again that was changed during its run, and so has r.restart_at. Without that
--- change, the run would have ended the task with `status`.
+-- Called instead of ending a task with `status`, if the task was changed during its run and so
+-- has r.restart_at. This queues the task again, so that it runs with its new definition.
 function declared.begin_anew(w, id, r, status, now, outcome)
     if not r.is_in_history and not r.broadcast then
         moves.add_to_history(w, id, r, status, now, outcome)
@@ -232,7 +236,9 @@ function declared.read_rules(text, stop)
     end
     local new = records.decode('QUEUED 0 - - 0 0 0 ' .. text)
     new.declared_start, new.declared_disabled = from, new.disabled
-    new.declared_stop = find(stop, '^[-+]') and stop -- Only a relative time has to be remembered.
+    -- Remember the declared stop_time only if it is relative, such as +3600000. An absolute one
+    -- can be compared with r.stop_time.
+    new.declared_stop = find(stop, '^[-+]') and stop
     new.same = match(text, 'same=(%d+)')
     new.has_other_work = find(text, 'anew=1', 1, true) ~= nil
     for _, rule in ipairs({'declare=[-+]?%d+ ?', 'match=%d+ ?', 'same=%d+ ?', 'anew=1 ?',
@@ -255,7 +261,8 @@ function declared.describe(r, content)
     for _, name in ipairs(DESCRIBED) do
         rules[#rules + 1] = name == 'stop_time' and r.declared_stop or r[name] or ''
     end
-    -- Any other rule counts only if the task has it, so that a new option changes no digest.
+    -- Add the rules that DESCRIBED does not list, but only those that the task has. So when a
+    -- later version adds an option, the digests of tasks that do not use it stay the same.
     for _, names in ipairs({declared.EDITABLE, declared.OTHERS}) do
         for _, name in ipairs(names) do
             if r[name] and not IS_DESCRIBED[name] then
@@ -273,9 +280,9 @@ function declared.fingerprint(r, task)
     return content and sub(redis.sha1hex(declared.describe(r, content)), 1, FINGERPRINT_DIGITS)
 end
 
--- Returns the digest, a number, that prune keeps when it deletes a declared task. By this
--- number, queue_task recognizes the same declaration, and does not run it again. A very long
--- payload gets the digest of an ordinary task.
+-- Returns the digest, a number, that prune keeps when it deletes a declared task. By this number,
+-- queue_task recognizes the same declaration, and does not run it again. If the payload is too
+-- long to hash, the digest covers only the payload's length and ends, and not the rules.
 function declared.digest(r, task)
     if #task > declared.HASHED_MAX then
         return payloads.digest_of(task)

@@ -21,9 +21,9 @@
 -- Messages about the old life may still be under way then.
 --
 -- The rule that must not break: news about one life never affects another. So all news for a
--- child carries the child's *mark*. The mark is the child's waiting_since, the time when it
--- began to wait, which differs in each life. And when a parent begins a new life, its children
--- still hear how the old one ended.
+-- child carries the child's *mark*. The mark is the child's waiting_since, the time when it began
+-- to wait, which differs in each life. Also, when a parent begins a new life, its waiting
+-- children are still told how the old life ended.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local reads = require 'base.reads'
@@ -78,9 +78,10 @@ function dependencies.post(w, now, kind, to, from, word)
     w.posted = true
 end
 
--- Returns the score in :children for a child that has not been told of its parent's end. The
--- score is minus `mark`, the child's waiting_since. A child that an older version has queued
--- has no mark. It gets 0, and accepts all news.
+-- Returns the score in :children for a child that has not been told of its parent's end. `mark`
+-- is the child's waiting_since, and the score is that number with a minus sign. A child that an
+-- older version has queued has no waiting_since. It gets the score 0, and accepts news about any
+-- of its lives.
 function dependencies.untold(mark)
     return mark and '-' .. mark or '0'
 end
@@ -155,9 +156,10 @@ function dependencies.parent_ended(w, id, from, word, now, cache)
         or redis.pcall('SISMEMBER', key, from) ~= 1 then
         return
     elseif mark ~= '' and mark ~= r.waiting_since then
-        -- The news is for an earlier life of this task. A parent that is linked by messages may
-        -- have mistaken the task's present life for the earlier one, so link to that parent
-        -- again. A link that is delayed has not been sent yet, and must not be sent early.
+        -- The news is for an earlier life of this task, so ignore it. But a parent that is linked
+        -- by messages may now believe that it has told this child, and would never tell it again.
+        -- So send that parent a new link. The exception is a link that requeue_task is still
+        -- holding back, which must not be sent early.
         local is_far = match(from, '^[^/]+') ~= dependencies.own_group(w.base)
             or find(from, '/@') or r.has_many_parents
         if is_far and not is_link_held(w, id, r, from, now) then
@@ -168,11 +170,16 @@ function dependencies.parent_ended(w, id, from, word, now, cache)
     r.heard_from[from] = true
     if r.batch_requeue_mark and find(from, '/@', 1, true)
         and (status == 'GONE' or requeue ~= '' and sub(requeue, 2) ~= r.batch_requeue_mark) then
-        status = 'COMPLETED' -- The task was requeued to run in spite of the batch's old end.
+        -- The parent is a batch that is gone, or whose failure dates from before this task was
+        -- requeued. The user has requeued the task knowing that, so let it run.
+        status = 'COMPLETED'
     end
     if status ~= 'COMPLETED' and not r.run_if_parent_failed then
         moves.leave(w, id, r)
-        r.is_swept = now < tonumber(r.doomed_until or 0) -- see verbs/change/postpone_task.lua
+        -- A client that is about to stop this task has set r.doomed_until
+        -- (verbs/change/postpone_task.lua). Until that time, a parent that does not complete
+        -- makes the task STOPPED instead of FAILED.
+        r.is_swept = now < tonumber(r.doomed_until or 0)
         if r.is_swept then
             moves.finish(w, id, r, 'STOPPED', now)
         else
@@ -197,7 +204,9 @@ function dependencies.parent_ended(w, id, from, word, now, cache)
     put(w, 'ZREM', old_set, id)
     -- Only the event needs the payload, so it is not read if events are off.
     local task = w.events ~= false and reads.small_task(w.base, id)
-    -- Tasks that were queued in the same ms keep their order.
+    -- Give the task a turn (base/turns.lua), so that tasks that were queued in the same ms keep
+    -- their order. If the task was due when it was queued, the microseconds of its waiting_since
+    -- give that order.
     local turn = math.floor(since_us / 1000) == r.next and since_us % 1000
         or turns.turn_in(old_set, id)
     moves.requeue(w, id, r, r.next, task, turn)
@@ -262,7 +271,8 @@ local function tell_former_children(w, id, status, entry, now, cache, room)
     local children = redis.call('ZRANGE', key, '0', num(room - 1), 'WITHSCORES')
     local r = not find(entry, ' GONE', 1, true) and reads.look_up(w.base, id)
     local own = dependencies.own_group(w.base)
-    -- With LT, a child that also waits for the parent's new life remains untold there.
+    -- A child may already wait for the parent's new life, and so be in :children with a score of
+    -- 0 or less. ZADD with LT never raises a score, so such a child is not set to TOLD.
     local back = {cmd = 'ZADD', key = w.base .. keys.CHILDREN_OF .. id, pass = writer.ADDITIONS,
                   'LT'}
     read_children(w, children, cache)
@@ -322,9 +332,10 @@ function dependencies.end_life(w, id, status, now, now_us, is_gone)
     end
 end
 
--- Tells the children of the tasks in w.ended, a list of {id, status, entry}. Only ends from
--- end_life() and of batches have an entry. A child that fails joins the list, so this
--- follows whole chains. After CHILDREN_STEP children, the rest is left in :endings.
+-- Tells the children of the tasks in w.ended, a list of {id, status, entry}. `entry` is present
+-- only if the children have been moved to :ending:ENTRY, by end_life() or because a batch has
+-- ended. A child that fails joins the list, so this follows whole chains. After CHILDREN_STEP
+-- children, the rest is left in :endings.
 function dependencies.settle(w, now)
     local cache, room = {}, CHILDREN_STEP
     local i = 1

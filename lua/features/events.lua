@@ -4,7 +4,7 @@
 -- An entry of the stream says what one call has done to at most EVENT_TASKS tasks:
 --   verb   the name of the verb
 --   n      how many tasks the entry names
---   tasks  lines of the form "STATUS WORKER FENCE FUNCTION ID ID..."
+--   tasks  texts of the form "STATUS WORKER FENCE FUNCTION ID ID...", joined by line feeds
 --
 -- WORKER is the worker that has the task or has just had it, or "-". FUNCTION is "*" if the
 -- script had not read the payload. A reader then looks the function up.
@@ -43,12 +43,12 @@ function events.add_event(base, kept, verb, n, tasks)
                 'verb', verb, 'n', num(n), 'tasks', tasks)
 end
 
--- Returns the list for one line of an event, to which the caller appends the ids of tasks.
--- Returns nil if events are off. `fn` may be nil.
+-- Returns a list to which the caller appends the ids of tasks that have got this status, worker
+-- and fence. Returns nil if events are off. The function `fn` may be nil.
 --
--- The first item of the list is "STATUS WORKER FENCE FUNCTION", so that one concat makes the
--- whole line. w.events collects the lines by verb. It is nil until the first use, and
--- false if events are off.
+-- The first item of the list is "STATUS WORKER FENCE FUNCTION", so that one concat turns the list
+-- into its text in the stream. w.events collects these lists for each verb. It is nil until the
+-- first use, and false if events are off.
 function events.id_list(w, status, worker, fence, fn)
     if w.events == nil then
         w.kept = events.events_kept(w.base)
@@ -96,7 +96,7 @@ function events.tell_as(w, verb)
     return before
 end
 
--- Writes the lines of one verb, in as many entries as they need.
+-- Writes the lists of one verb to the stream, in as many entries as they need.
 local function write_lists(w, lists_of_verb)
     local texts, n = {}, 0
     for _, ids in ipairs(lists_of_verb) do
@@ -121,7 +121,7 @@ end
 function events.write_events(w)
     for _, lists_of_verb in ipairs(w.events) do
         local n = #lists_of_verb == 1 and #lists_of_verb[1] - 1
-        if n and n > 0 and n <= EVENT_TASKS then -- One short line is the usual case.
+        if n and n > 0 and n <= EVENT_TASKS then -- Usually there is just one short list.
             events.add_event(w.base, w.kept, lists_of_verb.verb, n,
                              table.concat(lists_of_verb[1], ' '))
         else
@@ -131,9 +131,9 @@ function events.write_events(w)
     w.events = nil
 end
 
--- Adds an event for a failed run that gets no retry, when the task repeats and will run again
--- later. Otherwise readers would see only that the task is QUEUED again. This does nothing
--- after any other run.
+-- A task that repeats may use up the retries of one run, and still go on to its next run. Readers
+-- would then see only that the task is QUEUED again, and miss the failure. So this function adds
+-- an event with the failed `status` in that case. In any other case it does nothing.
 function events.tell_failed(w, id, r, status, fn)
     if r.times_failed and r.earlier_failures == r.times_failed and status ~= 'STOPPED' then
         events.tell(w, id, {status = status, worker = r.worker, fence = r.fence}, fn)

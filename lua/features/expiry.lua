@@ -32,7 +32,9 @@ function expiry.expire_due(w, now, limit)
         elseif r and r.limits then
             limits.charge(w, r)
         end
-        if r and r.parked and tasks[i] == reads.HEAD then -- Its set is named after its function.
+        if r and r.parked and tasks[i] == reads.HEAD then
+            -- The task is parked, so its queue is named after its function. Read the large
+            -- payload after all, to learn that function.
             tasks[i] = redis.call('HGET', w.base .. keys.TASK, id)
             bytes = bytes + #tasks[i]
             if bytes > bounds.PAYLOAD_MAX then
@@ -45,7 +47,7 @@ function expiry.expire_due(w, now, limit)
             r.token, r.worker = '-', '-'
             moves.finish(w, id, r, 'EXPIRED', now)
             expired[id] = true
-        else -- The entry is stale.
+        else -- The task has started, ended or gone, so it does not belong in :expiry.
             put(w, 'ZREM', w.base .. keys.EXPIRY, id)
         end
     end

@@ -9,21 +9,24 @@
 -- If the first task of a line cannot pass, the line waits at the one limit that stops it. The
 -- three rules below ensure that no line waits for ever. tests/model/limits.pml checks them.
 --
--- 1. A line that has to wait draws a *ticket*, a number that gives its place among the waiting
---    lines. A limit serves its lines in the order of their tickets. The line keeps its ticket
---    until its first task passes, even if it moves on to wait at another limit.
--- 2. A line with two busy limits might never find both free at once. So when it has to go
---    back to a limit that it had got past, it makes a *claim* on all of its limits. A limit
---    with claims keeps one slot free from all lines with later tickets.
--- 3. A limit with running=1 serves tasks by their due times, not by tickets. A line that waits
---    there has neither ticket nor claim. Otherwise one line could be first by ticket and
---    another first by order, and each would wait for the other. All limits order tasks in the
---    same way, by score and then by id, so no limit's order stops the earliest task.
+-- 1. A line that has to wait gets an *arrival*: a number that is higher than that of every line
+--    that already waits at its limits. A limit serves the line with the lowest arrival first. The
+--    line keeps its arrival until its first task passes, even if it moves on to another limit.
+-- 2. A line with two busy limits might never find both free at once. It would wait at the first,
+--    then at the second, and then at the first again. So when a line has to go back to an earlier
+--    limit, it makes a *claim* on all of its limits. A limit with a claim keeps one slot free,
+--    which no line with a later arrival may take.
+-- 3. A limit with running=1 serves tasks by their due times, and not by arrival. A line that
+--    waits there has neither an arrival nor a claim. Otherwise one line could be first by
+--    arrival and another first by due time, and each would wait for the other. Two limits with
+--    running=1 cannot block each other: both order tasks by score and then by id, so the
+--    earliest task is first at both.
 --
 -- Keys, all of them sorted sets:
---   :turns:LIMIT   the lines that wait at the limit, by ticket. With running=1, the score is
---                  that of the line's first task, or 0 if that task keeps its place
---   :claims:LIMIT  the lines that have a claim on the limit, by ticket
+--   :turns:LIMIT   (keys.ARRIVALS_OF) the lines that wait at the limit, by arrival. With
+--                  running=1, the score is that of the line's first task, or 0 if that task keeps
+--                  its place
+--   :claims:LIMIT  the lines that have a claim on the limit, by arrival
 --   :unset         the limits that nobody has set, by the last time when a task passed them
 --
 -- This module writes to Redis at once, not through the writer, because each *look* (one test of
@@ -64,8 +67,8 @@ end
 
 -- ---- Where a line waits -----------------------------------------------------------
 
--- Removes the line from :turns and :claims. A limit that loses a claim may have a slot for
--- other lines, so it is looked at again.
+-- Ends the line's wait: removes its arrival and its claims from all of its limits. A limit that
+-- loses a claim may have a slot for other lines, so it is looked at again.
 local function stop_waiting(w, head, now)
     for _, name in ipairs(head.names) do
         if head.waits_at then
@@ -78,7 +81,8 @@ local function stop_waiting(w, head, now)
     end
 end
 
--- Returns a ticket that is later than every ticket at these limits.
+-- Returns a new arrival, which is higher than that of every line that waits at these limits or
+-- has a claim on them.
 local function next_arrival(w, names)
     local last = 0
     for _, name in ipairs(names) do
@@ -108,7 +112,9 @@ local function wait_at(w, head, i, task_score, now)
     else
         score = num(head.arrival)
         redis.call('ZREM', base .. keys.ARRIVALS_OF .. head.names[head.waits_at], line)
-        if i < head.waits_at then -- Limits are tested in order, so the line had got past this one.
+        if i < head.waits_at then
+            -- The limits are tested in the order of head.names. So the line is going back to a
+            -- limit that had room for it before, and it makes its claims (rule 2).
             for k = 1, #head.names do
                 redis.call('ZADD', base .. keys.CLAIMS_OF .. head.names[k], score, line)
             end
@@ -117,13 +123,14 @@ local function wait_at(w, head, i, task_score, now)
     redis.call('ZADD', base .. keys.ARRIVALS_OF .. name, score, line)
 end
 
--- The first task of head.line waits at the limit `name`, because the task `id` has to run
--- first. The line of `id` may come after head.line in :turns, where it would never be tested.
--- So this adds the line of `id` to :gates.
+-- Called when the limit `name` has running=1, and the first task of head.line has to wait because
+-- the task `id` comes first. That task may be in another line. A limit tests its lines only until
+-- one has to wait, so the other line might never be tested. This function therefore adds the
+-- other line to :gates.
 --
--- In data of older versions, the task's score in :naming may lack the fraction that orders
--- tasks of the same ms (base/turns.lua). This function then copies the score from the task's
--- line, and has head.line tested again.
+-- The function also mends data of older versions. There, the score of `id` in :naming may lack
+-- its turn (base/turns.lua), so that the task only seems to come first. The function then copies
+-- the right score from the task's line, and has head.line tested again.
 local function wake_line_ahead(w, head, name, id, now)
     local base, r = w.base, stored_record(w, id)
     local line = r and not r.keeps_place and limits.line_of(r)
@@ -149,9 +156,10 @@ local function trade_slots_for_place(w, id, r, score, now)
     end
 end
 
--- In data of older versions, a task that keeps its place may still be in :slots. Two such tasks
--- could wait for each other. So when one such task has to wait, this takes the slots from such
--- tasks at its limits.
+-- In data of older versions, a task that keeps its place may still have slots. Two such tasks
+-- could each wait for a slot that the other has. So whenever a task that keeps its place has to
+-- wait, this function looks at the holders of the slots of its limits. It takes the slots away
+-- from each holder that only keeps its place.
 local function free_old_slots(w, head, now)
     for _, name in ipairs(head.names) do
         for _, id in ipairs(redis.call('ZRANGE', w.base .. keys.SLOTS_OF .. name, '0',
@@ -179,8 +187,9 @@ end
 -- Gives the first task of a line its slots, and moves the task to the end of its queue. If the
 -- task's record says that it does not belong in this line, it is only removed from the line.
 --
--- A task that a bulk change is about to stop (verbs/change/postpone_task.lua) stays, and
--- blocks its line. Then this returns the time until which it stays, and otherwise nothing.
+-- A client that is about to stop many tasks first sets r.doomed_until on them
+-- (verbs/change/postpone_task.lua). Such a task does not pass, and blocks its line. This function
+-- then returns r.doomed_until. In all other cases it returns nothing.
 local function let_pass(w, head, now)
     local base, line, names, id = w.base, head.line, head.names, head.id
     local key, r = base .. keys.LINE_OF .. line, stored_record(w, id)
@@ -205,7 +214,9 @@ local function let_pass(w, head, now)
         writer.wake(w, now, r.suspect_losses and placement.SUSPECTS)
     end
     redis.call('ZREM', key, id)
-    if line ~= names[1] then -- A task is in :naming unless its line is named after one limit.
+    if line ~= names[1] then
+        -- The task is in :naming of each limit, unless it names only one limit and does not keep
+        -- its place. In that case its line has the name of that limit.
         for i = 1, #names do
             redis.call('ZREM', base .. keys.NAMING_OF .. names[i], id)
         end
@@ -213,8 +224,8 @@ local function let_pass(w, head, now)
 end
 
 -- Deletes the recorded starts of runs that are too old to count for the limit's rate. If some
--- starts remain, this has the limit looked at again when the newest start is too old, so that
--- no key is left behind.
+-- starts remain, this adds the limit to :gates for the time when the newest of them is too old.
+-- So the key :starts:LIMIT is deleted in the end, even if no further task comes.
 local function forget_starts(w, name, now)
     local key, ms = w.base .. keys.STARTS_OF .. name, limits.of(w, name).per or 0
     local n_old = redis.call('ZCOUNT', key, '-inf', num(now - ms))
@@ -230,9 +241,9 @@ end
 
 -- ---- The four kinds of entries in :gates ------------------------------------------
 
--- =LINE: lets the line's first task pass if it is due and nothing stops it. If a limit stops
--- it, the line waits there. Returns the name of that limit, and the name of the limit at
--- which the line waited before. Either may be nil.
+-- Handles the entry =LINE: lets the line's first task pass if it is due and nothing stops it. If
+-- a limit stops the task, the line waits at that limit. Returns the name of that limit, and the
+-- name of the limit at which the line waited before. Either may be nil.
 local function look_at_line(w, line, now)
     local first_two = redis.call('ZRANGE', w.base .. keys.LINE_OF .. line, '0', '1', 'WITHSCORES')
     local id, score, has_second = first_two[1], first_two[2], first_two[3]
@@ -264,8 +275,9 @@ local function look_at_line(w, line, now)
     return nil, waited_at
 end
 
--- +LIMIT: looks at the lines that wait at the limit, one after the other, until the limit stops
--- a line or no line is left. Takes at most `budget` looks, and returns how many it has taken.
+-- Handles the entry +LIMIT: looks at the lines that wait at the limit, one after the other, until
+-- the limit stops a line or no line is left. Takes at most `budget` looks, and returns how many
+-- it has taken.
 local function look_at_limit(w, name, now, budget)
     local key = w.base .. keys.ARRIVALS_OF .. name
     for n = 1, budget do
@@ -279,9 +291,9 @@ local function look_at_limit(w, name, now, budget)
     return budget
 end
 
--- *LINE: adds to :gates the next LINES_STEP lines whose names come after `after`, and a new
--- *LINE entry for the remaining lines. A change of a limit starts this walk through all lines,
--- because the change may concern any line.
+-- Handles the entry *LINE: adds to :gates the next LINES_STEP lines whose names come after
+-- `after`, and a new *LINE entry for the remaining lines. A change of a limit starts this walk
+-- through all lines, because the change may concern any line.
 local function look_at_lines(w, after, now)
     local key = w.base .. keys.LINES
     local rank, is_there = ranges.rank_of(key, '0', after)
@@ -295,8 +307,8 @@ local function look_at_lines(w, after, now)
     end
 end
 
--- -ID: a parked task has kept its slots for a worker (see limits.park), and the time for
--- that is over. If the task is still parked, it gives back its slots.
+-- Handles the entry -ID. A parked task has kept its slots for a worker (see limits.park), and the
+-- time for that is over. If the task is still parked, it gives back its slots.
 local function look_at_parked(w, id, now)
     local r = stored_record(w, id)
     if r and r.status == 'QUEUED' and r.parked and r.slot then
@@ -341,7 +353,9 @@ function gates.open_gates(w, now)
             budget = budget - 1
         else
             local waits_at, waited_at = look_at_line(w, name, now)
-            if waited_at and waited_at ~= waits_at then -- Other lines may be next at that limit.
+            if waited_at and waited_at ~= waits_at then
+                -- This line has stopped waiting at that limit, so the next line there may be able
+                -- to pass.
                 look_again(w, '+' .. waited_at, now)
             end
             budget = budget - 1

@@ -3,10 +3,11 @@
 --
 -- The features use the moves (task/moves.lua) and the writer (base/writer.lua), so those two
 -- modules cannot require the features. They reach the features through this module, which they
--- find in w.hooks. A feature that has to follow the life of tasks gets a line here, and nowhere
--- in base/ or task/. The order of the lines in a hook matters.
+-- find in w.hooks. A feature that has to follow the life of tasks is called from here, and never
+-- from base/ or task/. The order of the calls in a hook matters.
 --
--- Lua grows a table even to store nil in a new field. So a hook clears a field only if it is set.
+-- The hooks test whether a field is set before they clear it. That saves time, because Lua may
+-- grow a table even to store nil in a field that the table does not have.
 local keys = require 'base.keys'
 local payloads = require 'base.payloads'
 local turns = require 'base.turns'
@@ -32,15 +33,16 @@ local hooks = {}
 function hooks.writer(base, verb)
     local w = writer.new(base, verb or 'change', hooks)
     w.ended = {} -- the tasks with children that have ended in this call
-    w.ended_copies = {} -- broadcast -> what its copies have done in this call
+    -- Id of a broadcast -> the counts of its copies that have ended in this call.
+    w.ended_copies = {}
     return w
 end
 
 -- ---- The life of a task -----------------------------------------------------------
 
--- queue_task creates task i of the call `q` (task/request.lua) with the record `r`. A task
--- that needs no record does not come here. Returns the JSON of an error if the task has to
--- fail at once. Otherwise the task goes on to on_requeue.
+-- Called when queue_task creates task i of the call `q` (task/request.lua) with the record `r`.
+-- It is not called for a task that needs no record. Returns the JSON of an error if the task has
+-- to fail at once. Otherwise the task is queued next, which calls on_requeue.
 function hooks.on_queue(w, q, i, r)
     r.has_children, r.limits, r.batch = q.has_children[i], q.lines[i], q.batches[i]
     if q.declaration then
@@ -57,8 +59,8 @@ function hooks.on_queue(w, q, i, r)
     return failure
 end
 
--- A task becomes QUEUED, be it new or not. `r` still has the status that it had before.
--- Returns when the task is due, which a feature may have changed.
+-- Called when a new or an existing task becomes QUEUED. `r` still has the status that it had
+-- before. Returns when the task is due, which a feature may have changed.
 function hooks.on_requeue(w, id, r, due, task, turn)
     if w.events ~= false then
         local has_worker = r.copy_of or r.status == 'ASSIGNED' or r.status == 'RUNNING'
@@ -96,7 +98,7 @@ function hooks.on_requeue(w, id, r, due, task, turn)
     return due
 end
 
--- assign gives a task with a record to a worker. `r` is RUNNING or ASSIGNED already.
+-- Called when assign gives a task with a record to a worker. `r` is RUNNING or ASSIGNED already.
 function hooks.on_assign(w, id, r, now)
     r.awaits = nil -- The wait between two steps is over.
     if r.sought_by then
@@ -110,7 +112,8 @@ function hooks.on_assign(w, id, r, now)
     end
 end
 
--- A task is about to end. Returns true if a feature has done something else with it.
+-- Called when a task is about to end. Returns true if a feature has done something else with the
+-- task, so that the caller must not end it.
 function hooks.instead_of_end(w, id, r, status, now, outcome, next_match)
     if r.copy_of then -- A copy becomes one run of its broadcast, and is erased.
         broadcasts.gather(w, id, r, status, now, outcome, next_match)
@@ -122,8 +125,8 @@ function hooks.instead_of_end(w, id, r, status, now, outcome, next_match)
     return false
 end
 
--- A task ends with `status`. `r` still has the status that it had before. Each feature
--- lets go of what it holds for the task, and clears its fields.
+-- Called when a task ends with `status`. `r` still has the status that it had before. Each
+-- feature lets go of what it holds for the task, and clears its fields.
 function hooks.before_end(w, id, r, status)
     if r.open_parents then
         writer.put(w, 'UNLINK', w.base .. keys.PARENTS_OF .. id)
@@ -132,8 +135,10 @@ function hooks.before_end(w, id, r, status)
     if r.open_parents or r.waiting_since or r.batch_requeue_mark then
         r.open_parents, r.waiting_since, r.batch_requeue_mark = nil, nil, nil
     end
-    -- A task keeps r.doomed_until only if the end of a parent has stopped the task. The client
-    -- finds such a task by that field (verbs/change/postpone_task.lua).
+    -- r.doomed_until says that a client is about to stop this task
+    -- (verbs/change/postpone_task.lua). If the end of a parent has stopped the task first,
+    -- r.is_swept is set. The field then stays, so that the client can still find the task. After
+    -- any other end, it is cleared.
     if r.doomed_until and not r.is_swept then
         r.doomed_until = nil
     end
@@ -143,7 +148,9 @@ function hooks.before_end(w, id, r, status)
     if r.batch then
         batches.end_member(w, r, status)
     end
-    if r.renew_at or r.has_outdated_state then -- The saved state is that of an earlier task.
+    if r.renew_at or r.has_outdated_state then
+        -- The task was replaced or got other arguments during its run, so its saved state is
+        -- outdated.
         steps.restart(w, id, r)
         r.renew_at, r.has_outdated_state = nil, nil
     end
@@ -158,16 +165,16 @@ function hooks.before_end(w, id, r, status)
     end
 end
 
--- A task has ended, and `r` has its end state.
+-- Called when a task has ended, and `r` has its end state.
 function hooks.after_end(w, id, r)
     events.tell(w, id, r)
-    if r.has_children then -- settle() tells the children.
+    if r.has_children then -- hooks.settle() will tell the children when the call flushes.
         w.ended[#w.ended + 1] = {id, r.status}
         w.must_settle = true
     end
 end
 
--- A task is deleted.
+-- Called when a task is deleted.
 function hooks.on_erase(w, id, r)
     steps.drop(w, id, r)
     if r.watch then
@@ -178,7 +185,7 @@ function hooks.on_erase(w, id, r)
     end
 end
 
--- A record is about to be written.
+-- Called before a record is written.
 function hooks.on_save(w, id, r)
     if r.watch then
         watch.note(w, id, r)
@@ -219,8 +226,8 @@ function hooks.before_write(w, now)
     end
 end
 
--- Passes the ends of this call on: from copies to their broadcasts, and from parents to
--- their children. w.must_settle says that there are such ends.
+-- Tells broadcasts about their copies that have ended in this call, and children about their
+-- parents that have ended. The flush calls this if w.must_settle is set.
 function hooks.settle(w, now)
     local verb = events.tell_as(w, 'settle')
     for id, copies in pairs(w.ended_copies) do

@@ -13,8 +13,9 @@
 --       score   8 * a digest of what was queued + the index of the end state in ENDINGS
 --
 -- The field `ids` of :settings lists the hours as "HOUR:DIGITS:COUNT ...". The list is in
--- :settings because queue_task reads that hash anyway. An hour is listed once for each length
--- of BUCKET.
+-- :settings because queue_task reads that hash anyway. DIGITS is the length of BUCKET, and COUNT
+-- the number of ids. An hour that has outgrown its buckets goes on with more digits, and so is
+-- listed more than once.
 --
 -- Older versions kept an id in :ids, with its record, and with "-" as its payload.
 local keys = require 'base.keys'
@@ -37,7 +38,7 @@ local format, sub = string.format, string.sub
 local kept_ids = {}
 
 local ENDINGS = {'COMPLETED', 'FAILED', 'TIMEOUT', 'STOPPED', 'EXPIRED'}
-local ENDING_SPAN = 8     -- a score has the index in ENDINGS as its remainder by this
+local ENDING_SPAN = 8     -- score % ENDING_SPAN is the index of the end state in ENDINGS
 local HOURS_KEPT = 2      -- the keys of an hour expire so many hours after it began
 local BUCKET_DIGITS = 3   -- the shortest BUCKET
 local BUCKET_IDS = 64     -- the most ids in an average bucket; Redis packs sets of up to 128
@@ -82,7 +83,8 @@ function kept_ids.read_settings(base, now)
            found[2] and read_hours(found[2], now) or NO_HOURS, found[3]
 end
 
--- Returns the key and the member for the id with this SHA-1, in the hour `h`.
+-- Returns where an id is kept: the key of its sorted set, and its member in that set. `sha1` is
+-- the SHA-1 of the id, and `h` is an hour from read_hours().
 local function kept_place(base, h, sha1)
     h.keys = h.keys or base .. keys.KEPT_OF .. num(h.hour) .. ':'
     return h.keys .. sub(sha1, 1, h.digits), sub(sha1, 9, 20)
@@ -202,7 +204,8 @@ function kept_ids.prune_ids(w, ids, now, n_ids, is_full)
     local n_tasks, n = #ids - (n_ids or 0), 0
     local event = n_tasks > 0 and events.id_list(w, 'GONE', '-', '0')
     local states = reads.fetch(base .. keys.STATE, ids)
-    -- Remove the ids last, so that prune finds them again if an error cuts this call off.
+    -- Make the writer remove the ids from :finished after all other writes. If an error stops the
+    -- script earlier, the next prune still finds the tasks there.
     list(w, 'ZREM', base .. keys.FINISHED).pass = writer.LAST_PASS
     for i, id in ipairs(ids) do
         local r = states[i] and records.decode(states[i])

@@ -1,8 +1,7 @@
--- Limits say how many tasks may run at once, start in a period, or wait. A task names its
--- limits, such as api/acme and gpu. It waits in a *line* until all of them have room. Then
--- it *passes*: it gets a *slot* in each of them, and goes to the end of the ordinary queue.
--- The task gives the slots back when its run ends, so each run has to pass anew. (These slots
--- are not the slots of a worker.)
+-- Limits say how many tasks may run at once, start in a period, or wait. A task names its limits,
+-- such as api/acme and gpu. It waits in a *line* until all of them have room. Then it *passes*:
+-- it gets a *slot* in each of them, and goes to the end of the ordinary queue. The task gives the
+-- slots back when its run ends, so each run has to pass anew.
 --
 -- This file reads the values of limits, and moves tasks into lines and out of slots.
 -- features/obstacles.lua says whether a task may pass, and features/gates.lua lets it pass.
@@ -20,21 +19,26 @@
 --   :limits        NAME or NAME/KEY -> its values, such as "running=5 rate=100 per=60000"
 --   :line:LINE     the tasks of a line, by the time when they are due
 --   :lines         the names of all lines
---   :naming:LIMIT  the tasks that wait for the limit and are not in :line:LIMIT, because they
---                  name further limits, are parked, or keep their place. The last have the
---                  score 0. Merged by score, these two sets are the *order* of the limit
---   :slots:LIMIT   the tasks that have a slot, by the start of their run, or 0 before it
+--   :naming:LIMIT  the tasks that wait for the limit but are not in :line:LIMIT. Such a task
+--                  names further limits, is parked, or keeps its place. Its score is its due
+--                  time, or 0 if it keeps its place
+--   :slots:LIMIT   the tasks that have a slot. The score is the start of the task's run, or 0 if
+--                  the run has not begun
 --   :starts:LIMIT  the recent starts, if the limit has a rate
---   :gates         what features/gates.lua has to look at, by time: see touch()
+--   :gates         the lines and limits that features/gates.lua has to test: see touch()
+--
+-- So all tasks that wait for a limit are in :line:LIMIT or in :naming:LIMIT. These two sets,
+-- merged by score, are called the *order* of the limit.
 --
 -- Fields of a record:
 --   limits        the limits that the task names, sorted and joined with "+"
 --   slot          since when the task has its slots
---   keeps_place    the task keeps its place. It has no slot meanwhile. A disabled task is in
+--   keeps_place   the task keeps its place. It has no slot meanwhile. A disabled task is in
 --                 no line, but keeps this field until it is enabled
 --   passed_under  the values of its limits when the task passed: see is_tightened()
---   turn_in_line  its turn in the line (base/turns.lua), or "first" if it kept its place.
---                 With these two fields, a task that has not started can go back to its line
+--   turn_in_line  the turn (base/turns.lua) that the task had in its line when it passed, or
+--                 "first" if it was keeping its place. If the task is sent back before it
+--                 starts, this field lets it return to the same position
 --   sought_by     the worker that has taken the task out of parking: see park()
 --
 -- The rule that must not break: a task has all of its slots or none, and it waits for no
@@ -53,10 +57,12 @@ local find, format, match = string.find, string.format, string.match
 local NAME_MAX = 128    -- bytes in the name of a limit
 local NAMES_STEP = 40   -- how many limits the tasks of one call may name; each costs up to 80 us
 local NOT_STARTED = '0' -- the score in :slots of a task whose run has not begun
-local LISTED = 1        -- in w.gate_entries, in place of true: this call adds the line to :lines
+-- w.gate_entries has this value for a line, instead of true, once the call has added that line to
+-- :lines. Then line_up() does not add the line again.
+local LISTED = 1
 
--- How long a parked task keeps its slots for the worker that has sought it, in ms. This has
--- to be longer than the longest pause between two trials of a breaker.
+-- How long a parked task keeps its slots while it waits for the worker in r.sought_by, in ms: see
+-- park(). This has to be longer than the longest pause between two trials of a circuit breaker.
 local SOUGHT_MS = 90000
 
 local limits = {}
@@ -120,8 +126,9 @@ function limits.of(w, name)
     return limit
 end
 
--- Returns the text for r.passed_under: RUNNING,RATE,PER,BURST of each limit of the line,
--- joined with "+". Returns nil if none of the limits has `running` or `rate`.
+-- Returns the present values of the line's limits as one text, for r.passed_under. The text has
+-- RUNNING,RATE,PER,BURST for each limit, joined with "+", such as "5,0,0,0+0,100,60000,0".
+-- Returns nil if none of the limits has `running` or `rate`.
 function limits.settings_of(w, line)
     w.line_settings = w.line_settings or {}
     if w.line_settings[line] == nil then
@@ -137,7 +144,8 @@ function limits.settings_of(w, line)
     return w.line_settings[line] or nil
 end
 
--- Returns true if `value` allows less than `was` did. `was` is text, with '0' for no limit.
+-- Returns true if the present `value` of a limit is stricter than its old value `was`. `was` is
+-- text, and '0' means that there was no limit.
 local function is_lower(value, was)
     return value and (was == '0' or value < tonumber(was))
 end
@@ -193,8 +201,9 @@ function limits.touch(w, entry)
     w.gate_entries[entry] = true
 end
 
--- Moves the entries of touch() into :gates, due now. This comes before the call's other
--- writes. If an error then cuts the script off, the next call still finds the entries.
+-- Adds the entries that touch() has collected to :gates, due now. The flush calls this before the
+-- call's other writes. So if an error stops the script halfway, the next call still finds the
+-- entries, and no waiting task is forgotten.
 function limits.save_gate_entries(w, now)
     local base = w.base
     writer.check_type(base .. keys.GATES, 'zset')
@@ -230,9 +239,9 @@ function limits.count_waiting(base, name)
         + redis.call('ZCARD', base .. keys.NAMING_OF .. name)
 end
 
--- Returns how many tasks count against the limit's value `waiting`, and how many slots are
--- free for new tasks. While any task waits, no slot counts as free, because a new task
--- would wait behind it.
+-- Returns how many tasks count against the limit's value `waiting`, and how many slots are free
+-- for new tasks. While any task waits, no slot counts as free, because a new task would have to
+-- wait until that task has passed.
 function limits.count_backlog(w, name)
     local limit, slots = limits.of(w, name), w.base .. keys.SLOTS_OF .. name
     local n = limits.count_waiting(w.base, name)
@@ -244,11 +253,13 @@ function limits.count_backlog(w, name)
                                  redis.call('ZCOUNT', slots, NOT_STARTED, NOT_STARTED))
         return n + surplus, n == 0 and free or 0
     end
-    -- Without `running` and `rate`, tasks pass at once. They count until they start.
+    -- A limit with neither `running` nor `rate` lets every task pass at once, so its line stays
+    -- empty. For such a limit, the tasks that have passed count as waiting until they start.
     return n + (limit.rate and 0 or redis.call('ZCOUNT', slots, NOT_STARTED, NOT_STARTED)), 0
 end
 
--- Returns true if this RUNNING task has a limit with running=1 for which due tasks wait.
+-- Returns true if this RUNNING task holds up others: one of its limits has running=1, and due
+-- tasks wait for that limit.
 function limits.holds_up(w, r, now)
     for _, name in ipairs(limits.names(r.limits or '')) do
         if limits.of(w, name).running == 1 then
@@ -262,10 +273,11 @@ function limits.holds_up(w, r, now)
     return false
 end
 
--- Returns the turn (base/turns.lua) of a new task that is due in the ms `due`, a text. The
--- task comes after all tasks of that ms that share a limit with it. If `due` is now, the task
--- also comes after the tasks in its ordinary queue. Those tasks may have just passed their
--- limits, and may return to their lines.
+-- Returns the turn (base/turns.lua) for a new task with limits. `due` is the ms in which the task
+-- is due, as text. The turn puts the task after all tasks of that ms that share a limit with it.
+-- If the task is due now, some of those tasks may have just passed their limits and moved to the
+-- ordinary queue, from where they could return to their lines. So the turn then also puts the
+-- task after the tasks in that queue.
 function limits.next_turn(w, id, r, due, now)
     w.last_turns = w.last_turns or {} -- the turns that this call has given, not yet in Redis
     local names, turn = limits.names(r.limits), 0
@@ -287,8 +299,8 @@ end
 
 -- ---- The moves of a task ----------------------------------------------------------
 
--- Stops keeping the task's slots for the worker in r.sought_by, which has taken the task out of
--- parking. See park().
+-- Clears r.sought_by, and cancels the entry of :gates that would take the task's slots away
+-- later. park() explains both.
 function limits.end_seeking(w, id, r)
     if r.sought_by and r.slot then
         put(w, 'ZREM', w.base .. keys.GATES, '-' .. id)
@@ -315,22 +327,28 @@ function limits.free_slots(w, id, r)
     r.slot, r.keeps_place, r.passed_under, r.turn_in_line = nil, nil, nil, nil
 end
 
--- Returns true if a task that has its slots is *under way*: it is running, a run of it has
--- failed, or it was keeping its place when it last passed. When such a task gives its slots
--- back, it keeps its place ahead of the tasks that have not passed yet.
+-- Returns true if a task that has its slots is *under way*, which means that its work has begun.
+-- That is so in three cases:
+-- - The task is running.
+-- - A run of the task has failed, and the task is being retried.
+-- - The task was already keeping its place when it last passed its limits.
 --
--- A RUNNING task whose token is "-" is a special case: its run was lost or released. The task
--- is queued again with its old due time, which puts it at the front of its line anyway. So that
--- run counts only if one of the task's limits has running=1.
+-- The first case has an exception. If r.token is "-", the run was lost or released, and the task
+-- is just being queued again. It keeps its old due time, which normally puts it at the front of
+-- its line anyway. So such a task counts as under way only if one of its limits has running=1,
+-- where the order has to be strict.
 local function is_under_way(w, r)
     return r.status == 'RUNNING' and (r.token ~= '-' or runs_in_order(w, r))
         or r.times_failed ~= r.earlier_failures or r.turn_in_line == 'first'
 end
 
--- A task gives back its slots when it has to run again or is parked. Returns true if the task
--- then keeps its place. A task that is under way (see above) always does. Any other task does
--- so only if it passed while one of its limits had running=1. Without that condition, many
--- tasks could keep their place at once, and the order among them would be lost.
+-- Returns true if the task keeps its place when it gives back its slots. A task gives them back
+-- when it has to run again, or when it is parked.
+--
+-- A task that is under way (see above) always keeps its place. Any other task keeps it only if
+-- one of its limits had running=1 when the task passed. Only one task at a time can pass such a
+-- limit. Under a wider limit, many tasks could keep their place at once. They would all get the
+-- score 0, and so lose their order.
 function limits.keeps_place(w, r)
     return is_under_way(w, r) or runs_in_order(w, r) and not limits.is_tightened(w, r)
 end
@@ -340,8 +358,9 @@ function limits.turn_in_line(r)
     return r.slot and (tonumber(r.turn_in_line or 0) or 0)
 end
 
--- Works like free_slots, but for a task that is to return to its old position in its line.
--- Returns what turn_in_line() said before the slots were freed.
+-- Takes away the slots of a task that has to go back to its old position in its line. Unlike
+-- free_slots(), this lets a task that is under way keep its place. Returns the turn that the task
+-- had in its line, or nil if it had no slots.
 function limits.step_back(w, id, r)
     local keeps_place = r.keeps_place or r.slot and is_under_way(w, r)
     local turn = limits.turn_in_line(r)
@@ -352,11 +371,13 @@ end
 
 -- Prepares a task for being parked, because a worker lacks its function or its key.
 --
--- A parked task normally gives back its slots (see line_up), so that an unknown function
--- blocks no others. A worker that can run the task puts it back into its line, and writes
--- its own name into r.sought_by. After the task has passed again, the worker that cannot run it
--- could park it again, and so on for ever. So while the worker in r.sought_by is alive, a
--- parked task keeps its slots for SOUGHT_MS.
+-- A parked task normally gives back its slots (see line_up), so that a task that nobody can run
+-- blocks no others. That could lead to an endless loop:
+--   1. Worker A cannot run the task, and parks it. The task gives back its slots.
+--   2. Worker B can run the task, but the task has no slots. So B puts it back into its line.
+--   3. The task passes its limits, A happens to get it first, and parks it again.
+-- To break the loop, B writes its name into r.sought_by in step 2. If B is still alive in step 3,
+-- the parked task keeps its slots for SOUGHT_MS, so that B can take it straight from parking.
 function limits.park(w, id, r, now)
     local lease = r.sought_by and r.slot
         and redis.call('ZSCORE', w.base .. keys.WORKERS, r.sought_by)
@@ -375,14 +396,16 @@ end
 -- A task that gives back its slots may keep its place: see keeps_place(). Call free_slots()
 -- first if the task is to lose its place.
 function limits.line_up(w, id, r, score)
-    if r.open_parents then -- The task lines up when its parents have ended.
+    if r.open_parents then -- The task enters its line only when its parents have ended.
         limits.free_slots(w, id, r)
         return
     elseif r.disabled then
         limits.step_back(w, id, r)
         return
     elseif r.slot and r.status ~= 'RUNNING' and (r.sought_by or not r.parked) then
-        return -- The task has not used its slots yet, so it keeps them.
+        -- The task has passed its limits and has not run since, so it keeps its slots. A task
+        -- that is being parked keeps them only for the worker in r.sought_by: see park().
+        return
     end
     local names = limits.names(r.limits)
     if r.slot then
@@ -395,10 +418,13 @@ function limits.line_up(w, id, r, score)
     for _, name in ipairs(names) do
         if #names > 1 or r.keeps_place or r.parked then
             put(w, 'ZADD', w.base .. keys.NAMING_OF .. name, r.keeps_place and '0' or score, id)
-        elseif not r.is_new then -- It may have been parked.
+        elseif not r.is_new then
+            -- The task does not belong in :naming, but it may still be there from a time when it
+            -- was parked.
             put(w, 'ZREM', w.base .. keys.NAMING_OF .. name, id)
         end
-        if not r.is_new then -- Other tasks may have been waiting for this one.
+        if not r.is_new then
+            -- This task may have held up others at the limit, so have them tested again.
             limits.touch(w, '+' .. name)
         end
     end
@@ -410,9 +436,9 @@ function limits.line_up(w, id, r, score)
     end
 end
 
--- Notes that the task's run begins: in its slots, and in :starts of each limit with a rate.
--- The time when a rate has room again is known only once the run has started. So this calls
--- touch() for each limit with a rate.
+-- Records the start of the task's run: as its score in :slots of each limit, and in :starts of
+-- each limit that has a rate. Only now can such a limit work out when it will have room again. So
+-- this also asks features/gates.lua, by touch(), to test the tasks that wait for that limit.
 function limits.note_start(w, id, r, now)
     r.passed_under, r.turn_in_line = nil, nil
     for _, name in ipairs(limits.names(r.limits)) do

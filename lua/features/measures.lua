@@ -34,10 +34,13 @@ measures.ENDS = {COMPLETED = 'C', FAILED = 'F', TIMEOUT = 'T', STOPPED = 'S'}
 -- Returns a *tally*, in which a call collects the runs of one kind and function for the
 -- flush.
 --
--- t[I] counts the runs in bucket I, t.first and t.last are the lowest and highest such I,
--- and t.sum adds up their ms. Most runs began at the same time as the one before. Consecutive
--- runs that began at the same time form a *row*. The tally counts the current row in t.n, keeps
--- the row's time in t.at, and looks up the bucket only once for the whole row.
+-- The tally `t` has these fields:
+--   t[I]         how many runs fall into bucket I
+--   first, last  the lowest and the highest I that is used
+--   sum          the ms of all runs together
+--   at, n        the current *row*: the last n runs, which all began at the time `at`
+-- Most runs began at the same time as the run before them. So the tally only counts such runs in
+-- `n`, and looks up their bucket once, when the row ends.
 function measures.new_tally(w, kind, fn)
     local t = {kind = kind, fn = fn ~= '' and fn or measures.OTHER, at = '0', n = 0,
                sum = 0, first = #measures.BOUNDS + 1, last = 0}
@@ -106,9 +109,9 @@ local function admit_function(key, fn)
     end
     redis.pcall('HSET', key, 'f ' .. fn, '1')
     redis.pcall('HINCRBY', key, 'functions', fn ~= measures.OTHER and '1' or '0')
-    -- This value has over 64 bytes, which also makes Redis store the hash as a table. Otherwise
-    -- Redis would keep the hash in its compact form and search it from end to end, which costs
-    -- more than all other work here.
+    -- The field `bounds` has a useful side effect. Redis keeps a small hash in a compact form
+    -- that it has to search from end to end, which would cost more than all other work here. A
+    -- value of over 64 bytes, like this one, makes Redis switch to a real hash table.
     redis.pcall('HSETNX', key, 'bounds', table.concat(measures.BOUNDS, ' '))
     return true
 end

@@ -1,6 +1,6 @@
 -- Says whether the first task of a line may pass its limits, and if not, what stops it.
--- features/limits.lua explains lines, slots and the order of a limit. features/gates.lua
--- explains tickets and claims, and acts on the answer.
+-- features/limits.lua explains lines, slots and the order of a limit. features/gates.lua explains
+-- arrivals and claims, and acts on the answer.
 --
 -- No function here writes, so the verbs why and fsck can ask the same questions.
 local keys = require 'base.keys'
@@ -26,7 +26,8 @@ local function rate_full_until(w, name, id, now, most, ms)
     local from = '(' .. num(now - ms)
     local started = redis.call('ZCOUNT', starts, from, num(now))
     local excess = started + redis.call('ZCOUNT', slots, NOT_STARTED, NOT_STARTED) + 1 - most
-    if redis.call('ZSCORE', slots, id) == NOT_STARTED then -- The task was counted twice.
+    if redis.call('ZSCORE', slots, id) == NOT_STARTED then
+        -- The task already has a slot, so both the ZCOUNT and the + 1 above have counted it.
         excess = excess - 1
     end
     if excess <= 0 then
@@ -51,7 +52,9 @@ local function lack_of_room(w, name, id, now, spare)
         end
     end
     local at = limit.rate and rate_full_until(w, name, id, now, limit.rate - spare, limit.per)
-    -- A burst is a second rate of the same speed, over a shorter period.
+    -- A burst is tested like a second rate, with fewer starts in a period that is shorter by the
+    -- same factor. For example, rate=100 per=60000 burst=10 also allows only 10 starts in 6000
+    -- ms.
     local burst_at = limit.burst and limit.rate and rate_full_until(
         w, name, id, now, limit.burst - spare, math.ceil(limit.per * limit.burst / limit.rate))
     if at == UNKNOWN or burst_at == UNKNOWN then
@@ -78,9 +81,9 @@ local function task_ahead(w, name, head)
     end
 end
 
--- Returns true if a line in the set `key` has an earlier ticket than `ticket`. Tickets give the
--- order of the lines that wait for a limit (features/gates.lua). For a line without a ticket,
--- `ticket` is nil, and that line comes after all others.
+-- Returns true if a line in the set `key` began to wait before the line with this `arrival` (rule
+-- 1 in features/gates.lua). `arrival` is nil for a line that does not wait yet, and such a line
+-- comes after all others.
 local function has_earlier_arrival(key, arrival)
     local first = ranges.first_score(key)
     return first and (not arrival or tonumber(first) < arrival)
@@ -99,7 +102,8 @@ local function obstacle_at(w, name, head, now)
     elseif has_earlier_arrival(base .. keys.ARRIVALS_OF .. name, head.arrival) then
         return 'order', nil
     elseif has_earlier_arrival(base .. keys.CLAIMS_OF .. name, head.arrival) then
-        reason, at = lack_of_room(w, name, head.id, now, 1) -- One slot stays free for the claim.
+        -- An earlier line has a claim on this limit, so one slot has to stay free for that line.
+        reason, at = lack_of_room(w, name, head.id, now, 1)
     end
     return reason and 'order', at
 end
@@ -109,8 +113,8 @@ end
 --   line, names  the name of the line, and the list of its limits
 --   id, score    the task
 --   keeps_place  true if the tasks of this line keep their place
---   waits_at     the index in `names` of the limit in whose :turns the line stands, or nil
---   ticket       the line's ticket, or nil
+--   waits_at     the index in `names` of the limit at which the line waits, or nil
+--   arrival      the line's arrival (features/gates.lua), or nil
 function obstacles.head_of(w, line, id, task_score)
     local head = {line = line, names = limits.names(line), id = id,
                   score = tonumber(task_score or nil), keeps_place = sub(line, -1) == '!'}

@@ -1,20 +1,21 @@
--- A worker with a free slot can *offer* it to a group. queue_task then *hands* the next due
--- task straight to that worker, which saves a wake-up and a call of assign.
+-- A worker that has room for another task can *offer* to run one for a group. queue_task then
+-- *hands* the next due task straight to that worker, which saves a wake-up and a call of assign.
 --
 -- An offer is for one task, and has a number that its worker never uses again. The task
 -- becomes RUNNING with the token hNUMBER, and travels to the worker in :signal:WORKER.
 --
 -- Keys:
---   :idle    worker -> the number of its offer, negated if the worker runs nothing. The lowest
---            score is taken first. So idle workers come first, beginning with the one that
---            offered last, and busy workers take turns
+--   :idle    a sorted set of the workers with an open offer. The score is the number of the offer,
+--            negated if the worker runs nothing, and the lowest score is taken first. So idle
+--            workers come first, beginning with the one that offered last. Among busy workers, the
+--            oldest offer comes first
 --   :offers  worker -> its functions, each with a blank before and after it
 -- Both keys are only hints: without them, tasks wait for assign. So errors on them are ignored.
 --
--- The rule that must not break: a worker runs a handed task only if that offer is still
--- open. The worker also closes its offer before it sends the list of its tasks. So that list
--- misses no task that the worker will run, and a task that arrives twice or late runs at most
--- once.
+-- The rule that must not break: a worker runs a handed task only while it regards that offer as
+-- open. So a task that arrives twice or late runs at most once. The worker also closes its offer
+-- before it sends the list of its tasks in a heartbeat. So it never runs a task that Redis has
+-- taken back for being missing from that list.
 local keys = require 'base.keys'
 
 local find, match = string.find, string.match
@@ -76,7 +77,8 @@ function offers.hand(base, worker, id, record, task)
         redis.call('SREM', running, id)
         return false
     end
-    -- If this write is lost, the worker's next heartbeat shows that it lacks a task.
+    -- An error in this write is ignored. The worker's next heartbeat would show that the worker
+    -- lacks one of its tasks, and Redis would take that task back.
     redis.pcall('ZADD', base .. keys.SIGNAL_OF .. worker, HANDED,
                 id .. '\n' .. record .. '\n' .. task)
     return true

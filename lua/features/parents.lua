@@ -11,7 +11,7 @@
 --   is_fresh    true if it exists without a record, and so is QUEUED
 --   links       the scores and names of its new children, for ZADD
 --   last_child  the index of the last task that waits for it
---   is_marked   true if another phase writes has_children into its record
+--   is_marked   true if the call replaces that parent, and sets has_children in its new record
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local whole = require('base.numbers').whole
@@ -113,7 +113,8 @@ local function read_own_parents(q)
     for k, record in ipairs(reads.fetch(base .. keys.STATE, ids)) do
         local p = own[k]
         local index = q.index_of[p.id]
-        -- This asks for the payload's length, because Redis is slow to print a score.
+        -- A parent without a record exists if it has a payload. HSTRLEN is the quickest way to
+        -- find that out: ZSCORE on the queue would have to print a score.
         if not record and (not index or q.existing[index])
             and redis.call('HSTRLEN', task_key, p.id) > 1 then
             p.is_fresh = true
@@ -149,8 +150,9 @@ end
 
 -- ---- Writing ----------------------------------------------------------------------
 
--- Notes a child for link_children(). The first child also puts has_children into the
--- parent's record. That is done to the text, because decoding a thousand records is slow.
+-- Notes a new child of the parent `p`, for link_children() to write later. For the parent's first
+-- child, this also sets has_children in the parent's record. It does so by appending kids=1 to
+-- the record's text, because decoding a thousand records would be slow.
 local function add_child(q, states, p, score, child)
     if p.links then
         p.links[#p.links + 1] = score
@@ -195,7 +197,9 @@ end
 local function wait_for_open(w, q, i, r, open, states)
     local id = q.ids[i]
     r.open_parents = num(#open)
-    r.waiting_since = num(q.now_us + i - 1) -- later than that of its parents in this call
+    -- Adding the index makes this time later than that of any parent that the same call has
+    -- queued.
+    r.waiting_since = num(q.now_us + i - 1)
     r.has_many_parents = #open > dependencies.LINKS_MAX and '1' or nil
     local refs = writer.list(w, 'SADD', q.base .. keys.PARENTS_OF .. id)
     for k = 1, #open do
@@ -235,7 +239,7 @@ function parents.wait_for(w, q, i, r)
         or redis.call('HSTRLEN', q.base .. keys.TASK, failed.id) > 1 then
         add_child(q, states, failed, '1', q.group .. '/' .. q.ids[i])
     end
-    if q.has_children[i] then -- Its children in this call fail in turn.
+    if q.has_children[i] then -- This task fails, so its children in this call have to fail, too.
         q.known_parents[q.group .. '/' .. q.ids[i]].status = 'FAILED'
     end
     return '{"error":"it depends on ' .. dependencies.describe_end(failed.ref, failed.status)
@@ -252,9 +256,9 @@ local function unlink_children(q, n)
     end
 end
 
--- Adds the new children to the sets of their parents, before anything else is written.
--- Checking the type of each set first would double the time. So if a key turns out to have
--- a wrong type, this undoes its writes, and fails.
+-- Adds the new children to the sets of their parents, before anything else is written. The
+-- function does not check the types of those sets first, because that would double its time. If a
+-- key turns out to have a wrong type, the function undoes its writes and fails.
 function parents.link_children(w, q)
     if not q.linked_parents or #q.linked_parents == 0 then
         return

@@ -22,9 +22,11 @@ end
 -- Returns the cursor that continues after the first n members of a page, or '' at the end of
 -- the set. `cursor` and `most` are what page_of() was given.
 --
--- The next page repeats the members that have this page's last score. The cursor could skip a
--- count of members instead, but if one of those got a new score meanwhile, another member would
--- be missed. So the cursor skips members only if the whole page has one score.
+-- The cursor is normally "SCORE 0", with the last score of this page. So the next page repeats
+-- the members that have that score. Skipping them by their count would be unsafe: if one of them
+-- got a new score meanwhile, the count would skip a member that was never returned. The cursor
+-- has a count only if all members of the page have the same score, because the reader would
+-- otherwise never advance.
 function registry.page_end(page, cursor, n, most)
     if n == 0 or (n < most and 2 * n == #page) then
         return ''
@@ -57,9 +59,10 @@ function registry.group_told(name, n_parts)
     return n_parts[name] and name .. ' ' .. n_parts[name] or name
 end
 
--- Returns one page of the names of groups. The time chooses the page, so that a worker gets
--- the next one with each heartbeat. `lease` is the length of its lease, which is 1.9
--- heartbeats.
+-- Returns one page of the names of groups, for the reply to a worker's heartbeat. The clock
+-- chooses the page, so that a worker gets the next page with each heartbeat, and sees all groups
+-- over time. The time between two heartbeats is worked out from `lease`, the length of the
+-- worker's lease in ms, which is 1.9 times as long.
 function registry.page_of_groups(base, now, lease)
     local key, pages = base .. keys.GROUPS, 1
     while redis.call('ZRANGE', key, num(pages * registry.GROUPS_STEP),

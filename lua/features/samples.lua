@@ -1,7 +1,7 @@
 -- Makes the samples from which the charts of a group are drawn. The verb sample stores them
 -- in the lists :history:RING, each preceded by its time, and the verb history reads them.
 --
--- A sample is one line of numbers:
+-- A sample is a text of numbers with blanks between them:
 --   1. how many tasks are queued, due and running
 --   2. since when the oldest due task has been due, or 0
 --   3. how many tasks were ever queued, and how many have reached each state in END_STATES
@@ -24,9 +24,9 @@ samples.RINGS = {{name = 'hour', step = 10000, n = 360},
                  {name = 'day', step = 300000, n = 288},
                  {name = 'month', step = HOUR, n = 720}}
 
--- Appends items 1 to 3 of a sample (see the top of this file) to `words`. Redis has no counter
--- of the tasks that were ever queued. So this adds the number of tasks that have not ended to
--- the number of ends so far.
+-- Appends items 1 to 3 of a sample (see the top of this file) to `words`. Redis has no counter of
+-- the tasks that were ever queued. So this works that number out: the tasks that have not ended,
+-- plus all the ends that were counted so far.
 local function add_counts(words, base, now)
     local c = census.count_tasks(base, now)
     local ended = redis.call('HMGET', base .. keys.ENDED, unpack(END_STATES))

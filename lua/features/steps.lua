@@ -5,9 +5,9 @@
 --
 -- The hash :step:ID has these fields:
 --   state    the saved state
---   save     the ticket and the number of the last save
+--   save     "FENCE TOKEN NUMBER": which run saved the state last, and the number of that save
 --   1, 2...  the data of each signal, under its number
---   keys     digests of the keys of the last signals, by which a repeated signal is known
+--   keys     digests of the keys that senders gave the last signals, to recognize a repeated one
 -- Scripts pass states and data on as bytes, and read only which key encrypts them.
 --
 -- Fields of a record:
@@ -70,8 +70,9 @@ function steps.restart(w, id, r)
     end
 end
 
--- The record `r` replaces `was`, the record of a unique task. This copies the fields about
--- signals from `was` to `r`. The saved state is kept only if the old task is RUNNING.
+-- Called when a new unique task with the record `r` replaces the task with the record `was`. The
+-- new task inherits the signals of the old one. It inherits the saved state only if the old task
+-- is RUNNING, because that run may still use the state.
 function steps.replace(w, id, r, was)
     r.has_state, r.woken = was.has_state, was.woken
     r.signals_sent, r.signals_heard = was.signals_sent, was.signals_heard
@@ -100,9 +101,9 @@ function steps.held_with(base, id, ticket)
         and r.fence .. ' ' .. r.token == ticket and r
 end
 
--- Parses a worker's result "CONTINUED[ MATCH] !MS" or "CONTINUED[ MATCH] !signalMS". The
--- task goes on after MS, or in the second form at a signal if that comes sooner. Returns a
--- result as report uses it, or nil if the text is malformed.
+-- Parses a worker's result "CONTINUED[ MATCH] !MS" or "CONTINUED[ MATCH] !signalMS". With the
+-- first form, the task goes on after MS. With the second, it waits for a signal, but for at most
+-- MS. Returns a result as report uses it, or nil if the text is malformed.
 function steps.read_result(text, fn)
     local what, ms = match(text, '^CONTINUED[ %d]* !(%l*)(%d+)$')
     if (what == '' or what == 'signal') and #ms <= MS_DIGITS then
@@ -122,7 +123,9 @@ function steps.continue(w, id, r, result, report, now, turn)
         error({err = 'INVALID report: no length of a state'})
     end
     local outcome = sub(report, from + length)
-    local is_replaced = r.renew_at or r.has_outdated_state -- The task starts over.
+    -- The task was replaced or changed during this run, and will start over. So the run's state
+    -- is not saved.
+    local is_replaced = r.renew_at or r.has_outdated_state
     if length ~= '0' and not is_replaced then
         put(w, 'HSET', steps.key(w.base, id), 'state',
             sub(report, from, from + length - 1))
@@ -141,7 +144,8 @@ function steps.continue(w, id, r, result, report, now, turn)
         return
     end
     moves.add_to_history(w, id, r, 'CONTINUED', now, outcome)
-    r.suspect_losses, r.losses, r.blameless_losses = nil, nil, nil -- Its worker has survived.
+    -- The task has finished a step without killing its worker, so forget its earlier losses.
+    r.suspect_losses, r.losses, r.blameless_losses = nil, nil, nil
     moves.requeue(w, id, r, due, nil, turn)
 end
 

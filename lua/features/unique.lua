@@ -9,7 +9,7 @@
 --   on_duplicate  KEEP, REFUSE or REPLACE. Absent means KEEP
 --   renew_at      the task was replaced during a run, and runs once more at this time
 --   origin        in a task that was replaced or edited, a digest of what was last queued with
---                 its id. By this digest, queue_task knows a repeated call
+--                 its id. By this digest, queue_task recognizes a repeated call
 --
 -- The rule that must not break: the record of the task decides whether it still owns its
 -- key, and :unique only leads to that record. So no lock can be left behind. An entry is
@@ -35,7 +35,8 @@ local unique = {}
 
 local KEEP, REFUSE, REPLACE = '0', '1', '2' -- the values of r.on_duplicate
 local KEY_MAX = 128         -- bytes in a unique key
-local ORIGIN_BYTES = 131072 -- how many bytes a call hashes for origins; after that it makes none
+-- How many bytes of payloads a call hashes for r.origin. Further tasks get no origin.
+local ORIGIN_BYTES = 131072
 local ORIGIN_DIGITS = 12
 
 -- Returns true if the task still owns its key. If the clock was set back by more than
@@ -134,9 +135,10 @@ function unique.was_queued_as(base, id, task)
     return origin and origin == origin_of({}, task)
 end
 
--- Returns true if a new task whose id exists counts as a duplicate, and not as a clash of
--- ids. For that, the stored task must own the key, and the new task's `rules` must ask to
--- replace the stored task. With `may_keep`, rules that ask to keep the stored task count too.
+-- A new task has the same id as a stored task, which is normally an error. Returns true if the
+-- new task is to be treated as a duplicate of the stored one instead. For that, the stored task
+-- must own the unique key `key`, and the new task's `rules` must have on_duplicate=replace. If
+-- `may_keep` is true, on_duplicate=keep is enough.
 function unique.is_duplicate(base, id, key, rules, may_keep, now)
     local how = match(rules, 'dup=(%d)') or KEEP
     return (how == REPLACE or how == KEEP and may_keep)
@@ -177,8 +179,9 @@ local function move_up(q, from, to)
     q.rules[to] = text .. rest
 end
 
--- Returns a stand-in for the record of task i of the call, which is not written yet. The
--- stand-in says that the task has children, so that no task with parents can replace the task.
+-- Task i of the call owns a unique key, but has no record yet. This returns a stand-in for that
+-- record, against which a later duplicate in the same call is judged. The stand-in claims that
+-- the task has children. That makes why_not_replaceable() refuse a duplicate that has parents.
 local function pending_record(q, i)
     return {status = q.replaced[i] and q.replaced[i].status or 'QUEUED', has_children = '1',
             batch = q.batches[i], limits = q.lines[i]}
@@ -188,8 +191,9 @@ end
 -- task `id`, with the record `r`. Returns KEPT or REPLACED, or nil and the reason if task i has
 -- to be refused.
 --
--- KEPT promises that the owner does the work. So an owner that is being stopped or is overdue
--- is not kept. With unique_for there is no such promise: the key only throttles.
+-- The answer KEPT promises the client that the owner will do the work. So KEPT is not the answer
+-- if the owner is being stopped or is past its stop_time. The option unique_for makes no such
+-- promise: it only limits how often a task with that key is queued.
 local function judge_duplicate(q, i, id, r)
     local how = match(q.rules[i], 'dup=(%d)') or KEEP
     if how == REFUSE then
@@ -277,7 +281,9 @@ function unique.take_key(w, q, i, r, now)
     if r.unique_for then
         r.unique_since = num(now)
         if tonumber(r.unique_for) > tonumber(r.result_ttl or DAY) then
-            r.result_ttl = r.unique_for -- A deleted task would lose its key too early.
+            -- Keep the ended task for as long as it owns the key, because deleting the task would
+            -- free the key.
+            r.result_ttl = r.unique_for
         end
     end
     if not was then

@@ -2,13 +2,15 @@
 -- name, and blocks on the key :inbox:NAME. The field `watch` of a record says who waits:
 --   NAME  this one waiter, for the end of the task
 --   0     the waiters in :watchers:ID, for the end of the task
---   1     the same, and at least one of them wants to hear of every change
+--   1     the waiters in :watchers:ID, and at least one of them wants to hear of every change
 -- The score in :watchers:ID is the time when the watch runs out, negated.
 --
--- A wake-up is a member of the inbox: the task's id. fast/lone.lua may add the record and
--- the outcome, each after a line feed. The score of the member is 1 if the call had no time to
--- wake all waiters of the task. The woken waiter then calls the verb watch, which wakes more
--- waiters. A watch ends with its wake-up.
+-- To wake a waiter, a script adds the task's id to the waiter's inbox, which is a sorted set.
+-- fast/lone.lua may append the record and the outcome to the id, each after a line feed. After a
+-- wake-up, the waiter no longer watches that task.
+--
+-- A task may have more waiters than one call can wake. The id then gets the score 1 instead of 0.
+-- A waiter that sees this score calls the verb watch, which wakes further waiters.
 --
 -- All of this is only a hint, and must never make a task's transition fail. Waiters look at
 -- their tasks every 20 s anyway. The keys :inbox:NAME and :watchers:ID expire, so a dead waiter
@@ -22,7 +24,8 @@ local find = string.find
 local watch = {}
 
 local KEPT = '60000'     -- how long a watch and both keys last, in ms
-local WAKES_MAX = 250    -- after waking so many waiters, a call wakes only one for each task
+-- Once a call has woken this many waiters, it wakes only one more for each further task.
+local WAKES_MAX = 250
 local EXPIRED_STEP = '4' -- adding a watch deletes up to so many expired watches
 local NAME_MAX = 20      -- digits in the name of a waiter
 

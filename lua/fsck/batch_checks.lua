@@ -10,9 +10,13 @@ local faults = require 'fsck.faults'
 
 local batch_checks = {}
 
--- Checks a task that belongs to the batch `name` and has not ended: this part of the group must
--- have counts for that batch. A repair creates the counts with 0 as their *life*, the number that
--- tells batches of the same name apart. The true number comes later from features/batch_home.lua.
+-- Checks that this part of the group has counts for the batch `name`, of which the task `id` is a
+-- member that has not ended.
+--
+-- If the counts are missing, a repair creates them and counts the task. Counts also store when
+-- their batch was made, which is called its life. This part cannot know that time, so the repair
+-- stores 0. The group main, which knows it, later corrects the value with a message
+-- (features/batch_home.lua).
 function batch_checks.check_batch_member(f, id, name)
     local key = f.base .. keys.BATCHED
     if faults.check_type(f, key, 'hash') and redis.call('HSTRLEN', key, name) == 0 then

@@ -16,8 +16,9 @@ local PARENTS_MAX = 1000  -- how many parents a task can have
 
 local dependency_checks = {}
 
--- Returns the entries of :endings for earlier ends of a task with the id `parent`. For each entry,
--- the key :ending:ENTRY holds the children that must still be told of that end.
+-- A parent may be requeued or deleted before all of its children have been told how it ended.
+-- Those children then move to a key :ending:ENTRY, and :endings lists ENTRY (see end_life in
+-- features/dependencies.lua). This function returns all such entries for the task `parent`.
 local function former_endings(f, parent)
     local key = f.base .. keys.ENDINGS
     if not f.former then
@@ -98,7 +99,9 @@ function dependency_checks.check_parents(f, id, r)
                           .. ', which does not know of it', 'PARENTS')
             return
         elseif not is_near and f.w then
-            dependencies.link(f.w, f.now, id, r, ref) -- The message may have been lost.
+            -- The message that links the task to this parent may have been lost, so send it
+            -- again.
+            dependencies.link(f.w, f.now, id, r, ref)
         end
     end
 end

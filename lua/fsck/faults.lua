@@ -75,7 +75,8 @@ function faults.report(f, text, action)
     end
 end
 
--- Reports a key whose owner is gone. A repair deletes the key.
+-- Reports a key that belongs to a task, a worker or a batch that no longer exists. A repair
+-- deletes the key.
 function faults.orphan(f, key, text)
     faults.report(f, key .. ': ' .. text)
     if f.w then
@@ -110,7 +111,8 @@ function faults.is_member(f, key, id)
     return faults.check_type(f, key, 'set') and redis.call('SISMEMBER', key, id) == 1
 end
 
--- Checks the type of each key that the repair is about to write.
+-- Checks the type of each key that the repair is about to write. A key of a wrong type is noted
+-- in f.to_set_aside.
 local function check_writes(f)
     for _, l in ipairs(f.w.order) do
         if writer.TYPE_FOR[l.cmd] then

@@ -43,11 +43,14 @@ local function record_of(f, id)
     end
 end
 
--- Returns a true value if the walk of fsck/scan.lua reaches the set :KIND:REST. It finds
--- such sets through :levels, :lines and :workers.
+-- The verb fsck walks through the sets of tasks (fsck/scan.lua). It finds a set such as
+-- :running:WORKER only if an index lists the set's last word, here WORKER in :workers. The other
+-- indexes are :levels and :lines. This function returns a true value if the set :KIND:REST is
+-- listed in its index, so that the walk reaches it.
 local function is_walked(f, kind, rest)
-    -- The walk never reaches a set :slots or :naming, so the answer for them must be false. They
-    -- are looked up in :gates, where no entry is the bare name of a limit, so nothing is found.
+    -- The sets :slots:LIMIT and :naming:LIMIT have no index, so the answer for them must always
+    -- be false. Looking them up in :gates gives that answer, because every entry of :gates begins
+    -- with a sign such as "+", and so never equals the name of a limit.
     local lists = {queued = keys.LEVELS, line = keys.LINES, slots = keys.GATES,
                    naming = keys.GATES}
     local key = f.base .. (lists[kind] or keys.WORKERS)

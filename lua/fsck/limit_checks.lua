@@ -33,7 +33,9 @@ local function belongs_in(r, name)
     local names = r.limits and not ENDED[r.status] and limits.names(r.limits) or {}
     for _, one in ipairs(names) do
         if one == limit and kind == 'slots' then
-            return r.slot or r.keeps_place -- Older versions: see free_old_slots in gates.lua.
+            -- In data of older versions, a task that keeps its place may still be in :slots. That
+            -- is no fault: free_old_slots in features/gates.lua deals with it.
+            return r.slot or r.keeps_place
         elseif one == limit then
             return r.status == 'QUEUED' and not r.slot and (r.keeps_place or r.parked)
                 and not r.disabled and not r.open_parents

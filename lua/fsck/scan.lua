@@ -70,7 +70,8 @@ local function resume(places, at, cursor)
             end
         end
     end
-    -- With at == 0, the caller names a set outside of the plan, and only that set is walked.
+    -- The place was not found. If `at` is 0, that is expected: the caller asks for one set that
+    -- the ordinary walk does not reach, and only that set is checked.
     return places.n + 1, position, at == 0 and name or nil
 end
 
@@ -207,8 +208,9 @@ function scan.step(base, argv, now, now_us, w)
             at = at + 1
             name, row = walk.place_name(places, at)
         end
-        -- There is a set for each worker, level of priority and line of a limit. There may be many
-        -- such sets with few tasks each, so one step goes on from one set to the next.
+        -- There is a set for each worker, each priority and each line of tasks that wait for
+        -- limits. There may be many such sets with few tasks each, so one step goes on from one
+        -- set to the next.
     until cursor ~= '0' or not name or not row.of or n >= f.want
         or is_enough(f)
     if name then

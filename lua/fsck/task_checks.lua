@@ -249,7 +249,9 @@ function task_checks.check_ids(f, at, name, key, found, after, seen)
         if not task then
             report_missing_payload(f, id, name, key, states[i], r)
         elseif r.status == 'BROKEN' then
-            if name == keys.TASK then -- Other places hold the same id, so report it only here.
+            if name == keys.TASK then
+                -- The walk meets this id in several keys. Report the fault only once, when the
+                -- walk is in :task.
                 faults.report(f, id .. ': its state record cannot be read', 'ASIDE')
                 faults.lose_task(f, id, r, task, 'its state record cannot be read: '
                                  .. states[i])

@@ -16,7 +16,7 @@ local placement = require 'task.placement'
 
 local put = writer.put
 
-local RUNS_KEPT = 20 -- lines in the history of a task
+local RUNS_KEPT = 20 -- how many earlier runs the history of a task keeps
 
 local moves = {}
 
@@ -80,9 +80,10 @@ end
 function moves.requeue(w, id, r, due, task, turn)
     moves.forget_output(w, id, r)
     end_stopping(w, id, r)
-    -- A retry is for the same scheduled time of the cronline as the run that failed, so
-    -- remember that time in r.planned. If the task goes on to its next scheduled run instead,
-    -- task/series.lua has set r.planned to false.
+    -- A task with the option `missed` has to know for which time of its cronline a run was
+    -- planned. A retry belongs to the same planned time as the run that failed, so remember that
+    -- time in r.planned. If the task goes on to its next scheduled run instead, task/series.lua
+    -- has already set r.planned to false, and nothing is remembered.
     if r.missed and r.status == 'RUNNING' and r.planned == nil then
         r.planned = not r.renew_at and num(r.next)
     end

@@ -9,9 +9,10 @@ local format = string.format
 
 local placement = {}
 
--- A suspect is a task that may have killed its worker. A worker holds only one suspect at a
--- time, so a separate key wakes idle workers for suspects. That key is keys.WAKE_OF with this
--- word in place of a function's name (see wake in base/writer.lua).
+-- A suspect is a task that may have killed its worker. A worker holds only one suspect at a time,
+-- so not every idle worker can take one. Suspects therefore have a marker of their own, the key
+-- that wakes an idle worker (see wake in base/writer.lua). That key is keys.WAKE_OF ..
+-- placement.SUSPECTS.
 placement.SUSPECTS = '!lost'
 
 -- Returns the sorted set in which a QUEUED task waits. If that set is keys.QUEUED_OF .. LEVEL,
@@ -41,9 +42,9 @@ function placement.queued_set(base, r, task)
     return base .. keys.QUEUED_OF .. level, level
 end
 
--- Returns the set that holds a task in any state, and the first letter of the commands
--- for that set: Z for a sorted set, S for a plain one. The tasks of a worker are in plain
--- sets, because Redis searches a small sorted set from end to end.
+-- Returns the set that holds a task in any state, and the first letter of the commands for that
+-- set: Z for a sorted set, S for a plain one. The tasks of a worker are in plain sets for speed:
+-- to find a member of a small sorted set, Redis goes through the whole set.
 function placement.set_of(base, r, task)
     if r.status == 'QUEUED' then
         return (placement.queued_set(base, r, task)), 'Z'
@@ -62,9 +63,11 @@ end
 -- Returns the score of a task that is in a sorted set, without the fraction that orders the
 -- tasks of one ms (base/turns.lua).
 function placement.score_of(r, task)
-    if r.status == 'QUEUED' then -- r.slot is the time when the task has passed its limits.
+    if r.status == 'QUEUED' then
+        -- A task that has passed its limits is sorted by the time when it passed, which is
+        -- r.slot. Any other task, and any parked task, is sorted by the time when it is due.
         return tonumber(not r.parked and r.slot or r.next)
-    elseif r.status == 'RUNNING' then -- It is a broadcast.
+    elseif r.status == 'RUNNING' then -- Only a broadcast is in a sorted set while it runs.
         return tonumber(r.fence)
     end
     return r.stop + (task == '-' and HOUR or tonumber(r.result_ttl or DAY))

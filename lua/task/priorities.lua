@@ -5,7 +5,7 @@
 --   5          tasks of priority 5. Immediate tasks have half a point more: 5.5
 --   5:resize   parked tasks of the function resize. A task is parked when a worker does not
 --              know its function or a breaker holds it, so that it blocks no other task
---   5z:resize  the same, parked because a worker lacked their time zone
+--   5z:resize  like 5:resize, for tasks that were parked because a worker lacked their time zone
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local first_score = require('base.ranges').first_score
@@ -18,10 +18,12 @@ local LEVELS_STEP = 500 -- how many levels markers() looks at
 
 local priorities = {}
 
--- Appends to `out` the levels of one priority that hold parked tasks of functions[first] and
--- the functions after it. last_rank is the rank of that priority's last level in keys.LEVELS.
+-- Appends to `out` the levels of one priority that hold parked tasks. Only the functions in the
+-- list `functions`, from the index `first` on, are considered. `last_rank` is the rank of that
+-- priority's last level in keys.LEVELS.
 local function add_parked(out, base, priority, last_rank, functions, first)
-    -- Levels such as 5z:resize sort last, so the last level shows whether there are any.
+    -- Levels with a z, such as 5z:resize, sort after the others. So if the last level has no z,
+    -- none has, and the loop below need not ask for them.
     local last = redis.call('ZRANGE', base .. keys.LEVELS, num(last_rank), num(last_rank))[1]
     local separators = find(last, '^[^:]*z:') and {':', 'z:'} or {':'}
     for i = first, #functions do
@@ -35,9 +37,10 @@ local function add_parked(out, base, priority, last_rank, functions, first)
 end
 
 -- Returns the levels as a flat list of level and priority, the lowest priority first. There can
--- be very many levels, because each misspelt function gets one for its parked tasks. If there
--- are more than LEVELS_READ, the list includes levels of parked tasks only for
--- functions[first], functions[first + 1] and so on. `functions` may be nil.
+-- be very many levels, because each misspelt function gets one for its parked tasks. If there are
+-- more than LEVELS_READ levels, the result leaves out most levels of parked tasks. It keeps only
+-- those of the functions in the list `functions`, from the index `first` on. `functions` may be
+-- nil.
 function priorities.levels_of(base, functions, first)
     local key = base .. keys.LEVELS
     local at = redis.call('ZRANGE', key, '0', num(LEVELS_READ), 'WITHSCORES')
@@ -61,9 +64,9 @@ function priorities.levels_of(base, functions, first)
 end
 
 -- For each function with parked tasks, adds an entry to `markers`: the key that wakes the
--- function's workers, and the time when its first task is due. If there are more than
--- LEVELS_STEP levels, a call looks at only a part of them, and the part changes every second.
--- This also removes empty levels, which older versions have left.
+-- function's workers, and the time when its first task is due. If there are more than LEVELS_STEP
+-- levels, a call looks at only LEVELS_STEP of them, and the clock chooses other ones every
+-- second. This also removes empty levels, which older versions have left.
 local function add_parked_markers(base, now, markers)
     local key = base .. keys.LEVELS
     local n = redis.call('ZCARD', key)

@@ -34,7 +34,7 @@ function request.new(base, argv, now, now_us)
         is_repeated = repeated == '1',
         permits = permits,
         expected_parts = expected_parts ~= '' and expected_parts or '1',
-        -- has_key() also turns the call away while the slot moves.
+        -- has_key() also fails with TRYAGAIN while the group's hash slot moves to another node.
         parts = protocol.has_key(base, keys.PARTS) and redis.call('GET', base .. keys.PARTS)
             or '1',
         reply = {num(now_us)},
@@ -46,7 +46,7 @@ function request.new(base, argv, now, now_us)
         rules = {},        -- the rules that go into the record as they are
         parents = {},      -- the list of its parents (features/parents.lua)
         has_children = {}, -- '1' if a later task of the call depends on it
-        lines = {},        -- its limits, sorted and joined by +
+        lines = {},        -- the name of its line: its limits, sorted and joined by +
         batches = {},      -- the batch of which it is a member
         unique_keys = {},
         replaced = {},     -- the record of the unique task that it replaces
@@ -55,7 +55,7 @@ function request.new(base, argv, now, now_us)
 
         index_of = {},     -- id -> index
         times = {},        -- a time as the caller wrote it -> the same in ms
-        start_counts = {}, -- a start other than +0 -> how many tasks have it
+        start_counts = {}, -- a start time other than +0 -> how many tasks have that time
         declaration = nil, -- the record that declare= asks for
         duplicates = nil,  -- what the reply says about tasks whose unique key was taken
         events_kept = nil, -- how many events the group keeps

@@ -1,9 +1,11 @@
 -- How long failed tasks are kept.
 --
--- The score of a task in keys.FINISHED is the time when the verb prune may delete it, by
--- default one day after its end. If the task has failed and has no result_ttl, prune spares it
--- and gives it a new score: the time of its end in seconds. Such scores lie below all times in
--- ms. So the oldest failures sort first, and are deleted first when the set is full.
+-- The score of a task in keys.FINISHED is the time when the verb prune may delete it, by default
+-- one day after its end. But if the task has failed and has no result_ttl, prune *spares* it
+-- then: it keeps the task for longer, and gives it a new score. That score is the time of the
+-- task's end in seconds, not in ms, so it is lower than every ordinary score. The spared failures
+-- therefore sort first, the oldest at the front. When the set is full, they are the first to be
+-- deleted.
 local DAY = require('base.numbers').DAY
 
 local retention = {}

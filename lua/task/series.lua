@@ -35,12 +35,15 @@ function series.next_run(r, now, next_match)
     return math.min(r.start, now) + period -- The clock may have gone back.
 end
 
--- Returns when to retry a run that has failed `tries` times. retry_max_delay bounds only
--- what the back-off adds: it never cuts the pause below retry_delay.
+-- Returns when to retry a run that has failed `tries` times. The pause begins at retry_delay, and
+-- grows by the factor retry_backoff up to retry_max_delay. If retry_max_delay is lower than
+-- retry_delay, the pause is retry_delay.
 local function next_try(r, now, tries)
     local first = tonumber(r.retry_delay or r.period or PERIOD)
     local factor, delay = tonumber(r.retry_backoff or 1), first
-    if factor > 1 then -- The last digits of the fence give a jitter of 0.75 to 1.25.
+    if factor > 1 then
+        -- Multiply the pause by 0.75 to 1.25, so that tasks that failed together are not retried
+        -- together. Scripts have no random numbers, so the last digits of the fence serve as one.
         delay = delay * factor ^ math.min(tries - 1, 200)
             * (0.75 + tonumber(string.sub(r.fence, -3)) / 2000)
     end
@@ -82,7 +85,8 @@ local function judge_success(r, now, next_match)
     series.reset_failures(r)
     local due, repeats = series.next_run(r, now, next_match), tonumber(r.repeats or 1)
     if repeats ~= 0 and tonumber(r.times_run) >= repeats then
-        -- A record without start_time keeps r.next, which readers then show as the start time.
+        -- If the record has no start_time, clients show r.next as the task's start time. So
+        -- r.next must not change in such a record.
         r.next = r.start_time and due or r.next
         return 'COMPLETED'
     elseif r.stopping then
@@ -102,8 +106,9 @@ local function judge_failure(r, status, now, next_match, advice)
         local wait = tonumber(string.sub(advice or '', 2))
         return nil, wait and now + wait or next_try(r, now, tries)
     end
-    -- A task with a cronline can go on only if a worker has reported the next matching time.
-    -- There is no such report if no worker has run the task, which can happen to a broadcast.
+    -- No retry is left. With on_failure=next, the series goes on with its next run. For a task
+    -- with a cronline, that needs the next matching time, which only a worker can work out. That
+    -- time is missing if no worker has run the task, as can happen to a broadcast.
     local due = r.continue_after_failure and (next_match or r.moved_due or not r.has_cronline)
         and series.next_run(r, now, next_match)
     if due and due <= tonumber(r.stop_time or due) then
@@ -141,10 +146,10 @@ end
 --   'maybe'  the task may have been the cause
 --   false    nothing points to the task
 --
--- Most lost tasks have not killed their worker, so they may run beside other tasks again. A
--- task becomes a suspect (task/placement.lua) after a 'crash', or after its second doubtful
--- loss. A 'maybe' is one doubtful loss. Ten losses without blame also count as one, because a
--- task may take a long time to kill its worker.
+-- A suspect (task/placement.lua) is a task that may have killed a worker. Most lost tasks are
+-- innocent, so a task becomes a suspect only after a 'crash', or after its second *doubtful*
+-- loss. Each 'maybe' is a doubtful loss. Every ten losses without blame also count as one
+-- doubtful loss, because a task may run for a long time before it kills its worker.
 function series.lose_run(r, blame)
     local n = tonumber(r.suspect_losses or r.losses or 0) + 1
     local blameless = tonumber(r.blameless_losses or 0) + (blame and 0 or 1)

@@ -4,8 +4,9 @@
 -- features/limits.lua). So there may be thousands of sets. A call finds its set by number or by
 -- name, and never lists them all.
 --
--- The caller starts with a plan p = {base = base, n = 0}, and adds rows to it. A row stands
--- for one set or for a family of sets, and p.n counts all sets.
+-- The caller starts with an empty *plan*, p = {base = base, n = 0}, and adds *rows* to it with
+-- add_places(). A row stands either for one set, such as :queued, or for all sets of one kind,
+-- such as :running:WORKER for every worker. p.n is the number of sets in all rows.
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local rank_of = require('base.ranges').rank_of
@@ -38,7 +39,8 @@ function walk.add_places(p, name, of)
     p.n = p.n + n
 end
 
--- Returns the worker, level or line of the row's set number i, counted from 0.
+-- Returns the name of the worker, level or line to which the row's i-th set belongs. i counts
+-- from 0.
 local function word_at(p, row, i)
     if row.of == 'worker' then
         return workers_of(p)[i + 1]
@@ -81,8 +83,9 @@ local function level_number(p, level)
     return redis.call('ZCARD', key) - rank - (is_there and 1 or 0), is_there
 end
 
--- Returns the number of the row's set for the worker, level or line `word`, and whether
--- that set still exists. If it does not, the number is that of the next set.
+-- Finds the set in `row` that belongs to the worker, level or line with the name `word`. Returns
+-- the number of that set, and whether the set still exists. If it does not, the number is that of
+-- the next set.
 function walk.place_number(p, row, word)
     local i, is_there = 0, true
     if row.of == 'worker' then

@@ -5,9 +5,11 @@
 -- between two steps, it goes on waiting for the next step. The task also waits again for its
 -- parents, and for the batch that its option after_batch names.
 --
--- Tasks that a user requeues together all get the same number, which is called their *mark*. If
--- the awaited batch had already failed or been stopped, that fails the task only if members of
--- the batch were requeued together with the task, that is, with the same mark.
+-- A user often requeues many tasks with one command. The client then passes the same number for
+-- all of them, which is called their *mark*. The mark tells old failures from new ones. Suppose
+-- that the task waits for a batch that had already failed. If no member of that batch is requeued
+-- with the same mark, the user wants the task to run in spite of that failure, so it runs. If
+-- members are requeued with it and the batch fails again, the task fails, too.
 -- FLAGS:
 --
 --   ARGV[3]     the id
@@ -77,9 +79,10 @@ local function ask_batch(w, id, r, batch, hold, now)
     return 'MORE'
 end
 
--- Divides the parents into two lists, and drops repeated names. Returns the ids of the parents
--- whose records this call reads itself. The other parents will get a message instead, and the
--- function appends PART/ID of each of them to `open`.
+-- Divides the task's parents into two kinds, and drops repeated names. Returns the ids of the
+-- parents in this part, whose records this call reads itself. Each other parent will be asked by
+-- a message, and the function appends its PART/ID to the list `open`. If the task has very many
+-- parents, all of them are asked by messages.
 local function sort_parents(argv, r, own, id, open)
     local near, seen = {}, {[own .. '/' .. id] = true}
     for i = FIRST_PARENT, #argv do
@@ -105,9 +108,9 @@ local function add_child(w, parent, record, child, waiting_since)
 end
 
 -- Makes the task wait for its batch, and for the parents that have not ended. `counts` says which
--- failed parents fail the task: 'all' of them, or only those that were requeued with the mark
--- that `counts` holds. Returns {id, status} of a parent in this part that fails the task at once,
--- or a false value.
+-- parents that have already failed make the task fail again. It is 'all' for all of them.
+-- Otherwise it is a mark, and only parents that were requeued with that mark count. Returns {id,
+-- status} of such a parent in this part, or a false value if there is none.
 local function wait_for_parents(w, id, r, argv, batch, counts, now, now_us)
     local base, own = w.base, dependencies.own_group(w.base)
     r.waiting_since = num(now_us)
@@ -170,7 +173,9 @@ return function(KEYS, ARGV)
     local rule, hold = match(ARGV[6] or '', '^(%l*) ?(%l*)')
     local w, old_status = hooks.writer(base, 'requeue_task'), r.status
 
-    -- An earlier call has requeued the task. All that may be left is the message to its batch.
+    -- An earlier call has already requeued the task, so this call must not do it again. It only
+    -- sends the message to the task's batch, if that message was held back and the caller now
+    -- releases it.
     if mark and r.requeue_mark == mark or hold == 'release' then
         local note = batch and r.batch_requeue_mark == mark and r.waiting_since
             and (hold == 'hold' and 'HELD' or ask_batch(w, id, r, batch, hold, now))

@@ -42,9 +42,9 @@ local function apply_settings(values, argv)
     return values
 end
 
--- Returns true if NAME/KEY now lets only one task run at a time, and several lines of tasks wait
--- for it. Such a limit serves the tasks in their own order, so the order in which the lines have
--- waited so far must be worked out anew (rule 3 in features/gates.lua).
+-- Returns true if the limit now has running=1, and several lines of tasks wait for it. So far
+-- those lines were served in the order of their arrival. From now on the limit serves tasks by
+-- their due times (rule 3 in features/gates.lua), so all lines have to be tested again.
 local function needs_new_order(base, name, plain_name, values)
     local running = values.running
         or limits.read_values(redis.call('HGET', base .. keys.LIMITS, plain_name)).running

@@ -26,15 +26,19 @@ local settings = require 'features.settings'
 
 local match = string.match
 
--- Returns what a part has stored about itself. In an open part, the key PARTS holds the number of
--- parts. In a closed part, it holds "0 OWNER TOUCHED NUMBER": the token of the change, how many
--- parts the change touches, and the number of parts before the change.
+-- Returns what a part has stored about itself. While the part is open, its key :parts holds the
+-- group's number of parts. While it is closed, that key holds "0 OWNER TOUCHED NUMBER":
+--   OWNER    the token of the caller that has closed the part
+--   TOUCHED  how many parts that caller has to close and open
+--   NUMBER   the group's number of parts before the change
 local function read_part(base, now)
     local stored = redis.call('GET', base .. keys.PARTS) or '1'
     local owner, touched, number = match(stored, '^0 (%S+) (%d+) (%d+)$')
     local index = tonumber(match(base, '~(%d+)}$') or 0)
-    -- Part 0 remembers the highest number of parts that the group has had. A part that the group
-    -- has given up still holds its counts of ended tasks, so readers must be able to find it.
+    -- Part 0 remembers the highest number of parts that the group has ever had. If a group
+    -- shrinks from 4 parts to 2, parts 2 and 3 still hold the counts of the tasks that ended
+    -- there. With this number, the readers of statistics know that they must ask those parts,
+    -- too.
     local most_ever = tonumber(index == 0 and redis.call('HGET', base .. keys.ENDED, 'parts') or 0)
     local kept = kept_ids.count_kept(kept_ids.hours_of(base, now))
     return {
@@ -53,7 +57,8 @@ local function note_change(base, token)
     redis.call('SET', base .. keys.CHANGED, token, 'PX', num(HOUR))
 end
 
--- Closes the part. Returns the verdict.
+-- Closes the part. Returns OK, HELD if the part still has tasks or messages, or TAKEN if another
+-- caller has changed the part meanwhile.
 local function close(part, token, wanted, touched, changed_by)
     local base = part.base
     -- A call from a dead connection may arrive after a later change has finished. If that late
@@ -61,8 +66,9 @@ local function close(part, token, wanted, touched, changed_by)
     if part.owner ~= token and changed_by and changed_by ~= part.changed_by then
         return 'TAKEN'
     end
-    -- Workers already serve the new parts. So record how many parts they serve, even if this part
-    -- then refuses to close.
+    -- The client has announced the new parts to the workers before this call, so workers may
+    -- already have leases there. Record how many parts that are, even if this part now refuses to
+    -- close. The reaper needs the number to find lost workers in those parts.
     if part.index == 0 and tonumber(touched) > settings.served_parts(base) then
         redis.call('HSET', base .. keys.ENDED, 'served', touched)
     end
@@ -75,7 +81,8 @@ local function close(part, token, wanted, touched, changed_by)
     return 'OK'
 end
 
--- Opens the part with the number `wanted`. Returns the verdict.
+-- Opens the part, with `wanted` as the group's number of parts. Returns OK, TAKEN if the caller
+-- is not the one that has closed the part, or CHANGED if the part lacks the expected settings.
 local function open(part, token, wanted, expected_settings, now)
     local base = part.base
     if part.stored ~= wanted then -- Otherwise the part is open with that number already.

@@ -28,8 +28,8 @@ return function(KEYS, ARGV)
     if refusal then
         return refusal
     end
-    -- r.priority orders the queues. It is the priority, plus 0.5 for a task with the option
-    -- immediate. A new priority must keep that 0.5.
+    -- r.priority is the priority, plus 0.5 if the task has the option immediate. The task keeps
+    -- that 0.5 when it gets a new priority.
     local is_immediate = r.priority and find(r.priority, '.', 1, true)
     local exact = is_immediate and priority + 0.5 or priority
     local w = hooks.writer(base, 'set_priority')

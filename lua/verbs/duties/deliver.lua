@@ -40,8 +40,11 @@ local function record_of_pruned(base, id, now)
 end
 
 -- Returns the status to tell a child whose parent has ended or is gone. `r` is the parent's
--- record. `counts` is 'all' or MARK from the link message of a requeued child, and otherwise ''.
--- If the parent's end must not fail the requeued child, the function returns COMPLETED.
+-- record. A requeued child may ignore an old failure of its parent, and is then told COMPLETED.
+-- `counts`, from the child's message, says which failures it does not ignore:
+--   ''     the child was not requeued, so every failure counts
+--   'all'  the child was requeued, and every failure counts
+--   MARK   a failure counts only if the parent was requeued with this same mark
 local function status_for_child(r, born, counts)
     if born and counts ~= '' and not (r and (counts == 'all' or counts == r.requeue_mark)) then
         return 'COMPLETED'

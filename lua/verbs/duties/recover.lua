@@ -56,7 +56,9 @@ local function blame_for(r, lost)
         -- SIGKILL comes from a person or from a lack of memory, so the run may be innocent.
         return lost.signal == SIGKILL and 'maybe' or 'crash'
     end
-    -- If the worker has left by itself, its lease ended at the time 0, and no run gets the blame.
+    -- Nobody has seen the worker die. So the run is under suspicion only if the worker's lease
+    -- ended soon after the run began. A worker that has left by itself has a lease that ended at
+    -- the time 0, so none of its runs gets the blame.
     local ms = lost.lease_end - r.start
     return ms >= 0 and ms < SOON_MS and 'maybe'
 end
@@ -90,7 +92,8 @@ local function recover_task(w, id, r, task, lost, now)
         r.status, r.start = 'ASSIGNED', 0
     elseif r.status == 'RUNNING' then
         local fn = payloads.function_of(task)
-        measures.tally_lost(w, fn ~= '*' and fn or measures.OTHER) -- a large task has the fn *
+        -- The payload of a large task was not read, and its stand-in has "*" as the function.
+        measures.tally_lost(w, fn ~= '*' and fn or measures.OTHER)
     end
     if r.copy_of then
         r.blame = r.status == 'RUNNING' and blame_for(r, lost)
@@ -109,8 +112,8 @@ local function recover_set(w, key, kind, lost, room, now, now_us)
     if room > 0 and kind == 'Z' then
         ids = redis.call('ZRANGE', key, 0, room - 1)
     elseif room > 0 then
-        -- Not SSCAN: in each call it would first walk over the hash buckets that the earlier
-        -- calls have emptied.
+        -- SSCAN would be slower here. Each call would begin at the cursor 0, and first walk over
+        -- all the hash buckets that the earlier calls have emptied.
         ids = redis.call('SRANDMEMBER', key, num(room))
     end
     local has_more = redis.call(kind .. 'CARD', key) > #ids

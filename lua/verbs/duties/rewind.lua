@@ -33,16 +33,17 @@ local find, format, match, max = string.find, string.format, string.match, math.
 local SETS_STEP = 250 -- how many sets a call looks into
 
 -- Each set of QUEUED tasks has a number, its position, and the calls go through the positions in
--- order. A level is a priority, plus 0.5 for immediate tasks, and each level has its own queue.
+-- order. Below, P is a priority, plus 0.5 for immediate tasks. Each P has its own queue.
 --   1 to 5                  the sets in FIXED_SETS
---   PRIORITIES + 2 * LEVEL  the queue of a level. Such queues come and go between two calls, so
+--   PRIORITIES + 2 * P      the queue of that P. Such queues come and go between two calls, so
 --                           their rank in keys.LEVELS could shift, and cannot serve as position
 --   PARKED + RANK           a set of parked tasks, by its rank in keys.LEVELS
 --   LINES + RANK            a line of tasks that wait for limits, by its rank in keys.LINES
 local FIXED_SETS = {keys.QUEUED, keys.SUSPECTS, keys.HELD, keys.WAITING, keys.BROADCAST}
 local PRIORITIES, PARKED, LINES = 2 ^ 32, 2 ^ 40, 2 ^ 44
 
--- Finds the first queue of a level at or after the position. Returns the same values as find_set.
+-- Finds the first queue of a priority at or after the position. Returns the same values as
+-- find_set.
 local function find_level(base, position)
     local from = position > #FIXED_SETS + 1 and format('%.1f', (position - PRIORITIES) / 2)
         or '-inf'
@@ -52,7 +53,7 @@ local function find_level(base, position)
         return nil, position, PARKED
     end
     -- The queue "5" sorts before the parked sets "5:FUNCTION", which have the same score. So if
-    -- the first name has a colon, this level has only parked tasks.
+    -- the first name has a colon, this priority has only parked tasks.
     position = PRIORITIES + math.floor(2 * score)
     return not find(level, ':', 1, true) and base .. keys.QUEUED_OF .. level, position, position + 1
 end
@@ -110,7 +111,9 @@ local function correct_task(w, call, id, r, task)
         r.slot = r.slot and num(max(0, tonumber(r.slot) - jump))
         moves.requeue(w, id, r, max(0, r.next - jump), task)
         return true
-    elseif r.slot and r.next <= now then -- It is due, but passed its limits at a future time.
+    elseif r.slot and r.next <= now then
+        -- The task is due, but the time when it passed its limits now lies in the future. That
+        -- time is its score, so no worker would take the task.
         r.slot = num(now)
         moves.requeue(w, id, r, r.next, task)
         return true
@@ -170,7 +173,8 @@ return function(KEYS, ARGV)
         if is_done then
             position, call.skipped = next_position, 0
         end
-        room = room - n - math.min(n, 1) -- A set that had tasks counts as one more task.
+        -- Reading a set that has tasks costs as much as one more task.
+        room = room - n - math.min(n, 1)
     end
     writer.flush(w, now)
     return {num(now_us), num(call.changed), num(position), num(call.skipped)}

@@ -24,8 +24,9 @@ local registry = require 'features.registry'
 
 local match = string.match
 
--- Stores the number of parts when the caller has finished changing it. Does nothing if the stored
--- token is not the caller's, as when another caller has taken the change over.
+-- Stores the number of parts when the caller has finished changing it. A change has a token,
+-- which raise_parts() has stored. If the stored token is not the caller's, another caller has
+-- taken the change over, and this function does nothing.
 local function set_parts(base, group, n, token)
     local key = base .. keys.PARTS
     if match(redis.call('HGET', key, group) or '1', ' (%S+)$') ~= token then

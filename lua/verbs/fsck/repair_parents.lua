@@ -73,9 +73,10 @@ local function look_at_parents(base, r, argv, now)
         end
         seen[ref] = true
     end
-    -- A parent may be gone because it completed long ago. Then the task's open_parents no longer
-    -- counts that parent. But if that stored count is higher than the one just made, the
-    -- task never heard how the missing parent ended.
+    -- A parent is gone. That is harmless if the parent completed long ago, and the task was told
+    -- so. In that case r.open_parents does not count the parent. But if r.open_parents is higher
+    -- than the number of open parents found here, the task was never told how the missing parent
+    -- ended. Then the task has to fail.
     if found.gone and #found.open < tonumber(r.open_parents) and not r.run_if_parent_failed then
         found.failure = found.failure or dependencies.describe_end(found.gone, 'GONE')
     end

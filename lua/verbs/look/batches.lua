@@ -17,16 +17,18 @@ local CLOSED_MAX, NAMES_MAX = 50, 100
 
 local function counts_of_part(base, name, life, now)
     local c = batches.decode(redis.call('HGET', base .. keys.BATCHED, name) or '')
-    if c.life ~= tonumber(life) then -- The part has counted another batch with that name.
+    if c.life ~= tonumber(life) then
+        -- These counts belong to an earlier or later batch of the same name.
         c = batches.decode('')
     end
     return num(c.pending), num(c.COMPLETED), num(c.FAILED), num(c.TIMEOUT), num(c.STOPPED),
         num(c.EXPIRED), num(c.DELETED), num(batches.per_day(c, now))
 end
 
--- Returns the names of closed batches, and then those of the newest open and ended ones. A batch's
--- score in :batches is the time when prune looks at it next. prune looks at a closed batch every
--- ASK_MS, so the batches with a score within that time are taken as closed.
+-- Returns the names of closed batches, and then those of the newest open and ended ones. A
+-- batch's score in :batches is the time when prune looks at it next. prune looks at a closed
+-- batch every ASK_MS, and at other batches much later. So this function regards a batch as closed
+-- if its score is at most ASK_MS from now.
 local function list_names(base, now)
     local key, soon = base .. keys.BATCHES, num(now + batch_home.ASK_MS)
     local names = redis.call('ZRANGE', key, '-inf', soon, 'BYSCORE', 'LIMIT', '0', num(CLOSED_MAX))

@@ -19,7 +19,8 @@ local match = string.match
 -- reply has the stand-in "? {}" instead of each further payload.
 local OLD_CLIENTS_ROOM = 4194304
 
--- Each child in the reply counts as this many bytes, because it takes as long as reading them.
+-- Listing one child takes about as long as reading this many bytes. So each child counts as that
+-- many bytes against the budget of the call.
 local BYTES_PER_CHILD = 160
 
 return function(KEYS, ARGV)

@@ -57,7 +57,9 @@ end
 local function read_ids(key, row, offset, count)
     if row.of == 'worker' then
         local ids, next_offset = ranges.some_of(key, offset, count)
-        table.sort(ids) -- A plain set has no order, and DONE needs one.
+        -- A plain set has no order. Sort the ids, so that the next call can skip the ones that
+        -- this call has covered.
+        table.sort(ids)
         return ids, {}, next_offset
     end
     local ids, scores = {}, {}
@@ -127,9 +129,9 @@ return function(KEYS, ARGV)
         if next_offset == '0' then
             number = number + 1
         end
-        -- There is a set for each worker, level of priority and line of a limit. There may be many
-        -- such sets with few tasks each, so a page spans several of them. After any other set that
-        -- had tasks, the page ends.
+        -- There is a set for each worker, each priority and each line of tasks that wait for
+        -- limits. There may be many such sets with few tasks each, so a page spans several of
+        -- them. After any other set that had tasks, the page ends.
         if looked_at >= (row.of and count or 1) or call.bytes >= bounds.ROOM then
             break
         end

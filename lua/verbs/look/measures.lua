@@ -22,8 +22,9 @@ for i = 1, BUCKETS do
     HANDED_KINDS[i] = 'H' .. num(i)
 end
 
--- Returns a table that says which stored kinds must be added up for a kind in the reply, such as C3
--- -> {C3, H3}. The table has only the kinds to which an H kind adds something.
+-- Some counts in the reply are sums of several stored counts (see the top of this file). Returns
+-- a table that lists the stored kinds for each such sum. For example, if H3 is stored, the table
+-- maps C3 to {C3, H3} and q1 to {q1, H3}.
 local function read_terms(key)
     local terms = {}
     for i, count in ipairs(reads.fetch(key, HANDED_KINDS)) do
@@ -69,7 +70,9 @@ return function(KEYS, ARGV)
         elseif find(kind, '^[qrCFTSL][%ds]*$') then
             reply[#reply + 1] = page[i]
             reply[#reply + 1] = page[i + 1]
-        elseif find(kind, '^H%d') then -- The fields q1 and CI need not exist, so add them here.
+        elseif find(kind, '^H%d') then
+            -- This count belongs in two sums, such as q1 and C3 for H3. The hash may have no
+            -- fields with those names, so the scan might never come to them. Add the sums here.
             add_sum(call, 'q1', rest)
             add_sum(call, 'C' .. sub(kind, 2), rest)
         end

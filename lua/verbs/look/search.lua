@@ -74,8 +74,9 @@ local function read_filter(argv)
     end
     return {
         words = words, any_status = argv[5] == '',
-        -- `mark` is a field of a record, as " KEY=NUMBER". A task whose record has that field skips
-        -- all filters except id_prefix, fn and in_payload.
+        -- The client may look for tasks that it has changed itself, by a field such as "
+        -- doomed=1795476318834". `mark` is that text. A task whose record contains it has to fit
+        -- only id_prefix, fn and in_payload, and skips the other filters.
         mark = match(argv[5], ' %l+=%d+'),
         fn = argv[6], id_prefix = argv[7],
         from = tonumber(argv[8] or nil), till = tonumber(argv[9] or nil),
@@ -165,9 +166,10 @@ local function fits_texts(filter, id, record, task, outcome)
         or record and find(record, ' unique=', 1, true) and may_contain(record, in_any)
 end
 
--- Returns the outcome of the task's last run if the outcome may hold an error, otherwise ''. If the
--- filter searches for no text in outcomes, only the outcomes of FAILED and TIMEOUT tasks are read,
--- and with the word BRIEF in the filter none are.
+-- Returns the outcome of the task's last run if that outcome may hold an error, and otherwise ''.
+-- Outcomes are costly to read. So if the filter searches for no text in them, this reads only
+-- those of FAILED and TIMEOUT tasks, for the client to show. With the word BRIEF in the filter,
+-- it skips even those.
 local function read_outcome(base, filter, id, record)
     local status = record and match(record, '^%u+')
     local is_needed = filter.in_error ~= '' or filter.in_any ~= ''

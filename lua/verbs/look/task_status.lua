@@ -77,7 +77,7 @@ local function look_at_runs(base, id, record, first, found)
     if first == 0 then
         found.tasks = reads.fetch(base .. keys.TASK, {id})
         found.outcomes = reads.fetch(base .. keys.RUN, {id})
-        found.last = find(record or '', ' saved=', 1, true) -- the field has_state
+        found.last = find(record or '', ' saved=', 1, true) -- saved= is the field has_state
             and redis.pcall('HMGET', steps.key(base, id), 'state')[1]
         bytes = #(found.tasks[1] or '') + #(found.outcomes[1] or '') + #(found.last or '')
     end

@@ -1,11 +1,11 @@
 -- why: explains why a task does not run, where it runs, or how it has ended.
 -- FLAGS: no-writes
 --
--- With ARGV[3] the id and ARGV[4] 'reasons', it returns the task's status and the reasons
--- that explaining/reasons.lua has chosen. Some reasons depend on the records of the workers,
--- which are in another slot of a cluster. So for a task that has not ended, the first reply is
--- FLEET, with the task's function and worker. The client then counts the live workers of
--- the group, and calls again with:
+-- With ARGV[3] the id and ARGV[4] 'reasons', it returns the task's status and the reasons that
+-- explaining/reasons.lua has chosen. Some reasons depend on the records of the workers, which are
+-- in another hash slot of a cluster. So for a task that has not ended, the first reply is FLEET,
+-- with the task's function and worker. The client then counts the live workers of the group, and
+-- calls again with:
 --   ARGV[5]   how many know the function, or -1 if their records cannot be read
 --   ARGV[6]   how many of those take tasks
 --   ARGV[7]   how many slots these have, and ARGV[8] how many of the slots are taken
