@@ -8,7 +8,7 @@ import python_turn as turn
 
 
 async def noop(_context: object, text: str) -> object:
-    return turn.handle(text)
+    return await turn.ahandle(text)
 
 
 async def main() -> None:
@@ -21,7 +21,8 @@ async def main() -> None:
 
     if turn.is_worker:
         worker = arq.Worker(
-            [noop], redis_pool=pool, max_jobs=100, poll_delay=turn.POLL_S,
+            [noop], redis_pool=pool, max_jobs=turn.concurrency(100),
+            poll_delay=turn.POLL_S, max_tries=1 + turn.RETRIES,
             keep_result=60 if turn.has_results else 0, log_results=False)
         turn.go()
         await worker.async_run()

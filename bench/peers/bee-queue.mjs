@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: MIT
 import {
-  Count, address, go, hasResults, isWorker, load, payload, queueAll, sendAll,
-  what,
+  Count, RETRIES, address, concurrency, go, hasResults, isWorker, load, payload,
+  queueAll, sendAll, what,
 } from './node_turn.mjs';
 
 const BeeQueue = load('bee-queue');
 const CHUNK = 500;
-const CONCURRENCY = 200;
+const CONCURRENCY = concurrency(200);
 const options = {
   redis: { path: address },
   getEvents: what === 'ask',
@@ -25,17 +25,18 @@ async function work() {
 
 async function produce() {
   const queue = new BeeQueue('bench', { ...options, isWorker: false });
+  const job = (text) => queue.createJob([text]).retries(RETRIES);
   await queue.ready();
   if (hasResults) {
     await sendAll((text) => new Promise((resolve, reject) => {
       queue.once('job succeeded', (_id, result) => resolve(result));
-      queue.createJob([text]).save().catch(reject);
+      job(text).save().catch(reject);
     }));
-  } else if (what === 'send') {
-    await sendAll((text) => queue.createJob([text]).save());
+  } else if (what !== 'queue') {
+    await sendAll((text) => job(text).save());
   } else {
     await queueAll(CHUNK, (n) => queue.saveAll(
-      Array.from({ length: n }, () => queue.createJob([payload()]))));
+      Array.from({ length: n }, () => job(payload()))));
   }
   await queue.close();
 }

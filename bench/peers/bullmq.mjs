@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: MIT
 import {
-  Count, address, go, hasResults, isWorker, load, payload, queueAll, sendAll,
-  what,
+  Count, RETRIES, address, concurrency, go, hasResults, isWorker, load, payload,
+  queueAll, sendAll, what,
 } from './node_turn.mjs';
 
 const { Queue, QueueEvents, Worker } = load('bullmq');
 const connection = { path: address, maxRetriesPerRequest: null };
-const options = { removeOnComplete: !hasResults, removeOnFail: true };
+const options = {
+  attempts: 1 + RETRIES, removeOnComplete: !hasResults, removeOnFail: true,
+};
 const CHUNK = 250;
-const CONCURRENCY = what === 'solo' ? 1 : 200;
+const CONCURRENCY = concurrency(200);
 
 async function work() {
   const count = new Count();

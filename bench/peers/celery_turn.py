@@ -24,7 +24,7 @@ app.conf.update(
 )
 
 
-@app.task(name="noop")
+@app.task(name="noop", autoretry_for=(Exception,), max_retries=turn.RETRIES)
 def noop(text):
     return turn.handle(text)
 
@@ -37,7 +37,8 @@ def on_ready(**_):
 def main():
     if turn.is_worker:
         worker = app.Worker(
-            pool="solo", concurrency=1, loglevel="ERROR", quiet=True,
+            pool="threads" if turn.what == "wait" else "solo",
+            concurrency=turn.concurrency(1), loglevel="ERROR", quiet=True,
             without_gossip=True, without_mingle=True, without_heartbeat=True)
         worker.start()
         return

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The results as an SVG bar chart: four panels on logarithmic scales, as the
+"""The results as an SVG bar chart: panels on logarithmic scales, as the
 peers are up to a thousand times apart. Colours follow the reader's theme."""
 
 import html
@@ -70,8 +70,9 @@ class Scale:
 class Panel:
     """measures: one, or two of which the second one is longer."""
 
-    def __init__(self, title, unit, measures, most_first):
-        self.title = title
+    def __init__(self, language, title, unit, measures, most_first):
+        self.language = language
+        self.title = f"{language}: {title}"
         self.unit = unit
         self.measures = measures
         self.most_first = most_first
@@ -80,6 +81,8 @@ class Panel:
         """[peer, [value, ...]] of those that were measured, best first."""
         rows = []
         for key, peer in results["peers"].items():
+            if peer["language"] != self.language or peer["role"] == "bare":
+                continue
             values = [report.median_of(peer, m) for m in self.measures]
             if all(value is not None and value > 0 for value in values):
                 rows.append((key, peer, values))
@@ -87,8 +90,8 @@ class Panel:
                       reverse=self.most_first)
 
     def row(self, row, scale, y):
-        key, peer, values = row
-        kind = "ours" if key == "stint" else "peer"
+        _, peer, values = row
+        kind = "ours" if peer["role"] == "stint" else "peer"
         strong = "strong" if kind == "ours" else ""
         lengths = [scale.length(value) for value in values]
         top = y + (ROW - BAR) / 2
@@ -120,20 +123,14 @@ class Panel:
         return out, PANEL_HEAD + ROW * len(rows) + PANEL_FOOT
 
 
-PANELS = (
-    Panel("Drained by one worker process",
-          "tasks a second, logarithmic scale; more is better",
-          report.SPEED[1:], True),
-    Panel("Queued in bulk by one client",
-          "tasks a second, logarithmic scale; more is better",
-          report.SPEED[:1], True),
-    Panel("Pick-up by an idle worker",
-          "milliseconds, median / 99th percentile, logarithmic scale; "
-          "less is better", report.LATENCY, False),
-    Panel("From the call to the result",
-          "milliseconds, median, logarithmic scale; less is better",
-          report.RESULT, False),
-)
+RATE = "tasks a second, logarithmic scale; more is better"
+PANELS = tuple(
+    Panel(language, *panel) for language in ("Python", "Node.js") for panel in (
+        ("queued one after the other", RATE, report.CALLS[:1], True),
+        ("drained by one worker process", RATE, report.SPEED[1:], True),
+        ("from the call to the result",
+         "milliseconds, median, logarithmic scale; less is better",
+         report.RESULT, False)))
 
 
 def svg(results):

@@ -11,11 +11,13 @@ URL = f"redis://{turn.address}"
 
 
 async def noop(job: Job) -> object:
-    return turn.handle(job.data[0])
+    return await turn.ahandle(job.data[0])
 
 
 async def work() -> None:
-    worker = Worker("bench", noop, redis_url=URL, concurrency=256,
+    worker = Worker("bench", noop, redis_url=URL,
+                    concurrency=turn.concurrency(256),
+                    max_attempts=1 + turn.RETRIES,
                     read_count=256, events_enabled=False, delayed_enabled=False,
                     run_scheduler=False, store_results=turn.has_results)
     turn.go()
@@ -24,15 +26,18 @@ async def work() -> None:
 
 async def produce() -> None:
     queue = Queue("bench", redis_url=URL)
+
+    async def send(text: str) -> None:
+        job = await queue.add("noop", [text])
+        if turn.has_results:
+            turn.check(await job.wait_for_result(poll_interval=turn.POLL_S))
+
     if turn.what == "queue":
         for chunk in turn.chunks(500):
             await queue.add_bulk(
                 [{"name": "noop", "data": [text]} for text in chunk])
     else:
-        for text in turn.paced():
-            job = await queue.add("noop", [text])
-            if turn.has_results:
-                turn.check(await job.wait_for_result(poll_interval=turn.POLL_S))
+        await turn.produce(send)
     await queue.close()
 
 

@@ -84,17 +84,20 @@ class Child:
         self.process.stdin.flush()
 
     def cpu_s(self):
-        """CPU seconds so far of all processes of its group."""
-        ticks = 0
+        """CPU seconds so far of the process and its living descendants."""
+        children, ticks = {}, {}
         for pid in filter(str.isdigit, os.listdir("/proc")):
             try:
                 with open(f"/proc/{pid}/stat", encoding="latin-1") as file:
                     words = file.read().rpartition(")")[2].split()
             except OSError:
                 continue  # it has just ended
-            if int(words[2]) == self.pid:
-                ticks += int(words[11]) + int(words[12])
-        return ticks / TICKS_PER_S
+            children.setdefault(int(words[1]), []).append(int(pid))
+            ticks[int(pid)] = int(words[11]) + int(words[12])
+        family = [self.pid]
+        for pid in family:  # it grows
+            family += children.get(pid, [])
+        return sum(ticks.get(pid, 0) for pid in family) / TICKS_PER_S
 
     def done(self, limit_s):
         """Waits for its end, which must be a good one."""

@@ -6,22 +6,24 @@ import signal
 import dramatiq
 import redis
 from dramatiq.brokers.redis import RedisBroker
+from dramatiq.middleware import Retries
 from dramatiq.results import Results
 from dramatiq.results.backends import RedisBackend
 
 import python_turn as turn
 
 client = redis.Redis(unix_socket_path=turn.address)
-broker = RedisBroker(client=client, middleware=[])
+broker = RedisBroker(client=client, middleware=[Retries()])
 dramatiq.set_broker(broker)
 if turn.has_results:
     broker.add_middleware(
         Results(backend=RedisBackend(client=client), store_results=True))
-noop = dramatiq.actor(turn.handle, queue_name="bench")
+noop = dramatiq.actor(turn.handle, queue_name="bench", max_retries=turn.RETRIES)
 
 if turn.is_worker:
     # A pause is half to all of worker_timeout, cut to whole ms: 1 would spin.
-    worker = dramatiq.Worker(broker, worker_threads=1, worker_timeout=2)
+    worker = dramatiq.Worker(broker, worker_threads=turn.concurrency(1),
+                             worker_timeout=2)
     worker.queue_prefetch = 200
     turn.go()
     worker.start()

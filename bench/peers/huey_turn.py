@@ -7,10 +7,10 @@ import python_turn as turn
 
 app = huey.RedisHuey("bench", url=f"unix://{turn.address}", blocking=True,
                      results=turn.has_results, notify_result=True)
-noop = app.task()(turn.handle)
+noop = app.task(retries=turn.RETRIES)(turn.handle)
 
 if turn.is_worker:
-    consumer = app.create_consumer(workers=1, periodic=False,
+    consumer = app.create_consumer(workers=turn.concurrency(1), periodic=False,
                                    initial_delay=turn.POLL_S, backoff=1)
     turn.go()
     consumer.run()

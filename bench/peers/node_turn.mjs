@@ -3,8 +3,13 @@
 // The words between the programs are described in turns.py.
 import { createRequire } from 'node:module';
 import { createInterface } from 'node:readline';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 const PAYLOAD_CHARS = 96; // 100 bytes as ["..."]
+const AT_ONCE = 64; // runs of `wait`
+const SLEEP_MS = 50; // in each of them
+export const RETRIES = 3; // that each task may have
+export const CALLERS = 100; // of `many`
 
 // Packages are where bench/compare has installed them.
 export const load = createRequire(process.env.STINT_BENCH_NPM + '/');
@@ -12,8 +17,11 @@ export const load = createRequire(process.env.STINT_BENCH_NPM + '/');
 export const [address, what] = process.argv.slice(2, 4);
 export const tasks = Number(process.argv[4]);
 const rate = Number(process.argv[5] || 0);
-export const isWorker = ['work', 'solo', 'listen', 'serve'].includes(what);
+export const isWorker = ['work', 'solo', 'wait', 'listen', 'serve'].includes(what);
 export const hasResults = what === 'serve' || what === 'ask';
+
+// best: for tasks that do nothing.
+export const concurrency = (best) => ({ solo: 1, wait: AT_ONCE })[what] ?? best;
 
 export const now = () => process.hrtime.bigint();
 const seconds = (from, to) => Number(to - from) / 1e9;
@@ -27,13 +35,28 @@ export function answer(object) {
   process.stdout.write(JSON.stringify(object) + '\n');
 }
 
-// Queues all, `chunk` tasks a call.
-export async function queueAll(chunk, queueSome) {
-  const from = now();
-  for (let queued = 0; queued < tasks; queued += chunk) {
-    await queueSome(Math.min(chunk, tasks - queued));
+// Queues all, `chunk` tasks a call, from so many callers at once.
+export async function queueAll(chunk, queueSome, callers = 1) {
+  function queue(n) {
+    let left = n;
+    return Promise.all(Array.from({ length: callers }, async () => {
+      while (left > 0) {
+        const some = Math.min(chunk, left);
+        left -= some;
+        await queueSome(some);
+      }
+    }));
   }
-  answer({ tasks, seconds: seconds(from, now()) });
+  if (what !== 'queue') {
+    await queue(Math.ceil(tasks / 2));
+    await go();
+  }
+  const cpu = process.cpuUsage();
+  const from = now();
+  await queue(tasks);
+  const took = seconds(from, now());
+  const { user, system } = process.cpuUsage(cpu);
+  answer({ tasks, seconds: took, cpu_s: (user + system) / 1e6 });
 }
 
 // Sleeps in the kernel: timers of the event loop have whole milliseconds.
@@ -43,12 +66,10 @@ function sleepUntil(at) {
   if (left > 0n) Atomics.wait(cell, 0, 0, Number(left) / 1e6);
 }
 
-// `each`, `send` and `ask`. For `ask`, sendOne resolves to the result.
+// `each`, `many`, `send` and `ask`. For `ask`, sendOne resolves to the result.
 export async function sendAll(sendOne) {
-  if (what === 'each') {
-    for (let i = 0; i < tasks / 2; i++) await sendOne(payload());
-    await go();
-    await queueAll(1, () => sendOne(payload()));
+  if (what === 'each' || what === 'many') {
+    await queueAll(1, () => sendOne(payload()), what === 'many' ? CALLERS : 1);
     return;
   }
   const step = BigInt(Math.round(1e9 / rate));
@@ -78,10 +99,14 @@ export class Count {
 
   take(text) {
     const at = now();
-    if (this.n === 0) this.from = at;
+    this.from ??= at;
     if (what === 'listen') {
       this.late.push(Number(at - BigInt(text.slice(0, 20))) / 1e6);
     }
+    return what === 'wait' ? sleep(SLEEP_MS).then(() => this.end()) : this.end();
+  }
+
+  end() {
     if (++this.n === tasks) {
       answer({
         tasks, seconds: seconds(this.from, now()), late_ms: this.late,

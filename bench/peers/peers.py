@@ -1,31 +1,38 @@
 # SPDX-License-Identifier: MIT
 """The peers: one table row each. A peer acknowledges a task after its run if
-it can, and keeps results only in the turn that waits for them. Options that
-cost time are off. A comment above a row names other settings that were tried
-and were no faster."""
+it can, and keeps results only in the turn that waits for them. In Python and
+Node.js a task may be retried three times, and one process runs the functions.
+Other options that cost time are off. A comment above a row names other settings
+that were tried and were no faster."""
 
 import os
 import re
 import sys
-from dataclasses import astuple, dataclass, field
+from dataclasses import asdict, astuple, dataclass, field
 
 import install
 from child import Failed
+from turns import CeilingTurn, Turn
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 PYTHON = sys.executable
 RUBY = "/usr/bin/ruby"
 REDIS_PY = {"redis": "8.2.1", "hiredis": "3.5.0"}
 UVLOOP = {"uvloop": "0.24.0"}
+NODE_REDIS = {"redis": "5.12.5"}
+PYTHON_PACKAGE = os.path.join(HERE, "..", "..", "client", "python")
+LONE = ("pickup", "result")
 
 
 @dataclass
 class Counts:
-    """Tasks for about a second of each word of turns.py; 0: not measured."""
-    queue: int
-    drain: int
-    each: int = 0
+    """Tasks for about a second of a row of turns.py; 0: not measured."""
+    bulk: int = 0
+    drain: int = 0
+    crowd: int = 0
     solo: int = 0
+    singly: int = 0
+    together: int = 0
 
     def quick(self):
         return Counts(*(n and max(n // 20, 100) for n in astuple(self)))
@@ -47,23 +54,37 @@ class Peer:
     client: str = ""   # of our own, compiled
     pip: dict = field(default_factory=dict)
     go: str = ""       # the module that the folder of its key uses
-    results: bool = True  # a client can wait for a task's result
+    more_rows: tuple = LONE  # besides those that have a count
+    language: str = "other"  # or C, Python, Node.js: compared among themselves
+    role: str = "peer"  # or stint, variant (of Stint), bare
+    workers: dict = field(default_factory=dict)  # word: argv; default "work"
+    turn: type = Turn
+    program: str = ""  # of the build directory, which it needs
     redis: tuple = (7, 0)  # the oldest that it accepts
 
+    def rows(self):
+        counted = [row for row, n in asdict(self.counts).items() if n]
+        return [*counted, *self.more_rows]
+
     def install(self, may_install):
+        if self.program and not os.path.exists(self.program):
+            raise Failed(f"{self.program} is not there: build it, or give -b")
         if self.apt:
             services = [s for s in install.SERVICES if s in self.apt]
             install.packages(self.apt, services, may_install)
         if self.npm:
             install.npm(self.npm, may_install)
         if self.pip:
-            install.pip(self.key, self.pip, may_install)
+            folder = self.key if self.role == "peer" else "stint"
+            install.pip(folder, self.pip, may_install)
         if self.go:
             install.go(self.key, may_install)
         if self.client:
             install.client(self.client)
 
     def version(self):
+        if self.role != "peer":
+            return ""
         if self.go:
             return install.go_version(self.key, self.go)
         if self.npm or self.pip:
@@ -80,55 +101,113 @@ class Peer:
         return f"{self.settings}; {name} {found.group() if found else text}"
 
 
-class Stint(Peer):
-    """A program of the build directory."""
-
-    def install(self, _may_install):
-        if not os.path.exists(self.argv[0]):
-            raise Failed(f"{self.argv[0]} is not there: build it, or give -b")
-
-    def version(self):
-        stint = os.path.join(os.path.dirname(self.argv[0]), "..", "stint")
-        return install.run([stint, "--version"], "stint").split()[-1]
-
-
 def script(interpreter, name):
     return [interpreter, os.path.join(HERE, name)]
 
 
 def on_python(key: str, server: str = "redis", **more) -> Peer:
-    return Peer(key=key, server=server, runtime=PYTHON,
+    more.setdefault("more_rows", (*LONE, "waiting"))
+    return Peer(key=key, server=server, runtime=PYTHON, language="Python",
                 argv=["env", f"PYTHONPATH={install.pip_directory(key)}",
                       *script(PYTHON, f"{key}_turn.py")], **more)
 
 
-def table(build):
-    """All of them, in the order of the turns. build: the build directory."""
+def on_node(key: str, name: str, **more) -> Peer:
+    more.setdefault("more_rows", (*LONE, "waiting"))
+    return Peer(key=key, server="redis", runtime="node", language="Node.js",
+                argv=script("node", name), **more)
+
+
+def own_table(build: str) -> list[Peer]:
+    """Stint in each language, and the bare calls beside it."""
+    stint = os.path.join(build, "stint")
+    in_c = os.path.join(build, "bench", "stint-bench-peer")
+    ceiling = os.path.join(build, "bench", "stint-bench-ceiling")
+    queued = ("{stint:bench}:queued",)
+
+    def python(key: str, name: str) -> dict:
+        path = f"PYTHONPATH={PYTHON_PACKAGE}:{install.pip_directory('stint')}"
+        return {"key": key, "server": "redis", "language": "Python",
+                "runtime": PYTHON, "pip": {**REDIS_PY, **UVLOOP},
+                "argv": ["env", path, *script(PYTHON, name)], "program": stint}
+
+    def worker(options: str) -> list[str]:
+        return ["env", f"PYTHONPATH={PYTHON_PACKAGE}",
+                *script(PYTHON, "stint_worker.py"), stint, *options.split()]
+
+    def python_worker(options: str) -> list[str]:
+        return worker(f"--python stint_tasks {options}")
+
+    def node_worker(options: str) -> list[str]:
+        return worker(f"--node stint_tasks.mjs --processes 1 {options}")
+
+    bare = {"title": "bare calls", "role": "bare", "more_rows": ("pickup",),
+            "settings": "Stint's script queue_task with one task and with "
+            "100; for pick-up a script of five commands"}
     return [
-        Stint(
-            key="stint", title="Stint", server="redis",
-            counts=Counts(150000, 150000, 12000, 10000),
-            argv=[os.path.join(build, "bench", "stint-bench-peer")],
-            left=("{stint:bench}:queued",),
+        Peer(
+            key="stint", title="Stint", role="stint", language="C",
+            server="redis", counts=Counts(100000, 100000, 12000, 10000, 10000),
+            argv=[in_c], program=in_c, left=queued,
             settings="stint_queue_tasks of 10,000; a C function on threads, "
             "concurrency 64; stint_queue_and_wait"),
+        Peer(
+            key="bare-c", title="bare calls", role="bare", language="C",
+            server="redis", counts=Counts(), more_rows=("pickup",),
+            argv=[ceiling], program=ceiling, turn=CeilingTurn,
+            settings="a script of five commands hands the task to a thread"),
+        Peer(
+            **python("stint-python", "stint_turn.py"), title="Stint",
+            role="stint", left=queued, more_rows=(*LONE, "waiting"),
+            counts=Counts(30000, 12000, singly=6000, together=25000),
+            workers={"work": python_worker("--processes 1"),
+                     "wait": python_worker("--processes 1 --threads 64")},
+            settings="delay and get; adelay on uvloop; queue_tasks of 1,000; "
+            "--processes 1, and --threads 64 for tasks that wait"),
+        Peer(
+            **python("stint-preload", "stint_turn.py"), title="Stint",
+            remark="with `--preload`", role="variant", left=queued,
+            counts=Counts(), more_rows=("waiting",),
+            workers={"work": python_worker("--preload --concurrency 64")},
+            settings="--preload --concurrency 64"),
+        Peer(**python("bare-python", "bare_turn.py"), **bare,
+             counts=Counts(singly=6000, together=40000)),
+        on_node(
+            "stint-node", "stint.mjs", title="Stint", role="stint",
+            left=queued, program=stint, npm=NODE_REDIS,
+            counts=Counts(60000, 40000, singly=8000, together=50000),
+            workers={"work": node_worker("--concurrency 200"),
+                     "wait": node_worker("--concurrency 64")},
+            settings="delay and result; queueTasks of 1,000; --processes 1 "
+            "--concurrency 200"),
+        on_node("bare-node", "bare.mjs", **bare, program=stint, npm=NODE_REDIS,
+                counts=Counts(singly=8000, together=50000)),
+    ]
+
+
+def table(build):
+    """All of them, in the order of the turns. build: the build directory."""
+    order = ("C", "Python", "Node.js", "other")
+    return sorted(own_table(build) + peer_table(),
+                  key=lambda peer: order.index(peer.language))
+
+
+def peer_table():
+    return [
         # Also tried: concurrency 30, 50, 100, 400 and 500; calls of 500,
         # 1,000, 2,000 and 5,000; two calls at once.
-        Peer(
-            key="bullmq", title="BullMQ", server="redis", runtime="node",
-            counts=Counts(30000, 30000, 8000, 5000),
-            argv=script("node", "bullmq.mjs"),
+        on_node(
+            "bullmq", "bullmq.mjs", title="BullMQ",
+            counts=Counts(20000, 20000, 8000, 5000, 6000, 15000),
             left=("bull:bench:wait", "bull:bench:active"),
             npm={"bullmq": "6.7.6", "ioredis": "6.1.0"},
             settings="addBulk of 250; one worker, concurrency 200, "
             "removeOnComplete; waitUntilFinished"),
         # Also tried: concurrency 20, 50, 100, 300, 400 and 1,000; calls of
         # 100, 250, 1,000, 2,000 and 5,000; two calls at once.
-        Peer(
-            key="bee-queue", title="bee-queue", server="redis",
-            runtime="node",
-            counts=Counts(60000, 60000),
-            argv=script("node", "bee-queue.mjs"),
+        on_node(
+            "bee-queue", "bee-queue.mjs", title="bee-queue",
+            counts=Counts(40000, 40000, singly=8000, together=30000),
             left=("bq:bench:waiting", "bq:bench:active"),
             npm={"bee-queue": "2.0.0"},
             settings="saveAll of 500; concurrency 200, removeOnSuccess; "
@@ -138,7 +217,7 @@ def table(build):
         Peer(
             key="sidekiq", title="Sidekiq", server="redis",
             remark="(no acknowledgement)", runtime=RUBY,
-            counts=Counts(80000, 15000, 12000, 8000), results=False,
+            counts=Counts(80000, 15000, 12000, 8000), more_rows=("pickup",),
             argv=script(RUBY, "sidekiq.rb"), left=("queue:bench",),
             apt=("ruby-sidekiq", "ruby-hiredis"),
             settings="push_bulk of 1,000; concurrency 5, hiredis driver; "
@@ -146,41 +225,46 @@ def table(build):
         # Also tried, with 5.2: pool threads, prefork with 1, 2 and 3
         # processes, prefetch 10, 100 and 1,000.
         on_python(
-            "celery", title="Celery", counts=Counts(1500, 1500),
+            "celery", title="Celery", counts=Counts(1500, 1200, singly=1500),
             left=("bench", "unacked"), pip={"celery": "5.7.0", **REDIS_PY},
             settings="one producer, no bulk call; pool solo, prefetch "
             "without limit, acks_late"),
         # Also tried, with 1.13: its JSON serializer.
         on_python(
-            "rq", title="RQ", counts=Counts(4000, 400),
+            "rq", title="RQ", counts=Counts(4000, 300, singly=1200),
+            more_rows=LONE,
             left=("rq:queue:bench",), pip={"rq": "3.1.0", **REDIS_PY},
             settings="enqueue_many of 500; SimpleWorker (no fork), "
             "result_ttl 0; blocking latest_result"),
         on_python(
-            "dramatiq", title="Dramatiq", counts=Counts(4000, 4000),
+            "dramatiq", title="Dramatiq",
+            counts=Counts(4000, 3000, singly=4000),
             left=("dramatiq:bench.msgs",),
             pip={"dramatiq": "2.2.1", **REDIS_PY},
-            settings="no bulk call; one thread, prefetch 200, no middleware; "
-            "the worker polls every ms"),
+            settings="no bulk call; one thread, prefetch 200, no middleware "
+            "but Retries; the worker polls every ms"),
         on_python(
             "huey", title="Huey", remark="(no acknowledgement)",
-            counts=Counts(4000, 4000), left=("huey.redis.bench",),
+            counts=Counts(5000, 5000, singly=6000), left=("huey.redis.bench",),
             pip={"huey": "3.5.5", **REDIS_PY},
             settings="no bulk call; one thread, blocking pop; notify_result"),
         on_python(
-            "arq", title="arq", counts=Counts(1200, 1200), left=("arq:queue",),
+            "arq", title="arq", left=("arq:queue",),
+            counts=Counts(1200, 1200, singly=1200, together=3000),
             pip={"arq": "0.28.0", **UVLOOP},
             settings="20 calls at once; max_jobs 100, uvloop; worker and "
             "client poll every ms"),
         on_python(
-            "taskiq", title="taskiq", counts=Counts(3000, 3000),
+            "taskiq", title="taskiq",
+            counts=Counts(3000, 3000, singly=2500, together=4000),
             pip={"taskiq": "0.13.0", "taskiq-redis": "1.2.4", **REDIS_PY,
                  **UVLOOP},
             settings="20 calls at once; RedisStreamBroker, 100 a read, 40 "
             "tasks at once, no validation, uvloop; the client polls every ms"),
         on_python(
             "chasquimq", title="ChasquiMQ", remark="(Python, TCP)",
-            server="redis-tcp", redis=(8, 6), counts=Counts(15000, 15000),
+            server="redis-tcp", redis=(8, 6),
+            counts=Counts(15000, 15000, singly=4000, together=15000),
             left=("{chasqui:bench}:stream",),
             pip={"chasquimq": "1.3.0", **UVLOOP},
             settings="add_bulk of 500; concurrency 256, 256 a read, no events "
@@ -194,7 +278,7 @@ def table(build):
             "poll every ms"),
         Peer(
             key="beanstalkd", title="beanstalkd", server="beanstalkd",
-            counts=Counts(120000, 120000, 50000, 60000), results=False,
+            counts=Counts(120000, 120000, 50000, 60000), more_rows=("pickup",),
             argv=[install.client_path("beanstalkd")], client="beanstalkd",
             apt=("beanstalkd",),
             settings="our C client on a unix socket, pipelined: 100 puts a "

@@ -13,22 +13,30 @@ from typing import Callable, Optional
 PAYLOAD = "x" * 96  # 100 bytes as ["..."]
 POLL_S = 0.001      # for a peer that can only poll
 WAIT_S = 30         # for a result
+RETRIES = 3         # that each task may have
+CALLERS = 100       # of `many`
+AT_ONCE = 64        # runs of `wait`
+SLEEP_S = 0.05      # in each of them
 
 address, what = sys.argv[1:3]
 tasks = int(sys.argv[3])
 rate = float(sys.argv[4]) if len(sys.argv) > 4 else 0
-is_worker = what in ("work", "listen", "serve")
+is_worker = what in ("work", "wait", "listen", "serve")
 has_results = what in ("serve", "ask")
 
 
 def answer(start_ns: int, late_ms: list[float]) -> None:
     seconds = (time.monotonic_ns() - start_ns) / 1e9
-    print(json.dumps({"tasks": tasks, "seconds": seconds, "late_ms": late_ms}),
-          flush=True)
+    print(json.dumps({"tasks": tasks, "seconds": seconds, "late_ms": late_ms,
+                      "cpu_s": time.process_time() - Count.cpu_s}), flush=True)
 
 
 def chunks(size: int) -> Iterator[list[str]]:
-    """Yields the payloads of `queue`, then answers."""
+    """Yields the payloads of `queue`, `each` or `many`, then answers."""
+    if what != "queue":
+        for _ in range(0, tasks // 2, size):
+            yield [PAYLOAD] * size
+        go()
     start_ns = time.monotonic_ns()
     for first in range(0, tasks, size):
         yield [PAYLOAD] * min(size, tasks - first)
@@ -49,18 +57,34 @@ def paced() -> Iterator[str]:
 
 def payloads() -> Iterator[str]:
     """The payloads of any client, for a peer without a bulk call."""
-    if what == "queue":
-        return itertools.chain.from_iterable(chunks(1000))
+    if what in ("queue", "each"):
+        return itertools.chain.from_iterable(chunks(100))
     return paced()
 
 
-async def produce(send: Callable[[str], Awaitable[None]], at_once: int) -> None:
-    """Any client, for a peer on asyncio without a bulk call."""
+async def produce(send: Callable[[str], Awaitable[None]],
+                  at_once: int = 1) -> None:
+    """Any client on asyncio. at_once: calls that stand in for a bulk call."""
+
+    async def caller(texts: Iterator[str]) -> None:
+        for text in texts:
+            await send(text)
+
+    async def callers(n: int) -> None:
+        texts = itertools.repeat(PAYLOAD, n)
+        await asyncio.gather(*(caller(texts) for _ in range(CALLERS)))
+
     if what == "queue":
         for chunk in chunks(at_once):
             await asyncio.gather(*map(send, chunk))
+    elif what == "many":
+        await callers(tasks // 2)
+        go()
+        start_ns = time.monotonic_ns()
+        await callers(tasks)
+        answer(start_ns, [])
     else:
-        for text in paced():
+        for text in payloads():
             await send(text)
 
 
@@ -72,6 +96,7 @@ def check(result: object) -> None:
 def go() -> None:
     print("ready", flush=True)
     sys.stdin.readline()
+    Count.cpu_s = time.process_time()
 
 
 class Count:
@@ -79,16 +104,37 @@ class Count:
 
     numbers = itertools.count(1)
     start_ns = 0
+    cpu_s = 0.0  # of the process at go()
     late_ms: list[float] = []
 
 
-def handle(text: str) -> Optional[int]:
+def begin(text: str) -> None:
     at_ns = time.monotonic_ns()
     if what == "listen":
         Count.late_ms.append((at_ns - int(text[:20])) / 1e6)
-    n = next(Count.numbers)
-    if n == 1:
-        Count.start_ns = at_ns
-    if n == tasks:
+    Count.start_ns = Count.start_ns or at_ns
+
+
+def end() -> Optional[int]:
+    if next(Count.numbers) == tasks:
         answer(Count.start_ns, Count.late_ms)
     return 1 if has_results else None
+
+
+def handle(text: str) -> Optional[int]:
+    begin(text)
+    if what == "wait":
+        time.sleep(SLEEP_S)
+    return end()
+
+
+async def ahandle(text: str) -> Optional[int]:
+    begin(text)
+    if what == "wait":
+        await asyncio.sleep(SLEEP_S)
+    return end()
+
+
+def concurrency(best: int) -> int:
+    """best: for tasks that do nothing."""
+    return AT_ONCE if what == "wait" else best

@@ -9,7 +9,7 @@ import platform
 import statistics
 from collections import namedtuple
 
-from turns import CROWD, RATE
+from turns import CROWD, RATE, WAITING_PER_S
 
 # name: in the values of a turn. form: of a number.
 Measure = namedtuple("Measure", "name title short form")
@@ -41,7 +41,26 @@ SINGLY = (
             "each/s", "{:,.0f}"),
     Measure("solo_per_s", "drain, concurrency 1, tasks/s", "solo/s", "{:,.0f}"),
 )
-MAIN = LATENCY + RESULT + SPEED + SINGLY
+CALLS = (
+    Measure("singly_per_s", "queue one after the other, tasks/s", "singly/s",
+            "{:,.0f}"),
+    Measure("together_per_s", "queue from 100 callers, tasks/s", "together/s",
+            "{:,.0f}"),
+)
+WAITING = (
+    Measure("waiting_per_s", "drain tasks that wait, tasks/s", "waiting/s",
+            "{:,.0f}"),
+)
+CALL_COSTS = tuple(
+    Measure(f"{row}_{who}_cpu_us", f"{title}: {who}, µs/task",
+            f"{row} {who} µs", "{:,.1f}")
+    for row, title in (("singly", "one after the other"),
+                       ("together", "100 callers"))
+    for who in ("client", "server"))
+MAIN = CALLS + SPEED + WAITING + LATENCY + RESULT + SINGLY
+CPU = CALL_COSTS + COSTS[1:3]
+LANGUAGES = {"Python": "Python", "Node.js": "Node.js", "C": "C",
+             "other": "Other languages and servers"}
 
 
 def cpu_model():
@@ -118,38 +137,60 @@ def conditions(results):
                if results["quick"] else ""))
 
 
-def markdown_table(results, measures, spread):
+def peers_in(results, language):
+    return [peer for peer in results["peers"].values()
+            if peer["language"] == language]
+
+
+def markdown_table(peers, measures, spread=False):
+    """Has only the rows and columns with a figure, and a blank line."""
+    measures = [m for m in measures if any(values_of(p, m) for p in peers)]
+    if not measures:
+        return []
     rows = ["| | " + " | ".join(m.title for m in measures) + " |",
             "|---|" + "--:|" * len(measures)]
-    for peer in results["peers"].values():
+    for peer in peers:
         if any(values_of(peer, m) for m in measures):
             rows.append(f"| {name_of(peer)} | " + " | ".join(
                 cell(peer, m, spread) for m in measures) + " |")
-    return rows
+    return [*rows, ""]
 
 
 def summary(results):
-    """The medians in one table, and who was left out."""
-    lines = [conditions(results) + ".", "",
-             *markdown_table(results, MAIN, False), "",
-             "Medians, of no-op tasks with 100 bytes of arguments. Pick-up and "
-             "result count from just before the client's call, at up to "
-             f"{RATE} tasks a second to an idle worker."]
+    """The medians and the CPU times of each language, and who was left out."""
+    lines = []
+    for language, title in LANGUAGES.items():
+        peers = peers_in(results, language)
+        speed, cpu = (markdown_table(peers, some) for some in (MAIN, CPU))
+        if speed:
+            lines += [f"### {title}", "", *speed]
+        if cpu:
+            lines += ["The CPU time behind these figures:", "", *cpu]
     lines += [f"- {title} is left out: {reason}"
               for title, reason in results["left_out"].items()]
-    return "\n".join(lines)
+    return "\n".join(lines).strip()
 
 
 def markdown(results):
-    """The summary, then spreads, costs and settings."""
-    lines = [summary(results), "", "Medians (least–most):", ""]
-    for measures in (LATENCY + RESULT, SPEED, SINGLY, COSTS):
-        lines += [*markdown_table(results, measures, True), ""]
-    lines += ["| | settings | tasks queued, drained |", "|---|---|--:|"]
-    for peer in results["peers"].values():
-        lines.append(f"| {name_of(peer)} | {peer['settings']} | "
-                     f"{peer['tasks'][0]:,}, {peer['tasks'][1]:,} |")
-    return "\n".join(lines) + "\n"
+    """Spreads, costs and settings."""
+    lines = [conditions(results) + ".", "",
+             "Medians (least–most), of no-op tasks with 100 bytes of "
+             "arguments. Pick-up and result count from just before the "
+             f"client's call, at up to {RATE} tasks a second to an idle "
+             f"worker. Tasks that wait are limited to {WAITING_PER_S:,} a "
+             "second.", ""]
+    for language, title in LANGUAGES.items():
+        peers = peers_in(results, language)
+        if not peers:
+            continue
+        lines += [f"## {title}", ""]
+        for measures in (CALLS, SPEED + WAITING, LATENCY + RESULT, SINGLY,
+                         CALL_COSTS, COSTS):
+            lines += markdown_table(peers, measures, True)
+        lines += ["| | settings |", "|---|---|",
+                  *(f"| {name_of(peer)} | {peer['settings']} |"
+                    for peer in peers), ""]
+    return "\n".join(lines)
 
 
 def to_json(results):

@@ -11,7 +11,8 @@ import python_turn as turn
 
 CHUNK = 500
 HANDLER = "python_turn.handle"
-JOB = {"result_ttl": 60 if turn.has_results else 0, "failure_ttl": 0}
+JOB = {"result_ttl": 60 if turn.has_results else 0, "failure_ttl": 0,
+       "retry": rq.Retry(max=turn.RETRIES)}
 
 
 def work(queue):
@@ -35,7 +36,7 @@ def main():
         for chunk in turn.chunks(CHUNK):
             queue_some(queue, chunk)
     else:
-        for text in turn.paced():
+        for text in turn.payloads():
             job = queue.enqueue(HANDLER, text, **JOB)
             if turn.has_results:
                 turn.check(job.latest_result(turn.WAIT_S).return_value)

@@ -104,7 +104,9 @@ class Redis(Server):
             self.stream.write(b"$%d\r\n%s\r\n" % (len(data), data))
         self.stream.flush()
         line = self.stream.readline().rstrip()
-        if line[:1] == b"$" and line != b"$-1":
+        if line == b"$-1":
+            return None
+        if line[:1] == b"$":
             return self.stream.read(int(line[1:]) + 2)[:-2].decode()
         if line[:1] == b":":
             return int(line[1:])

@@ -9,7 +9,7 @@
 
 #include "wire.h"
 
-enum { BULK = 10000, CONCURRENCY = 64, WAIT_S = 30 };
+enum { BULK = 10000, CONCURRENCY = 64, WAIT_S = 30, RETRIES = 3 };
 
 static struct turn turn;
 static stint *client;
@@ -26,6 +26,7 @@ static struct stint_task_options options(int64_t stamp_ns)
     o.function = "noop";
     o.group_name = "bench";
     o.args = args;
+    o.retry_failed = RETRIES;
     return o;
 }
 

@@ -5,6 +5,7 @@ client polls for a result."""
 import asyncio
 
 import uvloop
+from taskiq import SimpleRetryMiddleware
 from taskiq.receiver import Receiver
 from taskiq_redis import RedisAsyncResultBackend, RedisStreamBroker
 
@@ -12,13 +13,14 @@ import python_turn as turn
 
 URL = f"unix://{turn.address}"
 broker = RedisStreamBroker(URL, queue_name="bench", xread_count=100)
+broker.add_middlewares(SimpleRetryMiddleware())
 if turn.has_results:
     broker = broker.with_result_backend(RedisAsyncResultBackend(URL))
 
 
-@broker.task(task_name="noop")
+@broker.task(task_name="noop", retry_on_error=True, max_retries=turn.RETRIES)
 async def noop(text: str) -> object:
-    return turn.handle(text)
+    return await turn.ahandle(text)
 
 
 async def send(text: str) -> None:
@@ -32,7 +34,8 @@ async def main() -> None:
     await broker.startup()
     if turn.is_worker:
         receiver = Receiver(broker, validate_params=False, run_startup=False,
-                            max_async_tasks=40, max_prefetch=100)
+                            max_async_tasks=turn.concurrency(40),
+                            max_prefetch=100)
         turn.go()
         await receiver.listen(asyncio.Event())
     else:

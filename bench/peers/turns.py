@@ -3,10 +3,12 @@
 
     PROGRAM ADDRESS queue TASKS       queues them in bulk
     PROGRAM ADDRESS each TASKS        queues them one at a time
+    PROGRAM ADDRESS many TASKS        the same, from 100 callers at once
     PROGRAM ADDRESS send TASKS RATE   the same, at most RATE a second
     PROGRAM ADDRESS ask TASKS RATE    the same, and waits for each result
     PROGRAM ADDRESS work TASKS        one worker process
     PROGRAM ADDRESS solo TASKS        the same, with concurrency 1
+    PROGRAM ADDRESS wait TASKS        the same, 64 at once, each waits 50 ms
     PROGRAM ADDRESS listen TASKS      a worker that times each pick-up
     PROGRAM ADDRESS serve TASKS       a worker that keeps results
 
@@ -15,9 +17,10 @@ and `ask` add "late_ms": a time for each task, from just before the client's
 call. A task carries that moment as 20 digits of nanoseconds of CLOCK_MONOTONIC.
 A worker's seconds are from the first task's start to the last one's end.
 
-Workers and `each` first print "ready" and wait for a line on stdin, so that
-starting an interpreter is not counted. Before that, `each` warms up with half
-as many tasks. The turn ends the workers."""
+Workers, `each` and `many` first print "ready" and wait for a line on stdin, so
+that starting an interpreter is not counted. Before that, `each` and `many` warm
+up with half as many tasks. They may add "cpu_s" to their answer: the CPU time
+since that line. The turn ends the workers."""
 
 import contextlib
 import math
@@ -29,6 +32,12 @@ LIMIT_S = 30  # for any one answer
 RATE = 100    # of lone tasks, a second
 WARM_UP = 30  # lone tasks before those that count
 CROWD = 16    # processes that queue one at a time
+WAITING_PER_S = 1280  # the limit of `wait`: 64 at once, 50 ms each
+WORKER_WORDS = ("work", "solo", "wait", "listen", "serve")
+
+# What a turn can measure. Each is a method of Turn.
+ROWS = ("singly", "together", "bulk", "drain", "waiting", "pickup", "result",
+        "crowd", "solo")
 
 
 def part(values, share):
@@ -46,24 +55,16 @@ class Turn:
         self.lone = math.ceil(RATE * seconds)
         self.values = {}
 
-    def take(self):
-        counts = self.peer.counts
-        self.values.update(self.queue(counts.queue))
-        if counts.drain != counts.queue:
-            self.queue(counts.drain)
-        self.values.update(self.drain("work", counts.drain))
-        self.pickup()
-        if self.peer.results:
-            self.result()
-        if counts.each:
-            self.crowd(counts.each)
-        if counts.solo:
-            self.queue(counts.solo)
-            solo = self.drain("solo", counts.solo)
-            self.values["solo_per_s"] = solo["drain_per_s"]
+    def take(self, rows):
+        for row in rows:
+            if row in self.peer.rows():
+                getattr(self, row)()
 
     def argv(self, *words):
-        return [*self.peer.argv, self.server.address, *map(str, words)]
+        is_worker = words[0] in WORKER_WORDS
+        workers = self.peer.workers if is_worker else {}
+        program = workers.get(words[0]) or workers.get("work") or self.peer.argv
+        return [*program, self.server.address, *map(str, words)]
 
     def call(self, *words):
         return self.children.run(self.argv(*words), LIMIT_S)
@@ -95,8 +96,9 @@ class Turn:
             raise Failed(f"no tasks are in {', '.join(self.peer.left)}")
         return values
 
-    def drain(self, what, n):
+    def work(self, what, n):
         server = self.server
+        self.queue(n)
         with self.ready(what, n) as (worker,):
             server_s, worker_s = server.cpu_s(), worker.cpu_s()
             worker.go()
@@ -119,6 +121,40 @@ class Turn:
             return (self.call(client_word, WARM_UP + n, RATE),
                     worker.answer(LIMIT_S))
 
+    def client(self, row, what, n):
+        server = self.server
+        server.fresh()
+        with self.ready(what, n) as (client,):
+            server_s = server.cpu_s()
+            client.go()
+            answer = client.answer(LIMIT_S)
+            server_s = server.cpu_s() - server_s
+        self.values[f"{row}_per_s"] = n / answer["seconds"]
+        self.values[f"{row}_server_cpu_us"] = server_s * 1e6 / n
+        if "cpu_s" in answer:
+            self.values[f"{row}_client_cpu_us"] = answer["cpu_s"] * 1e6 / n
+
+    def singly(self):
+        self.client("singly", "each", self.peer.counts.singly)
+
+    def together(self):
+        self.client("together", "many", self.peer.counts.together)
+
+    def bulk(self):
+        self.values.update(self.queue(self.peer.counts.bulk))
+
+    def drain(self):
+        self.values.update(self.work("work", self.peer.counts.drain))
+
+    def solo(self):
+        solo = self.work("solo", self.peer.counts.solo)
+        self.values["solo_per_s"] = solo["drain_per_s"]
+
+    def waiting(self):
+        """The tasks of one second, so a slow start shows."""
+        waiting = self.work("wait", WAITING_PER_S)
+        self.values["waiting_per_s"] = waiting["drain_per_s"]
+
     def pickup(self):
         _, worker = self.exchange("send", "listen", self.lone)
         late = worker["late_ms"][WARM_UP:]
@@ -127,12 +163,12 @@ class Turn:
 
     def result(self):
         """A median needs fewer tasks than a p99."""
-        client, _ = self.exchange("ask", "serve", math.ceil(self.lone / 3))
+        client, _ = self.exchange("ask", "serve", math.ceil(self.lone / 2))
         self.values["result_p50_ms"] = part(client["late_ms"][WARM_UP:], 0.5)
 
-    def crowd(self, n):
+    def crowd(self):
         self.server.fresh()
-        each = math.ceil(n / CROWD)
+        each = math.ceil(self.peer.counts.crowd / CROWD)
         with self.ready("each", each, CROWD) as clients:
             start_s = time.monotonic()
             for client in clients:
@@ -141,3 +177,15 @@ class Turn:
                 client.answer(LIMIT_S)
             seconds = time.monotonic() - start_s
         self.values["each_per_s"] = CROWD * each / seconds
+
+
+class CeilingTurn(Turn):
+    """The bare hand-over in C, whose program is both client and worker."""
+
+    def pickup(self):
+        self.server.fresh()
+        answer = self.children.run(
+            [*self.peer.argv, f"unix://{self.server.address}", "latency",
+             str(self.lone), "100", str(1000000 // RATE)], LIMIT_S)
+        self.values["latency_p50_ms"] = answer["p50_ms"]
+        self.values["latency_p99_ms"] = answer["p99_ms"]

@@ -1,0 +1,100 @@
+# SPDX-License-Identifier: MIT
+"""Stint's goals, as ratios within one run, and whether that run meets them."""
+
+from collections.abc import Iterator
+from typing import NamedTuple, Optional
+
+import report
+from report import Measure
+from turns import WAITING_PER_S
+
+SINGLY, TOGETHER = report.CALLS
+DRAIN, WAITING = report.SPEED[1], report.WAITING[0]
+PICKUP, RESULT = report.LATENCY[0], report.RESULT[0]
+OURS = {"C": "stint", "Python": "stint-python", "Node.js": "stint-node"}
+BARE = {"C": "bare-c", "Python": "bare-python", "Node.js": "bare-node"}
+# Queueing one after the other must beat the first ones, and aims to beat the
+# last one, which stores less about a task.
+SINGLY_PEERS = {"Python": ("dramatiq", "celery", "rq", "huey"),
+                "Node.js": ("bullmq", "bee-queue")}
+
+
+class Goal(NamedTuple):
+    what: str
+    beside: str
+    ratio: float
+    bound: Optional[float]  # None: the ratio only explains another
+    is_most: bool = False
+
+    def row(self) -> str:
+        cells = [self.what, self.beside, f"{self.ratio:.2f}", "", ""]
+        if self.bound is not None:
+            is_met = (self.ratio <= self.bound if self.is_most
+                      else self.ratio >= self.bound)
+            cells[3] = f"at {'most' if self.is_most else 'least'} {self.bound:g}"
+            cells[4] = "yes" if is_met else "**no**"
+        return "| " + " | ".join(cells) + " |"
+
+
+class Run:
+    """Yields no goal for which a figure is missing."""
+
+    def __init__(self, results: dict) -> None:
+        self.results, self.peers = results, results["peers"]
+
+    def value(self, key: Optional[str], measure: Measure) -> Optional[float]:
+        peer = self.peers.get(key)
+        return peer and report.median_of(peer, measure)
+
+    def best(self, language: str, measure: Measure) -> Optional[str]:
+        keys = [key for key, peer in self.peers.items()
+                if peer["language"] == language and peer["role"] == "peer"
+                and self.value(key, measure)]
+        return (min if measure is RESULT else max)(
+            keys, key=lambda key: self.value(key, measure), default=None)
+
+    def beside(self, language: str, what: str, measure: Measure,
+               key: Optional[str], bound: Optional[float],
+               their_measure: Optional[Measure] = None) -> Iterator[Goal]:
+        ours = self.value(OURS[language], measure)
+        theirs = self.value(key, their_measure or measure)
+        if ours and theirs:
+            is_time = measure in (PICKUP, RESULT)
+            name = self.peers[key]["title"]
+            if key == BARE[language]:
+                name = ("the bare hand-over" if is_time
+                        else "a bare call of its script")
+            yield Goal(f"{language}: {what}", name, ours / theirs, bound, is_time)
+
+    def of_language(self, language: str) -> Iterator[Goal]:
+        *others, leanest = SINGLY_PEERS[language]
+        bare = BARE[language]
+        for key, bound in (*((one, 1.2) for one in others), (leanest, 1),
+                           (bare, None)):
+            yield from self.beside(language, "queue one after the other", SINGLY,
+                                   key, bound)
+        for key, bound in (self.best(language, TOGETHER), 2), (bare, None):
+            yield from self.beside(language, "queue from 100 callers", TOGETHER,
+                                   key, bound)
+        yield from self.beside(language, "drain", DRAIN,
+                               self.best(language, DRAIN), 1.5)
+        yield from self.beside(language, "time to the result", RESULT,
+                               self.best(language, RESULT), 1)
+        yield from self.beside(language, "time to the result", RESULT, bare, 2.5,
+                               PICKUP)
+
+    def goals(self) -> Iterator[Goal]:
+        yield from self.of_language("Python")
+        for key, how in ("stint-python", "threads"), ("stint-preload", "preload"):
+            rate = self.value(key, WAITING)
+            if rate:
+                yield Goal(f"Python: tasks that wait, `--{how}`", "the limit",
+                           rate / WAITING_PER_S, 0.95)
+        yield from self.of_language("Node.js")
+        yield from self.beside("C", "pick-up", PICKUP, BARE["C"], 1.3)
+
+
+def table(results: dict) -> list[str]:
+    rows = [goal.row() for goal in Run(results).goals()]
+    return rows and ["| Stint | beside | ratio | goal | met |",
+                     "|---|---|--:|---|---|", *rows]

@@ -1,0 +1,31 @@
+# SPDX-License-Identifier: MIT
+"""The task of Stint's turns in Python. It writes what stint_worker.py needs to
+know into the file of notes."""
+
+import os
+import time
+from typing import Optional
+
+import stint
+
+WHAT = os.environ.get("STINT_BENCH_WORD")
+has_begun = False
+
+
+def note(line: str) -> None:
+    with open(os.environ["STINT_BENCH_NOTES"], "a", encoding="ascii") as file:
+        file.write(line + "\n")
+
+
+@stint.task(name="noop", group="bench", retry_failed=3)
+def noop(text: str) -> Optional[int]:
+    global has_begun
+    at_ns = time.monotonic_ns()
+    if not has_begun:
+        has_begun = True
+        note(f"start {at_ns}")
+    if WHAT == "listen":
+        note(f"late {at_ns - int(text[:20])}")
+    elif WHAT == "wait":
+        time.sleep(0.05)
+    return 1 if WHAT == "serve" else None
