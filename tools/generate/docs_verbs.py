@@ -49,7 +49,7 @@ def words_table(verb: verbs.Verb) -> str:
         label = f'`{word.name}`' + (
             f' ({prose.either(choices)})' if choices else
             ' (a list)' if word.kind == 'list' else '')
-        rows[label] = verb.words[word.name]
+        rows[label] = verb.words[word.name].replace('\n- ', '<br>- ')
     return prose.table(['value', 'meaning'], rows.items()) if rows else ''
 
 

@@ -17,6 +17,7 @@ import docs_python
 import docs_verbs
 import http_actions
 import lua_fields
+import lua_verbs
 import node_actions
 import node_options
 import node_verbs
@@ -55,6 +56,7 @@ OUTPUTS: list[Output] = [
     Output('docs/keys.md', docs_options.record_tables, 'record'),
 
     # From the verbs and the actions:
+    *lua_verbs.outputs(),
     Output('core/redis/script.h', c_verbs.write, 'verbs'),
     Output('client/python/stint/_verbs.py', python_verbs.write),
     Output('client/node/lib/verbs.js', node_verbs.write),

@@ -16,9 +16,11 @@ class SchemaError(Exception):
 @dataclasses.dataclass(frozen=True)
 class Source:
     """A checkout of the project. `drafts` has the new text of the files that
-    this run has generated so far, since some outputs are made from others."""
+    this run has generated so far, since some outputs are made from others.
+    In `cache`, a module keeps what many of its outputs need."""
     root: pathlib.Path
     drafts: dict[str, str] = dataclasses.field(default_factory=dict)
+    cache: dict[str, Any] = dataclasses.field(default_factory=dict)
 
     def text(self, path: str) -> str:
         if path in self.drafts:

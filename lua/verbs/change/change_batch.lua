@@ -1,12 +1,17 @@
 -- change_batch: closes, stops or deletes a batch. Call it on the group main, which is the
 -- home of all batches. The verb does not change the members: the caller stops or deletes them.
--- FLAGS: allow-oom
 --
--- ARGV[3] is the name of the batch, and ARGV[4] is one of these:
---   close   only running tasks may still add members, and the batch ends with its last member
---   stop    nobody may add members, and the batch ends as STOPPED
---   delete  the batch is deleted, and the tasks that wait for it are told so
--- Returns now_us, and the parts that have members of the batch.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: allow-oom
+-- Arguments: <name> <change:close|stop|delete>
+--   ARGV[3] name    The name of the batch.
+--   ARGV[4] change  After `close`, only running tasks may add members, and the batch ends with
+--                   its last one. After `stop`, nobody may, and it ends STOPPED. After `delete`,
+--                   it is gone, and the tasks that wait for it are told.
+-- Reply: <now_us> [<part>]...
+--   part  A part that has members of the batch.
+-- Refuses: INVALID, NOTFOUND
+-- end generated: call
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local writer = require 'base.writer'

@@ -1,9 +1,13 @@
 -- close_breaker: begins to close the open circuit breaker of a function, just as a successful
 -- trial run does (features/breaker.lua).
--- FLAGS: allow-oom
 --
--- ARGV[3] is the function.
--- Returns now_us, and 1 if the breaker was open, otherwise 0.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: allow-oom
+-- Arguments: <function>
+--   ARGV[3] function  The name of a task's function.
+-- Reply: <now_us> <was_open:0|1>
+--   was_open  1 if the breaker was open.
+-- end generated: call
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local writer = require 'base.writer'

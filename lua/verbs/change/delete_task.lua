@@ -1,8 +1,13 @@
 -- delete_task: deletes a task that is QUEUED or has ended, together with its runs. Its id
 -- is free at once. For the children of a QUEUED task, the deletion counts as a failure.
--- FLAGS: allow-oom
 --
--- ARGV[3] is the id. Returns now_us and OK.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: allow-oom
+-- Arguments: <id>
+--   ARGV[3] id  The id of a task.
+-- Reply: <now_us> OK
+-- Refuses: NOTFOUND, STATE
+-- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'

@@ -1,18 +1,29 @@
 -- edit_task: changes the arguments, times or rules of a QUEUED or ASSIGNED task. The task is
 -- QUEUED afterwards. Scripts do not edit JSON, so an edit takes two calls: the caller reads
 -- the task, changes it, and sends it back.
--- FLAGS:
 --
--- The first call passes only the id, in ARGV[3]. It returns now_us, a version, the record
--- and the payload. The second call also passes:
---   ARGV[4]      that version
---   ARGV[5]      a number that identifies this edit. A call that repeats it changes nothing
---   ARGV[6]      1 if the edit changes start_time
---   ARGV[7...]   start, stop, rules and payload, as for a declaration in queue_task
--- The verb ignores all rules but those in declared.EDITABLE, and unique=KEY for a task whose
--- unique key is made from its arguments. The second call returns now_us and CHANGED, UNCHANGED or
--- STALE. STALE means that the task has changed since the first call, so the caller must read it
--- again.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS:
+-- Arguments: <id> [<version> <mark> <moves:0|1> <start> <stop> <rules> <json>]
+--   ARGV[3] id       The id of a task.
+--   ARGV[4] version  The first call, which passes only the id, returns this word. The second call
+--                    passes it back, which shows whether the task has changed in between.
+--   ARGV[5] mark     A random number. A repeated call with the same mark changes nothing.
+--   ARGV[6] moves    1 if the edit changes `start_time`.
+--   ARGV[7] start    When the task is due, as for `queue_task`.
+--   ARGV[8] stop     When the task expires, as for `queue_task`.
+--   ARGV[9] rules    The rules, as for a declaration in `queue_task`. The verb ignores the rules
+--                    that cannot be edited. It accepts `unique=KEY` for a task whose unique key
+--                    is made from its arguments.
+--   ARGV[10] json    The task's new payload: the function, a blank, and a JSON object.
+-- Reply: <now_us> <version> <record> <task>
+--    or: <now_us> <verdict:CHANGED|UNCHANGED|STALE>
+--   record   A task's state record. It is empty if the task has none, because it has no rules and
+--            is still as it was queued.
+--   task     The task's payload: the function, a blank, and a JSON object.
+--   verdict  STALE means that the task has changed meanwhile, so the caller must read it again.
+-- Refuses: EXISTS, INVALID, NOTFOUND, STATE
+-- end generated: call
 local bounds = require 'base.bounds'
 local numbers = require 'base.numbers'
 local num = require('base.numbers').num

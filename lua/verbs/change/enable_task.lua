@@ -1,7 +1,12 @@
 -- enable_task: lets a disabled task run.
--- FLAGS: allow-oom
 --
--- ARGV[3] is the id. Returns now_us and OK.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: allow-oom
+-- Arguments: <id>
+--   ARGV[3] id  The id of a task.
+-- Reply: <now_us> OK
+-- Refuses: NOTFOUND, STATE
+-- end generated: call
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
 local protocol = require 'base.protocol'

@@ -1,16 +1,21 @@
 -- join_batch: announces that a client is about to queue members of batches, or tasks that wait
 -- for batches. It creates the batches that do not exist. Call it on the group main.
+--
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS:
---
---   ARGV[3]     the part that the tasks go to
---   ARGV[4]     1 if the client is a running task, which may add members to a closed batch
---   ARGV[5...]  batch=NAME or behind=NAME, as in the rules of the tasks
--- Returns now_us, and a text that the client passes on to queue_task as PERMITS. The text has one
--- permit for each batch that gets members. A permit tells queue_task the state of that batch.
---
--- If the client is a running task and a batch has ended, the parts of that batch follow in the
--- reply. The running task may be a requeued member, and the message that reopens its batch may
--- still wait in one of those parts. So the client delivers their messages, and calls once more.
+-- Arguments: <part> <running:0|1> [<rule>]...
+--   ARGV[3] part     As an argument, the part that the tasks go to. The reply lists the parts of
+--                    a batch that has ended, if the caller is a running task. That task may be a
+--                    requeued member, and the message that reopens its batch may still wait in
+--                    one of these parts. So the caller delivers their messages, and calls once
+--                    more.
+--   ARGV[4] running  1 if the caller is a running task, which may add to a closed batch.
+--   ARGV[5] rule     `batch=NAME` or `behind=NAME`, as in the rules of the tasks.
+-- Reply: <now_us> <permits> [<part>]...
+--   permits  A text that tells `queue_task` the state of each batch that gets members. The caller
+--            appends it to the header of `queue_task`.
+-- Refuses: INVALID
+-- end generated: call
 local bounds = require 'base.bounds'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'

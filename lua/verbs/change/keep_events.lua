@@ -1,9 +1,13 @@
 -- keep_events: sets about how many entries a group keeps in its stream of events, and deletes
 -- the oldest entries if the stream has more.
--- FLAGS: allow-oom
 --
--- ARGV[3] is the number. With 0, the group deletes its events and writes no more.
--- Returns now_us and OK.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: allow-oom
+-- Arguments: <count>
+--   ARGV[3] count  The number of entries. With 0 the group writes no events.
+-- Reply: <now_us> OK
+-- Refuses: INVALID
+-- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'

@@ -1,8 +1,12 @@
 -- pause_group: pauses a group. Until it is resumed, workers get none of its tasks, and no
 -- broadcast begins. ASSIGNED and RUNNING tasks go on, and tasks still expire.
--- FLAGS: allow-oom
 --
--- Returns now_us, and since when the group has been paused, in ms.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: allow-oom
+-- Arguments: none
+-- Reply: <now_us> <since>
+--   since  Since when the group has been paused, in ms since the epoch.
+-- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'

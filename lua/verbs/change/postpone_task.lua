@@ -4,17 +4,24 @@
 -- A client that stops, deletes or disables many tasks does so one by one. Ending one of the tasks
 -- could let another one start: the ended task may free a slot of a limit, or be the other task's
 -- last parent. So the client first postpones all the tasks.
--- FLAGS: allow-oom
 --
--- ARGV[3] is the id, and ARGV[4] the time in ms since the epoch. ARGV[5] says how to postpone:
---   absent  the task becomes due at that time, unless it is due later anyway
---   doom    the record also gets that time as doomed_until, even if the task is disabled.
---           Until then, a parent that does not complete makes the task STOPPED, not FAILED.
---           The field stays when the task ends, so that the client can find the task.
---           A task that waits in the line of a limit (features/limits.lua) keeps its place
---           there, and no later task passes it
---   line    like doom, but the call is refused unless the task waits in the line of a limit
--- Returns now_us and OK.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: allow-oom
+-- Arguments: <id> <until> [<how:doom|line>]
+--   ARGV[3] id     The id of a task.
+--   ARGV[4] until  The time in ms since the epoch.
+--   ARGV[5] how    Without this argument, the task becomes due at that time, unless it is due
+--                  later anyway.
+--                  - With `doom`, the record also gets that time as `doomed`, even if the task is
+--                    disabled. Until then, a parent that does not complete makes the task STOPPED
+--                    instead of FAILED. The field stays when the task ends that way, so that the
+--                    client can find the task. A task that waits for a limit stays where it is in
+--                    its line, and no later task overtakes it.
+--                  - `line` works like `doom`, but the call is refused unless the task waits for
+--                    a limit.
+-- Reply: <now_us> OK
+-- Refuses: INVALID, NOTFOUND, STATE
+-- end generated: call
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local reads = require 'base.reads'

@@ -10,26 +10,32 @@
 -- that the task waits for a batch that had already failed. If no member of that batch is requeued
 -- with the same mark, the user wants the task to run in spite of that failure, so it runs. If
 -- members are requeued with it and the batch fails again, the task fails, too.
+--
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS:
---
---   ARGV[3]     the id
---   ARGV[4]     1 if the successful runs are counted anew, too
---   ARGV[5]     the mark. A call that repeats the task's last mark does not requeue the task again,
---               whatever has become of the task since
---   ARGV[6]     "RULE[ HOLD]", see below
---   ARGV[7...]  the parents, each as PART/ID
--- RULE says which of the parents that have already failed make the task fail again:
---   all        each of them
---   requeued   only those that were requeued with the same mark
--- HOLD matters for a task that waits for a batch. Such a task asks the batch, by a message,
--- whether the batch has ended. Without HOLD it asks at once.
---   hold       the caller will requeue more tasks, which may be members of that batch. So the
---              message is held back for ten minutes
---   release    the caller has finished, so the message is sent now. The call does nothing else
---
--- Returns now_us, and then OK, or ONCE if the stop_time has passed. A third word may follow: HELD
--- if the message to the batch is held back, or MORE if the call has posted messages that the
--- caller should deliver.
+-- Arguments: <id> <reset:0|1> [<mark> [<rule> [<parent>]...]]
+--   ARGV[3] id      The id of a task.
+--   ARGV[4] reset   With 1, the task's successful runs are counted anew, too.
+--   ARGV[5] mark    A random number, which is the same for all tasks that are requeued together.
+--                   A call that repeats the task's last mark does not requeue the task again,
+--                   whatever has become of the task since.
+--   ARGV[6] rule    `RULE[ HOLD]`. RULE says which of the parents that have already failed make
+--                   the task fail again. HOLD matters for a task that waits for a batch. Such a
+--                   task asks the batch, by a message, whether the batch has ended. Without HOLD
+--                   it asks at once.
+--                   - RULE `all`: each failed parent fails the task.
+--                   - RULE `requeued`: only parents that were requeued with the same mark do.
+--                   - HOLD `hold`: the caller will requeue more tasks, which may be members of
+--                     that batch. So the message is held back for ten minutes.
+--                   - HOLD `release`: the caller has finished, so the message is sent now. The
+--                     call does nothing else.
+--   ARGV[7] parent  `PART/ID` of a parent. The task waits for those that have not ended.
+-- Reply: <now_us> <verdict:OK|ONCE> [<note:HELD|MORE>]
+--   verdict  ONCE means that the task's `stop_time` has passed, so that it runs once.
+--   note     HELD says that the message to the batch is held back. MORE says that the call has
+--            posted messages, which the caller should fetch with the verb `messages` and deliver.
+-- Refuses: EXISTS, INVALID, NOTFOUND, STATE
+-- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'

@@ -1,7 +1,11 @@
 -- resume_group: ends the pause of a group, and wakes its workers.
--- FLAGS: allow-oom
 --
--- Returns now_us, and since when the group had been paused, in ms, or 0 if it was not paused.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: allow-oom
+-- Arguments: none
+-- Reply: <now_us> <since>
+--   since  Since when the group had been paused, in ms since the epoch. 0 means that it was not.
+-- end generated: call
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local reads = require 'base.reads'

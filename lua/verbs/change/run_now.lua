@@ -3,9 +3,14 @@
 --
 -- If the task has a cronline or prevent_drift, this run is an extra one, and the times of the
 -- later runs do not move. For any other task, a start_time in the future is changed to now.
--- FLAGS: allow-oom
 --
--- ARGV[3] is the id. Returns now_us and QUEUED.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: allow-oom
+-- Arguments: <id>
+--   ARGV[3] id  The id of a task.
+-- Reply: <now_us> QUEUED
+-- Refuses: NOTFOUND, STATE
+-- end generated: call
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local reads = require 'base.reads'

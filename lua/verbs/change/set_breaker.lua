@@ -1,9 +1,15 @@
 -- set_breaker: sets when the circuit breaker of a group opens for a function. An open breaker
 -- holds back the tasks of that function (features/breaker.lua).
--- FLAGS: allow-oom
 --
--- The breaker opens after ARGV[3] failures with the same error within ARGV[4] ms. If ARGV[3]
--- is 0, it never opens, and the open breakers close. Returns now_us and OK.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: allow-oom
+-- Arguments: <failures> <window>
+--   ARGV[3] failures  The number of failures. 0 turns the breaker off, and closes those that are
+--                     open.
+--   ARGV[4] window    The time within which those failures must happen, in ms.
+-- Reply: <now_us> OK
+-- Refuses: INVALID
+-- end generated: call
 local keys = require 'base.keys'
 local DAY = require('base.numbers').DAY
 local num = require('base.numbers').num

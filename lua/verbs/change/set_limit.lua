@@ -3,12 +3,18 @@
 -- If the limit now has more room, this call lets some waiting tasks pass, and later calls let the
 -- others pass (features/gates.lua). If the limit has become stricter, some tasks may have passed
 -- it that have not begun to run. The verbs assign and start make such tasks wait again.
--- FLAGS: allow-oom
 --
--- ARGV[3] is NAME, for every key of the limit, or NAME/KEY, for one key. ARGV[4...] has pairs
--- of a setting (see MOST) and its value. The value 0 means no limit. An empty value removes the
--- setting, so that NAME/KEY follows NAME again. A call without pairs removes all settings.
--- Returns now_us, and OK, or NONE if no setting is left.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: allow-oom
+-- Arguments: <limit> [<setting:running|rate|per|burst|waiting> <value>]...
+--   ARGV[3] limit    `NAME` for each key of a limit, or `NAME/KEY` for one key.
+--   ARGV[4] setting  What to set. `rate` counts starts within `per` ms.
+--   ARGV[5] value    The number. 0 means no limit. If it is empty, `NAME/KEY` takes the value of
+--                    `NAME`.
+-- Reply: <now_us> <verdict:OK|NONE>
+--   verdict  NONE means that the limit has no settings any more.
+-- Refuses: INVALID, STATE
+-- end generated: call
 local keys = require 'base.keys'
 local DAY = require('base.numbers').DAY
 local num = require('base.numbers').num

@@ -5,18 +5,32 @@
 -- them with the new number, part 0 first. The number decides in which part an id belongs. So a
 -- part that holds tasks refuses to close, unless the new number equals its present one. If the
 -- caller dies, another caller may close the parts again, and so takes the change over.
--- FLAGS: allow-oom
 --
--- ARGV[3] is the step, and ARGV[4] a token that is the same in all calls of one change:
---   see       only reads. The reply ends with the token of the part's last change, or with -
---   settings  only reads. The reply ends with the settings (features/settings.lua)
---   close     ARGV[5] is the new number, and ARGV[6] how many parts the change touches.
---             If ARGV[7] is present, the part closes only if its last change had that token
---   open      ARGV[5] is the new number. ARGV[7], if present, has the settings that the part
---             must have
---   take      the part stores the settings in ARGV[7], unless it is open and has newer settings
--- schema/verbs/groups.toml describes the reply. The reply shows the part as it was before the
--- step.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: allow-oom
+-- Arguments: <step:see|settings|close|open|take> [<token> [<wanted> [<touched> [<condition>]]]]
+--   ARGV[3] step       `see` and `settings` only read. `take` gives the part the settings of the
+--                      group, unless it is open and has newer ones.
+--   ARGV[4] token      A word that identifies the caller's change. It is the same in all calls of
+--                      that change.
+--   ARGV[5] wanted     The new number of parts.
+--   ARGV[6] touched    How many parts the change touches. If part 0 is open, its reply has the
+--                      highest number of parts that the group has ever had.
+--   ARGV[7] condition  With `take`, the settings to store. With `open`, the settings that the
+--                      part must have. With `close`, the token that the part's last change must
+--                      have had.
+-- Reply: <now_us> <verdict:OK|HELD|TAKEN|CHANGED> <parts> <closed:0|1> <touched> <tasks> <ended>
+--        <ids> [<extra>]
+--   verdict  HELD means that the part still has tasks. TAKEN means that somebody else has taken
+--            the change over. CHANGED means that the part has other settings.
+--   parts    The number of parts before the call.
+--   closed   1 if the part was closed before the call.
+--   tasks    How many tasks and kept ids the part has.
+--   ended    How many of its tasks have ended.
+--   ids      How many ids of deleted tasks it keeps.
+--   extra    After `settings`, the settings. After `see`, who has changed the part within the
+--            last hour, or `-`.
+-- end generated: call
 local keys = require 'base.keys'
 local HOUR = require('base.numbers').HOUR
 local num = require('base.numbers').num

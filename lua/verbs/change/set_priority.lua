@@ -1,8 +1,15 @@
 -- set_priority: changes the priority of a task that has not ended. A QUEUED task changes its
 -- place in the queue at once. If a worker has the task, the task's next run has the new priority.
--- FLAGS: allow-oom
 --
--- ARGV[3] is the id, and ARGV[4] the priority. Returns now_us and the task's status.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: allow-oom
+-- Arguments: <id> <priority>
+--   ARGV[3] id        The id of a task.
+--   ARGV[4] priority  The new priority, from -100 to 100.
+-- Reply: <now_us> <status:QUEUED|ASSIGNED|RUNNING>
+--   status  The status of the task.
+-- Refuses: INVALID, NOTFOUND, STATE
+-- end generated: call
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
 local protocol = require 'base.protocol'

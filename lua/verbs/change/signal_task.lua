@@ -1,12 +1,17 @@
 -- signal_task: sends a signal to a task (features/steps.lua). A task that waits for a signal is
 -- due now. Any other task that has not ended keeps the signal for its next wait.
--- FLAGS:
 --
---   ARGV[3]  the id
---   ARGV[4]  a key that names this signal. If one of the task's last 200 signals had that key,
---            the call changes nothing, even if the task has ended since
---   ARGV[5]  {"signal": DATA}, which may be encrypted
--- Returns now_us, and WOKEN, KEPT or AGAIN.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS:
+-- Arguments: <id> <key> <json>
+--   ARGV[3] id    The id of a task.
+--   ARGV[4] key   A name for this signal. A call with the key of one of the task's last 200
+--                 signals changes nothing.
+--   ARGV[5] json  `{"signal": DATA}`, which may be encrypted.
+-- Reply: <now_us> <verdict:WOKEN|KEPT|AGAIN>
+--   verdict  AGAIN means that the task has already had a signal with this key.
+-- Refuses: INVALID, NOTFOUND, STATE
+-- end generated: call
 local bounds = require 'base.bounds'
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'

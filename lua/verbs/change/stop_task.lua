@@ -1,9 +1,15 @@
 -- stop_task: stops a task. A QUEUED or ASSIGNED task is STOPPED at once. For a RUNNING task, the
 -- call tells the worker, which ends the run and reports STOPPED. The task does not run again.
 -- Stopping a broadcast stops all its copies.
--- FLAGS: allow-oom
 --
--- ARGV[3] is the id. Returns now_us, and STOPPED, or STOPPING if a run has still to end.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: allow-oom
+-- Arguments: <id>
+--   ARGV[3] id  The id of a task.
+-- Reply: <now_us> <status:STOPPED|STOPPING>
+--   status  STOPPING means that the task is running, and that its worker has been told.
+-- Refuses: NOTFOUND, STATE
+-- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'

@@ -1,19 +1,27 @@
 -- deliver: applies messages from other groups and parts to the tasks of this one. No script can
 -- touch two groups, so parents and children in different groups talk by messages
 -- (features/dependencies.lua). A message may arrive twice.
--- FLAGS: allow-oom
 --
--- ARGV[3...] has four values for each message: KIND, ID, FROM and WORD. ID is a task of this
--- group, and FROM is GROUP/ID of the sender. BORN below is the child's waiting_since, which
--- distinguishes the child from earlier tasks with the same id. KIND is one of these:
---   link   the child FROM waits for the parent ID. WORD is @BORN, or - for a child without
---          waiting_since. A requeued child adds which earlier failure of the parent fails it:
---            @BORN@all   any failure
---            @BORN@MARK  only a failure after the parent was requeued together with the child.
---                        MARK is the number of that requeue (verbs/change/requeue_task.lua)
---   ended  FROM has ended, and ID may be waiting for it. WORD is STATUS@BORN
--- If ID is @NAME, the message is about a batch (features/batch_mail.lua).
--- Returns now_us, and the number of messages.
+-- A message whose id is @NAME is about a batch, and goes to features/batch_mail.lua.
+--
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: allow-oom
+-- Arguments: [<kind:link|ended> <id> <from> <word>]...
+--   ARGV[3] kind  `link` says that the task `from` waits for the task `id`. `ended` says that the
+--                 task `from` has ended.
+--   ARGV[4] id    The id of a task of this group, or `@NAME` of a batch.
+--   ARGV[5] from  `GROUP/ID` of the task in the other group.
+--   ARGV[6] word  The content of the message. BORN is the time in us when the child began to
+--                 wait, which tells the child from earlier tasks with its id.
+--                 - For `ended`, it is `STATUS@BORN`.
+--                 - For `link`, it is `@BORN`, or `-` if the child has no such time.
+--                 - A requeued child sends `@BORN@all` if any earlier failure of the parent is to
+--                   fail it.
+--                 - It sends `@BORN@MARK` if a failure counts only after the parent was requeued
+--                   with that mark (see `requeue_task`).
+-- Reply: <now_us> <handled>
+--   handled  How many messages the call has applied.
+-- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'

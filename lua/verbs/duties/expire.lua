@@ -1,8 +1,13 @@
 -- expire: ends QUEUED and ASSIGNED tasks as EXPIRED if their stop_time has passed.
--- FLAGS: allow-oom
 --
--- ARGV[3] is the most tasks to handle.
--- Returns now_us, how many it has handled, and 1 if there may be more, otherwise 0.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: allow-oom
+-- Arguments: <most>
+--   ARGV[3] most  The call handles at most this many tasks.
+-- Reply: <now_us> <handled> <more:0|1>
+--   handled  How many tasks the call has handled.
+--   more     1 if there may be more to do, so that the caller should call again; otherwise 0.
+-- end generated: call
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local writer = require 'base.writer'

@@ -2,10 +2,16 @@
 -- too many ended tasks, prune deletes the oldest ones. The id of a deleted task stays known for
 -- an hour or two after its end, so that a repeated queue_task cannot run the task again
 -- (features/kept_ids.lua).
--- FLAGS: allow-oom
 --
--- ARGV[3] is the most tasks to handle, and ARGV[4] the most ended tasks that the group keeps.
--- Returns now_us, how many it has handled, and 1 if there may be more, otherwise 0.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: allow-oom
+-- Arguments: <most> <keep>
+--   ARGV[3] most  The call handles at most this many tasks.
+--   ARGV[4] keep  The most ended tasks that the group keeps.
+-- Reply: <now_us> <handled> <more:0|1>
+--   handled  How many tasks the call has handled.
+--   more     1 if there may be more to do, so that the caller should call again; otherwise 0.
+-- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'

@@ -3,19 +3,24 @@
 --
 -- A task that has been lost too often is FAILED (task/series.lua), and one that a user has asked
 -- to stop is STOPPED. The copy of a broadcast cannot go to another worker, so it ends as LOST.
--- FLAGS: allow-oom
 --
---   ARGV[3]  the most tasks to handle
---   ARGV[4]  the call handles only leases that ended before this time, in ms. 0 means now. If the
---            caller has seen Redis's clock jump, it passes an earlier time, so that live workers
---            can renew their leases first
---   ARGV[5]  a worker whose supervisor has seen it die. If that worker has a lease, ended or
---            not, the call handles only that worker
---   ARGV[6]  how that worker has died, as JSON, or ''
---   ARGV[7]  the call handles only leases that ended at this time or later. A caller that has just
---            started passes it, because it cannot know whether older leases ended only because
---            the clock jumped
--- Returns now_us, how many tasks it has handled, and 1 if there may be more, otherwise 0.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: allow-oom
+-- Arguments: <most> <before> [<worker> <death> [<after>]]
+--   ARGV[3] most    The call handles at most this many tasks.
+--   ARGV[4] before  The call handles only leases that ended before this time, in ms since the
+--                   epoch. 0 means now. If the caller has seen Redis's clock jump, it passes an
+--                   earlier time, so that live workers can renew their leases first.
+--   ARGV[5] worker  A worker whose supervisor has seen it die. If that worker has a lease, ended
+--                   or not, the call handles only that worker. It may be empty.
+--   ARGV[6] death   How that worker has died, as JSON. It may be empty.
+--   ARGV[7] after   The call handles only leases that ended at this time or later. A caller that
+--                   has just started passes it, because it cannot know whether older leases ended
+--                   only because the clock jumped.
+-- Reply: <now_us> <handled> <more:0|1>
+--   handled  How many tasks the call has handled.
+--   more     1 if there may be more to do, so that the caller should call again; otherwise 0.
+-- end generated: call
 local json = require 'base.json'
 local keys = require 'base.keys'
 local num = require('base.numbers').num

@@ -8,15 +8,19 @@
 --
 -- Several processes may report the same jump. That does no harm, because the verb changes only
 -- times that lie too far in the future, and a corrected time no longer lies there.
--- FLAGS: allow-oom
 --
---   ARGV[3]  the most tasks to look at
---   ARGV[4]  how far the clock has gone back, in ms
---   ARGV[5]  the position (see below) of the set of tasks in which to go on: 1 in the first call.
---            If KEYS[1] is the base of the fleet, pass 0 to correct the fleet's leases
---   ARGV[6]  how many tasks at the end of that set need no correction: 0 in the first call
--- Returns now_us, how many tasks and leases it has changed, and ARGV[5] and ARGV[6] for the next
--- call. The position is 0 at the end.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: allow-oom
+-- Arguments: <most> <jump> <set> <offset>
+--   ARGV[3] most    The call handles at most this many tasks.
+--   ARGV[4] jump    How far the clock has gone back, in ms.
+--   ARGV[5] set     The set of tasks in which to go on. It is 1 in the first call, and 0 in the
+--                   last reply. On the key of the fleet, pass 0 to correct the fleet's leases.
+--   ARGV[6] offset  How many tasks at the end of that set need no correction. It is 0 in the
+--                   first call.
+-- Reply: <now_us> <handled> <set> <offset>
+--   handled  How many tasks the call has handled.
+-- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'

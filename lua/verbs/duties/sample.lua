@@ -2,9 +2,13 @@
 -- from which charts are drawn. Each history divides time into steps of a fixed length. It gets at
 -- most one sample in each step, and only if the counts have changed. So an idle group writes
 -- nothing.
--- FLAGS: allow-oom
 --
--- Returns now_us, and to how many of the histories it has written.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: allow-oom
+-- Arguments: none
+-- Reply: <now_us> <written>
+--   written  To how many of the three histories the call has written.
+-- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'

@@ -1,9 +1,14 @@
 -- settle: tells children that their parent has ended. The call that ends a parent tells only some
 -- of the children. If there are more, that call notes the parent in keys.ENDINGS for this verb.
--- FLAGS: allow-oom
 --
--- ARGV[3] is the most parents to handle.
--- Returns now_us, how many it has handled, and 1 if there may be more, otherwise 0.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: allow-oom
+-- Arguments: <most>
+--   ARGV[3] most  The call handles at most this many tasks.
+-- Reply: <now_us> <handled> <more:0|1>
+--   handled  How many tasks the call has handled.
+--   more     1 if there may be more to do, so that the caller should call again; otherwise 0.
+-- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'

@@ -4,9 +4,24 @@
 -- The verb also sets the group's markers again. A marker is a key on which idle workers block
 -- until a task is due (base/writer.lua), and it is lost if a worker takes it and then dies.
 -- Finally, the verb removes the circuit breakers that hold back no task.
--- FLAGS: allow-oom
 --
--- ARGV[3] is the worker that asks. schema/verbs/duties.toml describes the reply.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: allow-oom
+-- Arguments: <worker>
+--   ARGV[3] worker  The worker that asks. The reply ignores its lease.
+-- Reply: <now_us> <expire> <recover> <prune> <fire> <retained> <messages> <endings> <activity>
+--        [<parts>]
+--   expire    When the next task reaches its `stop_time`. This and the next three values are in
+--             ms since the epoch, or empty if there is no such time.
+--   recover   When the next lease of a worker ends.
+--   prune     When `prune` next has something to delete.
+--   fire      When the next broadcast is due.
+--   retained  How many ended tasks are kept.
+--   messages  How many messages wait for delivery.
+--   endings   How many ended tasks have children that are not told yet.
+--   activity  A word that changes whenever a task is queued, started or reported.
+--   parts     The most parts that the group may ever have had, if that is more than one.
+-- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'

@@ -1,8 +1,13 @@
 -- fleet_add_audit: adds an entry to the audit log, which keeps the last 10,000 entries. Adding the
 -- same entry again changes nothing. KEYS[1] is the base of the fleet.
--- FLAGS: allow-oom
 --
--- ARGV[3] is the entry. Returns now_us.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: allow-oom
+-- Arguments: <entry>
+--   ARGV[3] entry  The entry, which has 1 to 2,048 bytes.
+-- Reply: <now_us>
+-- Refuses: INVALID
+-- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'

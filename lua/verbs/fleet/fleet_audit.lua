@@ -1,9 +1,14 @@
 -- fleet_audit: returns up to 200 entries of the audit log, the newest first. KEYS[1] is the base
 -- of the fleet.
--- FLAGS: no-writes
 --
--- ARGV[3] asks only for entries before that time, in us. 0 means all entries.
--- Returns now_us, and each entry with its time in us.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: no-writes
+-- Arguments: <before>
+--   ARGV[3] before  Only entries before this time, in us since the epoch. 0 means all.
+-- Reply: <now_us> [<entry> <time>]...
+--   entry  An entry, as it was added.
+--   time   When it was added, in us since the epoch.
+-- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'

@@ -1,10 +1,16 @@
 -- fleet_command: sends a command to workers. Each worker has its own queue of commands, and a
 -- command stays there until the worker confirms it in fleet_heartbeat. KEYS[1] is the base of the
 -- fleet.
--- FLAGS: allow-oom
 --
--- ARGV[3] is the command, and ARGV[4...] are the workers.
--- Returns now_us, and for each worker OK, or GONE if its lease has ended.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: allow-oom
+-- Arguments: <command:disable|resume|terminate|kill> [<worker>]...
+--   ARGV[3] command  What the workers are to do.
+--   ARGV[4] worker   The name of a worker.
+-- Reply: <now_us> [<verdict:OK|GONE>]...
+--   verdict  One word for each worker. GONE means that its lease has ended.
+-- Refuses: INVALID
+-- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'

@@ -1,20 +1,23 @@
 -- fleet_heartbeat: registers a worker and its groups in the fleet, elects the reaper, and returns
 -- the commands for the worker. KEYS[1] is the base of the fleet.
--- FLAGS: allow-oom
 --
---   ARGV[3]     the worker, or '' if the caller only registers groups
---   ARGV[4]     what the worker says about itself, as JSON. It is '' if the caller is no worker,
---               and only wants to be the reaper
---   ARGV[5]     "LEASE[ DONE]". LEASE is in ms, and with 0 the worker leaves. DONE is the number of
---               the last command that the worker has carried out
---   ARGV[6...]  the groups, each in one of these forms:
---                 NAME
---                 NAME N         the group has at least N parts
---                 NAME N TOKEN   the same, and the caller is about to change the number of parts
---                 NAME =N TOKEN  the caller has finished that change, and the group has N parts
--- Returns now_us, 1 if the caller is the reaper (otherwise 0), and a list of the commands that it
--- has still to carry out, each as "NUMBER COMMAND". Then come groups, as NAME or "NAME PARTS":
--- those that the call names, all that have several parts, and a page of the others.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: allow-oom
+-- Arguments: <worker> <json> <lease> [<group>]...
+--   ARGV[3] worker  The name of the worker. If it is empty, the call only registers the groups.
+--   ARGV[4] json    What the worker says about itself. If it is empty, the caller is no worker,
+--                   and only wants to be the reaper.
+--   ARGV[5] lease   How long the lease lasts, in ms; with 0 the worker leaves. After a blank may
+--                   follow the number of the last command that it has carried out.
+--   ARGV[6] group   The name of a group. If the group has several parts, their number follows
+--                   after a blank. A caller that is about to change the number sends `N TOKEN`
+--                   there, and afterwards `=N TOKEN`. The reply has the groups that the call
+--                   names, all groups with several parts, and a changing page of up to 1,000
+--                   others.
+-- Reply: <now_us> <leads:0|1> <commands> [<group>]...
+--   leads     1 if the caller is the reaper.
+--   commands  The commands that the worker has not carried out yet, each as `NUMBER COMMAND`.
+-- end generated: call
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local HOUR = require('base.numbers').HOUR

@@ -1,15 +1,22 @@
 -- fleet_list: returns the groups and the workers of the fleet. KEYS[1] is the base of the fleet.
--- FLAGS: no-writes
 --
--- ARGV[3] says what to list:
---   groups, workers  a page of these. ARGV[4] is the cursor, which is '' in the first call. A name
---                    that is renewed between two calls may come twice
---   none             neither of them
---   0                the first 1,000 groups
---   absent           the first 1,000 groups and the first 1,000 workers
--- Returns now_us, the reaper or '', the library's version and SHA1, the number of groups, and the
--- groups, as NAME or "NAME PARTS". Then come three values for each worker: its name, the end of its
--- lease, and its description. A page ends with the next cursor, which is '' after the last page.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: no-writes
+-- Arguments: [<what:groups|workers|none|0> [<cursor>]]
+--   ARGV[3] what    `groups` and `workers` return a page of these, and `none` returns neither.
+--                   Without this argument the reply has the first 1,000 of both, and with `0` the
+--                   first 1,000 groups.
+--   ARGV[4] cursor  Where to go on. It is empty in the first call, and in the last reply.
+-- Reply: <now_us> <reaper> <library> <groups> [<group>]... [<worker> <lease> <json>]...
+--        [<cursor>]
+--   reaper   The name of the reaper. It is empty if there is none.
+--   library  The version of the library, and its SHA-1 after a blank.
+--   groups   How many groups follow.
+--   group    The name of a group. If it has several parts, their number follows after a blank.
+--   worker   The name of a worker.
+--   lease    When the worker's lease ends, in ms since the epoch.
+--   json     What the worker says about itself.
+-- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'

@@ -1,15 +1,21 @@
 -- fleet_reader: stores how far a named reader of events, such as a webhook, has come. Only one
 -- process at a time may read under a name: the one that has the lease. KEYS[1] is the base of the
 -- fleet.
--- FLAGS: allow-oom
 --
---   ARGV[3]  the name of the reader
---   ARGV[4]  a token that is the same in all calls of one process
---   ARGV[5]  how long the lease lasts from now on, in ms. With 0, the process gives it up
---   ARGV[6]  the reader's new position, or '' to leave it. Only the process that has had the lease
---            last may store a position
--- Returns now_us, then HELD if the caller has the lease or TAKEN if another process has, and then
--- the position. The position is '' if the reader has not begun.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: allow-oom
+-- Arguments: <name> <token> <lease> <position>
+--   ARGV[3] name      The name of the reader.
+--   ARGV[4] token     A word that is the same in all calls of one process.
+--   ARGV[5] lease     How long the process may read from now on, in ms. With 0 it lets another
+--                     process go on.
+--   ARGV[6] position  How far the reader has come. Only the process that has had the lease last
+--                     may store a position. An empty argument changes nothing, and an empty reply
+--                     means that the reader has not begun.
+-- Reply: <now_us> <verdict:HELD|TAKEN> <position>
+--   verdict  HELD means that the caller has the lease, and TAKEN that another process has it.
+-- Refuses: INVALID, STATE
+-- end generated: call
 local keys = require 'base.keys'
 local DAY = require('base.numbers').DAY
 local num = require('base.numbers').num

@@ -1,8 +1,13 @@
 -- fleet_session: returns how long a user's login at the brokers still lasts. KEYS[1] is the base
 -- of the fleet.
--- FLAGS: no-writes
 --
--- ARGV[3] is the name of the session. Returns now_us, and the ms that are left, or 0.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: no-writes
+-- Arguments: <name>
+--   ARGV[3] name  The name of the session.
+-- Reply: <now_us> <left>
+--   left  The time that is left, in ms. 0 means that the session has ended.
+-- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'

@@ -1,11 +1,15 @@
 -- fleet_set_session: begins, renews or ends a user's login at the brokers. If there are too many
 -- sessions, it removes the one that ends first. KEYS[1] is the base of the fleet.
--- FLAGS: allow-oom
 --
---   ARGV[3]  the name of the session
---   ARGV[4]  how long the session lasts from now on, in ms. 0 ends it
---   ARGV[5]  1 begins a session. Otherwise a session that has ended stays ended
--- Returns now_us.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: allow-oom
+-- Arguments: <name> <lasts> <is_new:0|1>
+--   ARGV[3] name    The name of the session.
+--   ARGV[4] lasts   How long it lasts from now on, in ms. 0 ends it.
+--   ARGV[5] is_new  1 begins a session. With 0, a session that has ended stays ended.
+-- Reply: <now_us>
+-- Refuses: INVALID
+-- end generated: call
 local keys = require 'base.keys'
 local DAY = require('base.numbers').DAY
 local num = require('base.numbers').num

@@ -1,16 +1,20 @@
 -- fsck: checks a piece of one key, and says what is wrong. Each task must be in exactly the set
 -- that its record demands, with the right score, and each key must have its type. KEYS[1] is the
 -- base of a group or of the fleet. fsck/scan.lua leads to the checks.
--- FLAGS: no-writes
 --
---   ARGV[3]  the number of the key in the walk of fsck/scan.lua, from 1. With 0, the verb checks
---            only the key that the cursor names
---   ARGV[4]  the cursor, which is 0 in the first call
---   ARGV[5]  about how many entries to check
---   ARGV[6]  which part of its group this is. Leave it out if the group has one part
---   ARGV[7]  how many parts the group has
--- Returns now_us, the key and the cursor for the next call (both 0 at the end), how many entries
--- it has checked, and a sentence for each fault.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: no-writes
+-- Arguments: <key> <cursor> <count> [<part> <parts>]
+--   ARGV[3] key     The number of the key to check, from 1. With 0, the cursor names the key. The
+--                   check is over when a reply has 0 for both.
+--   ARGV[4] cursor  Where to go on in that key. It is 0 in the first call.
+--   ARGV[5] count   About how many entries to check.
+--   ARGV[6] part    Which part of its group this is.
+--   ARGV[7] parts   How many parts the group has.
+-- Reply: <now_us> <key> <cursor> <checked> [<fault>]...
+--   checked  How many entries the call has checked.
+--   fault    A sentence about one fault.
+-- end generated: call
 local protocol = require 'base.protocol'
 local scan = require 'fsck.scan'
 

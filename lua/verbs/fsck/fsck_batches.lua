@@ -1,12 +1,21 @@
 -- fsck_batches: does one step of checking how many members of each batch have not ended in this
 -- part. The caller reads the stored counts, counts the members itself, and compares the two.
--- FLAGS: no-writes
 --
--- ARGV[3] is "counts" to read the stored counts, or "members" to go through the tasks. ARGV[4] is
--- the cursor, which is 0 in the first call.
--- Returns now_us, the next cursor (0 at the end), and rows of three values. With "counts", a row
--- has the name of a batch, its count, and the version of its counts. With "members", each member
--- that has not ended gives the row NAME, 1, 0.
+-- This verb reads with pcall, and ignores keys of the wrong type, because the verb fsck reports
+-- those.
+--
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: no-writes
+-- Arguments: <what:counts|members> <cursor>
+--   ARGV[3] what    `counts` returns what the part has stored, and `members` counts the tasks
+--                   themselves.
+--   ARGV[4] cursor  Where to go on. It is 0 in the first call, and in the last reply.
+-- Reply: <now_us> <cursor> [<name> <pending> <version>]...
+--   name     The name of a batch.
+--   pending  With `counts`, how many of its members have not ended. With `members`, each member
+--            that has not ended gives a row of its own, with 1 here.
+--   version  The version of the stored counts. It is 0 for `members`.
+-- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'

@@ -1,12 +1,18 @@
 -- fsck_keys: checks that keys which SCAN has found belong to something that exists, such as a task
 -- or a worker. KEYS[1] is the base of a group or of the fleet. The checks are in
 -- fsck/key_checks.lua.
--- FLAGS: no-writes
 --
--- ARGV[3...] are the names of the keys without the base, such as :run:ID.
--- Returns now_us, a number N, the names of N keys, and a sentence for each fault. Those N keys hold
--- tasks, but the walk of the verb fsck does not reach them. Check each of them by calling fsck with
--- 0 as the number of the key, and with "0" followed by the key's name as the cursor.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: no-writes
+-- Arguments: [<name>]...
+--   ARGV[3] name  The name of a key, without the key of the group or the fleet that it begins
+--                 with.
+-- Reply: <now_us> <strays> [<name>]... [<fault>]...
+--   strays  How many names follow. These keys contain tasks, but the verb `fsck` does not find
+--           them by itself. Check each of them by calling `fsck` with the key 0 and the cursor
+--           `0NAME`.
+--   fault   A sentence about one fault.
+-- end generated: call
 local protocol = require 'base.protocol'
 local key_checks = require 'fsck.key_checks'
 

@@ -1,10 +1,15 @@
 -- quarantine: returns a page of the data that repairs have set aside. KEYS[1] is the base of a
 -- group or of the fleet.
--- FLAGS: no-writes
 --
--- ARGV[3] is the cursor, which is 0 in the first call. ARGV[4] is about how many entries to return.
--- Returns now_us, the next cursor (0 at the end), and two values for each entry: the id of a task
--- or the name of a key, and JSON that says what was there and why it was set aside.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: no-writes
+-- Arguments: <cursor> <count>
+--   ARGV[3] cursor  Where to go on. It is 0 in the first call, and in the last reply.
+--   ARGV[4] count   About how many entries to return.
+-- Reply: <now_us> <cursor> [<name> <json>]...
+--   name  The id of a task, or the name of a key.
+--   json  What was there, and why it was set aside.
+-- end generated: call
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local num = require('base.numbers').num

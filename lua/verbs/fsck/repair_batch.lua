@@ -1,11 +1,15 @@
 -- repair_batch: corrects this part's stored count of the members of a batch that have not ended. If
 -- the stored count is too high, the missing members count as FAILED.
--- FLAGS: allow-oom
 --
---   ARGV[3]  the name of the batch
---   ARGV[4]  how many members that have not ended the caller has found with fsck_batches
---   ARGV[5]  the version of the stored counts from before the caller began to count
--- Returns now_us, and MENDED, or LEFT if the counts have changed meanwhile.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: allow-oom
+-- Arguments: <name> <pending> <version>
+--   ARGV[3] name     The name of the batch.
+--   ARGV[4] pending  The number that `fsck_batches` has counted.
+--   ARGV[5] version  The version of the stored counts before that count began.
+-- Reply: <now_us> <verdict:MENDED|LEFT>
+--   verdict  LEFT means that the counts have changed meanwhile.
+-- end generated: call
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local writer = require 'base.writer'

@@ -1,10 +1,16 @@
 -- repair_parents: works out anew which parents a QUEUED task still waits for. The task stops
 -- waiting for a parent that has completed, and fails if a parent has ended in another way. If a
 -- parent is a batch or is in another group, it gets a message, and answers when it has ended.
--- FLAGS: allow-oom
 --
--- ARGV[3] is the id. ARGV[4...] has GROUP/ID of each parent that the task was queued with.
--- Returns now_us, and WAITS, RELEASED or FAILED, or OK if the task was not waiting for parents.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: allow-oom
+-- Arguments: <id> [<parent>]...
+--   ARGV[3] id      The id of a task.
+--   ARGV[4] parent  `GROUP/ID` of each parent that the task was queued with.
+-- Reply: <now_us> <verdict:OK|WAITS|RELEASED|FAILED>
+--   verdict  What has become of the task. OK means that it was not waiting.
+-- Refuses: INVALID
+-- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'

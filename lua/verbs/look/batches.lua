@@ -1,12 +1,28 @@
 -- batches: shows batches. The group main knows the state of each batch. Each part counts its own
 -- members, and the caller adds these counts up.
--- FLAGS: no-writes
 --
--- ARGV[3] is the name of a batch. ARGV[4] is its life: a number that tells the batch from earlier
--- ones with that name. The reply is now_us, followed by:
---   without arguments, on the group main  the names of up to 100 batches
---   with a name, on the group main        the state, the life, the time of the end, and the parts
---   with both, on one of these parts      the counts of that part
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: no-writes
+-- Arguments: [<name> [<life>]]
+--   ARGV[3] name  The name of a batch.
+--   ARGV[4] life  A number that tells this batch from earlier ones of its name.
+-- Reply: <now_us> [<name>]...
+--    or: <now_us> <state:open|closed|stopped|ended> <life> <ended> [<part>]...
+--    or: <now_us> <pending> <completed> <failed> <timeout> <stopped> <expired> <deleted>
+--        <per_day>
+--   state      The state of the batch.
+--   ended      When the batch has ended, in ms since the epoch, or 0.
+--   part       A part that has members of the batch.
+--   pending    How many members have not ended.
+--   completed  How many members are COMPLETED.
+--   failed     How many members are FAILED.
+--   timeout    How many members are TIMEOUT.
+--   stopped    How many members are STOPPED.
+--   expired    How many members are EXPIRED.
+--   deleted    How many members were deleted before their end.
+--   per_day    How many members end in a day, at the present rate.
+-- Refuses: NOTFOUND
+-- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'

@@ -1,10 +1,22 @@
 -- breakers: shows what set_breaker has set, and the functions whose breaker is open or closing.
--- FLAGS: no-writes
 --
--- Returns now_us, the number of failures that opens a breaker, their window in ms, and the number
--- of parts of the group. Then come seven values for each function: its name, open or closing,
--- since when, when its next task may start, how many of its tasks are held, the digest of the
--- error, and the id of a task that has failed with that error.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: no-writes
+-- Arguments: none
+-- Reply: <now_us> <failures> <window> <parts> [<function> <state:open|closing> <since> <next>
+--        <tasks> <digest> <id>]...
+--   failures  After how many failures a breaker opens. 0 means never.
+--   window    The time within which those failures must happen, in ms.
+--   parts     How many parts the group has.
+--   function  The name of a task's function.
+--   state     An open breaker holds its function's tasks back. A closing one lets more and more
+--             of them run.
+--   since     Since when the breaker has been in this state, in ms since the epoch.
+--   next      When the breaker next lets a task run.
+--   tasks     How many tasks the breaker holds back.
+--   digest    The digest of the error.
+--   id        A task that has failed with that error.
+-- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'

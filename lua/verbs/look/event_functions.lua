@@ -1,9 +1,14 @@
 -- event_functions: returns the functions of tasks. Readers of events need it, because an event
 -- may have * in place of the function.
--- FLAGS: no-writes
 --
--- ARGV[3...] are the ids. Returns now_us, and for each id its function, or '' if the task is gone.
--- If the tasks are large, the reply leaves out the last ones, and the caller asks for these again.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: no-writes
+-- Arguments: [<id>]...
+--   ARGV[3] id  The id of a task.
+-- Reply: <now_us> [<function>]...
+--   function  The function of each task, or empty if the task is gone. If the tasks are large,
+--             the last ones are left out, and the caller asks for these again.
+-- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'

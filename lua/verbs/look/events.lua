@@ -1,17 +1,23 @@
 -- events: returns entries of a group's stream of events, the oldest first.
+--
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: no-writes
---
--- ARGV[3] says where to begin:
---   ID, (ID  at the entry with that id, or after it
---   -        at the oldest entry
---   <MS      at the newest entry, going backwards as far as that time
---   $        nowhere: the caller only wants the id of the newest entry
--- ARGV[4] is about how many tasks the entries may name in all. If ARGV[5] is not '', the reply has
--- only entries that may name the task with that id.
---
--- Returns now_us, how many entries the group keeps, and the id of the last entry that the call has
--- looked at, or ''. Then come three values for each entry: its id, the verb that wrote it, and its
--- lines of tasks (features/events.lua).
+-- Arguments: <from> <count> <id>
+--   ARGV[3] from   Where to begin:
+--                  - `ID` begins at the entry with that id, and `(ID` after it.
+--                  - `-` begins at the oldest entry.
+--                  - `<MS` begins at the newest entry, and goes backwards as far as that time.
+--                  - `$` returns no entries, but only the id of the newest one.
+--   ARGV[4] count  About how many tasks the entries may name. The reply has at least one entry.
+--   ARGV[5] id     Only entries that may name this task. Empty means all.
+-- Reply: <now_us> <kept> <last> [<entry> <verb> <tasks>]...
+--   kept   How many entries the group keeps. 0 means that it writes none.
+--   last   The id of the last entry that the call has looked at. It is empty if there was none.
+--   entry  The id of an entry.
+--   verb   The verb that has changed the tasks.
+--   tasks  Lines of the form `STATUS WORKER FENCE FUNCTION ID...`. If FUNCTION is `*`, look it up
+--          with `event_functions`.
+-- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'

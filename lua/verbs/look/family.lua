@@ -1,10 +1,19 @@
 -- family: returns tasks with their children, so that a client can draw a graph of dependencies.
--- FLAGS: no-writes
 --
--- ARGV[4...] are the ids. ARGV[3] is "MOST[ some]". MOST is how many children to name for each
--- task. With "some", the reply may leave out the last tasks, and the caller asks for these again.
--- Returns now_us, and four values for each task: the record or '', the payload or '', when a task
--- without a record is due, and a list with GROUP/ID of each child.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: no-writes
+-- Arguments: <count> [<id>]...
+--   ARGV[3] count  The most children to name for each task. If `some` follows after a blank, the
+--                  reply may leave out the last tasks when they are large, and the caller asks
+--                  for these again.
+--   ARGV[4] id     The id of a task.
+-- Reply: <now_us> [<record> <task> <due> <children>]...
+--   record    A task's state record. It is empty if the task has none, because it has no rules
+--             and is still as it was queued.
+--   task      The task's payload: the function, a blank, and a JSON object.
+--   due       When a task without a record is due, in ms since the epoch.
+--   children  `GROUP/ID` of the tasks that depend on this one.
+-- end generated: call
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local numbers = require 'base.numbers'

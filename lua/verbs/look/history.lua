@@ -1,9 +1,17 @@
 -- history: returns the present counts of a group, and those that the verb sample has stored.
--- FLAGS: no-writes
 --
--- ARGV[3] is hour, day or month. ARGV[4] is the most stored samples to return.
--- Returns now_us, the time between two samples in ms, and the samples, the newest first. The first
--- one is taken now. A sample is its time, a blank, and the line that samples.take describes.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: no-writes
+-- Arguments: <period:hour|day|month> <count>
+--   ARGV[3] period  How far back the samples reach.
+--   ARGV[4] count   The most samples to return.
+-- Reply: <now_us> <step> [<sample>]...
+--   step    The time between two samples, in ms.
+--   sample  Numbers with blanks between them: the time; the queued, due and running tasks; the
+--           oldest due time; and the counts and durations of runs. The newest sample comes first,
+--           and is taken now.
+-- Refuses: INVALID
+-- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'

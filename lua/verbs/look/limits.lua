@@ -1,12 +1,22 @@
 -- limits: returns a page of the limits of a group, with their settings and counts.
+--
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: no-writes
---
--- ARGV[3] is the cursor, which is 0 in the first call. ARGV[4], if present, asks for one limit
--- only, as NAME or NAME/KEY. Returns now_us, the next cursor (0 at the end), and the six values of
--- add_limit() for each limit. The counts of NAME cover only the tasks that name it without a key.
---
--- With the cursor "unset", it returns now_us, 0, and the names of the limits that tasks have used
--- within a day although nobody has set them.
+-- Arguments: <cursor> [<limit>]
+--   ARGV[3] cursor  Where to go on. It is 0 in the first call, and in the last reply. With
+--                   `unset`, the reply lists the limits without settings that tasks have named
+--                   within a day.
+--   ARGV[4] limit   `NAME` or `NAME/KEY`. As an argument, it asks for this limit only. The counts
+--                   of `NAME` cover only the tasks that name it without a key.
+-- Reply: <now_us> <cursor> [<limit> <settings> <slots> <running> <waiting> <started>]...
+--    or: <now_us> 0 [<limit>]...
+--   settings  What is set, such as `running=5 rate=100 per=60000`.
+--   slots     How many tasks have a slot.
+--   running   How many of the tasks that have a slot are running.
+--   waiting   How many tasks wait for the limit.
+--   started   How many tasks have started within the last `per` ms.
+-- Refuses: INVALID
+-- end generated: call
 local keys = require 'base.keys'
 local DAY = require('base.numbers').DAY
 local num = require('base.numbers').num

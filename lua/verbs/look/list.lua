@@ -1,18 +1,26 @@
 -- list: returns a page of the tasks of a group. RUNNING tasks come first, then ASSIGNED ones, then
 -- QUEUED ones, and last the ended ones, the newest first. A task that moves between two calls may
 -- be missed or come twice.
+--
+-- A cursor is "SET OFFSET[+DONE]". SET is the number of a set (task/walk.lua). OFFSET is a rank
+-- if the set is sorted, and otherwise a cursor of SSCAN. If an earlier call stopped within the
+-- page that SSCAN returns for that cursor, DONE says how many ids of the page that call has
+-- covered.
+--
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: no-writes
---
---   ARGV[3]  only tasks with this status, or ''
---   ARGV[4]  only tasks of this function, or ''
---   ARGV[5]  how many tasks to look at
---   ARGV[6]  the cursor, which is '' in the first call
--- Returns now_us, and the next cursor ('' at the end). Then come four values for each task: the
--- id, the record, the payload, and when it is due.
---
--- A cursor is "SET OFFSET[+DONE]". SET is the number of a set (task/walk.lua). OFFSET is a rank if
--- the set is sorted, and otherwise a cursor of SSCAN. If an earlier call stopped within the page
--- that SSCAN returns for that cursor, DONE says how many ids of the page that call has covered.
+-- Arguments: <status> <function> <count> <cursor>
+--   ARGV[3] status    Only tasks with this status. Empty means all.
+--   ARGV[4] function  Only tasks of this function. Empty means all.
+--   ARGV[5] count     How many tasks the call looks at.
+--   ARGV[6] cursor    Where to go on. It is empty in the first call, and in the last reply.
+-- Reply: <now_us> <cursor> [<id> <record> <task> <due>]...
+--   id      The id of a task.
+--   record  A task's state record. It is empty if the task has none, because it has no rules and
+--           is still as it was queued.
+--   task    The task's payload: the function, a blank, and a JSON object.
+--   due     When a task without a record is due, in ms since the epoch.
+-- end generated: call
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local numbers = require 'base.numbers'

@@ -4,11 +4,16 @@
 -- To save a command, a run that was handed straight to a worker is stored under only one kind: "H"
 -- and the number of its duration's bucket, such as H3. Clients do not know the H kinds. So this
 -- verb adds H3 both to q1, the shortest waits, and to C3, the completed runs of that bucket.
--- FLAGS: no-writes
 --
--- ARGV[3] is the cursor, which is 0 in the first call. ARGV[4] is about how many fields to read.
--- Returns now_us, the next cursor (0 at the end), and pairs of a name and its count. If a name
--- comes twice, the later count is the newer one.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: no-writes
+-- Arguments: <cursor> <count>
+--   ARGV[3] cursor  Where to go on. It is 0 in the first call, and in the last reply.
+--   ARGV[4] count   About how many fields to return.
+-- Reply: <now_us> <cursor> [<field> <value>]...
+--   field  A field of the hash `:measures`. If it comes twice, the later value is newer.
+--   value  The value of that field.
+-- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'

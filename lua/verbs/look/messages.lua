@@ -1,9 +1,13 @@
 -- messages: returns the oldest messages that this group has for other groups, and deletes those
 -- that the caller has delivered. The caller passes each message to the verb deliver.
--- FLAGS: allow-oom
 --
--- ARGV[3] is the most messages to return. ARGV[4...] are the messages that have been delivered.
--- Returns now_us and the messages, each as "KIND GROUP ID FROM WORD".
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: allow-oom
+-- Arguments: <count> [<message>]...
+--   ARGV[3] count    The most messages to return.
+--   ARGV[4] message  `KIND GROUP ID FROM WORD`. The caller passes it to `deliver` on that group.
+-- Reply: <now_us> [<message>]...
+-- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'

@@ -1,8 +1,13 @@
 -- parts: returns over how many parts a group is spread, as the part KEYS[1] has stored it.
 -- Unlike set_parts, it also answers while Redis refuses writes.
--- FLAGS: no-writes
 --
--- Returns now_us, the number of parts, and 1 if this part is closed (set_parts.lua), otherwise 0.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: no-writes
+-- Arguments: none
+-- Reply: <now_us> <parts> <closed:0|1>
+--   parts   The number of parts, as this part knows it.
+--   closed  1 if the part takes no tasks, because the number is being changed.
+-- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'

@@ -9,13 +9,42 @@
 -- The verb looks for the filter's texts in the stored bytes, which may be escaped or encrypted. So
 -- it leaves a task out only if the task certainly does not fit. The caller decodes the tasks in the
 -- reply, and checks them again.
--- FLAGS: no-writes
 --
--- ARGV[3] is how many tasks to look at, and ARGV[4] the cursor, which is '' in the first call.
--- read_filter() below shows the other arguments, and schema/verbs/look.toml explains them.
--- Returns now_us, the next cursor ('' at the end), and how many tasks it has looked at. Then come
--- six values for each task: the id, the record, the payload, when it is due, its outcome, and the
--- cursor with which a search goes on after that task.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: no-writes
+-- Arguments: <count> <cursor> <states> <function> <prefix> <from> <until> <scheduled> <error>
+--            <text> [<needed>]...
+--   ARGV[3] count       How many tasks the call looks at.
+--   ARGV[4] cursor      Where to go on. It is empty in the first call, and in the last reply.
+--   ARGV[5] states      Statuses with blanks between them. Empty means all. These words may stand
+--                       among them:
+--                       - WAITING takes only those QUEUED tasks that wait for parents or for a
+--                         limit.
+--                       - BRIEF returns outcomes only if the filter searches for a text.
+--                       - OLDEST returns ended tasks in the order in which they will be deleted.
+--                       - RECORDS searches all tasks that have a record, in no order.
+--                       - `KEY=NUMBER` lets a task whose record has that field skip all filters
+--                         except `function`, `prefix` and `needed`.
+--   ARGV[6] function    Only tasks of this function. Empty means all.
+--   ARGV[7] prefix      Only tasks whose id begins with this text.
+--   ARGV[8] from        The earliest time in ms since the epoch, or empty. The time of a waiting
+--                       task is when it is due, and that of another task is when it last began or
+--                       ended.
+--   ARGV[9] until       The latest time, in the same form.
+--   ARGV[10] scheduled  With 1, only tasks that have a cronline or repeat.
+--   ARGV[11] error      Text that the error must contain, in lower case.
+--   ARGV[12] text       Text that any field of the task must contain, in lower case.
+--   ARGV[13] needed     Text that the payload must contain, in lower case.
+-- Reply: <now_us> <cursor> <scanned> [<id> <record> <task> <due> <outcome> <after>]...
+--   scanned  How many tasks the call has looked at.
+--   id       The id of a task.
+--   record   A task's state record. It is empty if the task has none, because it has no rules and
+--            is still as it was queued.
+--   task     The task's payload: the function, a blank, and a JSON object.
+--   due      When a task without a record is due, in ms since the epoch.
+--   outcome  How the last run ended, as JSON. It may be empty.
+--   after    The cursor with which a search goes on after this task.
+-- end generated: call
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local numbers = require 'base.numbers'

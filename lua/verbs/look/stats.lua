@@ -1,8 +1,35 @@
 -- stats: returns how many tasks of a group are in each state, and some further facts about it.
--- FLAGS: no-writes
 --
--- If ARGV[3] is "dormant", it also counts the tasks that are due in more than five years.
--- schema/verbs/look.toml describes the reply.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: no-writes
+-- Arguments: [dormant]
+-- Reply: <now_us> <queued> <parked> <disabled> <assigned> <running> <due> <completed> <failed>
+--        <timeout> <stopped> <expired> <retained> <oldest_due> <workers> <next_due> <waiting>
+--        <broadcasts> <paused> <events> [<parts> [<dormant>]]
+--   queued      How many tasks are QUEUED.
+--   parked      How many due tasks are set aside, because no worker could run them.
+--   disabled    How many tasks are disabled.
+--   assigned    How many tasks are ASSIGNED.
+--   running     How many tasks are RUNNING.
+--   due         How many QUEUED tasks are due.
+--   completed   How many tasks have ever ended COMPLETED.
+--   failed      How many tasks have ever ended FAILED.
+--   timeout     How many tasks have ever ended TIMEOUT.
+--   stopped     How many tasks have ever ended STOPPED.
+--   expired     How many tasks have ever ended EXPIRED.
+--   retained    How many ended tasks are still kept.
+--   oldest_due  Since when the oldest due task has been due, in ms since the epoch, or 0.
+--   workers     How many workers have a lease on the group.
+--   next_due    When the next task is due, in ms since the epoch, or 0.
+--   waiting     How many tasks wait for other tasks.
+--   broadcasts  How many broadcasts are queued or running.
+--   paused      Since when the group has been paused, in ms since the epoch, or 0.
+--   events      How many entries of events the group keeps. It is empty if that was never set.
+--   parts       How many parts the group once had, if that was more than today. The parts that it
+--               has given up still hold their counts of ended tasks.
+--   dormant     How many tasks are due in over five years. The reply has this only if the call
+--               asks for it.
+-- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'

@@ -1,22 +1,31 @@
 -- task_status: returns what is known about the tasks with the given ids.
--- FLAGS: no-writes
 --
--- ARGV[4...] are the ids. ARGV[3] says what the caller wants besides their records:
---   there     only whether each task exists
---   outcomes  also the outcomes of their last runs. If the reply has no room for all tasks, it ends
---             with the total size of the outcomes left out. The caller asks for those tasks again
---   runs N    the earlier runs of one task, from the Nth on. The list ends with MORE if there may
---             be others. With N = 0, which is the newest run, the reply also has the payload and
---             the outcome, and ends with the saved state if the task has one
---   1, 2, 3   the payloads; with 2 also the outcomes; with 3 also the earlier runs. Clients from
---             before library 2 ask for many tasks in this way, and do not ask again
--- Returns now_us, and five values for each task:
---   1. the record, or ''
---   2. the payload. Instead, + says that the task exists, - that only its id is kept, and '' that
---      there is no such task
---   3. when a task without a record is due
---   4. the outcome of the last run
---   5. a list of earlier runs, the newest first
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: no-writes
+-- Arguments: <detail> [<id>]...
+--   ARGV[3] detail  What the caller wants besides the records:
+--                   - `there`: only whether each task exists.
+--                   - `outcomes`: also how the last runs ended. If the reply has no room for all
+--                     tasks, the caller asks for the others again.
+--                   - `runs N`: the earlier runs of one task, from the Nth on. With N = 0, which
+--                     is the newest run, the reply also has the payload, the outcome and the
+--                     saved state.
+--                   - `1`: the payloads. `2` adds the outcomes, and `3` also the earlier runs.
+--                     Clients from before library 2 ask for many tasks in this way, and do not
+--                     ask again.
+--   ARGV[4] id      The id of a task.
+-- Reply: <now_us> [<record> <task> <due> <outcome> <runs>]... [<rest>]
+--   record   A task's state record. It is empty if the task has none, because it has no rules and
+--            is still as it was queued.
+--   task     The task's payload. It is empty if there is no such task, `-` if only its id is
+--            still kept, and `+` if the task exists but the caller has not asked for its payload.
+--   due      When a task without a record is due, in ms since the epoch.
+--   outcome  The result, error and output of the last run, as JSON.
+--   runs     Earlier runs, the newest first. The last element is MORE if there may be others.
+--   rest     With `outcomes`, the size in bytes of the outcomes for which there was no room. With
+--            `runs 0`, the saved state of the task.
+-- Refuses: TOOBIG
+-- end generated: call
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local numbers = require 'base.numbers'

@@ -1,12 +1,18 @@
 -- waiters: lists what waits for a task or a batch. A member of a batch must not wait for its own
 -- batch, not even through other tasks. Before a client queues a member, it calls this verb
 -- repeatedly to look for such a circle.
--- FLAGS: no-writes
 --
--- ARGV[3] is an id, or @NAME of a batch. ARGV[4] is PART/ID of the task or batch in whose list the
--- client has found that id, or ''. Returns now_us, and one of these:
---   OK     PART/ID of the task's batch follows, and of up to 1,000 children
---   OTHER  the task does not wait for ARGV[4], because it is gone or another task has its id
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: no-writes
+-- Arguments: <id> <from>
+--   ARGV[3] id    The id of a task, or `@NAME` of a batch.
+--   ARGV[4] from  `PART/ID` of the task or batch in whose list the client has found this id, or
+--                 empty. The reply is OTHER if the task does not wait for it, because the task is
+--                 gone or another task has its id.
+-- Reply: <now_us> OK [<waiter>]...
+--    or: <now_us> OTHER
+--   waiter  `PART/ID` of one of up to 1,000 children, or of the task's batch.
+-- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'

@@ -1,12 +1,18 @@
 -- watch: asks that the caller be woken when one of the given tasks ends or is deleted. The caller
 -- then waits with a blocking read of its own key, its *inbox* (features/watch.lua). It repeats this
 -- call within a minute.
--- FLAGS:
 --
---   ARGV[3]     the caller's name, a random number of 2 to 20 digits
---   ARGV[4]     "end", or "change" if a new status or new output should wake the caller, too
---   ARGV[5...]  up to 100 ids
--- Returns now_us, and OK, or ENDED if a task has ended or is gone. After ENDED, do not block.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS:
+-- Arguments: <name> <when:end|change> [<id>]...
+--   ARGV[3] name  The caller's name, which is a random number of 2 to 20 digits.
+--   ARGV[4] when  With `change`, a new status or new output wakes the caller, too.
+--   ARGV[5] id    The id of a task. A call may name up to 100.
+-- Reply: <now_us> <verdict:OK|ENDED>
+--   verdict  ENDED means that one of the tasks has ended or is gone, so the caller must not
+--            block.
+-- Refuses: INVALID
+-- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'

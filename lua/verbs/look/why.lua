@@ -1,20 +1,56 @@
 -- why: explains why a task does not run, where it runs, or how it has ended.
+--
+-- explaining/reasons.lua chooses the reasons. Some of them depend on the records of the workers,
+-- which are in another hash slot of a cluster. So for a task that has not ended, the first reply
+-- is FLEET. The client then counts the live workers of the group, and calls again with those
+-- counts. Older clients pass the id alone, and get the facts from which they choose the reasons
+-- themselves.
+--
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: no-writes
---
--- With ARGV[3] the id and ARGV[4] 'reasons', it returns the task's status and the reasons that
--- explaining/reasons.lua has chosen. Some reasons depend on the records of the workers, which are
--- in another hash slot of a cluster. So for a task that has not ended, the first reply is FLEET,
--- with the task's function and worker. The client then counts the live workers of the group, and
--- calls again with:
---   ARGV[5]   how many know the function, or -1 if their records cannot be read
---   ARGV[6]   how many of those take tasks
---   ARGV[7]   how many slots these have, and ARGV[8] how many of the slots are taken
---   ARGV[9]   how many workers have a trouble
---   ARGV[10]  the name of the task's worker if it is dead, or ''
--- Refuses: NOTFOUND, INVALID
---
--- With the id alone, it returns the facts from which older clients choose the reasons
--- themselves. schema/verbs/look.toml lists the elements of both replies.
+-- Arguments: <id> [reasons [<knowing> <active> <capacity> <busy> <troubled> <dead>]]
+--   ARGV[3] id        The id of a task.
+--   ARGV[5] knowing   How many live workers of the group know the task's function. -1 means that
+--                     their records cannot be read.
+--   ARGV[6] active    How many of the workers that know the function take new tasks.
+--   ARGV[7] capacity  How many tasks the active workers can run at once.
+--   ARGV[8] busy      How many tasks the active workers are running.
+--   ARGV[9] troubled  How many live workers of the group have a trouble.
+--   ARGV[10] dead     The name of the task's worker if it is dead. Otherwise it is empty.
+-- Reply: <now_us> FLEET <function> <worker>
+--    or: <now_us> <status> <ahead> <ended> <reasons>
+--    or: <now_us> <record> <task> <due> <ahead> <ended> <workers> <resting> <parents> <paused>
+--        [<limit> <lack> <place> <room> <other> <doing> [<unset>]]
+--   function  The name of a task's function.
+--   worker    The worker that has the task or had it last, or `-`.
+--   status    The status of the task. BROKEN means that its record cannot be read.
+--   ahead     How many due tasks of the group come before this task. In a reply with reasons, it
+--             is empty unless the task is due.
+--   ended     How many tasks of the group have ended in the last minute. In a reply with reasons,
+--             it is empty unless the task waits only for a worker.
+--   reasons   The reasons, the decisive one first. Each is a list of its name, and then the name
+--             and the text of each value. `schema/reasons.toml` has the sentence for each name.
+--   record    A task's state record. It is empty if the task has none, because it has no rules
+--             and is still as it was queued.
+--   task      The function, and `{}` after a blank. It is empty if there is no such task, and `-`
+--             if only its id is still kept.
+--   due       When the task is due, in ms since the epoch.
+--   workers   How many workers have a lease on the group.
+--   resting   How many of these workers are disabled.
+--   parents   `PART/ID` of up to 20 parents that the task waits for.
+--   paused    Since when the group has been paused, in ms since the epoch. 0 means that it is
+--             not.
+--   limit     The limit that the task waits for.
+--   lack      What that limit lacks: `running` or `rate`. `order` means that an earlier task
+--             comes first.
+--   place     How many tasks are ahead of it in the line of that limit.
+--   room      When the limit has room again. It is empty if that is not known.
+--   other     The task that has the slot or comes first.
+--   doing     What that task does: `running`, `ready`, `parked`, `breaker`, `doomed`, `limit`,
+--             `step` or `retry`.
+--   unset     A limit that the task names, and that has no settings in the group.
+-- Refuses: INVALID, NOTFOUND
+-- end generated: call
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
 local protocol = require 'base.protocol'

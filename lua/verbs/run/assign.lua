@@ -5,27 +5,39 @@
 -- task starts after its stop_time. If the worker does not know the function of a due task, the
 -- task is parked for other workers, so that it does not block the queue. The worker's copies of
 -- broadcasts always become RUNNING, and do not count against its room for other tasks.
+--
+-- The reply has three values for each task. Joining them into one string would cost 30 % more,
+-- because Lua would copy each payload.
+--
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
---
--- ARGV[3]     the worker
--- ARGV[4]     the token for these tasks. Each task gets a ticket, "FENCE TOKEN", with which the
---             worker later proves that the run is its own. FENCE is the time of the assignment
--- ARGV[5]     "SLOTS[ [s][r][o][ COPIES]]":
---               SLOTS   how many tasks the worker can start
---               s       the worker already holds a suspect: a task that may have killed a worker
---               r       the worker rests: it takes nothing new, not even copies of broadcasts
---               o       the worker collects tasks for one call of the function ARGV[7], so it
---                       takes no tasks of other functions
---               COPIES  how many copies of broadcasts the worker has room for (default: all)
--- ARGV[6]     how many tasks to prefetch
--- ARGV[7...]  the functions that the worker knows, and FUNCTION@KEY for each encryption key that
---             it has. With the word !zone, the worker takes no task that was parked because a
---             worker lacked the task's time zone
---
--- Returns now_us, when the next task is due (ms, or 0 for none), and 1 if the worker should
--- call again at once. Then come three values for each task: id, record and payload. Joining
--- them into one string would cost 30 % more, because Lua would copy each payload.
+-- Arguments: <worker> <token> <room> <prefetch> [<known>]...
+--   ARGV[3] worker    The name of a worker.
+--   ARGV[4] token     A word that is new for each call. It becomes the TOKEN in each task's
+--                     ticket, `FENCE TOKEN`. FENCE is the time of the assignment.
+--   ARGV[5] room      `TASKS[ [s][r][o][ COPIES]]`:
+--                     - TASKS is how many tasks the worker can start.
+--                     - `s` says that the worker already holds a suspect, which is a task that
+--                       may have killed a worker.
+--                     - `r` says that the worker rests: it takes nothing new, not even copies of
+--                       broadcasts.
+--                     - `o` says that the worker collects tasks for one call of its first
+--                       function, and so takes no tasks of other functions.
+--                     - COPIES is how many copies of broadcasts the worker has room for. The
+--                       default is all of them.
+--   ARGV[6] prefetch  How many more tasks the worker wants to prefetch.
+--   ARGV[7] known     A function that the worker knows, or `FUNCTION@KEY` if it also has that
+--                     encryption key. With the word `!zone`, the worker takes no task that was
+--                     parked because a worker lacked the task's time zone.
+-- Reply: <now_us> <next_due> <more:0|1> [<id> <record> <task>]...
+--   next_due  When the next task is due, in ms since the epoch. 0 means that there is none.
+--   more      1 if there may be more to do, so that the caller should call again; otherwise 0.
+--   id        The id of a task.
+--   record    A task's state record. It is empty if the task has none, because it has no rules
+--             and is still as it was queued.
+--   task      The task's payload: the function, a blank, and a JSON object.
 -- Refuses: LEASE
+-- end generated: call
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local writer = require 'base.writer'

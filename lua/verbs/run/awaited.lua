@@ -4,16 +4,20 @@
 -- waits for parents only if one of the parents can end without a user's help. A parent may be in
 -- another group, and may have parents of its own. So this verb returns the parents that it cannot
 -- judge, and the worker asks their groups about them.
+--
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: no-writes
---
--- ARGV[4...] are the ids of parents in this group that the worker asks about.
--- If ARGV[3] is not '', the call also lists the parents of this group's waiting tasks. ARGV[3] is
--- then the number of waiting tasks that earlier calls have covered.
---
--- Returns now_us, and MOVES or STANDS. MOVES means that one of the given parents can end, or that
--- some task has ended and its children have not all been told yet. Then comes ARGV[3] for the
--- next call ('' at the end), and then GROUP/ID of each parent that the worker should ask about
--- next.
+-- Arguments: <from> [<id>]...
+--   ARGV[3] from  Unless it is empty, the call also lists the parents of the group's waiting
+--                 tasks. It is the number of waiting tasks that earlier calls have covered, and
+--                 so 0 in the first call.
+--   ARGV[4] id    The id of a parent in this group that the worker asks about.
+-- Reply: <now_us> <verdict:MOVES|STANDS> <next> [<parent>]...
+--   verdict  MOVES means that one of the given parents can still end, or that some task has ended
+--            and its children have not all been told yet. Otherwise it is STANDS.
+--   next     The `from` of the next call. It is empty at the end.
+--   parent   `GROUP/ID` of a parent that the worker should ask about next.
+-- end generated: call
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local num = require('base.numbers').num

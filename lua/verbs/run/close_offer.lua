@@ -1,10 +1,18 @@
 -- close_offer: takes back a worker's offer to run a task (features/offers.lua). If a task has
 -- taken the offer already, the reply contains that task, even if the worker has received it
 -- before.
--- FLAGS: allow-oom
 --
--- ARGV[3] is the worker, and ARGV[4] the number of the offer, without its sign.
--- Returns now_us. The id, the record and the payload follow if a task has taken the offer.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: allow-oom
+-- Arguments: <worker> <offer>
+--   ARGV[3] worker  The name of a worker.
+--   ARGV[4] offer   The number of the offer, without its sign.
+-- Reply: <now_us> [<id> <record> <task>]
+--   id      The id of a task.
+--   record  A task's state record. It is empty if the task has none, because it has no rules and
+--           is still as it was queued.
+--   task    The task's payload: the function, a blank, and a JSON object.
+-- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'

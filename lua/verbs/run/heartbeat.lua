@@ -3,25 +3,32 @@
 -- When a connection breaks, replies may be lost, so the worker and Redis may disagree about what
 -- the worker holds. The worker then sends the list of its tasks. Redis takes back the tasks that
 -- are missing from the list, and names the listed ones that the worker has lost.
--- FLAGS: allow-oom
 --
---   ARGV[3]     the worker
---   ARGV[4]     how long the lease lasts, in ms. With 0, the worker leaves
---   ARGV[5]     "LISTED[r][ HEARD]". LISTED is 1 if the list follows, otherwise 0. With r, the
---               worker rests: it takes no new tasks. HEARD is the last now_us that the worker has
---               had from Redis. Older workers leave it out
---   ARGV[6...]  the list: the id and the ticket ("FENCE TOKEN") of each task. Instead of a list,
---               the word "waits" asks whether the worker's blocking calls have missed a wake-up
--- Returns:
---   1. now_us
---   2. OK, or NEW if the worker had no lease. Then it should send its list
---   3. 1 if the lease of another worker has ended, so that recover is due, otherwise 0. If the
---      worker has sent "waits", a word follows for each wake-up that nobody has taken: "marker"
---      for one to any idle worker (keys.WAKE), and "signal" for one to this worker
---   4. 1 if copies of broadcasts wait for the worker, otherwise 0
---   5. how many tasks the worker holds, as Redis sees it, not counting those just taken back
---   6. how many of the listed tasks the worker has lost
--- Then come the id and the ticket of each lost task, and the ids of the tasks to be stopped.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: allow-oom
+-- Arguments: <worker> <lease> <listed> [<id> <ticket>]...
+--        or: <worker> <lease> <listed> waits
+--   ARGV[3] worker  The name of a worker.
+--   ARGV[4] lease   How long the lease lasts, in ms. With 0 the worker leaves.
+--   ARGV[5] listed  `LISTED[r][ HEARD]`:
+--                   - LISTED is 1 if the list of the worker's tasks follows, and otherwise 0.
+--                   - `r` says that the worker rests: it takes no new tasks.
+--                   - HEARD is the last time in us that the worker has had from Redis. Tasks that
+--                     were assigned later are not taken back. Older workers leave it out.
+--   ARGV[6] id      The id of a task.
+--   ARGV[7] ticket  `FENCE TOKEN`, with which the worker proves that the run is its own. Both are
+--                   in the record that the worker was given.
+-- Reply: <now_us> <verdict:OK|NEW> <recover> <broadcasts:0|1> <held> <lost> [<id>]...
+--   verdict     NEW means that the worker had no lease, and should send its list.
+--   recover     1 if the lease of another worker has ended, so that the verb `recover` is due,
+--               and otherwise 0. With the argument `waits`, the worker asks whether its blocking
+--               calls have missed a wake-up. Then the word `marker` follows if a wake-up for any
+--               idle worker is waiting, and `signal` if one for this worker is.
+--   broadcasts  1 if broadcasts wait for this worker.
+--   held        How many tasks the worker has, as Redis sees it.
+--   lost        How many of the listed tasks the worker has lost. The id and the ticket of each
+--               follow, and then the ids of the tasks that it must stop.
+-- end generated: call
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local num = require('base.numbers').num

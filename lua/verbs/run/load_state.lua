@@ -1,11 +1,19 @@
 -- load_state: returns the saved state and the signal with which a run begins. A worker calls it
 -- if the record has has_state or woken (features/steps.lua).
--- FLAGS: no-writes
 --
--- ARGV[3] is the id, and ARGV[4] the ticket, "FENCE TOKEN". Returns now_us, and one of these:
---   OK     the state and the data of the signal follow. Each is '' if the task has none
---   STALE  the task is not held with that ticket, so the run is no longer this worker's
---   LOST   the record names a state or a signal that Redis does not have
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: no-writes
+-- Arguments: <id> <ticket>
+--   ARGV[3] id      The id of a task.
+--   ARGV[4] ticket  `FENCE TOKEN`, with which the worker proves that the run is its own. Both are
+--                   in the record that the worker was given.
+-- Reply: <now_us> OK <state> <signal>
+--    or: <now_us> <verdict:STALE|LOST>
+--   state    The saved state. It is empty if there is none.
+--   signal   The data of the signal that woke the task. It is empty if there is none.
+--   verdict  STALE means that the run no longer belongs to the worker. LOST means that the record
+--            names a state or a signal that Redis does not have.
+-- end generated: call
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local steps = require 'features.steps'

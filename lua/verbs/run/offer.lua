@@ -1,11 +1,15 @@
 -- offer: notes that a worker has room for one task, so that queue_task can hand a task straight
 -- to that worker (features/offers.lua). The worker may send its later offers along with a report.
--- FLAGS: allow-oom
 --
---   ARGV[3]     the worker
---   ARGV[4]     the number of the offer. It is negative if the worker runs nothing
---   ARGV[5...]  the functions that the worker knows, as for assign
--- Returns now_us.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: allow-oom
+-- Arguments: <worker> <offer> [<known>]...
+--   ARGV[3] worker  The name of a worker.
+--   ARGV[4] offer   The number of the offer. It is negative if the worker runs nothing.
+--   ARGV[5] known   A function that the worker knows, as for `assign`.
+-- Reply: <now_us>
+-- Refuses: INVALID, LEASE
+-- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'

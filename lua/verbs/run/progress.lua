@@ -1,9 +1,16 @@
 -- progress: stores the output that RUNNING tasks have made so far, so that clients can show it.
--- FLAGS:
 --
--- ARGV[3] is the worker. ARGV[4...] has three values for each task: the id, the ticket
--- ("FENCE TOKEN"), and the output as JSON.
--- Returns now_us, and for each task OK, or STALE if the run does not belong to the worker.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS:
+-- Arguments: <worker> [<id> <ticket> <json>]...
+--   ARGV[3] worker  The name of a worker.
+--   ARGV[4] id      The id of a task.
+--   ARGV[5] ticket  `FENCE TOKEN`, with which the worker proves that the run is its own. Both are
+--                   in the record that the worker was given.
+--   ARGV[6] json    The output so far, as a JSON object.
+-- Reply: <now_us> [<verdict:OK|STALE>]...
+--   verdict  One word for each task. STALE means that the run no longer belongs to the worker.
+-- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'

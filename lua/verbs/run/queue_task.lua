@@ -1,49 +1,56 @@
 -- queue_task: creates any number of QUEUED tasks. If it refuses one, it creates none.
 -- If the call has only one task, and a worker has offered to run a task, that task may become
 -- RUNNING at once (fast/lone.lua).
+--
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS:
---
--- ARGV[3] is "REPEATED[ PARTS[PERMITS]]":
---   REPEATED  1 if the caller may have sent this call before, otherwise 0. With 1, a task
---             that exists already with the same payload is no error
---   PARTS     how many parts the caller believes the group has (default: 1)
---   PERMITS   the reply of join_batch, if the rules name batches
---
--- ARGV[4...] has six values for each task:
---   id
---   function
---   start     when it is due: ms since the epoch, or +MS or -MS from now
---   stop      its stop_time, in the same form, or ''
---   rules     "key=value ...", see below
---   payload   a JSON object. The caller may put the function and a blank before it. Redis stores
---             payloads in that form, so the script then need not copy the payload
---
--- A rule is a field of the record that schema/record.toml marks as a rule, or one of these:
---   after=ID, after=GROUP/ID    a parent, which exists or comes earlier in this call
---   batch=NAME                  the batch of which the task is a member
---   behind=NAME                 a batch for whose end the task waits
---   limit=NAME, limit=NAME/KEY  a limit; a task may name three
---   unique=KEY                  the task's unique key
---
--- These rules are allowed only in a call with one task:
---   watch=NAME     must be the only rule. The client NAME waits for the task, as with the
---                  verb watch. If the script does not register the client as waiting, it wakes
---                  the client at once, and the client then calls watch itself
---   declare=START  makes the call a declaration. If a task with the id exists, it is KEPT if it
---                  equals the new task, and otherwise REPLACED. START is the start time as the
---                  user wrote it
--- A declaration may add (see features/declarations.lua):
---   match=MS       the first time from now on that matches the task's cronline
---   meaning=HEX    a digest of what the payload's JSON means, however it is written
---   same=MARK      the caller has found that the stored payload means the same as the new one.
---                  MARK is the edit_mark that the record had then, or 0 if it had none
---   anew=1         function, args or vars have changed, so the saved state is dropped
---
--- Returns now_us. Then come four values for each fault: the task's index (from 0), a code, the
--- option, and a text. If there is no fault, four values come for each task whose unique key or
--- declaration matched an existing task: the index, KEPT or REPLACED, 'id', and the id of the
--- existing task.
--- Refuses: PARTS and the true number of parts, which is 0 while it is being changed
+-- Arguments: <header> [<id> <function> <start> <stop> <rules> <json>]...
+--   ARGV[3] header    `REPEATED[ PARTS[PERMITS]]`:
+--                     - REPEATED is 1 if the caller may have sent this call before, and otherwise
+--                       0. With 1, a task that already exists with the same payload is no error.
+--                     - PARTS is the number of parts that the caller believes the group has. The
+--                       default is 1.
+--                     - PERMITS is the reply of `join_batch`, if the rules name batches.
+--   ARGV[4] id        The id of a task.
+--   ARGV[5] function  The name of a task's function.
+--   ARGV[6] start     When the task is due: ms since the epoch, or `+N` or `-N` ms from now.
+--   ARGV[7] stop      When the task expires, in the same form. Empty means never.
+--   ARGV[8] rules     Rules as `key=value`, with blanks between them. A rule is a field that
+--                     `schema/record.toml` lists as a rule, or one of these:
+--                     - `after=ID` or `after=GROUP/ID` names a parent, which must exist or come
+--                       earlier in this call.
+--                     - `batch=NAME` names the batch of which the task is a member.
+--                     - `behind=NAME` names a batch for whose end the task waits.
+--                     - `limit=NAME` or `limit=NAME/KEY` names a limit. A task may have three.
+--                     - `unique=KEY` is the task's unique key.
+--                     - `watch=NAME` says that the client NAME waits for the task, as with the
+--                       verb `watch`. It must be the only rule of the call's only task. If the
+--                       script cannot register the client, it wakes the client, which then calls
+--                       `watch` itself.
+--                     - `declare=START` makes the call a declaration, and needs a call with one
+--                       task. If a task with the id exists, it is KEPT if it equals the new task,
+--                       and otherwise REPLACED. START is the start time as the user wrote it.
+--                       Only a declaration may have the next four rules.
+--                     - `match=MS` is the first time from now on that matches the task's
+--                       cronline.
+--                     - `meaning=HEX` is a digest of what the JSON means, however it is written.
+--                     - `same=MARK` says that the caller has compared the stored payload with the
+--                       new one, and that both mean the same. MARK is the value of `edited` in
+--                       the record that the caller has read, or 0.
+--                     - `anew=1` drops the saved state, because the function or the arguments
+--                       have changed.
+--   ARGV[9] json      The rest of the task as a JSON object. The caller may put the function and
+--                     a blank before it. Redis stores payloads in that form, so the script then
+--                     need not copy the text.
+-- Reply: <now_us> [<index> <code> <field> <text>]...
+--   index  The position of a task in the call, from 0. The reply names only refused tasks and
+--          duplicates.
+--   code   Why the task was refused. KEPT and REPLACED are no refusals: they say that the task's
+--          unique key or declaration has matched an existing task.
+--   field  The option that is wrong. With KEPT and REPLACED, it is `id`.
+--   text   What is wrong. With KEPT and REPLACED, it is the id of the existing task.
+-- Refuses: INVALID, PARTS
+-- end generated: call
 local protocol = require 'base.protocol'
 local writer = require 'base.writer'
 local request = require 'task.request'

@@ -1,14 +1,22 @@
 -- release: takes back ASSIGNED and RUNNING tasks that a worker gives up. They are QUEUED again,
 -- due as before, and lose no attempt. A task that a user has asked to stop is STOPPED instead.
--- FLAGS: allow-oom
 --
--- ARGV[3] is the worker. ARGV[4...] has two values for each task: the id, and the ticket
--- ("FENCE TOKEN"). A blank and one of these reasons may follow the ticket:
---   !zone  the worker lacks the time zone of the task's cronline, and has not run the task
---   @KEY   the run needs that encryption key, and the worker lacks it
---   apart  the worker ran the task together with others in one call of their function, and that
---          call has failed. The record gets runs_alone, so that the task is next run by itself
--- Returns now_us, and for each task OK, or STALE if the ticket is not the task's present one.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: allow-oom
+-- Arguments: <worker> [<id> <ticket>]...
+--   ARGV[3] worker  The name of a worker.
+--   ARGV[4] id      The id of a task.
+--   ARGV[5] ticket  `FENCE TOKEN`, the ticket of the run. A blank and one of these reasons may
+--                   follow:
+--                   - `!zone`: the worker lacks the time zone of the task's cronline, and has not
+--                     run the task.
+--                   - `@KEY`: the run needs that encryption key, and the worker lacks it.
+--                   - `unrun`: the worker could not start the run.
+--                   - `apart`: the worker ran the task together with others in one call of their
+--                     function, and that call has failed. The task will next be run by itself.
+-- Reply: <now_us> [<verdict:OK|STALE>]...
+--   verdict  One word for each task. STALE means that the task no longer belongs to the worker.
+-- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'

@@ -1,25 +1,34 @@
 -- report: a worker tells how runs have ended. Each RUNNING task becomes COMPLETED, FAILED,
 -- TIMEOUT, STOPPED or EXPIRED, or QUEUED again for its next run, retry or step. Each result
 -- is judged by itself, and a result that is reported twice counts once.
+--
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
---
--- ARGV[3] is "WORKER[ OFFER]". OFFER is the number of a new offer, as for the verb offer.
--- ARGV[4...] has four values for each task:
---   id
---   ticket   "FENCE TOKEN"
---   result   "STATUS[ MATCH][ !ADVICE][ ~LATE][ #DIGEST][ @FUNCTION]":
---              STATUS    COMPLETED, FAILED, TIMEOUT or STOPPED. For CONTINUED, see
---                        features/steps.lua
---              MATCH     the next time that matches the task's cronline, in ms
---              ADVICE    whether or when to run the task again: see judge in task/series.lua
---              LATE      how many ms after its recorded start the run really began
---              DIGEST    a digest of the error, by which the circuit breaker tells errors apart
---              FUNCTION  the task's function. Older workers leave it out
---   outcome  the JSON of what came of the run, or ''
---
--- Returns now_us, then a word for each task: OK, AGAIN (the result was counted before) or STALE
--- (the ticket is no longer valid). The word MORE follows at the end if messages wait for the verb
--- deliver, or if children have yet to be told of a parent's end by the verb settle.
+-- Arguments: <worker> [<id> <ticket> <ending> <outcome>]...
+--   ARGV[3] worker   The name of the worker. The number of a new offer may follow after a blank.
+--   ARGV[4] id       The id of a task.
+--   ARGV[5] ticket   `FENCE TOKEN`, with which the worker proves that the run is its own. Both
+--                    are in the record that the worker was given.
+--   ARGV[6] ending   `STATUS[ MATCH][ !ADVICE][ ~LATE][ #DIGEST][ @FUNCTION]`:
+--                    - STATUS is COMPLETED, FAILED, TIMEOUT, STOPPED, or CONTINUED if the task
+--                      has a next step.
+--                    - MATCH is the next time that matches the task's cronline, in ms.
+--                    - ADVICE says when to run the task again. After a failure it is MS until the
+--                      retry, or `never`. With STOPPED it may be `missed`, for a run of a
+--                      cronline that was skipped as too late. With CONTINUED it is MS until the
+--                      next step, or `signalMS` to wait at most so long for a signal.
+--                    - LATE is how many ms after its recorded start the run really began.
+--                    - DIGEST is a digest of the error, by which the circuit breaker tells errors
+--                      apart.
+--                    - FUNCTION is the task's function. Older workers leave it out.
+--   ARGV[7] outcome  The result, error and output of the run as a JSON object. It may be empty.
+--                    With CONTINUED, `LENGTH:` and a state of that many bytes come first.
+-- Reply: <now_us> [<verdict:OK|AGAIN|STALE>]... [MORE]
+--   verdict  One word for each task. AGAIN means that the report was counted before, and STALE
+--            that the run no longer belongs to the worker. MORE at the end says that `messages`
+--            or `settle` has work to do.
+-- Refuses: INVALID
+-- end generated: call
 local keys = require 'base.keys'
 local DAY = require('base.numbers').DAY
 local num = require('base.numbers').num

@@ -1,12 +1,19 @@
 -- save_state: stores the state of a running task. Later runs of the task begin with that state.
--- FLAGS: allow-oom
 --
---   ARGV[3]  the id
---   ARGV[4]  the ticket, "FENCE TOKEN"
---   ARGV[5]  the number of this save within the run. It keeps a call that arrives late from
---            overwriting a newer state
---   ARGV[6]  the state
--- Returns now_us, and OK, STALE, or AGAIN if this save or a newer one is stored already.
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: allow-oom
+-- Arguments: <id> <ticket> <save> <state>
+--   ARGV[3] id      The id of a task.
+--   ARGV[4] ticket  `FENCE TOKEN`, with which the worker proves that the run is its own. Both are
+--                   in the record that the worker was given.
+--   ARGV[5] save    The number of this save within the run. It keeps a call that arrives late
+--                   from overwriting a newer state.
+--   ARGV[6] state   The state, as JSON.
+-- Reply: <now_us> <verdict:OK|AGAIN|STALE>
+--   verdict  AGAIN means that this save or a later one is stored. STALE means that the run no
+--            longer belongs to the worker.
+-- Refuses: INVALID
+-- end generated: call
 local bounds = require 'base.bounds'
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'

@@ -1,13 +1,17 @@
 -- start: makes ASSIGNED tasks RUNNING. A worker calls it for tasks that it has prefetched.
--- FLAGS: allow-oom
 --
--- ARGV[3] is the worker. ARGV[4...] has two values for each task: the id, and
--- "FENCE TOKEN @FUNCTION". Older workers leave the function out.
--- Returns now_us, and one word for each task:
---   OK       the worker may run the task. A repeated call gets this answer, too
---   STALE    the task was stopped or has gone to another worker, or it is QUEUED again because
---            one of its limits has become stricter
---   EXPIRED  the task's stop_time has passed
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: allow-oom
+-- Arguments: <worker> [<id> <ticket>]...
+--   ARGV[3] worker  The name of a worker.
+--   ARGV[4] id      The id of a task.
+--   ARGV[5] ticket  `FENCE TOKEN @FUNCTION`: the ticket of the run, and the task's function.
+--                   Older workers leave the function out.
+-- Reply: <now_us> [<verdict:OK|STALE|EXPIRED>]...
+--   verdict  One word for each task. OK also answers a repeated call. STALE means that the task
+--            was stopped, belongs to another worker, or has to wait again because a limit has
+--            become stricter.
+-- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
