@@ -3,4 +3,5 @@
 target_sources(stintreaper PRIVATE
   duties.c
   reaper.c
-  reaper_list.c)
+  reaper_list.c
+  reaper_settings.c)

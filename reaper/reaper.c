@@ -26,7 +26,8 @@ enum duty {
     DUTY_FIRE = 8,
     DUTY_SETTLE = 16,
     DUTY_DELIVER = 32,
-    DUTY_SAMPLE = 64
+    DUTY_SAMPLE = 64,
+    DUTY_SETTINGS = 128
 };
 
 /* No worker is there for a broadcast: try again after this time. */
@@ -231,6 +232,12 @@ static void reaper_heard(const struct reaper *r)
         r->want_tick(r->want_arg);
 }
 
+void reaper_go_on(struct reaper_group *g)
+{
+    reaper_heard(g->reaper);
+    reaper_next(g, g->reaper->clock());
+}
+
 static void reaper_on_duty(const struct redisReply *reply,
                            const struct stint_err *err, void *arg)
 {
@@ -286,10 +293,11 @@ struct message {
 static void message_end(struct message *m)
 {
     struct reaper_group *g = m->from;
-    reaper_heard(g->reaper);
     free(m);
-    if (--g->busy == 0)
-        g->look_mono_ms = g->reaper->clock(); /* are there more? */
+    if (--g->busy > 0)
+        return;
+    g->look_mono_ms = g->reaper->clock(); /* are there more? */
+    reaper_go_on(g);
 }
 
 static void reaper_on_receipt(const struct redisReply *reply,
@@ -365,8 +373,9 @@ static void reaper_on_messages(const struct redisReply *reply,
         const char *text = reply_str(reply, i, &len);
         message_send(g, text, len);
     }
-    g->busy--;
-    reaper_heard(g->reaper);
+    /* A message may stay for long, so the other duties must not wait for it. */
+    if (--g->busy == 0)
+        reaper_go_on(g);
 }
 
 static void reaper_deliver(struct reaper_group *g)
@@ -545,6 +554,11 @@ static void reaper_next(struct reaper_group *g, int64_t now_ms)
     } duties[] = {{DUTY_EXPIRE, SCRIPT_EXPIRE}, {DUTY_RECOVER, SCRIPT_RECOVER},
                   {DUTY_PRUNE, SCRIPT_PRUNE},   {DUTY_FIRE, SCRIPT_FIRE},
                   {DUTY_SETTLE, SCRIPT_SETTLE}, {DUTY_SAMPLE, SCRIPT_SAMPLE}};
+    if (g->due & DUTY_SETTINGS) {
+        g->due &= ~DUTY_SETTINGS;
+        reaper_copy_settings(g);
+        return;
+    }
     if (g->due & DUTY_DELIVER) {
         g->due &= ~DUTY_DELIVER;
         reaper_deliver(g);
@@ -607,6 +621,8 @@ static void reaper_on_wake(const struct redisReply *reply,
         g->due |= DUTY_DELIVER;
     if (reply_i64(reply, WAKE_REPLY_ENDINGS) > 0)
         g->due |= DUTY_SETTLE;
+    if (reaper_hear_settings(g, reply))
+        g->due |= DUTY_SETTINGS;
     size_t word_len, lease_len;
     reply_str(reply, WAKE_REPLY_RECOVER, &lease_len);
     reaper_plan_sample(g, reply_str(reply, WAKE_REPLY_ACTIVITY, &word_len),

@@ -30,9 +30,20 @@ struct reaper_group {
     int64_t hold_mono_ms;   /* no DUTY_RECOVER before */
     int64_t sample_mono_ms; /* no DUTY_SAMPLE before */
     int64_t idle_mono_ms;   /* nor before, if nothing has happened */
-    char heard[48];   /* what wake said of that, and when the last sample */
-    char sampled[48]; /* was taken */
+    char heard[48];     /* what wake said of that, and when the last sample */
+    char sampled[48];   /* was taken */
+    int has_settings;   /* it is an open part of a group in parts */
+    char settings[112]; /* as wake last told them */
 };
+
+/* reaper.c. Call it when a duty is over: it begins the next one that is due. */
+void reaper_go_on(struct reaper_group *g);
+
+/* reaper_settings.c. Notes the part's settings from a reply of wake. Returns 1 if
+ * they differ from those that part 0 last had. */
+int reaper_hear_settings(struct reaper_group *g, const struct redisReply *wake);
+/* Gives the part the present settings of part 0. */
+void reaper_copy_settings(struct reaper_group *g);
 
 /* reaper_list.c. NULL: not looked after. */
 struct reaper_group *reaper_find(const struct reaper *r, const char *name);

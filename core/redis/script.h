@@ -133,6 +133,7 @@ enum {
     WAKE_REPLY_ENDINGS = 7,
     WAKE_REPLY_ACTIVITY = 8,
     WAKE_REPLY_PARTS = 9,
+    WAKE_REPLY_SETTINGS = 10,
 };
 /* end generated: positions */
 

@@ -3,7 +3,7 @@
 --
 -- Part 0 has the original. No script sees two parts, so every other part has a copy. A
 -- client reads the settings of part 0 as text, and passes that to the verb set_parts of each
--- part.
+-- part. The reaper does the same for a part whose copy differs (reaper/reaper_settings.c).
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local ranges = require 'base.ranges'
@@ -42,10 +42,26 @@ function settings.note_settings(base, now)
     end
 end
 
+-- Returns the version of the settings in `text`, and the version of the part's own settings.
+local function versions(base, text)
+    return tonumber(match(text, 'version=(%d+)') or 0),
+        tonumber(redis.call('HGET', base .. keys.SETTINGS, 'version') or 0)
+end
+
 -- Returns true if the settings in `text` are older than those that the part has.
 function settings.is_late_copy(base, text)
-    return tonumber(match(text, 'version=(%d+)') or 0)
-        < tonumber(redis.call('HGET', base .. keys.SETTINGS, 'version') or 0)
+    local copy, own = versions(base, text)
+    return copy < own
+end
+
+-- Raises the version of part 0 above that of a part's copy, `text`, if the copy is newer. That
+-- happens when a failover takes a change from part 0 only. The part would otherwise refuse the
+-- settings of part 0 as outdated.
+function settings.outdo_copy(base, text)
+    local copy, own = versions(base, text)
+    if copy > own then
+        settings.note_settings(base, copy + 1)
+    end
 end
 
 -- Returns the highest number of parts that workers may ever have served. The group may have

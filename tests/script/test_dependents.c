@@ -742,6 +742,91 @@ TEST(test_a_key_is_enabled_in_its_order)
     assert_int_equal(taken.n, 300);
 }
 
+/* The client that was disabling them has died after the first ten. */
+TEST(test_enabling_takes_back_half_a_change)
+{
+    queue_key();
+    taken.n = 0;
+    for (int i = 0; i < 300; i++)
+        freeReplyObject(redisCommand(redis,
+                                     "FCALL stint_postpone_task 1 {stint:main} "
+                                     "1 0 t%d 9000000000000 line",
+                                     i));
+    for (int i = 0; i < 10; i++)
+        freeReplyObject(redisCommand(
+            redis, "FCALL stint_disable_task 1 {stint:main} 1 0 t%d", i * 7));
+    act_beside_a_worker("enable", NULL);
+    while (run_next())
+        continue;
+    assert_int_equal(taken.n, 300);
+}
+
+/* Requeues all stopped and failed tasks, in steps of `limit`. */
+static struct stint_acted requeue_ended(size_t limit)
+{
+    struct stint_acted sum = STINT_ACTED_INIT, step = STINT_ACTED_INIT;
+    struct stint_search_options filter = FILTER(.status = "FAILED,STOPPED");
+    struct stint_act_options o = STINT_ACT_OPTIONS_INIT;
+    char *cursor = NULL, *next = NULL;
+    o.action = "requeue";
+    o.filter = &filter;
+    o.limit = limit;
+    do {
+        o.cursor = cursor;
+        assert_int_equal(stint_act(s, &o, &step, &next, &err), 0);
+        free(cursor);
+        sum.done += step.done;
+        sum.failed += step.failed;
+    } while ((cursor = next) != NULL);
+    return sum;
+}
+
+TEST(test_a_refused_ancestor_counts_once)
+{
+    add("{'function':'f','id':'p','unique':'u'}");
+    add("{'function':'f','id':'c','depends_on':['p']}");
+    add("{'function':'f','id':'d','depends_on':['c']}");
+    queue_batch();
+    assert_int_equal(stint_stop_task(s, "main", "p", &err), 0);
+    add("{'function':'f','id':'owner','unique':'u'}");
+    queue_batch();
+    for (size_t limit = 0; limit < 2; limit++) {
+        assert_int_equal(requeue_ended(limit).failed, 1);
+        assert_string_equal(status("main", "d"), "FAILED");
+    }
+}
+
+static void ignore_requeued(const struct stint_requeued *t, void *arg)
+{
+    (void)t, (void)arg;
+}
+
+/* They are requeued by a filter, and by their ids. */
+TEST(test_a_refused_member_fails_the_task_behind_its_batch)
+{
+    for (int i = 0; i < 2; i++) {
+        freeReplyObject(redisCommand(redis, "FLUSHALL"));
+        add("{'function':'f','id':'m','unique':'u','batch':'b',"
+            "'group_name':'other'}");
+        add("{'function':'f','id':'z','after_batch':'b'}");
+        queue_batch();
+        assert_int_equal(stint_stop_task(s, "other", "m", &err), 0);
+        assert_int_equal(stint_change_batch(s, "b", "close", &err), 0);
+        add("{'function':'f','unique':'u','group_name':'other'}");
+        queue_batch();
+        if (i == 0)
+            assert_int_equal(requeue_ended(0).failed, 1);
+        else
+            assert_int_equal(
+                stint_requeue_tasks(s, NULL, (const char *[]){"z", "other/m"},
+                                    2, 0, ignore_requeued, NULL, &err),
+                0);
+        for (int k = 0; k < 3; k++)
+            deliver();
+        assert_string_equal(status("main", "z"), "FAILED");
+    }
+}
+
 /* The parent is due later, so its child comes first on the page. */
 TEST(test_a_requeued_ancestor_counts_once)
 {

@@ -233,6 +233,30 @@ TEST(test_a_disabled_task_keeps_its_turn)
     nothing_is_left();
 }
 
+TEST(test_enabling_frees_a_doomed_task)
+{
+    limit("one", "1");
+    queue_backlog("limit=one");
+    EXPECT("OK", "postpone_task", "e", "1000000600000", "line");
+    run_in_order("f");
+    ASK("enable_task", "e");
+    run_in_order("e d c b a");
+    nothing_is_left();
+}
+
+/* The later task has got the slot meanwhile, but no worker has started it. */
+TEST(test_an_enabled_task_comes_before_one_that_has_the_slot)
+{
+    limit("one", "1");
+    queue_backlog("limit=one");
+    ASK("disable_task", "f");
+    ASK("disable_task", "e");
+    ASK("enable_task", "e");
+    ASK("enable_task", "f");
+    run_in_order("f e d c b a");
+    nothing_is_left();
+}
+
 /* ---- Order ---------------------------------------------------------------- */
 
 #define TASK(id, rules) id, "f", "+0", "", rules, "{}"
@@ -339,6 +363,17 @@ TEST(test_tasks_of_an_unknown_function_count_as_waiting)
         }
         assert_int_equal(n, 2);
     }
+}
+
+/* Without `running`, each task gets its slot at once. No worker asks for them. */
+TEST(test_tasks_that_have_not_started_count_as_waiting)
+{
+    ASK("set_limit", "api", "waiting", "2");
+    rules_queue("a", "limit=api");
+    rules_queue("b", "limit=api");
+    EXPECT_START("0 STATE limits ", "queue_task", "0", TASK("c", "limit=api"));
+    TAKES("a b");
+    rules_queue("c", "limit=api");
 }
 
 TEST(test_only_due_tasks_count_on_free_slots)

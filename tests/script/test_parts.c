@@ -418,4 +418,26 @@ TEST(test_everybody)
     server_stop(&server);
 }
 
+TEST(test_a_group_with_limits_gets_no_parts)
+{
+    EXPECT("OK", "set_limit", "k", "running", "1");
+    assert_non_null(strstr(ASK("set_parts", "see", "t1", "4", "4"), "STATE"));
+    EXPECT("HELD 1 0 1 0 0 0", "set_parts", "close", "t1", "4", "4");
+    EXPECT("OK 1 0 1 0 0 0 -", "set_parts", "see", "t1", "1", "1");
+    EXPECT("NONE", "set_limit", "k");
+    EXPECT("OK 1 0 1 0 0 0", "set_parts", "close", "t1", "4", "4");
+}
+
+/* A failover has taken a change from part 0, but another part has its copy. */
+TEST(test_part_0_outdoes_a_newer_copy)
+{
+    REDIS("OK", "SET {stint:main}:parts 2");
+    REDIS("2", "HSET {stint:main}:settings events 5 version 70");
+    assert_non_null(strstr(ASK("wake", "w1"), " 1 events=5 version=70"));
+    EXPECT("OK 2 0 2 0 0 0 events=5 version=70", "set_parts", "outdo", "-", "1",
+           "1", "version=70");
+    EXPECT("OK 2 0 2 0 0 0 events=5 version=91", "set_parts", "outdo", "-", "1",
+           "1", "events=9 version=90");
+}
+
 RULES_MAIN()

@@ -60,6 +60,11 @@ set_tests_properties(sim/more PROPERTIES LABELS "sim;plain;long")
 
 # Rare courses: a task is declared anew during the run that opens its breaker,
 # and a rollback brings back a task while it is refused for a cycle.
-add_test(NAME sim/anew COMMAND sim_fleet --seed 56 --features all)
-add_test(NAME sim/cycle COMMAND sim_fleet --seed 774 --features all)
-set_tests_properties(sim/anew sim/cycle PROPERTIES LABELS sim TIMEOUT 300)
+add_test(NAME sim/anew COMMAND sim_fleet --seed 56 --features all,parts)
+add_test(NAME sim/cycle COMMAND sim_fleet --seed 774 --features all,parts)
+
+# A rollback, and a late call, leave the parts of a group with different settings.
+add_test(NAME sim/rollback COMMAND sim_fleet --seed 7332)
+add_test(NAME sim/late COMMAND sim_fleet --seed 5060)
+set_tests_properties(sim/anew sim/cycle sim/rollback sim/late
+  PROPERTIES LABELS sim TIMEOUT 300)

@@ -70,8 +70,11 @@ static int sim_draw_faults(struct sim *s)
     return is_calm ? 0 : is_clock ? FAULT_CLOCK : faults;
 }
 
+/* All features that can be combined. With parts, tasks name no limits. */
+#define FEATURES_ALL (((1 << SIM_FEATURES_N) - 1) & ~FEATURE_PARTS)
+
 /* Each with a chance of a half; one seed in ten has none. About as many have
- * all, but for parts, which would leave out limits. */
+ * all. */
 static int sim_draw_features(struct sim *s)
 {
     uint64_t dice = s->seed * 0xd1342543de82ef95u + 7;
@@ -80,9 +83,7 @@ static int sim_draw_features(struct sim *s)
         s->dice[i] = s->seed * 0x2545f4914f6cdd1du + (uint64_t)i * 977;
     if (dice_chance(&dice, 100))
         return 0;
-    return dice_chance(&dice, 100)
-               ? ((1 << SIM_FEATURES_N) - 1) & ~FEATURE_PARTS
-               : features;
+    return dice_chance(&dice, 100) ? FEATURES_ALL : features;
 }
 
 /* Clocks change here and there, half a minute after these. */
@@ -204,8 +205,9 @@ static uint64_t sim_seed(struct sim_server *server, const struct sim_options *o,
 
 /* ---- Options ------------------------------------------------------------ */
 
-/* -2: no such word. */
-static int options_words(const char *list, const struct sim_word *words, int n)
+/* `all` is what the word "all" stands for. -2: no such word. */
+static int options_words(const char *list, const struct sim_word *words, int n,
+                         int all)
 {
     char text[400];
     int bits = 0;
@@ -218,7 +220,7 @@ static int options_words(const char *list, const struct sim_word *words, int n)
         if (i < n)
             bits |= words[i].bit;
         else if (strcmp(w, "all") == 0)
-            bits = (1 << n) - 1;
+            bits |= all & ((1 << n) - 1);
         else if (strcmp(w, "none") != 0)
             return -2;
     }
@@ -243,7 +245,9 @@ static int options_usage(void)
             "                 [--find LIST]\n");
     options_show("faults (also: none, all; without the option by the seed):",
                  fault_words, SIM_FAULTS_N);
-    options_show("features (the same):", feature_words, SIM_FEATURES_N);
+    options_show("features (the same; all leaves out parts, with which tasks "
+                 "name no limits):",
+                 feature_words, SIM_FEATURES_N);
     options_show("find (known, not mended; without the option none):",
                  find_words, SIM_FINDS_N);
     return 2;
@@ -278,13 +282,13 @@ static int options_read(struct sim_options *o, int argc, char **argv)
             o->fsck_every = n > 0 ? (int)n : 1;
         else if (c == 'f')
             o->faults = options_words(o->fault_list = optarg, fault_words,
-                                      SIM_FAULTS_N);
+                                      SIM_FAULTS_N, ~0);
         else if (c == 'x')
             o->features = options_words(o->feature_list = optarg, feature_words,
-                                        SIM_FEATURES_N);
+                                        SIM_FEATURES_N, FEATURES_ALL);
         else if (c == 'u')
-            o->finds =
-                options_words(o->find_list = optarg, find_words, SIM_FINDS_N);
+            o->finds = options_words(o->find_list = optarg, find_words,
+                                     SIM_FINDS_N, ~0);
         else if (c == '2')
             o->is_twice = 1;
         else if (c == 't')

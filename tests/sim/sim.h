@@ -508,7 +508,6 @@ struct sim {
     int64_t begin_ms;
     int64_t end_ms;       /* when the faults are over */
     int64_t late_ms;      /* when a call of a dead connection last came */
-    int is_breaker_late;  /* such a call has set one, and nobody has looked */
     int64_t postponed_ms; /* a bulk change held up a task until then */
     int64_t tidy_ms;      /* since then all tasks are stopped; 0: not yet */
     int64_t excuse_ms;    /* faults of Redis explain all until then */
@@ -807,8 +806,8 @@ void sim_group_call(struct sim *s, const struct sim_call_view *c);
 void sim_group_taken(struct sim *s, const struct sim_task *t);
 void sim_group_queued(struct sim *s, const struct sim_task *t,
                       const char *words);
-/* Sends an operator if a late call has set the breaker of part 0 alone. */
-int sim_group_needs_repair(struct sim *s);
+/* Returns 1 if all parts have the same settings. */
+int sim_group_is_alike(struct sim *s);
 void sim_group_end(struct sim *s);
 
 /* sim_breaker.c */

@@ -250,7 +250,7 @@ static int end_is_quiet(struct sim *s)
     /* Operators look every three seconds for a setting that came late. */
     if (s->late_ms != 0 && s->now_ms - s->late_ms < 4000)
         return 0;
-    if (sim_group_needs_repair(s))
+    if (!sim_group_is_alike(s)) /* The reaper has yet to copy them. */
         return 0;
     int64_t n = 0;
     for (int i = 0; i < SIM_GROUPS; i++) {

@@ -6,9 +6,8 @@
 #include <string.h>
 
 #include "err.h"
-#include "groups/settings.h"
 #include "redis/part.h"
-#include "sim_client.h"
+#include "sim.h"
 
 /* The part is paused from now on, or not any more. */
 static void group_set(struct sim *s, int group, int is_paused)
@@ -23,7 +22,6 @@ void sim_group_call(struct sim *s, const struct sim_call_view *c)
 {
     if (reply_n(c->reply) == 0)
         return;
-    s->is_breaker_late |= s->from_dead && strcmp(c->verb, "set_breaker") == 0;
     if (strcmp(c->verb, "pause_group") == 0)
         group_set(s, c->group, 1);
     if (strcmp(c->verb, "resume_group") == 0) {
@@ -85,31 +83,17 @@ static void group_read(struct sim *s, const char *part, char text[static 200])
     sim_redis_free(s, r);
 }
 
-/* The step of `stint fsck --repair` that makes the parts alike. */
-static void act_spread(struct sim_client *c)
-{
-    struct stint_err err = {0};
-    while (settings_spread(&c->s, sim_groups[0], &err) &&
-           sim_client_again(c, &err))
-        continue;
-}
-
-int sim_group_needs_repair(struct sim *s)
+int sim_group_is_alike(struct sim *s)
 {
     char first[200], other[200], part[STINT_NAME_LEN + 1];
-    if (!s->is_breaker_late)
-        return 0;
-    s->is_breaker_late = 0;
     group_read(s, sim_groups[0], first);
     for (int k = 1; k < atoi(first + strlen("parts ")); k++) {
         part_name(part, sim_groups[0], k);
         group_read(s, part, other);
-        if (strcmp(first, other) != 0) {
-            sim_client_new(s, s->now_ms, act_spread, s->seed);
-            return 1;
-        }
+        if (strcmp(first, other) != 0)
+            return 0;
     }
-    return 0;
+    return 1;
 }
 
 void sim_group_end(struct sim *s)

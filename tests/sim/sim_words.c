@@ -186,7 +186,9 @@ static int change_is_again(const struct sim_call_view *c,
 static void change_requeued(struct sim *s, const struct sim_call_view *c,
                             struct sim_task *t)
 {
-    if (change_is_again(c, t) || (c->argc > 3 && strstr(c->argv[3], "release")))
+    if ((c->argc > 3 &&
+         (strstr(c->argv[3], "release") || strstr(c->argv[3], "refused"))) ||
+        change_is_again(c, t))
         return;
     if (t->ended == NULL)
         sim_fail(s, "%s was requeued, but is %s", t->id, t->rec.status);

@@ -67,8 +67,8 @@ static void set_up(struct setting *s)
 static void answer(struct setting *s, const char *const *words, size_t n)
 {
     redisReply reply = {.type = REDIS_REPLY_ARRAY, .elements = n};
-    redisReply parts[8], *at[8];
-    assert_true(n <= 8);
+    redisReply parts[12], *at[12];
+    assert_true(n <= 12);
     for (size_t i = 0; i < n; i++) {
         parts[i] = (redisReply){.type = REDIS_REPLY_STRING,
                                 .str = (char *)(uintptr_t)words[i],
@@ -233,6 +233,44 @@ TEST(ended_tasks_are_kept_by_group)
         assert_string_equal(s.noting.name, i ? "stint_prune" : "stint_wake");
     }
     assert_string_equal(s.noting.before, "250000");
+    close_down(&s);
+}
+
+/* A requeue that was cut short leaves a message that is not due for minutes. */
+TEST(a_message_that_stays_holds_up_no_other_duty)
+{
+    struct setting s;
+    set_up(&s);
+    const char *const wake[] = {"5000", "1", "", "", "", "0", "1", "0"};
+    reaper_look(&s.reaper, "main");
+    answer(&s, wake, 8);
+    assert_string_equal(s.noting.name, "stint_messages");
+    answer(&s, wake, 1);
+    assert_string_equal(s.noting.name, "stint_expire");
+    close_down(&s);
+}
+
+TEST(a_part_with_other_settings_gets_those_of_part_0)
+{
+    struct setting s;
+    set_up(&s);
+    reaper_add_group(&s.reaper, "main 2", 6);
+    const char *wake[] = {"1", "",  "", "",  "",        "0",
+                          "0", "0", "", "1", "events=5"};
+    for (int i = 0; i < 2; i++) {
+        reaper_look(&s.reaper, i ? "main~1" : "main");
+        answer(&s, wake, 11);
+        assert_null(s.noting.fn);
+    }
+    wake[10] = "";
+    reaper_look(&s.reaper, "main~1");
+    answer(&s, wake, 11);
+    assert_string_equal(s.noting.name, "stint_set_parts");
+    const char *const first[] = {"1", "OK", "2", "0",       "2",
+                                 "0", "0",  "0", "events=6"};
+    answer(&s, first, 9);
+    assert_string_equal(s.noting.name, "stint_set_parts");
+    assert_string_equal(s.noting.spares, "events=6");
     close_down(&s);
 }
 

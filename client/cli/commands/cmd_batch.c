@@ -124,6 +124,13 @@ static int batch_run(struct showing *g, bool is_delete)
     g->table.colour = colour_on(g->common);
     table_heads(&g->table, heads, sizeof heads / sizeof *heads);
     int rc = g->action ? stint_change_batch(s, g->name, g->action, &err) : 0;
+    /* Another task has the unique key of a member. The others are requeued. */
+    bool is_partial = rc && err.code == STINT_EXISTS;
+    if (is_partial) {
+        message("not all were requeued: %s", err.text);
+        err = (struct stint_err){0};
+        rc = 0;
+    }
     /* Closing is a part of queueing. */
     if (!rc && g->action && strcmp(g->action, "close") != 0)
         record_change(s,
@@ -132,7 +139,7 @@ static int batch_run(struct showing *g, bool is_delete)
         status = error_print(&err);
     else if (is_delete && g->common->json)
         json_print(batch_deleted_json(g->name));
-    else if (g->follows && g->last.completed < g->last.total)
+    else if (is_partial || (g->follows && g->last.completed < g->last.total))
         status = EXIT_FAILED;
     table_free(&g->table);
     stint_close(s);

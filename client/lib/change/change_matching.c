@@ -98,6 +98,11 @@ static int act_is_due(const struct acting *a, const struct stint_status *t)
 {
     const struct task_state *st = a->q.st;
     int is_sweep = a->phase == PHASE_SWEEP;
+    /* A bulk change that died has left it doomed. Disabled tasks may be ahead of
+     * it at a limit, so the walk enables those first. */
+    if (act_is(a, CHANGE_ENABLE) && !st->disabled && st->waits == 0 &&
+        st->n_limits > 0 && st->doomed_ms > a->q.now_ms)
+        return is_sweep || a->q.is_exact || a->o.dry_run;
     if (change_skips(a->order.change, t))
         return 0;
     switch (a->order.change->id) {
@@ -256,9 +261,22 @@ static int act_compare(const void *a, const void *b)
     return rc ? rc : strcmp(x->id, y->id);
 }
 
-static void act_on_requeued(const struct stint_requeued *t, void *arg)
+static void act_on_chosen(const struct stint_requeued *t, void *arg)
 {
     act_count(arg, t->group_name, t->id, t->why);
+}
+
+/* A refused ancestor is tried again with the descendants of each page. Only its own
+ * page counts it. */
+static void act_on_requeued(const struct stint_requeued *t, void *arg)
+{
+    struct acting *a = arg;
+    int counts = t->why == NULL || t->why->code != STINT_EXISTS;
+    for (size_t i = 0; i < a->n && !counts; i++)
+        counts = strcmp(a->tasks[i].id, t->id) == 0 &&
+                 strcmp(a->tasks[i].group, t->group_name) == 0;
+    if (counts)
+        act_count(a, t->group_name, t->id, t->why);
 }
 
 static void act_ref(const struct acting *a, size_t i,
@@ -278,6 +296,20 @@ static int act_has_seen(const struct acting *a, const struct requeueing *q,
         return 0;
     act_ref(a, i, ref);
     return json_object_get(q->seen, ref) != NULL;
+}
+
+/* Tells the children and the batch of task i if its requeue was refused. */
+static int act_note_refusal(struct acting *a, struct requeueing *q, size_t i,
+                            struct stint_err *err)
+{
+    char ref[TASK_REF_CAP];
+    if (!act_is(a, CHANGE_REQUEUE) ||
+        a->tasks[i].answer.err.code != STINT_EXISTS)
+        return 0;
+    act_ref(a, i, ref);
+    if (json_object_set_new_nocheck(q->seen, ref, json_false()))
+        return err_set(err, STINT_NOMEM, "out of memory");
+    return requeue_tell_refusal(a->q.s, &a->order, ref, err);
 }
 
 /* Changes the tasks of the page in their order. */
@@ -307,6 +339,8 @@ static int act_all(struct acting *a, struct stint_err *err)
                    !act_has_seen(a, &q, i + n))
                 n++;
             rc = act_flight(a, &a->tasks[i], n, err);
+            for (size_t k = 0; k < n && rc == 0; k++)
+                rc = act_note_refusal(a, &q, i + k, err);
         }
     }
     json_decref(q.seen);
@@ -515,7 +549,7 @@ static int act_with_dependents(struct acting *a, stint *s,
                            .order = &a->order,
                            .chosen = json_object(),
                            .seen = json_object(),
-                           .fn = act_on_requeued,
+                           .fn = act_on_chosen,
                            .arg = a};
     unsigned dry = a->o.dry_run ? STINT_REQUEUE_DRY_RUN : 0u;
     int rc = act_choose(a, s, q.chosen, err);

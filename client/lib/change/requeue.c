@@ -150,14 +150,15 @@ void requeue_add_rule(const struct change_order *order, int needs_all,
     args_add_str(args, words[needs_all != 0][order->holds != 0]);
 }
 
-int requeue_release(stint *s, const struct change_order *order, const char *ref,
-                    struct stint_err *err)
+/* Calls requeue_task with a rule that requeues nothing. */
+static int rule_send(stint *s, const struct change_order *order,
+                     const char *ref, const char *rule, struct stint_err *err)
 {
     group_name part, group;
     struct stint_err why = {0};
     struct args args;
     change_args(order, requeue_split(ref, part, group), &args);
-    args_add_str(&args, "requeued release");
+    args_add_str(&args, rule);
     struct redisReply *r =
         client_call(s, SCRIPT_REQUEUE_TASK, part, &args, &why);
     args_close(&args);
@@ -166,6 +167,18 @@ int requeue_release(stint *s, const struct change_order *order, const char *ref,
     client_reply_free(r);
     parents_deliver(s, part);
     return 0;
+}
+
+int requeue_release(stint *s, const struct change_order *order, const char *ref,
+                    struct stint_err *err)
+{
+    return rule_send(s, order, ref, "requeued release", err);
+}
+
+int requeue_tell_refusal(stint *s, const struct change_order *order,
+                         const char *ref, struct stint_err *err)
+{
+    return order->holds ? rule_send(s, order, ref, "requeued refused", err) : 0;
 }
 
 static int step_requeue(const struct requeueing *q, const struct step *t,
@@ -210,7 +223,9 @@ static int step_requeue(const struct requeueing *q, const struct step *t,
                                  json_false());
     }
     q->fn(&done, q->arg);
-    return 0;
+    return why.code == STINT_EXISTS
+               ? requeue_tell_refusal(q->s, q->order, t->ref, err)
+               : 0;
 }
 
 struct way {

@@ -40,6 +40,10 @@ void requeue_add_rule(const struct change_order *order, int needs_all,
 /* Lets a task that the order has held ask its batch. */
 int requeue_release(stint *s, const struct change_order *order, const char *ref,
                     struct stint_err *err);
+/* Call it for a task whose unique key another task has. If the task is a member of
+ * a batch, it then fails the tasks of this order that wait for the batch. */
+int requeue_tell_refusal(stint *s, const struct change_order *order,
+                         const char *ref, struct stint_err *err);
 
 /* Write and read PART/ID. requeue_split returns the id, which is in ref. */
 void requeue_join(char ref[static TASK_REF_CAP], const char *part,

@@ -59,9 +59,17 @@ function mayWait({st}) {
     return st.status === 'QUEUED' && ('wait' in st.rules || 'limits' in st.rules);
 }
 
+// Has a bulk change, which may have died, postponed it at a limit?
+function isDoomed(st) {
+    return st.status === 'QUEUED' && 'doomed' in st.rules && 'limits' in st.rules &&
+        !('wait' in st.rules);
+}
+
 // The search finds disabled tasks in their order, except those that keep their place.
+// Doomed tasks come last, because disabled ones may be ahead of them.
 function keepersFirst(a, b) {
-    return Number('keeps' in b.st.rules) - Number('keeps' in a.st.rules);
+    return Number(isDoomed(a.st)) - Number(isDoomed(b.st)) ||
+        Number('keeps' in b.st.rules) - Number('keeps' in a.st.rules);
 }
 
 /** @param {import('./caller.js').Caller} caller
@@ -97,7 +105,8 @@ export async function act(caller, groups, action, given, options) {
     for await (const {rows, scanned} of searchPages(caller, groups, f)) {
         sum.scanned += scanned;
         for (const {part, task, st} of rows)
-            if (!task.id.includes('@') && skips.every(([key, value]) => task[key] !== value))
+            if (!task.id.includes('@') && (skips.every(([key, value]) => task[key] !== value) ||
+                                           (action === 'enable' && isDoomed(st))))
                 found.set(`${part}/${task.id}`, {part, id: task.id, st});
     }
     const rows = [...found.values()].sort(action === 'enable' ? keepersFirst : byQueueing);

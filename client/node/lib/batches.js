@@ -165,8 +165,8 @@ export class Batch {
         const refs = (await this.#all('FAILED TIMEOUT')).map(({part, id}) => `${part}/${id}`);
         const refusals = await requeueAll(this.#caller, groups, refs,
                                           ['0', String(randomBytes(6).readUIntBE(0, 6))]);
-        refusals.forEach(allow('NOTFOUND', 'STATE'));
         await this.#deliver();
+        refusals.forEach(allow('NOTFOUND', 'STATE'));
     }
 
     async delete() {

@@ -72,6 +72,14 @@ export async function requeueAll(caller, groups, refs, args, dependents = [],
     orphans = new Set()) {
     const left = new Set([...refs, ...dependents]), strict = new Set(dependents);
     const refusals = new Map(), held = [];
+    // Calls requeue_task with a rule that requeues nothing.
+    const ruleSend = async (part, id, rule) => {
+        await caller.call('requeue_task', part, [id, ...args, rule]).catch((err) => {
+            if (err.code !== 'NOTFOUND')
+                throw err;
+        });
+        await deliver(caller, part);
+    };
     const requeue = async (ref) => {
         if (!left.delete(ref))
             return;
@@ -92,6 +100,8 @@ export async function requeueAll(caller, groups, refs, args, dependents = [],
             if (!['NOTFOUND', 'STATE', 'EXISTS'].includes(err.code))
                 throw err;
             refusals.set(ref, err);
+            if (err.code === 'EXISTS') // It may be a member of a batch.
+                await ruleSend(part, id, 'requeued refused');
         }
     };
     let flight = [];
@@ -106,12 +116,7 @@ export async function requeueAll(caller, groups, refs, args, dependents = [],
             await requeue(ref);
     }
     await Promise.all(flight);
-    for (const [part, id] of held) {
-        await caller.call('requeue_task', part, [id, ...args, 'requeued release']).catch((err) => {
-            if (err.code !== 'NOTFOUND')
-                throw err;
-        });
-        await deliver(caller, part);
-    }
+    for (const [part, id] of held)
+        await ruleSend(part, id, 'requeued release');
     return [...refusals.values()];
 }

@@ -146,6 +146,46 @@ test('dependents', {skip}, async () => {
     assert.equal((await client.taskStatus('dep2')).status, 'FAILED');
 });
 
+// Returns a field of a task's record as a number.
+const stored = async (id, field) =>
+    Number((await server.cli('HGET', '{stint:main}:state', id)).split(` ${field}=`)[1].split(' ')[0]);
+
+test('dependents keep their order', {skip}, async () => {
+    const ids = ['open', 'debit', 'close'];
+    await client.queueTasks([{function: 'heir', id: 'root'}]);
+    for (const id of ids)
+        await client.queueTasks([{function: 'heir', id, depends_on: ['root'], limits: ['k']}]);
+    for (const requeue of [() => client.requeueTask('root', {dependents: true}),
+        () => client.act('requeue', {id: 'root'}, {dependents: true})]) {
+        await client.stopTask('root');
+        await requeue();
+        const marks = await Promise.all(ids.map((id) => stored(id, 'born')));
+        assert.ok(marks[0] < marks[1] && marks[1] < marks[2], String(marks));
+    }
+});
+
+test('a refused member fails the task behind its batch', {skip}, async () => {
+    await client.queueTasks([{function: 'part', id: 'member', unique: 'member', batch: 'R'},
+        {function: 'part', id: 'behind', after_batch: 'R'}]);
+    await client.stopTask('member');
+    await client.closeBatch('R');
+    await client.queueTasks([{function: 'owner', unique: 'member'}]);
+    assert.equal((await client.act('requeue', {function: 'part'})).failed, 1);
+    assert.equal((await client.taskStatus('behind')).status, 'FAILED');
+});
+
+test('enabling frees postponed tasks', {skip}, async () => {
+    await server.stint('limit', 'half', '--running', '1');
+    await client.queueTasks(['h1', 'h2'].map((id) => ({function: 'half', id, limits: ['half']})));
+    await server.cli('FCALL', 'stint_postpone_task', '1', '{stint:main}', '1', '0', 'h2',
+                     '9000000000000', 'line');
+    await client.stopTask('h1');
+    assert.equal((await client.act('enable', {function: 'half'})).done, 1);
+    assert.ok(await stored('h2', 'slot') > 0);
+    await client.stopTask('h2');
+    await server.stint('limit', 'half', '--delete');
+});
+
 test('why at a limit', {skip}, async () => {
     await server.stint('limit', 'solo', '--running', '1', '--group', 'gated');
     for (const [id, limits, text] of [

@@ -141,10 +141,11 @@ class Batch:
     def requeue(self) -> None:
         self._read()
         refs = ("%s/%s" % ref for ref in self._members("FAILED TIMEOUT"))
-        for why in requeue_all(self.link, refs, False):
+        refusals = requeue_all(self.link, refs, False)
+        self._deliver()
+        for why in refusals:
             if why.code == "EXISTS":
                 raise why.as_error()
-        self._deliver()
 
     def delete(self) -> None:
         self.stop()

@@ -22,6 +22,12 @@ def _may_wait(st: State) -> bool:
     return st.status == "QUEUED" and bool({"wait", "limits"} & st.rules.keys())
 
 
+def _is_doomed(st: State) -> bool:
+    """Has a bulk change, which may have died, postponed it at a limit?"""
+    return (st.status == "QUEUED" and {"doomed", "limits"} <= st.rules.keys()
+            and "wait" not in st.rules)
+
+
 def act(link: Link, action: str, filter: Mapping[str, Any],
         change: Callable[..., Any] | None, reset: bool,
         dependents: bool) -> dict[str, int]:
@@ -36,12 +42,16 @@ def act(link: Link, action: str, filter: Mapping[str, Any],
         raise Refused({"dependents": "is for the action requeue"})
     filter = {**filter, "status": filter.get("status", ",".join(states))}
     found = {(t["group_name"], t["id"]): (order_of(st, t["id"]), _may_wait(st),
-                                          "keeps" in st.rules)
+                                          (_is_doomed(st),
+                                           "keeps" not in st.rules))
              for t, st in search(link, filter, sweeps=True)
              if st.status in states and "@" not in t["id"]
-             and all(t[field] != value for field, value in skips.items())}
-    if action == "enable":  # the search finds the others in their order
-        keys = sorted(found, key=lambda key: not found[key][2])
+             and (all(t[field] != value for field, value in skips.items())
+                  or action == "enable" and _is_doomed(st))}
+    if action == "enable":
+        # Those that keep their place come first, and doomed ones last. The
+        # search finds the others in their order.
+        keys = sorted(found, key=lambda key: found[key][2])
     else:
         keys = sorted(found, key=found.__getitem__)
     refs = ["%s/%s" % (link.route(group, id), id) for group, id in keys]

@@ -63,6 +63,13 @@ def dependents_find(link: Link, refs: list[str]) -> tuple[list[str], list[str]]:
             sorted(found[len(refs):], key=places.__getitem__))
 
 
+def _rule_send(link: Link, part: str, id: str, mark: str, rule: str) -> None:
+    """Calls requeue_task with a rule that requeues nothing."""
+    with contextlib.suppress(NotFound):
+        link.call("requeue_task", part, id, "0", mark, rule)
+    deliver(link, part)
+
+
 def requeue_all(link: Link, refs: Iterable[str], reset: bool,
                 dependents: Collection[str] = ()) -> list[Failed]:
     """Requeues each PART/ID, all with one mark. Returns the refusals. Any
@@ -97,8 +104,8 @@ def requeue_all(link: Link, refs: Iterable[str], reset: bool,
                 if why.code not in ("NOTFOUND", "STATE", "EXISTS"):
                     raise why.as_error() from why.__cause__
                 refusals[ref] = why
+                if why.code == "EXISTS":  # It may be a member of a batch.
+                    _rule_send(link, part, id, mark, "requeued refused")
     for part, id in held:
-        with contextlib.suppress(NotFound):
-            link.call("requeue_task", part, id, "0", mark, "requeued release")
-        deliver(link, part)
+        _rule_send(link, part, id, mark, "requeued release")
     return list(refusals.values())

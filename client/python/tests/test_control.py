@@ -69,6 +69,28 @@ class Control(WithServer):
                          .partition(" born=")[2].split()[0]) for id in ids]
             self.assertEqual(marks, sorted(marks))
 
+    def test_a_refused_member_fails_the_task_behind_its_batch(self):
+        c = self.client
+        c.queue_task("part", id="member", unique="member", batch="R")
+        c.queue_task("part", id="behind", after_batch="R")
+        c.stop_task("member")
+        c.close_batch("R")
+        c.queue_task("owner", unique="member")
+        self.assertEqual(c.act("requeue", function="part")["failed"], 1)
+        self.assertEqual(c.task_status("behind")["status"], "FAILED")
+
+    def test_enabling_frees_postponed_tasks(self):
+        c = self.client
+        c.set_limit("half", running=1)
+        for id in ("h1", "h2"):
+            c.queue_task("half", id=id, limits=["half"])
+        c._link.call("postpone_task", "main", "h2", 9000000000000, "line")
+        c.stop_task("h1")
+        self.assertEqual(c.act("enable", function="half")["done"], 1)
+        self.assertEqual(c.limits(limit="half")[0]["tasks_ready"], 1)
+        c.act("delete", function="half")
+        c.delete_limit("half")
+
     def test_dependents(self):
         c, ids = self.client, ["d1", "d2", "d3"]
         for n, id in enumerate(ids):

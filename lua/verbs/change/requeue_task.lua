@@ -29,6 +29,10 @@
 --                     that batch. So the message is held back for ten minutes.
 --                   - HOLD `release`: the caller has finished, so the message is sent now. The
 --                     call does nothing else.
+--                   - HOLD `refused`: an earlier call with this mark was refused. If the task is
+--                     a member of a batch, the batch learns the mark, so that the member's
+--                     failure fails the requeued tasks that wait for the batch. The call does
+--                     nothing else.
 --   ARGV[7] parent  `PART/ID` of a parent. The task waits for those that have not ended.
 -- Reply: <now_us> <verdict:OK|ONCE> [<note:HELD|MORE>]
 --   verdict  ONCE means that the task's `stop_time` has passed, so that it runs once.
@@ -178,6 +182,14 @@ return function(KEYS, ARGV)
     local mark, batch = ARGV[5], batches.awaited_by(task)
     local rule, hold = match(ARGV[6] or '', '^(%l*) ?(%l*)')
     local w, old_status = hooks.writer(base, 'requeue_task'), r.status
+
+    if hold == 'refused' then
+        if r.batch and mark then
+            batches.send(w, now, 'again', batches.HOME, r.batch, mark)
+        end
+        writer.flush(w, now)
+        return {num(now_us), 'OK', w.posted and 'MORE'}
+    end
 
     -- An earlier call has already requeued the task, so this call must not do it again. It only
     -- sends the message to the task's batch, if that message was held back and the caller now

@@ -8,28 +8,32 @@
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
--- Arguments: <step:see|settings|close|open|take> [<token> [<wanted> [<touched> [<condition>]]]]
---   ARGV[3] step       `see` and `settings` only read. `take` gives the part the settings of the
---                      group, unless it is open and has newer ones.
+-- Arguments: <step:see|settings|outdo|close|open|take> [<token> [<wanted> [<touched>
+--            [<condition>]]]]
+--   ARGV[3] step       `see` and `settings` only read. `see` is refused if a group with limits is
+--                      to get several parts. `take` gives the part the settings of the group,
+--                      unless it is open and has newer ones. `outdo` makes the settings of part 0
+--                      newer than those of another part.
 --   ARGV[4] token      A word that identifies the caller's change. It is the same in all calls of
 --                      that change.
 --   ARGV[5] wanted     The new number of parts.
 --   ARGV[6] touched    How many parts the change touches. If part 0 is open, its reply has the
 --                      highest number of parts that the group has ever had.
---   ARGV[7] condition  With `take`, the settings to store. With `open`, the settings that the
---                      part must have. With `close`, the token that the part's last change must
---                      have had.
+--   ARGV[7] condition  With `take`, the settings to store. With `outdo`, those of the other part.
+--                      With `open`, the settings that the part must have. With `close`, the token
+--                      that the part's last change must have had.
 -- Reply: <now_us> <verdict:OK|HELD|TAKEN|CHANGED> <parts> <closed:0|1> <touched> <tasks> <ended>
 --        <ids> [<extra>]
---   verdict  HELD means that the part still has tasks. TAKEN means that somebody else has taken
---            the change over. CHANGED means that the part has other settings.
+--   verdict  HELD means that the part still has tasks or limits. TAKEN means that somebody else
+--            has taken the change over. CHANGED means that the part has other settings.
 --   parts    The number of parts before the call.
 --   closed   1 if the part was closed before the call.
 --   tasks    How many tasks and kept ids the part has.
 --   ended    How many of its tasks have ended.
 --   ids      How many ids of deleted tasks it keeps.
---   extra    After `settings`, the settings. After `see`, who has changed the part within the
---            last hour, or `-`.
+--   extra    After `settings` and `outdo`, the settings. After `see`, who has changed the part
+--            within the last hour, or `-`.
+-- Refuses: STATE
 -- end generated: call
 local keys = require 'base.keys'
 local HOUR = require('base.numbers').HOUR
@@ -67,6 +71,13 @@ local function read_part(base, now)
     }
 end
 
+-- Returns true if the change would spread a group that has limits. A limit counts in one part.
+local function spreads_limits(part, wanted)
+    local base = part.base
+    return part.index == 0 and part.number == '1' and (tonumber(wanted) or 1) > 1
+        and redis.call('EXISTS', base .. keys.LIMITS) == 1
+end
+
 local function note_change(base, token)
     redis.call('SET', base .. keys.CHANGED, token, 'PX', num(HOUR))
 end
@@ -86,7 +97,8 @@ local function close(part, token, wanted, touched, changed_by)
     if part.index == 0 and tonumber(touched) > settings.served_parts(base) then
         redis.call('HSET', base .. keys.ENDED, 'served', touched)
     end
-    if (part.tasks > 0 or part.has_messages) and part.number ~= wanted then
+    if (part.tasks > 0 or part.has_messages) and part.number ~= wanted
+        or spreads_limits(part, wanted) then
         return 'HELD'
     end
     local most = math.max(tonumber(part.touched), tonumber(touched))
@@ -135,7 +147,12 @@ return function(KEYS, ARGV)
     local base, step, token = KEYS[1], ARGV[3], ARGV[4]
     local now, now_us = protocol.enter(ARGV, base)
     local part, verdict = read_part(base, now), 'OK'
-    if step == 'close' then
+    if step == 'see' and not part.owner and spreads_limits(part, ARGV[5]) then
+        return redis.error_reply('STATE limits need a group in one part: delete the limits of '
+                                 .. 'this group first')
+    elseif step == 'outdo' then
+        settings.outdo_copy(base, ARGV[7] or '')
+    elseif step == 'close' then
         verdict = close(part, token, ARGV[5], ARGV[6], ARGV[7])
     elseif step == 'open' then
         verdict = open(part, token, ARGV[5], ARGV[7], now)
@@ -144,7 +161,7 @@ return function(KEYS, ARGV)
     end
     local reply = {num(now_us), verdict, part.number, part.owner and '1' or '0', part.touched,
                    num(part.tasks), num(redis.call('ZCARD', base .. keys.FINISHED)), num(part.ids)}
-    if step == 'settings' then
+    if step == 'settings' or step == 'outdo' then
         reply[#reply + 1] = settings.settings_text(base)
     elseif step == 'see' then
         reply[#reply + 1] = part.changed_by

@@ -10,7 +10,7 @@
 -- Arguments: <worker>
 --   ARGV[3] worker  The worker that asks. The reply ignores its lease.
 -- Reply: <now_us> <expire> <recover> <prune> <fire> <retained> <messages> <endings> <activity>
---        [<parts>]
+--        [<parts> [<settings>]]
 --   expire    When the next task reaches its `stop_time`. This and the next three values are in
 --             ms since the epoch, or empty if there is no such time.
 --   recover   When the next lease of a worker ends.
@@ -20,7 +20,10 @@
 --   messages  How many messages wait for delivery.
 --   endings   How many ended tasks have children that are not told yet.
 --   activity  A word that changes whenever a task is queued, started or reported.
---   parts     The most parts that the group may ever have had, if that is more than one.
+--   parts     The most parts that the group may ever have had, as far as this part knows. A group
+--             that never had parts leaves it out.
+--   settings  The settings of an open part, if the group is in parts. The reaper compares them
+--             with those of part 0.
 -- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
@@ -94,6 +97,7 @@ return function(KEYS, ARGV)
     end
     -- The reaper must also visit the parts that the group has given up, to find lost workers there.
     local served_parts = settings.served_parts(base)
+    local is_part = string.find(redis.call('GET', base .. keys.PARTS) or '', '^[1-9]')
     return {num(now_us),
             ranges.first_score(base .. keys.EXPIRY) or '',
             next_end_of_lease(base, ARGV[3]) or '',
@@ -103,5 +107,6 @@ return function(KEYS, ARGV)
             num(redis.call('ZCARD', base .. keys.MESSAGES)),
             num(redis.call('ZCARD', base .. keys.ENDINGS)),
             activity(base),
-            served_parts > 1 and num(served_parts) or nil}
+            (served_parts > 1 or is_part) and num(served_parts) or nil,
+            is_part and settings.settings_text(base)}
 end
