@@ -92,7 +92,9 @@ end
 local function next_record(a, status, id, r, tally)
     r.fence = tonumber(r.fence) < a.now_us and a.fence or records.next_fence(r, a.now_us)
     r.status, r.token, r.worker = status, a.token, a.worker
-    r.parked, r.zone_was_missing = nil, nil
+    if r.parked or r.zone_was_missing then
+        r.parked, r.zone_was_missing = nil, nil
+    end
     if status == 'RUNNING' then
         measures.tally(tally, r.next, a.now)
         r.start, r.stop = a.now, 0

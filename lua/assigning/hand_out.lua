@@ -81,9 +81,9 @@ local function must_queue_again(r)
 end
 
 -- Gives an undamaged task to the worker, or moves it to another queue. If the worker gets the
--- task, this returns three values for fast/alike.lua: the function's tally (see
--- assignment.tally_for), the new record, and the list of ids in the event. The first value is
--- false if the record must not be copied to other tasks.
+-- task, this returns four values for fast/alike.lua: the function's tally (see
+-- assignment.tally_for), the decoded record, the new record as text, and the list of ids in the
+-- event. The first value is false if the record must not be copied to other tasks.
 local function take_or_move(a, id, score, r, task)
     local tally = assignment.tally_for(a, task, r)
     local b = a.breakers and tally and a.breakers[tally.fn]
@@ -97,7 +97,7 @@ local function take_or_move(a, id, score, r, task)
         moves.requeue(a.w, id, r, r.next, task, turns.turn_of(score))
     else
         local record, event = assignment.take(a, id, task, r, score, tally)
-        return not b and (not r or r.was_simple) and tally, record, event
+        return not b and (not r or r.was_simple) and tally, r, record, event
     end
     a.has_more = true -- The worker did not get this task, so it still has room for another.
 end
@@ -136,10 +136,10 @@ function hand_out.tasks(a, due)
     local ids, scores, states, i = due.ids, due.scores, due.states, 1
     while ids[i] and not a.w.is_spent do
         if not a.expired[ids[i]] then
-            local tally, record, event = decide(a, ids[i], scores[i], states[i], due.tasks[i])
-            if tally and states[i + 1] == states[i]
+            local tally, r, record, event = decide(a, ids[i], scores[i], states[i], due.tasks[i])
+            if tally and (states[i + 1] == states[i] or r and r.unique)
                 and (states[i] or scores[i + 1] == scores[i]) then
-                i = alike.take(a, due, i, tally, record, event)
+                i = alike.take(a, due, i, tally, r, record, event)
             end
         end
         i = i + 1

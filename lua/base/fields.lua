@@ -38,10 +38,11 @@ fields.NAMES = {
     'watch', 'zone_was_missing'
 }
 
--- The keys that change nothing in how a task is queued, assigned or completed.
+-- The keys of the fields that the shortcuts in fast/ can handle.
 fields.SIMPLE = {
-    begin = true, retry = true, delay = true, backoff = true, cap = true, level = true,
-    crashes = true, seal = true
+    begin = true, expire = true, retry = true, delay = true, backoff = true, cap = true,
+    level = true, ttl = true, discard = true, crashes = true, seal = true,
+    parents = true, unique = true, hold = true, since = true, dup = true, batch = true
 }
 
 -- The name of each field that a client may pass to queue_task, by its key.

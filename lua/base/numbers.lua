@@ -1,17 +1,19 @@
 -- Numbers and times as text. Lua's own conversion keeps only 14 digits, so every number
 -- goes through num() before it is joined to a string or sent to Redis. All numbers stay
 -- below 2^53, where a double is exact. Times are in ms unless their name ends in _us.
+local memo = require 'base.memo'
+
 local find, format, match = string.find, string.format, string.match
 
 local numbers = {}
 
 numbers.HOUR, numbers.DAY = 3600000, 86400000
 
--- Returns the number as text, without a fraction.
-function numbers.num(n)
-    return n == 0 and '0' or n == 1 and '1' -- format() is slow, and 0 and 1 are common
-        or format(n % 1 == 0 and '%d' or '%.0f', n)
-end
+-- Returns the number as text, without a fraction. Formatting is slow, and a call writes the same
+-- few numbers again and again, so the texts are remembered.
+numbers.num = memo.of(function(n)
+    return n == 0 and '0' or format(n % 1 == 0 and '%d' or '%.0f', n)
+end)
 
 -- Returns the whole part of a score, as text. That part is a time in ms. The fraction, which is
 -- dropped, only orders the tasks that are due in the same ms (base/turns.lua). If `score` is nil

@@ -20,15 +20,17 @@
 -- A task without a record is QUEUED in keys.QUEUED, and all its rules have their defaults.
 -- Most tasks get their first record when a worker takes them.
 local fields = require 'base.fields'
+local memo = require 'base.memo'
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
 
-local gmatch, match, sort = string.gmatch, string.match, table.sort
+local find, gmatch, match, sub = string.find, string.gmatch, string.match, string.sub
 
 local STORED, NAMES, SIMPLE = fields.KEYS, fields.NAMES, fields.SIMPLE
-local NAME_BY_KEY, INDEX_BY_NAME = {}, {}
+local NAME_BY_KEY, INDEX_BY_NAME, PREFIXES = {}, {}, {}
 for i = 1, #NAMES do
-    NAME_BY_KEY[STORED[i]], INDEX_BY_NAME[NAMES[i]] = NAMES[i], i
+    local key = STORED[i]
+    NAME_BY_KEY[key], INDEX_BY_NAME[NAMES[i]], PREFIXES[i] = NAMES[i], i, ' ' .. key .. '='
 end
 
 local records = {}
@@ -42,7 +44,7 @@ records.ENDED = {COMPLETED = 1, FAILED = 1, TIMEOUT = 1, STOPPED = 1, EXPIRED = 
 local function add_pairs(r, text)
     for key, value in gmatch(text, ' (%l+)=(%S+)') do
         local name = NAME_BY_KEY[key]
-        r.was_simple = r.was_simple and SIMPLE[key]
+        r.was_simple = r.was_simple and SIMPLE[key] or false
         if name then
             r[name] = value
         else -- A newer version has written this pair, so keep it for encode().
@@ -52,48 +54,81 @@ local function add_pairs(r, text)
     return r
 end
 
+-- Parses the seven words with which a record begins. Returns them in a list, and as its eighth
+-- entry the position after them. Tasks that were queued or assigned together share these words.
+local head_of = memo.of(function(text)
+    local status, fence, token, worker, due, start, stop, after = match(
+        text, '^(%u+) (%d+) (%S+) (%S+) (%d+) (%d+) (%d+)()')
+    -- Adding 0 turns text into a number faster than tonumber does.
+    return status and {status, fence, token, worker, due + 0, start + 0, stop + 0, after}
+end)
+
 -- Returns the record as a table. A text that is no record gets the status BROKEN.
 function records.decode(text)
-    local status, fence, token, worker, due, start, stop, rest = match(
-        text, '^(%u+) (%d+) (%S+) (%S+) (%d+) (%d+) (%d+)(.*)$')
-    if not status then
+    -- Many records are equal up to their first "=", so that part is what head_of() remembers.
+    local equals = find(text, '=', 1, true)
+    local head = equals and head_of(sub(text, 1, equals)) or head_of(text)
+    if not head then
         return {status = 'BROKEN', fence = '0', token = '-', worker = '-',
                 next = 0, start = 0, stop = 0}
     end
-    -- Adding 0 turns text into a number faster than tonumber does. `start_time = nil` is only
-    -- there as a ninth entry: it makes Lua allocate room for 16 entries at once, so that the
-    -- table need not grow later.
-    return add_pairs({status = status, fence = fence, token = token, worker = worker,
-                      next = due + 0, start = start + 0, stop = stop + 0, was_simple = true,
-                      start_time = nil}, rest)
+    -- `start_time = nil` is only there as a ninth entry: it makes Lua allocate room for 16 entries
+    -- at once, so that the table need not grow later.
+    local r = {status = head[1], fence = head[2], token = head[3], worker = head[4],
+               next = head[5], start = head[6], stop = head[7], was_simple = true,
+               start_time = nil}
+    return equals and add_pairs(r, sub(text, head[8])) or r
 end
+
+-- Returns the names and values that the rules give to a record, as a flat list.
+local fields_of_rules = memo.of(function(rules)
+    local flat = {}
+    for name, value in pairs(add_pairs({was_simple = true}, ' ' .. rules)) do
+        flat[#flat + 1], flat[#flat + 2] = name, value
+    end
+    return flat
+end)
 
 -- Returns the record of a new task with these rules ("key=value ..."), which may be nil.
 -- `start_time` applies unless the rules have their own.
 function records.of_rules(rules, start_time)
     local r = {status = 'QUEUED', fence = '0', token = '-', worker = '-',
                next = 0, start = 0, stop = 0, was_simple = true, start_time = start_time}
-    return rules and rules ~= '' and add_pairs(r, ' ' .. rules) or r
+    local flat = fields_of_rules(rules or '')
+    for i = 1, #flat, 2 do
+        r[flat[i]] = flat[i + 1]
+    end
+    return r
 end
 
--- Returns the record as text, with its pairs in the order of base/fields.lua.
-function records.encode(r)
-    local text = r.status .. ' ' .. r.fence .. ' ' .. r.token .. ' ' .. r.worker
-        .. ' ' .. num(r.next) .. ' ' .. num(r.start) .. ' ' .. num(r.stop)
-    -- A record has few fields, so it is quicker to sort these than to loop over all possible
-    -- fields.
-    local present = {}
-    for name, value in pairs(r) do
-        if INDEX_BY_NAME[name] and value then
-            present[#present + 1] = INDEX_BY_NAME[name]
+-- Returns the key=value pairs of a record, each with a blank before it, in the order of
+-- base/fields.lua. A record has few of the fields, so this sorts those that it has, which is
+-- quicker than looking for all.
+function records.encode_pairs(r)
+    local present, n = {0, 0, 0, 0, 0, 0, 0, 0}, 0 -- The zeros only reserve room.
+    for name, value in next, r do
+        local index = INDEX_BY_NAME[name]
+        if index and value then
+            local at = n
+            while at > 0 and present[at] > index do
+                present[at + 1], at = present[at], at - 1
+            end
+            present[at + 1], n = index, n + 1
         end
     end
-    sort(present)
-    for i = 1, #present do
-        local key, value = STORED[present[i]], r[NAMES[present[i]]]
-        text = text .. ' ' .. key .. '=' .. value
+    local text = ''
+    for i = 1, n do
+        local prefix, value = PREFIXES[present[i]], r[NAMES[present[i]]]
+        text = text .. prefix .. value
     end
     return r.unknown_pairs and text .. r.unknown_pairs or text
+end
+
+-- Returns the record as text.
+function records.encode(r)
+    local text = records.encode_pairs(r)
+    return r.status .. ' ' .. r.fence .. ' ' .. r.token .. ' ' .. r.worker
+        .. ' ' .. num(r.next) .. ' ' .. num(r.start) .. ' ' .. num(r.stop) .. text
 end
 
 -- Builds the default record for a task that has no stored record. `due` is the task's score in
@@ -101,7 +136,7 @@ end
 -- batch.
 function records.fresh(due, task)
     return {status = 'QUEUED', fence = '0', token = '-', worker = '-',
-            next = math.floor(due), start = 0, stop = 0,
+            next = math.floor(due), start = 0, stop = 0, was_simple = true,
             batch = task and payloads.batch_of(task) or nil}
 end
 

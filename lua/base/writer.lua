@@ -66,9 +66,10 @@ local list = writer.list
 -- Notes the command `cmd key a b`. Both a and b may be absent.
 function writer.put(w, cmd, key, a, b)
     local l = list(w, cmd, key)
-    l[#l + 1] = a
+    local n = #l
+    l[n + 1] = a
     if b then
-        l[#l + 1] = b
+        l[n + 2] = b
     end
 end
 

@@ -10,25 +10,27 @@
 -- number of commands. Instead, if a write fails, the function undoes its earlier writes.
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
-local HANDED = require('base.fields').HANDED
+local memo = require 'base.memo'
 local DAY = require('base.numbers').DAY
 local num = require('base.numbers').num
+local read_time = require('base.numbers').read_time
 local records = require 'base.records'
 local turns = require 'base.turns'
-local writer = require 'base.writer'
 local request = require 'task.request'
 local retention = require 'task.retention'
+local parse_rules = require('task.rules').parse
+local series = require 'task.series'
 local events = require 'features.events'
 local kept_ids = require 'features.kept_ids'
 local measures = require 'features.measures'
 local offers = require 'features.offers'
 local watch = require 'features.watch'
 
-local find, format, match, sub = string.find, string.format, string.match, string.sub
+local byte, find, format = string.byte, string.find, string.format
+local match, sub = string.match, string.sub
 
--- If keys.LEVELS lists more queues than this, checking them all costs too much, and a new task is
--- never handed straight to a worker.
-local LEVELS_MAX = 8
+local OPEN, CLOSE = byte('{'), byte('}')
+local LEVELS_MAX = 8 -- with more queues in keys.LEVELS, a new task is left to the verb assign
 
 local lone = {}
 
@@ -48,30 +50,34 @@ end
 
 -- ---- queue_task -------------------------------------------------------------------
 
--- Returns true if a task with these rules may be handed straight to a worker. That is so if none
--- of the rules affects when or where the task's first run begins.
-local function may_be_handed(rules)
-    for rule in string.gmatch(rules, '%S+') do
-        local key, value = match(rule, '^(%l+)=(-?%d[%d.]*)$')
-        if not HANDED[key or ''] or not tonumber(value) then
-            return false
-        end
+-- Returns the full names of the group's keys that queue_task uses here. Joining them anew for
+-- each call would cost as much as a command.
+local keys_of = memo.of(function(base)
+    local k = {}
+    for _, name in ipairs({'NONE', 'QUEUED', 'PARTS', 'SETTINGS', 'LEVELS', 'GATES', 'SUSPECTS',
+                           'BREAKERS', 'TASK', 'STATE', 'EXPIRY', 'WAKE'}) do
+        local key = keys[name]
+        k[name] = base .. key
     end
-    return true
-end
+    return k
+end)
 
--- Returns the payload if the call has one valid, small task that is due now.
-local function payload_of(argv)
-    local id, fn, start, stop, rules, task = argv[4], argv[5], argv[6], argv[7], argv[8], argv[9]
-    if #argv ~= 9 or start ~= '+0' or stop ~= '' or #id > 128 or #fn > 128
-        or #fn + #task >= bounds.LARGE or not find(id, '^[%w_.:-]+$')
-        or not find(fn, '^[%w_.:/-]+$') or rules ~= '' and not may_be_handed(rules) then
+-- Returns how a payload of the function begins, or false if `fn` is no valid name.
+local opening_of = memo.of(function(fn)
+    return #fn <= 128 and find(fn, '^[%w_.:/-]+$') and fn .. ' {'
+end)
+
+-- Returns the payload if the task is small, and its id, function and JSON are valid.
+local function payload_of(id, fn, task)
+    local opening = opening_of(fn)
+    if not opening or #id > 128 or #fn + #task >= bounds.LARGE
+        or not find(id, request.ID_PATTERN) then
         return nil
     end
-    if sub(task, 1, 1) == '{' then
+    if byte(task) == OPEN then
         task = fn .. ' ' .. task
     end
-    return sub(task, 1, #fn + 2) == fn .. ' {' and sub(task, -1) == '}' and task
+    return find(task, opening, 1, true) == 1 and byte(task, -1) == CLOSE and task
 end
 
 -- Returns true if a task outside the main queue may have to run before a new task of the
@@ -89,89 +95,130 @@ local function has_other_work(base, fn, now)
         or redis.pcall('HSTRLEN', base .. keys.BREAKERS, fn) ~= 0
 end
 
--- Reads the state of the group. Returns nil if the task needs the general path. Otherwise it
--- returns the group's number of parts, how many events the group keeps, and whether the task is
--- the next one to run.
-local function survey(base, id, fn, now)
-    -- Usually none of these keys exists. keys.NONE makes the command fail while the group's hash
-    -- slot moves to another node (see has_key in base/protocol.lua).
-    local n_keys = redis.pcall('EXISTS', base .. keys.NONE, base .. keys.QUEUED,
-                               base .. keys.PARTS, base .. keys.SETTINGS, base .. keys.LEVELS,
-                               base .. keys.GATES, base .. keys.SUSPECTS, base .. keys.BREAKERS)
-    if not is_done(n_keys) then
-        return nil
-    elseif n_keys == 0 then
-        return '1', 0, true
-    end
-    local last = redis.pcall('ZRANGE', base .. keys.QUEUED, '(' .. num(now + 1), '-inf',
+-- Looks at the last task in the queue `key` that is due by the time `due`. Returns the turn
+-- (base/turns.lua) that puts the new task `id` behind it, and whether there is such a task.
+-- Returns nil if the key has a wrong type.
+local function look_at_end(key, due, id)
+    local last = redis.pcall('ZRANGE', key, '(' .. num(due + 1), '-inf',
                              'BYSCORE', 'REV', 'LIMIT', '0', '1', 'WITHSCORES')
-    if last.err or last[1] and tonumber(last[2]) >= now
-        and turns.turn_after(turns.turn_of(last[2]), last[1], id) > 0 then
-        return nil -- The task needs a turn (base/turns.lua), and only the general path gives one.
+    if not last[1] then
+        return not last.err and 0 or nil, false
     end
-    local is_next = not last[1]
-    if n_keys == (last[1] and 1 or redis.call('EXISTS', base .. keys.QUEUED)) then
-        return '1', 0, is_next -- Only the main queue exists.
+    local score = last[2] + 0
+    return score >= due and turns.turn_after(turns.turn_of(score), last[1], id) or 0, true
+end
+
+-- Reads the state of the group, for a task that is due at `due`. Returns nil if the task needs
+-- the general path. Otherwise it returns:
+--   1. the group's number of parts
+--   2. how many events the group keeps
+--   3. the turn that the task would have in the main queue
+--   4. true if the task is due now, and is the next one to run
+local function survey(base, k, id, fn, due, now)
+    -- Usually none of these keys exists, or only the queue. The key NONE makes the command fail
+    -- while the group's cluster slot moves (see has_key in base/protocol.lua).
+    local n_keys = redis.pcall('EXISTS', k.NONE, k.QUEUED, k.PARTS, k.SETTINGS, k.LEVELS,
+                               k.GATES, k.SUSPECTS, k.BREAKERS)
+    if n_keys == 0 then
+        return '1', 0, 0, due == now
+    elseif not is_done(n_keys) then
+        return nil
     end
-    local parts = redis.call('GET', base .. keys.PARTS) or '1'
+    local turn, has_earlier = look_at_end(k.QUEUED, due, id)
+    local is_next = due == now and not has_earlier
+    if not turn then
+        return nil
+    elseif n_keys == (has_earlier and 1 or redis.call('EXISTS', k.QUEUED)) then
+        return '1', 0, turn, is_next -- Only the main queue exists.
+    end
+    local parts = redis.call('GET', k.PARTS) or '1'
     local events_kept, hours, paused = kept_ids.read_settings(base, now)
     if kept_ids.find_kept(base, hours, id) then
         return nil
     end
-    return parts, events_kept, is_next and not paused and not has_other_work(base, fn, now)
+    return parts, events_kept, turn, is_next and not paused and not has_other_work(base, fn, now)
 end
 
 -- Starts the task on a worker that has offered to run a task (features/offers.lua). Returns that
--- worker, or nil. `at` is the current time in ms and `fence` the same in us, both as text. `tail`
--- is text to append to the record.
-local function hand_over(base, id, fn, task, rules, now, at, fence, tail)
+-- worker, or nil. `tail` has the key=value pairs of the task's record, and `fence` is the current
+-- time in us, as text.
+local function hand_over(base, k, id, fn, task, tail, now, fence)
     local worker, score = offers.take(base, fn, now, 0)
     if not worker then
         return nil
     end
+    local at = num(now)
     local record = 'RUNNING ' .. fence .. ' h' .. format('%d', math.abs(score)) .. ' '
         .. worker .. ' ' .. at .. ' ' .. at .. ' 0' .. tail
-    if rules ~= '' then
-        record = records.encode(records.decode(record .. ' begin=' .. at .. ' ' .. rules))
-    end
-    if redis.pcall('HSETNX', base .. keys.TASK, id, task) == 1 then
+    if redis.pcall('HSETNX', k.TASK, id, task) == 1 then
         if offers.hand(base, worker, id, record, task) then
             return worker
         end
-        redis.call('HDEL', base .. keys.TASK, id)
+        redis.call('HDEL', k.TASK, id)
     end
     offers.open(base, worker, score) -- The worker's offer was not used, so put it back.
 end
 
--- Puts a task without rules into the main queue. Returns false if that has not worked.
-local function enqueue(base, id, task, at, tail)
-    if redis.pcall('HSETNX', base .. keys.TASK, id, task) ~= 1 then
-        return false
-    elseif not is_done(redis.pcall('ZADD', base .. keys.WAKE, 'LT', at, 'w'))
-        or tail ~= '' and not is_done(redis.pcall('HSET', base .. keys.STATE, id,
-                                                  'QUEUED 0 - - ' .. at .. ' 0 0' .. tail)) then
-        redis.call('HDEL', base .. keys.TASK, id)
+-- Puts a task into the queue of its priority. `turn` is its turn in the main queue, and `tail`
+-- has the key=value pairs of its record. `stop` is its stop_time as text, or nil. Returns false
+-- if the id is in use or a key has a wrong type.
+local function enqueue(base, k, id, task, tail, priority, due, turn, stop)
+    local queue, at = k.QUEUED, num(due)
+    if priority ~= '0' then
+        queue = base .. keys.QUEUED_OF .. priority
+        turn = is_done(redis.pcall('ZCARD', k.LEVELS)) and look_at_end(queue, due, id)
+    end
+    if not turn or redis.pcall('HSETNX', k.TASK, id, task) ~= 1 then
         return false
     end
-    return redis.call('ZADD', base .. keys.QUEUED, at, id)
+    local has_record = tail ~= '' or turn > 0
+    local wake_at = stop and stop + 1 < due and num(stop + 1) or at
+    if has_record and not is_done(redis.pcall('HSET', k.STATE, id,
+                                              'QUEUED 0 - - ' .. at .. ' 0 0' .. tail))
+        or stop and not is_done(redis.pcall('ZADD', k.EXPIRY, stop, id))
+        or not is_done(redis.pcall('ZADD', k.WAKE, 'LT', wake_at, 'w')) then
+        redis.pcall('ZREM', k.EXPIRY, id)
+        redis.pcall('HDEL', k.STATE, id)
+        redis.call('HDEL', k.TASK, id)
+        return false
+    end
+    if priority ~= '0' then
+        redis.call('ZADD', k.LEVELS, priority, priority)
+    end
+    return redis.call('ZADD', queue, turn > 0 and turns.score_of(due, turn) or at, id)
 end
 
--- Queues one small task that is due now, or starts it on a worker. `waiter` is the name of
--- a client that waits for the task, if any. Returns the reply of queue_task.
+-- Queues one small task whose rules are all ordinary (task/rules.lua), or starts it on a worker.
+-- `waiter` is the name of a client that waits for the task, if any. Returns the reply of
+-- queue_task.
 function lone.queue(base, argv, now, now_us, waiter)
-    local task = payload_of(argv)
-    if not task then
+    local id, fn, start, stop_text = argv[4], argv[5], argv[6], argv[7]
+    local parsed = #argv == 9 and parse_rules(argv[8])
+    if not parsed or not parsed.is_ordinary or parsed.start_time then
         return nil
     end
-    local id, fn, rules = argv[4], argv[5], argv[8]
-    local parts, events_kept, is_next = survey(base, id, fn, now)
+    local task = payload_of(id, fn, argv[9])
+    local due = start == '+0' and now or not waiter and tonumber(read_time(start, now))
+    local stop = stop_text ~= '' and read_time(stop_text, now) or nil
+    if not task or not due or stop_text ~= '' and not stop then
+        return nil
+    end
+    local k = keys_of(base)
+    local parts, events_kept, turn, is_next = survey(base, k, id, fn, due, now)
     if parts ~= (#argv[3] == 1 and '1' or sub(argv[3], 3)) then
         return nil
     end
-    local at, fence = format('%d', now), format('%d', now_us)
-    local tail = waiter and ' watch=' .. waiter or ''
-    local worker = is_next and hand_over(base, id, fn, task, rules, now, at, fence, tail)
-    if not worker and (rules ~= '' or not enqueue(base, id, task, at, tail)) then
+    local fence, tail = format('%d', now_us), parsed.text
+    if argv[8] ~= '' or stop then
+        tail = ' begin=' .. num(due) .. (stop and ' expire=' or '') .. (stop or '') .. tail
+    end
+    if waiter then
+        tail = tail .. ' watch=' .. waiter
+    end
+    local worker = is_next and start == '+0' and parsed.is_handed and not stop
+        and hand_over(base, k, id, fn, task, tail, now, fence)
+    if not worker
+        and not enqueue(base, k, id, task, tail, parsed.priority or '0', due, turn, stop) then
         return nil
     end
     if events_kept > 0 then
@@ -184,40 +231,15 @@ function lone.queue(base, argv, now, now_us, waiter)
     return {fence}
 end
 
--- The second shortcut of queue_task, for one small task without rules. Unlike lone.queue(), it
--- accepts any start time. `q` is the call (task/request.lua), after validation. Returns true if
--- the task is queued.
-function lone.queue_for_later(q)
-    local base, id, argv = q.base, q.ids[1], q.argv
-    if q.n ~= 1 or request.has_faults(q) or q.is_repeated or argv[6 + request.STOP] ~= ''
-        or argv[6 + request.RULES] ~= '' or #q.tasks[1] > bounds.LARGE then
-        return false
-    end
-    local due = request.time_of(q, argv[6 + request.START])
-    writer.check_type(base .. keys.WAKE, 'zset')
-    if turns.next_turn(base .. keys.QUEUED, due, id) > 0 -- Only the general path gives turns.
-        or #q.kept_hours > 0 and kept_ids.find_kept(base, q.kept_hours, id)
-        or redis.call('HSETNX', base .. keys.TASK, id, q.tasks[1]) ~= 1 then
-        return false
-    end
-    redis.call('ZADD', base .. keys.QUEUED, due, id)
-    redis.call('ZADD', base .. keys.WAKE, 'LT', due, 'w')
-    if q.events_kept > 0 then
-        local fn = argv[6 + request.FUNCTION]
-        events.add_event(base, q.events_kept, 'queue_task', 1, 'QUEUED - 0 ' .. fn .. ' ' .. id)
-    end
-    return true
-end
-
 -- ---- report -----------------------------------------------------------------------
 
 -- Makes all writes that complete a task, except that of the task's record. Returns false, with
 -- nothing changed, if one of the keys has a wrong type.
-local function complete(base, worker, id, outcome, now)
+local function complete(base, worker, id, outcome, kept_until)
     local running, finished = base .. keys.RUNNING_OF .. worker, base .. keys.FINISHED
     if redis.pcall('SREM', running, id) ~= 1 then
         return false
-    elseif is_done(redis.pcall('ZADD', finished, format('%d', now + DAY), id))
+    elseif is_done(redis.pcall('ZADD', finished, num(kept_until), id))
         and (outcome == '' or is_done(redis.pcall('HSET', base .. keys.RUN, id, outcome)))
         and is_done(redis.pcall('HINCRBY', base .. keys.ENDED, 'COMPLETED', '1')) then
         return true
@@ -228,39 +250,54 @@ local function complete(base, worker, id, outcome, now)
     return false
 end
 
--- Parses the record `text` without decoding it. The task must be running on `worker` with that
--- `ticket`, and the record may have no other pair than watch=NAME. Returns three values:
---   1. the record without watch=NAME
---   2. the time when the run began, or nil if the record is not as required
---   3. NAME, which is the client that waits for the task, or nil
-local function read_plain_record(text, ticket, worker)
+-- Takes the record of a task that runs on `worker` with that ticket. Returns the record without
+-- watch=NAME, the position of its due time, and NAME, which is the client that waits for the
+-- task, if any. Returns nil if the record is not that of this run.
+local function read_running(text, ticket, worker)
     local prefix = 'RUNNING ' .. ticket .. ' ' .. worker .. ' '
     if not text or find(text, prefix, 1, true) ~= 1 then
         return nil
     end
     local at = find(text, ' watch=', #prefix, true)
     local waiter = at and match(text, '^ watch=(%d%d+)$', at)
-    text = waiter and sub(text, 1, at - 1) or text
-    return text, match(text, '^%d+ (%d+) 0$', #prefix + 1), waiter
+    return waiter and sub(text, 1, at - 1) or text, #prefix + 1, waiter
 end
 
--- Ends one task without rules whose run has COMPLETED. Returns the reply of report.
+-- Turns the record of a RUNNING task into that of a COMPLETED one. `from` is the position of the
+-- due time in the text. Returns the new record, when the run began, how long the task is kept,
+-- and whether its result is discarded. Returns nil if the task's end needs the general path.
+local function completed(text, from, now)
+    local start = match(text, '^%d+ (%d+) 0$', from)
+    if start then -- The task has no rules. Replace the status, and the stop time 0 at the end.
+        return 'COMPLETED' .. sub(text, 8, -2) .. format('%d', now) .. ' run=1', start, DAY
+    end
+    local r = records.decode(text)
+    if not r.was_simple or r.batch or r.unique then
+        return nil
+    end
+    r.status, r.stop = series.judge(r, 'COMPLETED', now), now
+    return records.encode(r), r.start, r.result_ttl or DAY, r.discard_results
+end
+
+-- Ends one task whose run has COMPLETED, if all fields of its record are simple
+-- (schema/record.toml), and it has neither a batch nor a unique key. Returns the reply of report.
 function lone.report(base, worker, argv, now, now_us)
-    local id, ticket, outcome = argv[4], argv[5], argv[7]
+    local id, ticket = argv[4], argv[5]
     local fn = match(argv[6], '^COMPLETED @([%w_.:/-]+)$')
     if not fn or #fn > 128 then
         return nil
     end
-    local text, start, waiter = read_plain_record(redis.call('HGET', base .. keys.STATE, id),
-                                                  ticket, worker)
-    local must_prune = start and now_us % lone.PRUNE_EVERY == 0
-        and has_due(base .. keys.FINISHED, now, retention.BORDER)
-    if not start or must_prune or not complete(base, worker, id, outcome, now) then
+    local old, from, waiter = read_running(redis.call('HGET', base .. keys.STATE, id),
+                                           ticket, worker)
+    if not old or now_us % lone.PRUNE_EVERY == 0
+        and has_due(base .. keys.FINISHED, now, retention.BORDER) then
         return nil
     end
-    -- In the record's text, replace RUNNING at the beginning with COMPLETED. Replace the 0 at the
-    -- end, which stands for the end of the run, with the current time.
-    text = 'COMPLETED' .. sub(text, 8, -2) .. format('%d', now) .. ' run=1'
+    local text, start, kept_ms, is_discarded = completed(old, from, now)
+    local outcome = is_discarded and '' or argv[7]
+    if not text or not complete(base, worker, id, outcome, now + kept_ms) then
+        return nil
+    end
     redis.call('HSET', base .. keys.STATE, id, text)
     if waiter then -- Send a small result along, so that the waiting client need not fetch it.
         watch.post(base, waiter,

@@ -18,8 +18,10 @@
 local keys = require 'base.keys'
 local DAY = require('base.numbers').DAY
 local num = require('base.numbers').num
+local reads = require 'base.reads'
 local records = require 'base.records'
 local ENDED = require('base.records').ENDED
+local list = require('base.writer').list
 local put = require('base.writer').put
 local moves = require 'task.moves'
 local request = require 'task.request'
@@ -29,7 +31,10 @@ local limits = require 'features.limits'
 local partition = require 'features.partition'
 local steps = require 'features.steps'
 
-local find, format, match, sub = string.find, string.format, string.match, string.sub
+local byte, find, format = string.byte, string.find, string.format
+local match, sub = string.match, string.sub
+
+local BLANK = byte(' ')
 
 local unique = {}
 
@@ -65,6 +70,22 @@ function unique.drop_key(w, id, r)
     local key = w.base .. keys.UNIQUE
     if redis.pcall('HGET', key, r.unique) == id then
         put(w, 'HDEL', key, r.unique)
+    end
+end
+
+-- Does what drop_key() does, for many tasks with one command. unique_keys[k] is the key of the
+-- task ids[offset + k].
+function unique.drop_keys(w, unique_keys, ids, offset)
+    local key = w.base .. keys.UNIQUE
+    if type(redis.pcall('HLEN', key)) ~= 'number' then
+        return
+    end
+    local owners, dropped = reads.fetch(key, unique_keys), list(w, 'HDEL', key)
+    local n = #dropped
+    for k = 1, #unique_keys do
+        if owners[k] == ids[offset + k] then
+            dropped[n + 1], n = unique_keys[k], n + 1
+        end
     end
 end
 
@@ -117,9 +138,15 @@ end
 -- Takes unique=KEY out of the rules of a task. Returns the key and the other rules. If the
 -- key is invalid, it also returns the option to blame and the reason. `n_parts` is text.
 function unique.read_key(base, text, n_parts)
-    local key = match(' ' .. text, ' unique=(%S+)') or ''
-    local rest = string.gsub(text, 'unique=%S* ?', '', 1)
-    if #key == 0 or #key > KEY_MAX or find(key, '[^!-~]') then
+    -- Usually the key is the last rule, and valid. Then one pattern finds that out.
+    local at = find(text, 'unique=', 1, true)
+    local key = (at == 1 or byte(text, at - 1) == BLANK) and match(text, '^[!-~]+$', at + 7)
+    local rest, is_visible = sub(text, 1, at - 1), key
+    if not key then
+        key = match(' ' .. text, ' unique=(%S+)') or ''
+        rest, is_visible = string.gsub(text, 'unique=%S* ?', '', 1), find(key, '^[!-~]+$')
+    end
+    if not is_visible or #key > KEY_MAX then
         return key, rest, 'unique', 'must be 1 to 128 visible characters of ASCII'
     elseif not partition.is_in_part(base, key, n_parts) then
         return key, rest, 'id', 'is in another part of the group than its unique '
@@ -228,6 +255,22 @@ local function take_place(q, i, id, r)
     q.ids[i], q.replaced[i] = id, r
 end
 
+-- Returns the set of those unique keys of the call that :unique has. Most keys are new, and one
+-- command finds that out for all of them.
+local function listed_keys(q)
+    local all, n, is_listed = {}, 0, {}
+    for _, key in pairs(q.unique_keys) do
+        all[n + 1], n = key, n + 1
+    end
+    local ids = reads.fetch(q.base .. keys.UNIQUE, all)
+    for k = 1, n do
+        if ids[k] then
+            is_listed[all[k]] = true
+        end
+    end
+    return is_listed
+end
+
 -- Finds the duplicates among the tasks of the call `q` (task/request.lua). The owner of a key
 -- may be a stored task, or an earlier task of the call.
 --
@@ -237,12 +280,13 @@ end
 -- duplicate, and q.existing[i] is set so that it is skipped.
 function unique.find_duplicates(q)
     local owners = {} -- key -> the index of the task of this call that is going to own it
+    local is_listed = listed_keys(q)
     for i = 1, #q.ids do
         local key = not q.existing[i] and q.unique_keys[i]
         local earlier, id, r = key and owners[key], nil, nil
         if earlier then
             id, r = q.ids[earlier], pending_record(q, earlier)
-        elseif key then
+        elseif key and is_listed[key] then
             id, r = unique.owner_of(q.base, key, q.now)
         end
         local word, why

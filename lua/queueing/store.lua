@@ -77,10 +77,11 @@ local function store_plain(w, q, out, i)
     end
     local n = #queued
     queued[n + 1], queued[n + 2] = row.score, id
-    if row.record then
-        states[#states + 1] = id
-        states[#states + 1] = q.batches[i]
-            and string.format('%s batch=%s', row.record, q.batches[i]) or row.record
+    local record = row.record
+    if record then
+        record = q.batches[i] and string.format('%s batch=%s', record, q.batches[i]) or record
+        n = #states
+        states[n + 1], states[n + 2] = id, record
     end
     if fn ~= out.last_function then
         out.last_function, out.event = fn, events.id_list(w, 'QUEUED', '-', '0', fn)
@@ -88,7 +89,7 @@ local function store_plain(w, q, out, i)
     if out.event then
         out.event[#out.event + 1] = id
     end
-    return out.alike_until > i and alike.store(q, out, i, row, queued, row.record, out.event) or i
+    return out.alike_until > i and alike.store(q, out, i, row, queued, record, out.event) or i
 end
 
 -- Queues task i with the record `r`, and perhaps following tasks that are like it
@@ -112,11 +113,19 @@ local function queue_with_record(w, q, out, i, r, due)
         r.turn = turn > 0 and num(turn) or nil
     end
     moves.requeue(w, id, r, due + 0, q.tasks[i], turn)
-    if out.alike_until > i and r.was_simple and not r.stop_time and not r.has_children then
-        return alike.store(q, out, i, row, writer.list(w, 'ZADD', key), out.states[#out.states],
-                           events.id_list(w, 'QUEUED', '-', '0', q.argv[6 * i + FUNCTION]))
+    if out.alike_until <= i or not r.was_simple or r.has_children then
+        return i
     end
-    return i
+    local last = alike.store(q, out, i, row, writer.list(w, 'ZADD', key), out.states[#out.states],
+                             events.id_list(w, 'QUEUED', '-', '0', q.argv[6 * i + FUNCTION]))
+    if r.stop_time then
+        local expiry = writer.list(w, 'ZADD', q.base .. keys.EXPIRY)
+        local n = #expiry
+        for k = i + 1, last do
+            expiry[n + 1], expiry[n + 2], n = r.stop_time, q.ids[k], n + 2
+        end
+    end
+    return last
 end
 
 -- Stores task i, which is not plain. Returns the index of the last task that it has stored.

@@ -1,15 +1,15 @@
 -- The first phase of queue_task: checks the form of each task, and copies it into `q`
 -- (task/request.lua). It does not read Redis.
 local bounds = require 'base.bounds'
-local fields = require 'base.fields'
 local request = require 'task.request'
+local parse_rules = require('task.rules').parse
 local declared = require 'features.declared'
 local parents = require 'features.parents'
 local unique = require 'features.unique'
 local admission = require 'queueing.admission'
 local alike = require 'fast.alike'
 
-local byte, find, gmatch, match = string.byte, string.find, string.gmatch, string.match
+local byte, find = string.byte, string.find
 local refuse, time_of = request.refuse, request.time_of
 
 local OPEN, CLOSE = byte('{'), byte('}')
@@ -91,20 +91,13 @@ end
 -- key is a field of the record that clients may set.
 local function check_rules(q, i, rules)
     q.rules[i] = rules
-    if rules == '' then
-        return
-    end
-    for rule in gmatch(rules, '%S+') do
-        local key, value = match(rule, '^(%l+)=(-?%d[%d.]*)$')
-        local name = fields.RULES[key or '']
-        if not name or not tonumber(value) then
-            refuse(q, i, 'INVALID', 'rules', 'are not rules=number')
-            break
-        elseif name == 'broadcast' and #q.ids[i] > 120 then
-            -- The copies of a broadcast get the ids ID@NUMBER, and these must fit into 128
-            -- characters, too.
-            refuse(q, i, 'INVALID', 'id', 'must be up to 120 characters with broadcast')
-        end
+    local parsed = parse_rules(rules)
+    if not parsed then
+        refuse(q, i, 'INVALID', 'rules', 'are not rules=number')
+    elseif parsed.broadcast and #q.ids[i] > 120 then
+        -- The copies of a broadcast get the ids ID@NUMBER, and these must fit into 128
+        -- characters, too.
+        refuse(q, i, 'INVALID', 'id', 'must be up to 120 characters with broadcast')
     end
 end
 
@@ -126,10 +119,10 @@ function validate.all_tasks(q)
             check_rules(q, i, read_feature_rules(q, i, rules))
         end
         -- Following tasks that are like this one need only a short check, provided that this
-        -- task is valid and no feature has removed one of its rules. argv[at + 7] and
-        -- argv[at + 8] are the function and the start time of the next task.
-        if has_prefix and argv[at + 7] == fn and argv[at + 8] == start
-            and (q.rules[i] or '') == rules and not request.has_faults(q) then
+        -- task is valid, and that no feature but batches has taken one of its rules.
+        -- argv[at + 7], argv[at + 8] and argv[at + 10] belong to the next task.
+        if has_prefix and argv[at + 7] == fn and argv[at + 8] == start and argv[at + 10] == rules
+            and not (q.parents[i] or q.lines[i] or q.unique_keys[i] or request.has_faults(q)) then
             i = alike.validate(q, i)
         end
         i = i + 1

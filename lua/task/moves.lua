@@ -134,7 +134,9 @@ function moves.finish(w, id, r, status, now, outcome, next_match)
         moves.forget_output(w, id, r)
     end
     r.status, r.stop = status, now
-    r.parked, r.zone_was_missing, r.has_live_output = nil, nil, nil
+    if r.parked or r.zone_was_missing or r.has_live_output then
+        r.parked, r.zone_was_missing, r.has_live_output = nil, nil, nil
+    end
     moves.save(w, id, r)
     put(w, 'ZADD', w.base .. keys.FINISHED, num(now + (r.result_ttl or DAY)), id)
     w.counts[status] = (w.counts[status] or 0) + 1

@@ -5,8 +5,9 @@
 local keys = require 'base.keys'
 local numbers = require 'base.numbers'
 local protocol = require 'base.protocol'
+local rules = require 'task.rules'
 
-local match, num = string.match, numbers.num
+local find, match, num = string.find, string.match, numbers.num
 
 local request = {}
 
@@ -17,13 +18,17 @@ request.STOP, request.RULES, request.PAYLOAD = 1, 2, 3
 -- The pattern of an id. Ranges are quicker than %w.
 request.ID_PATTERN = '^[0-9a-zA-Z_.:-]+$'
 
--- If the call's only task has the only rule watch=NAME, removes that rule and returns NAME.
+-- If the call has one task, and the task's last rule is watch=NAME, this removes that rule and
+-- returns NAME. Only rules that are fields of the record may stand before it.
 function request.take_waiter(argv)
-    local waiter = #argv == 9 and #argv[8] <= 26 and match(argv[8], '^watch=(%d%d+)$')
-    if waiter then
-        argv[8] = ''
+    if #argv ~= 9 or not find(argv[8], 'watch=', 1, true) then
+        return nil
     end
-    return waiter
+    local others, waiter = match(' ' .. argv[8], '^(.*) watch=(%d%d+)$')
+    if waiter and #waiter <= 20 and rules.parse(others) then
+        argv[8] = string.sub(others, 2)
+        return waiter
+    end
 end
 
 function request.new(base, argv, now, now_us)

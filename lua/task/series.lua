@@ -53,9 +53,13 @@ end
 
 -- Forgets all failures and losses, after a success or when the task starts over.
 function series.reset_failures(r)
-    r.times_failed, r.earlier_failures, r.free_failures = nil, nil, nil
-    r.suspect_losses, r.losses, r.blameless_losses = nil, nil, nil
-    r.runs_alone, r.key_was_missing = nil, nil
+    -- Lua grows a table even to store nil in a new field, so look first.
+    if r.times_failed or r.earlier_failures or r.free_failures or r.suspect_losses or r.losses
+        or r.blameless_losses or r.runs_alone or r.key_was_missing then
+        r.times_failed, r.earlier_failures, r.free_failures = nil, nil, nil
+        r.suspect_losses, r.losses, r.blameless_losses = nil, nil, nil
+        r.runs_alone, r.key_was_missing = nil, nil
+    end
     r.planned = false
 end
 

@@ -86,4 +86,19 @@ TEST(test_from_queueing_to_the_result)
     WOKEN("11", "b 0");
 }
 
+TEST(test_a_task_with_rules_brings_its_result_too)
+{
+    rules_queue("a", "retry=3 watch=11");
+    rules_assign("w1", 1, 0, "f");
+    WOKEN("11", "");
+    EXPECT("OK", "report", "w1", "a", rules_ticket("a"), "COMPLETED @f", "{}");
+    WOKEN("11", rules_text("a\n%s\n{} 0", rules_record("a")));
+    rules_queue("b", "discard=1 watch=11");
+    rules_assign("w1", 1, 0, "f");
+    EXPECT("OK", "report", "w1", "b", rules_ticket("b"), "COMPLETED @f", "{}");
+    WOKEN("11", rules_text("b\n%s\n 0", rules_record("b")));
+    rules_queue("c", "disabled=1 watch=11");
+    WOKEN("11", "c 0");
+}
+
 RULES_MAIN()

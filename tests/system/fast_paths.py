@@ -15,10 +15,13 @@ DECLINES = {
     "alike.validate": "(select(2, ...))", "alike.store": "(select(3, ...))",
     "alike.take": "(select(3, ...))", "alike.report": "(select(2, ...))",
     "alike.report_plain": "nil",
-    "lone.queue": "nil", "lone.queue_for_later": "false", "lone.report": "nil"}
+    "lone.queue": "nil", "lone.report": "nil"}
 BASES = {"fast": "{fast:main}", "slow": "{slow:main}"}
 RULES = ["", "", "", "", "retry=2 delay=5", "level=3", "crashes=2",
-         "ttl=900000", "repeats=2 period=9", "limit=api", "disabled=1"]
+         "ttl=900000", "repeats=2 period=9", "limit=api", "disabled=1",
+         "discard=1", "ttl=800000 retry=1 level=-2", "level=0", "begin=5",
+         "unique=KEY", "retry=1 unique=KEY", "unique=KEY hold=7 dup=2", "batch=b",
+         "batch=b", "retry=1 batch=c", "batch=c unique=KEY"]
 RESULTS = ["COMPLETED @f"] * 6 + ["COMPLETED", "FAILED @f", "TIMEOUT @f",
                                   "STOPPED @f", "COMPLETED ~2 @f"]
 # Returns all keys under a base, with their contents, in a fixed order.
@@ -75,6 +78,7 @@ class Trial:
         self.last_call = None
         for base in BASES.values():
             redis.call("ZADD", base + ":workers", 2 * self.now, "w")
+        self.permits = self.call("join_batch", "main", 0, "batch=b", "batch=c")[1][1:]
         if seed % 2:
             self.call("keep_events", 100000)
 
@@ -105,9 +109,14 @@ class Trial:
     def often(self, usual, *others):
         return usual if self.dice.random() < .92 else self.dice.choice(others)
 
+    def header(self, repeated, words):
+        has_batch = any("batch=" in rules for rules in words[4::6])
+        return repeated + (" 1" + self.permits if has_batch else "")
+
     def queue(self):
         pick, words = self.dice.choice, []
         rules, start = pick(RULES), pick(["+0", "+0", "+0", "-3", "+4"])
+        stop = pick(["", "", "", "+6", "+900", "-9"])
         for _ in range(pick([1, 1, 1, 2, 6, 15])):
             earlier = pick(self.ids or ["none"])
             new = self.often("t%04d", "a%d") % len(self.ids)
@@ -115,16 +124,21 @@ class Trial:
             function = self.often("f", "g", "unknown")
             json = self.often('{"args":[1]}', '{"task_name":"x"}',
                               '{"args":"%s"}' % ("x" * 2100))
+            own_rules = self.often(rules, "", "retry=1", "after=" + earlier)
+            own_rules = own_rules.replace("KEY", self.often(new, earlier))
+            batch = re.search(r"batch=(\w)", self.often(own_rules, "", "batch=c"))
+            if batch:
+                json = json[:-1] + ',"batch":"%s"}' % batch[1]
             words += [self.often(new, *[new] * 5, earlier, "no id"), function,
-                      self.often(start, "+0", "+7"), self.often("", "+6"),
-                      self.often(rules, "", "retry=1", "after=" + earlier),
-                      self.often(f"{function} {json}", json)]
+                      self.often(start, "+0", "+7"), self.often(stop, "", "+6"),
+                      own_rules, self.often(f"{function} {json}", json)]
         self.last_call = words
-        self.call("queue_task", 0, *words)
+        self.call("queue_task", self.header("0", words), *words)
 
     def queue_again(self):
         if self.last_call:
-            self.call("queue_task", self.dice.choice([0, 1]), *self.last_call)
+            self.call("queue_task", self.header(self.dice.choice("01"), self.last_call),
+                      *self.last_call)
 
     def assign(self):
         slots = self.often(self.dice.choice([1, 3, 20]), "9 o")

@@ -80,9 +80,6 @@ return function(KEYS, ARGV)
     end
     validate.all_tasks(q)
     q.events_kept, q.kept_hours = kept_ids.read_settings(base, now)
-    if not waiter and lone.queue_for_later(q) then
-        return q.reply
-    end
 
     -- Compare the tasks with what Redis has. Each phase adds the faults that it finds to
     -- the reply, so that the caller learns about all of them at once.

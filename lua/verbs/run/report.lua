@@ -30,7 +30,6 @@
 -- Refuses: INVALID
 -- end generated: call
 local keys = require 'base.keys'
-local DAY = require('base.numbers').DAY
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local reads = require 'base.reads'
@@ -69,7 +68,6 @@ local function new_call(base, worker, argv, now, now_us)
         -- The turn (base/turns.lua) of the next task that is queued again. It rises with each
         -- such task, so that the tasks keep the order in which they were reported.
         turn = now_us % 1000,
-        kept_until = num(now + DAY),
         states = writer.list(w, 'HSET', base .. keys.STATE),
         running = writer.list(w, 'SREM', base .. keys.RUNNING_OF .. worker),
         finished = writer.list(w, 'ZADD', base .. keys.FINISHED),
@@ -191,7 +189,7 @@ local function report_from(c, i)
     end
     c.seen[id], c.reply[i + 1], c.running[#c.running + 1] = true, 'OK', id
     local r = records.decode(text)
-    return end_run(c, id, r, result, outcome) and alike.report(c, i, result, r.fence) or i
+    return end_run(c, id, r, result, outcome) and alike.report(c, i, result, r) or i
 end
 
 -- Deletes about as many old tasks as the call reports, so that ended tasks do not pile up.

@@ -1,0 +1,31 @@
+-- Parses the rules that a client passes to queue_task, as far as they are fields of the record:
+-- "retry=3 ttl=60000". schema/record.toml says which fields a client may pass.
+local fields = require 'base.fields'
+local memo = require 'base.memo'
+local records = require 'base.records'
+
+local rules = {}
+
+local function parse(text)
+    local parsed = {is_handed = true, is_ordinary = true}
+    for rule in string.gmatch(text, '%S+') do
+        local key, value = string.match(rule, '^(%l+)=(-?%d[%d.]*)$')
+        if not fields.RULES[key or ''] or not tonumber(value) then
+            return false
+        end
+        parsed[fields.RULES[key]] = value
+        parsed.is_handed = parsed.is_handed and fields.HANDED[key]
+        parsed.is_ordinary = parsed.is_ordinary and (fields.HANDED[key] or fields.SIMPLE[key])
+    end
+    parsed.text = records.encode_pairs(parsed)
+    return parsed
+end
+
+-- Returns false unless each rule is a known KEY=NUMBER. Otherwise returns a table that callers
+-- must not change. It has each rule under its name in a decoded record, and these fields:
+--   text         the rules as they stand in a record: in order, each with a blank before it
+--   is_handed    true if the task may be handed straight to a worker (features/offers.lua)
+--   is_ordinary  true if the task needs only its record and a place in the queue of its priority
+rules.parse = memo.of(parse)
+
+return rules
