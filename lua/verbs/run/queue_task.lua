@@ -24,9 +24,9 @@
 --                     - `limit=NAME` or `limit=NAME/KEY` names a limit. A task may have three.
 --                     - `unique=KEY` is the task's unique key.
 --                     - `watch=NAME` says that the client NAME waits for the task, as with the
---                       verb `watch`. It must be the only rule of the call's only task. If the
---                       script cannot register the client, it wakes the client, which then calls
---                       `watch` itself.
+--                       verb `watch`. It must be the last rule of the call's only task, and only
+--                       fields of a record may stand before it. If the script cannot register the
+--                       client, it wakes the client, which then calls `watch` itself.
 --                     - `declare=START` makes the call a declaration, and needs a call with one
 --                       task. If a task with the id exists, it is KEPT if it equals the new task,
 --                       and otherwise REPLACED. START is the start time as the user wrote it.
