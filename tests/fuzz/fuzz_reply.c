@@ -4,6 +4,7 @@
  * protocol; when they are used up, no further reply comes. Whatever they say:
  * a result or an error with a text. */
 #include <hiredis/hiredis.h>
+#include <string.h>
 
 #include "fuzz.h"
 
@@ -277,16 +278,20 @@ static int (*const functions[])(stint *s, struct stint_err *err) = {
     do_requeue, do_command, do_usage,   do_forget,      do_set_parts};
 #define FUNCTIONS (sizeof(functions) / sizeof(*functions))
 
-/* See fuzz_arena.c. */
+/* hiredis allocates as much memory as the header of a list announces. So this
+ * skips an input in which a list, map, set or push announces 10,000 elements
+ * or more. Other long numbers, such as the time in each reply, must pass. */
 static int is_modest(const uint8_t *data, size_t size)
 {
     size_t digits = 0;
-    for (size_t i = 0; i + 1 < size; i++) {
-        if (data[i] == '*' || data[i] == '$')
+    int is_header = 0;
+    for (size_t i = 0; i < size; i++) {
+        if (data[i] < '0' || data[i] > '9') {
+            is_header = data[i] != '\0' && strchr("*%~>|", data[i]) != NULL;
             digits = 0;
-        digits = data[i] >= '0' && data[i] <= '9' ? digits + 1 : 0;
-        if (digits > 4 && data[i + 1] == '\r')
+        } else if (is_header && ++digits > 4) {
             return 0;
+        }
     }
     return 1;
 }
