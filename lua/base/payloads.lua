@@ -30,17 +30,29 @@ function payloads.asked_as(r, task)
     return r.seal and format('%s@%s', fn, r.seal) or fn
 end
 
--- Returns the task's batch, or a false value. Clients write "batch" as the very last member
--- and without blanks, so that this function has to look only at the last bytes.
+-- Returns NAME if the payload ends with exactly the bytes "batch":"NAME"}, and otherwise a false
+-- value. This lets a member of a batch do without a record while it is queued. Every task without
+-- a record is tested, so the function compares the last bytes and does not parse the JSON.
+--
+-- That is safe however a client spells its JSON:
+-- - No member is missed. The rule batch=NAME makes a task a member, and queueing/store.lua omits
+--   the record only if this very function returns NAME. With any other spelling, such as with
+--   blanks or with "batch" elsewhere, the task gets a record that names its batch.
+-- - No argument of a task is mistaken for a batch. The last brace closes the whole object, so a
+--   nested member would be followed by a second bracket. Within a string, the quotes would have
+--   backslashes before them, which the pattern does not allow.
 function payloads.batch_of(task)
     return find(task, '"batch":"', -BATCH_LEN - 11, true)
         and match(task, '[{,]"batch":"([%w_.:-]+)"}$', -BATCH_LEN - 12)
 end
 
 -- Returns the number of the key that encrypts the JSON object at text[from], or nil if the
--- object is not encrypted. An encrypted object always begins with {"sealed":"KEY.
+-- object is not encrypted. The format of encrypted JSON (docs/keys.md) demands that its first
+-- member be "sealed":"KEY.BASE64", so this function reads only the start of that member. Blanks
+-- may stand wherever JSON allows them. A user's data is never the first member itself, but is
+-- nested in a member such as "args" or "signal". So it is never mistaken for encrypted data.
 function payloads.seal_of(text, from)
-    return match(text, '^{"sealed":"([1-9]%d?%d?%d?%d?%d?%d?%d?%d?)%.', from)
+    return match(text, '^%s*{%s*"sealed"%s*:%s*"([1-9]%d?%d?%d?%d?%d?%d?%d?%d?)%.', from)
 end
 
 -- Returns an option of the task that is a string, or nil. The only JSON escape that is decoded

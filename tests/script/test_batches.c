@@ -324,4 +324,43 @@ TEST(test_waiters_are_those_that_still_wait)
     EXPECT("OTHER", "waiters", "then", "main/@b");
 }
 
+TEST(test_a_member_counts_however_its_json_is_spelt)
+{
+    static const char *const spellings[] = {
+        "{\"batch\":\"b\"}",       "{\"batch\": \"b\"}",
+        "{\"batch\":\"b\" }",      "{\"args\":[], \"batch\":\"b\"}",
+        "{\"batch\":\"\\u0062\"}", "{\"batch\":\"b\",\"args\":[]}",
+    };
+    for (size_t i = 0; i < sizeof(spellings) / sizeof(*spellings); i++) {
+        rules_clean(NULL);
+        EXPECT("", "queue_task", join("0"), "a", "f", "+0", "", "batch=b",
+               spellings[i]);
+        assert_string_equal(rules_field("a", "batch"), i == 0 ? "" : "b");
+        COUNTS("1 0 0 0 0 0 0");
+        rules_run_once("a", "COMPLETED");
+        COUNTS("0 1 0 0 0 0 0");
+    }
+}
+
+TEST(test_arguments_that_look_like_a_batch_make_no_member)
+{
+    static const char *const lookalikes[] = {
+        "{\"vars\":{\"batch\":\"b\"}}",
+        "{\"args\":[{\"batch\":\"b\"}]}",
+        "{\"task_name\":\",\\\"batch\\\":\\\"b\"}",
+        "{\"x,\\\"batch\":\"b\"}",
+        "{\"after_batch\":\"b\"}",
+    };
+    for (size_t i = 0; i < sizeof(lookalikes) / sizeof(*lookalikes); i++) {
+        rules_clean(NULL);
+        EXPECT("", "queue_task", "0", "a", "f", "+0", "", "", lookalikes[i]);
+        rules_now += 1;
+        EXPECT("", "queue_task", join("0"), "member", "f", "+5000", "",
+               "batch=b", "{\"batch\":\"b\"}");
+        rules_run_once("a", "COMPLETED");
+        assert_string_equal(rules_field("a", "batch"), "");
+        COUNTS("1 0 0 0 0 0 0");
+    }
+}
+
 RULES_MAIN()

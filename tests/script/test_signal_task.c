@@ -167,4 +167,29 @@ TEST(test_a_task_that_is_woken_needs_the_key_of_the_signal)
     assert_string_equal(rules_assign("w1", 9, 0, "f f@7 f@8"), "a");
 }
 
+TEST(test_encrypted_json_is_recognized_however_it_is_spelt)
+{
+    static const struct {
+        const char *json;
+        int is_encrypted;
+    } rows[] = {
+        {"{\"sealed\":\"7.AAAA\"}", 1},
+        {"{ \"sealed\" : \"7.AAAA\" }", 1},
+        {"{\n\t\"sealed\": \"7.AAAA\"\n}", 1},
+        {"{\"vars\":{\"sealed\":\"7.AAAA\"}}", 0},
+        {"{\"signal\":\"{\\\"sealed\\\":\\\"7.AAAA\"}", 0},
+    };
+    for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+        int is_encrypted = rows[i].is_encrypted;
+        rules_clean(NULL);
+        EXPECT("", "queue_task", "0", "a", "f", "+0", "", "", rows[i].json);
+        EXPECT(is_encrypted
+                   ? "-STATE it is encrypted: a signal needs STINT_KEY_FILE"
+                   : "KEPT",
+               "signal_task", "a", "plain", "{\"signal\":1}");
+        EXPECT("KEPT", "signal_task", "a", "spelt", rows[i].json);
+        assert_string_equal(rules_field("a", "seal"), is_encrypted ? "7" : "");
+    }
+}
+
 RULES_MAIN()
