@@ -23,9 +23,10 @@ def synopsis(source: Source) -> str:
 
 def commands(source: Source) -> str:
     rows = actions.load(source)
-    items = ''.join(f'.It Cm {action.command}\n{sentences(action.about)}'
-                    for action in rows)
-    return (f'.Ss {", ".join(action.command for action in rows)} Ar id ...\n'
+    items = ''.join(
+        f'.It Cm {action.command} Ar id ... {action.operand.lower()}'.strip() +
+        f'\n{sentences(action.about)}' for action in rows)
+    return (f'.Ss {", ".join(action.command for action in rows)}\n'
             f'.Bl -tag -width Ds\n{items}.El\n')
 
 

@@ -30,7 +30,9 @@ clients return a task as an object with these fields. Times are RFC 3339 in \
 UTC. In C, the same facts are members of `struct stint_status`.
 
 The object also has every other [option](options.md) of the task, with its \
-default if it was not given. An option that has no fixed default is null then.
+default if it was not given. An option that has no fixed default is null then, \
+but `unique_for` is 0. `unique` is the task's unique key, even if Stint has \
+made that key, or false if the task has none.
 
 '''
 
