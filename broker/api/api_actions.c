@@ -96,7 +96,8 @@ static bool priority_read(struct http_call *c, struct step *st)
         return input_refuse(c, "priority",
                             "must be a whole number from -100 to 100");
     if (!wanted && given && !json_is_null(given))
-        return input_refuse(c, "priority", "is for the action priority");
+        return input_refuse(c, "priority",
+                            "applies only to the action priority");
     if (!member_number(c, call_body(c), "priority", -100, 100, 0, &n))
         return false;
     st->o.priority = (int)n;

@@ -467,8 +467,8 @@ export interface TaskStatus {
     start_time: string | null;
     /** The time after which the task does not start, or null if there is none. */
     stop_time: string | null;
-    /** When the next or the current run is due. It means nothing once the task has
-     * ended. */
+    /** When the next or the current run is due. Ignore it once the task has ended: it is
+     * then null, or a time at which nothing will run. */
     next_run_time: string | null;
     /** When the last run started, or null if the task has never run. */
     last_run_time: string | null;

@@ -75,7 +75,7 @@ async function registerTasks(app) {
 /** @param {() => Promise<any>} create */
 function serveNest(create) {
     if (typeof create !== 'function')
-        throw new TypeError('serveNest: a function that creates the application is wanted');
+        throw new TypeError('serveNest: pass a function that creates the application');
     onStart(async () => {
         const app = await create();
         onStop(() => app.close());
@@ -90,7 +90,8 @@ async function startNestWorker(app, options) {
     // drops assignments and looks methods up at each call.
     const destroy = Object.getPrototypeOf(app).callDestroyHook;
     if (typeof destroy !== 'function')
-        throw new TypeError('startNestWorker: an application of NestFactory is wanted');
+        throw new TypeError('startNestWorker: pass an application that NestFactory ' +
+                            'has created');
     await registerTasks(app);
     const worker = await startWorker(options);
     Object.defineProperty(app, 'callDestroyHook', {configurable: true, async value() {

@@ -59,7 +59,7 @@ const char *keyring_parse(struct keyring *k, const char *text)
         if ((!is_unique && id == 0) ||
             secret_read(is_unique ? k->unique : k->at[k->n].secret,
                         strchr(text, ' ') + 1))
-            return "is not a file of stint key";
+            return "was not written by the command stint key";
         if (is_unique ? has_unique : keyring_find(k, id) != NULL)
             return "has a key twice";
         has_unique |= is_unique;
@@ -67,7 +67,8 @@ const char *keyring_parse(struct keyring *k, const char *text)
             k->at[k->n++].id = id;
         text += strcspn(text, "\r\n");
     }
-    return has_unique && k->n > 0 ? NULL : "is not a file of stint key";
+    return has_unique && k->n > 0 ? NULL
+                                  : "was not written by the command stint key";
 }
 
 int keyring_load(struct keyring *k, const char *path,

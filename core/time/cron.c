@@ -138,10 +138,9 @@ static int range_read(const struct field *f, struct slice s, int *low,
         return -1;
     if (*high == 0 && *low > 0 && f->kind == &kinds[WEEKDAY])
         *high = 7; /* the Sunday at the end of the week */
-    return *low <= *high
-               ? 0
-               : field_fail(f, "the range ends before it begins; a list of "
-                               "two ranges can say it");
+    return *low <= *high ? 0
+                         : field_fail(f, "the range ends before it begins; "
+                                         "write it as a list of two ranges");
 }
 
 static int step_read(const struct field *f, struct slice s, int *step)
@@ -307,7 +306,7 @@ static const char *macro_expand(const char *text, struct stint_err *err)
             return macros[i].text;
     if (word.len == 7 && !strncasecmp("@reboot", word.at, word.len))
         err_set(err, STINT_INVALID,
-                "@reboot is no time: let the host queue a task without a "
+                "@reboot is not supported: let the host queue a task without a "
                 "cronline when it starts");
     else
         err_set(err, STINT_INVALID,

@@ -32,7 +32,8 @@ function declarations.obstacle(r, new)
     if r.status == 'BROKEN' then
         return 'id', 'has a broken record: run stint fsck --repair'
     elseif r.parents or r.open_parents or r.unique or r.batch then
-        return 'id', 'is of a task with parents, a batch or a unique key'
+        return 'id', 'belongs to a task with parents, a batch or a unique key, which cannot be '
+            .. 'declared'
     elseif r.broadcast ~= new.broadcast then
         return 'broadcast', 'cannot change: delete the task first'
     elseif r.status == 'RUNNING' and r.limits ~= new.limits then

@@ -327,8 +327,8 @@ function dependencies.end_life(w, id, status, now, now_us, is_gone)
     put(w, 'ZADD', endings, num(now), entry)
     writer.check_types(w)
     if redis.pcall('RENAME', key, w.base .. keys.ENDING_OF .. entry).err then
-        return redis.error_reply('STATE more tasks depend on it than can be told '
-                                 .. 'at once: stop it, and wait until they know')
+        return redis.error_reply('STATE too many tasks depend on it to tell them in one call: '
+            .. 'stop it, and try again when they have been told')
     end
 end
 

@@ -120,7 +120,8 @@ end
 function steps.continue(w, id, r, result, report, now, turn)
     local length, from = match(report, '^(%d+):()')
     if not length or from + length - 1 > #report then
-        error({err = 'INVALID report: no length of a state'})
+        error({err = 'INVALID report: the outcome of a step must begin with the length of its '
+            .. 'state'})
     end
     local outcome = sub(report, from + length)
     -- The task was replaced or changed during this run, and will start over. So the run's state

@@ -178,11 +178,11 @@ local function why_not_replaceable(q, i, r)
     if r.broadcast or find(q.rules[i], 'cast=1', 1, true) then
         return 'broadcasts are not replaced'
     elseif r.batch ~= q.batches[i] then
-        return 'what replaces it must be of the same batch'
+        return 'a task that replaces it must be in the same batch'
     elseif q.parents[i] and (r.has_children or is_running) then
-        return 'what replaces it can depend on no others'
+        return 'a task that replaces it cannot depend on other tasks'
     elseif is_running and r.limits ~= q.lines[i] then -- The run has slots in its old limits.
-        return 'a worker has it, so its limits stay'
+        return 'it is running, so a task that replaces it must have the same limits'
     end
 end
 
@@ -226,7 +226,7 @@ local function judge_duplicate(q, i, id, r)
     if how == REFUSE then
         return nil, 'it has this key'
     elseif q.has_children[i] then
-        return nil, 'it has this key, and others depend on this one'
+        return nil, 'it has this key, and other tasks of this call depend on the new task'
     elseif r.stopping and (how == REPLACE or not r.unique_for) then
         return nil, 'it is being stopped'
     elseif ENDED[r.status] then

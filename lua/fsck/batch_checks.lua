@@ -20,7 +20,7 @@ local batch_checks = {}
 function batch_checks.check_batch_member(f, id, name)
     local key = f.base .. keys.BATCHED
     if faults.check_type(f, key, 'hash') and redis.call('HSTRLEN', key, name) == 0 then
-        faults.report(f, id .. ': is of batch ' .. name .. ', which is not in ' .. key)
+        faults.report(f, id .. ': is a member of batch ' .. name .. ', which is not in ' .. key)
         if f.w then
             batches.counts(f.w, name, 0)
             batches.move(f.w, name, nil, 'pending', 1)
@@ -32,7 +32,7 @@ end
 -- batch must exist. It must also be in :batches, or prune would never look at it.
 function batch_checks.check_batch_key(f, key, name)
     if not batch_home.load(f.base, name) then
-        faults.orphan(f, key, 'is of a batch that is not there')
+        faults.orphan(f, key, 'belongs to a batch that does not exist')
     elseif not faults.score_in(f, f.base .. keys.BATCHES, name) then
         faults.report(f, key .. ': is not in ' .. f.base .. keys.BATCHES)
         if f.w then

@@ -66,7 +66,8 @@ end
 -- be told that their parent has ended.
 function dependency_checks.check_ending(f, key, entry)
     if not faults.score_in(f, f.base .. keys.ENDINGS, entry) then
-        faults.report(f, key .. ': holds children that nobody tells')
+        faults.report(f, key .. ': holds tasks that would never be told that their parent has '
+            .. 'ended')
         if f.w then
             put(f.w, 'ZADD', f.base .. keys.ENDINGS, num(f.now), entry)
         end
@@ -82,8 +83,8 @@ function dependency_checks.check_parents(f, id, r)
     local refs = faults.type_of(f, key) == 'set'
         and redis.call('SRANDMEMBER', key, PARENTS_MAX) or {}
     if #refs ~= tonumber(r.open_parents) then
-        faults.report(f, id .. ': waits for ' .. r.open_parents .. ' tasks, but not those in '
-                      .. key, 'PARENTS')
+        faults.report(f, id .. ': waits for ' .. r.open_parents .. ' tasks, but that number '
+            .. 'differs from the size of ' .. key, 'PARENTS')
         return
     end
     local own = dependencies.own_group(base)
@@ -96,7 +97,7 @@ function dependency_checks.check_parents(f, id, r)
         if not group or is_near
             and not knows_child(f, parent, own .. '/' .. id, r) then
             faults.report(f, id .. ': waits for ' .. dependencies.shown(ref)
-                          .. ', which does not know of it', 'PARENTS')
+                          .. ', which does not list it as a child', 'PARENTS')
             return
         elseif not is_near and f.w then
             -- The message that links the task to this parent may have been lost, so send it
@@ -112,7 +113,7 @@ function dependency_checks.check_children(f, id)
     local key = f.base .. keys.CHILDREN_OF .. id
     if faults.type_of(f, key) == 'zset' and redis.call('ZCOUNT', key, '-inf', '0') > 0
         and not faults.score_in(f, f.base .. keys.ENDINGS, id) then
-        faults.report(f, id .. ': has ended, and not all that depend on it are told')
+        faults.report(f, id .. ': has ended, but some tasks that depend on it would never be told')
         if f.w then
             put(f.w, 'ZADD', f.base .. keys.ENDINGS, num(f.now), id)
         end

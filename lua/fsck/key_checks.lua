@@ -28,10 +28,10 @@ local function check_fleet_key(f, name, key)
     if kind == 'quarantine' then
         return
     elseif kind ~= 'commands' and kind ~= 'signal' then
-        faults.report(f, key .. ': is nobody\'s', 'LEFT')
+        faults.report(f, key .. ': is not a key that Stint knows', 'LEFT')
     elseif faults.check_type(f, key, 'zset')
         and not faults.score_in(f, f.base .. keys.LEASES, worker) then
-        faults.orphan(f, key, 'is of a worker that is gone')
+        faults.orphan(f, key, 'belongs to a worker that no longer exists')
     end
 end
 
@@ -68,7 +68,7 @@ local function check_breakers(f, key)
     end
     for _, fn in ipairs(wrong) do
         faults.report(f, key .. ': the record of ' .. damage.quoted(sub(fn, 1, 128))
-                      .. ' cannot be read, or the group has no breaker')
+                      .. ' cannot be read, or is open although the group has breakers switched off')
         if f.w then
             put(f.w, 'HDEL', key, fn)
         end
@@ -87,7 +87,7 @@ local function check_group_key(f, name, key)
         check_breakers(f, key)
     elseif not row then
         if not known_keys.has(known_keys.GROUP, name) then
-            faults.report(f, key .. ': is nobody\'s', 'LEFT')
+            faults.report(f, key .. ': is not a key that Stint knows', 'LEFT')
         end
     elseif not faults.check_type(f, key, row.type) then
         return
@@ -98,7 +98,7 @@ local function check_group_key(f, name, key)
         limit_checks.check_key(f, kind, key, rest)
     elseif kind == 'signal' then
         if not faults.score_in(f, base .. keys.WORKERS, rest) then
-            faults.orphan(f, key, 'is of a worker that is gone')
+            faults.orphan(f, key, 'belongs to a worker that no longer exists')
         end
     elseif kind == 'wake' or kind == 'history' or kind == 'kept'
         or kind == 'inbox' or kind == 'watchers' then
@@ -113,15 +113,14 @@ local function check_group_key(f, name, key)
             f.to_set_aside[#f.to_set_aside + 1] = {key, key .. ': holds runs, but there is '
                 .. 'no such task'}
         elseif kind == 'step' and not (r and (r.has_state or r.signals_sent)) then
-            f.to_set_aside[#f.to_set_aside + 1] = {key, key .. ': holds a state or signals, '
-                .. 'but no task knows of them'}
+            f.to_set_aside[#f.to_set_aside + 1] = {key, key .. ': holds a state or signals that '
+                .. 'belong to no task'}
         elseif kind == 'parents' and not (r and r.open_parents) then
-            faults.orphan(f, key, 'is of a task that does not wait')
+            faults.orphan(f, key, 'belongs to a task that waits for no parents')
         elseif kind == 'children' and not r then
-            faults.orphan(f, key, 'is of a task that is not there')
+            faults.orphan(f, key, 'belongs to a task that does not exist')
         elseif kind == 'children' and not r.has_children then
-            faults.report(f, rest .. ': others depend on it, and its record does not '
-                          .. 'know')
+            faults.report(f, rest .. ': other tasks depend on it, but its record does not say so')
             if f.w then
                 r.has_children = '1'
                 moves.save(f.w, rest, r)

@@ -1,5 +1,5 @@
 -- The keys that fsck knows, with their types. A new key in base/keys.lua needs an entry here, or
--- fsck reports the key as unknown ("is nobody's").
+-- fsck reports the key as unknown.
 local keys = require 'base.keys'
 
 local known_keys = {}

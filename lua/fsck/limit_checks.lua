@@ -66,7 +66,7 @@ function limit_checks.check_task(f, id, r)
             local key = f.base .. set .. name
             if (r.slot or not (r.keeps_place or r.parked)) and belongs_in(r, set .. name)
                 and not faults.score_in(f, key, id) then
-                faults.report(f, id .. ': belongs into ' .. key)
+                faults.report(f, id .. ': is missing from ' .. key)
                 if f.w then
                     put(f.w, 'ZADD', key, num(set == keys.SLOTS_OF and r.start or r.next), id)
                 end
@@ -134,7 +134,7 @@ end
 local function check_line(f, key, line)
     if not faults.score_in(f, f.base .. keys.LINES, line)
         or not has_due_gates(f) and is_stuck(f, line) then
-        faults.report(f, key .. ': holds tasks that nothing will ever wake')
+        faults.report(f, key .. ': holds tasks that would wait for their limits for ever')
         if f.w then
             put(f.w, 'ZADD', f.base .. keys.LINES, '0', line)
             limits.touch(f.w, '=' .. line)
@@ -150,7 +150,7 @@ local function check_arrivals(f, key, name)
         or head and head.names[obstacles.find(f, head, f.now) or 0] == name then
         return
     end
-    faults.report(f, key .. ': holds lines that could go on')
+    faults.report(f, key .. ': lists waiting tasks that this limit does not hold back')
     if f.w then
         limits.touch(f.w, '+' .. name)
     end
@@ -161,7 +161,7 @@ end
 local function check_claims(f, key, name)
     for _, line in ipairs(redis.call('ZRANGE', key, '0', num(CLAIMS_READ - 1))) do
         if faults.type_of(f, f.base .. keys.LINE_OF .. line) ~= 'zset' and not has_due_gates(f) then
-            faults.report(f, key .. ': keeps a slot for a line without tasks')
+            faults.report(f, key .. ': keeps a slot free for tasks that no longer wait')
             if f.w then
                 put(f.w, 'ZREM', key, line)
                 limits.touch(f.w, '+' .. name)

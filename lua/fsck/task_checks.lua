@@ -38,7 +38,7 @@ local function check_placement(f, id, r, task)
         faults.report(f, id .. ': is ' .. r.status .. ', but not in ' .. home)
     elseif kind == 'Z' and math.floor(found) ~= score
         and not (retention.is_long(r) and retention.usual(tonumber(found)) == score) then
-        faults.report(f, id .. ': is in ' .. home .. ' at ' .. found .. ' in the place of '
+        faults.report(f, id .. ': is in ' .. home .. ' at ' .. found .. ' instead of '
                       .. num(score))
         found = false
     end
@@ -57,7 +57,7 @@ local function check_placement(f, id, r, task)
     end
     local _, level = placement.queued_set(base, r, task)
     if level and not faults.score_in(f, base .. keys.LEVELS, level) then
-        faults.report(f, id .. ': is of level ' .. level .. ', which is not in '
+        faults.report(f, id .. ': waits in the queue ' .. level .. ', which is not in '
                       .. base .. keys.LEVELS)
         if w then
             put(w, 'ZADD', base .. keys.LEVELS, r.priority or '0', level)
@@ -73,7 +73,7 @@ local function check_worker(f, id, r)
     if (r.status == 'ASSIGNED' or r.status == 'RUNNING' or r.copy_of)
         and not r.broadcast and not faults.score_in(f, workers, r.worker) then
         faults.report(f, id .. ': is held by ' .. r.worker
-                      .. ', which has no lease that could end')
+                      .. ', which has no lease, so nobody would notice its death')
         if w then
             put(w, 'ZADD', workers, num(f.now + faults.LEASE_GRACE), r.worker)
         end
@@ -96,8 +96,8 @@ local function check_task(f, id, text, r, task)
     local base, w = f.base, f.w
     f.effort = f.effort + faults.TASK_COST
     if f.parts > 1 and f.part_of(id) ~= f.part then
-        faults.report(f, id .. ': is in part ' .. num(f.part) .. ', but belongs into '
-                      .. 'part ' .. num(f.part_of(id)), 'LEFT')
+        faults.report(f, id .. ': is in part ' .. num(f.part) .. ', but belongs in part '
+                      .. num(f.part_of(id)), 'LEFT')
     end
     if not text and not faults.score_in(f, base .. keys.QUEUED, id) then
         faults.report(f, id .. ': is QUEUED, but not in ' .. base .. keys.QUEUED, 'ASIDE')
@@ -148,12 +148,12 @@ local function report_missing_payload(f, id, name, key, text, r)
     if name == keys.RUN or name == keys.FINISHED and not text then
         faults.report(f, sentence, 'ASIDE')
         if w and name == keys.RUN then
-            damage.set_aside(w, id .. ' output', f.now, 'output of no task',
+            damage.set_aside(w, id .. ' output', f.now, 'this output belongs to no task',
                              redis.call('HGET', key, id))
             put(w, 'HDEL', key, id)
         elseif w then
-            damage.set_aside(w, id, f.now, 'of an ended task only its place in '
-                             .. ':finished is left', '')
+            damage.set_aside(w, id, f.now, 'nothing is left of this ended task but its entry in '
+                .. keys.FINISHED, '')
             put(w, 'ZREM', key, id)
         end
     elseif text and ENDED[r.status] and faults.score_in(f, f.base .. keys.IDS, id) then

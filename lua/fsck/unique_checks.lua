@@ -35,8 +35,8 @@ function unique_checks.check_unique_keys(f, found)
         local r = text and records.decode(text)
         if not r or r.unique ~= found[2 * i - 1] or ENDED[r.status] and not r.unique_for then
             local id = ids[i]
-            faults.report(f, id .. ': does not have the unique key that ' .. f.base
-                          .. ':unique says')
+            faults.report(f, id .. ': does not own the unique key under which ' .. f.base
+                          .. ':unique lists it')
             if f.w then
                 put(f.w, 'HDEL', f.base .. keys.UNIQUE, found[2 * i - 1])
             end

@@ -31,7 +31,7 @@ function worker_checks.check_descriptions(f, found)
         f.effort = f.effort + #found[i + 1]
         if not redis.call('ZSCORE', leases, found[i]) then
             faults.report(f, found[i] .. ': is in ' .. f.base .. keys.WORKERS
-                          .. ', but has no lease that could end')
+                          .. ', but has no lease, so nobody would notice its death')
             if f.w then
                 put(f.w, 'ZADD', leases, num(f.now + faults.LEASE_GRACE), found[i])
             end

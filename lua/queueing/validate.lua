@@ -81,7 +81,8 @@ local function read_feature_rules(q, i, rules)
     if q.n == 1 and find(rules, 'declare=', 1, true) then
         rules, q.declaration = declared.read_rules(rules, q.argv[6 + request.STOP])
         if q.unique_keys[1] or names_batch or q.parents[1] then
-            refuse(q, 1, 'INVALID', 'id', 'is declared: no parents, batch or unique key')
+            refuse(q, 1, 'INVALID', 'id', 'is declared, so the task cannot have parents, '
+                   .. 'a batch or a unique key')
         end
     end
     return rules
@@ -93,7 +94,7 @@ local function check_rules(q, i, rules)
     q.rules[i] = rules
     local parsed = parse_rules(rules)
     if not parsed then
-        refuse(q, i, 'INVALID', 'rules', 'are not rules=number')
+        refuse(q, i, 'INVALID', 'rules', 'must be known rules of the form key=number')
     elseif parsed.broadcast and #q.ids[i] > 120 then
         -- The copies of a broadcast get the ids ID@NUMBER, and these must fit into 128
         -- characters, too.

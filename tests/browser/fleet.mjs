@@ -50,7 +50,7 @@ export async function limits() {
     await dialog(page).getByLabel('May start', {exact: true}).fill('7');
     expect(/status of 4.*limits/);
     await use(set);
-    await dialog(page).getByText('a rate needs a time').waitFor();
+    await dialog(page).getByText('a rate needs its period').waitFor();
     await dialog(page).getByLabel('Within').fill('1.5');
     await use(set);
     await use(row.getByRole('button', {name: 'Change'}));

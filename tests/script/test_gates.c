@@ -471,7 +471,7 @@ TEST(test_scores_without_turns)
 
 static void is_found_and_mended(const char *key)
 {
-    assert_non_null(strstr(check_keys("fsck_keys", key), "will ever wake"));
+    assert_non_null(strstr(check_keys("fsck_keys", key), "limits for ever"));
     assert_non_null(strstr(check_keys("repair_keys", key), "MENDED"));
 }
 

@@ -29,9 +29,10 @@ TEST(test_refused)
     static const struct {
         const char *status, *rules, *text;
     } rows[] = {
-        {"QUEUED", "", "-STATE it does not wait for others"},
-        {"QUEUED", "after=p disabled=1", "-STATE it does not wait for others"},
-        {"RUNNING", "", "-STATE it does not wait for others"},
+        {"QUEUED", "", "-STATE it waits neither for parents nor for a limit"},
+        {"QUEUED", "after=p disabled=1",
+         "-STATE it waits neither for parents nor for a limit"},
+        {"RUNNING", "", "-STATE it waits neither for parents nor for a limit"},
         {"COMPLETED", "", "-STATE it is COMPLETED"}};
 
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {

@@ -248,7 +248,8 @@ TEST(test_endings)
     assert_string_equal(rules_status("child"), "QUEUED");
     agrees();
     REDIS("0", "ZADD {stint:main}:children:p 0 main/child");
-    assert_non_null(strstr(walk("repair"), "not all that depend on it"));
+    assert_non_null(
+        strstr(walk("repair"), "tasks that depend on it would never be told"));
     REDIS("1", "ZCARD {stint:main}:endings");
     EXPECT("1 0", "settle", "9");
     agrees();
@@ -459,9 +460,10 @@ TEST(test_ending_keys)
     assert_memory_equal(name, ":ending:p FAILED 1", 18);
     EXPECT("0", "fsck_keys", name, ":children:p");
     REDIS("1", "DEL {stint:main}:endings");
-    EXPECT(
-        rules_text("0 {stint:main}%s: holds children that nobody tells", name),
-        "fsck_keys", name);
+    EXPECT(rules_text("0 {stint:main}%s: holds tasks that would never be told "
+                      "that their parent has ended",
+                      name),
+           "fsck_keys", name);
     assert_non_null(strstr(ASK("repair_keys", name), " MENDED"));
     EXPECT("0", "fsck_keys", name);
     EXPECT("1 1", "settle", "9");

@@ -362,11 +362,14 @@ TEST(test_refused)
                "0", "t", "f", "+0", "", rows[i].rules, "{}");
     EXPECT("-INVALID a limit is NAME or NAME/KEY, of up to 128 of A-Za-z0-9_.-",
            "set_limit", "a b", "running", "1");
-    EXPECT("-INVALID a value of a limit is unknown or too high", "set_limit",
-           "a", "runing", "1");
-    EXPECT("-INVALID a value of a limit is unknown or too high", "set_limit",
-           "a", "running", "1000001");
-    EXPECT("-INVALID a rate needs a time: per", "set_limit", "a", "rate", "1");
+    EXPECT("-INVALID a setting of the limit is unknown, or its value is out of "
+           "range",
+           "set_limit", "a", "runing", "1");
+    EXPECT("-INVALID a setting of the limit is unknown, or its value is out of "
+           "range",
+           "set_limit", "a", "running", "1000001");
+    EXPECT("-INVALID a rate needs its period: set per, too", "set_limit", "a",
+           "rate", "1");
     REDIS("", "KEYS *:limits");
 }
 

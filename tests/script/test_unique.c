@@ -229,8 +229,8 @@ TEST(test_what_cannot_be_replaced_says_why)
     assert_string_equal(queue("b", "+0", "unique=k dup=2 cast=1", ""),
                         "0 EXISTS unique task a: broadcasts are not replaced");
     rules_queue("kid", "after=a");
-    const char *no =
-        "0 EXISTS unique task a: what replaces it can depend on no others";
+    const char *no = "0 EXISTS unique task a: a task that replaces it cannot "
+                     "depend on other tasks";
     assert_string_equal(queue("b", "+0", "unique=k dup=2 after=p", ""), no);
     assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
     assert_string_equal(queue("b", "+0", "unique=k dup=2 after=p", ""), no);
@@ -290,8 +290,8 @@ TEST(test_two_of_a_key_in_one_call)
     REDIS("2", "HLEN {stint:main}:task");
     const char *before =
         rules_digest(); /* who waits for it would wait forever */
-    EXPECT("0 EXISTS unique task a: it has this key, and others depend on this "
-           "one",
+    EXPECT("0 EXISTS unique task a: it has this key, and other tasks of this "
+           "call depend on the new task",
            "queue_task", "0", "x", "f", "+0", "", "unique=k", "{}", "y", "f",
            "+0", "", "after=x", "{}");
     assert_string_equal(rules_digest(), before);
@@ -369,7 +369,7 @@ TEST(test_fsck_finds_and_repair_mends_the_index)
     assert_non_null(strstr(ASK("fsck", "1", "0", "9"),
                            "a: has a unique key, but is not in"));
     assert_non_null(strstr(ASK("fsck", "0", "0:unique", "9"),
-                           "a: does not have the unique key"));
+                           "a: does not own the unique key"));
     ASK("repair", "1", "0", "9");
     ASK("repair", "0", "0:unique", "9");
     REDIS("k a", "HGETALL {stint:main}:unique");
@@ -409,9 +409,10 @@ TEST(test_it_is_replaced_in_a_full_line)
 TEST(test_what_replaces_a_task_cannot_wait_for_it)
 {
     rules_queue("a", "unique=k");
-    ASSERT_NO_WRITE(assert_string_equal(
-        queue("b", "+0", "unique=k dup=2 after=a", ""),
-        "0 EXISTS unique task a: what replaces it can depend on no others"));
+    ASSERT_NO_WRITE(
+        assert_string_equal(queue("b", "+0", "unique=k dup=2 after=a", ""),
+                            "0 EXISTS unique task a: a task that replaces it "
+                            "cannot depend on other tasks"));
 }
 
 #define CHILD     "c", "f", "+0", "", "after=a", "{}"

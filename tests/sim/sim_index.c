@@ -142,8 +142,10 @@ static void index_more(struct index_look *l, const char *id,
         index_fail(l, id, text, key);
     if ((is_held || strstr(text, " of=") != NULL) && !rec->cast &&
         !index_has(index_key(l, ":workers", "", key), rec->worker))
-        index_say(l, "%s is held by %s, which has no lease that could end", id,
-                  rec->worker);
+        index_say(l,
+                  "%s is held by %s, which has no lease, so nobody would "
+                  "notice its death",
+                  id, rec->worker);
 }
 
 static void index_task(struct index_look *l, const char *id,

@@ -30,9 +30,9 @@ R SADD '{stint:main}:running:nobody' a >/dev/null
 R SET '{stint:main}:strange' 1 >/dev/null
 exits "plain fsck finds faults" 1 "$STINT" fsck
 contains "a group that the fleet does not know" "away: has keys" "$out"
-contains "a key of nobody's" ":strange: is nobody's" "$out"
+contains "a key of nobody's" ":strange: is not a key that Stint knows" "$out"
 exits "what is not to be decided is left" 1 "$STINT" fsck --repair
-contains "it was named" "strange: is nobody's: left" "$out"
+contains "it was named" "strange: is not a key that Stint knows: left" "$out"
 R DEL '{stint:main}:strange' >/dev/null
 # The group came back to the fleet's list at the end of the first.
 exits "then all is mended" 0 "$STINT" fsck --repair

@@ -293,7 +293,7 @@ static const char *answer_take(struct collection *c, const char *line,
         json_loadb(line, len, JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, NULL);
     struct member *m =
         collection_find(c, json_string_value(json_object_get(o, "id")));
-    const char *why = !json_is_object(o) ? "is no JSON object"
+    const char *why = !json_is_object(o) ? "is not a JSON object"
                       : m == NULL        ? "has no id of a task of this call"
                                          : NULL;
     if (why == NULL) {

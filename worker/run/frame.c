@@ -76,7 +76,7 @@ struct json_t *frame_parse(const char *json, size_t len, const char **type,
     if (json_is_object(o))
         err_set(err, STINT_STATE, "a frame without a type");
     else
-        err_set(err, STINT_STATE, "a frame that is no JSON object");
+        err_set(err, STINT_STATE, "a frame that is not a JSON object");
     json_decref(o);
     return NULL;
 }

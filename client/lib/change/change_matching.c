@@ -360,7 +360,7 @@ static int act_read(struct acting *a, const struct stint_act_options *o,
         return err_set(err, STINT_INVALID, "action: must be " CHANGE_NAMES);
     if (a->o.dependents && change->id != CHANGE_REQUEUE)
         return err_set(err, STINT_INVALID,
-                       "dependents: is for the action requeue");
+                       "dependents: applies only to the action requeue");
     if (change_priority_check(a->o.priority, err))
         return -1;
     a->order = (struct change_order){

@@ -273,7 +273,8 @@ static int options_read(struct reading *g, const struct stint_events_options *o,
     if (o->task_id != NULL && !task_id_is_valid(o->task_id, strlen(o->task_id)))
         return err_set(err, STINT_INVALID, "that is not a valid id");
     if (!g->from_start && event_place_read(&g->after, o->after))
-        return err_set(err, STINT_INVALID, "that is no cursor of events");
+        return err_set(err, STINT_INVALID,
+                       "this is not a valid cursor of events");
     return 0;
 }
 

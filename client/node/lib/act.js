@@ -81,7 +81,8 @@ export async function act(caller, groups, action, given, options) {
         throw new StintError('INVALID',
                              `action: must be ${Object.keys(ACTIONS).join(', ')}`);
     if (options.dependents && action !== 'requeue')
-        throw new StintError('INVALID', 'dependents: is for the action requeue');
+        throw new StintError('INVALID', 'dependents: applies only to the action ' +
+                                        'requeue');
     const {verb, states, doneIn, postpones} = ACTIONS[action];
     const skips = Object.entries(
         action === 'priority' ? {priority: options.priority} : ACTIONS[action].skips);

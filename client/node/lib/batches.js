@@ -55,7 +55,7 @@ export class Batch {
 
     async #home(verb, ...args) {
         if (typeof this.#name !== 'string')
-            throw new TypeError('the name of a batch is wanted');
+            throw new TypeError('pass the name of a batch');
         const reply = await this.#caller.call(verb, HOME, [this.#name, ...args])
             .catch(allow('NOTFOUND'));
         if (!reply)

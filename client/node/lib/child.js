@@ -278,7 +278,8 @@ export class Child {
         if (going?.giveUp === undefined)
             return false;
         if (going.fault) {
-            uncaughtLog(error, `task ${going.run.id} fails by an earlier error`);
+            uncaughtLog(error, `task ${going.run.id} fails because of an earlier ` +
+                               `error`);
             return true;
         }
         // The last frame of the run has the stack.

@@ -91,9 +91,9 @@ function nowhere() {
         return new StintError('NOAUTH', 'this run has no access to Redis: ' +
             `"may_queue": true for ${process.env.STINT_FUNCTION ??
             'its function'} in the worker's configuration gives it`);
-    return new StintError('INVALID', 'Client: a connected client of redis or ' +
-        'ioredis is wanted, or a URL, or STINT_URL (`stint embedded url` prints ' +
-        'that of the embedded Redis)');
+    return new StintError('INVALID', 'Client: pass a connected client of redis or ' +
+                                     'ioredis, or a URL, or set STINT_URL (`stint ' +
+                                     'embedded url` prints that of the embedded Redis)');
 }
 
 export class Client {
@@ -238,7 +238,7 @@ export class Client {
     // searches all.
     async #locate(groups, group, id) {
         if (typeof id !== 'string' || id === '')
-            throw new TypeError('the id of a task is wanted');
+            throw new TypeError('pass the id of a task');
         if (group !== undefined) {
             if (!isGroup(group))
                 throw notFound(id);
@@ -553,7 +553,7 @@ export class Client {
 
     async #limitSet(limit, words, group = 'main') {
         if (typeof limit !== 'string')
-            throw new TypeError('the name of a limit is wanted');
+            throw new TypeError('pass the name of a limit');
         const groups = this.#groups.timed();
         await groups.wanted(group);
         await groups.register(group);

@@ -171,8 +171,8 @@ export class Connection {
     #take(conn) {
         if (typeof conn?.call !== 'function' &&
             typeof conn?.sendCommand !== 'function')
-            throw new TypeError('Client: a connected client of redis or ' +
-                                'ioredis is wanted, or a URL');
+            throw new TypeError('Client: pass a connected client of redis or ' +
+                                'ioredis, or a URL');
         const before = this.losses;
         this.#conn = conn;
         lossesCount(conn);
@@ -256,8 +256,8 @@ export class Connection {
         if (!(this.#primary === undefined ? this.#isTimely(sent)
                                           : await this.#primary.isStill(conn,
                                                                         sent)))
-            throw new StintError('UNKNOWN', 'the answer came from a primary ' +
-                                 'whose place another may have taken');
+            throw new StintError('UNKNOWN', 'the answer came from a primary that ' +
+                                            'may have been replaced since');
         return reply;
     }
 

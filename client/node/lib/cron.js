@@ -71,8 +71,7 @@ function partRead([name, least, most, numberMax, wanted, names], part) {
     if (high === 0 && low > 0 && name === 'day of week')
         high = 7; // the Sunday at the end of the week
     if (low > high)
-        refuse('the range ends before it begins; a list of two ranges can ' +
-               'say it');
+        refuse('the range ends before it begins; write it as a list of two ranges');
     if (stepText !== undefined) {
         const size = most - least + 1;
         step = numberRead(stepText);
@@ -117,7 +116,7 @@ function macroExpand(text, words) {
     if (Object.hasOwn(MACROS, name.toLowerCase()))
         return MACROS[name.toLowerCase()].split(' ');
     throw new CronError(name.toLowerCase() === '@reboot'
-        ? '@reboot is no time: let the host queue a task without a cronline ' +
+        ? '@reboot is not supported: let the host queue a task without a cronline ' +
           'when it starts'
         : `"${shown(name)}": @hourly, @daily, @midnight, @weekly, @monthly, ` +
           '@yearly or @annually is wanted');

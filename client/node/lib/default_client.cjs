@@ -54,7 +54,7 @@ function defaultClientOf(Client) {
  * @param {{queueTask: Function} | null} client */
 function setDefaultClient(client) {
     if (client != null && typeof client.queueTask !== 'function')
-        throw new TypeError('setDefaultClient: a Client or null is wanted');
+        throw new TypeError('setDefaultClient: pass a Client or null');
     const before = current;
     current = client ?? null;
     return before;

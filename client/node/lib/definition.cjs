@@ -25,7 +25,7 @@ const SETTINGS = ['max_rss', 'max_tasks', 'grace'];
  * @param {object} defaults @param {object} options @returns {Record<string, any>} */
 function optionsJoin(defaults, options) {
     if (options === null || typeof options !== 'object')
-        throw new TypeError('an object of options is wanted');
+        throw new TypeError('pass the options as an object');
     const given = {...options, group: groupOf(options), group_name: undefined};
     return {...defaults, ...Object.fromEntries(
         Object.entries(given).filter(([, value]) => value !== undefined))};
@@ -34,9 +34,9 @@ function optionsJoin(defaults, options) {
 /** @param {string} name @param {unknown} handler */
 function handlerCheck(name, handler) {
     if (typeof name !== 'string' || !/^[A-Za-z0-9_.:/-]{1,128}$/.test(name))
-        throw new TypeError('task: a name of 1 to 128 of A-Za-z0-9_.:/- is wanted');
+        throw new TypeError('task: the name must be 1 to 128 of A-Za-z0-9_.:/-');
     if (typeof handler !== 'function')
-        throw new TypeError(`task ${name}: a function is wanted`);
+        throw new TypeError(`task ${name}: pass a function`);
     if (/GeneratorFunction$/.test(handler[Symbol.toStringTag]))
         throw new TypeError(`task ${name}: the body of a generator would never run`);
 }
@@ -65,7 +65,7 @@ function definitionRead(file, given, second, third) {
         throw new TypeError(`task ${name}: concurrent: must be true or false`);
     if (retryOn?.some((one) => typeof one !== 'function'))
         throw new TypeError(
-            `task ${name}: retry_on: classes of errors or functions are wanted`);
+            `task ${name}: retry_on: must be classes of errors, or functions`);
     return {name, file, handler, source: handler, collect: Boolean(collect), concurrent,
             schemas, result, retryOn, settings, defaults};
 }

@@ -59,8 +59,8 @@ export async function durabilityCheck(caller, {level, replicas}) {
     if ((level === 1 && replicas === 0) || memory.active)
         return;
     if (caller.connection.isCluster)
-        throw refuse('of a cluster it is not known here; the command line ' +
-                     'can do it');
+        throw refuse('this client cannot check that level on a cluster; queue the ' +
+                     'task with the command line');
     if (level < 2)
         return;
     await fileCheck(caller);

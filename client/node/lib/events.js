@@ -22,7 +22,7 @@ const LAST = 2 ** 32 - 1; // behind all events of an entry
 function placeRead(text) {
     const m = /^(\d{1,15})(?:-(\d{1,15})\.(\d{1,10})(?:@([\w.~-]+))?)?$/.exec(text);
     if (m === null)
-        throw new StintError('INVALID', 'after: that is no cursor of events');
+        throw new StintError('INVALID', 'after: this is not a valid cursor of events');
     return {ms: Number(m[1]), seq: Number(m[2] ?? -1), n: Number(m[3] ?? 0), part: m[4]};
 }
 

@@ -38,11 +38,11 @@ function frameRead(bytes) {
                                                    ignoreBOM: true})
             .decode(bytes));
     } catch (err) {
-        throw new FrameError('json', `a frame that is no JSON: ${
+        throw new FrameError('json', `a frame that is not JSON: ${
             err.message}`);
     }
     if (frame === null || typeof frame !== 'object' || Array.isArray(frame))
-        throw new FrameError('json', 'a frame that is no object');
+        throw new FrameError('json', 'a frame that is not an object');
     if (typeof frame.type !== 'string')
         throw new FrameError('type', 'a frame without a type');
     return frame;

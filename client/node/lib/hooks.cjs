@@ -7,7 +7,7 @@ const {registry} = require('./registry.cjs');
  * @param {string} kind @param {Function} hook */
 function hookAdd(kind, hook, isFirst = false) {
     if (typeof hook !== 'function')
-        throw new TypeError(`${kind}: a function is wanted`);
+        throw new TypeError(`${kind}: pass a function`);
     const entry = (...args) => hook(...args); // a function may be added twice
     const others = registry.hooks[kind];
     registry.hooks[kind] = isFirst ? [entry, ...others] : [...others, entry];

@@ -92,7 +92,7 @@ function methodsMake(definition, options, clientGet) {
         },
         async schedule(id, cronline, ...given) {
             if (typeof cronline !== 'string')
-                throw new TypeError('schedule: an id and a cronline are wanted');
+                throw new TypeError('schedule: pass an id and a cronline');
             const args = schemas ? await checked(given) : argsTrim(given);
             return clientGet().schedule(id, name, {...options, cronline, args});
         },

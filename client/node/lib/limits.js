@@ -10,7 +10,7 @@ export function limitWords(values) {
     for (const [name, value] of Object.entries(values)) {
         const isTime = name === 'per';
         if (!VALUES.includes(name))
-            throw new StintError('INVALID', `${name} is no value of a limit`);
+            throw new StintError('INVALID', `${name} is not a setting of a limit`);
         if (value === undefined || value === null)
             continue;
         if (!(isTime ? Number.isFinite : Number.isInteger)(value) || value < 0)

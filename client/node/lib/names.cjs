@@ -18,7 +18,7 @@ function groupOf({group, group_name: other}) {
  * @param {string[]} known */
 function namesCheck(options, known) {
     if (options === null || typeof options !== 'object')
-        throw new TypeError('an object of options is wanted');
+        throw new TypeError('pass the options as an object');
     for (const name of Object.keys(options))
         if (!known.includes(name === 'group_name' ? 'group' : name))
             throw new StintError('INVALID', `${name}: unknown option`);

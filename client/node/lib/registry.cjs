@@ -68,7 +68,7 @@ function register(definition) {
     if (old === undefined && registry.nAnnounced > 0)
         process.stderr.write(`stint: task ${name} of ${definition.file} is not served: ` +
             'it is defined after the worker got the list of tasks. Define it while ' +
-            'its module loads, behind a top-level await, or in onStart()\n');
+            'its module loads, after a top-level await, or in onStart()\n');
     registry.tasks.set(name, definition);
 }
 

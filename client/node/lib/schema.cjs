@@ -24,7 +24,7 @@ class Mismatch extends Error {
 /** @param {string} what @param {any} schema */
 function schemaCheck(what, schema) {
     if (typeof schema?.['~standard']?.validate !== 'function')
-        throw new TypeError(`${what}: a Standard Schema is wanted, such as one of zod`);
+        throw new TypeError(`${what}: must be a Standard Schema, such as one of zod`);
 }
 
 /** Returns a copy as JSON will bring it. What JSON refuses stays as it is.
@@ -126,7 +126,8 @@ async function valueWrite(schema, what, value) {
         throw mismatch(what, issues);
     const read = await valueRead(schema, what, json).catch((err) => {
         throw err instanceof Mismatch
-            ? new Mismatch(`${err.message} (after its way through JSON)`) : err;
+            ? new Mismatch(`${err.message} (after it was converted to JSON and ` +
+                           `back)`) : err;
     });
     const path = lostAt(value, taken, read);
     if (path !== undefined)

@@ -31,12 +31,13 @@ export function keysLoad() {
     for (const line of text.match(/[^\r\n]+/g) ?? []) {
         const m = /^(unique|[1-9]\d{0,8}) ([0-9a-fA-F]{64})$/.exec(line);
         if (m === null || secrets.has(m[1]))
-            throw wrong(m ? 'has a key twice' : 'is not a file of stint key');
+            throw wrong(m ? 'has a key twice' : 'was not written by the command ' +
+                'stint key');
         secrets.set(m[1], Buffer.from(m[2], 'hex'));
     }
     const unique = secrets.get('unique');
     if (!secrets.delete('unique') || secrets.size === 0)
-        throw wrong('is not a file of stint key');
+        throw wrong('was not written by the command stint key');
     if (secrets.size > KEYRING_MAX)
         throw wrong('has too many keys');
     return {id: [...secrets.keys()][0], secrets, unique};

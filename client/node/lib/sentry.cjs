@@ -55,7 +55,8 @@ function traceValues(Sentry) {
  * @param {any} Sentry */
 function useSentry(Sentry) {
     if (typeof Sentry?.withIsolationScope !== 'function')
-        throw new TypeError('useSentry: the module @sentry/node, 8 or later, is wanted');
+        throw new TypeError('useSentry: pass the module @sentry/node, version 8 or ' +
+                            'later');
     // As the first hooks, these see the other hooks fail, and flush after them.
     const removers = [hookAdd('onQueue', () => traceValues(Sentry)),
                       hookAdd('around', (run, next) => scoped(Sentry, run, next), true),

@@ -72,7 +72,8 @@ function serveAs(how) {
     if (registry.served !== null)
         throw new Error('serve: is called twice');
     if (fd === undefined || !/^\d+$/.test(fd))
-        throw new Error('serve: there is no worker. It starts this program: ' +
+        throw new Error('serve: only a worker can start this program. Put it into ' +
+                        'the worker\'s configuration: ' +
             '{"tasks": {"NAME": {"child": ["node", "FILE"]}}}');
     if (registry.tasks.size === 0 && registry.hooks.onStart.length === 0)
         throw new Error('serve: there is no task to serve');

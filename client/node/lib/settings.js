@@ -11,7 +11,7 @@ const SPREAD_TRIES = 20; // of others' changes in a row
  * @param {string[]} args */
 export async function settingsChange(caller, groups, group, verb, args = []) {
     if (typeof group !== 'string')
-        throw new TypeError('the name of a group is wanted');
+        throw new TypeError('pass the name of a group');
     await groups.wanted(group);
     await caller.call(verb, group, args);
     await groups.register(group);

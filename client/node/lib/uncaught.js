@@ -40,9 +40,10 @@ export function uncaughtJudge(children, err, isRejection) {
         children.some((child) => child.blame(run, err, isTraced && isRejection));
     if (!isBlamed)
         uncaughtLog(err, isTraced
-            ? `that fails no task: it comes from task ${run.id}, which has ended`
+            ? `no task fails for this error: it comes from task ${run.id}, which ` +
+              `has ended`
             : run === undefined && !isConnection
-                ? 'that fails no task: it comes from outside all runs'
+                ? 'no task fails for this error: it comes from outside all runs'
                 : 'it may come from any run of this process');
     if (!isContained)
         runsSuspect(children, err, isBlamed);

@@ -95,7 +95,7 @@ function placeRead(to, hosts, place, end) {
     }
     const several = to.kind === 'redis' ? [hosts] : hosts.split(',');
     if (several.length > NODES_MAX)
-        refuse(`the URL names more than ${NODES_MAX} nodes (some are enough)`);
+        refuse(`the URL names more than ${NODES_MAX} nodes (it need not name all)`);
     to.nodes = several.map((node) =>
         nodeRead(node, to.kind === 'sentinel' ? 26379 : 6379));
     let db = place.slice(1);
@@ -105,8 +105,8 @@ function placeRead(to, hosts, place, end) {
     if (to.kind === 'sentinel') {
         const [master, rest] = split(db, '/');
         if (master === '')
-            refuse('behind the sentinels of the URL the primary\'s name is ' +
-                   'expected (redis+sentinel://h1,h2/NAME)');
+            refuse('the URL must name the primary after the sentinels ' +
+                   '(redis+sentinel://h1,h2/NAME)');
         to.master = decode(master, 'primary\'s name');
         db = rest ?? '';
     }

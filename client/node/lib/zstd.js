@@ -58,7 +58,7 @@ function contentSize(frame) {
 export function decompress(frame) {
     const size = contentSize(frame);
     if (size === 0 || size > SEAL_BYTES_MAX)
-        throw new RangeError('not a frame of a size that is allowed');
+        throw new RangeError('the compressed data are invalid or too large');
     if (!codec)
         throw new StintError('SYSTEM', 'a compressed payload needs Node.js ' +
                              `22.15, or a package: npm install ${PACKAGE}`);

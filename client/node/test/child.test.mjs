@@ -302,11 +302,11 @@ test('nonsense ends the child, with a word on stderr', async () => {
         [length(0), /a frame of 0 bytes/],
         [length(4 * 1024 * 1024 + 1), /a frame of 4194305 bytes/],
         [Buffer.from('GET / HTTP/1.1\r\n'), /a frame of 1195725856 bytes/],
-        [text('{"type":'), /no JSON/],
-        [text('[]'), /no object/],
-        [text('null'), /no object/],
+        [text('{"type":'), /not JSON/],
+        [text('[]'), /not an object/],
+        [text('null'), /not an object/],
         [text('{"kind":"ping"}'), /without a type/],
-        [Buffer.from([0, 0, 0, 2, 0xc3, 0x28]), /no JSON/],
+        [Buffer.from([0, 0, 0, 2, 0xc3, 0x28]), /not JSON/],
         [text('{"type":"run","run":"r"}'), /a run without its task/],
     ];
     await Promise.all(cases.map(async ([bytes, wanted]) => {
@@ -338,11 +338,11 @@ test('without a worker it says so', () => {
     let r = run(`import {serve, task} from 'stint'; task('a', () => 1); ` +
                 'serve()');
     assert.notEqual(r.status, 0);
-    assert.match(r.stderr, /serve: there is no worker/);
+    assert.match(r.stderr, /serve: only a worker can start this program/);
     r = run(`import {serve} from 'stint'; serve()`, {STINT_CHILD_FD: '3'});
     assert.match(r.stderr, /no task to serve/);
     r = run(`import {task} from 'stint'; task('a b', () => 1)`);
-    assert.match(r.stderr, /TypeError: task: a name of/);
+    assert.match(r.stderr, /TypeError: task: the name must be/);
     const twice = `import {task} from 'stint'; task('a', () => 1); task('a', () => 2)`;
     assert.equal(run(twice).status, 0);
     r = run(twice, {STINT_CHILD_FD: '3'});

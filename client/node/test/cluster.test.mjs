@@ -52,7 +52,7 @@ test(`with ${name}`, async () => {
     assert.equal((await client.taskStatus('child')).reason,
                  'waits for 2 tasks');
     await assert.rejects(client.queueTask('f', [], {durability: 2}), (err) =>
-        err instanceof Refused && /of a cluster/.test(err.message));
+        err instanceof Refused && /on a cluster/.test(err.message));
     await client.close();
     await disconnect();
 });

@@ -175,7 +175,7 @@ test('what cannot work says why', async () => {
             /a\.mjs has defined a task already/,
         [`task('a', async function* () {})`]: /generator would never run/,
         [`task('a', {retry_on: ['EPIPE']}, () => 1)`]: /retry_on: classes of errors/,
-        [`task('a', {schema: {}}, () => 1)`]: /a Standard Schema is wanted/,
+        [`task('a', {schema: {}}, () => 1)`]: /must be a Standard Schema/,
         [`await stint.startWorker()`]: /a worker has started this process/,
     }).map(async ([source, text]) => {
         const d = child(source, {files});

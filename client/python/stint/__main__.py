@@ -31,8 +31,8 @@ def main() -> None:
         sys.exit(2)
     for name in modules:
         if name.endswith(".py") or "/" in name:
-            print("stint: %s: the name of a module is wanted, as for import"
-                  % name, file=sys.stderr)
+            print("stint: %s: pass the name of a module, as you would for "
+                  "import" % name, file=sys.stderr)
             sys.exit(2)
     tag_log_records()
     flush_lines()

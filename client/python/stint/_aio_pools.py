@@ -122,7 +122,8 @@ class Pools:
             self._pools[address] = _pool(self._source, address)
         blocks = commands[0][0] == "BZPOPMIN"
         if blocks and self._sleepers.locked():
-            raise Failed("BUSY", "too many connections block")
+            raise Failed("BUSY", "too many connections are waiting in "
+                                 "blocking calls")
 
         async def in_turn() -> list[Any]:
             async with self._sleepers if blocks else self._calls:

@@ -147,7 +147,7 @@ class ClusterWire(Wire):
             self._slots = None
             if str(why).startswith(("MOVED ", "ASK ")) or \
                     type(why).__name__ in ("MovedError", "AskError"):
-                raise Failed("UNREACHABLE", "the slot is moving") from why
+                raise Failed("UNREACHABLE", "the hash slot is moving") from why
             raise
         finally:
             self.master_address = to

@@ -63,8 +63,8 @@ def _socket() -> socket.socket:
     fd = os.environ.pop("STINT_CHILD_FD", None)
     os.environ.pop("STINT_CHILD_SERVE", None)
     if fd is None:
-        print("stint: this is started by a Stint worker. It has: %s"
-              % (", ".join(handlers) or "no tasks"), file=sys.stderr)
+        print("stint: only a Stint worker can start this program. Its tasks "
+              "are: %s" % (", ".join(handlers) or "no tasks"), file=sys.stderr)
         sys.exit(2)
     try:
         os.set_inheritable(int(fd), False)
@@ -129,7 +129,7 @@ def run() -> None:
     until the worker tells it to exit. Call it in a program that is the `child`
     of a worker's configuration."""
     if threading.current_thread() is not threading.main_thread():
-        raise RuntimeError("stint.run() is for the main thread")
+        raise RuntimeError("call stint.run() in the main thread")
     flush_lines()
     try:
         _serve()

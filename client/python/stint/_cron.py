@@ -75,8 +75,8 @@ def _part_read(kind: int, part: str) -> set[int]:
     if kind == 4 and high == 0 and low > 0:
         high = 7  # the Sunday at the end of the week
     if low > high:
-        raise fail("the range ends before it begins; a list of two ranges can "
-                   "say it")
+        raise fail("the range ends before it begins; write it as a list of "
+                   "two ranges")
     if slash:
         step = _number(step_text)
         if not 1 <= step <= most - least + 1:
@@ -118,8 +118,8 @@ def _expand(text: str, words: list[str]) -> list[str]:
         raise CronError('"%s": nothing may follow a name with @'
                         % cut(text, 40))
     if name == "@reboot":
-        raise CronError("@reboot is no time: let the host queue a task without "
-                        "a cronline when it starts")
+        raise CronError("@reboot is not supported: let the host queue a "
+                        "task without a cronline when it starts")
     if name not in _MACROS:
         raise CronError('"%s": @hourly, @daily, @midnight, @weekly, @monthly, '
                         "@yearly or @annually is wanted" % cut(words[0], 40))

@@ -65,8 +65,9 @@ def durability_check(link: Link, level: int, replicas: int) -> None:
     if _memory.active:
         return
     if (replicas or level > 1) and link.is_cluster:
-        raise Refused({"durability": "of a cluster it is not known here; the "
-                                     "command line can do it"})
+        raise Refused({"durability": "this client cannot check that level "
+                                     "on a cluster; queue the task with the "
+                                     "command line"})
     if replicas and not hasattr(link.redis, "pipeline"):
         raise Refused({"durability": "replicas can be waited for only with "
                                      "a Redis client that has pipelines"})

@@ -59,7 +59,7 @@ class Events:
         self._link, self._group, self._id, self._ended = link, group, id, ended
         m = _CURSOR.fullmatch(str(link.now_ms()) if after == "$" else after)
         if not m:
-            raise Error("that is no cursor of events", "INVALID")
+            raise Error("this is not a valid cursor of events", "INVALID")
         self._at: Place = int(m[1]), int(m[2] or -1), m[4] or "", int(m[3] or 0)
 
     def _wants(self, e: Event) -> bool:

@@ -30,9 +30,9 @@ def _decode(data: bytes) -> dict[str, Any]:
     try:
         o = json.loads(data.decode("utf-8"))
     except (ValueError, RecursionError) as why:
-        raise BrokenFrame("json", "is no JSON: %s" % why) from None
+        raise BrokenFrame("json", "is not JSON: %s" % why) from None
     if not isinstance(o, dict):
-        raise BrokenFrame("json", "is no JSON object")
+        raise BrokenFrame("json", "is not a JSON object")
     if not isinstance(o.get("type"), str):
         raise BrokenFrame("type", "has no type")
     return o

@@ -39,13 +39,15 @@ def _check(v: Any, room: int) -> None:
             raise Unfit("must not be nested deeper than %d" % JSON_DEPTH_MAX)
         for child in v:
             if isinstance(v, dict) and not isinstance(child, str):
-                raise Unfit("holds a key that is no text: %.40r" % (child,))
+                raise Unfit("holds a key that is not a string: "
+                            "%.40r" % (child,))
             _check(child, room - 1)
         if isinstance(v, dict):
             for child in v.values():
                 _check(child, room - 1)
     elif v is not None:
-        raise Unfit("holds a %s, which JSON cannot" % type(v).__name__)
+        raise Unfit("holds a %s, which JSON cannot "
+                    "represent" % type(v).__name__)
 
 
 def check(v: Any) -> None:

@@ -39,7 +39,7 @@ def act(link: Link, action: str, filter: Mapping[str, Any],
         if value is None or value is False or value == "":  # it matches all
             raise Refused({name: "has no value"})
     if dependents and action != "requeue":
-        raise Refused({"dependents": "is for the action requeue"})
+        raise Refused({"dependents": "applies only to the action requeue"})
     filter = {**filter, "status": filter.get("status", ",".join(states))}
     found = {(t["group_name"], t["id"]): (order_of(st, t["id"]), _may_wait(st),
                                           (_is_doomed(st),

@@ -183,7 +183,7 @@ def connect(target: Any, deadline: Deadline) -> Opened:
         return _for_tests(target or os.environ.get("STINT_URL"))
     if not isinstance(target, str):
         if not hasattr(target, "execute_command"):
-            raise TypeError("a URL or a client of redis-py is wanted, not %r"
+            raise TypeError("pass a URL or a client of redis-py, not %r"
                             % type(target).__name__)
         if hasattr(target, "get_node_from_key"):
             return Opened(Cluster(lambda: target), False, True, None, "")

@@ -104,7 +104,8 @@ def fork_children(sock: socket.socket) -> None:
             answer: dict[str, Any]
             try:
                 if len(fds) != _DESCRIPTORS:
-                    raise OSError("the descriptors have not arrived")
+                    raise OSError("the worker's file descriptors have not "
+                                  "arrived")
                 answer = {"pid": _fork()}
             except OSError as why:
                 answer = {"error": str(why)}

@@ -69,14 +69,14 @@ def _classify(e: Exception) -> Failed:
     for name in names & _CODES.keys():
         return Failed(_CODES[name], text)
     if "luster mode is not enabled" in text:
-        return Failed("INVALID", "it is no cluster: use redis:// instead of "
-                                 "redis+cluster://")
+        return Failed("INVALID", "this Redis is not a cluster: use redis:// "
+                                 "instead of redis+cluster://")
     if names & _NOT_NOW_CLASSES or word in _NOT_NOW:
         return Failed("UNREACHABLE", text)
     if "DENIED" in text[:40]:
         return Failed("NOAUTH", text[text.index("DENIED"):])
     if "MovedError" in names or "AskError" in names or word in ("MOVED", "ASK"):
-        return Failed("INVALID", "this Redis is a node of a cluster: hand in a "
+        return Failed("INVALID", "this Redis is a node of a cluster: pass a "
                                  "redis.cluster.RedisCluster")
     if "ResponseError" in names:
         if text.startswith(("Function not found", "ERR Function not found")):
@@ -178,7 +178,7 @@ class Caller:
         self._reason = ""
         if not self.primary.is_still(address, sent):
             raise Failed("UNKNOWN", "the answer came from a primary that "
-                                    "another has taken the place of")
+                                    "has been replaced since")
         return reply
 
     def _library_text(self) -> str:

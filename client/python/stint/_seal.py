@@ -69,13 +69,13 @@ class Keys:
         for line in re.findall("[^\r\n]+", text):
             m = re.fullmatch("(unique|%s) ([0-9a-fA-F]{64})" % _ID, line)
             if m is None:
-                raise ValueError("is not a file of stint key")
+                raise ValueError("was not written by the command stint key")
             if m[1] in self.secrets:
                 raise ValueError("has a key twice")
             self.secrets[m[1]] = bytes.fromhex(m[2])
         self._unique = self.secrets.pop("unique", b"")
         if not self._unique or not self.secrets:
-            raise ValueError("is not a file of stint key")
+            raise ValueError("was not written by the command stint key")
         if len(self.secrets) > KEYRING_MAX:
             raise ValueError("has too many keys")
         self.id = next(iter(self.secrets))

@@ -191,7 +191,7 @@ class Session:
         except Lost as why:
             self._lost(str(why))
         except BrokenFrame as why:
-            self._lost("the worker sent what is no frame: it %s" % why)
+            self._lost("the worker sent an invalid frame: it %s" % why)
         except (KeyError, TypeError) as why:
             self._lost("the worker sent a frame that lacks something: %r" % why)
         except OSError as why:
@@ -209,7 +209,8 @@ class Session:
             raise OSError("the task has closed it")
         data = self._sock.recv(65536)
         if not data and self._frames.rest:
-            raise Lost("the worker is gone in the middle of a frame")
+            raise Lost("the worker closed the connection in the middle of a "
+                       "frame")
         for one in self._frames.feed(data):
             if one["type"] in _FRAMES:
                 _FRAMES[one["type"]](self, one)
@@ -242,7 +243,8 @@ class Session:
         run._overlaps = self.is_guest or o.get("concurrent") is True
         if o.get("concurrent") is not True:
             if self._alone is not None:
-                raise Lost("the worker sent a run while there was one")
+                raise Lost("the worker sent a second run before the first "
+                           "had ended")
             self._members = {one.run_id: one for one in run.runs}
             self._alone = self._active[run.run_id] = active
             self._hand_over(active)

@@ -62,7 +62,8 @@ _READERS = {
     "grace": (_seconds, "must be a number of seconds >= 0"),
     "max_tasks": (_count, "must be a whole number >= 1"),
     "max_rss": (_size, 'must be bytes, or a text such as "512M"'),
-    "collect": (_collect, 'must be True, or as {"tasks": 100, "wait": 0.2}'),
+    "collect": (_collect, 'must be True, or a dict such as '
+                          '{"tasks": 100, "wait": 0.2}'),
 }
 
 

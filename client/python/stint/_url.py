@@ -160,7 +160,7 @@ class Url:
             return
         several = hosts.split(",") if self.kind != "redis" else [hosts]
         if len(several) > _NODES_MAX:
-            _refuse("the URL names more than %d nodes (some are enough)"
+            _refuse("the URL names more than %d nodes (it need not name all)"
                     % _NODES_MAX)
         port = 26379 if self.kind == "sentinel" else 6379
         self.nodes = [_address(one, port) for one in several]
@@ -171,8 +171,8 @@ class Url:
         if self.kind == "sentinel":
             master, _, db = db.partition("/")
             if not master:
-                _refuse("behind the sentinels of the URL the primary's name is "
-                        "expected (redis+sentinel://h1,h2/NAME)")
+                _refuse("the URL must name the primary after the sentinels "
+                        "(redis+sentinel://h1,h2/NAME)")
             self.master = _decode(master, "primary's name")
         if db:
             self.db = _number(db, 0, 999999, "db")

@@ -338,7 +338,7 @@ class Running(ChildCase):
 
     def test_what_json_cannot_hold_fails(self):
         self.assert_failed(self.d.ask("unfit"), "TypeError: the result holds a "
-                           "set, which JSON cannot", retry="never")
+                           "set, which JSON cannot represent", retry="never")
         self.assert_done(self.d.ask("large", 262142), result="x" * 262142)
         self.assert_failed(self.d.ask("large", 262143), "ValueError: the "
                            "result has 262145 bytes of JSON, more than 262144",
@@ -580,9 +580,9 @@ class Ending(ChildCase):
         for data, err in ((b"GET / HTTP/1.0\r\n\r\n", "bytes"),
                           (struct.pack(">I", 0), "has 0 bytes"),
                           (struct.pack(">I", 4194305), "has 4194305 bytes"),
-                          (b"\0\0\0\2[]", "is no JSON object"),
+                          (b"\0\0\0\2[]", "is not a JSON object"),
                           (b"\0\0\0\2{}", "has no type"),
-                          (b"\0\0\0\3abc", "is no JSON"),
+                          (b"\0\0\0\3abc", "is not JSON"),
                           (b'\0\0\0\x0e{"type":"run"}', "lacks something")):
             with self.subTest(data):
                 self.d = self.start()
@@ -597,7 +597,7 @@ class Ending(ChildCase):
     def test_two_runs_at_once(self):
         self.d.run("sleeps")
         self.d.run("sleeps", run="u@1")
-        self.assert_ends(1, "while there was one")
+        self.assert_ends(1, "a second run before the first had ended")
 
     def test_a_task_that_closes_all(self):
         self.d.run("closes")
@@ -649,7 +649,7 @@ class Starting(unittest.TestCase):
                 f.write("import stint\n@stint.task\ndef f(): pass\n")
             env = {k: v for k, v in os.environ.items()
                    if k != "STINT_CHILD_FD"}
-            for argv, said in ((["tasks"], "It has: f"), ([], "usage"),
+            for argv, said in ((["tasks"], "tasks are: f"), ([], "usage"),
                                (["tasks.py"], "name of a module")):
                 got = subprocess.run([sys.executable, "-m", "stint", *argv],
                                      cwd=at, env=env, capture_output=True,

@@ -130,13 +130,14 @@ class Vectors(unittest.TestCase):
             {"args": "too big: with vars more than 1048432 bytes"})
 
     def test_what_python_has_and_json_has_not(self):
-        for value, text in (({1}, "holds a set, which JSON cannot"),
+        for value, text in (({1}, "holds a set, which JSON cannot represent"),
                             (float("nan"), "holds a number that is not finite"),
                             (2**63, "holds an integer of more than 64 bits"),
                             ("\ud800", "holds text that is not Unicode"),
                             ("\0", "holds text with a NUL"),
-                            (b"x", "holds a bytes, which JSON cannot"),
-                            ({1: 2}, "holds a key that is no text: 1")):
+                            (b"x", "holds a bytes, which JSON cannot "
+                                   "represent"),
+                            ({1: 2}, "holds a key that is not a string: 1")):
             with self.subTest(value):
                 with self.assertRaises(Refused) as caught:
                     Task({"function": "f", "args": [value]})

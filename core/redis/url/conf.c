@@ -322,10 +322,10 @@ static int conf_add_node(struct conf *c, struct slice hostport, int *n,
                          int port, struct stint_err *err)
 {
     if (*n == CONF_NODES_MAX)
-        return err_set(err, STINT_INVALID,
-                       "the URL names more than %d nodes "
-                       "(some are enough)",
-                       CONF_NODES_MAX);
+        return err_set(
+            err, STINT_INVALID,
+            "the URL names more than %d nodes (it need not name all)",
+            CONF_NODES_MAX);
     c->port = port;
     if (conf_read_host(c, hostport, err))
         return -1;
@@ -389,8 +389,7 @@ static int conf_parse_sentinel(struct conf *c, const char *at,
     struct slice master = slice_until(*at == '/' ? ++at : at, "/?#");
     if (master.len == 0)
         return err_set(err, STINT_INVALID,
-                       "behind the sentinels of the URL "
-                       "the primary's name is expected "
+                       "the URL must name the primary after the sentinels "
                        "(redis+sentinel://h1,h2/NAME)");
     at += master.len;
     if (slice_decode(master, c->master, sizeof(c->master), "primary's name",

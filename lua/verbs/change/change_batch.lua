@@ -29,7 +29,7 @@ return function(KEYS, ARGV)
     elseif change == 'close' or change == 'stop' then
         batch_home.close(w, now, batch, change == 'stop' and 'STOPPED' or 'COMPLETED')
     else
-        return redis.error_reply('INVALID it is close, stop or delete')
+        return redis.error_reply('INVALID the change must be close, stop or delete')
     end
     writer.flush(w, now)
     return {num(now_us), unpack(batch.parts)}

@@ -35,13 +35,14 @@ return function(KEYS, ARGV)
     local base, part, is_run = KEYS[1], ARGV[3] or '', ARGV[4] == '1'
     local now, now_us = protocol.enter(ARGV, base)
     if dependencies.own_group(base) ~= batches.HOME or not is_part_name(part) then
-        return redis.error_reply('INVALID call it for the group main, and name a part')
+        return redis.error_reply('INVALID call join_batch on the group main, and pass the name '
+            .. 'of a part')
     end
     local w, reply, permits, seen = hooks.writer(base, 'join_batch'), {num(now_us), ''}, {}, {}
     for i = 5, #ARGV do
         local kind, name = match(ARGV[i], '^(%l+)=(.*)$')
         if not name or not batches.is_name(name) then
-            return redis.error_reply('INVALID a batch is 1 to 64 of A-Za-z0-9_.:-')
+            return redis.error_reply('INVALID the name of a batch must be 1 to 64 of A-Za-z0-9_.:-')
         elseif not seen[ARGV[i]] then
             seen[ARGV[i]] = true
             local is_member = kind == 'batch'

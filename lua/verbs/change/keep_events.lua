@@ -20,7 +20,8 @@ return function(KEYS, ARGV)
     local base, keep = KEYS[1], tonumber(ARGV[3])
     local now, now_us = protocol.enter(ARGV, base)
     if not keep or keep < 0 or keep > KEEP_MAX or keep % 1 ~= 0 then
-        return redis.error_reply('INVALID events to keep are from 0 to ' .. num(KEEP_MAX))
+        return redis.error_reply('INVALID the number of events to keep must be from 0 '
+            .. 'to ' .. num(KEEP_MAX))
     end
     writer.check_type(base .. keys.SETTINGS, 'hash')
     if keep == 0 then

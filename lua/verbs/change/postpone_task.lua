@@ -56,7 +56,7 @@ return function(KEYS, ARGV)
     if refusal then
         return refusal
     elseif not may_postpone(r, how) then
-        return redis.error_reply('STATE it does not wait for others')
+        return redis.error_reply('STATE it waits neither for parents nor for a limit')
     end
 
     local w = hooks.writer(base, 'postpone_task')

@@ -65,13 +65,13 @@ local FIRST_PARENT, PARENTS_MAX = 7, 1000
 -- Returns an error reply if the mark or a parent is malformed.
 local function check_arguments(argv)
     if argv[5] and not find(argv[5], '^%d+$') then
-        return redis.error_reply('INVALID a mark is a number')
+        return redis.error_reply('INVALID the mark must be a number')
     elseif #argv - FIRST_PARENT + 1 > PARENTS_MAX then
         return redis.error_reply('INVALID too many parents')
     end
     for i = FIRST_PARENT, #argv do
         if not find(argv[i], '^[%w_.~-]+/[%w_.:-]+$') then
-            return redis.error_reply('INVALID a parent is GROUP/ID')
+            return redis.error_reply('INVALID each parent must be GROUP/ID')
         end
     end
 end

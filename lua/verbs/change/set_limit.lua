@@ -70,9 +70,10 @@ return function(KEYS, ARGV)
     local stored = redis.call('HGET', key, name)
     local values = apply_settings(limits.read_values(stored), ARGV)
     if not values then
-        return redis.error_reply('INVALID a value of a limit is unknown or too high')
+        return redis.error_reply('INVALID a setting of the limit is unknown, or its value is '
+            .. 'out of range')
     elseif (values.rate or 0) > 0 and (values.per or 0) == 0 then
-        return redis.error_reply('INVALID a rate needs a time: per')
+        return redis.error_reply('INVALID a rate needs its period: set per, too')
     elseif not stored and redis.call('HLEN', key) >= LIMITS_MAX then
         return redis.error_reply('STATE the group has 100000 limits already')
     end

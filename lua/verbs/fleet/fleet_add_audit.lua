@@ -18,7 +18,7 @@ return function(KEYS, ARGV)
     local key, entry = KEYS[1] .. keys.AUDIT, ARGV[3] or ''
     local _, now_us = protocol.enter(ARGV, KEYS[1])
     if entry == '' or #entry > 2048 then
-        return redis.error_reply('INVALID an entry has 1 to 2048 bytes')
+        return redis.error_reply('INVALID an entry must have 1 to 2048 bytes')
     end
     if not redis.call('ZSCORE', key, entry) then
         -- Readers page through the log by the entries' times. So each entry needs a later time than

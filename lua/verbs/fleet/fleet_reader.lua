@@ -50,7 +50,8 @@ return function(KEYS, ARGV)
     local now, now_us = protocol.enter(ARGV, KEYS[1])
     if not is_word(name) or not is_word(token) or not lease
         or #position > 32768 or find(position, ' ', 1, true) then
-        return redis.error_reply('INVALID a reader has a name, a word and a lease')
+        return redis.error_reply('INVALID fleet_reader takes a name, a token, a lease in ms and '
+            .. 'a position')
     end
     local key = KEYS[1] .. keys.READERS
     local holder, lease_end, stored_position = match(redis.call('HGET', key, name) or '',

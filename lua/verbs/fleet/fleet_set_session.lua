@@ -24,7 +24,7 @@ return function(KEYS, ARGV)
     local now, now_us = protocol.enter(ARGV, KEYS[1])
     local key = KEYS[1] .. keys.SESSIONS
     if name == '' or #name > 128 or not lasts or lasts > 30 * DAY then
-        return redis.error_reply('INVALID a session has a name and at most 30 days')
+        return redis.error_reply('INVALID a session needs a name, and may last at most 30 days')
     end
     if lasts == 0 then
         redis.call('ZREM', key, name)

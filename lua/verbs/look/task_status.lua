@@ -106,7 +106,7 @@ local function look_by_number(base, ids, detail, found)
     end
     if detail ~= '1' then
         if reads.fitting(base .. keys.RUN, ids, 1, room) < #ids then
-            error({err = 'TOOBIG what came of these tasks is over '
+            error({err = 'TOOBIG the results of these tasks are over '
                    .. num(room) .. ' bytes: ask for fewer at once'})
         end
         found.outcomes = reads.fetch(base .. keys.RUN, ids)

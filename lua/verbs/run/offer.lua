@@ -24,7 +24,7 @@ return function(KEYS, ARGV)
     if not lease or tonumber(lease) < now then
         return redis.error_reply('LEASE the worker has no lease on this group')
     elseif not find(ARGV[4] or '', '^-?%d+$') then
-        return redis.error_reply('INVALID an offer has a number')
+        return redis.error_reply('INVALID the number of an offer must be a whole number')
     end
     redis.pcall('HSET', base .. keys.OFFERS, worker, ' ' .. table.concat(ARGV, ' ', 5) .. ' ')
     offers.open(base, worker, ARGV[4])

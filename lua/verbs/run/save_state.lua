@@ -30,7 +30,8 @@ return function(KEYS, ARGV)
     local base, id, ticket, number, state = KEYS[1], ARGV[3], ARGV[4], ARGV[5], ARGV[6]
     local now, now_us = protocol.enter(ARGV)
     if not find(number, '^%d+$') or #state == 0 or #state > bounds.PAYLOAD_MAX / 2 then
-        return redis.error_reply('INVALID a number and a state are wanted')
+        return redis.error_reply('INVALID save_state takes the number of the save, and a state '
+            .. 'of 1 byte to 512 KiB')
     end
     local r, key = steps.held_with(base, id, ticket), steps.key(base, id)
     if not r then
