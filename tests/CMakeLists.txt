@@ -605,6 +605,7 @@ set(node_tests
   cluster
   context
   control
+  gather
   hooks
   job
   json
@@ -676,6 +677,7 @@ set(python_tests
   test_child
   test_client
   test_control
+  test_gather
   test_package
   test_processes
   test_queueing

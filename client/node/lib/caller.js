@@ -72,7 +72,7 @@ export class Caller {
     #namespace;
     #loaded = null; // a promise
     #scripts = null; // if Redis has no functions
-    #loading = new Map(); // a promise for each script on its way
+    #loading; // a promise for each script on its way
     #root = this; // has these three for all that timed() made of it
 
     constructor(connection, namespace, timeoutMs) {
@@ -116,7 +116,8 @@ export class Caller {
         connection.hold();
         const ms = Math.min(CALL_DEADLINE_MS, Math.max(10, this.deadline.leftMs));
         let timer;
-        const late = new Promise((resolve, reject) => {
+        const reply = new Promise((resolve, reject) => {
+            connection.command(key, argv).then(resolve, reject);
             timer = setTimeout(() => {
                 reject(connection.isReady
                     ? new StintError('UNKNOWN', `the reply of ${
@@ -126,7 +127,7 @@ export class Caller {
             }, ms);
         });
         try {
-            return await Promise.race([connection.command(key, argv), late]);
+            return await reply;
         } catch (thrown) {
             const err = this.#classify(thrown);
             if (err instanceof StintError &&
@@ -205,6 +206,7 @@ export class Caller {
     // Loads a script, once for calls that miss it together.
     #scriptLoad(verb, key) {
         const name = `${verb} ${key}`;
+        this.#root.#loading ??= new Map();
         if (!this.#root.#loading.has(name))
             this.#root.#loading.set(name, this.command(
                 key, ['SCRIPT', 'LOAD', this.#root.#scripts.text(verb)])
@@ -213,17 +215,16 @@ export class Caller {
     }
 
     async #send(verb, key, args) {
-        const words = ['1', key, PROTOCOL, '0', ...args];
         if (this.#root.#scripts === null || memory.active) {
             try {
-                return await this.command(key, ['FCALL', `stint_${verb}`,
-                                                ...words]);
+                return await this.command(
+                    key, ['FCALL', `stint_${verb}`, '1', key, PROTOCOL, '0'].concat(args));
             } catch (err) {
                 if (!this.#lacksFunctions(err))
                     throw err;
             }
         }
-        const argv = ['EVALSHA', this.#root.#scripts.sha1(verb), ...words];
+        const argv = ['EVALSHA', this.#root.#scripts.sha1(verb), '1', key, PROTOCOL, '0', ...args];
         try {
             return await this.command(key, argv);
         } catch (err) {

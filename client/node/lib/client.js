@@ -17,6 +17,7 @@ import {StintError} from './errors.js';
 import {eventsRead} from './events.js';
 import {isGroup} from './options.js';
 import {flightQueue} from './flight.js';
+import {Gatherer, resume} from './gather.js';
 import {graphRead} from './graph.js';
 import {fleetPages, Groups} from './groups.js';
 import {contextMake} from './hooks.cjs';
@@ -24,7 +25,7 @@ import {jsonRead} from './json.js';
 import {limitsList, limitWords} from './limits.js';
 import {BATCH_TASKS_MAX} from './generated.js';
 import {memory} from './memory.js';
-import {groupOf} from './names.cjs';
+import {AWAIT_YOUNG, groupOf} from './names.cjs';
 import {deliver, parentsAreFar, parentsOrder} from './parents.js';
 import {partName} from './parts.js';
 import {regroup} from './regroup.js';
@@ -32,7 +33,7 @@ import {dependentsFind, parentsRead, refOf, requeueAll} from './requeue.js';
 import {keysLoad, sealReady} from './seal.js';
 import {filterRead, searchPages} from './search.js';
 import {settingsChange} from './settings.js';
-import {hasEnded, isThere, partIds, partRun, stateRead, statusFull,
+import {completedRead, hasEnded, isThere, partIds, partRun, stateRead, statusFull,
         STATUSES, statusMake} from './status.js';
 import {signalEncode} from './step_value.js';
 import {cronStart, taskMake, taskSeal, taskTrace} from './task.js';
@@ -79,6 +80,15 @@ function workerRow(name, end, o, nowMs) {
         runs: o.runs ?? [], troubles: o.troubles ?? []};
 }
 
+// Object.assign is faster here than a spread with more members behind it.
+function optionsOf(fn, args, options) {
+    const all = Object.assign({}, options);
+    all.function = fn;
+    if (args !== undefined)
+        all.args = args;
+    return all;
+}
+
 function namespaceCheck(namespace) {
     if (!isGroup(namespace))
         throw new StintError('INVALID', 'the namespace must be 1 to 128 ' +
@@ -99,6 +109,7 @@ function nowhere() {
 export class Client {
     #connection;
     #caller;
+    #gatherer = new Gatherer();
     #groups;
     #watches;
 
@@ -133,9 +144,9 @@ export class Client {
     // Queues a task and returns its id. options: section "queue_task" of the
     // README. Throws Refused.
     async queueTask(fn, args, options = {}, hooks = {}) {
-        const [id] = await this.queueTasks([
-            {...options, function: fn, ...args !== undefined && {args}}], hooks);
-        return id;
+        const keys = keysLoad();
+        const task = taskMake(optionsOf(fn, args, options), 0, keys, contextMake);
+        return (await this.#sendTraced(this.#groups.timed(), [task], keys, hooks))[0];
     }
 
     // Queues many tasks and returns their ids in the same order. Each is an
@@ -164,6 +175,18 @@ export class Client {
             await sealReady();
             given.forEach((task) => taskSeal(task, keys));
         }
+        if (given.length === 1 && given[0].isSimple && !memory.active) {
+            const why = await this.#gatherer.send(groups, given[0]);
+            if (why === undefined) {
+                hooks.onProgress?.(1, 1);
+                return [given[0].id];
+            }
+            await resume(groups, given[0], why);
+        }
+        return this.#sendAny(groups, given, hooks);
+    }
+
+    async #sendAny(groups, given, hooks) {
         const durability = durabilityMost(given);
         if (given.length === 0)
             return [];
@@ -362,6 +385,23 @@ export class Client {
         }
     }
 
+    /** Sleeps without a look at a task that has just been queued. Returns undefined if it
+     * cannot sleep. Otherwise `ended` is what completedRead makes of the wake-up.
+     * @param {string} id @param {string} group @param {number} ms
+     * @param {AbortSignal} [signal] */
+    [AWAIT_YOUNG](id, group, ms, signal) {
+        return abortable(signal, async () => {
+            const part = this.#groups.route(group, id), listener = this.#watches.listener(part);
+            if (listener === undefined)
+                return undefined;
+            const call = () => this.#watches.call(listener, part, [id]);
+            const woken = await listener.sleep([id], ms, call, signal);
+            if (woken?.wakesOthers)
+                await call();
+            return {ended: completedRead(woken?.record ?? '', woken?.outcome)};
+        });
+    }
+
     // Queues a plain task, and sleeps until it is woken. Returns the status if
     // the wake-up has it.
     async #sendWatched(task, ms, send) {
@@ -372,6 +412,7 @@ export class Client {
             return undefined;
         }
         task.rules = `watch=${listener.name}`;
+        task.isSimple = false; // that rule needs a call of its own
         const woken = await listener.sleep([task.id], ms, async () => {
             await send().catch((err) => {
                 if (err.errors?.rules === undefined)
@@ -394,9 +435,7 @@ export class Client {
     async queueAndWait(fn, args, options = {}, waiting = {}) {
         const ms = (waiting.timeout ?? Infinity) * 1000;
         const until = performance.now() + ms, keys = keysLoad();
-        const task = taskMake(
-            {...options, function: fn, ...args !== undefined && {args}}, 0, keys,
-            contextMake);
+        const task = taskMake(optionsOf(fn, args, options), 0, keys, contextMake);
         const send = async () => {
             await this.#sendTraced(this.#groups.timed(), [task], keys, {});
         };

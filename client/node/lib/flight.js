@@ -15,7 +15,7 @@ const WINDOW_MAX = 8192; // tasks in flight to several groups or parts
 const TASK_BYTES = 1000; // of a task besides its text, at most
 const NEWS_MAX = 8; // changes of a group's parts before the client pauses
 
-function bytesOf(task) {
+export function bytesOf(task) {
     return task.bytes + TASK_BYTES +
         task.depends.reduce((sum, ref) => sum + ref.length + 12, 0);
 }
@@ -52,13 +52,12 @@ function windowSize(groups, tasks, from) {
     return n;
 }
 
-// Returns batches: [{group, base, parts, isAgain, tasks}]. unknown: tasks that
-// Redis may have.
-function deal(groups, tasks, unknown) {
+// Returns batches: [{group, base, parts, isAgain, tasks}].
+function deal(groups, tasks) {
     const batches = [], open = new Map();
     for (const task of tasks) {
         const base = groups.route(task.group, task.id);
-        const isAgain = unknown.has(task);
+        const isAgain = task.mayExist;
         let batch = open.get(base);
         if (batch === undefined || batch.isAgain !== isAgain ||
             batch.tasks.length === BATCH_TASKS_MAX ||
@@ -78,17 +77,27 @@ function deal(groups, tasks, unknown) {
 }
 
 function rulesOf(groups, task) {
+    if (task.depends.length === 0)
+        return task.rules;
     const after = task.depends.map((ref) => `after=${parentPlace(groups,
                                                                  ref)}`);
     return [task.rules, ...after].filter((rule) => rule !== '').join(' ');
 }
 
-async function batchSend(caller, groups, batch) {
+/** Returns the arguments of the script queue_task.
+ * @param {import('./groups.js').Groups} groups
+ * @returns {string[]} */
+export function batchWords(groups, batch) {
     const args = [`${batch.isAgain ? 1 : 0}${
         batch.parts > 1 ? ` ${batch.parts}` : ''}${batch.tickets}`];
     for (const task of batch.tasks)
         args.push(task.id, task.function, task.start, task.stop,
                   rulesOf(groups, task), task.text);
+    return args;
+}
+
+async function batchSend(caller, groups, batch) {
+    const args = batchWords(groups, batch);
     const losses = caller.connection.losses;
     const reply = await caller.once('queue_task', batch.base, args);
     if (reply.length >= 5 && !batch.isAgain &&
@@ -110,12 +119,11 @@ function batchRefusal(batch, reply) {
 
 // Sends a window until Redis has all of it.
 async function windowQueue(caller, groups, tasks, onDone) {
-    const unknown = new Set();
     let left = tasks, tries = 0, news = 0;
     while (left.length > 0) {
         for (const group of new Set(left.map((task) => task.group)))
             await groups.register(group);
-        const batches = deal(groups, left, unknown);
+        const batches = deal(groups, left);
         for (const batch of batches)
             batch.tickets = await batchesJoin(caller, groups, batch);
         const answers = await Promise.all(batches.map((batch) =>
@@ -138,7 +146,7 @@ async function windowQueue(caller, groups, tasks, onDone) {
             } else if (mayRetry(answer)) {
                 // The Redis client may send later what waited for a connection.
                 if (['UNKNOWN', 'UNREACHABLE'].includes(answer.code))
-                    batch.tasks.forEach((task) => unknown.add(task));
+                    batch.tasks.forEach((task) => { task.mayExist = true; });
                 why = answer;
             } else {
                 fault ??= answer;

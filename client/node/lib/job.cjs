@@ -4,16 +4,20 @@
 'use strict';
 const {optionsJoin} = require('./definition.cjs');
 const {Refused, StintError, TaskFailed} = require('./errors.cjs');
-const {namesCheck, UNIQUE_ARGS} = require('./names.cjs');
+const {AWAIT_YOUNG, namesCheck, UNIQUE_ARGS} = require('./names.cjs');
 const {argsRead, argsShorten, argsWrite, Mismatch, valueRead} = require('./schema.cjs');
 
 /** @typedef {import('./definition.cjs').Definition} Definition */
 
+const YOUNG_MS = 10; // a task that was queued so recently has hardly ended
+
 class Job {
     #client;
     #schema; // of the result, or undefined
+    #queuedMs; // when delay() queued it under a new id
 
-    constructor(client, id, group, schema) {
+    constructor(client, id, group, schema, queuedMs = -Infinity) {
+        this.#queuedMs = queuedMs;
         this.#client = client;
         this.#schema = schema;
         this.id = id;
@@ -30,11 +34,21 @@ class Job {
 
     async result(options = {}) {
         namesCheck(options, ['timeout', 'signal']);
-        let ended;
-        do { // again, if somebody requeued it
-            await this.#client.wait(this.id, {...options, group: this.group});
+        const {timeout = Infinity, signal} = options, startMs = performance.now();
+        let ended, left = timeout;
+        if (startMs - this.#queuedMs < YOUNG_MS && timeout > 0) {
+            const woken = await this.#client[AWAIT_YOUNG]?.(this.id, this.group, timeout * 1000,
+                                                            signal);
+            if (woken !== undefined) {
+                ended = woken.ended ?? await this.status({output: true});
+                left = Math.max(0, timeout - (performance.now() - startMs) / 1000);
+            }
+        }
+        // It waits again if somebody has requeued the task.
+        while (ended === undefined || ['QUEUED', 'ASSIGNED', 'RUNNING'].includes(ended.status)) {
+            await this.#client.wait(this.id, {timeout: left, signal, group: this.group});
             ended = await this.status({output: true});
-        } while (['QUEUED', 'ASSIGNED', 'RUNNING'].includes(ended.status));
+        }
         if (ended.status !== 'COMPLETED')
             throw new TaskFailed(ended);
         if (ended.locked && ended.result === null) // the arguments may have an older key
@@ -62,7 +76,8 @@ function directRun(name, args, {group = 'main', vars = {}}) {
 
 // As null, a last argument that is undefined would hide its parameter's default.
 function argsTrim(args) {
-    return args.slice(0, args.findLastIndex((arg) => arg !== undefined) + 1);
+    return args.at(-1) !== undefined ? args
+        : args.slice(0, args.findLastIndex((arg) => arg !== undefined) + 1);
 }
 
 /** Throws Refused for arguments that do not fit their schemas.
@@ -87,8 +102,10 @@ function methodsMake(definition, options, clientGet) {
             const all = schemas && (options.unique || options.unique_for)
                 ? {...options, [UNIQUE_ARGS]: argsTrim(await argsShorten(schemas, args))}
                 : options;
-            return new Job(client, await client.queueTask(name, args, all),
-                           options.group ?? 'main', result);
+            const id = await client.queueTask(name, args, all);
+            // A wake-up for an earlier task with a given id may still be on its way.
+            return new Job(client, id, options.group ?? 'main', result,
+                           options.id === undefined ? performance.now() : undefined);
         },
         async schedule(id, cronline, ...given) {
             if (typeof cronline !== 'string')

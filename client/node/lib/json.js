@@ -41,15 +41,16 @@ function bigintWrite(n) {
 }
 
 function stringWrite(s) {
+    const text = JSON.stringify(s);
+    if (!text.includes('\\u')) // as it writes halves of pairs, and NUL
+        return text;
     if (s.search(HALVES) >= 0)
         throw new JsonError('holds text that is not Unicode');
     if (s.includes('\0'))
         throw new JsonError('holds text with a NUL');
-    const text = JSON.stringify(s);
     // The C library writes \u001F with a capital letter.
-    return !text.includes('\\u') ? text
-        : text.replace(/\\(?:u(....)|.)/g, (all, code) =>
-            code === undefined ? all : `\\u${code.toUpperCase()}`);
+    return text.replace(/\\(?:u(....)|.)/g, (all, code) =>
+        code === undefined ? all : `\\u${code.toUpperCase()}`);
 }
 
 // Returns what JSON.stringify would write.
@@ -78,9 +79,12 @@ function valueWrite(v, key, depth) {
         return 'null';
     if (depth === JSON_DEPTH_MAX)
         throw new JsonError(`is nested deeper than ${JSON_DEPTH_MAX}`);
-    if (Array.isArray(v))
-        return '[' + Array.from(v, (item, i) =>
-            valueWrite(item, String(i), depth + 1) ?? 'null').join(',') + ']';
+    if (Array.isArray(v)) {
+        let items = '';
+        for (let i = 0; i < v.length; i++)
+            items += (i > 0 ? ',' : '') + (valueWrite(v[i], String(i), depth + 1) ?? 'null');
+        return `[${items}]`;
+    }
     if (OPAQUE.includes(v[Symbol.toStringTag]))
         throw new JsonError(`holds a ${v[Symbol.toStringTag]}, which JSON would turn into {}`);
     const members = [];

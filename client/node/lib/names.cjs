@@ -5,6 +5,8 @@ const {StintError} = require('./errors.cjs');
 
 // An option of this package: the arguments that make a task's unique key.
 const UNIQUE_ARGS = Symbol('unique arguments');
+// A method of Client that only Job calls.
+const AWAIT_YOUNG = Symbol('await a young task');
 
 /** @param {{group?: string, group_name?: string}} options */
 function groupOf({group, group_name: other}) {
@@ -24,4 +26,4 @@ function namesCheck(options, known) {
             throw new StintError('INVALID', `${name}: unknown option`);
 }
 
-module.exports = {UNIQUE_ARGS, groupOf, namesCheck};
+module.exports = {AWAIT_YOUNG, UNIQUE_ARGS, groupOf, namesCheck};

@@ -18,7 +18,7 @@ const GROUP = '[A-Za-z0-9_.-]{1,128}';
 class Wrong extends Error {}
 
 export function isGroup(v) {
-    return matching(GROUP)(v) !== undefined;
+    return READERS.GROUP(v) !== undefined;
 }
 
 // ---- Readers return the value in the option's unit, or undefined ------------
@@ -174,30 +174,35 @@ export function optionsRead(given) {
     return {f, errors};
 }
 
-// The same for some of a task's options: it checks each by itself.
+/** Adds one option to f, or what is wrong with it to errors.
+ * @param {string} key @param {unknown} value
+ * @param {Record<string, any>} f @param {object} errors */
+export function valueRead(key, value, f, errors) {
+    const name = key === 'group' ? 'group_name' : key;
+    if (value === undefined)
+        return;
+    if (!Object.hasOwn(FIELDS, name)) {
+        errors[name] = 'unknown option';
+        return;
+    }
+    const {kind, least, most, choices, error} = FIELDS[name];
+    try {
+        f[name] = READERS[kind](value, least, most, choices);
+        if (f[name] === undefined)
+            errors[key] = error;
+    } catch (err) {
+        if (!(err instanceof Wrong || err instanceof CronError ||
+              err instanceof JsonError))
+            throw err;
+        errors[name] = err.message.replace(/^is nested/, 'must not be nested');
+    }
+}
+
+// The same as optionsRead for some of a task's options: it checks each by itself.
 export function valuesRead(given, errors = {}) {
     const f = {};
-    for (const [key, value] of Object.entries(given)) {
-        const name = key === 'group' ? 'group_name' : key;
-        if (value === undefined)
-            continue;
-        if (!Object.hasOwn(FIELDS, name)) {
-            errors[name] = 'unknown option';
-            continue;
-        }
-        const {kind, least, most, choices, error} = FIELDS[name];
-        try {
-            f[name] = READERS[kind](value, least, most, choices);
-            if (f[name] === undefined)
-                errors[key] = error;
-        } catch (err) {
-            if (!(err instanceof Wrong || err instanceof CronError ||
-                  err instanceof JsonError))
-                throw err;
-            errors[name] = err.message.replace(/^is nested/,
-                                               'must not be nested');
-        }
-    }
+    for (const [key, value] of Object.entries(given))
+        valueRead(key, value, f, errors);
     if (given.group !== undefined && (given.group_name ?? given.group) !== given.group)
         errors.group_name = 'differs from group: pass only group';
     return {f, errors};

@@ -2,12 +2,12 @@
 // Changes over how many parts an empty group is spread. The steps must stay those
 // of client/lib/groups/regroup.c, which explains them: either may take over from the other.
 import {StintError} from './errors.js';
+import {idMake} from './id.js';
 import {PARTS_MAX, WORD_BYTES_MAX} from './generated.js';
 import {isGroup} from './options.js';
 import {deliver} from './parents.js';
 import {partName} from './parts.js';
 import {settingsSpread} from './settings.js';
-import {idMake} from './task.js';
 
 const FLEET_PARTS_MAX = 4000;
 const NAME_MAX = WORD_BYTES_MAX - '~255'.length;

@@ -201,6 +201,14 @@ export function statusMake(id, part, st, text, error, nowMs) {
     return status;
 }
 
+/** Returns the status and the result of a task, out of a wake-up. Returns undefined unless
+ * it is COMPLETED with a result that is not encrypted.
+ * @param {string} record @param {string} payload */
+export function completedRead(record, payload) {
+    return record.startsWith('COMPLETED ') && !payload.includes('"sealed"')
+        ? {status: 'COMPLETED', result: outcomeRead(payload).result} : undefined;
+}
+
 // All of it, out of the elements of task_status's reply.
 export function statusFull(id, part, st, reply, parts, options, nowMs) {
     const [, text, , payload, lines, state] = reply;

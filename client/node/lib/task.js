@@ -1,31 +1,43 @@
 // SPDX-License-Identifier: MIT
 // Makes the arguments of the script queue_task out of a task's options, with
 // the same bytes as core/task/task.c.
-import {createHash, randomBytes} from 'node:crypto';
+import {createHash} from 'node:crypto';
 
 import {cronNextMs, cronParse} from './cron.js';
 import {Refused} from './errors.js';
 import {ANNOUNCED, ARGS_BYTES_MAX, CONTEXT_BYTES_MAX, CRONLINE_DEFAULTS, FIELDS,
         STORED} from './generated.js';
+import {idMake} from './id.js';
 import {jsonRead, jsonSorted, jsonWrite, realWrite} from './json.js';
 import {UNIQUE_ARGS} from './names.cjs';
-import {optionsRead, valuesRead} from './options.js';
+import {optionsRead, valueRead, valuesRead} from './options.js';
 import {idJoin} from './parts.js';
 import {seal, sealDigest} from './seal.js';
 
-// Makes a UUIDv7, which sorts by time to the microsecond, in base 32.
-export function idMake() {
-    const part = (performance.timeOrigin + performance.now()) % 1; // of the ms
-    let n = BigInt(Date.now()) << 80n |
-        0x7n << 76n |
-        BigInt(Math.floor(part * 4096)) << 64n |
-        2n << 62n |
-        randomBytes(8).readBigUInt64BE() >> 2n;
-    let id = '';
-    for (let i = 0; i < 26; i++, n >>= 5n)
-        id = '0123456789abcdefghjkmnpqrstvwxyz'[Number(n & 31n)] + id;
-    return id;
-}
+const FORMS_KEPT = 256;
+const OWN = ['args', 'vars']; // they differ from task to task
+// A task with only these options is simple: queueing it takes one call, and the
+// outcome does not depend on other tasks.
+const SIMPLE = new Set([
+    'function', 'task_name', 'group_name', 'start_time', 'stop_time', 'timeout', 'repeats',
+    'period', 'prevent_drift', 'retry_failed', 'retry_delay', 'retry_backoff',
+    'retry_max_delay', 'immediate', 'priority', 'disabled', 'result_ttl', 'discard_results',
+    'max_crashes', 'sync_output', 'tags', 'traceparent', 'on_failure']);
+
+/** What follows from the options apart from args and vars. Tasks share it, so nobody may
+ * change it.
+ * @typedef {object} Form
+ * @property {string[]} names of the options as they were given
+ * @property {unknown[]} values as they were given
+ * @property {Record<string, any>} f
+ * @property {string} rules
+ * @property {string} members of the stored JSON, each behind a comma
+ * @property {{level: number, replicas: number}} durability
+ * @property {boolean} isSimple */
+
+/** The latest form of each function, so that its options are checked once.
+ * @type {Map<string, Form>} */
+const forms = new Map();
 
 /** Returns the SHA-1 of a value as canonical JSON; with keys, a digest of that.
  * @param {unknown} value @param {import('./seal.js').Keys | null} keys */
@@ -78,29 +90,87 @@ function rulesWrite(given) {
     return rules.join(' ');
 }
 
-function argumentsWrite(f) {
-    return ['args', 'vars', 'context'].filter((name) =>
-        !['[]', '{}', undefined].includes(f[name])).map((name) =>
-        `"${name}":${f[name]}`);
+// Writes members of an object, each behind a comma.
+function argumentsWrite({args = '[]', vars = '{}', context = '{}'}) {
+    return (args === '[]' ? '' : `,"args":${args}`) + (vars === '{}' ? '' : `,"vars":${vars}`) +
+        (context === '{}' ? '' : `,"context":${context}`);
 }
 
-// Writes what Redis keeps: the function, and the rest as JSON.
-function textWrite(f) {
-    const members = f.sealed ? [`"sealed":"${f.sealed}"`] : argumentsWrite(f);
+// Writes the options that the stored JSON has, each behind a comma.
+function membersWrite(f) {
+    let members = '';
     for (const name of STORED.filter((one) => f[one] != null)) {
         const value = f[name], {kind, usual} = FIELDS[name];
         const isUsual = value === usual ||
             value.length === 0 || (name === 'task_name' && value === f.function);
         if (!isUsual)
-            members.push(`"${name}":${kind === 'SECONDS'
-                ? realWrite(value) : jsonWrite(value)}`);
+            members += `,"${name}":${kind === 'SECONDS' ? realWrite(value) : jsonWrite(value)}`;
     }
-    return `${f.function} {${members.join(',')}}`;
+    return members;
+}
+
+// Writes what Redis keeps: the function, and the rest as JSON.
+function textWrite(f, members = membersWrite(f)) {
+    const first = f.sealed ? `,"sealed":"${f.sealed}"` : argumentsWrite(f);
+    return `${f.function} {${(first + members).slice(1)}}`;
+}
+
+/** @param {Record<string, any>} options @param {Record<string, any>} read
+ * @returns {Form} */
+function formMake(options, read) {
+    const f = Object.fromEntries(Object.entries(read).filter(([name]) => !OWN.includes(name)));
+    const [level, replicas] = String(f.durability ?? 1).split('replicas=');
+    const names = Object.keys(options);
+    const copy = (value) => Array.isArray(value) ? [...value] : value;
+    return {
+        names, values: names.map((name) => OWN.includes(name) ? undefined : copy(options[name])),
+        // With all members, so that the copies have one shape.
+        f: {...f, args: undefined, vars: undefined, context: undefined},
+        rules: rulesWrite(f), members: membersWrite(f),
+        durability: {level: Number(level || 1), replicas: Number(replicas ?? level === '3')},
+        isSimple: Object.keys(f).every((name) => SIMPLE.has(name))};
+}
+
+// An object such as a Date may have changed, so it is never the same.
+function isSame(kept, value) {
+    return typeof value !== 'object' ? kept === value
+        : Array.isArray(kept) && Array.isArray(value) && kept.length === value.length &&
+            kept.every((one, i) => one === value[i]);
+}
+
+/** @param {Form} form @param {Record<string, any>} options */
+function formFits({names, values}, options) {
+    const given = Object.keys(options);
+    return given.length === names.length && given.every((name, i) =>
+        name === names[i] && (OWN.includes(name) || isSame(values[i], options[name])));
+}
+
+// Returns what optionsRead returns, and the form if there are no errors.
+function formRead(options) {
+    const kept = forms.get(options?.function);
+    if (kept !== undefined && formFits(kept, options)) {
+        const f = {...kept.f}, errors = {};
+        for (const name of kept.names)
+            if (OWN.includes(name))
+                valueRead(name, options[name], f, errors);
+        return {f, errors, form: kept};
+    }
+    const {f, errors} = optionsRead(options);
+    if (Object.keys(errors).length > 0)
+        return {f, errors, form: undefined};
+    const form = formMake(options, f);
+    if (forms.size === FORMS_KEPT && kept === undefined)
+        forms.clear();
+    if (f.depends_on === undefined) // parents are many, and seldom the same
+        forms.set(f.function, form);
+    return {f, errors, form};
 }
 
 /** Adds the values of the queueing hooks to f, or what is wrong with them to errors.
  * @param {object | undefined} context */
 function contextAdd(context, f, errors) {
+    if (context === undefined)
+        return;
     const read = valuesRead({vars: context});
     f.context = read.f.vars;
     if (read.errors.vars !== undefined)
@@ -112,7 +182,7 @@ function contextAdd(context, f, errors) {
 // Makes a task as the script takes it out of its options. Throws Refused.
 // With keys, taskSeal must follow. contextOf(options) returns its context.
 export function taskMake(options, index = 0, keys = null, contextOf = null) {
-    const {f, errors} = optionsRead(options);
+    const {f, errors, form} = formRead(options);
     if (contextOf !== null && Object.keys(errors).length === 0)
         contextAdd(contextOf(options), f, errors);
     const id = typeof options?.id === 'string' ? options.id : null;
@@ -121,22 +191,21 @@ export function taskMake(options, index = 0, keys = null, contextOf = null) {
     const key = uniqueKey(f, keys, jsonWrite(options[UNIQUE_ARGS]));
     if (key !== null)
         f.unique = key;
-    const text = textWrite(f), bytes = Buffer.byteLength(text);
+    const text = textWrite(f, form.members), bytes = Buffer.byteLength(text);
     if (bytes - f.function.length - 1 > ARGS_BYTES_MAX)
         throw new Refused('INVALID', {args: `too big: with vars more than ${
             ARGS_BYTES_MAX} bytes`}, index, id);
-    const [level, replicas] = String(f.durability ?? 1).split('replicas=');
     return {
         id: f.id ?? (key === null ? idMake() : idJoin(idMake(), key)),
         duplicate: null, // {word: KEPT or REPLACED, id}: who has its unique key
         group: f.group_name ?? 'main',
         function: f.function, start: f.start_time ?? '+0',
-        stop: f.stop_time ?? '', rules: rulesWrite(f), text, bytes,
+        stop: f.stop_time ?? '', rules: key === null ? form.rules : rulesWrite(f), text, bytes,
         options: f, depends: f.depends_on ?? [],
         cronline: f.cronline ?? null, timezone: f.timezone ?? 'UTC',
         isBroadcast: f.broadcast ?? false,
-        durability: {level: Number(level || 1),
-                     replicas: Number(replicas ?? level === '3')},
+        durability: form.durability, isSimple: form.isSimple,
+        mayExist: false, // it has been sent, perhaps with success
         generation: 0, // above its parents' that are queued with it
         index, // in the list as it was given
     };
@@ -155,7 +224,7 @@ export function taskTrace(task, traceparent) {
 // Encrypts args, vars and context, and returns the task. Throws Refused.
 export function taskSeal(task, keys) {
     const f = task.options;
-    f.sealed = seal(keys, f.function, task.id, `{${argumentsWrite(f).join(',')}}`);
+    f.sealed = seal(keys, f.function, task.id, `{${argumentsWrite(f).slice(1)}}`);
     task.rules = `${task.rules} seal=${keys.id}`.trimStart();
     task.text = textWrite(f);
     task.bytes = Buffer.byteLength(task.text);

@@ -5,10 +5,12 @@ connection, whose reply then answers the next command."""
 from __future__ import annotations
 
 import asyncio
+import functools
 import ssl
 from collections.abc import AsyncGenerator, Sequence
 from typing import Any
 
+from ._quick import is_frequent, pack
 from ._script import Failed
 from ._tls import tls_context, tls_files_check, tls_names
 from ._url import Url, password_read
@@ -20,6 +22,7 @@ Address = tuple[str, int]
 Commands = Sequence[Sequence[Any]]
 
 
+@functools.cache
 def _version() -> tuple[int, ...]:
     import redis
     return tuple(map(int, redis.__version__.split(".")[:2]))
@@ -82,7 +85,9 @@ async def _exchange(pool: Any, commands: Commands) -> list[Any]:
         if getattr(one, "stint_era", 0) < era:
             one.stint_era = era
             await one.disconnect()  # sending connects again
-        await one.send_packed_command(one.pack_commands(commands))
+        await one.send_packed_command(
+            list(map(pack, commands)) if all(map(is_frequent, commands))
+            else one.pack_commands(commands))
         return [await one.read_response() for _ in commands]
     except BaseException as why:
         if len(commands) > 1 or type(why) is not ResponseError:

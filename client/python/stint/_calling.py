@@ -9,12 +9,13 @@ import copy
 import functools
 import importlib
 import inspect
+import time
 import typing
 from collections.abc import Callable, Coroutine, Iterator, Mapping
 from typing import TYPE_CHECKING, Any, Generic, Protocol, TypeVar, overload
 
 from . import _run, _unique, aio
-from ._client import Client
+from ._client import Client, _task_options
 from ._declare import Declared
 from ._default import default_client
 from ._job import Job
@@ -63,18 +64,27 @@ class Call(Generic[P, R]):
                 self._handler.signature.shortest(*call))}
         return client.queue_task(self.name, *call, **options)
 
+    def _job(self, client: Client, id: str) -> Job[R]:
+        job: Job[R] = Job(id, group=self._group, client=client)
+        job._queued = self.name, time.monotonic()
+        return job
+
     def delay(self, /, *args: P.args, **vars: P.kwargs) -> Job[R]:
         """Queues a task with the default client."""
         call = self._handler.signature.encode(args, vars)
         client = default_client()
-        return Job(self._queue(client, call), group=self._group, client=client)
+        return self._job(client, self._queue(client, call))
 
     async def adelay(self, /, *args: P.args, **vars: P.kwargs) -> Job[R]:
         """The same as `delay`, for asyncio."""
         call = self._handler.signature.encode(args, vars)
         client = default_client()
-        id = await aio.call(client, lambda c: self._queue(c, call))
-        return Job(id, group=self._group, client=client)
+        if _unique.has_default_key(self._options):  # its key may need Redis
+            id = await aio.call(client, lambda c: self._queue(c, call))
+        else:
+            id = await aio.queue(
+                client, _task_options(self.name, *call, self._options))
+        return self._job(client, id)
 
     def delay_on_commit(self, /, *args: P.args, **vars: P.kwargs) -> None:
         """Queues a task when Django's transaction commits, or now if there is

@@ -17,7 +17,7 @@ from ._declare import Declared, declaration, declared, meaning_compare
 from ._durability import durability_check, durability_wait
 from ._errors import Error, NotFound, Refused, WaitTimeout
 from ._events import Events
-from ._flight import Flight, Progress
+from ._flight import Flight, Progress, resume_simple, send_simple
 from ._generated import BATCH_TASKS_MAX
 from ._hooks import context_of
 from ._limits import Limits, limit_set, limit_words, limits_list
@@ -54,10 +54,18 @@ def _several(one: str, other: str, id: str) -> Error:
 
 def _task_options(function: str, args: Sequence[Any],
                   vars: Mapping[str, Any] | None,
-                  options: dict[str, Any]) -> dict[str, Any]:
+                  options: Mapping[str, Any]) -> dict[str, Any]:
     return {"function": function, "args": args,
             "vars": {} if vars is None else vars,
             **{k: v for k, v in options.items() if v is not None}}
+
+
+def _ids_told(queued: Tasks, duplicate: Duplicate | None) -> Texts:
+    """Returns the ids of queued tasks, and tells of their duplicates."""
+    for t in queued:
+        if t.duplicate and duplicate is not None:
+            duplicate(t.duplicate[0].lower(), t.duplicate[1], t.index)
+    return [t.duplicate[1] if t.duplicate else t.id for t in queued]
 
 
 def _ended(found: dict[str, Texts]) -> dict[str, str]:
@@ -132,12 +140,20 @@ class Client:
             if given:
                 with self._link.deadline.call():
                     self._queue(given, progress)
-        for t in given:
-            if t.duplicate and duplicate is not None:
-                duplicate(t.duplicate[0].lower(), t.duplicate[1], t.index)
-        return [t.duplicate[1] if t.duplicate else t.id for t in given]
+        return _ids_told(given, duplicate)
 
     def _queue(self, given: Tasks, progress: Progress | None) -> None:
+        t = given[0]
+        if len(given) == 1 and t.is_simple and progress is None and \
+                not _memory.active:
+            self._link.register(t.group)
+            why = send_simple(self._link, given)
+            if why is None:
+                return
+            resume_simple(self._link, t, why)
+        self._queue_any(given, progress)
+
+    def _queue_any(self, given: Tasks, progress: Progress | None) -> None:
         replicas = max(t.replicas for t in given)
         durability_check(self._link, max(t.level for t in given), replicas)
         ordered = parents_order(self._link, given)

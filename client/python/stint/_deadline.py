@@ -5,13 +5,13 @@ from __future__ import annotations
 import socket
 import threading
 import time
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, nullcontext
 from typing import Any
 
 from ._generated import CALL_DEADLINE_MS
-from collections.abc import Iterator
 
 REPLY_S = CALL_DEADLINE_MS / 1000
+_INNER = nullcontext()
 
 
 class Deadline(threading.local):
@@ -25,17 +25,18 @@ class Deadline(threading.local):
         self.block_s = 0.0  # a reply may take so much longer
         self._until: float | None = None
 
-    @contextmanager
-    def call(self) -> Iterator[None]:
+    def call(self, spent_s: float = 0) -> AbstractContextManager[None]:
         """Starts the time, unless an outer call has done so."""
         if self._until is not None:
-            yield
-            return
-        self.restart()
-        try:
-            yield
-        finally:
-            self._until = None
+            return _INNER
+        self._until = time.monotonic() + self.timeout_s - spent_s
+        return self
+
+    def __enter__(self) -> None:
+        pass
+
+    def __exit__(self, *_: object) -> None:
+        self._until = None
 
     def restart(self) -> None:
         """Gives a call that makes progress its full time again."""
@@ -68,7 +69,8 @@ def timely(kind: Any, deadline: Deadline, most_s: float = REPLY_S) -> Any:
         def _hurry(self, more_s: float = 0) -> None:
             left = max(0.01, min(most_s, deadline.left()))
             self.socket_timeout = self.socket_connect_timeout = left
-            if self._sock is not None:
+            if self._sock is not None and \
+                    self._sock.gettimeout() != left + more_s:
                 self._sock.settimeout(left + more_s)
 
         def connect(self, *args: Any, **named: Any) -> Any:

@@ -1,7 +1,10 @@
 # SPDX-License-Identifier: MIT
 """Sends tasks to Redis in batches, each to one part of a group. A batch whose
 reply was lost is sent again, marked as repeated. A batch for a wrong number of
-parts wrote nothing; its tasks go out anew."""
+parts wrote nothing; its tasks go out anew.
+
+Simple tasks first get one try by `send_simple`, which leaves every other
+outcome than success to a Flight."""
 from __future__ import annotations
 
 from collections import deque
@@ -17,6 +20,7 @@ from ._script import Failed
 from ._task import Task
 
 NEWS_MAX = 8  # changes of a group's parts before the client pauses
+_ALONE = ("INVALID", "PARTS", "ERR")  # after these a task may succeed alone
 
 Progress = Callable[[int, int], None]
 
@@ -58,6 +62,43 @@ class _Batch:
         return True
 
 
+def _words(link: Link, tasks: list[Task], again: bool, parts: int,
+           permits: str = "") -> list[Any]:
+    """Returns the arguments of the script queue_task."""
+    head = "1" if again else "0"
+    if parts > 1:
+        head = "%s %d" % (head, parts)
+    words: list[Any] = [head + permits]
+    for t in tasks:
+        rules = t.rules
+        for ref in t.depends:
+            of, _, id = ref.partition("/")
+            rules += " after=%s/%s" % (link.route(of, id), id)
+        words += t.id, t.function, t.start, t.stop, rules.lstrip(), t.text
+    return words
+
+
+def send_simple(link: Link, tasks: list[Task]) -> Failed | None:
+    """Tries once to queue simple tasks of one part of a registered group.
+    Returns None if Redis has them. Otherwise each needs a Flight."""
+    group = tasks[0].group
+    try:
+        reply = link.caller.once(
+            "queue_task", link.route(group, tasks[0].id),
+            *_words(link, tasks, link.repeats, link.parts_of(group)))
+    except Failed as why:
+        return why
+    return None if len(reply) < 5 else Failed("INVALID", "a task was refused")
+
+
+def resume_simple(link: Link, t: Task, why: Failed) -> None:
+    """Prepares the Flight of a task that `send_simple` has not queued. Raises
+    Error if the failure is final."""
+    t.may_exist = True
+    if not (link.deadline.pause(1) if why.may_retry() else why.code in _ALONE):
+        raise why.as_error() from why.__cause__
+
+
 class Flight:
     def __init__(self, link: Link, count: int,
                  progress: Progress | None) -> None:
@@ -73,15 +114,16 @@ class Flight:
                 first = i
         self._send_all(tasks[first:])
 
-    def _deal(self, tasks: list[Task], unknown: set[Task]) -> deque[_Batch]:
+    def _deal(self, tasks: list[Task]) -> deque[_Batch]:
         batches: deque[_Batch] = deque()
         last: dict[str, _Batch] = {}  # of each part
+        for group in dict.fromkeys(t.group for t in tasks):
+            self.link.register(group)
         for t in tasks:
-            self.link.register(t.group)
             base = self.link.route(t.group, t.id)
             # A client that was handed in may repeat calls without telling. So
             # all its calls say so, where no other task can have the id.
-            again = t in unknown or (t.made and self.link.repeats)
+            again = t.may_exist or (t.made and self.link.repeats)
             if base not in last or not last[base].take(t, again):
                 last[base] = _Batch(t.group, base,
                                     self.link.parts_of(t.group), again)
@@ -90,8 +132,7 @@ class Flight:
         return batches
 
     def _send_all(self, tasks: list[Task]) -> None:
-        unknown: set[Task] = set()  # Redis may have them
-        batches = self._deal(tasks, unknown)
+        batches = self._deal(tasks)
         news = tries = 0
         while batches:
             batch = batches[0]
@@ -101,7 +142,7 @@ class Flight:
                 if why.code == "PARTS":
                     self._reroute(batch.group, why)
                     batches = self._deal([t for one in batches
-                                          for t in one.tasks], unknown)
+                                          for t in one.tasks])
                     news += 1
                     if news < NEWS_MAX and why.text != "PARTS 0":
                         continue
@@ -109,7 +150,8 @@ class Flight:
                     raise why.as_error() from why.__cause__
                 elif why.code == "UNKNOWN":
                     batch.again = True
-                    unknown.update(batch.tasks)
+                    for t in batch.tasks:
+                        t.may_exist = True
                 tries += 1
                 if not self.link.deadline.pause(tries):
                     raise why.as_error() from why.__cause__
@@ -128,16 +170,8 @@ class Flight:
 
     def _send(self, batch: _Batch) -> list[Any]:
         link = self.link
-        head = "1" if batch.again else "0"
-        if batch.parts > 1:
-            head = "%s %d" % (head, batch.parts)
-        args: list[Any] = [head + batches_join(link, batch.base, batch.tasks)]
-        for t in batch.tasks:
-            rules = [t.rules] if t.rules else []
-            for ref in t.depends:
-                of, _, id = ref.partition("/")
-                rules.append("after=%s/%s" % (link.route(of, id), id))
-            args += [t.id, t.function, t.start, t.stop, " ".join(rules), t.text]
+        args = _words(link, batch.tasks, batch.again, batch.parts,
+                      batches_join(link, batch.base, batch.tasks))
         losses = link.deadline.losses
         reply = link.caller.once("queue_task", batch.base, *args)
         if len(reply) >= 5 and not batch.again and \

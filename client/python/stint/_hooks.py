@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import contextlib
 import inspect
+import operator
 from collections.abc import Callable, Iterator, Mapping
 from types import MappingProxyType
 from typing import TYPE_CHECKING, Any, TypeVar
@@ -28,7 +29,7 @@ class Hooks:
         self._all: list[tuple[Origin, Callable[..., Any]]] = []
 
     def __iter__(self) -> Iterator[Callable[..., Any]]:
-        return (fn for _, fn in self._all)
+        return map(operator.itemgetter(1), self._all)
 
     def __len__(self) -> int:
         return len(self._all)

@@ -2,6 +2,7 @@
 """What `delay` returns."""
 from __future__ import annotations
 
+import time
 from typing import Any, Generic, TypeVar, cast
 
 from . import aio
@@ -10,13 +11,17 @@ from ._default import default_client
 from ._errors import Error, TaskFailed
 from ._json import Unfit
 from ._registry import handlers
-from ._status import ENDED
+from ._status import ENDED, completed_read
+from ._watch import Watch
 
 R = TypeVar("R", covariant=True)
+YOUNG_S = 0.01  # a task that was queued so recently has hardly ended
 
 
 class Job(Generic[R]):
     """A queued task. Job(id) finds it again, in any process."""
+
+    _queued = "", float("-inf")  # the function and the time of `delay`
 
     def __init__(self, id: str, *, group: str | None = None,
                  client: Client | None = None) -> None:
@@ -29,8 +34,23 @@ class Job(Generic[R]):
     def _status(self, client: Client) -> dict[str, Any]:
         return client.task_status(self.id, group=self.group, output=True)
 
+    def _await_young(self, client: Client,
+                     until: float) -> dict[str, Any] | None:
+        """Sleeps without a look at the task. Returns what `_get` needs of its
+        status if the wake-up has that."""
+        watch, link = Watch(client._link), client._link
+        if not watch.may_block() or self.group is None:
+            return None
+        told = watch.sleep(link.route(self.group, self.id), [self.id], until)
+        return completed_read(self._queued[0], *told) if told else None
+
     def _get(self, client: Client, timeout: float | None) -> R:
-        task = self._status(client)
+        task, now = None, time.monotonic()
+        if now - self._queued[1] < YOUNG_S and (timeout is None or timeout > 0):
+            task = self._await_young(client, now + (timeout or float("inf")))
+            if timeout is not None:
+                timeout = max(0, timeout - (time.monotonic() - now))
+        task = task or self._status(client)
         while task["status"] not in ENDED:  # again, if somebody requeued it
             client.wait(self.id, timeout, group=task["group_name"])
             task = self._status(client)

@@ -75,5 +75,7 @@ def dumps(v: Any, depth: int = JSON_DEPTH_MAX) -> str:
     Unfit."""
     _check(v, depth)
     text = _encode(v)
-    return (_TOKEN.sub(_token, text)
-            if any(part in text for part in _DIFFERENT) else text)
+    for part in _DIFFERENT:
+        if part in text:
+            return _TOKEN.sub(_token, text)
+    return text

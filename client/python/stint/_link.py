@@ -7,7 +7,7 @@ from __future__ import annotations
 import math
 import time
 from collections.abc import Iterable
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from . import _memory
 from ._deadline import Deadline
@@ -18,6 +18,9 @@ from ._script import Caller, Failed, Library
 from ._task import GROUP, Task
 from ._text import part_name, part_of_id
 from ._verbs import Verb
+
+if TYPE_CHECKING:
+    from ._gather import Gatherer
 
 REGISTER_AGAIN_S = 10.0
 
@@ -46,6 +49,7 @@ class Link:
         self.is_cluster = isinstance(self.redis, Cluster)
         self.may_watch = True  # until Redis refuses it
         self.repeats = opened.repeats
+        self.gatherer: Gatherer | None = None  # of stint.aio
         self.caller = Caller(self.redis, opened.shown, namespace,
                              self.deadline, Library(library))
         self._known: dict[str, _Group] = {}
@@ -111,7 +115,8 @@ class Link:
 
     def route(self, group: str, id: str) -> str:
         """Returns the part in which the task lives."""
-        return part_name(group, part_of_id(id, self.parts_of(group)))
+        n = self.parts_of(group)
+        return group if n == 1 else part_name(group, part_of_id(id, n))
 
     def register(self, group: str, again_s: float | None = None) -> None:
         """Tells the fleet of the group, and again after so many seconds: Redis
@@ -119,8 +124,8 @@ class Link:
         must go on while the fleet's node is away."""
         if again_s is None:
             again_s = math.inf if self.is_cluster else REGISTER_AGAIN_S
-        known = self._groups.setdefault(group, _Group())
-        now = time.monotonic()
+        groups, now = self._groups, time.monotonic()
+        known = groups.get(group) or groups.setdefault(group, _Group())
         if known.is_registered and now - known.registered_at < again_s:
             return
         text = group if known.parts == 1 else "%s %d" % (group, known.parts)

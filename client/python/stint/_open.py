@@ -9,6 +9,7 @@ from typing import Any, Callable, NamedTuple
 from . import _memory
 from ._deadline import REPLY_S, Deadline, timely
 from ._errors import Error
+from ._quick import client_class
 from ._tls import tls_context, tls_files_check, tls_names
 from ._url import Url, password_read
 
@@ -84,7 +85,7 @@ class _Opener:
 
     def _one(self, **options: Any) -> Any:
         import redis
-        return redis.Redis(connection_pool=redis.ConnectionPool(
+        return client_class()(connection_pool=redis.ConnectionPool(
             retry=self.retry, **options))
 
     def redis(self) -> Any:

@@ -18,6 +18,7 @@ from ._values import Codec
 Arguments = tuple[list[Any], dict[str, Any]]
 _Convert = Callable[[Parameter, Any], Any]
 _MANY = (Parameter.VAR_POSITIONAL, Parameter.VAR_KEYWORD)
+_SHAPES_MAX = 16
 
 
 class WrongCall(Refused, TypeError):
@@ -35,6 +36,15 @@ def _codec(annotation: Any, names: dict[str, Any]) -> Codec:
             holder, names, include_extras=True)["it"])
     except Exception:
         return Codec()
+
+
+def _are_json(*values: Any) -> bool:
+    try:
+        for value in values:
+            _json.check(value)
+    except Unfit:
+        return False
+    return True
 
 
 def _read(fn: Callable[..., Any] | None) -> tuple[inspect.Signature, bool]:
@@ -61,6 +71,8 @@ class Signature:
         self._codecs = {name: _codec(p.annotation, names)
                         for name, p in self._own.parameters.items()}
         self.result = _codec(self._own.return_annotation, names)
+        # Calls that have fitted, by their number of arguments and their names.
+        self._shapes: set[tuple[object, ...]] = set()
         self._converts = not all(c.is_plain for c in self._codecs.values())
 
     def _bound(self, args: Sequence[Any],
@@ -105,6 +117,9 @@ class Signature:
 
     def encode(self, args: Sequence[Any], vars: Mapping[str, Any]) -> Arguments:
         """Returns the arguments as they travel. Raises WrongCall."""
+        shape = len(args), *vars
+        if shape in self._shapes and _are_json(*args, *vars.values()):
+            return list(args), dict(vars)
         try:
             self._own.bind(*args, **vars)
         except TypeError as why:
@@ -113,6 +128,8 @@ class Signature:
                 raise WrongCall({"args": "%s(): %s" % (self._name, why)}
                                 ) from None
             return list(args), dict(vars)
+        if not self._converts and len(self._shapes) < _SHAPES_MAX:
+            self._shapes.add(shape)
         return self._each(args, vars, self._encode)
 
     def decode(self, args: list[Any], vars: dict[str, Any]) -> Arguments:

@@ -78,6 +78,17 @@ def _outcome(payload: str) -> dict[str, Any]:
             {key: o[key] for key in _EVIDENCE if key in o} or None}
 
 
+def completed_read(function: str, record: str,
+                   payload: str) -> dict[str, Any] | None:
+    """Returns status, function and result of a task, out of a wake-up. Returns
+    None unless it is COMPLETED with a result that can be read."""
+    outcome = _outcome(payload)
+    if not record.startswith("COMPLETED ") or outcome["locked"]:
+        return None
+    return {"status": "COMPLETED", "function": function,
+            "result": outcome["result"]}
+
+
 def _run(id: str, fence: str, status: str, worker: str, start_ms: int,
          stop_ms: int, payload: str = "") -> dict[str, Any]:
     return {"run_id": "%s@%s" % (id, fence), "status": status,

@@ -4,6 +4,7 @@ _generated.py has the table of options. core/task does the same in C, with the
 same bytes (tests/vectors)."""
 from __future__ import annotations
 
+import functools
 import hashlib
 import json
 import re
@@ -35,6 +36,18 @@ _ID = r"[A-Za-z0-9_.:-]{1,128}"
 _TIME_RANGE = "must be a time in the years 1970 to 9999"
 _TIME_DIGITS = ("as a number it needs all ten digits of seconds since the "
                 "epoch; write +60s for a delay")
+FORMS_KEPT = 256
+# Two values of these types mean the same if they are equal. Two datetimes may
+# not, in the hour that comes twice.
+_KEPT_TYPES = (str, int, bool, float, timedelta)
+# A task with only these options is simple: queueing it takes one call, and the
+# outcome does not depend on other tasks.
+_SIMPLE = frozenset((
+    "function", "task_name", "group_name", "start_time", "stop_time", "timeout",
+    "repeats", "period", "prevent_drift", "retry_failed", "retry_delay",
+    "retry_backoff", "retry_max_delay", "immediate", "priority", "disabled",
+    "result_ttl", "discard_results", "max_crashes", "sync_output", "tags",
+    "traceparent", "on_failure"))
 
 Options = dict[str, Any]
 _Reader = Callable[[Any, float, float], Any]
@@ -80,6 +93,8 @@ def _json_text(*kinds: type) -> _Reader:
     def read(v: Any, *_: float) -> str:
         if not isinstance(v, kinds):
             raise Wrong
+        if type(v) is dict and not v:  # as vars mostly is
+            return "{}"
         try:
             return _json.dumps(v)
         except _json.Unfit as why:
@@ -353,14 +368,62 @@ def _arguments(f: Options) -> list[str]:
             if f.get(name, "[]") not in ("[]", "{}")]
 
 
-def _stored(f: Options) -> bytes:
+def _members(f: Options) -> list[str]:
+    """Writes the options that the stored JSON has."""
+    return ['"%s":%s' % (name, _json.dumps(f[name])) for name in STORED
+            if name in f and f[name] != FIELDS[name].default
+            and (name != "task_name" or f[name] != f["function"])]
+
+
+def _stored(f: Options, members: list[str]) -> bytes:
     """Writes what Redis keeps: the function, and the rest as JSON."""
-    members = (['"sealed":"%s"' % f["sealed"]] if "sealed" in f
-               else _arguments(f))
-    members += ['"%s":%s' % (name, _json.dumps(f[name])) for name in STORED
-                if name in f and f[name] != FIELDS[name].default
-                and (name != "task_name" or f[name] != f["function"])]
-    return ("%s {%s}" % (f["function"], ",".join(members))).encode("utf-8")
+    first = (['"sealed":"%s"' % f["sealed"]] if "sealed" in f
+             else _arguments(f))
+    return ("%s {%s}" % (f["function"], ",".join(first + members))).encode()
+
+
+class _Form:
+    """What follows from the options apart from args and vars. Tasks share it,
+    so nobody may change it."""
+
+    def __init__(self, options: Mapping[str, Any]) -> None:
+        f = self.options = options_read(options, 0)
+        self.rules, self.members = _rules(f), _members(f)
+        self.is_simple = f.keys() <= _SIMPLE
+        level, _, replicas = str(f.get("durability", 1)).partition("replicas=")
+        self.level = int(level or 1)
+        self.replicas = int(replicas or self.level == 3)
+
+
+@functools.lru_cache(FORMS_KEPT, typed=True)  # typed, since True == 1
+def _kept_form(**options: Any) -> _Form:
+    return _Form(options)
+
+
+def _form(options: Options) -> _Form:
+    """Checks options that come again and again only once."""
+    for name, value in options.items():
+        if type(value) in (list, tuple) and len(value) <= TAGS_MAX and all(
+                type(one) is str for one in value):
+            options[name] = tuple(value)
+        elif type(value) not in _KEPT_TYPES or name not in _CHECKS:
+            return _Form(options)
+    return _kept_form(**options)
+
+
+def _read(options: Mapping[str, Any], index: int) -> tuple[_Form, Options]:
+    """Returns the form, and what options_read would return."""
+    shared = dict(options)
+    own: Options = {}
+    try:
+        for name in "args", "vars":
+            if name in shared:
+                own[name] = _CHECKS[name][1](shared.pop(name), 0, 0)
+        form = _form(shared)
+    except (Wrong, Refused):
+        options_read(options, index)  # it names all that is wrong
+        raise
+    return form, {**form.options, **own}
 
 
 class Task:
@@ -368,13 +431,15 @@ class Task:
 
     __slots__ = ("_options", "broadcast", "cronline", "depends", "duplicate",
                  "function", "generation", "group", "id", "index", "level",
-                 "made", "replicas", "rules", "start", "stop", "text",
-                 "timezone")
+                 "is_simple", "made", "may_exist", "replicas", "rules", "start",
+                 "stop", "text", "timezone")
 
     def __init__(self, options: Mapping[str, Any], index: int = 0,
                  keys: Keys | None = None,
                  context: Mapping[str, Any] | None = None) -> None:
-        f = options_read(options, index)
+        form, f = _read(options, index)
+        self.is_simple = form.is_simple
+        self.may_exist = False  # it has been sent, perhaps with success
         self.index = index  # in the list as it was given
         self.made = "id" not in f  # no other task can have the id
         self.id: str = f.get("id") or _text.id_make()
@@ -388,7 +453,7 @@ class Task:
         self.function: str = f["function"]
         self.start: str = f.get("start_time", "+0")
         self.stop: str = f.get("stop_time", "")
-        self.rules = _rules(f)
+        self.rules = form.rules if key is None else _rules(f)
         if context:
             f["context"] = _context(context, index)
         if keys:
@@ -396,13 +461,11 @@ class Task:
             plain = "{%s}" % ",".join(_arguments(f))
             if len(plain.encode("utf-8")) <= ARGS_BYTES_MAX:  # else refused
                 f["sealed"] = keys.seal(self.function, self.id, plain)
-        self.text = _stored(f)
+        self.text = _stored(f, form.members)
         self.depends: list[str] = f.get("depends_on", [])
         self._options = f if self.depends else None
         self.generation = 0  # above those of its parents in the same list
-        level, _, replicas = str(f.get("durability", 1)).partition("replicas=")
-        self.level = int(level or 1)
-        self.replicas = int(replicas or self.level == 3)
+        self.level, self.replicas = form.level, form.replicas
         self.broadcast = f.get("broadcast", False)
         self.cronline: str | None = f.get("cronline")
         self.timezone: str = f.get("timezone", "UTC")
@@ -412,7 +475,8 @@ class Task:
                                    % (ARGS_BYTES_MAX, how)}, index=index)
 
     def size(self) -> int:
-        return len(self.text) + 1024 + sum(len(ref) + 1 for ref in self.depends)
+        return (len(self.text) + 1024 + len(self.depends)
+                + sum(map(len, self.depends)))
 
     def depend_on(self, refs: list[str]) -> None:
         """Takes the parents as GROUP/ID, in their order. A worker looks for an
@@ -420,7 +484,8 @@ class Task:
         named = [name if "/" in name or ref.startswith(self.group + "/")
                  else ref for name, ref in zip(self.depends, refs)]
         if self._options and named != self.depends:
-            self.text = _stored({**self._options, "depends_on": named})
+            f = {**self._options, "depends_on": named}
+            self.text = _stored(f, _members(f))
         self.depends = refs
 
     def cron_start(self, now_ms: int) -> None:

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import binascii
 import calendar
+import os
 import re
-import secrets
 import time
 from datetime import datetime, timedelta, timezone
 
@@ -90,6 +90,7 @@ def time_write(ms: int) -> str:
 
 
 _DIGITS = "0123456789abcdefghjkmnpqrstvwxyz"
+_PAIRS = [first + second for first in _DIGITS for second in _DIGITS]
 
 
 def id_make() -> str:
@@ -97,9 +98,9 @@ def id_make() -> str:
     ms, ns = divmod(time.time_ns(), 1000000)
     n = (
         ms << 80 | 0x7 << 76 | ns // 1000 * 4096 // 1000 << 64
-        | 0b10 << 62 | secrets.randbits(62)
+        | 0b10 << 62 | int.from_bytes(os.urandom(8), "big") >> 2
     )
-    return "".join([_DIGITS[n >> shift & 31] for shift in range(125, -1, -5)])
+    return "".join([_PAIRS[n >> shift & 1023] for shift in range(120, -1, -10)])
 
 
 def part_slot(id: str) -> int:

@@ -9,20 +9,22 @@ from typing import Any
 
 from . import _run
 
+Tasks = Iterable[Mapping[str, Any]]
+
 
 def _attributes(operation: str, group: str) -> dict[str, Any]:
     return {"messaging.system": "stint", "messaging.operation.type": operation,
             "messaging.destination.name": group}
 
 
-@contextlib.contextmanager
-def sending(tasks: Iterable[Mapping[str, Any]]
-            ) -> Iterator[Iterable[Mapping[str, Any]]]:
+def sending(tasks: Tasks) -> contextlib.AbstractContextManager[Tasks]:
     """Yields the tasks with the traceparent of a new span, or their own."""
     trace = sys.modules.get("opentelemetry.trace")
-    if trace is None:
-        yield tasks
-        return
+    return _sending(trace, tasks) if trace else contextlib.nullcontext(tasks)
+
+
+@contextlib.contextmanager
+def _sending(trace: Any, tasks: Tasks) -> Iterator[Tasks]:
     tasks = [dict(t) for t in tasks]  # a generator may reuse its dict
     first = tasks[0] if len(tasks) == 1 else {}
     groups = {str(t.get("group", t.get("group_name", "main"))) for t in tasks}

@@ -5,14 +5,22 @@ from __future__ import annotations
 import asyncio
 import functools
 import importlib
+import time
 import weakref
-from collections.abc import AsyncIterator, Callable, Coroutine, Iterator
+from collections.abc import (AsyncIterator, Callable, Coroutine, Iterator,
+                             Mapping, Sequence)
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from . import _fiber, _memory, _open
+from . import _fiber, _memory, _open, _trace
 from ._aio_wire import ClusterWire, FiberDeadline, SentinelWire, Wire
 from ._client import Client as _Sync
+from ._client import Duplicate, _ids_told, _task_options
 from ._errors import Error
+from ._flight import resume_simple
+from ._gather import Gatherer
+from ._hooks import context_of
+from ._seal import keys_load
+from ._task import Task
 
 if TYPE_CHECKING:
     from typing_extensions import Concatenate, ParamSpec
@@ -42,13 +50,45 @@ def _twin(client: _Sync) -> _Sync | None:
     return _twins.get(client)
 
 
+def _for_fibers(client: _Sync) -> _Sync | None:
+    """Returns None if calls need a thread."""
+    twin = client if isinstance(client._link.redis, Wire) else _twin(client)
+    return None if _memory.active else twin  # a test runs tasks within the call
+
+
 async def call(client: _Sync, fn: Callable[[_Sync], T]) -> T:
     """Calls fn with a client like this one, while the loop goes on. A blocking
     connection that a user passed in needs a thread."""
-    twin = client if isinstance(client._link.redis, Wire) else _twin(client)
-    if twin is None or _memory.active:  # a test runs tasks within the call
+    twin = _for_fibers(client)
+    if twin is None:
         return await asyncio.to_thread(fn, client)
     return await _fiber.run(lambda: fn(twin))
+
+
+async def queue(client: _Sync, options: Mapping[str, Any],
+                duplicate: Duplicate | None = None) -> str:
+    """Queues one task. A simple one goes with others of the same moment."""
+    twin = _for_fibers(client)
+    if twin is None:
+        return await call(client, lambda c: c.queue_tasks(
+            [options], duplicate=duplicate)[0])
+    link, why, start = twin._link, None, time.monotonic()
+    with _trace.sending([options]) as (traced,):
+        t = Task(traced, 0, keys_load(), context_of(traced))
+        if t.is_simple:
+            gatherer = link.gatherer = link.gatherer or Gatherer(link)
+            why = await gatherer.send(t)
+            if why is None:
+                return t.id
+
+        def alone() -> None:
+            with link.deadline.call(time.monotonic() - start):
+                if why is not None:
+                    resume_simple(link, t, why)
+                twin._queue_any([t], None)
+
+        await _fiber.run(alone)
+    return _ids_told([t], duplicate)[0]
 
 
 def _awaited(method: Callable[Concatenate[_Sync, P], T]
@@ -100,7 +140,15 @@ class Client:
     async def __aexit__(self, *_: object) -> None:
         await self.close()
 
-    queue_task = _awaited(_Sync.queue_task)
+    async def queue_task(self, /, function: str, args: Sequence[Any] = (),
+                         vars: Mapping[str, Any] | None = None, *,
+                         duplicate: Duplicate | None = None,
+                         **options: Any) -> str:
+        """The same as stint.Client.queue_task. Calls of the same moment go to
+        Redis together, and each succeeds or fails alone."""
+        return await queue(self._sync, _task_options(
+            function, args, vars, options), duplicate)
+
     queue_tasks = _awaited(_Sync.queue_tasks)
     schedule = _awaited(_Sync.schedule)
     task_status = _awaited(_Sync.task_status)

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: MIT
+// Sends simple tasks that are queued at the same moment in one call. That call is tried
+// once. Unless it succeeds, each caller goes on by itself in flight.js, with its own
+// deadline, so that one task's fault never becomes another's.
+import {nextTick} from 'node:process';
+import {setImmediate} from 'node:timers';
+
+import {mayRetry} from './caller.js';
+import {StintError} from './errors.js';
+import {batchWords, bytesOf} from './flight.js';
+import {BATCH_BYTES_MAX, BATCH_TASKS_MAX} from './generated.js';
+
+/** @typedef {import('./groups.js').Groups} Groups */
+/** @typedef {{tasks: any[], bytes: number, outcome?: Promise<Error | undefined>}} Call */
+
+const ALONE = ['INVALID', 'PARTS', 'ERR']; // after these errors a task may succeed alone
+
+export class Gatherer {
+    /** @type {Map<string, Call>} */
+    #open = new Map(); // by part
+    #nFlying = 0;
+
+    /** Returns undefined if Redis has the task. Otherwise call resume() with the error.
+     * @param {Groups} groups
+     * @returns {Promise<Error | undefined>} */
+    send(groups, task) {
+        const part = groups.route(task.group, task.id), bytes = bytesOf(task);
+        let call = this.#open.get(part);
+        if (call === undefined || call.tasks.length === BATCH_TASKS_MAX ||
+            call.bytes + bytes > BATCH_BYTES_MAX)
+            call = this.#start(groups, part);
+        call.tasks.push(task);
+        call.bytes += bytes;
+        return call.outcome;
+    }
+
+    /** A busy client also waits for the other events of this turn of the loop.
+     * @param {Groups} groups @param {string} part */
+    #start(groups, part) {
+        /** @type {Call} */
+        const call = {tasks: [], bytes: 0};
+        const soon = this.#nFlying > 0 ? setImmediate : nextTick;
+        call.outcome = new Promise((resolve) => {
+            soon(() => this.#fly(groups, part, call).then(resolve));
+        });
+        this.#open.set(part, call);
+        return call;
+    }
+
+    /** @param {Groups} groups @param {string} part @param {Call} call */
+    async #fly(groups, part, call) {
+        const {tasks} = call, {group} = tasks[0];
+        if (this.#open.get(part) === call)
+            this.#open.delete(part);
+        this.#nFlying++;
+        try {
+            await groups.register(group);
+            if (tasks.some((task) => groups.route(group, task.id) !== part))
+                return new StintError('PARTS', 'the group has other parts');
+            const reply = await groups.caller.once('queue_task', part, batchWords(
+                groups, {isAgain: false, parts: groups.partsOf(group), tickets: '', tasks}));
+            return reply.length < 5 ? undefined : new StintError('INVALID', 'a task was refused');
+        } catch (err) {
+            return err;
+        } finally {
+            this.#nFlying--;
+        }
+    }
+}
+
+/** Prepares the flight of a task that the Gatherer has not queued. Throws if the
+ * error is final.
+ * @param {Groups} groups @param {any} why */
+export async function resume(groups, task, why) {
+    task.mayExist = true;
+    if (mayRetry(why) ? await groups.caller.deadline.pause(1) : ALONE.includes(why.code))
+        return;
+    throw why instanceof StintError ? new StintError(why.code, why.message, {cause: why.cause})
+                                    : why;
+}

@@ -1,0 +1,102 @@
+# SPDX-License-Identifier: MIT
+"""Sends simple tasks that an event loop queues in one turn in one call. That
+call is tried once. Unless it succeeds, each caller goes on by itself, with its
+own deadline, so that one task's fault never becomes another's."""
+from __future__ import annotations
+
+import asyncio
+import contextvars
+from typing import Optional
+
+from . import _fiber
+from ._errors import Error
+from ._flight import send_simple
+from ._generated import BATCH_BYTES_MAX, BATCH_TASKS_MAX
+from ._link import Link
+from ._script import Failed
+from ._task import Task
+
+Outcome = Optional[Failed]  # None: Redis has the task
+_Key = tuple[asyncio.AbstractEventLoop, str]  # with the part of the group
+
+
+class _Call:
+    flight: asyncio.Task[Outcome]
+
+    def __init__(self) -> None:
+        self.waiters: dict[Task, asyncio.Future[Outcome]] = {}
+        self.size = 0
+
+
+class Gatherer:
+    """link: that of a client for fibers."""
+
+    def __init__(self, link: Link) -> None:
+        self._link = link
+        self._open: dict[_Key, _Call] = {}
+        self._calls: set[_Call] = set()  # a loop holds its tasks only weakly
+
+    async def send(self, t: Task) -> Outcome:
+        loop, size = asyncio.get_running_loop(), t.size()
+        key = loop, self._link.route(t.group, t.id)
+        call = self._open.get(key)
+        if call is None or len(call.waiters) == BATCH_TASKS_MAX or \
+                call.size + size > BATCH_BYTES_MAX:
+            call = self._start(key, t.group)
+        call.size += size
+        waiter: asyncio.Future[Outcome] = loop.create_future()
+        call.waiters[t] = waiter
+        try:
+            return await waiter
+        except asyncio.CancelledError:
+            del call.waiters[t]
+            if not call.waiters:
+                self._close(key, call)
+                call.flight.cancel()
+            raise
+
+    def _start(self, key: _Key, group: str) -> _Call:
+        call = self._open[key] = _Call()
+        self._calls.add(call)
+        # The call belongs to no caller. A run would cancel it when it ends.
+        call.flight = contextvars.Context().run(
+            key[0].create_task, self._fly(key, call, group))
+        call.flight.add_done_callback(lambda _: self._answer(key, call))
+        return call
+
+    def _close(self, key: _Key, call: _Call) -> None:
+        if self._open.get(key) is call:
+            del self._open[key]
+
+    async def _fly(self, key: _Key, call: _Call, group: str) -> Outcome:
+        link = self._link
+        if not call.waiters:  # the loop starts its tasks eagerly
+            await asyncio.sleep(0)
+        self._close(key, call)
+
+        def send() -> Outcome:
+            with link.deadline.call():
+                link.register(group)
+                tasks = [t for t, waiter in call.waiters.items()
+                         if not waiter.cancelled()]
+                if not tasks or any(link.route(group, t.id) != key[1]
+                                    for t in tasks):
+                    return Failed("PARTS", "the group has other parts")
+                return send_simple(link, tasks)
+
+        try:
+            return await _fiber.run(send)
+        except Error as why:
+            return Failed(why.code, str(why))
+        except Exception as why:  # each caller meets it again, and raises it
+            return Failed("ERR", str(why))
+
+    def _answer(self, key: _Key, call: _Call) -> None:
+        self._close(key, call)
+        self._calls.discard(call)
+        outcome = (Failed("UNKNOWN", "the call was cancelled")
+                   if call.flight.cancelled() or call.flight.exception()
+                   else call.flight.result())
+        for waiter in call.waiters.values():
+            if not waiter.done():
+                waiter.set_result(outcome)

@@ -1,0 +1,84 @@
+# SPDX-License-Identifier: MIT
+"""Sends the commands that every task needs with less work than redis-py's
+client, which spends more time on its pool than Redis on the task. One
+connection stays out of the pool between such commands. After any trouble it
+goes back, and the pool checks it."""
+from __future__ import annotations
+
+import functools
+import os
+import select
+from collections.abc import Sequence
+from typing import Any
+
+_VERBS = ("stint_queue_task", "stint_watch", "stint_task_status")
+
+
+def is_frequent(command: Sequence[Any]) -> bool:
+    return bool(command[0] == "BZPOPMIN" or
+                (command[0] == "FCALL" and command[1] in _VERBS))
+
+
+def pack(command: Sequence[Any]) -> bytes:
+    """Writes a command in Redis's protocol."""
+    words = [word if type(word) is bytes else str(word).encode()
+             for word in command]
+    return b"*%d\r\n%b" % (len(words), b"".join(
+        [b"$%d\r\n%b\r\n" % (len(word), word) for word in words]))
+
+
+def _has_news(connection: Any) -> bool:
+    """Tells whether Redis has closed an idle connection, or sent something."""
+    if connection._sock is None:
+        return True
+    poll = select.poll()
+    poll.register(connection._sock, select.POLLIN)
+    return bool(poll.poll(0))
+
+
+@functools.cache
+def client_class() -> Any:
+    """Returns a class of redis-py's clients for one server."""
+    import redis
+
+    if not hasattr(select, "poll"):  # Windows
+        return redis.Redis
+    version = tuple(map(int, redis.__version__.split(".")[:2]))
+    pool_args = ["FCALL"] if version < (5, 3) else []
+
+    class Quick(redis.Redis):  # type: ignore[misc]
+        def __init__(self, **options: Any) -> None:
+            super().__init__(**options)
+            self._spare: list[Any] = []  # threads share it: pop is atomic
+
+        def _take(self) -> Any:
+            pool = self.connection_pool
+            try:
+                one = self._spare.pop()
+            except IndexError:
+                return pool.get_connection(*pool_args)
+            if one.pid == os.getpid():  # after a fork it is the parent's
+                if not _has_news(one):
+                    return one
+                pool.release(one)
+            return pool.get_connection(*pool_args)
+
+        def execute_command(self, *command: Any, **options: Any) -> Any:
+            if not is_frequent(command):
+                return super().execute_command(*command, **options)
+            packed, one = pack(command), self._take()
+            try:
+                one.send_packed_command([packed])
+                reply = one.read_response()
+            except BaseException as why:
+                if type(why) is not redis.ResponseError:  # a reply may be due
+                    one.disconnect()
+                self.connection_pool.release(one)
+                raise
+            if self._spare:
+                self.connection_pool.release(one)
+            else:
+                self._spare.append(one)
+            return reply
+
+    return Quick
