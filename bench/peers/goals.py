@@ -31,7 +31,8 @@ class Goal(NamedTuple):
         if self.bound is not None:
             is_met = (self.ratio <= self.bound if self.is_most
                       else self.ratio >= self.bound)
-            cells[3] = f"at {'most' if self.is_most else 'least'} {self.bound:g}"
+            word = "most" if self.is_most else "least"
+            cells[3] = f"at {word} {self.bound:g}"
             cells[4] = "yes" if is_met else "**no**"
         return "| " + " | ".join(cells) + " |"
 
@@ -64,15 +65,16 @@ class Run:
             if key == BARE[language]:
                 name = ("the bare hand-over" if is_time
                         else "a bare call of its script")
-            yield Goal(f"{language}: {what}", name, ours / theirs, bound, is_time)
+            yield Goal(f"{language}: {what}", name, ours / theirs, bound,
+                       is_time)
 
     def of_language(self, language: str) -> Iterator[Goal]:
         *others, leanest = SINGLY_PEERS[language]
         bare = BARE[language]
         for key, bound in (*((one, 1.2) for one in others), (leanest, 1),
                            (bare, None)):
-            yield from self.beside(language, "queue one after the other", SINGLY,
-                                   key, bound)
+            yield from self.beside(language, "queue one after the other",
+                                   SINGLY, key, bound)
         for key, bound in (self.best(language, TOGETHER), 2), (bare, None):
             yield from self.beside(language, "queue from 100 callers", TOGETHER,
                                    key, bound)
@@ -80,18 +82,22 @@ class Run:
                                self.best(language, DRAIN), 1.5)
         yield from self.beside(language, "time to the result", RESULT,
                                self.best(language, RESULT), 1)
-        yield from self.beside(language, "time to the result", RESULT, bare, 2.5,
-                               PICKUP)
+        yield from self.beside(language, "time to the result", RESULT, bare,
+                               2.5, PICKUP)
 
     def goals(self) -> Iterator[Goal]:
         yield from self.of_language("Python")
-        for key, how in ("stint-python", "threads"), ("stint-preload", "preload"):
+        for key, how in (("stint-python", "threads"),
+                         ("stint-preload", "preload")):
             rate = self.value(key, WAITING)
             if rate:
                 yield Goal(f"Python: tasks that wait, `--{how}`", "the limit",
                            rate / WAITING_PER_S, 0.95)
         yield from self.of_language("Node.js")
         yield from self.beside("C", "pick-up", PICKUP, BARE["C"], 1.3)
+        for option, cost in self.results["costs"].items():
+            yield Goal(f"Redis's CPU with `{option}`", "a plain task",
+                       cost["ratio"], cost["most"], True)
 
 
 def table(results: dict) -> list[str]:

@@ -34,9 +34,9 @@ def headline(results: dict) -> str:
                 f"In {language} these figures are {singly:,.0f}, {drain:,.0f} "
                 f"and {result:g} ms." if sentences else
                 f"On two shared cores, a {language} program queues "
-                f"{singly:,.0f} tasks a second, one after the other. One worker "
-                f"process completes {drain:,.0f} empty tasks a second, and a "
-                f"result is back after {result:g} ms.")
+                f"{singly:,.0f} tasks a second, one after the other. One "
+                f"worker process completes {drain:,.0f} empty tasks a second, "
+                f"and a result is back after {result:g} ms.")
     return "\n  ".join(textwrap.wrap(" ".join(sentences), 130))
 
 

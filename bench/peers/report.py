@@ -93,7 +93,8 @@ def results_new(rounds, seconds, quick, redis_version):
         "seconds": seconds,    # of pick-ups, in each turn
         "quick": quick,        # small counts, for trying out
         "peers": {},           # key: title, version, settings, values, ...
-        "left_out": {},        # title: reason
+        "costs": {},           # option: ratio, most
+        "left_out": {},        # key: reason
     }
 
 

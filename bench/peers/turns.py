@@ -36,8 +36,8 @@ WAITING_PER_S = 1280  # the limit of `wait`: 64 at once, 50 ms each
 WORKER_WORDS = ("work", "solo", "wait", "listen", "serve")
 
 # What a turn can measure. Each is a method of Turn.
-ROWS = ("singly", "together", "bulk", "drain", "waiting", "pickup", "result",
-        "crowd", "solo")
+TURN_ROWS = ("singly", "together", "bulk", "drain", "waiting", "pickup",
+             "result", "crowd", "solo")
 
 
 def part(values, share):
