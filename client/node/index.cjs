@@ -8,7 +8,7 @@ const {definitionRead} = require('./lib/definition.cjs');
 const errors = require('./lib/errors.cjs');
 const {around, onQueue, onStart: startHookAdd, onStop} = require('./lib/hooks.cjs');
 const {callableMake} = require('./lib/job.cjs');
-const {AWAIT_YOUNG} = require('./lib/names.cjs');
+const {AWAIT_YOUNG, QUEUE_AWAITED} = require('./lib/names.cjs');
 const {callerFile} = require('./lib/origin.cjs');
 const {configure, register} = require('./lib/registry.cjs');
 const {useSentry} = require('./lib/sentry.cjs');
@@ -38,7 +38,8 @@ class Client {
                             'setParts', 'setBreaker', 'closeBreaker', 'breakers',
                             'list', 'stats', 'workers',
                             'setLimit', 'deleteLimit', 'limits',
-                            'signalTask', 'schedule', 'close', AWAIT_YOUNG, ...ACTION_METHODS])
+                            'signalTask', 'schedule', 'close', AWAIT_YOUNG,
+                            QUEUE_AWAITED, ...ACTION_METHODS])
             this.prototype[name] = async function (...args) {
                 return (await this.#client)[name](...args);
             };

@@ -25,7 +25,7 @@ import {jsonRead} from './json.js';
 import {limitsList, limitWords} from './limits.js';
 import {BATCH_TASKS_MAX} from './generated.js';
 import {memory} from './memory.js';
-import {AWAIT_YOUNG, groupOf} from './names.cjs';
+import {AWAIT_YOUNG, groupOf, QUEUE_AWAITED} from './names.cjs';
 import {deliver, parentsAreFar, parentsOrder} from './parents.js';
 import {partName} from './parts.js';
 import {regroup} from './regroup.js';
@@ -383,6 +383,23 @@ export class Client {
                     .forEach((id) => ended.set(id, 'GONE'));
             }
         }
+    }
+
+    /** Queues a task for which the caller will probably wait, and listens for so many ms.
+     * `ended` brings what completedRead makes of the wake-up, or undefined.
+     * @param {string} fn @param {unknown[]} args @param {object} options @param {number} ms */
+    async [QUEUE_AWAITED](fn, args, options, ms) {
+        const keys = keysLoad();
+        const task = taskMake(optionsOf(fn, args, options), 0, keys, contextMake);
+        const listener = task.isSimple
+            ? this.#watches.listener(this.#groups.route(task.group, task.id)) : undefined;
+        task.watch = listener?.name ?? '';
+        const sent = this.#sendTraced(this.#groups.timed(), [task], keys, {});
+        const isNoted = () => sent.then(() => task.watch !== '', () => false);
+        const ended = listener?.sleep([task.id], ms, isNoted)
+            .then((woken) => completedRead(woken?.record ?? '', woken?.outcome));
+        ended?.catch(() => {}); // perhaps nobody waits
+        return {id: (await sent)[0], ended};
     }
 
     /** Sleeps without a look at a task that has just been queued. Returns undefined if it

@@ -57,8 +57,13 @@ export class Gatherer {
             await groups.register(group);
             if (tasks.some((task) => groups.route(group, task.id) !== part))
                 return new StintError('PARTS', 'the group has other parts');
-            const reply = await groups.caller.once('queue_task', part, batchWords(
-                groups, {isAgain: false, parts: groups.partsOf(group), tickets: '', tasks}));
+            const words = batchWords(
+                groups, {isAgain: false, parts: groups.partsOf(group), tickets: '', tasks});
+            if (tasks.length > 1) // only a task that is alone can name its waiter
+                tasks.forEach((task) => { task.watch = ''; });
+            else if (tasks[0].watch !== '') // its rules stand before its text
+                words[words.length - 2] = `${tasks[0].rules} watch=${tasks[0].watch}`.trimStart();
+            const reply = await groups.caller.once('queue_task', part, words);
             return reply.length < 5 ? undefined : new StintError('INVALID', 'a task was refused');
         } catch (err) {
             return err;
@@ -73,6 +78,7 @@ export class Gatherer {
  * @param {Groups} groups @param {any} why */
 export async function resume(groups, task, why) {
     task.mayExist = true;
+    task.watch = '';
     if (mayRetry(why) ? await groups.caller.deadline.pause(1) : ALONE.includes(why.code))
         return;
     throw why instanceof StintError ? new StintError(why.code, why.message, {cause: why.cause})

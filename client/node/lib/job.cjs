@@ -4,20 +4,27 @@
 'use strict';
 const {optionsJoin} = require('./definition.cjs');
 const {Refused, StintError, TaskFailed} = require('./errors.cjs');
-const {AWAIT_YOUNG, namesCheck, UNIQUE_ARGS} = require('./names.cjs');
+const {AWAIT_YOUNG, namesCheck, QUEUE_AWAITED, UNIQUE_ARGS} = require('./names.cjs');
 const {argsRead, argsShorten, argsWrite, Mismatch, valueRead} = require('./schema.cjs');
 
 /** @typedef {import('./definition.cjs').Definition} Definition */
 
 const YOUNG_MS = 10; // a task that was queued so recently has hardly ended
 
+/** How delay() has queued a task under a new id.
+ * @typedef {object} Origin
+ * @property {number} atMs
+ * @property {{isAwaited: boolean}} habit whether the function's latest job was awaited at once
+ * @property {Promise<object | undefined>} [ended] settles within YOUNG_MS */
+
 class Job {
     #client;
     #schema; // of the result, or undefined
-    #queuedMs; // when delay() queued it under a new id
+    #origin; // until the first result()
 
-    constructor(client, id, group, schema, queuedMs = -Infinity) {
-        this.#queuedMs = queuedMs;
+    /** @param {Origin} [origin] */
+    constructor(client, id, group, schema, origin) {
+        this.#origin = origin;
         this.#client = client;
         this.#schema = schema;
         this.id = id;
@@ -32,18 +39,30 @@ class Job {
         return this.#client.stopTask(this.id, {group: this.group});
     }
 
+    /** Sleeps without a look at the task. Returns its status, or what result() needs of that.
+     * Returns undefined if the client cannot sleep.
+     * @param {Origin} origin @param {number} ms @param {AbortSignal} [signal] */
+    async #awaitYoung(origin, ms, signal) {
+        origin.habit.isAwaited = true;
+        signal?.throwIfAborted();
+        const ended = await origin.ended;
+        signal?.throwIfAborted();
+        if (ended !== undefined)
+            return ended;
+        const woken = await this.#client[AWAIT_YOUNG]?.(this.id, this.group, ms, signal);
+        return woken && (woken.ended ?? this.status({output: true}));
+    }
+
     async result(options = {}) {
         namesCheck(options, ['timeout', 'signal']);
         const {timeout = Infinity, signal} = options, startMs = performance.now();
+        const origin = this.#origin;
         let ended, left = timeout;
-        if (startMs - this.#queuedMs < YOUNG_MS && timeout > 0) {
-            const woken = await this.#client[AWAIT_YOUNG]?.(this.id, this.group, timeout * 1000,
-                                                            signal);
-            if (woken !== undefined) {
-                ended = woken.ended ?? await this.status({output: true});
-                left = Math.max(0, timeout - (performance.now() - startMs) / 1000);
-            }
-        }
+        this.#origin = undefined;
+        if (origin && startMs - origin.atMs < YOUNG_MS && timeout * 1000 > YOUNG_MS)
+            ended = await this.#awaitYoung(origin, timeout * 1000 - YOUNG_MS, signal);
+        if (ended !== undefined)
+            left = Math.max(0, timeout - (performance.now() - startMs) / 1000);
         // It waits again if somebody has requeued the task.
         while (ended === undefined || ['QUEUED', 'ASSIGNED', 'RUNNING'].includes(ended.status)) {
             await this.#client.wait(this.id, {timeout: left, signal, group: this.group});
@@ -91,6 +110,7 @@ function refuse(err) {
 function methodsMake(definition, options, clientGet) {
     const {name, handler, collect, schemas, result} = definition;
     const checked = (args) => argsWrite(schemas, argsTrim(args)).catch(refuse);
+    const habit = {isAwaited: false};
     const direct = (args) => handler(directRun(name, args, options), ...args);
     return {
         options: (more) =>
@@ -102,10 +122,14 @@ function methodsMake(definition, options, clientGet) {
             const all = schemas && (options.unique || options.unique_for)
                 ? {...options, [UNIQUE_ARGS]: argsTrim(await argsShorten(schemas, args))}
                 : options;
-            const id = await client.queueTask(name, args, all);
+            // A program that has waited for the last job will wait for this one.
+            const isAwaited = habit.isAwaited && QUEUE_AWAITED in client;
+            habit.isAwaited = false;
+            const {id, ended} = isAwaited ? await client[QUEUE_AWAITED](name, args, all, YOUNG_MS)
+                                          : {id: await client.queueTask(name, args, all)};
             // A wake-up for an earlier task with a given id may still be on its way.
             return new Job(client, id, options.group ?? 'main', result,
-                           options.id === undefined ? performance.now() : undefined);
+                           options.id ? undefined : {atMs: performance.now(), habit, ended});
         },
         async schedule(id, cronline, ...given) {
             if (typeof cronline !== 'string')

@@ -5,7 +5,8 @@ const {StintError} = require('./errors.cjs');
 
 // An option of this package: the arguments that make a task's unique key.
 const UNIQUE_ARGS = Symbol('unique arguments');
-// A method of Client that only Job calls.
+// Methods of Client that only job.cjs calls.
+const QUEUE_AWAITED = Symbol('queue a task that will be awaited');
 const AWAIT_YOUNG = Symbol('await a young task');
 
 /** @param {{group?: string, group_name?: string}} options */
@@ -26,4 +27,4 @@ function namesCheck(options, known) {
             throw new StintError('INVALID', `${name}: unknown option`);
 }
 
-module.exports = {AWAIT_YOUNG, UNIQUE_ARGS, groupOf, namesCheck};
+module.exports = {AWAIT_YOUNG, QUEUE_AWAITED, UNIQUE_ARGS, groupOf, namesCheck};

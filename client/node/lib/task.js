@@ -205,6 +205,7 @@ export function taskMake(options, index = 0, keys = null, contextOf = null) {
         cronline: f.cronline ?? null, timezone: f.timezone ?? 'UTC',
         isBroadcast: f.broadcast ?? false,
         durability: form.durability, isSimple: form.isSimple,
+        watch: '', // who waits for it, if the Gatherer can tell Redis
         mayExist: false, // it has been sent, perhaps with success
         generation: 0, // above its parents' that are queued with it
         index, // in the list as it was given

@@ -178,6 +178,21 @@ withClient('the wait for a young task ends by its time or its signal', async () 
     await assert.rejects(result, /enough/);
 });
 
+withClient('Redis hears of a waiter only while the program waits', async (client) => {
+    const lone = echo.options({}), {now} = performance;
+    const job = await lone.delay(1);
+    performance.now = () => 0; // however busy the machine is, the job is young
+    const result = job.result();
+    performance.now = now;
+    await client.stopTask(job.id);
+    await assert.rejects(result, {status: 'STOPPED'});
+    const next = await lone.delay(2);
+    await lone.delay(3);
+    assert.match(calls.map((call) => call.args[5]).join(), /^retry=3,retry=3 watch=\d+,retry=3$/);
+    await client.stopTask(next.id);
+    await assert.rejects(next.result(), {status: 'STOPPED'});
+});
+
 test('each caller gets its own error from a silent server', {skip}, async () => {
     const silent = net.createServer((socket) => socket.resume().on('error', () => {}));
     await new Promise((resolve) => silent.listen(0, '127.0.0.1', resolve));

@@ -18,7 +18,7 @@ from . import _run, _unique, aio
 from ._client import Client, _task_options
 from ._declare import Declared
 from ._default import default_client
-from ._job import Job
+from ._job import Habit, Job, Origin
 from ._options import Options
 from ._registry import Handler, registry
 from ._settings import Collect, Settings, retry_on_read, settings_take
@@ -26,6 +26,7 @@ from ._signature import Arguments
 from ._step_value import state_copy
 from ._task import defaults_read
 from ._text import id_make
+from ._watch import Watch
 
 if TYPE_CHECKING:
     from typing_extensions import ParamSpec, Unpack
@@ -43,6 +44,7 @@ class Call(Generic[P, R]):
     def __init__(self, handler: Handler, options: Mapping[str, Any]) -> None:
         self._handler = handler
         self._options = options
+        self._habit = Habit()
 
     @property
     def name(self) -> str:
@@ -64,15 +66,21 @@ class Call(Generic[P, R]):
                 self._handler.signature.shortest(*call))}
         return client.queue_task(self.name, *call, **options)
 
-    def _job(self, client: Client, id: str) -> Job[R]:
+    def _job(self, client: Client, id: str,
+             watch: Watch | None = None) -> Job[R]:
         job: Job[R] = Job(id, group=self._group, client=client)
-        job._queued = self.name, time.monotonic()
+        job._origin = Origin(self.name, time.monotonic(), self._habit, watch)
         return job
 
     def delay(self, /, *args: P.args, **vars: P.kwargs) -> Job[R]:
         """Queues a task with the default client."""
         call = self._handler.signature.encode(args, vars)
         client = default_client()
+        # A program that has waited for the last job will wait for this one.
+        is_awaited, self._habit.is_awaited = self._habit.is_awaited, False
+        if is_awaited and not _unique.has_default_key(self._options):
+            return self._job(client, *client._queue_awaited(
+                _task_options(self.name, *call, self._options)))
         return self._job(client, self._queue(client, call))
 
     async def adelay(self, /, *args: P.args, **vars: P.kwargs) -> Job[R]:

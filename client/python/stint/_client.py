@@ -442,6 +442,19 @@ class Client:
                 ended.update(_ended(here))
                 ended.update((id, "GONE") for id in open_ if id not in here)
 
+    def _queue_awaited(self,
+                       options: dict[str, Any]) -> tuple[str, Watch | None]:
+        """Queues a task for which the caller will probably wait. Returns its
+        id, and the watch if Redis has noted that, too."""
+        watch = Watch(self._link)
+        with _trace.sending([options]) as (traced,):
+            t = Task(traced, 0, keys_load(), context_of(traced))
+            if t.is_simple and watch.may_block():
+                t.watch = watch.name
+            with self._link.deadline.call():
+                self._queue([t], None)
+        return _ids_told([t], None)[0], watch if t.watch else None
+
     def _queue_watched(self, t: Task, watch: Watch) -> bool:
         """Returns True if Redis has noted the watch, too."""
         with self._link.deadline.call():

@@ -81,11 +81,13 @@ def _words(link: Link, tasks: list[Task], again: bool, parts: int,
 def send_simple(link: Link, tasks: list[Task]) -> Failed | None:
     """Tries once to queue simple tasks of one part of a registered group.
     Returns None if Redis has them. Otherwise each needs a Flight."""
-    group = tasks[0].group
+    t = tasks[0]
+    words = _words(link, tasks, link.repeats, link.parts_of(t.group))
+    if t.watch:  # the task is alone, and its rules stand before its text
+        words[-2] = ("%s watch=%s" % (t.rules, t.watch)).lstrip()
     try:
-        reply = link.caller.once(
-            "queue_task", link.route(group, tasks[0].id),
-            *_words(link, tasks, link.repeats, link.parts_of(group)))
+        reply = link.caller.once("queue_task", link.route(t.group, t.id),
+                                 *words)
     except Failed as why:
         return why
     return None if len(reply) < 5 else Failed("INVALID", "a task was refused")
@@ -94,7 +96,7 @@ def send_simple(link: Link, tasks: list[Task]) -> Failed | None:
 def resume_simple(link: Link, t: Task, why: Failed) -> None:
     """Prepares the Flight of a task that `send_simple` has not queued. Raises
     Error if the failure is final."""
-    t.may_exist = True
+    t.may_exist, t.watch = True, ""
     if not (link.deadline.pause(1) if why.may_retry() else why.code in _ALONE):
         raise why.as_error() from why.__cause__
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from typing import Any, Generic, TypeVar, cast
+from typing import Any, Generic, NamedTuple, TypeVar, cast
 
 from . import aio
 from ._client import Client
@@ -18,10 +18,25 @@ R = TypeVar("R", covariant=True)
 YOUNG_S = 0.01  # a task that was queued so recently has hardly ended
 
 
+class Habit:
+    """What the program did with the latest job of a function."""
+
+    is_awaited = False  # at once after `delay`
+
+
+class Origin(NamedTuple):
+    """How `delay` has queued a task."""
+
+    function: str
+    at: float  # by time.monotonic()
+    habit: Habit
+    watch: Watch | None  # that Redis has noted with the task
+
+
 class Job(Generic[R]):
     """A queued task. Job(id) finds it again, in any process."""
 
-    _queued = "", float("-inf")  # the function and the time of `delay`
+    _origin: Origin | None = None  # until the first `get`
 
     def __init__(self, id: str, *, group: str | None = None,
                  client: Client | None = None) -> None:
@@ -34,20 +49,27 @@ class Job(Generic[R]):
     def _status(self, client: Client) -> dict[str, Any]:
         return client.task_status(self.id, group=self.group, output=True)
 
-    def _await_young(self, client: Client,
+    def _await_young(self, client: Client, origin: Origin,
                      until: float) -> dict[str, Any] | None:
         """Sleeps without a look at the task. Returns what `_get` needs of its
         status if the wake-up has that."""
-        watch, link = Watch(client._link), client._link
+        link, origin.habit.is_awaited = client._link, True
+        # `aget` has another link than the `delay` that made the watch.
+        noted = origin.watch if client is self._client else None
+        watch = noted or Watch(link)
         if not watch.may_block() or self.group is None:
             return None
-        told = watch.sleep(link.route(self.group, self.id), [self.id], until)
-        return completed_read(self._queued[0], *told) if told else None
+        told = watch.sleep(link.route(self.group, self.id), [self.id], until,
+                           is_known=noted is not None)
+        return completed_read(origin.function, *told) if told else None
 
     def _get(self, client: Client, timeout: float | None) -> R:
         task, now = None, time.monotonic()
-        if now - self._queued[1] < YOUNG_S and (timeout is None or timeout > 0):
-            task = self._await_young(client, now + (timeout or float("inf")))
+        origin = vars(self).pop("_origin", None)  # only one thread gets it
+        if origin and now - origin.at < YOUNG_S and \
+                (timeout is None or timeout > 0):
+            task = self._await_young(client, origin,
+                                     now + (timeout or float("inf")))
             if timeout is not None:
                 timeout = max(0, timeout - (time.monotonic() - now))
         task = task or self._status(client)

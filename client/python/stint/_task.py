@@ -432,13 +432,14 @@ class Task:
     __slots__ = ("_options", "broadcast", "cronline", "depends", "duplicate",
                  "function", "generation", "group", "id", "index", "level",
                  "is_simple", "made", "may_exist", "replicas", "rules", "start",
-                 "stop", "text", "timezone")
+                 "stop", "text", "timezone", "watch")
 
     def __init__(self, options: Mapping[str, Any], index: int = 0,
                  keys: Keys | None = None,
                  context: Mapping[str, Any] | None = None) -> None:
         form, f = _read(options, index)
         self.is_simple = form.is_simple
+        self.watch = ""  # who waits for it, if `send_simple` may tell Redis
         self.may_exist = False  # it has been sent, perhaps with success
         self.index = index  # in the list as it was given
         self.made = "id" not in f  # no other task can have the id

@@ -182,6 +182,20 @@ class Alone(Case):
             self.assertEqual(plain.delay(n).get(60), 1 / n)
         self.assertRaises(stint.TaskFailed, plain.delay(0).get, 60)
 
+    @mock.patch.object(_job, "YOUNG_S", 1000)
+    def test_redis_hears_of_a_waiter_only_while_the_program_waits(self):
+        self.assertRaises(stint.WaitTimeout, echo.delay(1).get, 0.01)
+        self.calls = []
+        job = echo.delay(2)
+        echo.delay(3)
+        rules = [call[6] for call in self.sent()]
+        self.assertRegex(rules[0], r"^retry=3 watch=\d+$")
+        self.assertEqual(rules[1:], ["retry=3"])
+        self.client.stop_task(job.id)
+        for _ in range(2):  # the second finds no wake-up, and needs none
+            self.assertRaises(stint.TaskFailed, job.get, 60)
+        self.assertNotIn("watch", [call[0] for call in self.calls])
+
 
 class Together(Case):
     def test_calls_of_one_moment(self):
