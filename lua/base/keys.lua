@@ -2,9 +2,9 @@
 --
 -- A key is a base and one of these suffixes: base .. keys.STATE. The base is KEYS[1], either
 -- {stint:GROUP} for a group or {stint} for the fleet. The braces keep all keys of a group in one
--- hash slot of a cluster. A name that ends in _OF needs a further word, as in base ..
--- keys.RUNNING_OF .. worker. The comment on such a name begins with that word in capitals, such
--- as WORKER. lua/README.md defines words such as level, line and slot.
+-- hash slot of a cluster. A name that ends in _OF needs a further word, as RUNNING_OF needs the
+-- name of a worker. The comment on such a name begins with that word in capitals, such as WORKER.
+-- lua/README.md defines words such as level, line and slot.
 --
 -- Tasks share a few hashes, because a hash for each task would double the memory and halve the
 -- speed. Queues are sorted sets, because a stream cannot hold a task back until its start time,
@@ -85,7 +85,7 @@ keys.GATES = ':gates'               -- zset: limit or line -> when to check it f
 keys.SLOTS_OF = ':slots:'           -- LIMIT, zset: the tasks that have a slot
 keys.NAMING_OF = ':naming:'         -- LIMIT, zset: its waiting tasks outside of :line:LIMIT
 keys.STARTS_OF = ':starts:'         -- LIMIT, zset: when recent runs began, if the limit has a rate
-keys.ARRIVALS_OF = ':turns:'           -- LIMIT, zset: the lines that wait for the limit
+keys.ARRIVALS_OF = ':turns:'        -- LIMIT, zset: the lines that wait for the limit
 keys.CLAIMS_OF = ':claims:'         -- LIMIT, zset: the lines for which the limit keeps a slot free
 keys.UNSET = ':unset'               -- zset: limits that tasks name and nobody has set
 keys.BREAKERS = ':breakers'         -- hash: function -> the state of its breaker

@@ -5,7 +5,7 @@
 -- caller changes that result. Then a call behaves the same whatever has been remembered.
 local memo = {}
 
-local RESULTS_MAX = 512 -- a memo that has so many results forgets them all
+local RESULTS_MAX = 512 -- when this many results are remembered, all of them are forgotten
 local TEXT_MAX = 256    -- the result for a longer text is not remembered
 
 -- Returns a function that gives the same results as `compute`, with false in place of nil. Its

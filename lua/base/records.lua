@@ -65,7 +65,8 @@ end)
 
 -- Returns the record as a table. A text that is no record gets the status BROKEN.
 function records.decode(text)
-    -- Many records are equal up to their first "=", so that part is what head_of() remembers.
+    -- Many records are equal up to their first "=". So only that part of the text is passed to
+    -- head_of(), which remembers its results and then rarely has to parse anything.
     local equals = find(text, '=', 1, true)
     local head = equals and head_of(sub(text, 1, equals)) or head_of(text)
     if not head then
@@ -105,7 +106,8 @@ end
 -- base/fields.lua. A record has few of the fields, so this sorts those that it has, which is
 -- quicker than looking for all.
 function records.encode_pairs(r)
-    local present, n = {0, 0, 0, 0, 0, 0, 0, 0}, 0 -- The zeros only reserve room.
+    -- The zeros make Lua allocate the list at once, so that it need not grow.
+    local present, n = {0, 0, 0, 0, 0, 0, 0, 0}, 0
     for name, value in next, r do
         local index = INDEX_BY_NAME[name]
         if index and value then

@@ -30,7 +30,9 @@ local byte, find, format = string.byte, string.find, string.format
 local match, sub = string.match, string.sub
 
 local OPEN, CLOSE = byte('{'), byte('}')
-local LEVELS_MAX = 8 -- with more queues in keys.LEVELS, a new task is left to the verb assign
+-- If keys.LEVELS lists more queues than this, checking them all costs too much, and a new task is
+-- never handed straight to a worker.
+local LEVELS_MAX = 8
 
 local lone = {}
 
@@ -62,7 +64,8 @@ local keys_of = memo.of(function(base)
     return k
 end)
 
--- Returns how a payload of the function begins, or false if `fn` is no valid name.
+-- Returns the text with which every payload of the function `fn` begins, or false if `fn` is not
+-- a valid name.
 local opening_of = memo.of(function(fn)
     return #fn <= 128 and find(fn, '^[%w_.:/-]+$') and fn .. ' {'
 end)
@@ -96,8 +99,8 @@ local function has_other_work(base, fn, now)
 end
 
 -- Looks at the last task in the queue `key` that is due by the time `due`. Returns the turn
--- (base/turns.lua) that puts the new task `id` behind it, and whether there is such a task.
--- Returns nil if the key has a wrong type.
+-- (base/turns.lua) that puts the new task `id` after that task. The second result says whether
+-- the queue has any such task. Returns nil if the key has a wrong type.
 local function look_at_end(key, due, id)
     local last = redis.pcall('ZRANGE', key, '(' .. num(due + 1), '-inf',
                              'BYSCORE', 'REV', 'LIMIT', '0', '1', 'WITHSCORES')
@@ -116,7 +119,7 @@ end
 --   4. true if the task is due now, and is the next one to run
 local function survey(base, k, id, fn, due, now)
     -- Usually none of these keys exists, or only the queue. The key NONE makes the command fail
-    -- while the group's cluster slot moves (see has_key in base/protocol.lua).
+    -- while the group's hash slot moves to another node (see has_key in base/protocol.lua).
     local n_keys = redis.pcall('EXISTS', k.NONE, k.QUEUED, k.PARTS, k.SETTINGS, k.LEVELS,
                                k.GATES, k.SUSPECTS, k.BREAKERS)
     if n_keys == 0 then
@@ -268,7 +271,9 @@ end
 -- and whether its result is discarded. Returns nil if the task's end needs the general path.
 local function completed(text, from, now)
     local start = match(text, '^%d+ (%d+) 0$', from)
-    if start then -- The task has no rules. Replace the status, and the stop time 0 at the end.
+    if start then
+        -- The task has no rules, so edit the record's text. Replace RUNNING at its beginning, and
+        -- the 0 at its end, which stands for the time when the run ended.
         return 'COMPLETED' .. sub(text, 8, -2) .. format('%d', now) .. ' run=1', start, DAY
     end
     local r = records.decode(text)

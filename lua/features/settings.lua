@@ -54,9 +54,10 @@ function settings.is_late_copy(base, text)
     return copy < own
 end
 
--- Raises the version of part 0 above that of a part's copy, `text`, if the copy is newer. That
--- happens when a failover takes a change from part 0 only. The part would otherwise refuse the
--- settings of part 0 as outdated.
+-- Raises the version of part 0's settings above the version in `text`, which holds the settings
+-- of another part. A failover of part 0 can lose a change that the other parts have already got,
+-- so that their copy has the higher version. Those parts would then refuse the settings of part 0
+-- as outdated.
 function settings.outdo_copy(base, text)
     local copy, own = versions(base, text)
     if copy > own then

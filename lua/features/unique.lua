@@ -138,7 +138,7 @@ end
 -- Takes unique=KEY out of the rules of a task. Returns the key and the other rules. If the
 -- key is invalid, it also returns the option to blame and the reason. `n_parts` is text.
 function unique.read_key(base, text, n_parts)
-    -- Usually the key is the last rule, and valid. Then one pattern finds that out.
+    -- Usually unique=KEY is the last rule, and KEY is valid. One pattern checks both at once.
     local at = find(text, 'unique=', 1, true)
     local key = (at == 1 or byte(text, at - 1) == BLANK) and match(text, '^[!-~]+$', at + 7)
     local rest, is_visible = sub(text, 1, at - 1), key

@@ -119,9 +119,9 @@ function validate.all_tasks(q)
         if rules ~= '' then
             check_rules(q, i, read_feature_rules(q, i, rules))
         end
-        -- Following tasks that are like this one need only a short check, provided that this
-        -- task is valid, and that no feature but batches has taken one of its rules.
-        -- argv[at + 7], argv[at + 8] and argv[at + 10] belong to the next task.
+        -- Following tasks that are like this one need only a short check, provided that this task
+        -- is valid, and has no parents, limits or unique key. argv[at + 7], argv[at + 8] and
+        -- argv[at + 10] belong to the next task.
         if has_prefix and argv[at + 7] == fn and argv[at + 8] == start and argv[at + 10] == rules
             and not (q.parents[i] or q.lines[i] or q.unique_keys[i] or request.has_faults(q)) then
             i = alike.validate(q, i)

@@ -53,7 +53,8 @@ end
 
 -- Forgets all failures and losses, after a success or when the task starts over.
 function series.reset_failures(r)
-    -- Lua grows a table even to store nil in a new field, so look first.
+    -- Test the fields before clearing them. That saves time, because Lua may grow a table even to
+    -- store nil in a field that the table does not have.
     if r.times_failed or r.earlier_failures or r.free_failures or r.suspect_losses or r.losses
         or r.blameless_losses or r.runs_alone or r.key_was_missing then
         r.times_failed, r.earlier_failures, r.free_failures = nil, nil, nil

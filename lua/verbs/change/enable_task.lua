@@ -1,5 +1,6 @@
--- enable_task: lets a disabled task run. It also frees a task in the line of a limit that a bulk
--- change has postponed (postpone_task.lua), because the client of that change may have died.
+-- enable_task: lets a disabled task run. It also undoes postpone_task for a task that waits for a
+-- limit. A client postpones such tasks before it changes many of them, and that client may have
+-- died.
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom

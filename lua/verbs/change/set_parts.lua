@@ -71,7 +71,8 @@ local function read_part(base, now)
     }
 end
 
--- Returns true if the change would spread a group that has limits. A limit counts in one part.
+-- Returns true if the change would give several parts to a group that has limits. That is not
+-- allowed, because a limit can count only the tasks of one part.
 local function spreads_limits(part, wanted)
     local base = part.base
     return part.index == 0 and part.number == '1' and (tonumber(wanted) or 1) > 1
