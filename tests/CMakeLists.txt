@@ -558,7 +558,7 @@ add_library(clock_shim MODULE system/clock_shim.c torture/shim_clock.c)
 target_include_directories(clock_shim PRIVATE torture)
 target_link_libraries(clock_shim PRIVATE stint_build)
 set_target_properties(clock_shim PROPERTIES PREFIX "")
-set_property(TEST system/test_clock APPEND PROPERTY
+set_property(TEST system/test_clock system/test_namesakes APPEND PROPERTY
   ENVIRONMENT "CLOCK_SHIM=$<TARGET_FILE:clock_shim>")
 
 # Some of them under the users of deploy/users.acl; the others so by hand, see

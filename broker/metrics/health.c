@@ -18,8 +18,7 @@ static int can_be_done(const struct snapshot *s, const char *group)
     for (size_t i = 0; i < s->n_workers; i++) {
         const struct snapshot_worker *w = &s->workers[i];
         if (strcmp(w->status, "ACTIVE") == 0 &&
-            w->is.running < w->is.concurrency &&
-            snapshot_lists(w->groups, group))
+            w->is.busy < w->is.concurrency && snapshot_lists(w->groups, group))
             return 1;
     }
     return 0;

@@ -654,6 +654,8 @@ export interface WorkerStatus {
     calls_us: number;
     reaped: number;
     reaper_calls: number;
+    /** How much of its concurrency is in use. The tasks of a call that collects count once. */
+    busy: number;
     rss_kb: number;
     runs: {id: string, function: string, since: string}[];
     /** What keeps it from doing all of its work. */

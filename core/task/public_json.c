@@ -230,6 +230,7 @@ json_t *worker_json(const struct stint_worker_status *w)
     for (int64_t i = 0; i < w->n_troubles; i++)
         json_add(troubles, json_of_text(w->troubles[i]));
     json_put(o, "troubles", troubles);
+    json_put(o, "busy", json_of_number(w->busy));
     return o;
 }
 

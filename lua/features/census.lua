@@ -18,6 +18,7 @@ local census = {}
 local SETS_COUNTED = 1000
 local BROADCASTS_COUNTED = 20
 local DORMANT_LINES = 200 -- how many lines of limits count_dormant searches
+local WORKERS_READ, NAMES_BYTES = 50, 16384 -- the bounds of functions_served
 
 -- Returns how many copies the running broadcasts have. Copies are stored like tasks, but
 -- nobody has queued them, so the counts leave them out.
@@ -64,13 +65,31 @@ local function count_dormant(base, far, sets, lines, n_lined)
     return n
 end
 
+-- Returns the set of the functions that live workers have named in their offers. A parked task
+-- of such a function only waits for a free process.
+local function functions_served(base, now)
+    local served, seen, bytes = {}, {}, 0
+    for _, worker in ipairs(redis.call('ZRANGE', base .. keys.WORKERS, num(now), '+inf',
+                                       'BYSCORE', 'LIMIT', '0', num(WORKERS_READ))) do
+        local names = bytes < NAMES_BYTES and redis.pcall('HGET', base .. keys.OFFERS, worker)
+        if type(names) == 'string' and not seen[names] then
+            seen[names], bytes = true, bytes + #names
+            for name in string.gmatch(names, '%S+') do
+                served[name] = true
+            end
+        end
+    end
+    return served
+end
+
 -- Returns a table of counts:
 --   queued    the tasks that wait for a worker, their time, a limit or a breaker
 --   limited   the queued tasks that wait for a limit or a breaker
 --   due       the queued tasks that are due and not counted in `limited`
 --   first     the earliest due time of the queued tasks not counted in `limited`, or nil
 --   oldest    equal to `first` if that time has come, and otherwise nil
---   parked    the tasks that no worker could run
+--   parked    the tasks that no worker could run. Those that only wait for a free process count
+--             as queued, but not with `wants_dormant`: a worker that drains does not wait for them
 --   assigned, running
 --   live      the workers whose lease has not ended
 --   dormant   with `wants_dormant`: the queued tasks that are dormant (features/steps.lua)
@@ -85,13 +104,15 @@ function census.count_tasks(base, now, wants_dormant)
             sets[#sets + 1] = base .. keys.QUEUED_OF .. levels[i]
         end
     end
-    local breakers
+    local breakers, served
     for _, level in ipairs(redis.call('ZRANGE', base .. keys.LEVELS, '0',
                                   num(SETS_COUNTED - 1))) do
         local fn = match(level, ':([^@]+)')
         breakers = breakers or fn and breaker.read_breakers(base, now)
         local b = fn and breakers[fn]
-        if b and b.is_over then
+        local plain = not b and not wants_dormant and match(level, '%d:([^@]+)$')
+        served = served or plain and functions_served(base, now)
+        if b and b.is_over or plain and plain == fn and served[fn] then
             sets[#sets + 1] = base .. keys.QUEUED_OF .. level
         elseif b then
             -- A circuit breaker holds these tasks. They count as `limited`, because more workers

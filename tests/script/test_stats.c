@@ -60,6 +60,20 @@ TEST(test_every_state)
     }
 }
 
+TEST(test_a_task_that_waits_for_a_process_is_not_unknown)
+{
+    rules_queue_at("odd", "odd", "+0", "", "");
+    assert_string_equal(rules_assign("w1", 1, 0, "f"), "");
+    EXPECT("", "offer", "w1", "0", "f");
+    assert_stat(PARKED, "1");
+    EXPECT("", "offer", "w1", "0", "f", "odd");
+    assert_stat(PARKED, "0");
+    assert_stat(QUEUED, "1");
+    assert_stat(DUE, "1");
+    rules_queue("next", "");
+    assert_stat(RUNNING, "0"); /* the offer 0 takes no task */
+}
+
 TEST(test_places)
 {
     rules_queue_at("odd", "odd", "+0", "", "");

@@ -97,6 +97,17 @@ class Run:
         send(type="retire", reason="it feels old")
         return {}
 
+    def do_hang(self, mark):
+        """Waits for its timeout, unless an earlier run has."""
+        if not os.path.exists(mark):
+            open(mark, "w").close()
+            self.cancelled.wait()
+        return {}
+
+    def do_broken(self):
+        send(type="retire", reason="its loop has died", broken=True)
+        return self.do_wait("never")
+
     def do_linger(self):
         return {"type": "failed", "error": "a thread is left", "lingers": True}
 

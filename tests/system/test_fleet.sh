@@ -86,7 +86,7 @@ queue echo --id held --args '["x"]'
 sleep 0.3
 equal "nobody takes it" QUEUED "$(field status held)"
 until_true 3 "why says so" sh -c \
-    "\"\$0\" why held | grep -q 'All 2 workers of group main are disabled.'" \
+    "\"\$0\" why held | grep -q 'All 2 workers of group main are disabled or about to leave.'" \
     "$STINT"
 
 # It is not forgotten with Redis or the connection.

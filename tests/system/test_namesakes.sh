@@ -35,4 +35,35 @@ equal "another group is not concerned" 0 \
     "$(cat apart.log billing.log shop.log | grep -c mail.tasks)"
 leave "$billing"
 leave "$apart"
+
+# release NAME SOURCE FUNCTION...: these are in its module tasks
+release() {
+    local function settings=
+    for function in "${@:3}"; do
+        settings+=",\"$function\": {\"module\": \"tasks\", \"source\": $2}"
+    done
+    mkdir "$1"
+    cp stint.py "$1"
+    echo "{\"settings\": {${settings#,}}}" >"$1/hello.json"
+    serve "$1" --python x --concurrency 1 --directory "$1"
+    until_true 10 "$1 serves" logged "$1" functions=3
+}
+
+head -c 4096 /dev/zero >clock
+LD_PRELOAD=$CLOCK_SHIM STINT_TEST_CLOCK=$tmp/clock release old 1 other alone
+old=$worker_pid
+release foreign 2 other shared
+until_true 10 "a module of the same name with other functions" logged foreign \
+    "worker old serves it from a module tasks with other functions"
+leave
+release new 3 other alone shared
+ahead=0
+old_warns() {
+    printf '%020d' $((ahead += 1000)) 1<>clock
+    logged old "worker new serves it from a module tasks whose code stays"
+}
+until_true 30 "other code for longer than a deployment" old_warns
+equal "a new release does not warn meanwhile" 0 "$(grep -c of=modules new.log)"
+leave
+leave "$old"
 passed

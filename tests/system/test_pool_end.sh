@@ -40,6 +40,20 @@ gone "$(last_note "program neighbour")" && fail "the neighbour's was killed"
 touch go1
 ends COMPLETED neighbour
 
+# A neighbour that may have waited for that program loses no attempt.
+queue helps shared '["spawn", "named", "never"]' --timeout 900
+until_true 10 "a run has a helper" noted "program helps"
+queue hangs shared '["hang", "hung"]' --timeout 6
+until_true 10 "a neighbour waits" noted "run hangs"
+"$STINT" stop-task helps >/dev/null
+ends COMPLETED hangs
+equal "it went back at its timeout" "2 0" \
+    "$(count_notes "run hangs") $(field times_failed hangs)"
+queue breaks shared '["broken"]' --timeout 0.5
+ends TIMEOUT breaks
+equal "a run that breaks each process goes back twice" 3 \
+    "$(count_notes "run breaks")"
+
 # Without the name, the report waits for the end of the process.
 queue beside shared '["wait", "go2"]' --timeout 900
 until_true 10 "a neighbour runs" noted "run beside"
@@ -61,11 +75,12 @@ queue deaf shared '["deaf", "never"]' --timeout 0.2
 until_true 10 "the process takes no more" logged one "does not end within"
 queue next shared '["pid"]'
 equal "all wait" "100 QUEUED" "$(count_status RUNNING) $(field status next)"
+until_true 20 "why names the cause" why_says next "runs of a retired process"
 touch go3
 ends TIMEOUT deaf
 gone "$(last_note "run deaf")" || fail "its process lives"
 ends COMPLETED next
-until_true 10 "its neighbours end" completed 102
+until_true 10 "its neighbours end" completed 103
 equal "and ran once" 99 "$(count_notes "run n[0-9]")"
 
 queue lingers shared '["linger"]'

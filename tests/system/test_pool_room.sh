@@ -63,6 +63,8 @@ for prefetch in 0 4; do
     [ $prefetch -gt 0 ] ||
         until_true 30 "the other function goes on" completed $((total + 500))
     [ $prefetch -gt 0 ] || equal "one is RUNNING" 1 "$(count_status RUNNING)"
+    [ $prefetch -gt 0 ] || equal "the others are due, and not unknown" "19 0" \
+        "$("$STINT" stats --json | json_field due) $("$STINT" stats --json | json_field unknown)"
     touch gate$prefetch
     ended "$worker_pid" 60
     total=$((total + 520))
@@ -77,6 +79,19 @@ ended "$worker_pid" 60
 assigns=$(grep -oP 'event=start .*fence=\K[0-9]+' wide.log | sort -u | wc -l)
 ((assigns > 0 && assigns < 100)) || fail "$assigns assigns, by their fences"
 ok "400 tasks take $assigns assigns"
+
+# The tasks of one call that collects take one slot.
+serve collects --python x --concurrency 2 --set 'collect={"tasks":3,"wait":60}'
+queue_many 3 g alone '["wait", "go6"]'
+counts_are() {
+    local all
+    all=$("$STINT" workers --json)
+    [ "$(json_field running <<<"$all") $(json_field busy <<<"$all")" = "$1" ]
+}
+until_true 20 "three tasks run, and one slot is busy" counts_are "3 1"
+touch go6
+ends COMPLETED g1 g2 g3
+leave
 
 # A run that had to wait for its process keeps its start_time.
 echo '{"tasks": {"alone": {"child": ["python3", "stint.py"], "concurrency": 2}}}' \

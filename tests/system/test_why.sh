@@ -96,7 +96,7 @@ until_true 3 "the slots are taken" \
 why "stopping" "It is being stopped." running
 "$STINT" disable --all >/dev/null || fail "disable"
 until_true 3 "all disabled" \
-    says "The only worker of group main is disabled." q5
+    says "The only worker of group main is disabled or about to leave." q5
 kill_hard "$worker_pid"
 until_true 10 "the worker is dead" \
     says "No live worker serves group main." q5

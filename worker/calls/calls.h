@@ -63,6 +63,8 @@ void call_save_state(struct worker *w, struct held *h);
 #define OFFER_PAUSE_MS 10
 
 void call_offer(struct worker *w, struct worker_group *g);
+/* Only tells Redis the worker's functions. */
+void call_offer_nothing(struct worker *w, struct worker_group *g);
 void call_close_offer(struct worker *w, struct worker_group *g);
 /* Opens an offer. Returns its number as the scripts take it. */
 int64_t offer_begin(struct worker *w, struct worker_group *g);

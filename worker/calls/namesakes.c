@@ -3,6 +3,10 @@
  * names from another module: each would run the other's tasks. Only workers
  * whose children name their modules look, and only such workers are found.
  *
+ * Modules of one name may be two releases or two applications. They count as two
+ * applications if they have few functions in common, or if their code differs
+ * for longer than a deployment takes.
+ *
  * A look reads the records of the whole fleet. So the larger the fleet, the
  * longer the pause between looks. */
 #include "calls/calls.h"
@@ -13,6 +17,7 @@
 #include <string.h>
 
 #define PAUSE_BEATS  10
+#define DEPLOY_MIN   15
 #define BYTES_PER_MS 1000 /* that all workers together read, on average */
 
 /* ---- One record ---------------------------------------------------------- */
@@ -37,6 +42,45 @@ static int is_leaving(const json_t *record)
            strcmp(status, "KILLED") == 0;
 }
 
+/* Has each of the two modules as many functions of its own as they share? */
+static int have_little_in_common(const struct config *c, const json_t *modules,
+                                 const char *module)
+{
+    int ours = 0, theirs = 0, both = 0;
+    const char *name;
+    json_t *v;
+    json_object_foreach ((json_t *)(uintptr_t)modules, name, v)
+        theirs += json_is_string(v) && !strcmp(json_string_value(v), module);
+    for (int i = 0; i < c->n_types; i++) {
+        if (strcmp(c->types[i].module, module) != 0)
+            continue;
+        ours++;
+        both += json_object_get(modules, c->types[i].name) != NULL;
+    }
+    return ours >= 2 * both && theirs >= 2 * both;
+}
+
+/* The record has t in a module of the same name. Returns why that module seems
+ * to be another application's, or NULL. */
+static const char *module_doubt(struct worker *w, const struct task_type *t,
+                                const json_t *record)
+{
+    struct namesakes *n = &w->namesakes;
+    int64_t source = json_integer_value(
+        json_object_get(json_object_get(record, "sources"), t->module));
+    if (source == 0 || t->source == 0 || source == t->source)
+        return NULL;
+    n->has_other_code = 1;
+    if (n->other_wall_ms == 0)
+        n->other_wall_ms = w->clock.wall_ms();
+    if (w->clock.wall_ms() - n->other_wall_ms > DEPLOY_MIN * 60000)
+        return "whose code stays different";
+    return have_little_in_common(w->config, json_object_get(record, "modules"),
+                                 t->module)
+               ? "with other functions"
+               : NULL;
+}
+
 static void record_compare(struct worker *w, const json_t *record)
 {
     struct namesakes *n = &w->namesakes;
@@ -50,15 +94,18 @@ static void record_compare(struct worker *w, const json_t *record)
         const struct task_type *t = &c->types[i];
         const char *theirs =
             json_string_value(json_object_get(modules, t->name));
-        n->has_found = theirs != NULL && t->module[0] != '\0' &&
-                       strcmp(theirs, t->module) != 0;
+        if (theirs == NULL || t->module[0] == '\0')
+            continue;
+        int is_same = strcmp(theirs, t->module) == 0;
+        const char *doubt = is_same ? module_doubt(w, t, record) : "";
+        n->has_found = doubt != NULL;
         if (n->has_found)
-            trouble_set(
-                w, "modules",
-                "it serves %s from %s, and worker %s serves it "
-                "from %s in group %s: give the tasks different names or "
-                "groups",
-                t->name, t->module, name, theirs, group);
+            trouble_set(w, "modules",
+                        "it serves %s from %s, and worker %s serves it from "
+                        "%s%s%s%s in group %s: give the tasks different names "
+                        "or groups",
+                        t->name, t->module, name, is_same ? "a module " : "",
+                        theirs, is_same ? " " : "", doubt, group);
     }
 }
 
@@ -70,7 +117,9 @@ static void look_end(struct worker *w)
     int64_t pause_ms = n->n_workers * n->bytes / BYTES_PER_MS;
     if (pause_ms < PAUSE_BEATS * w->times.heartbeat_ms)
         pause_ms = PAUSE_BEATS * w->times.heartbeat_ms;
-    *n = (struct namesakes){.due_mono_ms = w->clock.mono_ms() + pause_ms};
+    *n = (struct namesakes){.due_mono_ms = w->clock.mono_ms() + pause_ms,
+                            .other_wall_ms =
+                                n->has_other_code ? n->other_wall_ms : 0};
 }
 
 static void on_page(const struct redisReply *reply, const struct stint_err *err,

@@ -60,18 +60,28 @@ static void on_offer(const struct redisReply *reply,
     worker_wake(w);
 }
 
-void call_offer(struct worker *w, struct worker_group *g)
+static void offer_send(struct worker *w, struct worker_group *g, int64_t number)
 {
     struct args a;
     args_init(&a);
     args_add_str(&a, w->name);
-    args_add_i64(&a, offer_begin(w, g));
+    args_add_i64(&a, number);
     for (int i = 0; i < w->config->n_types; i++)
         args_add_str(&a, w->config->types[i].name);
-    g->offer.has_functions = 1;
+    g->offer.has_functions = g->offer.was_named = 1;
     g->sending++;
     script_call(w->redis.caller, SCRIPT_OFFER, g->name, &a, on_offer, g);
     args_close(&a);
+}
+
+void call_offer(struct worker *w, struct worker_group *g)
+{
+    offer_send(w, g, offer_begin(w, g));
+}
+
+void call_offer_nothing(struct worker *w, struct worker_group *g)
+{
+    offer_send(w, g, 0);
 }
 
 /* ---- Closing ------------------------------------------------------------- */

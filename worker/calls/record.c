@@ -62,6 +62,16 @@ static json_t *record_modules(const struct config *c)
     return modules;
 }
 
+static json_t *record_sources(const struct config *c)
+{
+    json_t *sources = json_object();
+    for (int i = 0; i < c->n_types; i++)
+        if (c->types[i].source != 0)
+            json_object_set_new(sources, c->types[i].module,
+                                json_integer(c->types[i].source));
+    return sources;
+}
+
 static json_t *record_names(const struct worker *w)
 {
     json_t *groups = json_array(), *functions = json_array();
@@ -108,6 +118,8 @@ char *record_write(const struct worker *w)
     json_object_set_new(o, "status", json_string(worker_status(w)));
     record_add(o, "concurrency", w->config->concurrency);
     record_add(o, "running", w->held.in[HELD_RUNNING].n);
+    int used = worker_used_slots(w), all = w->config->concurrency;
+    record_add(o, "busy", used < all ? used : all);
     json_object_set_new(o, "version", json_string(stint_version()));
     record_add(o, "started_ms", w->record.started_wall_ms);
     record_add(o, "lease_ms", w->times.lease_ms);
@@ -123,8 +135,10 @@ char *record_write(const struct worker *w)
         o, "runs",
         record_runs(w, len < RECORD_BYTES_MAX ? RECORD_BYTES_MAX - len : 0));
     json_t *modules = record_modules(w->config); /* they push out no runs */
-    if (modules != NULL)
+    if (modules != NULL) {
         json_object_set_new(o, "modules", modules);
+        json_object_set_new(o, "sources", record_sources(w->config));
+    }
     char *text = json_write(o, JSON_COMPACT);
     check(text != NULL);
     json_decref(o);

@@ -46,9 +46,23 @@ int offer_fits_report(const struct worker_group *g)
            group_may_offer(g) && offers_room(g->worker) > 0;
 }
 
+/* Redis sets tasks aside for which we have no free process. It counts them as
+ * unknown, unless it knows that we serve their functions. */
+static void functions_name(struct worker *w)
+{
+    for (int i = 0; i < w->groups.n; i++) {
+        struct worker_group *g = &w->groups.at[i];
+        if (!g->offer.has_functions && g->offer.stage == OFFER_NONE &&
+            (w->rooms.is_tight || g->offer.was_named) && group_may_offer(g))
+            call_offer_nothing(w, g);
+    }
+}
+
 int64_t offers_tick_open(struct worker *w, int64_t now_ms)
 {
     int64_t next = INT64_MAX;
+    if (w->config->n_pools > 0)
+        functions_name(w);
     /* A busy worker offers only when it reports, so long runs spread evenly. */
     if (worker_used_slots(w) > 0)
         return next;

@@ -80,7 +80,13 @@ static int trouble_note(struct worker *w, const struct room_query *q)
         trouble_set(w, "tasks", "it cannot run %s: %s", q->function, q->lack);
     else if (q->is_loading)
         trouble_set(w, "tasks", "it is still loading its tasks");
-    return q->fault != NULL || q->lack != NULL || q->is_loading;
+    else if (q->is_stalled)
+        trouble_set(w, "tasks",
+                    "it takes no tasks until the runs of a retired process "
+                    "have ended: allow it more processes");
+    else
+        return 0;
+    return 1;
 }
 
 /* 0: its executor has no bound but the slots. */

@@ -139,6 +139,7 @@ struct room_query {
     int n_taken;       /* runs that its processes have, or that wait */
     int is_down;       /* none, and no end of a run changes that */
     int is_loading;    /* no process is ready, and their start takes long */
+    int is_stalled;    /* all processes are retired, and their runs take long */
     int is_brisk;      /* its processes have just ended runs */
     int n_ahead;       /* so many more may wait then: its runs are quick */
     const char *fault; /* why its processes do not start; borrowed, or NULL */

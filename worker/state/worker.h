@@ -199,6 +199,7 @@ struct worker_group {
         int64_t number;    /* of the last one */
         int64_t mono_ms;   /* when it began, or ended */
         int has_functions; /* Redis knows those of our configuration */
+        int was_named;     /* it was told those of some configuration */
         int is_denied;     /* our Redis user may not offer */
     } offer;
 
@@ -293,7 +294,9 @@ struct namesakes {
     int64_t due_mono_ms; /* the next page */
     int is_asking;
     int has_found;
-    char cursor[64];          /* of fleet_list; "": the first page */
+    int has_other_code;    /* this look has seen it in a module of ours */
+    int64_t other_wall_ms; /* all looks have since then; 0: the last has not */
+    char cursor[64];       /* of fleet_list; "": the first page */
     int64_t n_workers, bytes; /* of their records, so far */
 };
 

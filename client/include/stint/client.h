@@ -885,6 +885,9 @@ struct stint_worker_status {
      * be woken: ...". */
     const char *const *troubles;
     int64_t n_troubles;
+    /* How much of its concurrency is in use. The running tasks of one call that
+     * collects count once. */
+    int64_t busy;
 };
 
 /* Receives one worker. Return non-zero to stop. */
@@ -931,7 +934,8 @@ struct stint_stats {
     /* The tasks that are due or scheduled, without the unknown and disabled
      * ones. */
     int64_t queued;
-    /* The tasks of functions that a worker lacked or had no room for. */
+    /* The tasks whose function, key or time zone a worker lacked. Encrypted
+     * tasks that wait for a free process count too. */
     int64_t unknown;
     int64_t disabled;
     int64_t assigned, running;

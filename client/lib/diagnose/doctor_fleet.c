@@ -187,7 +187,7 @@ static int look_groups(struct doctor *d, struct finding *f)
                     "stint why ID tells whether workers lack the function, a "
                     "key or a time zone, or are only busy",
                     "group %s has %" PRId64 " tasks of functions that no "
-                    "worker knows, or has a free process for",
+                    "worker knows",
                     seen.unknown, seen.unknown_n);
     else
         finding_say(f, OK, NULL,

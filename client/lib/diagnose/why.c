@@ -84,7 +84,7 @@ static int worker_count(const struct stint_worker_status *w, void *arg)
     if (strcmp(w->status, "ACTIVE") == 0) {
         f->active++;
         f->slots += w->concurrency;
-        f->busy += w->running;
+        f->busy += w->busy < w->concurrency ? w->busy : w->concurrency;
     }
     return 0;
 }

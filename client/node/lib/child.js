@@ -8,10 +8,10 @@ import {failureFrame, traceback} from './failure.js';
 import {FrameReader, frameBytes} from './frames.js';
 import {intervalsWatch} from './intervals.js';
 import {answerFrame, invoke} from './invoke.js';
-import {moduleName} from './origin.cjs';
+import {moduleName, sourceChecksum} from './origin.cjs';
 import {Outcomes} from './outcomes.js';
 import {flushed, outputFlushed, outputTap, outputUntap, outputWatch} from './output.js';
-import {programsMark} from './programs.js';
+import {programsEnd, programsGone, programsMark} from './programs.js';
 import {registry} from './registry.cjs';
 import {Run} from './run.js';
 
@@ -37,7 +37,9 @@ const BLOCK_MS = 1000; // a handler that keeps other runs waiting so long is log
  * @property {Run} run
  * @property {boolean} isSole
  * @property {string} [early] its last frame, by its own answer()
- * @property {{error: unknown}} [fault] what it threw where nobody caught it
+ * @property {number} [number] how many handlers had begun here, with its own
+ * @property {{error: unknown, isSure: boolean}} [fault] what it threw where nobody
+ *     caught it. The run may only have started something that serves later runs too
  * @property {(error: unknown) => void} [giveUp] ends the wait for its handler; it
  *     is there as long as the handler goes on
  * @property {NodeJS.Timeout} [timer] calls giveUp
@@ -47,8 +49,8 @@ function helloFrame() {
     const modules = new Map();
     const settings = [...registry.tasks.values()].map(({name, file, settings: own}) => {
         if (!modules.has(file))
-            modules.set(file, moduleName(file));
-        return [name, {module: modules.get(file), ...own}];
+            modules.set(file, {module: moduleName(file), source: sourceChecksum(file)});
+        return [name, {...modules.get(file), ...own}];
     });
     const functions = [...registry.tasks.keys()];
     const concurrent = functions.filter((name) => registry.tasks.get(name).concurrent);
@@ -80,6 +82,8 @@ export class Child {
     /** @type {Set<string>} functions that were logged for blocking */
     #blockers = new Set();
     #isOver = false;
+    #nBegun = 0;
+    #hasErred = false; // an error that nobody caught may have broken what runs share
 
     /** @param {import('node:stream').Duplex} socket @param {Host} host */
     constructor(socket, host) {
@@ -187,6 +191,11 @@ export class Child {
      * @param {string} runId @param {string} reason */
     #cancel(runId, reason) {
         const named = this.#runs.get(runId);
+        if (reason === 'timeout' && this.#hasErred && named && !named.fault?.isSure)
+            this.send({type: 'retire', broken: true,
+                       reason: 'a run has timed out after an error that nobody caught'});
+        if (named)
+            programsEnd(named.run, this.#host.graceMs / 2);
         for (const {run: owner} of named ? [named] : this.#runs.values())
             for (const run of [owner, ...owner.runs].filter((one) => one.runId === runId))
                 current.storage.run(owner, Run.cancel, run, reason);
@@ -219,6 +228,7 @@ export class Child {
     /** @param {Going} going */
     async #perform(going) {
         const {run} = going, startMs = performance.now();
+        going.number = ++this.#nBegun;
         const invoked = invoke(run, (working) => this.#watch(going, working));
         this.#blockingLog(run.function, performance.now() - startMs);
         await this.#finish(going, await invoked);
@@ -232,6 +242,8 @@ export class Child {
         clearTimeout(going.limit);
         if (going.isSole) // what comes after the last frame would be lost
             await outputFlushed();
+        if (this.#host.isGuest)
+            await programsGone(run);
         if (this.#going(run) === undefined)
             return;
         outputUntap(run);
@@ -239,7 +251,8 @@ export class Child {
         this.#runs.delete(run.runId);
         if (going.isSole)
             current.sole = null;
-        this.#sendLast(run, going.early ?? frame, lingers || going.giveUp !== undefined);
+        const last = going.fault?.isSure === false ? `{"unsure":true,${frame.slice(1)}` : frame;
+        this.#sendLast(run, going.early ?? last, lingers || going.giveUp !== undefined);
         if (this.isIdle)
             this.#host.onIdle?.();
     }
@@ -259,6 +272,8 @@ export class Child {
         return new Promise((resolve, reject) => {
             const settle = (how) => (outcome) => this.#outcomes.hold(() => {
                 going.giveUp = undefined;
+                if (going.fault && how === resolve) // its work must not be done again
+                    going.fault.isSure = true;
                 if (going.fault)
                     reject(going.fault.error);
                 else
@@ -267,6 +282,11 @@ export class Child {
             going.giveUp = reject;
             working.then(settle(resolve), settle(reject));
         });
+    }
+
+    /** Notes an error that nobody caught, whether or not it fails a run. */
+    errorNote() {
+        this.#hasErred = true;
     }
 
     /** Fails a run by an error that nobody caught. Returns false if its handler has
@@ -283,8 +303,9 @@ export class Child {
             return true;
         }
         // The last frame of the run has the stack.
-        say(`uncaught: ${failureFrame(error).error}: that fails task ${going.run.id}`);
-        going.fault = {error};
+        going.fault = {error, isSure: going.number === this.#nBegun};
+        say(`uncaught: ${failureFrame(error).error}: that ${
+            going.fault.isSure ? 'fails' : 'ends the run of'} task ${going.run.id}`);
         current.storage.run(run, Run.abort, run, error);
         const {isGuest, graceMs} = this.#host;
         going.timer = setTimeout(() => {

@@ -69,6 +69,7 @@ function workerRow(name, end, o, nowMs) {
         groups: (o.groups ?? []).join(','),
         status: end < nowMs ? 'DEAD' : o.status ?? '',
         concurrency: o.concurrency ?? 0, running: o.running ?? 0,
+        busy: o.busy ?? o.running ?? 0,
         version: o.version ?? '',
         started: o.started_ms ? timeWrite(o.started_ms) : null,
         heartbeat_age_ms: Math.max(0, nowMs - end + (o.lease_ms ?? 0)),

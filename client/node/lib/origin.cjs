@@ -2,6 +2,7 @@
 // Finds the module that defines a task, and gives it a name that is the same on
 // every host, in every release, and before and after compiling.
 'use strict';
+const {createHash} = require('node:crypto');
 const {readFileSync} = require('node:fs');
 const path = require('node:path');
 const {fileURLToPath} = require('node:url');
@@ -50,4 +51,14 @@ function moduleName(file) {
         .replace(/[^\w.-]/g, '_').slice(-200) || 'main';
 }
 
-module.exports = {callerFile, moduleName};
+/** Returns 0 for a file that cannot be read.
+ * @param {string} file @returns {number} */
+function sourceChecksum(file) {
+    try {
+        return createHash('sha256').update(readFileSync(file)).digest().readUInt32BE();
+    } catch {
+        return 0;
+    }
+}
+
+module.exports = {callerFile, moduleName, sourceChecksum};

@@ -2,13 +2,51 @@
 // Marks each program that a run starts, so that the worker can end it with that run
 // (worker/PROTOCOL.md). Nobody replaces an application's process, and a library may keep
 // a program for the life of that process. So there only those programs get the mark that
-// end with one call: those of exec() and execFile(), and those with an AbortSignal.
+// end with one call: those of exec() and execFile(), and those with an AbortSignal. Of
+// the others, a cancel ends those whose end somebody waits for.
 import {ChildProcess} from 'node:child_process';
 
 import {current} from './current.cjs';
 
 const MARK = 'STINT_RUN=';
 let isMarking = false;
+/** @type {WeakMap<object, Set<any>>} a guest's programs without the mark, by their run */
+const unmarked = new WeakMap();
+/** @type {WeakMap<object, Promise<unknown>>} */
+const endings = new WeakMap();
+
+/** @param {object} run @param {any} program */
+function programNote(run, program) {
+    const programs = unmarked.get(run) ?? new Set();
+    unmarked.set(run, programs.add(program));
+    program.on('exit', () => programs.delete(program));
+}
+
+/** A library that keeps a program lets the application exit without it. One listener
+ * for exit is ours.
+ * @param {any} program */
+function isAwaited(program) {
+    return program.pid !== undefined && program._handle?.hasRef() !== false &&
+        program.listenerCount('exit') + program.listenerCount('close') > 1;
+}
+
+/** Sends SIGTERM to the programs without the mark that a run waits for, and SIGKILL
+ * after `ms`.
+ * @param {object} run @param {number} ms */
+export function programsEnd(run, ms) {
+    const awaited = [...unmarked.get(run) ?? []].filter(isAwaited);
+    endings.set(run, Promise.all(awaited.map((program) => new Promise((resolve) => {
+        const timer = setTimeout(() => program.kill('SIGKILL') || resolve(undefined), ms);
+        program.on('exit', () => resolve(clearTimeout(timer)));
+        program.kill();
+    }))));
+}
+
+/** Waits for the programs that programsEnd has signalled.
+ * @param {object} run */
+export function programsGone(run) {
+    return endings.get(run);
+}
 
 /** @param {boolean} isGuest */
 export function programsMark(isGuest) {
@@ -22,6 +60,8 @@ export function programsMark(isGuest) {
         // exec() and execFile() pass the key `signal` even if they have none.
         const isMarked = run !== undefined && Array.isArray(options?.envPairs) &&
             (!isGuest || 'signal' in options);
+        if (run !== undefined && !isMarked && !options?.detached)
+            programNote(run, this);
         return plain.call(this, !isMarked
             ? options
             : {...options, envPairs: [

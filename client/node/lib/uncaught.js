@@ -2,8 +2,8 @@
 // Decides which run an error fails that nobody has caught. The error fails the run
 // that it points to if it comes from a promise, a timer or the start of a program of that
 // run, or if no other run is under way. Any error but the rejection of a run's own promise
-// may also have cut off a callback that another run waits for. A promise of an interval
-// does not count as a run's own.
+// may also have cut off a callback that another run waits for. What comes from an
+// interval does not count as a run's own.
 import {executionAsyncResource} from 'node:async_hooks';
 
 import {uncaughtLog} from './child.js';
@@ -34,12 +34,13 @@ export function uncaughtJudge(children, err, isRejection) {
     const {run, isConnection} = callerGuess();
     const isTraced = run !== undefined && !isConnection &&
         (isRejection || isInTimer() || isOfSpawn(err));
-    const isContained = isTraced && isRejection && !isInInterval();
+    const isOwn = isTraced && !isInInterval(), isContained = isOwn && isRejection;
     const nRuns = children.reduce((n, child) => n + child.nRuns, 0);
-    const isBlamed = (isTraced || nRuns === 1) &&
+    children.forEach((child) => child.errorNote());
+    const isBlamed = (isOwn || nRuns === 1) &&
         children.some((child) => child.blame(run, err, isTraced && isRejection));
     if (!isBlamed)
-        uncaughtLog(err, isTraced
+        uncaughtLog(err, isOwn
             ? `no task fails for this error: it comes from task ${run.id}, which ` +
               `has ended`
             : run === undefined && !isConnection
@@ -66,6 +67,8 @@ export function handledWatch(children) {
         const isHandled = Reflect.apply(emit, self, args);
         if (isHandled && args[0] === 'unhandledRejection') {
             const {run, isConnection} = callerGuess();
+            for (const child of children)
+                child.errorNote();
             if (isConnection ? [...children].some((child) => child.has(run))
                              : isInInterval())
                 runsSuspect([...children], args[1]);

@@ -75,9 +75,10 @@ function fleetRead(fleet, group, fn, holder) {
     const active = knowing.filter((w) => w.status === 'ACTIVE');
     const troubled = serving.filter((w) => w.troubles.length > 0)
         .sort((a, b) => a.name < b.name ? -1 : 1);
-    const sum = (key) => active.reduce((n, worker) => n + worker[key], 0);
+    const sum = (count) => active.reduce((n, worker) => n + count(worker), 0);
     const hasDied = fleet.some((w) => w.name === holder && w.status === 'DEAD');
-    return {facts: [knowing.length, active.length, sum('concurrency'), sum('running'),
+    return {facts: [knowing.length, active.length, sum((w) => w.concurrency),
+                    sum((w) => Math.min(w.busy, w.concurrency)),
                     troubled.length, hasDied ? holder : ''].map(String),
             trouble: {troubled_worker: troubled[0]?.name,
                       trouble: troubled[0]?.troubles.join('; ')}};

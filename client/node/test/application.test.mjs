@@ -68,6 +68,8 @@ task('program', (run, file) => promisify(execFile)('sh', ['-c',
     file], {signal: run.signal}));
 task('executes', (run, file) => promisify(execFile)('sh', ['-c',
     'echo $$ >"$0.new"; mv "$0.new" "$0"; exec sleep 999', file]));
+task('spawns', (run, file) => once(spawn('sh', ['-c',
+    'trap "" TERM; echo $$ >"$0.new"; mv "$0.new" "$0"; exec sleep 999', file]), 'exit', run));
 // One program serves all runs, and the first starts it.
 let helper;
 task('converts', async (run, file) => { helper ??= spawn('cat');
@@ -260,6 +262,15 @@ async function sparesUserOfHelper(t, host) {
 
 test('the cancel of the run that has started a shared program fails no other', {skip}, (t) =>
     Promise.all(HOSTS.map((host) => sparesUserOfHelper(t, host))));
+
+test('a program that a run of startWorker waits for ends with it', {skip}, async (t) => {
+    const {client, gate} = application(t, {grace: 2});
+    const id = await client.queueTask('spawns', [gate]);
+    await until(() => existsSync(gate));
+    await client.stopTask(id);
+    await client.wait(id, {timeout: 90});
+    await until(() => !existsSync(`/proc/${Number(readFileSync(gate))}/cwd`));
+});
 
 test('startWorker runs tasks in the application, and close() waits', {skip}, async (t) => {
     const {app, said, says, exit, client, ended, end, gate} = application(t, {grace: 0.5});

@@ -442,7 +442,7 @@ test(`with ${name}`, async (t) => {
         }
         const [fleet] = await c.workers();
         const shown = JSON.parse(await server.stint('workers', '--json'));
-        for (const key of ['heartbeat_age_ms', 'load', 'skew_ms', 'running',
+        for (const key of ['heartbeat_age_ms', 'load', 'skew_ms', 'running', 'busy',
                            'calls', 'calls_us', 'reaper_calls', 'rss_kb',
                            'outbox', 'runs'])
             fleet[key] = shown[key] = typeof fleet[key];

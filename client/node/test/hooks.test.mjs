@@ -134,7 +134,10 @@ test('hello has the module and the settings of each function', async () => {
     const f = task('send', {max_rss: '1G', max_tasks: 5, grace: 20, priority: 1,
                             collect: {tasks: 10, wait: 0.1}}, () => {});
     task('other.send', () => f.name);`, {files});
-    assert.deepEqual((await d.next()).settings, {
+    const {settings} = await d.next(), sources = Object.values(settings).map((one) => one.source);
+    assert.deepEqual(sources.map((n) => n > 0 && sources.indexOf(n)), [0, 1, 1]);
+    Object.values(settings).forEach((one) => delete one.source);
+    assert.deepEqual(settings, {
         'acme.billing.jobs.mail.send': {module: 'acme.billing.jobs.mail'},
         'acme.billing.tasks.send': {module: 'acme.billing.tasks', max_rss: '1G', max_tasks: 5,
                                     grace: 20, collect: {tasks: 10, wait: 0.1}},

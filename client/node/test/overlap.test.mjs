@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Runs that share a process keep their errors, output and programs apart.
 import assert from 'node:assert/strict';
+import {once} from 'node:events';
 import {writeFileSync} from 'node:fs';
 import test from 'node:test';
 
@@ -42,6 +43,13 @@ task('posts', async () => { (await thread).postMessage(1); await new Promise(() 
 const batch = [];
 task('ticks', () => void setInterval(() => batch.splice(0).forEach((call) => call()), 5));
 task('batches', () => new Promise(() => batch.push(async () => { throw new Error('tick'); })));
+task('flushes', async (run) => { const opened = once(gate, 'go'); run.progress(0);
+    setInterval(() => batch.splice(0).forEach((call) => call()), 5);
+    await opened; return run.isCancelled; });
+task('loops', async (run) => { once(gate, 'bad').then(() => { throw new Error('loop'); });
+    run.progress(0); await sleep(1e5, null, run); });
+task('ends', async (run) => { once(gate, 'bad').then(() => { throw new Error('own'); });
+    run.progress(0); await once(run.signal, 'abort'); });
 task('spawns', async (run) => { spawn('/nope'); await once(run.signal, 'abort'); });
 task('prints', async (run) => {
     const bytes = Buffer.from('é\\n');
@@ -122,6 +130,44 @@ test(`a rejection in a shared interval leaves no run waiting; listener: ${LISTEN
     await d.result('ticks');
     const {error, unsure} = await d.result('batches');
     assert.deepEqual([error, unsure], ['Error: tick', true]);
+    await d.end();
+});
+
+test('a rejection in a shared interval does not fail the run that started it', async () => {
+    const d = await started();
+    const run = d.run('flushes');
+    await d.next();
+    d.run('batches');
+    await once(d.process.stderr, 'data');
+    d.run('open', ['go']);
+    const frames = [await d.next(), await d.next()];
+    assert.deepEqual(frames.find((one) => one.run === run), {type: 'done', run, result: false});
+    await d.end();
+});
+
+for (const [name, isUnsure] of [['loops', true], ['ends', undefined]])
+test(`a rejection after later runs have begun: the handler ${name}`, async () => {
+    const d = await started();
+    const run = d.run(name);
+    await d.next();
+    d.run('open', ['bad']);
+    const {type, unsure} = [await d.next(), await d.next()].find((one) => one.run === run);
+    assert.deepEqual([type, unsure], ['failed', isUnsure]);
+    await d.end();
+});
+
+test('a timeout after an error that nobody caught retires the process', async () => {
+    const d = await started();
+    const timesOut = async () => {
+        const run = d.run('ends');
+        await d.next();
+        d.send({type: 'cancel', run, reason: 'timeout'});
+        const {type, broken} = await d.next();
+        return [type, broken];
+    };
+    assert.deepEqual(await timesOut(), ['done', undefined]);
+    await d.result('hasty');
+    assert.deepEqual(await timesOut(), ['retire', true]);
     await d.end();
 });
 

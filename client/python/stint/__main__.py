@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: MIT
 """python3 -m stint [--django] MODULE... runs tasks for a worker."""
-import importlib
 import sys
 
+from . import _modules
 from ._child import flush_lines, run, tell
 from ._run import tag_log_records
 
@@ -17,8 +17,7 @@ Runs the modules' @task functions for the worker that starts it:
 
 def _load(modules: list[str], with_django: bool) -> None:
     if not with_django:
-        for name in modules:
-            importlib.import_module(name)
+        _modules.load(modules)
         return
     from ._django_start import load  # it imports Django
     load(modules)

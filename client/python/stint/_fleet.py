@@ -39,7 +39,8 @@ def _worker(name: str, left_ms: int, record: str) -> dict[str, Any]:
         "started": time_write(o["started_ms"]) if o.get("started_ms") else None,
         "heartbeat_age_ms": max(0, o.get("lease_ms", 0) - left_ms),
         "load": o.get("load"), "runs": o.get("runs", []),
-        "troubles": o.get("troubles", [])}
+        "troubles": o.get("troubles", []),
+        "busy": o.get("busy", o.get("running", 0))}
 
 
 def workers(link: Link) -> Rows:

@@ -38,6 +38,10 @@ _ENV_AT = 10  # the place of env among the arguments of Popen
 _is_submitting = contextvars.ContextVar("stint.submitting", default=False)
 
 
+# The asyncio tasks that runs have started. Later runs may depend on them.
+_tasks: weakref.WeakSet[asyncio.Task[Any]] = weakref.WeakSet()
+
+
 def _note(run: Run | None, started: object) -> None:
     if run is not None and run._is_in_function:
         run._started.add(weakref.ref(started, run._started.discard))
@@ -152,7 +156,9 @@ def watch_tasks(loop: asyncio.AbstractEventLoop) -> Callable[[], None]:
     def make(loop: Any, coroutine: Any, **named: Any) -> Any:
         task = (plain(loop, coroutine, **named) if plain is not None
                 else asyncio.Task(coroutine, loop=loop, **named))
-        _note(_run.own.get(), task)
+        if (run := _run.own.get()) is not None:
+            _note(run, task)
+            _tasks.add(task)
         return task
 
     def undo() -> None:
@@ -161,6 +167,14 @@ def watch_tasks(loop: asyncio.AbstractEventLoop) -> Callable[[], None]:
 
     loop.set_task_factory(make)
     return undo
+
+
+def is_one_broken(run: Run) -> bool:
+    """Tells if an asyncio task that may serve the run has died of an exception
+    that nobody has fetched. Call it on the loop, or while that stands still."""
+    own = () if run._overlaps else [one() for one in run._started.copy()]
+    return any(getattr(task, "_log_traceback", False) and task not in own
+               for task in list(_tasks))
 
 
 def _goes_on(started: object, run: Run) -> bool:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import inspect
 import pathlib
 import sys
+import traceback
 from collections.abc import Callable
 from functools import cached_property
 from typing import Any, Literal
@@ -29,6 +30,7 @@ class Origin:
         self._place = (file and pathlib.Path(file).resolve(),
                        getattr(fn, "__qualname__", None))
         self._load = module, spec  # a reload makes a new spec
+        self.file: str | None = file
 
     def repeats(self, other: Origin) -> bool:
         """Is it the same definition, in a module that is loaded again?"""
@@ -76,6 +78,8 @@ class Registry:
         self.handlers: dict[str, Handler] = {}
         #: None until the application has chosen.
         self.names: Names | None = None
+        #: What each module has chosen while it was imported.
+        self.choices: dict[str, Names] = {}
         #: A worker has been told the names.
         self.is_served = False
 
@@ -138,3 +142,7 @@ def configure(*, names: Names) -> None:
     if names not in ("bare", "module"):
         raise ValueError('names must be "bare" or "module"')
     registry.rename(names)
+    for at, _ in traceback.walk_stack(sys._getframe()):
+        if at.f_code.co_name == "<module>":
+            registry.choices[str(at.f_globals.get("__name__"))] = names
+            break

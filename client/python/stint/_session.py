@@ -8,6 +8,7 @@ or have a thread each."""
 from __future__ import annotations
 
 import _thread
+import binascii
 import contextlib
 import contextvars
 import os
@@ -19,7 +20,7 @@ import sys
 import threading
 import time
 from collections.abc import Callable
-from functools import partial
+from functools import cache, partial
 from typing import NoReturn
 
 from . import (
@@ -301,6 +302,10 @@ class Session:
         if os.getpid() != self._pid:  # a fork that came back from the task
             _leave(0 if out["type"] == "done" else 1)
         run = active.run
+        if (run.cancel_reason == "timeout" and active.handler.is_async
+                and _leftovers.is_one_broken(run)):
+            self._send({"type": "retire", "broken": True, "reason":
+                        "a run has timed out after an asyncio task has died"})
         return (out["type"] == "failed" or run.is_cancelled()) and bool(
             _leftovers.of(run))
 
@@ -375,7 +380,8 @@ class Session:
             "name": "python %d.%d.%d" % sys.version_info[:3],
             "functions": list(handlers), "collect": True,
             "concurrent": self._overlapping,
-            "settings": {name: h.settings for name, h in handlers.items()}}))
+            "settings": {name: dict(h.settings, source=_checksum(h.origin.file))
+                         for name, h in handlers.items()}}))
 
     def start(self) -> None:
         """Calls the start hooks, and raises what they raise. The process may
@@ -426,6 +432,16 @@ _FRAMES: dict[str, Callable[[Session, Frame], None]] = {
     "ready": lambda session, _: session._ready(),
     "exit": lambda session, _: session._hand_over(False),
 }
+
+
+@cache
+def _checksum(path: str | None) -> int:
+    """Returns 0 for a file that cannot be read."""
+    try:
+        with open(path or "", "rb") as file:
+            return binascii.crc32(file.read())
+    except OSError:
+        return 0
 
 
 def _leave(status: int) -> NoReturn:

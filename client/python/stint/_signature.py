@@ -144,9 +144,10 @@ class Signature:
         return self._each(args, vars, decode)
 
     def _is_default(self, p: Parameter, data: Any) -> bool:
+        codec = self._codecs[p.name]
         try:
             return p.default is not p.empty and (
-                _json.dumps(_json.sort(self._codecs[p.name].encode(p.default)))
+                _json.dumps(_json.sort(codec.shortest(codec.encode(p.default))))
                 == _json.dumps(_json.sort(data)))
         except Unfit:
             return False
@@ -154,6 +155,9 @@ class Signature:
     def shortest(self, args: list[Any], vars: dict[str, Any]) -> Arguments:
         """Returns one form for all spellings of an encoded call: without the
         defaults, and by position as far as that goes."""
+        if self._converts and self._bound(args, vars) is not None:
+            args, vars = self._each(
+                args, vars, lambda p, data: self._codecs[p.name].shortest(data))
         bound = self._bound(args, vars)
         if bound is None:
             return args, vars

@@ -8,6 +8,7 @@ pydantic is imported only when a value needs it."""
 from __future__ import annotations
 
 import collections.abc as abc
+import contextlib
 import dataclasses
 import datetime
 import importlib
@@ -85,11 +86,12 @@ def _is_same(a: Any, b: Any) -> bool:
     return bool(x == y)
 
 
-def _may_be_left_out(model: Any, name: Any) -> bool:
+def _may_be_left_out(model: Any, name: Any, even_if_set: bool) -> bool:
     """Is the field unset, and would the reader fill in the same value? A
     Literal of one value may be what tells the members of a union apart."""
     field = type(model).model_fields.get(name)
-    if field is None or name in model.model_fields_set or (
+    is_kept = name in model.model_fields_set and not even_if_set
+    if field is None or is_kept or (
             typing.get_origin(field.annotation) is typing.Literal
             and len(typing.get_args(field.annotation)) == 1):
         return False
@@ -98,16 +100,28 @@ def _may_be_left_out(model: Any, name: Any) -> bool:
                     make() if make in (list, dict, set) else field.default)
 
 
-def _unset(v: Any) -> dict[Any, Any]:
+def _unset(v: Any, even_if_set: bool = False) -> dict[Any, Any]:
     """Returns the fields that need not travel, as pydantic's `exclude`. So a
     model arrives with the same fields set."""
     if getattr(v, "__pydantic_root_model__", False):
-        return _unset(v.root)
+        return _unset(v.root, even_if_set)
     is_model, x = hasattr(v, "__pydantic_fields_set__"), _members(v)
     members = (x.items() if isinstance(x, dict)
                else enumerate(x) if isinstance(x, list) else ())
     return {key: found for key, one in members if (
-        found := (is_model and _may_be_left_out(v, key)) or _unset(one))}
+        found := (is_model and _may_be_left_out(v, key, even_if_set))
+        or _unset(one, even_if_set))}
+
+
+def _pruned(data: Any, pattern: Any) -> Any:
+    """Returns JSON without the keys that the pattern lacks."""
+    if isinstance(data, dict) and isinstance(pattern, dict):
+        return {key: _pruned(one, pattern[key]) for key, one in data.items()
+                if key in pattern}
+    if (isinstance(data, list) and isinstance(pattern, list)
+            and len(data) == len(pattern)):
+        return list(map(_pruned, data, pattern))
+    return data
 
 
 def _changes(a: Any, b: Any) -> Iterator[tuple[type, type]]:
@@ -236,6 +250,23 @@ class Codec:
             if _is_same(boxed[0], read):
                 return data
         raise _not_brought_back(boxed[0], read)
+
+    def shortest(self, data: Any) -> Any:
+        """Returns encoded JSON without the fields of models that have their
+        defaults, if the rest is read as the same value."""
+        if self._adapter is None or not isinstance(data, (dict, list)):
+            return data
+        with contextlib.suppress(Unfit, ValueError):
+            boxed = [self._read(data)]
+            defaults = _unset(boxed, even_if_set=True)
+            for by_alias in (True, False) if defaults else ():
+                short = _pruned(data, json.loads(self._adapter.dump_json(
+                    boxed, by_alias=by_alias, exclude=defaults,
+                    round_trip=True, warnings=False))[0])
+                with contextlib.suppress(Unfit):
+                    if _is_same(boxed[0], self._read(short)):
+                        return short
+        return data
 
     def _fits_as_it_is(self, data: Any) -> bool:
         """Text stays text under `Path | str`; pydantic would take the first."""

@@ -73,8 +73,8 @@ def _fleet_read(link: Link, group: str, function: str,
     has_died = any((w["name"], w["status"]) == (holder, "DEAD") for w in fleet)
     first = min(troubles, default="")
     return ([len(knowing), len(active), sum(w["concurrency"] for w in active),
-             sum(w["running"] for w in active), len(troubles),
-             holder if has_died else ""],
+             sum(min(w["busy"], w["concurrency"]) for w in active),
+             len(troubles), holder if has_died else ""],
             {"troubled_worker": first,
              "trouble": "; ".join(troubles.get(first, ()))})
 

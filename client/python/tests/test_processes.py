@@ -58,6 +58,21 @@ def converts(gate):
     helper[0].stdin.write(b"7")
     return int(helper[0].stdout.read(1))
 
+loop, batch = [], []
+
+async def flush():
+    while True:
+        await asyncio.sleep(0.01)
+        while batch:
+            n, future = batch.pop(0)
+            future.set_result(1 / n)
+
+@task
+async def batches(n):
+    loop[:] = loop or [asyncio.create_task(flush())]
+    batch.append((n, asyncio.get_running_loop().create_future()))
+    return await batch[-1][1]
+
 WAITER = ["sh", "-c", "echo $$ >new; mv new program; exec sleep 999"]
 
 @task
@@ -190,6 +205,18 @@ class Flags(Case):
         self.write("go", "")
         task = self.ends("b")
         self.assertEqual((task["result"], task["times_failed"]), (7, 0))
+
+    def test_a_run_that_waits_for_a_dead_asyncio_task_loses_no_attempt(self):
+        self.start("--python", "tasks", "--concurrency", "4",
+                   "--processes", "1")
+        self.stint("queue-task", "batches", "--id", "bad", "--args", "[0]",
+                   "--timeout", "600")
+        self.stint("queue-task", "batches", "--id", "good", "--args", "[1]",
+                   "--timeout", "2")
+        self.until(lambda: "event=retire" in self.log())
+        self.stint("stop-task", "bad")
+        task = self.ends("good")
+        self.assertEqual((task["result"], task["times_failed"]), (1, 0))
 
     def test_settings_of_a_function_need_no_file(self):
         self.start("--python", "tasks", "--concurrency", "3",

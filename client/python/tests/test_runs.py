@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """How a child does runs: hooks, the event loop, threads, and what runs leave.
 The tests take the worker's side, and repeat each case in all of its modes."""
+import binascii
 import os
 import sys
 import textwrap
@@ -402,10 +403,11 @@ class WithAsync(InEachMode):
 
 class DefAlone(WithDef, Case):
     def test_hello_has_the_settings(self):
+        origin = {"module": "tasks", "source": binascii.crc32(TASKS.encode())}
         self.assertEqual(self.hello["settings"]["many"], {
-            "module": "tasks", "collect": {"tasks": 100, "wait": 0.2},
+            **origin, "collect": {"tasks": 100, "wait": 0.2},
             "max_rss": "512M", "max_tasks": 50, "grace": 20})
-        self.assertEqual(self.hello["settings"]["spins"], {"module": "tasks"})
+        self.assertEqual(self.hello["settings"]["spins"], origin)
         self.assertNotIn("spins", self.hello["concurrent"])
 
 
@@ -461,9 +463,23 @@ class Modules(unittest.TestCase):
             def f(): return [a.cleanup.name, a.cleanup.options().name]
             ''')
         self.assertEqual(d.get()["functions"],
-                         ["a.cleanup", "own", "b.cleanup"])
+                         ["a.cleanup", "own", "b.cleanup", "cleanup"])
         self.assertEqual(d.ask("b.cleanup")["result"], "b")
         self.assertEqual(d.ask("own")["result"], ["a.cleanup"] * 2)
+
+    def test_a_module_that_does_not_import_the_choice_keeps_its_names(self):
+        files = {"names": "stint.configure(names='module')",
+                 "a": "import names\n@stint.task\ndef one(): pass",
+                 "b": "@stint.task\ndef two(): return 2",
+                 "c": "from a import one\n@stint.task\ndef three(): pass"}
+        for modules in "abc", "bca":
+            d = self.start(*modules, **files)
+            self.assertEqual(sorted(d.get()["functions"]),
+                             ["a.one", "b.two", "c.three", "two"])
+            self.assertEqual(d.ask("two")["result"], 2)
+            d.send(type="exit")
+            self.assertRegex(d.end(60)[2], r"\Astint: a program that imports "
+                             r"only b queues b.two as two\.[^\n]*\n\Z")
 
     def test_a_module_that_is_loaded_twice(self):
         d = self.start(program=[sys.executable, "app.py"], app='''

@@ -220,6 +220,14 @@ class Values(unittest.TestCase):
         once = echo_of(UUID).options(unique=True)
         self.assertEqual(once.delay(ID).id, once.delay(value=str(ID)).id)
 
+    def test_a_unique_key_leaves_out_the_defaults_of_a_model(self):
+        once = echo_of(list[Patch]).options(unique=True)
+        ids = [once.delay([one]).id for one in (
+            Patch(key=ID), Patch(key=ID, name=None, eMail=None, tags=[]),
+            {"kind": "patch", "key": str(ID), "name": None},
+            Patch(key=ID, name="a"), Patch(key=ID, eMail="a"), Patch())]
+        self.assertEqual([ids.index(id) for id in ids], [0, 0, 0, 3, 4, 5])
+
     def test_pydantic_is_imported_only_when_it_is_needed(self):
         said = subprocess.run([sys.executable, "-c", """if 1:
             import datetime, sys, stint

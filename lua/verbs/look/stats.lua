@@ -7,7 +7,9 @@
 --        <timeout> <stopped> <expired> <retained> <oldest_due> <workers> <next_due> <waiting>
 --        <broadcasts> <paused> <events> [<parts> [<dormant>]]
 --   queued      How many tasks are QUEUED.
---   parked      How many due tasks are set aside, because no worker could run them.
+--   parked      How many due tasks are set aside, because no worker could run them. Those whose
+--               function a live worker has named in `offer` count as queued and due, unless the
+--               call asks for `dormant`.
 --   disabled    How many tasks are disabled.
 --   assigned    How many tasks are ASSIGNED.
 --   running     How many tasks are RUNNING.

@@ -5,7 +5,8 @@
 -- FLAGS: allow-oom
 -- Arguments: <worker> <offer> [<known>]...
 --   ARGV[3] worker  The name of a worker.
---   ARGV[4] offer   The number of the offer. It is negative if the worker runs nothing.
+--   ARGV[4] offer   The number of the offer. It is negative if the worker runs nothing. With 0
+--                   the worker offers nothing, and only names its functions.
 --   ARGV[5] known   A function that the worker knows, as for `assign`.
 -- Reply: <now_us>
 -- Refuses: INVALID, LEASE
@@ -27,6 +28,8 @@ return function(KEYS, ARGV)
         return redis.error_reply('INVALID the number of an offer must be a whole number')
     end
     redis.pcall('HSET', base .. keys.OFFERS, worker, ' ' .. table.concat(ARGV, ' ', 5) .. ' ')
-    offers.open(base, worker, ARGV[4])
+    if ARGV[4] ~= '0' then
+        offers.open(base, worker, ARGV[4])
+    end
     return {num(now_us)}
 end

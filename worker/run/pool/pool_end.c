@@ -5,7 +5,7 @@
  *
  * - Programs that a cancelled run has started are signalled. The process may
  *   have kept them for later runs, so it is retired. Its other runs may share
- *   them, so those that fail afterwards go back and lose no attempt.
+ *   them, so they are exposed: see pool_sharing.c.
  * - What cannot be ended by itself lingers: a run that ignores its cancel, a
  *   thread, a program that may be a neighbour's. The process is retired, its
  *   other runs finish, it ends, and then the run is reported.
@@ -56,7 +56,7 @@ static struct offspring programs_signal(struct pool_run *e, int signal_number)
     if (found.n_own > 0 && signal_number != 0) {
         e->has_programs = 1;
         for (struct pool_run *n = e->place->run; n != NULL; n = n->next)
-            n->is_bereft |= n != e;
+            n->is_exposed |= n != e && n->ending == RUN_COMPLETED;
         place_retire(e->place, "programs of a run had to be ended");
     }
     return found;

@@ -250,6 +250,7 @@ void place_retire(struct place *p, const char *why)
         log_info(p->pool->pools->o.log, log_event("retire"),
                  log_n("pid", p->resident.kid.pid), log_text("text", why));
     p->is_retired = 1;
+    p->retired_ms = clock_mono_ms();
     p->takes_more = 0;
     if (p->state == PLACE_IDLE)
         place_dismiss(p);
@@ -544,10 +545,12 @@ static void place_hear(struct place *p, const struct heard *h,
         json_is_true(json_object_get(frame, "unrun")))
         place_hear_unrun(p, e, frame);
     if (h->hear == pool_run_on_failed && m == NULL &&
-        json_is_true(json_object_get(frame, "unsure")))
+        json_is_true(json_object_get(frame, "unsure"))) {
         sharing_judge_unsure(e);
-    else if (h->hear == pool_run_on_failed && e->is_bereft)
-        sharing_judge_bereft(e);
+        place_retire(p, "an error may have come from any run");
+    } else if (h->is_answer && m == NULL) {
+        sharing_judge_exposed(e, h->hear == pool_run_on_failed);
+    }
     if (h->is_step && call != NULL)
         resident_break(&p->resident, AGAIN_COLLECTS);
     else if (m != NULL)
@@ -567,6 +570,17 @@ static int place_has_secret(const struct place *p)
     return e != NULL;
 }
 
+static void place_on_retire(struct place *p, const json_t *frame)
+{
+    const char *why = json_string_value(json_object_get(frame, "reason"));
+    if (json_is_true(json_object_get(frame, "broken")) &&
+        !resident_is_attached(&p->resident))
+        for (struct pool_run *e = p->run; e != NULL; e = e->next)
+            e->is_exposed = 1;
+    place_retire(p, why != NULL && !place_has_secret(p) ? why
+                                                        : "it asks for that");
+}
+
 void place_on_frame(struct resident *r, const char *type, struct json_t *frame,
                     const char *json)
 {
@@ -579,9 +593,7 @@ void place_on_frame(struct resident *r, const char *type, struct json_t *frame,
     } else if (strcmp(type, "pong") == 0) {
         place_on_pong(p);
     } else if (strcmp(type, "retire") == 0) {
-        const char *why = json_string_value(json_object_get(frame, "reason"));
-        place_retire(
-            p, why != NULL && !place_has_secret(p) ? why : "it asks for that");
+        place_on_retire(p, frame);
     } else if (strcmp(type, "forked") == 0 && p == p->pool->template) {
         template_on_forked(p->pool, frame);
     }

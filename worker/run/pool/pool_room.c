@@ -18,6 +18,7 @@
 #define RESTED_MS 200 /* the same while one is idle: it may wait for Redis */
 #define QUICK_MS  10
 #define AHEAD_MAX 64
+#define STALL_MS  1000 /* of a retired process, then the worker shows it */
 #define WAIT_MS   500 /* of a run in the queue, then the pool gives runs back */
 
 /* ---- Pauses -------------------------------------------------------------- */
@@ -44,6 +45,7 @@ struct census {
     int n_idle, n_busy, n_unused, n_coming;
     int n_sharing; /* of the busy ones, whose runs can share */
     int shared;    /* room in these */
+    int n_stalled; /* of the busy ones, that were retired a while ago */
 };
 
 static struct census census_take(const struct pool *pool)
@@ -57,6 +59,8 @@ static struct census census_take(const struct pool *pool)
             c.n_busy++;
             c.n_sharing += p->takes_more;
             c.shared += sharing_room(p);
+            c.n_stalled +=
+                p->is_retired && clock_mono_ms() - p->retired_ms >= STALL_MS;
         } else if (pool->fault[0] == '\0') {
             c.n_unused += place_is_unused(p);
             c.n_coming += !place_is_unused(p);
@@ -84,6 +88,7 @@ static void room_count(struct pool *pool)
         pool->n_waiting > c.n_coming ? pool->n_waiting - c.n_coming : 0;
     int more = spare < c.n_unused ? spare : c.n_unused;
     pool->room.n_live = c.n_idle + c.n_busy;
+    pool->room.is_stalled = c.n_stalled == pool->n_places && each > 1;
     pool->room.is_brisk = quiet_ms <= (c.n_idle > 0 ? RESTED_MS : BRISK_MS);
     pool->room.alone = n_free - waiting;
     pool->room.shared = c.shared + (c.n_idle + more) * each - waiting;
@@ -118,6 +123,7 @@ void pool_room(struct pool *pool, struct room_query *q)
         q->lack != NULL || (q->fault != NULL && pool->room.n_live == 0);
     q->n_taken = pool->n_held + pool->n_waiting;
     q->is_loading = pool->noted_ms != 0 && pool->room.n_live == 0;
+    q->is_stalled = pool->room.is_stalled;
     q->is_brisk = pool->room.is_brisk;
     q->n_ahead = q->collects ? 0 : pool->n_ahead;
     q->n = !q->collects && (json_is_true(concurrent) ||

@@ -40,7 +40,7 @@ struct pool_run *pool_run_new(struct pool *pool, struct run *run,
     e->ending = RUN_COMPLETED;
     e->is_heard = e->is_concurrent = e->had_company = e->is_displaced = 0;
     e->is_unrun = e->lingers = e->has_programs = e->is_given_up = 0;
-    e->cancel_ping = e->n_looks = e->is_bereft = 0;
+    e->cancel_ping = e->n_looks = e->is_exposed = 0;
     e->answer = NULL;
     e->line = (struct echo_line){0};
     capture_init(&e->output);

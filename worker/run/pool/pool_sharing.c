@@ -3,7 +3,11 @@
  *
  * A process that dies or blocks takes all its runs along, and the worker cannot
  * see which one caused it. So it releases them, and they keep their attempts.
- * When such a task comes again it runs alone, and then fails on its own. */
+ * When such a task comes again it runs alone, and then fails on its own.
+ *
+ * The same holds when something that runs may share was ended or has broken.
+ * The process is retired, and its runs are exposed: those that fail or time out
+ * there are released. Points bound how often that happens to a task. */
 #include <jansson.h>
 
 #include "pools.h"
@@ -125,6 +129,9 @@ void sharing_judge(struct place *p)
         if (has_ignored(e))
             points = 1;
     for (struct pool_run *e = p->run; e != NULL; e = e->next) {
+        sharing_judge_exposed(e, 0);
+        if (e->is_displaced)
+            continue;
         e->is_displaced = e->had_company && e->ending != RUN_STOPPED &&
                           !has_ignored(e) &&
                           (e->ending == RUN_COMPLETED || p->n_held > 1);
@@ -136,18 +143,24 @@ void sharing_judge(struct place *p)
 
 static void failure_excuse(struct pool_run *e, int points)
 {
-    e->is_displaced =
-        e->ending == RUN_COMPLETED && points_of(e) < UNSURE_POINTS;
-    if (e->is_displaced)
-        points_set(e, points_of(e) + points);
+    if (e->is_displaced || points_of(e) >= UNSURE_POINTS)
+        return;
+    e->is_displaced = 1;
+    points_set(e, points_of(e) + points);
 }
 
 void sharing_judge_unsure(struct pool_run *e)
 {
-    failure_excuse(e, ALONE_POINTS);
+    if (e->ending == RUN_COMPLETED)
+        failure_excuse(e, ALONE_POINTS);
 }
 
-void sharing_judge_bereft(struct pool_run *e)
+/* A run that fails is likely innocent, so it need not run alone at once. A run
+ * with programs of its own at its timeout has waited for these. */
+void sharing_judge_exposed(struct pool_run *e, int has_failed)
 {
-    failure_excuse(e, 1);
+    if (e->is_exposed && e->ending == RUN_COMPLETED && has_failed)
+        failure_excuse(e, 1);
+    else if (e->is_exposed && e->ending == RUN_TIMEOUT && !e->has_programs)
+        failure_excuse(e, ALONE_POINTS);
 }

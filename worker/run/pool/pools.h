@@ -44,7 +44,7 @@ struct pool_run {
     int is_unrun;        /* see run_result */
     int lingers;         /* it is reported when its process is gone */
     int has_programs;    /* some were signalled */
-    int is_bereft;       /* a neighbour's were, and it may have used them */
+    int is_exposed;      /* something that it may use was ended, or broke */
     int n_looks;         /* for whether these are gone */
     int is_given_up; /* it was reported, but goes on in an attached process */
     char *answer;    /* its last frame, which has to wait; owned, or NULL */
@@ -84,6 +84,7 @@ struct place {
     int is_pinged;
     int was_told;   /* "exit" was sent */
     int is_retired; /* it takes no more runs */
+    int64_t retired_ms;
     int64_t began_ms;
     struct json_t *counts; /* runs by function, of those with max_tasks */
     int n_failures;        /* processes in a row that failed here */
@@ -116,7 +117,7 @@ struct pool {
     struct pause pause; /* after runs that were "unrun" */
     struct {            /* see room_query */
         int64_t look;
-        int alone, shared, n_live, is_brisk;
+        int alone, shared, n_live, is_brisk, is_stalled;
     } room;
 };
 
@@ -254,9 +255,8 @@ int sharing_is_alone(const struct pool_run *e);
 /* The run has failed by an error that may be another's: displaces it, unless
  * that has happened to its task too often. */
 void sharing_judge_unsure(struct pool_run *e);
-/* The same for a run that has failed after programs of a neighbour were ended.
- * It is likely innocent, so it need not run alone at once. */
-void sharing_judge_bereft(struct pool_run *e);
+/* The same for a run that is exposed, if it has failed or timed out. */
+void sharing_judge_exposed(struct pool_run *e, int has_failed);
 /* The process for a run; NULL: it has to wait. */
 struct place *sharing_find_place(struct pool *pool, const struct pool_run *e);
 /* A place to start a process at for runs that wait; NULL: none. */
