@@ -177,7 +177,7 @@ test('what cannot work says why', async () => {
         [`await import('./a.mjs'); stint.configure({names: 'module'})`]:
             /a\.mjs has defined a task already/,
         [`task('a', async function* () {})`]: /generator would never run/,
-        [`task('a', {retry_on: ['EPIPE']}, () => 1)`]: /retry_on: classes of errors/,
+        [`task('a', {retry_on: ['EPIPE']}, () => 1)`]: /retry_on: must be classes of errors/,
         [`task('a', {schema: {}}, () => 1)`]: /must be a Standard Schema/,
         [`await stint.startWorker()`]: /a worker has started this process/,
     }).map(async ([source, text]) => {
