@@ -175,13 +175,13 @@ def own_table(build: str) -> list[Peer]:
         on_node(
             "stint-node", "stint.mjs", title="Stint", role="stint",
             left=queued, program=stint, npm=NODE_REDIS,
-            counts=Counts(60000, 40000, singly=8000, together=50000),
+            counts=Counts(60000, 40000, singly=16000, together=50000),
             workers={"work": node_worker("--concurrency 200"),
                      "wait": node_worker("--concurrency 64")},
             settings="delay and result; queueTasks of 1,000; --processes 1 "
             "--concurrency 200"),
         on_node("bare-node", "bare.mjs", **bare, program=stint, npm=NODE_REDIS,
-                counts=Counts(singly=8000, together=50000)),
+                counts=Counts(singly=16000, together=50000)),
     ]
 
 
@@ -198,7 +198,7 @@ def peer_table():
         # 1,000, 2,000 and 5,000; two calls at once.
         on_node(
             "bullmq", "bullmq.mjs", title="BullMQ",
-            counts=Counts(20000, 20000, 8000, 5000, 6000, 15000),
+            counts=Counts(20000, 20000, 8000, 5000, 12000, 20000),
             left=("bull:bench:wait", "bull:bench:active"),
             npm={"bullmq": "6.7.6", "ioredis": "6.1.0"},
             settings="addBulk of 250; one worker, concurrency 200, "
@@ -207,7 +207,7 @@ def peer_table():
         # 100, 250, 1,000, 2,000 and 5,000; two calls at once.
         on_node(
             "bee-queue", "bee-queue.mjs", title="bee-queue",
-            counts=Counts(40000, 40000, singly=8000, together=30000),
+            counts=Counts(40000, 40000, singly=16000, together=50000),
             left=("bq:bench:waiting", "bq:bench:active"),
             npm={"bee-queue": "2.0.0"},
             settings="saveAll of 500; concurrency 200, removeOnSuccess; "

@@ -70,7 +70,7 @@ function libraryNeeded() {
 export class Caller {
     #connection;
     #namespace;
-    #loaded = null; // a promise
+    #loaded = null; // a promise, and then true
     #scripts = null; // if Redis has no functions
     #loading; // a promise for each script on its way
     #root = this; // has these three for all that timed() made of it
@@ -154,11 +154,13 @@ export class Caller {
     async once(verb, group, args) {
         if (memory.active)
             return this.#fcall(verb, group, args);
-        this.#root.#loaded ??= this.#load(null).catch((err) => {
-            this.#root.#loaded = null;
+        const root = this.#root;
+        root.#loaded ??= this.#load(null).then(() => { root.#loaded = true; }, (err) => {
+            root.#loaded = null;
             throw err;
         });
-        await this.#root.#loaded;
+        if (root.#loaded !== true)
+            await root.#loaded;
         try {
             return await this.#fcall(verb, group, args);
         } catch (err) {

@@ -240,18 +240,24 @@ export class Connection {
 
     // Sends a command. key: tells in a cluster where it goes.
     async command(key, argv) {
-        const conn = await this.#primary?.connection() ?? this.#conn;
+        const conn = this.#primary === undefined ? this.#conn
+            : await this.#primary.connection() ?? this.#conn;
         if (conn !== this.#conn)
             this.#take(conn);
         const sent = performance.now();
         this.#askedMs = Math.min(this.#askedMs, sent);
-        const reply = await this.#send(conn, key, argv).catch((err) => {
+        let reply;
+        try {
+            if (this.#connect !== undefined)
+                await this.#connectOnce();
+            reply = await this.#send(conn, key, argv);
+        } catch (err) {
             this.#askedMs = Infinity;
             if (conn === this.#conn && isReplyError(err) &&
                 /^(READONLY|MASTERDOWN) /.test(replyText(err)))
                 this.#leaveServer();
             throw err;
-        });
+        }
         this.#askedMs = Infinity;
         if (!(this.#primary === undefined ? this.#isTimely(sent)
                                           : await this.#primary.isStill(conn,
@@ -297,8 +303,10 @@ export class Connection {
     // sentinels by itself, but may hear late that a primary hung: so a late
     // reply does not count.
     #isTimely(sentMs) {
+        if (!this.#isBySentinel)
+            return true;
         const now = performance.now();
-        if (!this.#isBySentinel || now - sentMs < LATE_MS ||
+        if (now - sentMs < LATE_MS ||
             (sentMs > this.#lateMs && now - this.#lateMs < TRUST_MS))
             return true;
         this.#lateMs = Math.max(this.#lateMs, now);
@@ -310,12 +318,14 @@ export class Connection {
         this.#primary?.doubt();
     }
 
-    async #send(conn, key, argv) {
-        if (this.#connect !== undefined)
-            await (this.#connected ??= this.#connect().catch((err) => {
-                this.#connected = null;
-                throw err;
-            }));
+    #connectOnce() {
+        return this.#connected ??= this.#connect().catch((err) => {
+            this.#connected = null;
+            throw err;
+        });
+    }
+
+    #send(conn, key, argv) {
         if (typeof conn.call === 'function') // ioredis
             return conn.isCluster && !WITH_KEY.includes(argv[0])
                 ? this.#toAll(argv) : conn.call(...argv);

@@ -9,11 +9,25 @@ import {mayRetry} from './caller.js';
 import {StintError} from './errors.js';
 import {batchWords, bytesOf} from './flight.js';
 import {BATCH_BYTES_MAX, BATCH_TASKS_MAX} from './generated.js';
+import {groupOfPart} from './parts.js';
 
 /** @typedef {import('./groups.js').Groups} Groups */
-/** @typedef {{tasks: any[], bytes: number, outcome?: Promise<Error | undefined>}} Call */
+/** @typedef {object} Call
+ * @property {any[]} tasks
+ * @property {number} most tasks that it takes
+ * @property {number} bytes
+ * @property {number} parts of the group, as the callers believed
+ * @property {Promise<Error | undefined>} outcome */
 
 const ALONE = ['INVALID', 'PARTS', 'ERR']; // after these errors a task may succeed alone
+// An idle client sends a small call first. Then Redis and the program work at the same time.
+const FIRST_MAX = 50;
+
+/** node-redis writes its commands in the next turn of the loop.
+ * @param {() => void} callback */
+function afterWrites(callback) {
+    setImmediate(setImmediate, callback);
+}
 
 export class Gatherer {
     /** @type {Map<string, Call>} */
@@ -26,7 +40,7 @@ export class Gatherer {
     send(groups, task) {
         const part = groups.route(task.group, task.id), bytes = bytesOf(task);
         let call = this.#open.get(part);
-        if (call === undefined || call.tasks.length === BATCH_TASKS_MAX ||
+        if (call === undefined || call.tasks.length === call.most ||
             call.bytes + bytes > BATCH_BYTES_MAX)
             call = this.#start(groups, part);
         call.tasks.push(task);
@@ -34,12 +48,15 @@ export class Gatherer {
         return call.outcome;
     }
 
-    /** A busy client also waits for the other events of this turn of the loop.
+    /** A busy client also waits for the other events of this turn of the loop. The call
+     * behind a full one waits until that is written, so Redis can begin.
      * @param {Groups} groups @param {string} part */
     #start(groups, part) {
+        const isBehind = this.#open.has(part), isIdle = !isBehind && this.#nFlying === 0;
+        const soon = isIdle ? nextTick : isBehind ? afterWrites : setImmediate;
         /** @type {Call} */
-        const call = {tasks: [], bytes: 0};
-        const soon = this.#nFlying > 0 ? setImmediate : nextTick;
+        const call = {tasks: [], bytes: 0, parts: groups.partsOf(groupOfPart(part)),
+                      most: isIdle ? FIRST_MAX : BATCH_TASKS_MAX, outcome: undefined};
         call.outcome = new Promise((resolve) => {
             soon(() => this.#fly(groups, part, call).then(resolve));
         });
@@ -54,11 +71,12 @@ export class Gatherer {
             this.#open.delete(part);
         this.#nFlying++;
         try {
-            await groups.register(group);
-            if (tasks.some((task) => groups.route(group, task.id) !== part))
+            if (!groups.isRegistered(group))
+                await groups.register(group);
+            if (groups.partsOf(group) !== call.parts)
                 return new StintError('PARTS', 'the group has other parts');
             const words = batchWords(
-                groups, {isAgain: false, parts: groups.partsOf(group), tickets: '', tasks});
+                groups, {isAgain: false, parts: call.parts, tickets: '', tasks});
             if (tasks.length > 1) // only a task that is alone can name its waiter
                 tasks.forEach((task) => { task.watch = ''; });
             else if (tasks[0].watch !== '') // its rules stand before its text

@@ -46,9 +46,7 @@ export class Groups {
     // name -> {parts, isSure, isRegistered, registeredAt}
     get #known() {
         const server = memory.active ?? this.#servers;
-        if (!this.#servers.has(server))
-            this.#servers.set(server, new Map());
-        return this.#servers.get(server);
+        return this.#servers.get(server) ?? this.#servers.set(server, new Map()).get(server);
     }
 
     #row(group) {
@@ -122,14 +120,24 @@ export class Groups {
              (await this.look(group, [id])).size > 0);
     }
 
+    get #againMs() {
+        return this.#caller.connection.isCluster ? Infinity : REGISTER_AGAIN_MS;
+    }
+
+    /** Returns true if register() has nothing to do.
+     * @param {string} group */
+    isRegistered(group, againMs = this.#againMs) {
+        const row = this.#known.get(group);
+        return row?.isRegistered && performance.now() - row.registeredAt < againMs;
+    }
+
     // Tells the fleet of the group, and again after so many milliseconds: Redis may
     // have lost its data. In a cluster the default is never, as the group must go
     // on while the fleet's node is away.
-    async register(group,
-                   againMs = this.#caller.connection.isCluster ? Infinity : REGISTER_AGAIN_MS) {
-        const row = this.#row(group), now = performance.now();
-        if (row.isRegistered && now - row.registeredAt < againMs)
+    async register(group, againMs = this.#againMs) {
+        if (this.isRegistered(group, againMs))
             return;
+        const row = this.#row(group), now = performance.now();
         await this.#caller.call('fleet_heartbeat', null, ['', '{}', '0',
             row.parts > 1 ? `${group} ${row.parts}` : group]);
         row.isRegistered = true;

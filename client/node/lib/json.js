@@ -41,6 +41,8 @@ function bigintWrite(n) {
 }
 
 function stringWrite(s) {
+    if (!/[^ !#-[\]-~]/.test(s)) // it has only ASCII that needs no escape
+        return `"${s}"`;
     const text = JSON.stringify(s);
     if (!text.includes('\\u')) // as it writes halves of pairs, and NUL
         return text;

@@ -107,12 +107,12 @@ test('ids are UUIDs of version 7, with the time', () => {
 
 withClient('calls of one moment go together', async (client, queued) => {
     const remove = onQueue(({args}) => ({of: args[0]}));
-    const jobs = await Promise.all(range(300).map((n) => echo.delay(n))).finally(remove);
-    assert.deepEqual(calls.map((call) => call.size), [250, 50]);
+    const jobs = await Promise.all(range(310).map((n) => echo.delay(n))).finally(remove);
+    assert.deepEqual(calls.map((call) => call.size), [50, 250, 10]);
     const words = calls.flatMap((call) => call.args.slice(1));
     jobs.forEach((job, n) => assert.deepEqual(
         [words[6 * n], words[6 * n + 5]], [job.id, `echo {"args":[${n}],"context":{"of":${n}}}`]));
-    assert.deepEqual(await queued(), range(300));
+    assert.deepEqual(await queued(), range(310));
     calls = [];
     await Promise.all(range(3).map(() => echo.delay('x'.repeat(200000))));
     assert.deepEqual(calls.map((call) => call.size), [2, 1]);

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import binascii
-from collections.abc import Awaitable
+from collections.abc import Awaitable, Sequence
 from typing import Any
 
 from . import _fiber
@@ -49,6 +49,10 @@ class Wire:
             self._loops[loop] = Pools(self.source)
             await self._loops[loop].life.asend(None)
         return await self._loops[loop].send(*what)
+
+    async def acommand(self, command: Sequence[Any], seconds: float) -> Any:
+        """Sends a command without a fiber."""
+        return (await self._send(self.master_address, [command], seconds))[0]
 
     async def aclose(self) -> None:
         pools = self._loops.pop(asyncio.get_running_loop(), None)

@@ -78,19 +78,28 @@ def _words(link: Link, tasks: list[Task], again: bool, parts: int,
     return words
 
 
-def send_simple(link: Link, tasks: list[Task]) -> Failed | None:
-    """Tries once to queue simple tasks of one part of a registered group.
-    Returns None if Redis has them. Otherwise each needs a Flight."""
+def simple_words(link: Link, tasks: list[Task]) -> list[Any]:
     t = tasks[0]
     words = _words(link, tasks, link.repeats, link.parts_of(t.group))
     if t.watch:  # the task is alone, and its rules stand before its text
         words[-2] = ("%s watch=%s" % (t.rules, t.watch)).lstrip()
+    return words
+
+
+def simple_outcome(reply: list[Any]) -> Failed | None:
+    is_queued = 0 < len(reply) < 5
+    return None if is_queued else Failed("INVALID", "a task was refused")
+
+
+def send_simple(link: Link, tasks: list[Task]) -> Failed | None:
+    """Tries once to queue simple tasks of one part of a registered group.
+    Returns None if Redis has them. Otherwise each needs a Flight."""
+    part = link.route(tasks[0].group, tasks[0].id)
     try:
-        reply = link.caller.once("queue_task", link.route(t.group, t.id),
-                                 *words)
+        return simple_outcome(link.caller.once(
+            "queue_task", part, *simple_words(link, tasks)))
     except Failed as why:
         return why
-    return None if len(reply) < 5 else Failed("INVALID", "a task was refused")
 
 
 def resume_simple(link: Link, t: Task, why: Failed) -> None:

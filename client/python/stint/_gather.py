@@ -6,14 +6,17 @@ from __future__ import annotations
 
 import asyncio
 import contextvars
-from typing import Optional
+import time
+from typing import Any, Optional
 
 from . import _fiber
+from ._aio_wire import Wire
+from ._deadline import REPLY_S
 from ._errors import Error
-from ._flight import send_simple
+from ._flight import send_simple, simple_outcome, simple_words
 from ._generated import BATCH_BYTES_MAX, BATCH_TASKS_MAX
 from ._link import Link
-from ._script import Failed
+from ._script import Failed, classify
 from ._task import Task
 
 Outcome = Optional[Failed]  # None: Redis has the task
@@ -23,7 +26,8 @@ _Key = tuple[asyncio.AbstractEventLoop, str]  # with the part of the group
 class _Call:
     flight: asyncio.Task[Outcome]
 
-    def __init__(self) -> None:
+    def __init__(self, parts: int) -> None:
+        self.parts = parts  # of the group, as the callers believed
         self.waiters: dict[Task, asyncio.Future[Outcome]] = {}
         self.size = 0
 
@@ -56,7 +60,7 @@ class Gatherer:
             raise
 
     def _start(self, key: _Key, group: str) -> _Call:
-        call = self._open[key] = _Call()
+        call = self._open[key] = _Call(self._link.parts_of(group))
         self._calls.add(call)
         # The call belongs to no caller. A run would cancel it when it ends.
         call.flight = contextvars.Context().run(
@@ -69,27 +73,44 @@ class Gatherer:
             del self._open[key]
 
     async def _fly(self, key: _Key, call: _Call, group: str) -> Outcome:
-        link = self._link
+        link, part, start = self._link, key[1], time.monotonic()
         if not call.waiters:  # the loop starts its tasks eagerly
             await asyncio.sleep(0)
         self._close(key, call)
-
-        def send() -> Outcome:
-            with link.deadline.call():
-                link.register(group)
-                tasks = [t for t, waiter in call.waiters.items()
-                         if not waiter.cancelled()]
-                if not tasks or any(link.route(group, t.id) != key[1]
-                                    for t in tasks):
-                    return Failed("PARTS", "the group has other parts")
-                return send_simple(link, tasks)
-
         try:
-            return await _fiber.run(send)
+            if not link.is_registered(group):
+                await _fiber.run(lambda: link.register(group))
+            tasks = [t for t, waiter in call.waiters.items()
+                     if not waiter.cancelled()]
+            if not tasks or link.parts_of(group) != call.parts:
+                return Failed("PARTS", "the group has other parts")
+            # A fiber may cost a thread. One server needs none.
+            command = type(link.redis) is Wire and link.caller.plain_command(
+                "queue_task", part, simple_words(link, tasks))
+            spent_s = time.monotonic() - start
+            if command:
+                return await self._command(command, spent_s)
+            return await _fiber.run(lambda: self._in_fiber(tasks, spent_s))
         except Error as why:
             return Failed(why.code, str(why))
         except Exception as why:  # each caller meets it again, and raises it
             return Failed("ERR", str(why))
+
+    def _in_fiber(self, tasks: list[Task], spent_s: float) -> Outcome:
+        with self._link.deadline.call(spent_s):
+            return send_simple(self._link, tasks)
+
+    async def _command(self, command: tuple[Any, ...],
+                       spent_s: float) -> Outcome:
+        link, shown = self._link, self._link.caller.shown
+        seconds = max(0.01, min(REPLY_S, link.deadline.timeout_s - spent_s))
+        try:
+            return simple_outcome(await link.redis.acommand(command, seconds))
+        except Exception as e:
+            why = classify(e)
+        if shown and why.may_retry():
+            why.text = "Redis at %s: %s" % (shown, why.text)
+        return why
 
     def _answer(self, key: _Key, call: _Call) -> None:
         self._close(key, call)

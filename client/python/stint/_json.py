@@ -38,6 +38,8 @@ def _check(v: Any, room: int) -> None:
         if room == 0:
             raise Unfit("must not be nested deeper than %d" % JSON_DEPTH_MAX)
         for child in v:
+            if type(child) is str and child.isascii() and "\0" not in child:
+                continue  # the usual case, without a call
             if isinstance(v, dict) and not isinstance(child, str):
                 raise Unfit("holds a key that is not a string: "
                             "%.40r" % (child,))

@@ -118,16 +118,21 @@ class Link:
         n = self.parts_of(group)
         return group if n == 1 else part_name(group, part_of_id(id, n))
 
+    def is_registered(self, group: str, again_s: float | None = None) -> bool:
+        """Returns True if `register` has nothing to do."""
+        if again_s is None:
+            again_s = math.inf if self.is_cluster else REGISTER_AGAIN_S
+        known = self._groups.get(group, _Group)
+        return (known.is_registered
+                and time.monotonic() - known.registered_at < again_s)
+
     def register(self, group: str, again_s: float | None = None) -> None:
         """Tells the fleet of the group, and again after so many seconds: Redis
         may have lost its data. In a cluster the default is never, as the group
         must go on while the fleet's node is away."""
-        if again_s is None:
-            again_s = math.inf if self.is_cluster else REGISTER_AGAIN_S
-        groups, now = self._groups, time.monotonic()
-        known = groups.get(group) or groups.setdefault(group, _Group())
-        if known.is_registered and now - known.registered_at < again_s:
+        if self.is_registered(group, again_s):
             return
+        known, now = self._groups.setdefault(group, _Group()), time.monotonic()
         text = group if known.parts == 1 else "%s %d" % (group, known.parts)
         self.call("fleet_heartbeat", None, "", "{}", "0", text)
         known.is_registered, known.registered_at = True, now

@@ -21,10 +21,12 @@ def is_frequent(command: Sequence[Any]) -> bool:
 
 def pack(command: Sequence[Any]) -> bytes:
     """Writes a command in Redis's protocol."""
-    words = [word if type(word) is bytes else str(word).encode()
-             for word in command]
-    return b"*%d\r\n%b" % (len(words), b"".join(
-        [b"$%d\r\n%b\r\n" % (len(word), word) for word in words]))
+    parts = [b"*%d\r\n" % len(command)]
+    for word in command:
+        if type(word) is not bytes:
+            word = str(word).encode()
+        parts.append(b"$%d\r\n%b\r\n" % (len(word), word))
+    return b"".join(parts)
 
 
 def _has_news(connection: Any) -> bool:

@@ -60,7 +60,7 @@ class Failed(Exception):
         return error(self.code, self.text)
 
 
-def _classify(e: Exception) -> Failed:
+def classify(e: Exception) -> Failed:
     """Knows redis-py's errors by name, since their modules differ between
     versions. Raises all other errors again."""
     names = {c.__name__ for c in type(e).__mro__}
@@ -94,7 +94,7 @@ def text_of(reply: Any) -> Any:
     if isinstance(reply, bytes):
         return reply.decode("utf-8", "replace")
     if isinstance(reply, (list, tuple)):
-        return [text_of(one) for one in reply]
+        return list(map(text_of, reply))
     return reply
 
 
@@ -158,7 +158,7 @@ class Caller:
             address, sent = self.primary.address(), time.monotonic()
             reply = self.redis.execute_command(*args)
         except Exception as e:
-            why = _classify(e)
+            why = classify(e)
             if why.code == "UNREACHABLE" and losses != self.deadline.losses:
                 why.code = "UNKNOWN"  # it may have been sent before
             if why.code in ("UNKNOWN", "UNREACHABLE", "READONLY"):
@@ -214,9 +214,19 @@ class Caller:
         self.command("SCRIPT LOAD", self._scripts.text(verb))
         return self.command("EVALSHA", self._scripts.sha1(verb), *words)
 
+    def _words(self, group: str | None, args: Any) -> tuple[Any, ...]:
+        return (1, self.key(group), PROTOCOL, "0", *args)
+
+    def plain_command(self, verb: Verb, group: str,
+                      args: Any) -> tuple[Any, ...] | None:
+        """Returns the command for a call, or None if `once` may need more than
+        that command."""
+        if not self._is_loaded or self._scripts is not None:
+            return None
+        return ("FCALL", "stint_" + verb, *self._words(group, args))
+
     def _fcall(self, verb: Verb, group: str | None, args: Any) -> list[Any]:
-        reply = text_of(self._send(verb, (1, self.key(group), PROTOCOL, "0",
-                                          *args)))
+        reply = text_of(self._send(verb, self._words(group, args)))
         if not isinstance(reply, list) or not reply:
             raise Failed("PROTOCOL", "a reply that makes no sense")
         return reply

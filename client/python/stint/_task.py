@@ -364,8 +364,11 @@ def _rules(f: Options) -> str:
 
 
 def _arguments(f: Options) -> list[str]:
-    return ['"%s":%s' % (name, f[name]) for name in ("args", "vars", "context")
-            if f.get(name, "[]") not in ("[]", "{}")]
+    members = []
+    for name in "args", "vars", "context":
+        if name in f and f[name] not in ("[]", "{}"):
+            members.append('"%s":%s' % (name, f[name]))
+    return members
 
 
 def _members(f: Options) -> list[str]:
@@ -403,10 +406,12 @@ def _kept_form(**options: Any) -> _Form:
 def _form(options: Options) -> _Form:
     """Checks options that come again and again only once."""
     for name, value in options.items():
-        if type(value) in (list, tuple) and len(value) <= TAGS_MAX and all(
-                type(one) is str for one in value):
+        if type(value) in _KEPT_TYPES and name in _CHECKS:
+            continue
+        if type(value) in (list, tuple) and len(value) <= TAGS_MAX and \
+                name in _CHECKS and all(type(one) is str for one in value):
             options[name] = tuple(value)
-        elif type(value) not in _KEPT_TYPES or name not in _CHECKS:
+        else:
             return _Form(options)
     return _kept_form(**options)
 
@@ -444,7 +449,7 @@ class Task:
         self.index = index  # in the list as it was given
         self.made = "id" not in f  # no other task can have the id
         self.id: str = f.get("id") or _text.id_make()
-        key = _unique_key(f, keys)
+        key = None if form.is_simple else _unique_key(f, keys)
         if key is not None:
             f["unique"] = key
             self.id = f.get("id") or _text.id_join(self.id, key)
@@ -476,8 +481,10 @@ class Task:
                                    % (ARGS_BYTES_MAX, how)}, index=index)
 
     def size(self) -> int:
-        return (len(self.text) + 1024 + len(self.depends)
-                + sum(map(len, self.depends)))
+        size = len(self.text) + 1024
+        for ref in self.depends:
+            size += len(ref) + 1
+        return size
 
     def depend_on(self, refs: list[str]) -> None:
         """Takes the parents as GROUP/ID, in their order. A worker looks for an

@@ -91,16 +91,19 @@ def time_write(ms: int) -> str:
 
 _DIGITS = "0123456789abcdefghjkmnpqrstvwxyz"
 _PAIRS = [first + second for first in _DIGITS for second in _DIGITS]
+_DIGIT_OF_BYTE = _DIGITS.encode() * 8
 
 
 def id_make() -> str:
     """Makes a UUIDv7, which sorts by time to the microsecond, in base 32."""
     ms, ns = divmod(time.time_ns(), 1000000)
-    n = (
-        ms << 80 | 0x7 << 76 | ns // 1000 * 4096 // 1000 << 64
-        | 0b10 << 62 | int.from_bytes(os.urandom(8), "big") >> 2
-    )
-    return "".join([_PAIRS[n >> shift & 1023] for shift in range(120, -1, -10)])
+    chance = os.urandom(13)
+    # The version 7, the fraction of the ms, the variant 2, and 62 random bits.
+    n = 7 << 16 | ns // 1000 * 4096 // 1000 << 4 | 2 << 2 | chance[12] & 3
+    return "".join((
+        _PAIRS[ms >> 40], _PAIRS[ms >> 30 & 1023], _PAIRS[ms >> 20 & 1023],
+        _PAIRS[ms >> 10 & 1023], _PAIRS[ms & 1023], _PAIRS[n >> 10],
+        _PAIRS[n & 1023], chance[:12].translate(_DIGIT_OF_BYTE).decode()))
 
 
 def part_slot(id: str) -> int:

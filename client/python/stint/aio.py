@@ -34,8 +34,8 @@ _twins: weakref.WeakKeyDictionary[_Sync, _Sync] = weakref.WeakKeyDictionary()
 
 def _twin(client: _Sync) -> _Sync | None:
     """Returns a client for fibers with the same URL; None if it has no URL."""
-    link = client._link
-    if link.url is not None and client not in _twins:
+    link, twin = client._link, _twins.get(client)
+    if twin is None and link.url is not None:
         try:
             importlib.import_module("redis.asyncio")
         except ImportError:
@@ -47,7 +47,7 @@ def _twin(client: _Sync) -> _Sync | None:
             deadline))
         twin._link.caller.library = link.caller.library
         twin._link.is_cluster = link.is_cluster
-    return _twins.get(client)
+    return twin
 
 
 def _for_fibers(client: _Sync) -> _Sync | None:

@@ -7,14 +7,15 @@ import json
 import os
 import pathlib
 import socket
+import time
 import uuid
 from datetime import datetime
 from unittest import mock
 from zoneinfo import ZoneInfo
 
 import stint
-from stint import _aio_pools, _job, _task, _text, task
-from stint._script import Caller
+from stint import _aio_pools, _job, _quick, _task, _text, task
+from stint._quick import pack
 from test_calling import worker_start
 from test_client import WithServer
 
@@ -43,18 +44,20 @@ class Case(WithServer):
         super().setUp()
         self.addCleanup(stint.set_default_client,
                         stint.set_default_client(self.client))
-        self.calls, once = [], Caller.once
+        self.calls = []
 
-        def spy(caller, verb, *words):
-            self.calls.append((verb, *words))
+        def spy(command):
+            if command[0] == "FCALL":
+                self.calls.append((command[1].removeprefix("stint_"),
+                                   command[3][7:-1], *command[6:]))
             # So Redis refuses this priority, as an old library does a new rule.
-            return once(caller, verb, *(
-                "new=1" if word == "retry=3 level=13" else word
-                for word in words))
+            return pack(["new=1" if word == "retry=3 level=13" else word
+                         for word in command])
 
-        patch = mock.patch.object(Caller, "once", spy)
-        patch.start()
-        self.addCleanup(patch.stop)
+        for module in _quick, _aio_pools:
+            patch = mock.patch.object(module, "pack", spy)
+            patch.start()
+            self.addCleanup(patch.stop)
 
     def sent(self):
         """The calls of queue_task since the last look."""
@@ -135,10 +138,11 @@ class Alone(Case):
         self.assertEqual(set(caught.exception.errors), {"args", "priority"})
 
     def test_ids_are_uuids(self):
-        n = 0
+        n, before = 0, time.time_ns() // 1000000
         for digit in echo.delay(1).id:
             n = n * 32 + "0123456789abcdefghjkmnpqrstvwxyz".index(digit)
         self.assertEqual(uuid.UUID(int=n).version, 7)
+        self.assertTrue(before <= n >> 80 <= time.time_ns() // 1000000)
 
     def test_a_connection_that_redis_has_closed_costs_no_try(self):
         echo.delay(1)
@@ -285,6 +289,17 @@ class Together(Case):
         self.assertNotIn("secret", str(call))
         self.assertEqual([job.status()["args"] for job in jobs],
                          [["secret"], ["other"]])
+
+    def test_a_server_that_falls_silent(self):
+        async def silent(*_):
+            await asyncio.Event().wait()
+
+        self.together(echo.adelay(0))
+        stint.aio._twin(self.client)._link.deadline.timeout_s = 0.1
+        with mock.patch.object(_aio_pools, "_exchange", silent):
+            got = self.together(echo.adelay(1), echo.adelay(2))
+        self.assertEqual([one.code for one in got], ["UNKNOWN"] * 2)
+        self.assertIn(self.server.socket, str(got[1]))
 
     def test_a_silent_server(self):
         with socket.create_server(("127.0.0.1", 0)) as s:
