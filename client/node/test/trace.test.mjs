@@ -29,8 +29,9 @@ new NodeTracerProvider({spanProcessors: [{onStart() {}, onEnd: (s) =>
 if (process.env.STINT_WORKER) {
     serve();
 } else {
-    await (await add.options({id: 'own'}).delay()).result({timeout: 60});
-    await (await bug.delay()).result({timeout: 60}).catch(() => {});
+    const jobs = await Promise.all([add.delay(), bug.delay()]); // they go together
+    await jobs[0].result({timeout: 60});
+    await jobs[1].result({timeout: 60}).catch(() => {});
 }`;
 
 test('a run is linked to its queueing', {skip: status !== 0 && 'npm failed'}, () => {
@@ -47,5 +48,6 @@ test('a run is linked to its queueing', {skip: status !== 0 && 'npm failed'}, ()
     assert.equal(run['messaging.message.id'], queue['messaging.message.id']);
     assert.equal(run['stint.attempt'], 1);
     assert.equal(spans.inner.parent, run.id);
+    assert.equal(spans['run bug'].parent, spans['queue bug'].id);
     assert.match(spans['run bug'].message, /properties of null/);
 });

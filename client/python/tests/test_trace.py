@@ -37,3 +37,14 @@ class Trace(WithServer):
                              ("queue seen", request.context))
             self.assertEqual(got, ["run seen", "%x" % request.context.trace_id,
                                    *["%x" % sent.context.span_id] * 2])
+
+    def test_tasks_that_go_together_have_their_own_spans(self):
+        async def main():
+            async with stint.aio.Client(self.server.url) as c:
+                return await asyncio.gather(*map(c.queue_task, "fg"))
+
+        tasks = map(self.client.task_status, asyncio.run(main()))
+        self.assertEqual(
+            {"queue " + t["function"]: t["traceparent"][36:52] for t in tasks},
+            {span.name: "%016x" % span.context.span_id
+             for span in spans.get_finished_spans()[-2:]})
