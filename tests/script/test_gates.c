@@ -181,6 +181,19 @@ TEST(test_each_stricter_value_reaches_tasks_that_have_slots)
     }
 }
 
+/* The lines are looked at by their names, so the later one comes first. */
+TEST(test_a_raised_limit_lets_the_line_behind_another_pass)
+{
+    limit("api", "2");
+    rules_queue("a", "limit=api");
+    rules_queue("b", "limit=api");
+    TAKES("a b");
+    rules_queue("c", "limit=api limit=x");
+    rules_queue("d", "limit=api");
+    limit("api", "4");
+    TAKES("c d");
+}
+
 TEST(test_a_wider_limit_takes_no_slot_away)
 {
     limit("api", "2");
