@@ -125,8 +125,9 @@ function methodsMake(definition, options, clientGet) {
             // A program that has waited for the last job will wait for this one.
             const isAwaited = habit.isAwaited && QUEUE_AWAITED in client;
             habit.isAwaited = false;
-            const {id, ended} = isAwaited ? await client[QUEUE_AWAITED](name, args, all, YOUNG_MS)
-                                          : {id: await client.queueTask(name, args, all)};
+            const {id, ended} = isAwaited
+                ? await client[QUEUE_AWAITED](name, args, all, YOUNG_MS)
+                : {id: await client.queueTask(name, args, all), ended: undefined};
             // A wake-up for an earlier task with a given id may still be on its way.
             return new Job(client, id, options.group ?? 'main', result,
                            options.id ? undefined : {atMs: performance.now(), habit, ended});

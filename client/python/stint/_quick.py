@@ -31,8 +31,8 @@ def pack(command: Sequence[Any]) -> bytes:
 
 def _has_news(connection: Any) -> bool:
     """Tells whether Redis has closed an idle connection, or sent something."""
-    if connection._sock is None:
-        return True
+    if connection._sock is None or not hasattr(select, "poll"):
+        return True  # on Windows and with eventlet, the pool has to check
     poll = select.poll()
     poll.register(connection._sock, select.POLLIN)
     return bool(poll.poll(0))
@@ -43,8 +43,6 @@ def client_class() -> Any:
     """Returns a class of redis-py's clients for one server."""
     import redis
 
-    if not hasattr(select, "poll"):  # Windows
-        return redis.Redis
     version = tuple(map(int, redis.__version__.split(".")[:2]))
     pool_args = ["FCALL"] if version < (5, 3) else []
 

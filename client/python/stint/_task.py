@@ -47,7 +47,7 @@ _SIMPLE = frozenset((
     "repeats", "period", "prevent_drift", "retry_failed", "retry_delay",
     "retry_backoff", "retry_max_delay", "immediate", "priority", "disabled",
     "result_ttl", "discard_results", "max_crashes", "sync_output", "tags",
-    "traceparent", "on_failure"))
+    "on_failure"))
 
 Options = dict[str, Any]
 _Reader = Callable[[Any, float, float], Any]
@@ -386,8 +386,8 @@ def _stored(f: Options, members: list[str]) -> bytes:
 
 
 class _Form:
-    """What follows from the options apart from args and vars. Tasks share it,
-    so nobody may change it."""
+    """What follows from the options apart from args, vars and traceparent.
+    Tasks share it, so nobody may change it."""
 
     def __init__(self, options: Mapping[str, Any]) -> None:
         f = self.options = options_read(options, 0)
@@ -421,7 +421,7 @@ def _read(options: Mapping[str, Any], index: int) -> tuple[_Form, Options]:
     shared = dict(options)
     own: Options = {}
     try:
-        for name in "args", "vars":
+        for name in "args", "vars", "traceparent":
             if name in shared:
                 own[name] = _CHECKS[name][1](shared.pop(name), 0, 0)
         form = _form(shared)
@@ -467,7 +467,8 @@ class Task:
             plain = "{%s}" % ",".join(_arguments(f))
             if len(plain.encode("utf-8")) <= ARGS_BYTES_MAX:  # else refused
                 f["sealed"] = keys.seal(self.function, self.id, plain)
-        self.text = _stored(f, form.members)
+        self.text = _stored(f, _members(f) if "traceparent" in f
+                            else form.members)
         self.depends: list[str] = f.get("depends_on", [])
         self._options = f if self.depends else None
         self.generation = 0  # above those of its parents in the same list
