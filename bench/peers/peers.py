@@ -159,7 +159,7 @@ def own_table(build: str) -> list[Peer]:
         Peer(
             **python("stint-python", "stint_turn.py"), title="Stint",
             role="stint", left=queued, more_rows=(*LONE, "waiting"),
-            counts=Counts(30000, 12000, singly=6000, together=25000),
+            counts=Counts(15000, 15000, singly=6000, together=25000),
             workers={"work": python_worker("--processes 1"),
                      "wait": python_worker("--processes 1 --threads 64")},
             settings="delay and get; adelay on uvloop; queue_tasks of 1,000; "
@@ -175,7 +175,7 @@ def own_table(build: str) -> list[Peer]:
         on_node(
             "stint-node", "stint.mjs", title="Stint", role="stint",
             left=queued, program=stint, npm=NODE_REDIS,
-            counts=Counts(60000, 40000, singly=16000, together=50000),
+            counts=Counts(40000, 40000, singly=16000, together=50000),
             workers={"work": node_worker("--concurrency 200"),
                      "wait": node_worker("--concurrency 64")},
             settings="delay and result; queueTasks of 1,000; --processes 1 "
@@ -225,7 +225,7 @@ def peer_table():
         # Also tried, with 5.2: pool threads, prefork with 1, 2 and 3
         # processes, prefetch 10, 100 and 1,000.
         on_python(
-            "celery", title="Celery", counts=Counts(1500, 1200, singly=1500),
+            "celery", title="Celery", counts=Counts(1200, 1200, singly=1500),
             left=("bench", "unacked"), pip={"celery": "5.7.0", **REDIS_PY},
             settings="one producer, no bulk call; pool solo, prefetch "
             "without limit, acks_late"),
@@ -238,7 +238,7 @@ def peer_table():
             "result_ttl 0; blocking latest_result"),
         on_python(
             "dramatiq", title="Dramatiq",
-            counts=Counts(4000, 3000, singly=4000),
+            counts=Counts(3000, 3000, singly=4000),
             left=("dramatiq:bench.msgs",),
             pip={"dramatiq": "2.2.1", **REDIS_PY},
             settings="no bulk call; one thread, prefetch 200, no middleware "

@@ -54,11 +54,14 @@ class Turn:
         self.peer = peer
         self.lone = math.ceil(RATE * seconds)
         self.values = {}
+        self.n_queued = 0  # that `bulk` has left for `drain`
 
     def take(self, rows):
         for row in rows:
             if row in self.peer.rows():
                 getattr(self, row)()
+            if row != "bulk":
+                self.n_queued = 0
 
     def argv(self, *words):
         is_worker = words[0] in WORKER_WORDS
@@ -98,7 +101,8 @@ class Turn:
 
     def work(self, what, n):
         server = self.server
-        self.queue(n)
+        if self.n_queued != n:
+            self.queue(n)
         with self.ready(what, n) as (worker,):
             server_s, worker_s = server.cpu_s(), worker.cpu_s()
             worker.go()
@@ -142,6 +146,7 @@ class Turn:
 
     def bulk(self):
         self.values.update(self.queue(self.peer.counts.bulk))
+        self.n_queued = self.peer.counts.bulk
 
     def drain(self):
         self.values.update(self.work("work", self.peer.counts.drain))
@@ -163,7 +168,7 @@ class Turn:
 
     def result(self):
         """A median needs fewer tasks than a p99."""
-        client, _ = self.exchange("ask", "serve", math.ceil(self.lone / 2))
+        client, _ = self.exchange("ask", "serve", math.ceil(self.lone * 2 / 3))
         self.values["result_p50_ms"] = part(client["late_ms"][WARM_UP:], 0.5)
 
     def crowd(self):
