@@ -40,7 +40,7 @@ def measure_us(library: pathlib.Path, names: list[str], n: int,
 
 
 def measure(build: str, n: int = 10000, turns: int = 5) -> dict[str, float]:
-    """Returns the multiple for each option in GOALS. n is a multiple of 500."""
+    """Returns the multiple for each option in GOALS. n is a multiple of 1000."""
     us = measure_us(pathlib.Path(build, 'lua/library.lua'), ['plain', *GOALS], n, turns)
     return {name: us[name] / us['plain'] for name in GOALS}
 
@@ -50,11 +50,11 @@ def main() -> None:
     parser.add_argument('library', type=pathlib.Path, help='what lua/join prints')
     parser.add_argument('--case', action='append', choices=CASES,
                         help='default: the options that have a goal')
-    parser.add_argument('-n', type=int, default=10000, help='tasks, a multiple of 500')
+    parser.add_argument('-n', type=int, default=10000, help='tasks, a multiple of 1000')
     parser.add_argument('-r', '--turns', type=int, default=5)
     args = parser.parse_args()
-    if args.n <= 0 or args.n % 500 or args.turns < 1:
-        parser.error('-n must be a positive multiple of 500, and -r at least 1')
+    if args.n <= 0 or args.n % 1000 or args.turns < 1:
+        parser.error('-n must be a positive multiple of 1000, and -r at least 1')
     us = measure_us(args.library, ['plain', *(args.case or GOALS)], args.n, args.turns)
     print(f'{"":16} {"µs":>7} {"of plain":>8} {"goal":>5}')
     for name, spent in us.items():

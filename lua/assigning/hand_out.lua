@@ -138,7 +138,8 @@ function hand_out.tasks(a, due)
         if not a.expired[ids[i]] then
             local tally, r, record, event = decide(a, ids[i], scores[i], states[i], due.tasks[i])
             if tally and (states[i + 1] == states[i] or r and r.unique)
-                and (states[i] or scores[i + 1] == scores[i]) then
+                and (states[i] or scores[i + 1] == scores[i])
+                and find(due.tasks[i + 1] or '', a.last_prefix, 1, true) == 1 then
                 i = alike.take(a, due, i, tally, r, record, event)
             end
         end

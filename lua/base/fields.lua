@@ -42,7 +42,8 @@ fields.NAMES = {
 fields.SIMPLE = {
     begin = true, expire = true, retry = true, delay = true, backoff = true, cap = true,
     level = true, ttl = true, discard = true, crashes = true, seal = true,
-    parents = true, unique = true, hold = true, since = true, dup = true, batch = true
+    parents = true, kids = true, unique = true, hold = true, since = true, dup = true,
+    batch = true
 }
 
 -- The name of each field that a client may pass to queue_task, by its key.

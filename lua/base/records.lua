@@ -102,12 +102,15 @@ function records.of_rules(rules, start_time)
     return r
 end
 
+-- encode_pairs() sorts in this list, so that it need not make a new one for each record. It reads
+-- only the entries that it has just written.
+local present = {}
+
 -- Returns the key=value pairs of a record, each with a blank before it, in the order of
 -- base/fields.lua. A record has few of the fields, so this sorts those that it has, which is
 -- quicker than looking for all.
 function records.encode_pairs(r)
-    -- The zeros make Lua allocate the list at once, so that it need not grow.
-    local present, n = {0, 0, 0, 0, 0, 0, 0, 0}, 0
+    local n = 0
     for name, value in next, r do
         local index = INDEX_BY_NAME[name]
         if index and value then

@@ -43,16 +43,39 @@ function turns.turn_after(turn, last, id)
     return turns.IN_BYTES and last < id and turn or min(turn + 1, 999)
 end
 
--- Returns the turn for the task `id`, which has to come after all tasks in the set `key` that are
--- due in the same ms. `due` is that ms, as text.
-function turns.next_turn(key, due, id)
+-- Returns the id and the score of the last task in the sorted set `key` that is due at `due`, in
+-- a list. The list is empty if there is no such task. `due` is a time in ms, as text.
+local function last_due_at(key, due)
     local last = redis.pcall('ZRANGE', key, '(' .. num(due + 1), due, 'BYSCORE',
                              'REV', 'LIMIT', '0', '1', 'WITHSCORES')
     if last.err then
         writer.check_type(key, 'zset')
         error(last)
     end
+    return last
+end
+
+-- Returns the turn that puts the task `id` after the task that last_due_at() has found.
+local function turn_behind(last, id)
     return last[1] and turns.turn_after(turns.turn_of(last[2]), last[1], id) or 0
+end
+
+-- Returns the turn that puts the task `id` after all tasks in the sorted set `key` that are due
+-- at `due`. `due` is a time in ms, as text.
+function turns.next_turn(key, due, id)
+    return turn_behind(last_due_at(key, due), id)
+end
+
+-- Works like next_turn(), but asks Redis only once in a call for each set and time. So use it
+-- only before the writer `w` has written anything.
+function turns.stored_turn(w, key, due, id)
+    w.last_due = w.last_due or {}
+    local last = w.last_due[due .. key]
+    if not last then
+        last = last_due_at(key, due)
+        w.last_due[due .. key], w.checked[key] = last, true
+    end
+    return turn_behind(last, id)
 end
 
 return turns

@@ -37,6 +37,7 @@ function writer.new(base, verb, hooks)
         counts = {},  -- end state -> how many tasks have reached it in this call
         wakes = {},   -- the key of a marker -> when it should wake a worker: see wake()
         demands = {}, -- key -> type; flush() also checks these keys, which the call writes directly
+        checked = {}, -- key -> true, if the call knows that the key has the right type
         gone = {},    -- id -> true, for each task that has ended in this call
     }
 end
@@ -104,18 +105,30 @@ function writer.check_type(key, kind)
     end
 end
 
+-- Takes a list of keys that the call is going to write, and that normally do not exist yet. If
+-- one command confirms that, check_types() need not check them one by one.
+function writer.check_absent(w, new_keys)
+    if #new_keys > 1 and #new_keys <= 1000 and redis.call('EXISTS', unpack(new_keys)) == 0 then
+        for i = 1, #new_keys do
+            w.checked[new_keys[i]] = true
+        end
+    end
+end
+
 local check_type, TYPE_FOR = writer.check_type, writer.TYPE_FOR
 
 -- Checks the type of every key that flush() is going to write. If another program had stored a
 -- key of another type under one of these names, the script would otherwise stop halfway through
 -- its writes.
 function writer.check_types(w)
-    local seen, has_level = {}, false
+    local checked, has_level = w.checked, false
     for _, l in ipairs(w.order) do
-        local kind = #l > 0 and not seen[l.key] and not l.is_ours and TYPE_FOR[l.cmd]
+        local kind = #l > 0 and not l.is_ours and TYPE_FOR[l.cmd]
         if kind then
-            seen[l.key] = true
-            check_type(l.key, kind)
+            if not checked[l.key] then
+                checked[l.key] = true
+                check_type(l.key, kind)
+            end
             has_level = has_level or is_level(w.base, l.key)
         end
     end

@@ -40,39 +40,51 @@ local function batch_ending(task, batch)
     return batch_of(task) == batch and sub(task, -#batch - #',"batch":""}')
 end
 
--- Splits the record of a unique task. Returns the text before the unique key, and the text after
--- it. Unique tasks are alike if their records have these two texts in common.
-local function around_key(record)
-    return match(record, '^(.- unique=)%S+(.*)$')
+-- Splits the record or the rules of a unique task. Returns the text before the unique key, and
+-- the text after it. Unique tasks can be alike if they have these two texts in common.
+local function around_key(text)
+    local at = match(' ' .. text, '^.* unique=()') - 1 -- where the key begins in `text`
+    return sub(text, 1, at - 1), match(text, '^%S*(.*)$', at)
 end
 
--- If the record consists of the text `before`, a unique key and the text `after`, this returns
--- the key. Otherwise it returns a false value.
-local function key_between(record, before, after)
-    local key = record and sub(record, #before + 1, -#after - 1)
-    return key and record == before .. key .. after and key ~= '' and not find(key, ' ', 1, true)
-        and key
+-- If `text` consists of `before`, a unique key and `after`, this returns the key. Otherwise it
+-- returns a false value.
+local function key_between(text, before, after)
+    local key = text and find(text, before, 1, true) == 1
+        and (after == '' or sub(text, -#after) == after) and sub(text, #before + 1, -#after - 1)
+    return key ~= '' and key and not find(key, ' ', 1, true) and key
 end
 
 -- queueing/validate.lua calls this when it has found the task with the index `from` valid, and
--- that task has no parents, limits or unique key. This function accepts the following tasks that
--- have the same function, times and rules, and copies them into the call `q` (task/request.lua).
+-- that task has no parents or limits. This function accepts the following tasks that have the
+-- same function, times and rules, apart from a unique key. It copies them into the call `q`
+-- (task/request.lua).
 function alike.validate(q, from)
     local argv, ids, tasks, index_of, all_rules = q.argv, q.ids, q.tasks, q.index_of, q.rules
     local _, fn, start, stop, rules = unpack(argv, 6 * from + request.ID, 6 * from + request.RULES)
     local opening, pattern, last = fn .. ' {', request.ID_PATTERN, from
     local record_rules, batch = all_rules[from], q.batches[from]
     local ending = batch and #tasks[from] <= LARGE and batch_ending(tasks[from], batch)
-    if batch and not ending then
+    local before, after
+    if batch and not ending or q.unique_keys[from] and q.parts ~= '1' then
         return from
+    elseif q.unique_keys[from] then
+        before, after = around_key(rules)
     end
     for at = 6 * (from + 1) + request.ID, #argv, 6 do
         local id, task = argv[at], argv[at + 5]
         if argv[at + 1] ~= fn or argv[at + 2] ~= start or argv[at + 3] ~= stop
-            or argv[at + 4] ~= rules or index_of[id] or #id > 120 or not find(id, pattern)
-            or #task > LARGE or find(task, opening, 1, true) ~= 1 or byte(task, -1) ~= CLOSE
+            or argv[at + 4] ~= rules and not before or index_of[id] or #id > 120
+            or not find(id, pattern) or #task > LARGE
+            or find(task, opening, 1, true) ~= 1 or byte(task, -1) ~= CLOSE
             or ending and sub(task, -#ending) ~= ending then
             break
+        elseif before then
+            local key = key_between(argv[at + 4], before, after)
+            if not key or not unique.is_key(key) then
+                break
+            end
+            q.unique_keys[last + 1] = key
         end
         last = last + 1
         ids[last], tasks[last], index_of[id] = id, task, last
@@ -102,6 +114,10 @@ function alike.store(q, out, from, row, set, record, event)
     local ids, existing, has_children = q.ids, q.existing, q.has_children
     local new_tasks, tasks, states = q.tasks, out.tasks, out.states
     local n_tasks, n_set, n_states, score = #tasks, #set, #states, row.score
+    local before, after
+    if q.unique_keys[from] then
+        before, after = around_key(record)
+    end
     for i = from + 1, out.alike_until do
         local id = ids[i]
         if existing[i] or has_children[i] or not IN_BYTES or id < row.id then
@@ -112,6 +128,8 @@ function alike.store(q, out, from, row, set, record, event)
         set[n_set + 1], set[n_set + 2] = score, id
         n_tasks, n_set = n_tasks + 2, n_set + 2
         if record then
+            local key = before and q.unique_keys[i]
+            record = key and before .. key .. after or record
             states[n_states + 1], states[n_states + 2] = id, record
             n_states = n_states + 2
         end
@@ -235,6 +253,9 @@ function alike.report(c, from, result, r)
     if r.batch then
         batches.move(w, r.batch, 'pending', 'COMPLETED', last - from)
     end
+    for i = from + 1, r.has_children and last or 0 do
+        w.ended[#w.ended + 1] = {c.ids[i], 'COMPLETED'} -- The flush tells their children.
+    end
     if r.unique and not r.unique_for and last > from then
         unique.drop_keys(w, unique_keys, c.ids, from)
     end
@@ -253,8 +274,9 @@ function alike.report_plain(c, from, result)
     -- 13 digits until the year 2286, so it can be cut out at a fixed position.
     measures.tally(result, sub(text, -15, -3), c.now)
     local record = result.status .. sub(text, 8, -2) .. c.now_text .. COUNTED[result.status]
-    local event = events.id_list(c.w, result.status, c.worker, match(c.ticket, '^%d+'),
-                              result.fn ~= measures.OTHER and result.fn or nil)
+    local event = c.w.events ~= false
+        and events.id_list(c.w, result.status, c.worker, match(c.ticket, '^%d+'),
+                           result.fn ~= measures.OTHER and result.fn or nil)
     return (end_tasks(c, from, from, result, NO_RULES, record, event))
 end
 

@@ -176,19 +176,19 @@ local function enqueue(base, k, id, task, tail, priority, due, turn, stop)
     end
     local has_record = tail ~= '' or turn > 0
     local wake_at = stop and stop + 1 < due and num(stop + 1) or at
-    if has_record and not is_done(redis.pcall('HSET', k.STATE, id,
-                                              'QUEUED 0 - - ' .. at .. ' 0 0' .. tail))
-        or stop and not is_done(redis.pcall('ZADD', k.EXPIRY, stop, id))
-        or not is_done(redis.pcall('ZADD', k.WAKE, 'LT', wake_at, 'w')) then
-        redis.pcall('ZREM', k.EXPIRY, id)
-        redis.pcall('HDEL', k.STATE, id)
-        redis.call('HDEL', k.TASK, id)
-        return false
+    if (not has_record or is_done(redis.pcall('HSET', k.STATE, id,
+                                              'QUEUED 0 - - ' .. at .. ' 0 0' .. tail)))
+        and (not stop or is_done(redis.pcall('ZADD', k.EXPIRY, stop, id)))
+        and is_done(redis.pcall('ZADD', k.WAKE, 'LT', wake_at, 'w'))
+        and is_done(redis.pcall('ZADD', queue, turns.score_of(due, turn), id))
+        and (priority == '0' or is_done(redis.pcall('ZADD', k.LEVELS, priority, priority))) then
+        return true
     end
-    if priority ~= '0' then
-        redis.call('ZADD', k.LEVELS, priority, priority)
-    end
-    return redis.call('ZADD', queue, turn > 0 and turns.score_of(due, turn) or at, id)
+    redis.pcall('ZREM', queue, id)
+    redis.pcall('ZREM', k.EXPIRY, id)
+    redis.pcall('HDEL', k.STATE, id)
+    redis.call('HDEL', k.TASK, id)
+    return false
 end
 
 -- Queues one small task whose rules are all ordinary (task/rules.lua), or starts it on a worker.
@@ -242,7 +242,7 @@ local function complete(base, worker, id, outcome, kept_until)
     local running, finished = base .. keys.RUNNING_OF .. worker, base .. keys.FINISHED
     if redis.pcall('SREM', running, id) ~= 1 then
         return false
-    elseif is_done(redis.pcall('ZADD', finished, num(kept_until), id))
+    elseif is_done(redis.pcall('ZADD', finished, format('%d', kept_until), id))
         and (outcome == '' or is_done(redis.pcall('HSET', base .. keys.RUN, id, outcome)))
         and is_done(redis.pcall('HINCRBY', base .. keys.ENDED, 'COMPLETED', '1')) then
         return true
@@ -277,15 +277,16 @@ local function completed(text, from, now)
         return 'COMPLETED' .. sub(text, 8, -2) .. format('%d', now) .. ' run=1', start, DAY
     end
     local r = records.decode(text)
-    if not r.was_simple or r.batch or r.unique then
+    if not r.was_simple or r.batch or r.unique or r.has_children then
         return nil
     end
     r.status, r.stop = series.judge(r, 'COMPLETED', now), now
     return records.encode(r), r.start, r.result_ttl or DAY, r.discard_results
 end
 
--- Ends one task whose run has COMPLETED, if all fields of its record are simple
--- (schema/record.toml), and it has neither a batch nor a unique key. Returns the reply of report.
+-- Ends one task whose run has COMPLETED. All fields of its record must be simple
+-- (schema/record.toml), and it must have no batch, unique key or children. Returns the reply of
+-- report.
 function lone.report(base, worker, argv, now, now_us)
     local id, ticket = argv[4], argv[5]
     local fn = match(argv[6], '^COMPLETED @([%w_.:/-]+)$')

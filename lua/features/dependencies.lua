@@ -25,6 +25,7 @@
 -- to wait, which differs in each life. Also, when a parent begins a new life, its waiting
 -- children are still told how the old life ended.
 local keys = require 'base.keys'
+local memo = require 'base.memo'
 local num = require('base.numbers').num
 local reads = require 'base.reads'
 local records = require 'base.records'
@@ -47,9 +48,9 @@ local TOLD = '1'          -- the score in :children of a child that has been tol
 
 -- Returns the name of the group that has this base. Parts other than the first are called
 -- GROUP~PART.
-function dependencies.own_group(base)
+dependencies.own_group = memo.of(function(base)
     return string.match(base, '^{[^:]*:(.*)}$')
-end
+end)
 
 -- Returns a ref as users write it: without the number of a part, and "batch NAME" for a
 -- batch.
@@ -213,8 +214,12 @@ function dependencies.parent_ended(w, id, from, word, now, cache)
 end
 
 -- Reads the records of the children in this part into `cache`, with one command. `children`
--- is a flat list of ref and score.
+-- is a flat list of ref and score. A single child is left to parent_ended(), which reads it with
+-- a cheaper command.
 local function read_children(w, children, cache)
+    if #children <= 2 then
+        return
+    end
     local ids, own = {}, dependencies.own_group(w.base)
     local prefix = own .. '/'
     for i = 1, #children, 2 do
@@ -231,11 +236,11 @@ end
 -- Tells one child that its parent `from` has ended. `score` is the child's score in
 -- :children.
 local function tell_child(w, child, score, from, status, now, cache)
-    local mark = -tonumber(score)
-    local word = mark > 0 and status .. '@' .. num(mark) or status
-    local group, id = string.match(child, '^([^/]+)/(.+)$')
-    if group == dependencies.own_group(w.base) then
-        dependencies.parent_ended(w, id, from, word, now, cache)
+    local mark = -score
+    local word = mark > 0 and status .. '@' .. format('%d', mark) or status
+    local own = dependencies.own_group(w.base)
+    if find(child, own .. '/', 1, true) == 1 then
+        dependencies.parent_ended(w, sub(child, #own + 2), from, word, now, cache)
     else
         dependencies.post(w, now, 'ended', child, from, word)
     end

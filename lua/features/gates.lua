@@ -52,6 +52,12 @@ local STARTS_STEP = 1000 -- how many outdated entries of :starts:LIMIT one look 
 local HOLDERS_STEP = 5   -- how many tasks of each limit free_old_slots reads
 local UNSET_MAX = 100    -- how many limits :unset lists
 
+-- A *follower* is a task that passes in the same look as the first task of its line. A look takes
+-- at most FOLLOWERS_MAX of them, and a call at most FOLLOWERS_STEP.
+local FOLLOWERS_MAX, FOLLOWERS_STEP = 7, 40
+
+local NONE = {}
+
 local gates = {}
 
 -- Adds an entry to :gates for the time `at`, unless it is there with an earlier time.
@@ -175,59 +181,127 @@ end
 -- Adds the limit to :unset if the group has no values for it. Users see that list, because
 -- such a limit restricts nothing, and is probably misspelt or set in another group.
 local function note_if_unset(w, name, now)
-    local limit, key = limits.of(w, name), w.base .. keys.UNSET
-    if not limit.is_set and not limit.is_noted then
-        limit.is_noted = true
+    if limits.of(w, name).is_set then
+        return
+    end
+    local key = w.base .. keys.UNSET
+    w.unset_limits = w.unset_limits or {}
+    if not w.unset_limits[name] then
+        w.unset_limits[name] = true
         if redis.call('ZADD', key, num(now), match(name, '^[^/]+')) == 1 then
             redis.call('ZREMRANGEBYRANK', key, '0', num(-UNSET_MAX - 1))
         end
     end
 end
 
--- Gives the first task of a line its slots, and moves the task to the end of its queue. If the
--- task's record says that it does not belong in this line, it is only removed from the line.
+-- Call this when nothing stops the first task of a line. Returns the tasks that pass in this
+-- look, as a flat list of id and score. `first_two` is such a list of the line's first two tasks.
+--
+-- Usually only the first task passes, so that lines take turns at their limits. But if the line
+-- has one limit without a rate, and no other line wants that limit, the following due tasks pass
+-- too, as long as slots are free. Each of them would otherwise need a look of its own.
+local function tasks_to_pass(w, head, first_two, now)
+    local base, name = w.base, head.names[1]
+    local limit = limits.of(w, name)
+    local room = first_two[3] and head.line == name and not limit.rate and limit.running or 0
+    if room > 1 and w.followers_left > 0 then
+        room = math.min(room - redis.call('ZCARD', base .. keys.SLOTS_OF .. name),
+                        FOLLOWERS_MAX + 1, w.followers_left + 1)
+        if room > 1 and redis.call('EXISTS', base .. keys.NAMING_OF .. name,
+                                   base .. keys.CLAIMS_OF .. name) == 0 then
+            local found = redis.call('ZRANGEBYSCORE', base .. keys.LINE_OF .. name, '-inf',
+                                     '(' .. num(now + 1), 'WITHSCORES', 'LIMIT', '0', num(room))
+            w.followers_left = w.followers_left - (#found / 2 - 1)
+            return found
+        end
+    end
+    return {first_two[1], first_two[2]}
+end
+
+-- Returns the score that puts a task at the end of the queue `key`, behind the tasks that have
+-- entered that queue in this ms. w.queue_ends has, for each queue, the last task that
+-- open_gates() has put there.
+local function score_at_end(w, key, id, now)
+    local last = w.queue_ends[key]
+    local turn = last and turns.turn_after(last.turn, last.id, id)
+        or turns.next_turn(key, num(now), id)
+    w.queue_ends[key] = {turn = turn, id = id}
+    return turns.score_of(now, turn)
+end
+
+-- Gives a task its slots in its record `r`, and puts the task at the end of its queue. Returns
+-- the new record as text.
+local function enter_queue(w, id, r, now)
+    r.passed_under = limits.settings_of(w, r.limits)
+    r.slot, r.keeps_place = num(now), nil
+    local queue, level = placement.queued_set(w.base, r)
+    redis.call('ZADD', queue, score_at_end(w, queue, id, now), id)
+    if level then
+        redis.call('ZADD', w.base .. keys.LEVELS, r.priority or '0', level)
+    end
+    writer.wake(w, now, r.suspect_losses and placement.SUSPECTS)
+    return records.encode(r)
+end
+
+-- Lets the first tasks of a line pass: gives them their slots, and moves them to the end of their
+-- queue. `found` comes from tasks_to_pass(). If a task's record says that the task does not belong
+-- in this line, it is only removed from the line.
 --
 -- A client that is about to stop many tasks first sets r.doomed_until on them
 -- (verbs/change/postpone_task.lua). Such a task does not pass, and blocks its line. This function
 -- then returns r.doomed_until. In all other cases it returns nothing.
-local function let_pass(w, head, now)
-    local base, line, names, id = w.base, head.line, head.names, head.id
-    local key, r = base .. keys.LINE_OF .. line, stored_record(w, id)
-    if r and r.status == 'QUEUED' and placement.set_of(base, r) == key then
-        if r.doomed_until and tonumber(r.doomed_until) > now then
-            return tonumber(r.doomed_until)
+local function let_pass(w, head, found, now)
+    local base, names = w.base, head.names
+    local key, ids, slots, states = base .. keys.LINE_OF .. head.line, {}, {}, {}
+    for i = 1, #found / 2 do
+        ids[i] = found[2 * i - 1]
+    end
+    local n_gone, n, blocked_until = 0, 0, nil
+    for i, text in ipairs(redis.call('HMGET', base .. keys.STATE, unpack(ids))) do
+        local r = text and records.decode(text)
+        if r and r.status == 'QUEUED' and placement.set_of(base, r) == key then
+            if r.doomed_until and tonumber(r.doomed_until) > now then
+                blocked_until = tonumber(r.doomed_until)
+                break
+            end
+            local turn = turns.turn_of(found[2 * i])
+            r.turn_in_line = r.keeps_place and 'first' or turn > 0 and num(turn) or nil
+            slots[n + 1], slots[n + 2] = '0', ids[i]
+            states[n + 1], states[n + 2] = ids[i], r
+            n = n + 2
         end
-        local turn = turns.turn_of(head.score)
-        r.passed_under = limits.settings_of(w, r.limits)
-        r.turn_in_line = r.keeps_place and 'first' or turn > 0 and num(turn) or nil
-        r.slot, r.keeps_place = num(now), nil
+        n_gone = i
+    end
+    if n > 0 then
         for _, name in ipairs(names) do
-            redis.call('ZADD', base .. keys.SLOTS_OF .. name, '0', id)
+            redis.call('ZADD', base .. keys.SLOTS_OF .. name, unpack(slots))
             note_if_unset(w, name, now)
         end
-        local queue, level = placement.queued_set(base, r)
-        redis.call('ZADD', queue, turns.score_of(now, turns.next_turn(queue, r.slot, id)), id)
-        if level then
-            redis.call('ZADD', base .. keys.LEVELS, r.priority or '0', level)
+        for k = 2, n, 2 do
+            states[k] = enter_queue(w, states[k - 1], states[k], now)
         end
-        redis.call('HSET', base .. keys.STATE, id, records.encode(r))
-        writer.wake(w, now, r.suspect_losses and placement.SUSPECTS)
+        redis.call('HSET', base .. keys.STATE, unpack(states))
     end
-    redis.call('ZREM', key, id)
-    if line ~= names[1] then
-        -- The task is in :naming of each limit, unless it names only one limit and does not keep
+    if n_gone > 0 then
+        redis.call('ZREM', key, unpack(ids, 1, n_gone))
+        -- A task is in :naming of each limit, unless it names only one limit and does not keep
         -- its place. In that case its line has the name of that limit.
-        for i = 1, #names do
-            redis.call('ZREM', base .. keys.NAMING_OF .. names[i], id)
+        for _, name in ipairs(head.line ~= names[1] and names or NONE) do
+            redis.call('ZREM', base .. keys.NAMING_OF .. name, unpack(ids, 1, n_gone))
         end
     end
+    return blocked_until
 end
 
 -- Deletes the recorded starts of runs that are too old to count for the limit's rate. If some
 -- starts remain, this adds the limit to :gates for the time when the newest of them is too old.
 -- So the key :starts:LIMIT is deleted in the end, even if no further task comes.
 local function forget_starts(w, name, now)
-    local key, ms = w.base .. keys.STARTS_OF .. name, limits.of(w, name).per or 0
+    local key = w.base .. keys.STARTS_OF .. name
+    if redis.call('EXISTS', key) == 0 then
+        return
+    end
+    local ms = limits.of(w, name).per or 0
     local n_old = redis.call('ZCOUNT', key, '-inf', num(now - ms))
     if n_old > 0 then
         redis.call('ZREMRANGEBYRANK', key, '0', num(math.min(n_old, STARTS_STEP) - 1))
@@ -264,7 +338,8 @@ local function look_at_line(w, line, now)
             end
             return head.names[i], waited_at
         end
-        next_look = let_pass(w, head, now) or has_second and now
+        next_look = let_pass(w, head, tasks_to_pass(w, head, first_two, now), now)
+            or has_second and now
     end
     if next_look then
         redis.call('ZADD', w.base .. keys.GATES, num(next_look), '=' .. line)
@@ -328,18 +403,20 @@ end
 -- new lines would delay the tasks of every other limit.
 function gates.open_gates(w, now)
     local key, budget = w.base .. keys.GATES, GATES_STEP
+    w.followers_left, w.queue_ends = FOLLOWERS_STEP, {}
     if w.gate_entries then
         limits.save_gate_entries(w, now)
     end
+    local is_crowded -- whether very many entries are due; nil until half of the looks are used
     while budget > 0 do
-        local entry = redis.call('ZRANGE', key, '0', '0', 'WITHSCORES')
+        if is_crowded == nil and budget <= GATES_STEP / 2 then
+            is_crowded = redis.call('ZCOUNT', key, '-inf', num(now)) > bounds.STEP
+        end
+        local entry = is_crowded
+            and redis.call('ZRANGE', key, num(now), '-inf', 'BYSCORE', 'REV', 'LIMIT', '0', '1')
+            or redis.call('ZRANGEBYSCORE', key, '-inf', num(now), 'LIMIT', '0', '1')
         if not entry[1] then
-            return
-        elseif tonumber(entry[2]) > now then
             break
-        elseif budget <= GATES_STEP / 2
-            and redis.call('ZCOUNT', key, '-inf', num(now)) > bounds.STEP then
-            entry = redis.call('ZRANGE', key, num(now), '-inf', 'BYSCORE', 'REV', 'LIMIT', '0', '1')
         end
         local kind, name = sub(entry[1], 1, 1), sub(entry[1], 2)
         redis.call('ZREM', key, entry[1])
@@ -361,7 +438,10 @@ function gates.open_gates(w, now)
             budget = budget - 1
         end
     end
-    writer.wake(w, math.max(now, tonumber(ranges.first_score(key) or now)))
+    local first = ranges.first_score(key)
+    if first or budget <= 0 then
+        writer.wake(w, math.max(now, tonumber(first or now)))
+    end
 end
 
 return gates

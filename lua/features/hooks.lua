@@ -100,7 +100,9 @@ end
 
 -- Called when assign gives a task with a record to a worker. `r` is RUNNING or ASSIGNED already.
 function hooks.on_assign(w, id, r, now)
-    r.awaits = nil -- The wait between two steps is over.
+    if r.awaits then -- The wait between two steps is over.
+        r.awaits = nil
+    end
     if r.sought_by then
         limits.end_seeking(w, id, r)
     end

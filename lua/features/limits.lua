@@ -45,6 +45,7 @@
 -- limit while it has them. So two tasks never wait for each other's slots, however the
 -- limits change.
 local keys = require 'base.keys'
+local memo = require 'base.memo'
 local num = require('base.numbers').num
 local ranges = require 'base.ranges'
 local turns = require 'base.turns'
@@ -69,14 +70,15 @@ local limits = {}
 
 -- ---- Names and values -------------------------------------------------------------
 
--- Returns the list of the limits in the name of a line, or in r.limits.
-function limits.names(line)
+-- Returns the list of the limits in the name of a line, or in r.limits. The caller must not
+-- change the list.
+limits.names = memo.of(function(line)
     local names = {}
     for name in string.gmatch(line, '[^+!]+') do
         names[#names + 1] = name
     end
     return names
-end
+end)
 
 -- Returns a true value if `name` is a valid name for a limit: NAME or NAME/KEY.
 function limits.is_name(name)
@@ -102,25 +104,34 @@ function limits.write_values(values)
     return table.concat(words, ' ')
 end
 
+-- Takes the entries of NAME and of NAME/KEY in :limits, joined by a blank, and returns the table
+-- that limits.of() describes.
+local combined_values = memo.of(function(text)
+    local limit = {}
+    for key, value in pairs(limits.read_values(text)) do
+        limit[key], limit.is_set = value > 0 and value or nil, true
+    end
+    limit.text = format('%d,%d,%d,%d', limit.running or 0, limit.rate or 0, limit.per or 0,
+                        limit.burst or 0)
+    return limit
+end)
+
 -- Returns the values that apply to a limit, and caches them for the call:
 --   running    how many tasks may have a slot at once
 --   rate, per  `rate` tasks may start in any `per` ms
 --   burst      how many of those may start together
 --   waiting    how many tasks may wait before queue_task refuses more
 --   is_set     true if :limits has any value for the limit
--- NAME/KEY inherits each value that it lacks from NAME. A stored 0 means "no limit", and
--- is returned as nil.
+--   text       the first four values as RUNNING,RATE,PER,BURST
+-- The caller must not change this table. NAME/KEY inherits each value that it lacks from NAME.
+-- A stored 0 means "no limit", and is returned as nil.
 function limits.of(w, name)
     w.limits = w.limits or {}
     local limit = w.limits[name]
     if not limit then
-        limit = {}
-        for _, text in ipairs(redis.call('HMGET', w.base .. keys.LIMITS,
-                                         match(name, '^[^/]+'), name)) do
-            for key, value in pairs(limits.read_values(text)) do
-                limit[key], limit.is_set = value > 0 and value or nil, true
-            end
-        end
+        local values = redis.call('HMGET', w.base .. keys.LIMITS, match(name, '^[^/]+'), name)
+        local text, rest = values[1] or '', values[2] or ''
+        limit = combined_values(text .. ' ' .. rest)
         w.limits[name] = limit
     end
     return limit
@@ -132,11 +143,10 @@ end
 function limits.settings_of(w, line)
     w.line_settings = w.line_settings or {}
     if w.line_settings[line] == nil then
-        local texts, restricts = limits.names(line), false
-        for i, name in ipairs(texts) do
+        local texts, restricts = {}, false
+        for i, name in ipairs(limits.names(line)) do
             local limit = limits.of(w, name)
-            texts[i] = format('%d,%d,%d,%d', limit.running or 0, limit.rate or 0,
-                              limit.per or 0, limit.burst or 0)
+            texts[i] = limit.text
             restricts = restricts or limit.running or limit.rate
         end
         w.line_settings[line] = restricts and table.concat(texts, '+') or false
@@ -283,12 +293,16 @@ function limits.next_turn(w, id, r, due, now)
     local names, turn = limits.names(r.limits), 0
     for _, name in ipairs(names) do
         local last = w.last_turns[name .. ' ' .. due]
-        turn = math.max(turn, last and turns.turn_after(last.turn, last.id, id) or math.max(
-            turns.next_turn(w.base .. keys.LINE_OF .. name, due, id),
-            turns.next_turn(w.base .. keys.NAMING_OF .. name, due, id),
-            tonumber(due) == now
-                and turns.next_turn(placement.queued_set(w.base, {priority = r.priority}), due, id)
-                or 0))
+        if last then
+            turn = math.max(turn, turns.turn_after(last.turn, last.id, id))
+        else
+            turn = math.max(turn, turns.stored_turn(w, w.base .. keys.LINE_OF .. name, due, id),
+                            turns.stored_turn(w, w.base .. keys.NAMING_OF .. name, due, id))
+            if due == num(now) then
+                local queue = placement.queued_set(w.base, {priority = r.priority})
+                turn = math.max(turn, turns.stored_turn(w, queue, due, id))
+            end
+        end
     end
     local own = {turn = turn, id = id}
     for _, name in ipairs(names) do
@@ -302,7 +316,9 @@ end
 -- Clears r.sought_by, and cancels the entry of :gates that would take the task's slots away
 -- later. park() explains both.
 function limits.end_seeking(w, id, r)
-    if r.sought_by and r.slot then
+    if not r.sought_by then
+        return
+    elseif r.slot then
         put(w, 'ZREM', w.base .. keys.GATES, '-' .. id)
     end
     r.sought_by = nil

@@ -46,10 +46,9 @@ end
 local function lack_of_room(w, name, id, now, spare)
     local limit = limits.of(w, name)
     local slots = w.base .. keys.SLOTS_OF .. name
-    if limit.running and not redis.call('ZSCORE', slots, id) then
-        if redis.call('ZCARD', slots) + spare >= limit.running then
-            return 'running'
-        end
+    if limit.running and redis.call('ZCARD', slots) + spare >= limit.running
+        and not redis.call('ZSCORE', slots, id) then
+        return 'running'
     end
     local at = limit.rate and rate_full_until(w, name, id, now, limit.rate - spare, limit.per)
     -- A burst is tested like a second rate, with fewer starts in a period that is shorter by the

@@ -60,6 +60,7 @@ local function list_of(q, i)
         q.group = dependencies.own_group(q.base)
         q.known_parents = {}  -- all parents, by each of their names
         q.own_parents = {}    -- those in our group
+        q.parents_keys = {}   -- the keys :parents:ID that the call is going to write
         q.linked_parents = {} -- those in our group that get children
     end
     q.parents[i] = q.parents[i] or {}
@@ -199,9 +200,10 @@ local function wait_for_open(w, q, i, r, open, states)
     r.open_parents = num(#open)
     -- Adding the index makes this time later than that of any parent that the same call has
     -- queued.
-    r.waiting_since = num(q.now_us + i - 1)
+    r.waiting_since = string.format('%d', q.now_us + i - 1)
     r.has_many_parents = #open > dependencies.LINKS_MAX and '1' or nil
     local refs = writer.list(w, 'SADD', q.base .. keys.PARENTS_OF .. id)
+    q.parents_keys[#q.parents_keys + 1] = refs.key
     for k = 1, #open do
         refs[k] = open[k].ref
     end
@@ -263,6 +265,7 @@ function parents.link_children(w, q)
     if not q.linked_parents or #q.linked_parents == 0 then
         return
     end
+    writer.check_absent(w, q.parents_keys)
     writer.check_types(w)
     local prefix = q.base .. keys.CHILDREN_OF
     for k, p in ipairs(q.linked_parents) do

@@ -31,10 +31,7 @@ local limits = require 'features.limits'
 local partition = require 'features.partition'
 local steps = require 'features.steps'
 
-local byte, find, format = string.byte, string.find, string.format
-local match, sub = string.match, string.sub
-
-local BLANK = byte(' ')
+local find, format, match, sub = string.find, string.format, string.match, string.sub
 
 local unique = {}
 
@@ -43,6 +40,11 @@ local KEY_MAX = 128         -- bytes in a unique key
 -- How many bytes of payloads a call hashes for r.origin. Further tasks get no origin.
 local ORIGIN_BYTES = 131072
 local ORIGIN_DIGITS = 12
+
+-- Returns a true value if `key` is a valid unique key.
+function unique.is_key(key)
+    return #key <= KEY_MAX and find(key, '^[!-~]+$')
+end
 
 -- Returns true if the task still owns its key. If the clock was set back by more than
 -- unique_for, the key counts as free. That frees the key too early, but otherwise it could stay
@@ -138,15 +140,9 @@ end
 -- Takes unique=KEY out of the rules of a task. Returns the key and the other rules. If the
 -- key is invalid, it also returns the option to blame and the reason. `n_parts` is text.
 function unique.read_key(base, text, n_parts)
-    -- Usually unique=KEY is the last rule, and KEY is valid. One pattern checks both at once.
-    local at = find(text, 'unique=', 1, true)
-    local key = (at == 1 or byte(text, at - 1) == BLANK) and match(text, '^[!-~]+$', at + 7)
-    local rest, is_visible = sub(text, 1, at - 1), key
-    if not key then
-        key = match(' ' .. text, ' unique=(%S+)') or ''
-        rest, is_visible = string.gsub(text, 'unique=%S* ?', '', 1), find(key, '^[!-~]+$')
-    end
-    if not is_visible or #key > KEY_MAX then
+    local key = match(' ' .. text, ' unique=(%S+)') or ''
+    local rest = string.gsub(text, 'unique=%S* ?', '', 1)
+    if not unique.is_key(key) then
         return key, rest, 'unique', 'must be 1 to 128 visible characters of ASCII'
     elseif not partition.is_in_part(base, key, n_parts) then
         return key, rest, 'id', 'is in another part of the group than its unique '

@@ -1,5 +1,6 @@
 -- Reads the limits and batches of new tasks from the tasks' rules, and checks that these limits
 -- and batches accept more tasks.
+local memo = require 'base.memo'
 local num = require('base.numbers').num
 local request = require 'task.request'
 local batches = require 'features.batches'
@@ -14,45 +15,45 @@ local LIMITS_LEN = 150
 
 local admission = {}
 
--- Returns the name of the line in which task i will wait: the names of its limits, sorted and
--- joined by "+". Refuses the task if the limits are invalid.
-local function line_of(q, i, rules)
+-- Parses the rules limit=NAME of a task. Returns a table with these fields:
+--   line     the line in which the task will wait: the names of its limits, sorted and joined
+--            by "+". It is nil if a name is invalid
+--   n_names  how many limits the task names
+--   rest     the task's other rules
+local parse_limits = memo.of(function(rules)
     local names, is_named = {}, {}
+    local rest = string.gsub(rules, 'limit=%S+ ?', '')
     for name in string.gmatch(rules, 'limit=(%S+)') do
         if not limits.is_name(name) then
-            refuse(q, i, 'INVALID', 'limits', 'are not NAME or NAME/KEY, of up to 128 '
-                   .. 'of A-Za-z0-9_.-')
-            return nil
+            return {rest = rest}
         elseif not is_named[name] then
             names[#names + 1], is_named[name] = name, true
         end
     end
-    if #names > 3 then
+    table.sort(names)
+    return {line = table.concat(names, '+'), n_names = #names, rest = rest}
+end)
+
+-- Notes the limits of task i, and returns its rules without limit=. Refuses the task if the
+-- limits are invalid.
+function admission.read_limits(q, i, rules)
+    local parsed = parse_limits(rules)
+    if not parsed.line then
+        refuse(q, i, 'INVALID', 'limits', 'are not NAME or NAME/KEY, of up to 128 '
+               .. 'of A-Za-z0-9_.-')
+        return parsed.rest
+    elseif parsed.n_names > 3 then
         refuse(q, i, 'INVALID', 'limits', 'are more than three')
     elseif q.parts ~= '1' then
         refuse(q, i, 'INVALID', 'limits', 'need a group in one part')
     elseif string.find(rules, 'cast=', 1, true) then
         refuse(q, i, 'INVALID', 'limits', 'do not go with broadcast')
     end
-    table.sort(names)
-    local line = table.concat(names, '+')
-    if #line > LIMITS_LEN then
+    if #parsed.line > LIMITS_LEN then
         refuse(q, i, 'INVALID', 'limits', 'are over ' .. num(LIMITS_LEN) .. ' bytes together')
     end
-    return line
-end
-
--- Notes the limits of task i, and returns its rules without limit=.
-function admission.read_limits(q, i, rules)
-    local last = q.last_limits -- Most tasks have the same rules as the previous task.
-    if not last or last.rules ~= rules then
-        local n_before = #q.reply
-        last = {rules = rules, line = line_of(q, i, rules),
-                rest = (string.gsub(rules, 'limit=%S+ ?', ''))}
-        q.last_limits = #q.reply == n_before and last
-    end
-    q.lines[i] = last.line
-    return last.rest
+    q.lines[i] = parsed.line
+    return parsed.rest
 end
 
 -- Reads two rules of task i: batch=NAME, the batch of which the task is a member, and

@@ -84,6 +84,10 @@ function duplicates.check_unique_keys(q)
     if next(q.unique_keys) then
         q.duplicates, q.origins = {}, {}
         unique.find_duplicates(q)
+        if q.duplicates[1] then
+            -- A task that replaces another one, or was replaced, differs from its neighbours.
+            q.alike_until = {}
+        end
     end
 end
 

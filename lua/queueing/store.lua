@@ -125,6 +125,13 @@ local function queue_with_record(w, q, out, i, r, due)
             expiry[n + 1], expiry[n + 2], n = r.stop_time, q.ids[k], n + 2
         end
     end
+    if r.unique then
+        local owners = writer.list(w, 'HSET', q.base .. keys.UNIQUE)
+        local n = #owners
+        for k = i + 1, last do
+            owners[n + 1], owners[n + 2], n = q.unique_keys[k], q.ids[k], n + 2
+        end
+    end
     return last
 end
 

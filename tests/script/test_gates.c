@@ -274,6 +274,37 @@ TEST(test_an_enabled_task_comes_before_one_that_has_the_slot)
 
 #define TASK(id, rules) id, "f", "+0", "", rules, "{}"
 
+TEST(test_tasks_of_one_line_fill_the_free_slots_in_order)
+{
+    limit("api", "3");
+    EXPECT("", "queue_task", "0", TASK("e", "limit=api"),
+           TASK("d", "limit=api"), TASK("c", "limit=api"),
+           TASK("b", "limit=api"));
+    TAKES("e d c");
+    TAKES("");
+    assert_string_equal(rules_report("e", "COMPLETED"), "OK");
+    TAKES("b");
+}
+
+TEST(test_a_task_that_is_not_due_takes_no_free_slot)
+{
+    limit("api", "3");
+    EXPECT("", "queue_task", "0", TASK("a", "limit=api"),
+           TASK("b", "limit=api"), "c", "f", "+60000", "", "limit=api", "{}");
+    REDIS("2", "ZCARD {stint:main}:slots:api");
+    TAKES("a b");
+}
+
+TEST(test_a_line_does_not_take_all_slots_from_another)
+{
+    limit("api", "2");
+    rules_queue_at("a", "f", "+50", "", "limit=api");
+    rules_queue_at("b", "f", "+50", "", "limit=api limit=z");
+    rules_queue_at("c", "f", "+50", "", "limit=api");
+    rules_now += 100;
+    TAKES("a b");
+}
+
 TEST(test_tasks_of_one_call_with_other_limits)
 {
     limit("one", "1");

@@ -21,7 +21,7 @@ RULES = ["", "", "", "", "retry=2 delay=5", "level=3", "crashes=2",
          "ttl=900000", "repeats=2 period=9", "limit=api", "disabled=1",
          "discard=1", "ttl=800000 retry=1 level=-2", "level=0", "begin=5",
          "unique=KEY", "retry=1 unique=KEY", "unique=KEY hold=7 dup=2", "batch=b",
-         "batch=b", "retry=1 batch=c", "batch=c unique=KEY"]
+         "batch=b", "retry=1 batch=c", "batch=c unique=KEY", "unique=KEY dup=1"]
 RESULTS = ["COMPLETED @f"] * 6 + ["COMPLETED", "FAILED @f", "TIMEOUT @f",
                                   "STOPPED @f", "COMPLETED ~2 @f"]
 # Returns all keys under a base, with their contents, in a fixed order.
@@ -125,7 +125,7 @@ class Trial:
             json = self.often('{"args":[1]}', '{"task_name":"x"}',
                               '{"args":"%s"}' % ("x" * 2100))
             own_rules = self.often(rules, "", "retry=1", "after=" + earlier)
-            own_rules = own_rules.replace("KEY", self.often(new, earlier))
+            own_rules = own_rules.replace("KEY", self.often(new, new, earlier, "\t"))
             batch = re.search(r"batch=(\w)", self.often(own_rules, "", "batch=c"))
             if batch:
                 json = json[:-1] + ',"batch":"%s"}' % batch[1]
@@ -159,6 +159,41 @@ class Trial:
         if words:
             self.call("report", "w", *words)
 
+    def whole_lives(self, n, rules, stop="", has_children=False):
+        """Takes n tasks that are alike through their lives, without faults."""
+        ids = ["n%04d" % (len(self.ids) + i) for i in range(n)]
+        self.ids += ids
+        json = '{"batch":"b"}' if "batch=" in rules else "{}"
+        words = [word for task in ids for word in (
+            task, "f", "+0", stop, rules.replace("KEY", task), "f " + json)]
+        self.call("queue_task", self.header("0", words), *words)
+        if has_children:
+            self.call("queue_task", 0, *[word for task in ids for word in (
+                task + "c", "f", "+0", "", "after=" + task, "f {}")])
+        for _ in range(1 + has_children):
+            self.now += 1
+            reply = self.call("assign", "w", "a1", n, 0, "f")
+            assert len(reply) == 3 + 3 * n, (rules, reply)
+            self.call("report", "w", *[
+                word for task, record in zip(reply[3::3], reply[4::3]) for word in (
+                    task, " ".join(record.split()[1:3]), "COMPLETED @f", "{}")])
+
+    def check_shortcuts(self, shortcuts, *lives):
+        self.redis.call("DEL", "used")
+        self.whole_lives(*lives)
+        for name in shortcuts:
+            assert self.redis.call("HGET", "used", name), f"{lives} did not use {name}"
+
+    def options_take_shortcuts(self):
+        many = ["alike.validate", "alike.store", "alike.take", "alike.report"]
+        for option in [("retry=3",), ("ttl=900000",), ("discard=1",), ("level=5",),
+                       ("crashes=2",), ("", "+900")]:
+            self.check_shortcuts(["lone.queue", "lone.report"], 1, *option)
+            self.check_shortcuts(many, 4, *option)
+        for option in [("unique=KEY",), ("unique=KEY hold=9 retry=1",), ("batch=b",),
+                       ("retry=1 batch=b",), ("retry=1", "", True)]:
+            self.check_shortcuts(many, 4, *option)
+
     def run(self):
         steps = [self.queue, self.assign, self.report] * 4 + [self.queue_again]
         for _ in range(60):
@@ -169,6 +204,9 @@ class Trial:
 def main():
     redis = Connection(sys.argv[1])
     load(redis, pathlib.Path(sys.argv[2]).read_text())
+    for seed in 0, 1:
+        Trial(redis, seed).options_take_shortcuts()
+        redis.call("DEL", "used", *redis.call("KEYS", "{*"))
     for seed in range(int(sys.argv[3])):
         Trial(redis, seed).run()
         redis.call("DEL", *redis.call("KEYS", "{*"))
