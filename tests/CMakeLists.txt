@@ -703,6 +703,14 @@ if(PYTHON_PROGRAM)
   get_property(python_env TEST python/test_aio PROPERTY ENVIRONMENT)
   set_tests_properties(python/with_extras PROPERTIES
     LABELS "python;plain;long" SKIP_RETURN_CODE 77 ENVIRONMENT "${python_env}")
+  foreach(version 5.3.0 5.7.0) # the oldest and the newest release of Celery
+    add_test(NAME python/celery_${version} COMMAND ${guard} sh with_celery
+             ${PYTHON_PROGRAM} ${PROJECT_BINARY_DIR}/python-celery-${version} ${version}
+             WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}/client/python/tests)
+    set_tests_properties(python/celery_${version} PROPERTIES
+      LABELS "python;plain" COST 100 SKIP_RETURN_CODE 77 ENVIRONMENT "${python_env}")
+  endforeach()
+  set_property(TEST python/celery_5.3.0 APPEND PROPERTY LABELS long)
 endif()
 
 # ---- testing() of both packages -----------------------------------------------

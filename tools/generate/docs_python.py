@@ -21,11 +21,13 @@ This page has every public class and function of the package `stint`.
 # What users need although `stint` does not export it: heading, module, name.
 FURTHER = [('Settings of @task', '_settings', 'Settings'),
            ('stint.aio.Client', 'aio', 'Client'),
-           ('stint.sentry.StintIntegration', 'sentry', 'StintIntegration')]
+           ('stint.sentry.StintIntegration', 'sentry', 'StintIntegration'),
+           ('stint.celery.Transport', 'celery/_transport', 'Transport'),
+           ('stint.celery.Worker', 'celery/_embedded', 'Worker')]
 # Classes whose members have a page of their own, or are not for users.
-WITHOUT_MEMBERS = {'Options', 'StintIntegration'}
+WITHOUT_MEMBERS = {'Options', 'StintIntegration', 'Transport'}
 # Classes that users get from Stint, and never make themselves.
-WITHOUT_CONSTRUCTOR = {'Run', 'Testing'}
+WITHOUT_CONSTRUCTOR = {'Run', 'Testing', 'Transport'}
 
 Function = ast.FunctionDef | ast.AsyncFunctionDef
 

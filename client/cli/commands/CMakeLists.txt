@@ -32,4 +32,5 @@ target_sources(stint-cli PRIVATE
   queue_file.c
   record.c
   stats_functions.c
+  worker_celery.c
   worker_child.c)

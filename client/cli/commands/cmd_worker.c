@@ -14,6 +14,7 @@
 #include "bounds.h"
 #include "launcher.h"
 #include "output/log_print.h"
+#include "worker_celery.h"
 #include "worker_child.h"
 
 const char cmd_worker_usage[] =
@@ -30,6 +31,9 @@ const char cmd_worker_usage[] =
     "                    of the modules that it imports.\n"
     "  --django          Serve the functions of the Django project in this\n"
     "                    directory.\n"
+    "  --celery APP      Serve the tasks and schedules of a Celery\n"
+    "                    application. Its settings name the Redis and the\n"
+    "                    groups.\n"
     "  --attach FD       Serve the functions of the application at this\n"
     "                    socket.\n"
     "  --group G         Serve this group. For more, repeat the option or\n"
@@ -79,8 +83,8 @@ const char cmd_worker_usage[] =
     "                    What to log. debug adds every run. Default: info.\n"
     "  --log-output on|off|all\n"
     "                    Copy what tasks print to stdout. Only all includes\n"
-    "                    encrypted tasks. Default: on with --python, --node\n"
-    "                    and --django.\n"
+    "                    encrypted tasks. Default: on with --python, --node,\n"
+    "                    --django and --celery.\n"
     "\n"
     "At SIGTERM or SIGINT, the worker takes no new tasks and lets its runs\n"
     "finish. At a second one, it gives their tasks back at once. At SIGHUP,\n"
@@ -257,6 +261,9 @@ static int given_check(const struct command *c, const struct common *common,
         return usage_fail(c, "--start-timeout: must be over 0");
     if (log_output_find(g->log_output) < 0)
         return usage_fail(c, "--log-output: must be on, off or all");
+    if (g->child.celery != NULL && common->name_space != NULL)
+        return usage_fail(c, "--namespace: with --celery, set stint_url in "
+                             "broker_transport_options");
     if (g->supervise && g->child.attach != INT64_MIN)
         return usage_fail(c, "--attach: does not go with --supervise");
     int is_json;
@@ -271,16 +278,15 @@ int cmd_worker_run(const struct command *c, int argc, char **argv)
 {
     struct common common = {0};
     struct stint_worker_options o = STINT_WORKER_OPTIONS_INIT;
-    struct given g = {.concurrency = INT64_MIN,
-                      .child = CHILD_FLAGS_INIT,
-                      .level = "info",
-                      .log = "text"};
+    struct given g = {
+        .concurrency = INT64_MIN, .child = CHILD_FLAGS_INIT, .log = "text"};
     struct words nodes = {0};
     const struct option_row rows[] = {
         {"python", OPTION_WORDS, &g.child.python},
         {"node", OPTION_WORDS, &nodes},
         {"processes", OPTION_COUNT, &g.child.processes},
         {"django", OPTION_FLAG, &g.child.django},
+        {"celery", OPTION_TEXT, &g.child.celery},
         {"attach", OPTION_COUNT, &g.child.attach},
         {"threads", OPTION_COUNT, &g.child.threads},
         {"preload", OPTION_FLAG, &g.child.preload},
@@ -303,14 +309,18 @@ int cmd_worker_run(const struct command *c, int argc, char **argv)
         {"max-empty-runs", OPTION_COUNT, &g.max_empty_runs},
         {"supervise", OPTION_FLAG, &g.supervise},
         {"log", OPTION_TEXT, &g.log},
-        {"log-level", OPTION_TEXT, &g.level},
+        {"log-level", OPTION_TEXT, &g.child.level},
     };
-    struct words groups = {0};
+    struct words groups = {0}, celery_groups = {0};
+    struct celery celery = {0};
     char *tasks = NULL, dir[PATH_MAX], directory[PATH_MAX];
     signal(SIGHUP, SIG_IGN);
     closed_streams_fill();
     int status =
         options_parse(c, rows, sizeof rows / sizeof *rows, &common, argc, argv);
+    g.level = g.child.level != NULL ? g.child.level : "info";
+    g.child.name = o.name;
+    g.child.queues = &g.groups;
     g.child.logs_output = g.log_output == NULL;
     g.child.node = nodes.n > 0 ? nodes.at[0] : NULL;
     if (status < 0 && nodes.n > 1)
@@ -320,6 +330,13 @@ int cmd_worker_run(const struct command *c, int argc, char **argv)
         status = directory_take(c, g.directory, &o, directory);
     if (status < 0)
         status = given_check(c, &common, &g, &o);
+    words_split(&g.groups, &groups);
+    words_add(&groups, NULL);
+    o.url = common.url;
+    o.groups = g.groups.n ? groups.at : NULL;
+    o.concurrency = g.concurrency > 0 ? (int)g.concurrency : 0;
+    if (status < 0 && g.child.celery != NULL)
+        status = celery_ask(&celery, &g.child, &o, &celery_groups);
     if (status < 0 && child_flags_are_given(&g.child)) {
         o.tasks = tasks = child_flags_write(&g.child);
         if (tasks == NULL)
@@ -330,12 +347,7 @@ int cmd_worker_run(const struct command *c, int argc, char **argv)
     if (status < 0) {
         struct log_print how = {.most = log_level_find(g.level)};
         log_form_find(g.log, &how.is_json);
-        words_split(&g.groups, &groups);
-        words_add(&groups, NULL);
-        o.url = common.url;
         o.name_space = common.name_space;
-        o.groups = g.groups.n ? groups.at : NULL;
-        o.concurrency = g.concurrency > 0 ? (int)g.concurrency : 0;
         o.prefetch = (int)g.prefetch;
         o.max_empty_runs = (int)g.max_empty_runs;
         o.watch = g.child.reload ? watch_find(g.child.node, dir) : NULL;
@@ -348,6 +360,8 @@ int cmd_worker_run(const struct command *c, int argc, char **argv)
         status = g.supervise ? worker_supervise(&o) : worker_serve(&o);
     }
     words_free_copies(&groups);
+    words_free(&celery_groups);
+    celery_close(&celery);
     words_free(&g.groups);
     words_free(&g.child.python);
     words_free(&nodes);

@@ -28,8 +28,33 @@ static json_t *python_find(void)
     return json_string("python3");
 }
 
+/* Does nothing if the value is NULL. Returns -1 if it is not UTF-8. */
+static int flag_add(json_t *argv, const char *flag, const char *value)
+{
+    return value == NULL ? 0
+                         : json_array_append_new(
+                               argv, json_sprintf("--%s=%s", flag, value));
+}
+
+json_t *child_flags_celery(const struct child_flags *f, const char *job)
+{
+    json_t *argv =
+        json_pack("[o,s,s,s,s]", python_find(), f->reload ? "-Bm" : "-m",
+                  "stint.celery", job, f->celery);
+    int rc =
+        flag_add(argv, "name", f->name) | flag_add(argv, "log-level", f->level);
+    for (size_t i = 0; i < f->queues->n; i++)
+        rc |= flag_add(argv, "queues", f->queues->at[i]);
+    if (rc == 0)
+        return argv;
+    json_decref(argv);
+    return NULL;
+}
+
 static json_t *python_child(const struct child_flags *f)
 {
+    if (f->celery != NULL)
+        return child_flags_celery(f, "serve");
     /* -B: cached bytecode hides a second change within the same second. */
     json_t *argv =
         json_pack("[o,s,s]", python_find(), f->reload ? "-Bm" : "-m", "stint");
@@ -84,7 +109,7 @@ static json_t *node_child(const char *file)
 
 static int is_python(const struct child_flags *f)
 {
-    return f->python.n > 0 || f->django;
+    return f->python.n > 0 || f->django || f->celery != NULL;
 }
 
 static int is_given(int64_t number)
@@ -107,6 +132,10 @@ static int needs_check(const struct command *c, const struct child_flags *f)
                              : is_given(f->max_tasks) ? "--max-tasks"
                              : f->max_rss != NULL     ? "--max-rss"
                                                       : NULL;
+    if (f->celery != NULL &&
+        (f->python.n > 0 || f->django || f->node || is_given(f->attach)))
+        return usage_fail(c, "--celery: does not go with --python, --django, "
+                             "--node or --attach");
     if (is_python(f) && f->node)
         return usage_fail(c, "--python, --node: start a worker for each");
     if (is_given(f->attach) && (is_python(f) || f->node || f->reload))

@@ -6,10 +6,15 @@
 
 #include "cli.h"
 
+struct json_t;
+
 /* As given. A number that was not given is INT64_MIN. */
 struct child_flags {
     struct words python;
-    const char *node;
+    const char *node, *celery;
+    /* The worker's own flags, which a Celery application has to know, too. */
+    const char *name, *level;
+    const struct words *queues;
     int django, preload, reload;
     int64_t attach, processes, threads, max_tasks;
     const char *max_rss;
@@ -26,6 +31,9 @@ struct child_flags {
 int child_flags_are_given(const struct child_flags *f);
 /* Returns -1 if they go together, else the exit status of the usage error. */
 int child_flags_check(const struct command *c, const struct child_flags *f);
+/* Returns the command of `python -m stint.celery JOB` as an array. NULL: a name
+ * is not UTF-8. */
+struct json_t *child_flags_celery(const struct child_flags *f, const char *job);
 /* Returns "tasks" with the entry as JSON; free() it. NULL: a name is not
  * UTF-8. */
 char *child_flags_write(const struct child_flags *f);

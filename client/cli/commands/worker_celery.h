@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: MIT */
+/* stint worker --celery: takes the Redis, the groups and some defaults from the
+ * settings of the Celery application. */
+#ifndef STINT_CLI_WORKER_CELERY_H
+#define STINT_CLI_WORKER_CELERY_H
+
+#include "worker_child.h"
+
+struct json_t;
+
+/* What the application has said. It owns the texts that celery_ask hands out. */
+struct celery {
+    struct json_t *answer;
+    char max_rss[32];
+};
+
+/* Loads the application in a process that ends at once, and sets what the flags
+ * have left open in f and o. It always sets o->groups, which the caller frees with
+ * words_free(groups). Returns -1, or the exit status of an error that it has
+ * printed. */
+int celery_ask(struct celery *celery, struct child_flags *f,
+               struct stint_worker_options *o, struct words *groups);
+void celery_close(struct celery *celery);
+
+#endif

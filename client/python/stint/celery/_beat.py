@@ -1,0 +1,122 @@
+# SPDX-License-Identifier: MIT
+"""Turns beat_schedule into schedules of Stint.
+
+A schedule does what `celery beat` does: it sends the entry's task. So each run
+has its own Celery id, routes and options, and a slow task delays no later one.
+Each entry is a function of its own, so a worker of another release takes only
+the entries that it knows."""
+from __future__ import annotations
+
+import copy
+import uuid
+from datetime import datetime
+from typing import Any
+
+from celery import beat, schedules
+from celery.exceptions import ImproperlyConfigured
+
+from .. import Run
+from . import _names
+
+_DEFAULT_SCHEDULERS = ("celery.beat:PersistentScheduler",
+                       "celery.beat.PersistentScheduler",
+                       "celery.beat:Scheduler", "celery.beat.Scheduler")
+
+
+class _Scheduler(beat.Scheduler):  # type: ignore[misc]
+    """Sentry watches apply_entry, which only logs an error. This keeps it."""
+
+    error: Exception | None = None
+
+    def apply_async(self, *args: Any, **kwargs: Any) -> Any:
+        try:
+            return super().apply_async(*args, **kwargs)
+        except Exception as e:
+            self.error = e
+            raise
+
+
+def is_wanted(app: Any) -> bool:
+    """Another scheduler, as that of django-celery-beat, needs `celery beat`."""
+    return bool(app.conf.get("stint_beat",
+                             app.conf.beat_scheduler in _DEFAULT_SCHEDULERS))
+
+
+def entries_of(app: Any) -> list[Any]:
+    scheduler = _Scheduler(app, lazy=True)
+    scheduler.merge_inplace(app.conf.beat_schedule)
+    scheduler.install_default_entries(scheduler.schedule)
+    return sorted(scheduler.schedule.values(), key=lambda entry: entry.name)
+
+
+def function_of(entry: Any) -> str:
+    return _names.function_of("beat:" + entry.name)
+
+
+def _refusal(entry: Any, why: str) -> ImproperlyConfigured:
+    return ImproperlyConfigured(
+        "Stint cannot express the entry %r of beat_schedule: %s. Change the "
+        "entry, or set stint_beat = False and keep running `celery beat`."
+        % (entry.name, why))
+
+
+def _field(values: set[int], all_of_them: int) -> str:
+    return "*" if len(values) == all_of_them else ",".join(
+        map(str, sorted(values)))
+
+
+def _needs_weekday_check(when: Any) -> bool:
+    """With both day fields, Celery wants both to match, and a cronline one."""
+    return (isinstance(when, schedules.crontab)
+            and len(when.day_of_month) < 31 and len(when.day_of_week) < 7)
+
+
+def _times(entry: Any) -> dict[str, Any]:
+    when = entry.schedule
+    if type(when) not in (schedules.crontab, schedules.schedule):
+        raise _refusal(entry, "its schedule is a %s, and neither a crontab nor "
+                       "an interval" % type(when).__name__)
+    if when.nowfun is not None:
+        raise _refusal(entry, "it has a nowfun")
+    if isinstance(when, schedules.schedule):
+        if when.relative:
+            raise _refusal(entry, "it has relative=True")
+        if when.seconds < 0.001:
+            raise _refusal(entry, "its interval is under a millisecond")
+        return {"period": when.run_every, "start_time": when.run_every}
+    zone = getattr(when.tz, "key", None) or getattr(when.tz, "zone", None)
+    if zone is None and str(when.tz) != "UTC":
+        raise _refusal(entry, "its time zone has no name; set `timezone`")
+    return {"timezone": zone or "UTC", "cronline": " ".join((
+        _field(when.minute, 60), _field(when.hour, 24),
+        _field(when.day_of_month, 31), _field(when.month_of_year, 12),
+        "*" if _needs_weekday_check(when) else _field(when.day_of_week, 7)))}
+
+
+def declaration_of(app: Any, entry: Any) -> dict[str, Any]:
+    """Raises ImproperlyConfigured."""
+    owner = _names.beat_of(app)
+    return {"id": _names.id_of("%s:%s" % (owner, entry.name)),
+            "function": function_of(entry), "group_name": owner,
+            "retry_failed": 3, "retry_delay": 1, **_times(entry)}
+
+
+def send(app: Any, entry: Any, run: Run) -> str | None:
+    """Sends the entry's task, and returns its id. A run that is repeated after
+    a fault sends the same message, which is then not queued again."""
+    when = entry.schedule
+    if _needs_weekday_check(when):
+        meant = getattr(run, "scheduled_time", None) or datetime.now(when.tz)
+        if meant.astimezone(when.tz).isoweekday() % 7 not in when.day_of_week:
+            return None
+    id: str = run.state or str(uuid.uuid4())
+    if not run.save(id):
+        return None
+    entry = copy.copy(entry)
+    entry.options = {"task_id": id, **entry.options, "delivery_tag": id,
+                     "headers": dict(entry.options.get("headers") or {})}
+    scheduler = _Scheduler(app, {entry.name: entry}, lazy=True)
+    scheduler.apply_entry(entry)
+    if scheduler.error is not None:
+        raise scheduler.error
+    return id

@@ -1,0 +1,97 @@
+# SPDX-License-Identifier: MIT
+"""What Celery's main process does besides handing out tasks: it answers
+commands. Here it also moves messages from Celery's lists, and declares limits
+and schedules again if Redis has lost its data."""
+from __future__ import annotations
+
+import contextlib
+import logging
+import socket
+import time
+import uuid
+from collections.abc import Callable
+from typing import Any
+
+from celery import signals
+from celery.utils.collections import AttributeDict
+
+from . import _commands, _moving, _names
+from ._node import Node, connect
+
+TICK_S = 1.0
+RESTORE_S = 10.0  # between looks for messages that Celery's dead workers held
+
+_log = logging.getLogger("stint.celery")
+
+
+class Listener:
+    def __init__(self, node: Node) -> None:
+        self._node = node
+        self._epoch: bytes | None = None  # of the Redis that knows our limits
+        self._restore_at = 0.0
+        self._is_ready = False
+
+    def declare(self) -> None:
+        """A key that is gone or new shows that Redis has lost its data."""
+        node = self._node
+        key = node.broker.key("epoch")
+        _, epoch = node.broker.redis.pipeline().set(
+            key, uuid.uuid4().hex, nx=True).get(key).execute()
+        if epoch != self._epoch:
+            with connect(node.app) as connection:
+                for queue in self._listed():  # senders look up the bindings
+                    queue(connection.default_channel).declare()
+            node.declare()
+            self._epoch = epoch
+
+    def _listed(self) -> list[Any]:
+        """Returns the queues that are lists in Redis: all but broadcasts."""
+        return [queue for queue in self._node.queues
+                if _names.group_of_queue(queue) == _names.group_of(queue.name)]
+
+    def _tick(self, channel: Any) -> bool:
+        """Returns True if there is more to do at once."""
+        self.declare()
+        _commands.tell_stopped(self._node)
+        if not self._node.is_switched:
+            return False
+        if time.monotonic() >= self._restore_at:
+            self._restore_at = time.monotonic() + RESTORE_S
+            channel.qos.restore_visible(num=1000, interval=1)
+        return _moving.move(channel, [queue.name for queue in self._listed()])
+
+    def _serve(self, connection: Any, goes_on: Callable[[], bool]) -> None:
+        node, channel = self._node, connection.default_channel
+        if node.app.conf.worker_enable_remote_control:
+            node.app.control.mailbox(connection).Node(
+                node.hostname, channel=channel, handlers=_commands.handlers(),
+                state=AttributeDict(app=node.app, hostname=node.hostname,
+                                    consumer=node, tset=set)).listen()
+        tick_at = 0.0
+        while goes_on():
+            with contextlib.suppress(socket.timeout):  # it also subscribes
+                connection.drain_events(
+                    timeout=max(0.01, tick_at - time.monotonic()))
+            if not self._is_ready:
+                self._is_ready = True
+                signals.worker_ready.send(sender=node)
+            if time.monotonic() >= tick_at:
+                tick_at = time.monotonic() + TICK_S
+                try:
+                    tick_at = 0 if self._tick(channel) else tick_at
+                except Exception as why:
+                    _log.error("%s tries again: %r", node, why)
+
+    def run(self, goes_on: Callable[[], bool]) -> None:
+        """Returns when `goes_on` returns False."""
+        while goes_on():
+            connection = connect(self._node.app)
+            try:
+                connection.ensure_connection(max_retries=0)
+                self._serve(connection, goes_on)
+            except Exception as why:
+                _log.warning("%s connects again: %r", self._node, why)
+                time.sleep(TICK_S)
+            finally:
+                with contextlib.suppress(Exception):
+                    connection.release()

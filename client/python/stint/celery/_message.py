@@ -1,0 +1,106 @@
+# SPDX-License-Identifier: MIT
+"""Turns a message of Celery into the arguments of a task, and back.
+
+A message is a dict as kombu's virtual channels have it, with its body not in
+base64. If the body is JSON, the task's `args` and `vars` are Celery's, so that
+people can read, search and edit them. All the rest is a text of JSON in the
+variable ENVELOPE. Any other body is in there too, and only a worker decodes it,
+with the serializers that the application accepts."""
+from __future__ import annotations
+
+import base64
+import json
+import zlib
+from datetime import datetime, timezone
+from typing import Any
+
+from kombu.utils import json as kombu_json
+
+from celery.utils.time import maybe_iso8601, maybe_make_aware
+
+Message = dict[str, Any]
+Arguments = tuple[list[Any], dict[str, Any]]
+
+ENVELOPE = "__celery__"
+_JSON = {"content-type": "application/json", "content-encoding": "utf-8"}
+# Most messages have these, so they are not stored.
+_USUAL_HEADERS = {
+    **dict.fromkeys(("shadow", "eta", "expires", "group", "group_index",
+                     "parent_id", "stamped_headers")),
+    "lang": "py", "retries": 0, "timelimit": [None, None]}
+_USUAL_CANVAS = dict.fromkeys(("callbacks", "errbacks", "chain", "chord"))
+
+
+def is_task(message: Message) -> bool:
+    """Tells a task from a reply, an event or a command."""
+    return "task" in message["headers"] and "id" in message["headers"]
+
+
+def eta_of(message: Message, app: Any) -> datetime | None:
+    """Returns the message's eta if that lies ahead."""
+    text = message["headers"].get("eta")
+    if not text:
+        return None
+    eta: datetime = maybe_make_aware(maybe_iso8601(text), app.conf.timezone)
+    return eta if eta > datetime.now(timezone.utc) else None
+
+
+def _unusual(values: dict[str, Any], usual: dict[str, Any]) -> dict[str, Any]:
+    return {key: value for key, value in values.items()
+            if key not in usual or value != usual[key]}
+
+
+def _envelope(message: Message, **more: Any) -> str:
+    text: str = kombu_json.dumps(
+        {"headers": _unusual(message["headers"], _USUAL_HEADERS),
+         "properties": message["properties"], **more}, separators=(",", ":"))
+    return text
+
+
+def readable(message: Message) -> Arguments | None:
+    """Returns None unless the body is plain JSON."""
+    if (message["content-type"] != _JSON["content-type"]
+            or message["headers"].get("compression")):
+        return None
+    try:
+        args, kwargs, canvas = json.loads(message["body"])
+        if not isinstance(args, list) or ENVELOPE in kwargs.keys():
+            return None
+        canvas = json.dumps(_unusual(canvas or {}, _USUAL_CANVAS))
+    except (AttributeError, TypeError, ValueError):
+        return None
+    return args, {**kwargs, ENVELOPE: _envelope(message, canvas=canvas)}
+
+
+def opaque(message: Message) -> Arguments:
+    """Works for any body, and compresses it."""
+    body = message["body"]
+    data = zlib.compress(body.encode() if isinstance(body, str) else body)
+    return [], {ENVELOPE: _envelope(
+        message, body=base64.b64encode(data).decode(),
+        content={key: message[key] for key in _JSON})}
+
+
+def _made_up(task: dict[str, Any], name: str) -> dict[str, Any]:
+    """Returns an envelope for a task that was not queued through Celery."""
+    return {"headers": {"task": name, "id": task["id"], "root_id": task["id"]},
+            "properties": {"priority": 0, "delivery_info": {
+                "exchange": "", "routing_key": task["group_name"]}},
+            "canvas": "{}"}
+
+
+def message_of(task: dict[str, Any], name: str | None = None) -> Message:
+    """Returns the message of a task, as a run or task_status has the task.
+    `name` is Celery's name of its function."""
+    kwargs = dict(task["vars"])
+    text = kwargs.pop(ENVELOPE, None)
+    envelope = (kombu_json.loads(text) if text
+                else _made_up(task, name or task["function"]))
+    message = {"headers": {**_USUAL_HEADERS, **envelope["headers"]},
+               "properties": envelope["properties"]}
+    if "body" in envelope:
+        return {**message, **envelope["content"],
+                "body": zlib.decompress(base64.b64decode(envelope["body"]))}
+    canvas = {**_USUAL_CANVAS, **json.loads(envelope["canvas"])}
+    return {**message, **_JSON,
+            "body": json.dumps([task["args"], kwargs, canvas]).encode()}

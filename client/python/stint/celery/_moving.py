@@ -1,0 +1,68 @@
+# SPDX-License-Identifier: MIT
+"""Moves messages from Celery's lists in Redis to Stint. They are there from
+before the switch, or come from senders that lack the setting.
+
+A message first goes to a list of our own in one step, so that no worker of
+Celery gets it too. It leaves that list when Stint has it. Any number of workers
+may do this at once or die meanwhile, since a message is queued only once."""
+from __future__ import annotations
+
+import logging
+import time
+from typing import Any
+
+from kombu.exceptions import EncodeError
+from kombu.utils import json as kombu_json
+
+from .. import Refused
+from . import _message
+
+STEP = 100    # messages at a time
+TURN_S = 0.5  # then commands get their turn
+
+_log = logging.getLogger("stint.celery")
+
+
+def _queue(channel: Any, queue: str, text: bytes) -> None:
+    try:
+        message = kombu_json.loads(text)
+        if not _message.is_task(message):
+            raise ValueError("it is not a task of Celery's protocol 2")
+        channel.send(queue, message)
+    except (AttributeError, EncodeError, KeyError, TypeError,
+            ValueError) as why:
+        if isinstance(why, Refused) and why.code not in ("INVALID", "EXISTS"):
+            raise  # as at a full limit: it can be queued later
+        key = channel.broker.key("refused", queue)
+        channel.broker.redis.lpush(key, text)
+        _log.error("A message of the queue %s is left in the list %s: %s",
+                   queue, key, why)
+
+
+def _step(channel: Any, queue: str) -> int:
+    redis, moving = channel.broker.redis, channel.broker.key("moving", queue)
+    lists = [channel.broker.prefix + channel._q_for_pri(queue, priority)
+             for priority in channel.priority_steps]
+    with redis.pipeline(transaction=False) as pipe:
+        for key in (moving, *lists):
+            pipe.llen(key)
+        left, *lengths = pipe.execute()
+        source, length = next(
+            (one for one in zip(lists, lengths) if one[1]), (None, 0))
+        if not left and not length:
+            return 0
+        for _ in range(0 if left else min(length, STEP)):
+            pipe.rpoplpush(source, moving)
+        texts = pipe.lrange(moving, -STEP, -1).execute()[-1]
+    for text in reversed(texts):
+        _queue(channel, queue, text)
+        redis.lrem(moving, -1, text)
+    return len(texts)
+
+
+def move(channel: Any, queues: list[str]) -> bool:
+    """Moves messages for a while. Returns True if more may be left."""
+    until = time.monotonic() + TURN_S
+    while queues and time.monotonic() < until:
+        queues = [queue for queue in queues if _step(channel, queue)]
+    return bool(queues)

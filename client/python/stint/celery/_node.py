@@ -1,0 +1,204 @@
+# SPDX-License-Identifier: MIT
+"""A worker as the Celery application sees it. Signals get it as their sender,
+in place of Celery's worker and consumer."""
+from __future__ import annotations
+
+import inspect
+import logging
+import os
+import threading
+import time
+from collections.abc import Callable, Sequence
+from typing import Any
+
+from kombu.serialization import prepare_accept_content
+
+from celery.app import trace
+from celery.exceptions import ImproperlyConfigured
+from celery.utils.time import RATE_MODIFIER_MAP, rate
+from celery.worker.request import Request
+
+from .. import NotFound, current_run, task
+from . import _beat, _names, _revoking, _sending
+from ._broker import Broker
+from ._running import Delivery
+from ._transport import Transport
+
+NO_TIMEOUT_S = 3650 * 86400  # the most that a worker takes
+
+_log = logging.getLogger("stint.celery")
+# What each function does. Stint's registry lasts as long as the process, in
+# which a test may start several workers in turn.
+_functions: dict[str, Callable[[], Any]] = {}
+
+
+def connect(app: Any) -> Any:
+    """Returns a connection of our transport, even if the application has
+    another."""
+    url = app.conf.broker_write_url
+    if isinstance(url, str):
+        url = url.removeprefix("redis+")  # that would choose kombu's transport
+    return app.connection_for_write(url, transport=Transport)
+
+
+def queues_of(app: Any, names: Sequence[str]) -> list[Any]:
+    """Returns the queues of these names, or those of the settings."""
+    try:
+        app.amqp.queues.select(names)
+    except KeyError as why:
+        raise ImproperlyConfigured(
+            "task_queues has no queue %s, and task_create_missing_queues is "
+            "off" % why) from None
+    return list(app.amqp.queues.consume_from.values())
+
+
+def groups_of(app: Any, queues: list[Any]) -> list[str]:
+    return [*dict.fromkeys(map(_names.group_of_queue, queues)),
+            _names.beat_of(app)]
+
+
+def _serve(name: str, module: str, timeout: float,
+           perform: Callable[[], Any]) -> None:
+    def function(*_args: Any, **_vars: Any) -> Any:
+        return _functions[name]()
+
+    function.__module__ = module
+    if name not in _functions:
+        task(name=name, default_timeout=timeout)(function)
+    _functions[name] = perform
+
+
+class Node:
+    pool_cls = "prefork"  # Celery's fix-up for Django asks
+
+    def __init__(self, app: Any, hostname: str, worker: str,
+                 queues: Sequence[str]) -> None:
+        """`worker` is the name of Stint's worker, or its beginning."""
+        if app.conf.task_protocol != 2:
+            raise ImproperlyConfigured("Stint needs task_protocol = 2")
+        self.app, self.hostname, self._worker = app, hostname, worker
+        self.controller = self
+        self.queues = queues_of(app, queues)
+        self.began = time.monotonic()
+        self.is_revoked = _revoking.Check()
+        #: Celery's name of each function.
+        self.names: dict[str, str] = {}
+        #: Newer releases of Celery do all for a hard time limit in on_timeout.
+        self.fails_at_timeout = "task_failure" in inspect.unwrap(
+            Request.on_timeout).__code__.co_names
+        self._schedules: list[dict[str, Any]] = []
+        self._broker: tuple[int, Any, Broker] | None = None
+        self._lock = threading.Lock()
+
+    def __str__(self) -> str:
+        return self.hostname
+
+    def register(self) -> None:
+        """Makes each task and each entry of beat_schedule a function of Stint.
+        Raises ImproperlyConfigured."""
+        app = self.app
+        self.accept = prepare_accept_content(app.conf.accept_content)
+        self.is_utc: bool = app.uses_utc_timezone()
+        self.reruns_lost = bool(app.conf.get("stint_rerun_lost_tasks"))
+        self.groups = groups_of(app, self.queues)
+        with app.connection_for_write() as own:
+            self.is_switched = isinstance(own.transport, Transport)
+        for name, one in app.tasks.items():
+            self._register_task(name, one)
+        if self.is_switched and _beat.is_wanted(app):
+            for entry in _beat.entries_of(app):
+                self._register_entry(entry)
+
+    def _register_task(self, name: str, one: Any) -> None:
+        function = _names.function_of(name)
+        self.names[function] = name
+        _serve(function, type(one).__module__,
+               one.time_limit + _sending.BACKSTOP_S if one.time_limit
+               else NO_TIMEOUT_S,
+               lambda: Delivery(self, one, current_run()).perform())
+
+    def _register_entry(self, entry: Any) -> None:
+        self._schedules.append(_beat.declaration_of(self.app, entry))
+        _serve(_beat.function_of(entry), "celery.beat", 60,
+               lambda: _beat.send(self.app, entry, current_run()))
+
+    def build_tracers(self) -> None:
+        """Sentry replaces build_tracer, so it is looked up only now."""
+        for name, one in self.app.tasks.items():
+            one.__trace__ = trace.build_tracer(name, one, self.app.loader,
+                                               self.hostname, app=self.app)
+
+    # ---- Redis --------------------------------------------------------------
+
+    @property
+    def broker(self) -> Broker:
+        if self._broker is None or self._broker[0] != os.getpid():
+            with self._lock:
+                connection = connect(self.app)
+                connection.ensure_connection(max_retries=0)
+                self._broker = (os.getpid(), connection,
+                                connection.default_channel.broker)
+        return self._broker[2]
+
+    def disconnect(self) -> None:
+        if self._broker is not None:
+            _, connection, broker = self._broker
+            self._broker = None
+            broker.client.close()
+            connection.release()
+
+    def is_named(self, worker: str) -> bool:
+        return worker.startswith(self._worker)
+
+    def row(self) -> dict[str, Any]:
+        """Returns what `stint workers` says of this worker."""
+        for row in self.broker.client.workers():
+            if self.is_named(row["name"]):
+                return row
+        raise NotFound("the worker has not sent its first heartbeat")
+
+    def has_breaker(self, group: str) -> bool:
+        return bool(self.broker.client.breakers(group=group)["failures"])
+
+    def set_rate(self, name: str, rate_limit: Any) -> None:
+        """Spreads the starts evenly, as Celery does."""
+        per_second = rate(rate_limit)
+        unit = str(rate_limit).partition("/")[2] or "s"
+        seconds = round(1 / RATE_MODIFIER_MAP[unit](1))
+        count = round(per_second * seconds, 6)
+        if count % 1:
+            count, seconds = 1, 1 / per_second
+        for group in self.groups[:-1]:
+            if count:
+                self.broker.client.set_limit(
+                    _names.limit_of(name), rate=int(count), per=seconds,
+                    burst=1, group=group)
+            else:
+                self.broker.client.delete_limit(_names.limit_of(name),
+                                                group=group)
+
+    def declare(self) -> None:
+        """Tells Redis the rate limits and the schedules."""
+        for name, one in self.app.tasks.items():
+            if _sending.rate_limit_of(one):
+                self.set_rate(name, one.rate_limit)
+        for options in self._schedules:
+            self.broker.client.schedule(repeats=0, on_failure="next", **options)
+
+    def warn(self) -> None:
+        """Logs what the application may expect, and does not get."""
+        if not self.is_switched:
+            _log.warning(
+                "The application sends its tasks to Celery's lists. This worker"
+                " runs only those that Stint has already. To switch, set "
+                'broker_transport = "stint.celery:Transport", and write a '
+                "broker_url with redis+socket:// as socket://.")
+        elif not _beat.is_wanted(self.app):
+            _log.warning("Stint leaves the schedules to `celery beat`.")
+        if self.app.conf.worker_direct or (
+                len(self.app.amqp.queues.consume_from) > len(self.queues)):
+            _log.warning("This worker serves only the queues %s. Name others "
+                         "with --group.",
+                         ", ".join(queue.name for queue in self.queues))
+        if any(self.app.steps.values()):
+            _log.warning("Stint does not run the application's bootsteps.")

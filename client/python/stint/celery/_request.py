@@ -1,0 +1,46 @@
+# SPDX-License-Identifier: MIT
+"""Makes Celery's Request of a message. That class tells the result backend and
+the signals of whatever happens to a task outside its function."""
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+from billiard.einfo import ExceptionInfo
+from kombu.message import Message as KombuMessage
+from kombu.utils.imports import symbol_by_name
+
+from celery.platforms import signals
+
+from ._message import Message
+
+if TYPE_CHECKING:
+    from ._node import Node
+
+
+def request_of(node: Node, message: Message, **callbacks: Any) -> Any:
+    """Raises ContentDisallowed if the serializer is not accepted."""
+    task = node.app.tasks[message["headers"]["task"]]
+    properties = message["properties"]
+    return symbol_by_name(task.Request)(
+        KombuMessage(message["body"], properties.get("delivery_tag"),
+                     message["content-type"], message["content-encoding"],
+                     properties.get("delivery_info"), properties,
+                     message["headers"], accept=node.accept),
+        app=node.app, task=task, hostname=node.hostname, utc=node.is_utc,
+        **callbacks)
+
+
+def tell_failure(request: Any, error: BaseException) -> None:
+    """Does what Celery's worker does when its pool reports an error."""
+    try:
+        raise error
+    except BaseException:
+        info = ExceptionInfo()
+    request.on_failure(info)
+
+
+def tell_revoked(request: Any, signal: object = None) -> None:
+    """`signal` is that of `terminate`, if the task was running."""
+    request._announce_revoked("terminated" if signal else "revoked",
+                              bool(signal), signal and signals.signum(signal),
+                              False)

@@ -1,0 +1,150 @@
+# SPDX-License-Identifier: MIT
+"""Revokes tasks. The caller of `revoke` does it, so it needs no worker.
+
+- A task that waits in Stint is stopped. Its id goes into a list, from which a
+  worker takes it to tell the result backend and the signal task_revoked.
+- A message may come later, as the next step of a chain does. So a key remembers
+  the id or the stamp, and each run looks for such keys before it starts."""
+from __future__ import annotations
+
+import contextlib
+import json
+import time
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+from celery.utils.functional import maybe_list
+
+from .. import NotFound, StateError
+from . import _message, _names
+from ._broker import Broker
+
+REMEMBER_S = 3 * 3600  # as long as Celery's workers remember
+TRUST_S = 0.005        # for which runs rely on "nothing at all is revoked"
+UNTOLD_MAX, UNTOLD_S = 100_000, 14 * 86400
+
+
+def _stamp_keys(broker: Broker, stamps: Mapping[str, Any]) -> list[str]:
+    return [broker.key("stamp", _names.digest(repr((name, value))))
+            for name, values in stamps.items()
+            for value in maybe_list(values) or ()]
+
+
+def _remember(broker: Broker, keys: list[str]) -> None:
+    with broker.redis.pipeline() as pipe:
+        for key in (*keys, broker.key("revoked")):
+            pipe.set(key, 1, ex=REMEMBER_S)
+        pipe.execute()
+
+
+def is_revoked(broker: Broker, celery_id: str) -> bool:
+    return bool(broker.redis.exists(broker.key("revoked", celery_id)))
+
+
+class Check:
+    """Tells runs if they are revoked. While nothing is, a process that runs
+    many short tasks asks Redis only once in TRUST_S."""
+
+    def __init__(self) -> None:
+        self._none_until = 0.0
+
+    def __call__(self, broker: Broker, celery_id: str,
+                 stamps: Mapping[str, Any]) -> bool:
+        now = time.monotonic()
+        if now < self._none_until and not stamps:
+            return False
+        anything, *found = broker.redis.mget(
+            broker.key("revoked"), broker.key("revoked", celery_id),
+            *_stamp_keys(broker, stamps))
+        if anything is None:
+            self._none_until = now + TRUST_S
+        return any(found)
+
+
+def tasks_of(broker: Broker, celery_id: str) -> Iterator[dict[str, Any]]:
+    """Yields the first tasks of that id, and the delayed later ones."""
+    first = _names.id_of(celery_id)
+    later = broker.redis.smembers(broker.key("later", first))
+    # A search for an id that no task has would read all tasks.
+    for row in broker.client.stats():
+        for id in (first, *(one.decode() for one in later)):
+            with contextlib.suppress(NotFound):
+                yield broker.client.task_status(id, group=row["group"])
+
+
+def stop(broker: Broker, task: dict[str, Any], signal: object = None) -> None:
+    """Stops a task that waits. With a signal, it also stops one that runs."""
+    client, id, group = broker.client, task["id"], task["group_name"]
+    if task["status"] not in ("QUEUED", "ASSIGNED", "RUNNING"):
+        return
+    with contextlib.suppress(NotFound, StateError):
+        if signal is None:
+            client.disable_task(id, group=group)  # it cannot start any more
+            if client.task_status(id, group=group)["status"] == "RUNNING":
+                client.enable_task(id, group=group)
+                return
+        if not broker.redis.set(broker.key("stopping", "%s/%s" % (group, id)),
+                                1, nx=True, ex=60):
+            return  # another process does it
+        was_running = client.stop_task(id, group=group) == "STOPPING"
+        key = broker.key("untold", group)
+        broker.redis.pipeline().rpush(
+            key, json.dumps([id, signal if was_running else None])).ltrim(
+            key, -UNTOLD_MAX, -1).expire(key, UNTOLD_S).execute()
+
+
+def is_told_elsewhere(broker: Broker, group: str, id: str) -> bool:
+    """Tells if `stop` has stopped the task, and not an operator."""
+    return bool(broker.redis.exists(
+        broker.key("stopping", "%s/%s" % (group, id))))
+
+
+def take_untold(broker: Broker, group: str) -> Iterator[tuple[str, Any]]:
+    """Yields the ids of stopped tasks, each with the signal if it was running.
+    Of all workers, only one gets an id."""
+    while entry := broker.redis.lpop(broker.key("untold", group)):
+        id, signal = json.loads(entry)
+        yield id, signal
+
+
+def _running(broker: Broker) -> Iterator[tuple[dict[str, Any], dict[str, Any]]]:
+    """Yields each running task of Celery, with the headers of its message."""
+    for task in broker.client.search(status="RUNNING", limit=None):
+        if _message.ENVELOPE in (task["vars"] or ()):
+            yield task, _message.message_of(task)["headers"]
+
+
+def revoke(broker: Broker, task_id: Any, terminate: bool = False,
+           signal: object = None, **_: Any) -> None:
+    """Takes the arguments of Celery's command of this name."""
+    ids = {str(one) for one in maybe_list(task_id) or () if one}
+    signal = (signal or "SIGTERM") if terminate else None
+    _remember(broker, [broker.key("revoked", id) for id in ids])
+    for id in ids:
+        for task in tasks_of(broker, id):
+            stop(broker, task, signal)
+    for task, headers in _running(broker) if terminate else ():
+        if headers["id"] in ids:
+            stop(broker, task, signal)
+
+
+def revoke_by_stamped_headers(broker: Broker, headers: Any,
+                              terminate: bool = False, signal: object = None,
+                              **_: Any) -> None:
+    """Takes the arguments of Celery's command of this name."""
+    if isinstance(headers, list):  # from Celery's command line
+        headers = dict(one.split("=", 1) for one in headers)
+    keys = _stamp_keys(broker, headers)
+    _remember(broker, keys)
+    for task, found in _running(broker) if terminate else ():
+        if set(keys) & set(_stamp_keys(broker, found.get("stamps") or {})):
+            stop(broker, task, signal or "SIGTERM")
+
+
+def terminate(broker: Broker, signal: object, task_id: Any, **_: Any) -> None:
+    """Takes the arguments of Celery's command of this name."""
+    revoke(broker, task_id, True, signal)
+
+
+COMMANDS = {"revoke": revoke, "terminate": terminate,
+            "revoke_by_stamped_headers": revoke_by_stamped_headers}

@@ -1,0 +1,306 @@
+# SPDX-License-Identifier: MIT
+"""Does one run of a Celery task.
+
+Stint gives a task another run whenever one does not end by itself. A task of
+Celery may not be safe to run twice. So a run saves a mark before it calls the
+function, and a run that finds a mark does what Celery's worker does when it has
+lost a process. A task that a worker had only taken in advance has no mark.
+
+The saved state has these keys, all optional:
+    started   the mark: the id of the run that has called the function
+    lost      how many runs in a row have not ended by themselves
+    retry     the message that Task.retry has sent, in place of the task's own
+    again     the message is delivered again, as after Reject(requeue=True)
+    failed    the task has failed with this error, which a breaker has counted
+"""
+from __future__ import annotations
+
+import contextlib
+import logging
+import os
+import time
+from typing import TYPE_CHECKING, Any, NoReturn
+
+from billiard.exceptions import WorkerLostError
+
+from celery import signals, states
+from celery.app import trace
+from celery.exceptions import TimeLimitExceeded
+from celery.worker import state as worker_state
+
+from .. import Cancelled, NoRetry, Retry, Run
+from . import _message, _names, _revoking, _sending, _time_limits
+from ._message import ENVELOPE, Message
+from ._request import request_of, tell_failure, tell_revoked
+
+if TYPE_CHECKING:
+    from ._node import Node
+
+LOST_MAX = 5                 # then even a task that may run twice fails
+RETRY_CHARS_MAX = 100_000    # a saved state has up to 256 KiB
+PAUSE_S = 1.0                # before a task that could not begin is tried again
+
+_log = logging.getLogger("celery.worker.strategy")
+
+
+def _text_of(error: BaseException | None) -> str:
+    name = type(error).__name__
+    try:
+        return "%s: %s" % (name, error) if str(error) else name
+    except Exception:
+        return name
+
+
+def _shown(text: str | None) -> str | None:
+    """Returns the repr of a result as text that Stint can store."""
+    if text is None or text == "None":
+        return None
+    return text[:10_000].replace("\0", "").encode("utf-8", "replace").decode()
+
+
+class Delivery:
+    def __init__(self, node: Node, task: Any, run: Run) -> None:
+        self.node, self.task, self.run = node, task, run
+        self.state: dict[str, Any] = run.state or {}
+        # Only then does the task have the options of _sending.py.
+        self.has_more_runs = (ENVELOPE in run.vars
+                              and not run.task.get("broadcast")
+                              and "@" not in run.id)
+        self.retry: Message | None = None
+        self.is_requeued = False
+        self.request: Any = None
+
+    # ---- The saved state ----------------------------------------------------
+
+    def _save(self, **state: Any) -> None:
+        self.state = {key: value for key, value in state.items() if value}
+        if self.has_more_runs and not self.run.save(self.state):
+            raise Cancelled(self.run.cancel_reason or "shutdown")
+
+    def _take_retry(self, message: Message, group: str) -> bool:
+        """Makes a retry the next run of this task, if it needs no other
+        options. The task then keeps its history, key and place at a limit."""
+        old, new = self.message["headers"], message["headers"]
+        if not (self.has_more_runs and self.retry is None
+                and (new["id"], new["task"]) == (old["id"], old["task"])
+                and (new.get("retries") or 0) > (old.get("retries") or 0)
+                and group == self.run.group
+                and _sending.priority_of(message)
+                == _sending.priority_of(self.message)
+                and (new.get("timelimit") or [None])[0]
+                in (None, (old.get("timelimit") or [None])[0])):
+            return False
+        envelope = _message.opaque(message)[1][ENVELOPE]
+        if len(envelope) > RETRY_CHARS_MAX:
+            return False
+        self._save(retry=envelope)
+        self.retry = message
+        return True
+
+    # ---- Endings ------------------------------------------------------------
+
+    def _on_reject(self, _logger: Any, _errors: Any, requeue: bool) -> None:
+        self.is_requeued = requeue
+
+    def _fail(self, error: str) -> NoReturn:
+        """Drops the state, so that a task that is requeued begins afresh."""
+        self._save()
+        raise NoRetry(error)
+
+    def _end_failed(self, error: str) -> NoReturn:
+        """Ends a run whose function has not succeeded."""
+        if self.retry is not None:
+            eta = _message.eta_of(self.retry, self.node.app)
+            if eta is None or _revoking.is_revoked(self.node.broker,
+                                                   self.request.id):
+                raise Retry(error)
+            raise Retry(error, after=max(0, eta.timestamp() - time.time()))
+        if self.is_requeued and self.has_more_runs:
+            self._save(retry=self.state.get("retry"), again=True,
+                       lost=self.state.get("lost"))
+            raise Retry(error)
+        if self.has_more_runs and self.node.has_breaker(self.run.group):
+            self._save(failed=error)  # a breaker counts no final error
+            raise Retry(error)
+        self._fail(error)
+
+    def _end_stopped(self, why: str) -> NoReturn:
+        self._save()
+        self.node.broker.client.stop_task(self.run.id, group=self.run.group)
+        raise NoRetry(why)
+
+    def _end_timed_out(self) -> NoReturn:
+        limit = self.request.time_limits[0] or self.task.time_limit
+        error = TimeLimitExceeded(limit)
+        self.request.on_timeout(False, limit)
+        if not self.node.fails_at_timeout:
+            tell_failure(self.request, error)
+        self._end_failed(_text_of(error))
+
+    def _end_lost(self, why: str) -> NoReturn:
+        error = WorkerLostError("Worker exited prematurely: %s." % why)
+        if self.state.get("lost", 0) >= LOST_MAX:
+            self.request.acknowledge()  # Celery's settings cannot requeue it
+            self.task.backend.mark_as_failure(
+                self.request.id, error, request=self.request._context,
+                store_result=self.request.store_errors)
+        else:
+            tell_failure(self.request, error)
+        self._end_failed(_text_of(error))
+
+    # ---- After a run that did not end by itself -----------------------------
+
+    def _has_succeeded(self) -> bool:
+        with contextlib.suppress(Exception):  # there may be no result backend
+            return bool(self.task.backend.get_state(self.request.id)
+                        == states.SUCCESS)
+        return False
+
+    def _is_settled(self, mark: str) -> bool:
+        """Returns False if the function has to be called, and True if it has
+        succeeded before. Otherwise it ends the run."""
+        runs = self.node.broker.client.task_status(
+            self.run.id, group=self.run.group, runs=True)["runs"]
+        status, why = next(((one["status"], one["error"] or "") for one in runs
+                            if one["run_id"] == mark), ("LOST", ""))
+        if status == "STOPPED" and not why.startswith("released"):
+            return False  # someone has stopped the task, and requeued it
+        if self._has_succeeded():
+            return True
+        if status == "TIMEOUT":
+            self._end_timed_out()
+        if self.state["lost"] < LOST_MAX and (self.node.reruns_lost or (
+                self.task.acks_late and status != "FAILED")):
+            return False
+        self._end_lost(why or "the worker was lost")
+
+    # ---- The run ------------------------------------------------------------
+
+    def _receive(self) -> None:
+        """Decodes the message. If that fails, the task fails."""
+        try:
+            self.request = request_of(self.node, self.message,
+                                      on_reject=self._on_reject)
+        except Exception as e:
+            with contextlib.suppress(Exception):
+                self.task.backend.mark_as_failure(
+                    self.message["headers"]["id"], e)
+            self._fail(_text_of(e))
+
+    def _drop_if_revoked(self) -> None:
+        request = self.request
+        if self.node.is_revoked(self.node.broker, request.id, request.stamps):
+            tell_revoked(request)
+            self._end_stopped("revoked")
+        if request.expires and request.maybe_expire():
+            request.revoked()
+            worker_state.revoked.discard(request.id)
+            self._end_stopped("expired")
+
+    def _lacks_its_rate(self) -> bool:
+        """A sender that does not import the task cannot name its limit."""
+        return bool(self.has_more_runs and _sending.rate_limit_of(self.task)
+                    and not self.state.get("retry")
+                    and "stint_rate" not in self.message["properties"])
+
+    def _trace(self) -> Any:
+        request, task = self.request, self.task
+        if _log.isEnabledFor(logging.INFO):
+            about = {"id": request.id, "name": request.name, "eta": request.eta,
+                     "args": request.argsrepr, "kwargs": request.kwargsrepr}
+            _log.info(trace.LOG_RECEIVED, about, extra={"data": about})
+        if signals.task_received.receivers:
+            signals.task_received.send(sender=self.node, request=request)
+        request.on_accepted(os.getpid(), time.monotonic())
+        hard, soft = request.time_limits
+        hard, soft = hard or task.time_limit, soft or task.soft_time_limit
+        context = request.request_dict
+        context.update(request._payload[2] or {}, is_eager=False)
+        with (_time_limits.enforced(soft, hard) if soft or hard
+              else contextlib.nullcontext()):
+            return task.__trace__(request.id, request.args, request.kwargs,
+                                  context)
+
+    def _call(self) -> str | None:
+        pid = os.getpid()
+        try:
+            value, info, seconds, shown = self._trace()
+        except _time_limits.HardLimit:
+            self._end_timed_out()
+        except (SystemExit, MemoryError) as e:
+            if os.getpid() != pid:  # the task has forked
+                raise
+            self._save(**{**self.state, "lost": self.state.get("lost", 0) + 1})
+            self._end_lost(_text_of(e))
+        except Cancelled as why:
+            if why.reason == "stopped" and not _revoking.is_told_elsewhere(
+                    self.node.broker, self.run.group, self.run.id):
+                tell_revoked(self.request, "SIGTERM")
+            raise
+        except Exception as e:  # the result backend may be away
+            with contextlib.suppress(Exception):
+                tell_failure(self.request, e)
+            self._end_failed(_text_of(e))
+        finally:
+            worker_state.task_ready(self.request)
+        self.request.on_success((1, value, seconds) if info
+                                else (0, shown, seconds))
+        if self.retry is None and (info is None or info.state in (
+                states.IGNORED, states.RETRY)):  # another task goes on
+            return None if self.request.ignore_result else _shown(shown)
+        if info is None:
+            self._end_failed("it has asked for a retry")
+        self._end_failed(_text_of(
+            info.state == states.RETRY and info.retval.exc or info.retval))
+
+    def _perform(self) -> str | None:
+        state, run = self.state, self.run
+        if "failed" in state:
+            self._fail(state["failed"])
+        self.message = _message.message_of(
+            {"vars": {ENVELOPE: state["retry"]}} if "retry" in state
+            else run.task, self.task.name)
+        if "started" in state or "again" in state:
+            self.message["properties"]["delivery_info"]["redelivered"] = True
+        if "started" in state:  # counted first: decoding may be what crashes
+            self._save(**{**state, "lost": state.get("lost", 0) + 1})
+            if self.state["lost"] > 2 * LOST_MAX:
+                self._fail("WorkerLostError: it ends each process that gets it")
+        elif self._lacks_its_rate():
+            self.message["properties"]["delivery_tag"] += ".rate"
+            _sending.send(self.node.broker, self.message, run.group)
+            return "queued again, under the limit " + _names.limit_of(
+                self.task.name)
+        else:
+            self._save(**state, started=run.run_id)
+        self._receive()
+        if "started" in state:
+            if self._is_settled(state["started"]):
+                return None
+            self._save(**{**self.state, "started": run.run_id})
+        self._drop_if_revoked()
+        return self._call()
+
+    def perform(self) -> str | None:
+        """Returns the result for Stint, or raises Retry or NoRetry."""
+        token = _sending.take_retry.set(self._take_retry)
+        before = self.state
+        try:
+            return self._perform()
+        except (Retry, NoRetry):
+            raise
+        except Exception as e:
+            logging.getLogger("stint.celery").exception(
+                "Task %s[%s] could not be handled", self.task.name, self.run.id)
+            if self.request is not None and self.request.time_start:
+                self._end_failed(_text_of(e))
+            if self.run.attempt > 2 * LOST_MAX + _retries(self.request):
+                self._fail(_text_of(e))
+            self._save(**before)  # the function has not been called
+            raise Retry(_text_of(e), after=PAUSE_S * self.run.attempt) from None
+        finally:
+            _sending.take_retry.reset(token)
+
+
+def _retries(request: Any) -> int:
+    return int(request and request.request_dict.get("retries") or 0)

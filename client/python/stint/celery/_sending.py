@@ -1,0 +1,190 @@
+# SPDX-License-Identifier: MIT
+"""Queues a message of Celery as a task of Stint.
+
+The task has Celery's id. Celery may send several messages with one id, as
+Task.replace does. A later one becomes the task ID.SUFFIX, unless it is a retry
+that its running task can take over."""
+from __future__ import annotations
+
+import json
+from collections.abc import Callable
+from contextvars import ContextVar
+from datetime import timedelta
+from typing import Any
+
+from kombu.exceptions import EncodeError
+
+from celery import _state, current_app
+
+from .. import NotFound, Refused
+from . import _message, _names
+from ._broker import Broker
+from ._message import Message
+
+#: Stint's timeout comes this much after the hard time limit. It ends a run that
+#: the exception of _time_limits.py has not ended. A timeout of exactly 60 s
+#: would count as none, hence the millisecond.
+BACKSTOP_S = 2.001
+_OWN_OPTIONS = ("unique", "unique_for", "on_duplicate", "limits", "tags",
+                "task_name", "result_ttl", "sync_output", "durability")
+_UNIQUE = _OWN_OPTIONS[:3]
+# After a crash, a timeout or a lost worker, Stint gives the task another run.
+# That run decides what follows: see _running.py.
+_ALWAYS_AGAIN = {"retry_failed": -1, "retry_delay": 0, "max_crashes": -1}
+
+#: Set during a run. It gets each message and its group, and returns True if the
+#: running task takes the message over as its own retry.
+take_retry: ContextVar[Callable[[Message, str], bool] | None] = ContextVar(
+    "stint.celery.take_retry", default=None)
+
+
+def definition_of(name: str) -> Any:
+    """Returns the Celery task of that name, or None if this process lacks it.
+    kombu does not tell a transport whose application sends."""
+    for app in (_state.get_current_app(), *_state._get_active_apps()):
+        found = app._tasks.get(name)  # `tasks` would finalize the application
+        if found is not None and app.conf.broker_transport:
+            return found
+    return None
+
+
+def rate_limit_of(task: Any) -> Any:
+    """Returns the task's rate_limit, or None if it has none that counts."""
+    if task is None or not task.rate_limit:
+        return None
+    return None if task.app.conf.worker_disable_rate_limits else task.rate_limit
+
+
+def _own_options(message: Message, task: Any) -> dict[str, Any]:
+    """Returns what the application has passed as `stint`."""
+    options = {**(getattr(task, "stint", None) or {}),
+               **(message["properties"].get("stint") or {})}
+    errors = {name: "is not an option for a Celery task; those are "
+              + ", ".join(_OWN_OPTIONS)
+              for name in options if name not in _OWN_OPTIONS}
+    if errors:
+        raise Refused(errors)
+    return options
+
+
+def _unique_key(message: Message) -> str:
+    """Stint's own key would include the envelope, which always differs."""
+    found = _message.readable(message)
+    if found is None:
+        raise Refused({"unique": "needs a key, unless the serializer is JSON"})
+    del found[1][_message.ENVELOPE]
+    return _names.digest(json.dumps([message["headers"]["task"], *found],
+                                    sort_keys=True))
+
+
+def _options(message: Message, task: Any, is_broadcast: bool) -> dict[str, Any]:
+    headers, options = message["headers"], _own_options(message, task)
+    running = _state.get_current_worker_task()
+    if headers.get("retries") or (running
+                                  and running.request.id == headers["id"]):
+        for name in _UNIQUE:  # it would be a duplicate of itself
+            options.pop(name, None)
+    if options.get("unique", bool(options.get("unique_for"))) is True:
+        options["unique"] = _unique_key(message)
+    options["start_time"] = _message.eta_of(
+        message, current_app if task is None else task.app)
+    hard = (headers.get("timelimit") or [None])[0]
+    options["timeout"] = hard + BACKSTOP_S if hard else None
+    options["priority"] = -priority_of(message) or None
+    if is_broadcast:
+        return {**options, "broadcast": True}
+    if rate_limit_of(task):
+        limit = _names.limit_of(headers["task"])
+        options["limits"] = [*options.get("limits", ()), limit]
+        message["properties"]["stint_rate"] = True
+    return {**options, **_ALWAYS_AGAIN}
+
+
+def priority_of(message: Message) -> int:
+    """Returns 0 to 9. As with Celery on Redis, 0 goes first."""
+    try:
+        return max(0, min(9, int(message["properties"].get("priority") or 0)))
+    except (TypeError, ValueError):
+        return 0
+
+
+def _queue(broker: Broker, message: Message,
+           options: dict[str, Any]) -> list[str]:
+    """Returns the id of the task that was kept in place of this one, if any."""
+    kept: list[str] = []
+
+    def duplicate(how: str, id: str, _: int) -> None:
+        if how == "kept" and id != options["id"]:
+            kept.append(id)
+
+    function = _names.function_of(message["headers"]["task"])
+    arguments = _message.readable(message)
+    while True:
+        try:
+            broker.client.queue_task(
+                function, *(arguments or _message.opaque(message)),
+                duplicate=duplicate, **options)
+            return kept
+        except Refused as why:
+            if not why.errors.keys() & {"args", "vars"}:
+                raise
+            if arguments is None:
+                raise EncodeError("Stint cannot store the message of %s: %s"
+                                  % (function, why)) from None
+            arguments = None  # too big, or with a value such as NaN
+
+
+def _is_taken(why: Refused) -> bool:
+    return why.code == "EXISTS" and "unique" not in why.errors
+
+
+def _is_queued(broker: Broker, message: Message, group: str, id: str) -> bool:
+    """Tells if the task is this very message, which kombu has sent again."""
+    try:
+        task = broker.client.task_status(id, group=group)
+    except NotFound:
+        return False
+    return task["vars"] is not None and bool(
+        _message.message_of(task)["properties"].get("delivery_tag")
+        == message["properties"]["delivery_tag"])
+
+
+def _queue_later_one(broker: Broker, message: Message,
+                     options: dict[str, Any]) -> list[str]:
+    first = options["id"]
+    id = "%s.%s" % (first, _names.digest(
+        str(message["properties"]["delivery_tag"]))[:8])
+    if options["start_time"]:  # it may outlast the key that `revoke` leaves
+        key = broker.key("later", first)
+        broker.redis.pipeline().sadd(key, id).expireat(
+            key, options["start_time"] + timedelta(days=14)).execute()
+    try:
+        return _queue(broker, message, {**options, "id": id})
+    except Refused as why:
+        if not _is_taken(why):
+            raise
+        return []
+
+
+def send(broker: Broker, message: Message, group: str, *,
+         is_broadcast: bool = False) -> None:
+    """Does nothing if the message is queued already."""
+    take = take_retry.get()
+    if take is not None and take(message, group):
+        return
+    celery_id = message["headers"]["id"]
+    task = definition_of(message["headers"]["task"])
+    id = _names.id_of(celery_id)
+    options = {**_options(message, task, is_broadcast), "id": id,
+               "group": group}
+    try:
+        kept = _queue(broker, message, options)
+    except Refused as why:
+        if not _is_taken(why):
+            raise
+        if _is_queued(broker, message, group, id):
+            return
+        kept = _queue_later_one(broker, message, options)
+    if kept and not message["headers"].get("ignore_result"):
+        (task or current_app).backend.mark_as_revoked(  # else `get` would hang
+            celery_id, "a duplicate of %s" % kept[0])

@@ -1,0 +1,179 @@
+# SPDX-License-Identifier: MIT
+"""The Celery application of the tests. $BROKER names its Redis, and $SETTINGS
+has more settings as Python. Tasks and signals leave notes in that Redis."""
+import json
+import os
+import signal
+import time
+
+import redis
+from celery import Celery, signals
+from celery.exceptions import Ignore, Reject, SoftTimeLimitExceeded
+from celery.schedules import crontab, solar  # noqa: F401
+from celery.utils.log import get_task_logger
+from kombu import Exchange, Queue
+from kombu.common import Broadcast
+
+import stint
+
+URL = os.environ["BROKER"]
+app = Celery("shop", broker=URL, backend=URL)
+app.conf.broker_transport = "stint.celery:Transport"
+app.conf.task_queues = [
+    Queue("celery"), Queue("mail:eu"), Broadcast("everyone"),
+    Queue("feeds", Exchange("topics", "topic"), routing_key="feed.#")]
+app.conf.update(eval(os.environ.get("SETTINGS", "{}")))
+notes = redis.Redis.from_url(URL)
+
+
+def note(key, value=1):
+    return notes.rpush("note:%s" % key, json.dumps(value))
+
+
+def noted(key):
+    return [json.loads(one) for one in notes.lrange("note:%s" % key, 0, -1)]
+
+
+def _listen(name):
+    def receive(sender=None, task_id=None, request=None, **_):
+        note(task_id or request.id if name.startswith("task") else "signals",
+             name if name.startswith("task") else [name, os.getpid()])
+
+    getattr(signals, name).connect(receive, weak=False)
+
+
+for _name in ("celeryd_init celeryd_after_setup worker_init worker_ready "
+              "worker_process_init worker_process_shutdown worker_shutdown "
+              "task_received task_prerun task_postrun task_failure task_retry "
+              "task_revoked").split():
+    _listen(_name)
+
+
+@app.task(name="add")
+def add(a, b=0):
+    return a + b
+
+
+@app.task(name="shows <it>")
+def shows(*args, **kwargs):
+    return repr((args, kwargs))
+
+
+@app.task(name="total")
+def total(numbers):
+    return sum(numbers)
+
+
+@app.task(name="marks")
+def marks(key, value=1):
+    note(key, value)
+
+
+@app.task(name="talks")
+def talks():
+    print("printed")
+    get_task_logger(__name__).warning("logged")
+
+
+@app.task(name="fails_once", bind=True)
+def fails_once(self):
+    if note("runs." + self.request.id) == 1:
+        raise KeyError("no such user")
+    return "mended"
+
+
+@app.task(name="fails")
+def fails():
+    raise OSError("down")
+
+
+@app.task(name="flaky", bind=True, autoretry_for=(OSError,), max_retries=2,
+          default_retry_delay=0)
+def flaky(self, needs):
+    if self.request.retries < needs:
+        raise OSError("try %d" % self.request.retries)
+    return self.request.retries
+
+
+@app.task(name="retries", bind=True)
+def retries(self, n, **how):
+    if n:
+        raise self.retry(args=[n - 1], **how)
+    return self.request.delivery_info["routing_key"]
+
+
+@app.task(name="replaced", bind=True)
+def replaced(self):
+    raise self.replace(add.s(1, 2))
+
+
+@app.task(name="ignores")
+def ignores():
+    raise Ignore
+
+
+@app.task(name="rejects", bind=True, acks_late=True)
+def rejects(self):
+    if not self.request.delivery_info["redelivered"]:
+        raise Reject(requeue=True)
+    return "again"
+
+
+def _hold(id, gate):
+    note("runs." + id)
+    while not noted(gate):
+        time.sleep(0.05)
+    return len(noted("runs." + id))
+
+
+@app.task(name="holds", bind=True)
+def holds(self, gate="never"):
+    return _hold(self.request.id, gate)
+
+
+@app.task(name="holds_late", bind=True, acks_late=True)
+def holds_late(self, gate):
+    return _hold(self.request.id, gate)
+
+
+@app.task(name="tidies", soft_time_limit=0.5)
+def tidies():
+    try:
+        time.sleep(999)
+    except SoftTimeLimitExceeded:
+        return "tidied"
+
+
+@app.task(name="deaf", bind=True, time_limit=1)
+def deaf(self):
+    signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGUSR1, signal.SIGURG])
+    time.sleep(999)
+
+
+@app.task(name="crashes", bind=True)
+def crashes(self):
+    note("runs." + self.request.id)
+    os.kill(os.getpid(), signal.SIGKILL)
+
+
+@app.task(name="crashes_late", bind=True, acks_late=True,
+          reject_on_worker_lost=True)
+def crashes_late(self, times):
+    if note("runs." + self.request.id) <= times:
+        os.kill(os.getpid(), signal.SIGKILL)
+    return self.request.delivery_info["redelivered"]
+
+
+@app.task(name="rated", rate_limit="1/h")
+def rated():
+    return "ran"
+
+
+@app.task(name="once", stint={"unique": True})
+def once(key):
+    return key
+
+
+@app.task(name="time_left")
+def time_left():
+    return stint.current_run().time_left()

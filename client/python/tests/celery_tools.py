@@ -1,0 +1,108 @@
+# SPDX-License-Identifier: MIT
+"""What the tests of stint.celery share: Redis, application and workers."""
+import atexit
+import importlib
+import os
+import pathlib
+import shutil
+import signal
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+import unittest
+
+import redis
+
+import stint
+
+STINT = os.environ.get("STINT", "stint")
+HERE = pathlib.Path(__file__).resolve().parent
+FOLDER = pathlib.Path(tempfile.mkdtemp())
+WAIT_S = 100
+ENDED = ("COMPLETED", "FAILED", "TIMEOUT", "STOPPED", "EXPIRED")
+
+
+def _start_redis():
+    with socket.create_server(("127.0.0.1", 0)) as free:
+        port = free.getsockname()[1]
+    server = subprocess.Popen(
+        ["redis-server", "--bind", "127.0.0.1", "--port", str(port), "--save",
+         "", "--dir", FOLDER], stdout=subprocess.DEVNULL)
+    atexit.register(shutil.rmtree, FOLDER)
+    atexit.register(server.wait)
+    atexit.register(server.terminate)
+    while True:
+        try:
+            socket.create_connection(("127.0.0.1", port)).close()
+            return "redis://127.0.0.1:%d/3" % port
+        except OSError:
+            assert server.poll() is None
+            time.sleep(0.02)
+
+
+URL = os.environ["BROKER"] = _start_redis()
+shop = importlib.import_module("celery_app")
+client = stint.Client(URL)
+
+
+def flush():
+    redis.Redis.from_url(URL).flushdb()
+
+
+class Worker:
+    """`stint worker --celery`, with more settings and variables."""
+
+    def __init__(self, *words, app="celery_app", settings="{}", **env):
+        self.file = pathlib.Path(tempfile.mkstemp(dir=FOLDER)[1])
+        with open(self.file, "w") as log:
+            self.process = subprocess.Popen(
+                [STINT, "worker", "--celery", app, *words], cwd=HERE,
+                stdout=log, stderr=log,
+                env={**os.environ, "STINT_PYTHON": sys.executable,
+                     "C_FORCE_ROOT": "1", "SETTINGS": settings, **env})
+
+    def log(self):
+        return self.file.read_text()
+
+    def end(self):
+        """The second signal cancels the runs."""
+        for number in signal.SIGTERM, signal.SIGINT:
+            self.process.send_signal(number)
+        return self.process.wait(WAIT_S)
+
+
+class Case(unittest.TestCase):
+    worker = None
+
+    def start(self, *words, **more):
+        self.worker = Worker(*words, **more)
+        self.addCleanup(self.worker.end)
+        return self.worker
+
+    def until(self, holds):
+        end = time.monotonic() + WAIT_S
+        while not (value := holds()):
+            worker = self.worker
+            if time.monotonic() > end or worker and worker.process.poll():
+                self.fail(worker and worker.log()[-5000:])
+            time.sleep(0.05)
+        return value
+
+    def task(self, id):
+        return client.task_status(id, output=True, runs=True)
+
+    def ends(self, id, status="COMPLETED"):
+        self.until(lambda: client.task_status(id)["status"] in ENDED)
+        task = self.task(id)
+        self.assertEqual(task["status"], status, task)
+        return task
+
+    def get(self, result):
+        self.until(result.ready)
+        return result.get(WAIT_S)
+
+    def runs(self, result):
+        """Returns how often the function has begun."""
+        return len(shop.noted("runs." + result.id))

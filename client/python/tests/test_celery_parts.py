@@ -1,0 +1,139 @@
+# SPDX-License-Identifier: MIT
+"""The parts of stint.celery that need neither Redis nor a worker."""
+import datetime
+import ssl
+import subprocess
+import sys
+import types
+import unittest
+import zoneinfo
+from unittest import mock
+
+import celery
+from celery.exceptions import ImproperlyConfigured
+from celery.schedules import crontab, schedule
+
+from stint._url import Url
+from stint.celery import _beat, _names
+from stint.celery._node import connect
+from stint.celery._url import url_of
+
+
+def app_with(**settings):
+    app = celery.Celery("shop", set_as_current=False)
+    app.conf.update(broker_transport="stint.celery:Transport", **settings)
+    return app
+
+
+class Urls(unittest.TestCase):
+    def both(self, url, **settings):
+        """Returns what Stint gets, and what kombu's own connections get."""
+        connection = connect(app_with(broker_url=url, **settings))
+        with mock.patch("redis.Redis.ping"), mock.patch(
+                "kombu.transport.redis.Channel._create_client"):
+            channel = connection.transport.Channel(connection.transport)
+        return Url(url_of(connection)), channel._connparams()
+
+    def test_plain(self):
+        ours, theirs = self.both("redis://me:p%40ss%2F@db.example:7000/2")
+        self.assertEqual((ours.nodes, ours.db, ours.user, ours.password),
+                         ([("db.example", 7000)], 2, "me", "p@ss/"))
+        self.assertEqual([theirs[key] for key in (
+            "host", "port", "db", "username", "password")],
+            ["db.example", 7000, 2, "me", "p@ss/"])
+        self.assertEqual(self.both("redis://")[0].nodes, [("127.0.0.1", 6379)])
+
+    def test_tls_is_never_dropped(self):
+        for url, settings, verify in (
+                ("rediss://h", {}, "none"),
+                ("rediss://h?ssl_cert_reqs=required", {}, "full"),
+                ("rediss://h?ssl_cert_reqs=CERT_NONE", {}, "none"),
+                ("redis://h", {"broker_use_ssl": {
+                    "ssl_cert_reqs": ssl.CERT_REQUIRED}}, "full")):
+            ours, theirs = self.both(url, **settings)
+            self.assertEqual((ours.is_tls, ours.verify), (True, verify))
+            self.assertIn("SSL", theirs["connection_class"].__name__)
+
+    def test_socket(self):
+        for scheme in "socket", "redis+socket":
+            ours, theirs = self.both(scheme + ":///run/r.sock?virtual_host=4")
+            self.assertEqual((ours.path, ours.db), ("/run/r.sock", 4))
+            self.assertEqual((theirs["path"].lstrip("/"), theirs["db"]),
+                             ("run/r.sock", 4))
+
+    def test_sentinels_and_prefix(self):
+        ours, theirs = self.both(
+            "sentinel://:pw@a:1/5;sentinel://:pw@b/5",
+            broker_transport_options={
+                "master_name": "m", "global_keyprefix": "shop:",
+                "sentinel_kwargs": {"password": "other"}})
+        self.assertEqual(
+            (ours.nodes, ours.master, ours.db, ours.password, ours.own),
+            ([("a", 1), ("b", 26379)], "m", 5, "pw",
+             {"namespace": "shop_stint", "sentinel_password": "other"}))
+        self.assertIn("Sentinel", theirs["connection_class"].__name__)
+
+    def test_others(self):
+        ours, _ = self.both("redis://h", broker_transport_options={
+            "stint_url": "redis://other"})
+        self.assertEqual(ours.nodes, [("other", 6379)])
+        with self.assertRaisesRegex(ImproperlyConfigured, "needs a Redis"):
+            url_of(connect(app_with(broker_url="amqp://h")))
+
+
+class Beat(unittest.TestCase):
+    def entry(self, when, **settings):
+        self.app = app_with(result_expires=None, beat_schedule={
+            "e": {"task": "t", "schedule": when}}, **settings)
+        return _beat.entries_of(self.app)[0]
+
+    def declared(self, when, **settings):
+        entry = self.entry(when, **settings)
+        return _beat.declaration_of(self.app, entry)
+
+    def test_times(self):
+        found = self.declared(crontab("*/20", "*", "sun", month_of_year="1,7"))
+        self.assertEqual((found["cronline"], found["timezone"]),
+                         ("0,20,40 * * 1,7 0", "UTC"))
+        found, hour = self.declared(3600), datetime.timedelta(hours=1)
+        self.assertEqual((found["period"], found["start_time"]), (hour, hour))
+
+    def test_both_day_fields_must_match(self):
+        entry = self.entry(crontab(0, 0, "mon", "1-7"), timezone="Asia/Tokyo")
+        self.assertEqual(_beat.declaration_of(self.app, entry)["cronline"],
+                         "0 0 1,2,3,4,5,6,7 * *")
+        for day, sends in (7, True), (6, False):
+            meant = datetime.datetime(2030, 1, day, tzinfo=zoneinfo.ZoneInfo(
+                "Asia/Tokyo")).astimezone(datetime.timezone.utc)
+            run = types.SimpleNamespace(scheduled_time=meant, state=None,
+                                        save=lambda _: True)
+            with mock.patch.object(self.app, "send_task") as send:
+                _beat.send(self.app, entry, run)
+            self.assertEqual(send.called, sends)
+
+    def test_refusals(self):
+        class Lunar(schedule):
+            pass
+
+        for when, why in ((Lunar(5), "is a Lunar"), (0, "under a millisecond"),
+                          (crontab(nowfun=datetime.datetime.now), "nowfun")):
+            with self.assertRaisesRegex(ImproperlyConfigured, why):
+                self.declared(when)
+
+    def test_another_scheduler_keeps_its_work(self):
+        self.assertTrue(_beat.is_wanted(app_with()))
+        self.assertFalse(_beat.is_wanted(app_with(beat_scheduler="db:Own")))
+
+
+class Package(unittest.TestCase):
+    def test_names_stay_apart(self):
+        names = ["a b", "a_b", "a@b", "", "x" * 200, "x" * 201]
+        made = set(map(_names.group_of, names))
+        self.assertEqual(len(made), len(names))
+        for name in made:
+            self.assertRegex(name, "^[A-Za-z0-9_.-]{1,128}$")
+
+    def test_stint_does_not_load_it(self):
+        subprocess.run([sys.executable, "-c", "import stint, sys; assert not "
+                        "{'celery', 'stint.celery'} & sys.modules.keys()"],
+                       check=True)

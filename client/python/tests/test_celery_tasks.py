@@ -1,0 +1,320 @@
+# SPDX-License-Identifier: MIT
+"""What Celery's tasks and options do on `stint worker --celery`."""
+import datetime
+import decimal
+import os
+import uuid
+
+import celery
+from celery import exceptions
+from celery_tools import WAIT_S, Case, Worker, client, flush, shop
+from kombu.exceptions import ContentDisallowed, EncodeError
+
+import stint
+
+app = shop.app
+
+
+def setUpModule():
+    flush()
+    Case.worker = Worker("--concurrency", "2", "--name", "one")
+    Case().until(lambda: "worker_ready" in dict(shop.noted("signals")))
+
+
+def tearDownModule():
+    Case.worker.end()
+    Case.worker = None
+
+
+def ids_with(text):
+    return {task["id"] for task in client.search(text=text)}
+
+
+class Paused:
+    def __enter__(self):
+        client.pause_group("celery")
+
+    def __exit__(self, *_):
+        client.resume_group("celery")
+
+
+class Sending(Case):
+    def test_a_task_is_a_task_of_stint(self):
+        result = shop.add.delay(1, b=2)
+        self.assertEqual(self.get(result), 3)
+        task = self.ends(result.id)
+        self.assertEqual(
+            (task["function"], task["group_name"], task["args"],
+             task["vars"]["b"], task["result"]), ("add", "celery", [1], 2, "3"))
+        self.assertEqual(shop.noted(result.id),
+                         ["task_received", "task_prerun", "task_postrun"])
+
+    def test_values_arrive_as_celery_sends_them(self):
+        for value in (1.0, -0.0, 1e22, 2**70, float("nan"), "a\0b", "é😀",
+                      {"z": 1, "a": 2}, decimal.Decimal("0.10"), uuid.uuid4(),
+                      datetime.datetime(2030, 1, 2, 3, 4), "x" * 2_000_000):
+            with self.subTest(repr(value)[:30]):
+                self.assertEqual(self.get(shop.shows.delay(value, k=value)),
+                                 repr(((value,), {"k": value})))
+        self.assertEqual(self.get(shop.shows.delay(__celery__=1)),
+                         "((), {'__celery__': 1})")
+        self.assertEqual(
+            self.get(shop.add.apply_async((1, 2), compression="zlib")), 3)
+
+    def test_a_message_that_is_too_big_is_refused(self):
+        with self.assertRaisesRegex(EncodeError, "too big"):
+            shop.shows.delay(os.urandom(1_000_000).hex())
+
+    def test_pickle_needs_the_consent_of_the_application(self):
+        class Trap:
+            def __reduce__(self):
+                return shop.note, ("unpickled",)
+
+        result = shop.shows.apply_async([Trap()], serializer="pickle")
+        self.assertIn("ContentDisallowed",
+                      self.ends(result.id, "FAILED")["error"])
+        self.assertRaises(ContentDisallowed, self.get, result)
+        self.assertEqual(shop.noted("unpickled"), [])
+
+    def test_routes(self):
+        result = shop.add.apply_async([1], queue="mail:eu")
+        self.assertRegex(self.ends(result.id)["group_name"], "^mail_eu-")
+        result = shop.add.apply_async([1], queue="feeds", routing_key="feed.a")
+        self.assertEqual(self.ends(result.id)["group_name"], "feeds")
+        result = shop.add.apply_async([1], queue="everyone")
+        self.assertTrue(self.ends(result.id)["broadcast"])
+
+    def test_canvas(self):
+        flow = (shop.add.s(1, 1) | celery.group(shop.add.s(1), shop.add.s(2))
+                | shop.total.s())
+        self.assertEqual(self.get(flow.delay()), 7)
+        self.assertEqual(self.get(shop.replaced.delay()), 3)
+
+    def test_any_id_can_be_used_twice(self):
+        for n in 1, 2:
+            shop.marks.apply_async(["twice", n], task_id="an id@home")
+        self.until(lambda: sorted(shop.noted("twice")) == [1, 2])
+        self.until(lambda: len(ids_with("an id@home")) == 2)
+
+    def test_a_message_that_is_sent_again_is_queued_once(self):
+        for _ in range(2):
+            shop.add.apply_async([1], task_id="repeated", delivery_tag="same")
+            self.ends("repeated")
+        self.assertEqual(ids_with("repeated"), {"repeated"})
+
+    def test_stint_can_queue_a_task_of_celery(self):
+        id = client.queue_task("add", [1], {"b": 2}, group="celery")
+        self.assertEqual(self.get(app.AsyncResult(id)), 3)
+
+    def test_output(self):
+        output = self.ends(shop.talks.delay().id)["output"]
+        self.assertRegex(output, r"WARNING/.*\] printed")
+        self.assertRegex(output, r"talks\[.*\]: logged")
+        self.until(lambda: "logged" in self.worker.log())
+
+
+class Options(Case):
+    def test_countdown_and_eta(self):
+        eta = datetime.datetime(2090, 1, 1, tzinfo=datetime.timezone.utc)
+        later = shop.add.apply_async([1], eta=eta)
+        self.assertRegex(self.task(later.id)["start_time"], "^2090-01-01T00:00")
+        began = datetime.datetime.now(datetime.timezone.utc)
+        self.get(shop.add.apply_async([1], countdown=0.5))
+        self.assertGreater((began.now(began.tzinfo) - began).total_seconds(),
+                           0.499)
+
+    def test_expires(self):
+        result = shop.add.apply_async([1], expires=-1)
+        self.assertRaises(exceptions.TaskRevokedError, self.get, result)
+        self.ends(result.id, "STOPPED")
+        self.assertEqual(shop.noted(result.id), ["task_revoked"])
+
+    def test_priority_0_goes_first(self):
+        with Paused():
+            held = shop.holds.apply_async(["priority"], priority=0)
+            results = [shop.marks.apply_async(["order", n], priority=n)
+                       for n in (9, 1, 5)]
+        for result in results:
+            self.get(result)
+        shop.note("priority")
+        self.get(held)
+        self.assertEqual(shop.noted("order"), [1, 5, 9])
+
+    def test_time_limits(self):
+        self.assertEqual(self.get(shop.tidies.delay()), "tidied")
+        for result in (shop.holds.apply_async(time_limit=1),
+                       app.send_task("deaf", time_limit=None)):
+            self.assertRaises(exceptions.TimeLimitExceeded, self.get, result)
+            self.assertIn("TimeLimitExceeded",
+                          self.ends(result.id, "FAILED")["error"])
+            self.assertIn("task_failure", shop.noted(result.id))
+
+    def test_a_task_without_a_time_limit_has_none(self):
+        self.assertGreater(self.get(shop.time_left.delay()), 365 * 86400)
+
+    def test_rate_limit(self):
+        self.assertEqual(self.get(shop.rated.delay()), "ran")
+        second = shop.rated.delay()
+        stranger = celery.Celery(broker=app.conf.broker_url,
+                                 set_as_current=False)
+        stranger.conf.broker_transport = app.conf.broker_transport
+        shop.rated.rate_limit = None  # as for a sender that lacks the task
+        self.addCleanup(setattr, shop.rated, "rate_limit", "1/h")
+        third = stranger.send_task("rated")
+        self.assertIn("queued again", self.ends(third.id)["result"])
+        self.until(lambda: client.limits("rate.rated", group="celery")[0][
+            "tasks_waiting"] == 2)
+        self.assertIn("rate.rated", str(client.why(second.id)))
+        app.control.rate_limit("rated", "100/s")
+        self.assertEqual(self.get(app.AsyncResult(third.id)), "ran")
+
+    def test_options_of_stint(self):
+        with Paused():
+            first, second, other = map(shop.once.delay, "aab")
+            limited = shop.add.apply_async([1], stint={"limits": ["api/acme"]})
+        self.assertEqual([self.get(first), self.get(other)], ["a", "b"])
+        with self.assertRaisesRegex(exceptions.TaskRevokedError, first.id):
+            self.get(second)
+        self.assertEqual(self.ends(limited.id)["limits"], ["api/acme"])
+        with self.assertRaisesRegex(stint.Refused, "retry_failed: is not an"):
+            shop.add.apply_async([1], stint={"retry_failed": 1})
+
+
+class Failures(Case):
+    def test_a_failure_can_be_requeued(self):
+        result = shop.fails_once.apply_async(
+            link_error=shop.marks.si("errback"))
+        self.assertRaises(KeyError, self.get, result)
+        task = self.ends(result.id, "FAILED")
+        self.assertEqual(task["error"], "KeyError: 'no such user'")
+        self.assertIn("Traceback", task["output"])
+        self.until(lambda: shop.noted("errback") == [1])
+        client.requeue_task(result.id)
+        self.ends(result.id)
+        self.assertEqual(self.get(app.AsyncResult(result.id)), "mended")
+
+    def test_retries_are_runs_of_one_task(self):
+        result = shop.flaky.delay(2)
+        self.assertEqual(self.get(result), 2)
+        self.assertEqual([run["error"] for run in self.ends(result.id)["runs"]],
+                         [None, "OSError: try 1", "OSError: try 0"])
+        result = shop.flaky.delay(3)
+        self.assertRaises(OSError, self.get, result)
+        self.assertEqual(len(self.ends(result.id, "FAILED")["runs"]), 3)
+
+    def test_a_retry_waits_in_redis(self):
+        result = shop.retries.delay(1, countdown=3600)
+        self.until(lambda: self.task(result.id)["times_failed"])
+        soon = (datetime.datetime.now(datetime.timezone.utc)
+                + datetime.timedelta(minutes=30))
+        self.assertGreater(self.task(result.id)["next_run_time"],
+                           soon.isoformat())
+        client.run_now(result.id)
+        self.assertEqual(self.get(result), "celery")
+
+    def test_a_retry_in_another_queue(self):
+        result = shop.retries.apply_async(
+            [1], {"countdown": 0, "queue": "mail:eu"}, stint={"unique": "k"})
+        self.assertEqual(self.get(result), "mail:eu")
+
+    def test_ignore_and_reject(self):
+        self.ends(shop.ignores.delay().id)
+        self.assertEqual(self.get(shop.rejects.delay()), "again")
+
+    def test_a_process_that_dies(self):
+        result = shop.crashes.delay()
+        self.assertRaises(exceptions.WorkerLostError, self.get, result)
+        self.ends(result.id, "FAILED")
+        self.assertEqual(self.runs(result), 1)
+        self.assertIs(self.get(shop.crashes_late.delay(1)), True)
+        result = shop.crashes_late.delay(99)
+        self.assertRaises(exceptions.WorkerLostError, self.get, result)
+        self.assertEqual(self.runs(result), 5)
+
+    def test_a_breaker_counts_failures(self):
+        client.set_breaker(2, 3600, group="feeds")
+        results = [shop.fails.apply_async(queue="feeds") for _ in range(2)]
+        self.until(lambda: client.breakers(group="feeds")["functions"])
+        client.set_breaker(0, group="feeds")
+        for result in results:
+            self.assertEqual(self.ends(result.id, "FAILED")["error"],
+                             "OSError: down")
+            self.assertEqual(shop.noted(result.id).count("task_prerun"), 1)
+
+
+class Control(Case):
+    def assert_revoked(self, result):
+        self.assertRaises(exceptions.TaskRevokedError, self.get, result)
+        self.ends(result.id, "STOPPED")
+        self.until(lambda: "task_revoked" in shop.noted(result.id))
+        self.assertEqual(shop.noted(result.id).count("task_revoked"), 1)
+
+    def test_revoke_what_waits(self):
+        result = shop.add.apply_async([1], countdown=3600)
+        result.revoke()
+        self.assertEqual(self.task(result.id)["status"], "STOPPED")
+        self.assert_revoked(result)
+
+    def test_revoke_lets_a_run_finish_and_drops_what_follows(self):
+        last = (shop.holds.s("revoked") | shop.add.s(1)).delay()
+        self.until(lambda: self.runs(last.parent))
+        last.revoke()  # and its parent
+        app.control.revoke(last.parent.id, reply=True, limit=1, timeout=WAIT_S)
+        shop.note("revoked")
+        self.assertEqual(self.get(last.parent), 1)
+        self.assert_revoked(last)
+
+    def test_terminate_and_requeue(self):
+        result = shop.holds.delay()
+        self.until(lambda: self.runs(result))
+        result.revoke(terminate=True)
+        self.assert_revoked(result)
+
+        result = shop.holds.delay("stopped")
+        self.until(lambda: self.runs(result))
+        client.stop_task(result.id)
+        self.assert_revoked(result)
+        shop.note("stopped")
+        client.requeue_task(result.id)
+        self.assertEqual(self.ends(result.id)["result"], "2")
+
+    def test_revoke_by_stamps(self):
+        running, later = (shop.holds.s() for _ in range(2))
+        for one in running, later:
+            one.stamp(order="17")
+        result = running.delay()
+        self.until(lambda: self.runs(result))
+        app.control.revoke_by_stamped_headers({"order": "17"}, terminate=True)
+        self.assert_revoked(result)
+        self.assert_revoked(later.delay())
+
+    def test_inspect(self):
+        inspect = app.control.inspect(limit=1, timeout=WAIT_S)
+        (name, pong), = inspect.ping().items()
+        self.assertEqual((name[:4], pong), ("one@", {"ok": "pong"}))
+        self.assertIn("shows <it>", inspect.registered()[name])
+        result = shop.holds.delay("inspected")
+        later = shop.add.apply_async([1], countdown=3600)
+        self.until(lambda: self.runs(result))
+        self.assertIn((result.id, "holds", ["inspected"]), [
+            (one["id"], one["name"], one["args"])
+            for one in inspect.active()[name]])
+        self.assertIn(later.id, [one["request"]["id"]
+                                 for one in inspect.scheduled()[name]])
+        self.assertEqual(inspect.stats()[name]["pool"]["max-concurrency"], 2)
+        self.assertEqual(
+            app.control.pool_grow(reply=True, limit=1, timeout=WAIT_S),
+            [{name: {"error": "Stint does not support this command"}}])
+        shop.note("inspected")
+        self.get(result)
+
+    def test_length_and_purge(self):
+        with Paused(), app.connection() as connection:
+            due, later = (shop.add.apply_async([1], countdown=n)
+                          for n in (0, 3600))
+            channel = connection.default_channel
+            self.assertEqual(
+                channel.queue_declare("celery", passive=True).message_count, 1)
+            self.assertEqual(channel.queue_purge("celery"), 1)
+        self.assertRaises(stint.NotFound, self.task, due.id)
+        self.assertEqual(self.task(later.id)["status"], "QUEUED")

@@ -1,0 +1,114 @@
+# SPDX-License-Identifier: MIT
+"""The life of `stint worker --celery`: its start and end, its death, the switch
+from Celery, beat_schedule, and other libraries in its processes."""
+import celery
+from celery import exceptions
+from celery_tools import FOLDER, STINT, URL, WAIT_S, Case, client, flush, shop
+
+import stint.celery
+
+BEAT = """{"timezone": "Europe/Rome", "beat_schedule": {
+    "each night": {"task": "marks", "args": ["night"],
+                   "schedule": crontab(30, 3, "mon-fri")},
+    %s}}"""
+OFTEN = '"often": {"task": "marks", "args": ["often"], "schedule": 0.2}'
+
+
+def schedules():
+    return {task["id"]: task for task in client.search(scheduled=True)
+            if task["status"] in ("QUEUED", "RUNNING")}
+
+
+class Workers(Case):
+    def setUp(self):
+        flush()
+
+    def test_a_killed_worker(self):
+        first = self.start("--concurrency", "2", "--heartbeat", "1")
+        early, late = shop.holds.delay("go"), shop.holds_late.delay("go")
+        self.until(lambda: self.runs(early) and self.runs(late))
+        waiting = shop.add.delay(1)
+        first.process.kill()
+        self.start("--concurrency", "2", "--group", "celery")
+        self.assertRaises(exceptions.WorkerLostError, self.get, early)
+        self.assertIn("WorkerLostError", self.ends(early.id, "FAILED")["error"])
+        shop.note("go")
+        self.assertEqual([self.runs(early), self.get(late), self.get(waiting)],
+                         [1, 2, 1])
+        client.requeue_task(early.id)
+        self.assertEqual(self.ends(early.id)["result"], "2")
+
+    def test_the_switch_and_the_signals(self):
+        old = celery.Celery(broker=URL, set_as_current=False)
+        before = [old.send_task("marks", ["moved", n], priority=9 - n).id
+                  for n in range(10)]
+        shop.notes.lpush("celery", "no message")
+        worker = self.start(settings='{"stint_rerun_lost_tasks": True, '
+                                     '"worker_concurrency": 1}')
+        self.until(lambda: len(shop.noted("moved")) == 10)
+        for id in before:
+            self.ends(id)
+        self.assertEqual(shop.notes.lrange("stint-celery:refused:celery", 0, 9),
+                         [b"no message"])
+        self.assertEqual(shop.notes.keys("stint-celery:moving:*"), [])
+        after = shop.app.AsyncResult(old.send_task("crashes").id)
+        self.assertRaises(exceptions.WorkerLostError, self.get, after)
+        self.assertEqual(self.runs(after), 5)
+
+        last = shop.holds.delay("ending")
+        self.until(lambda: self.runs(last))
+        worker.process.terminate()
+        shop.note("ending")
+        self.assertEqual(worker.process.wait(WAIT_S), 0)
+        self.assertEqual(self.get(last), 1)
+        names = list(dict(shop.noted("signals")))
+        self.assertEqual(names[:3], ["celeryd_init", "worker_init",
+                                     "celeryd_after_setup"])
+        self.assertEqual(sorted(names[3:]), [
+            "worker_process_init", "worker_process_shutdown", "worker_ready",
+            "worker_shutdown"])
+
+    def test_beat_schedule(self):
+        self.start("--concurrency", "1", settings=BEAT % OFTEN)
+        self.until(lambda: len(shop.noted("often")) >= 2)
+        flush()  # the worker declares them again
+        (night, task), (often, _) = sorted(self.until(
+            lambda: len(found := schedules()) == 2 and found).items())
+        self.assertEqual((task["cronline"], task["timezone"]),
+                         ("30 3 * * 1,2,3,4,5", "Europe/Rome"))
+        client.run_now(night)
+        self.until(lambda: shop.noted("night"))
+        self.assertEqual(often, "beat.shop:often")
+
+    def test_what_cannot_start_says_why(self):
+        worker = self.start(settings=BEAT % '"odd": {"task": "add", "schedule":'
+                            ' 5, "relative": True}')
+        self.assertNotEqual(worker.process.wait(WAIT_S), 0)
+        self.assertRegex(worker.log(), "entry .*odd.* it has relative=True")
+        for words, status, text in (
+                (["--python", "x"], 2, "does not go with"),
+                (["--namespace", "x"], 2, "set stint_url"),
+                ([], 1, "No module named 'missing'")):
+            worker = self.start(*words, app="missing")
+            self.assertEqual(worker.process.wait(WAIT_S), status)
+            self.assertIn(text, worker.log())
+
+    def test_django_sentry_and_opentelemetry(self):
+        self.start("--concurrency", "1", app="celery_django",
+                   DATABASE=str(FOLDER / "db"))
+        for _ in range(2):  # the fix-up closes the connection in between
+            self.assertEqual(self.get(shop.app.send_task(
+                "connects", [{1}], serializer="pickle")), [True, "{1}"])
+        inner = self.get(shop.app.send_task("outer"))
+        self.ends(inner, "FAILED")
+        self.assertEqual(shop.noted("sentry"), [["KeyError", inner]])
+        spans = {name: rest for name, *rest in shop.noted("spans")}
+        trace = spans["run/outer"][0]
+        self.assertEqual([spans["apply_async/inner"], spans["run/inner"]],
+                         [[trace, True], [trace, False]])
+        self.assertEqual(schedules(), {})
+
+    def test_a_worker_inside_the_process(self):
+        for _ in range(2):
+            with stint.celery.Worker(shop.app, program=STINT):
+                self.assertEqual(self.get(shop.flaky.delay(1)), 1)
