@@ -2,19 +2,23 @@
 // Speaks the child's side of worker/PROTOCOL.md on a socket. What becomes of the
 // process is its host's matter: serve.js has a process of its own, and attached.js
 // is a guest in an application.
+import fs from 'node:fs';
+
 import {connectionsWatch} from './connections.js';
 import {current} from './current.cjs';
 import {failureFrame, traceback} from './failure.js';
-import {FrameReader, frameBytes} from './frames.js';
+import {FrameReader, frameBytes, framesBytes} from './frames.js';
 import {intervalsWatch} from './intervals.js';
-import {answerFrame, invoke} from './invoke.js';
+import {answerFrame, bareFrame, failedFrame, invoke, invokeBare} from './invoke.js';
 import {moduleName, sourceChecksum} from './origin.cjs';
 import {Outcomes} from './outcomes.js';
 import {flushed, outputFlushed, outputTap, outputUntap, outputWatch} from './output.js';
 import {programsEnd, programsGone, programsMark} from './programs.js';
 import {registry} from './registry.cjs';
 import {Run} from './run.js';
+import {Turns} from './turns.js';
 
+const {writeSync} = fs; // before output.js watches it
 const PROTOCOL = 1;
 export const GRACE_S = 5; // unless the worker has been given another
 // After an error that nobody caught, a handler has this long to end. While other
@@ -23,11 +27,13 @@ const FAULT_MS = 1000;
 // A handler usually goes on after a rejection. Nobody can end it in an application's
 // process, where its next try would run beside it, so it has this long.
 const GUEST_REJECTION_MS = 30000;
+const SHORT_CHARS = 1000; // of a frame that may wait for others
 const BLOCK_MS = 1000; // a handler that keeps other runs waiting so long is logged
 
 /** @typedef {object} Host
  * @property {boolean} isGuest the process is an application's, and nobody replaces it
  * @property {number} graceMs
+ * @property {number} [fd] of the socket
  * @property {(fault?: string) => void} onEnd the worker is done, or breaks the protocol
  * @property {() => void} [onReady]
  * @property {() => void} [onIdle] the last run has ended
@@ -36,6 +42,7 @@ const BLOCK_MS = 1000; // a handler that keeps other runs waiting so long is log
 /** @typedef {object} Going a run that has not been answered
  * @property {Run} run
  * @property {boolean} isSole
+ * @property {boolean} isQuick see turns.js
  * @property {string} [early] its last frame, by its own answer()
  * @property {number} [number] how many handlers had begun here, with its own
  * @property {{error: unknown, isSure: boolean}} [fault] what it threw where nobody
@@ -79,10 +86,15 @@ export class Child {
     /** @type {Map<string, Going>} by runId */
     #runs = new Map();
     #outcomes = new Outcomes();
+    /** @type {Turns<Going>} */
+    #turns = new Turns((going) => current.storage.run(going.run, () => this.#perform(going)));
+    /** @type {string[]} last frames of quick runs, until the present callback ends */
+    #unsent = [];
     /** @type {Set<string>} functions that were logged for blocking */
     #blockers = new Set();
     #isOver = false;
-    #nBegun = 0;
+    #nTaken = 0; // runs
+    #nBegun = 0; // their handlers
     #hasErred = false; // an error that nobody caught may have broken what runs share
 
     /** @param {import('node:stream').Duplex} socket @param {Host} host */
@@ -118,9 +130,35 @@ export class Child {
 
     /** @param {object | string} frame */
     send(frame) {
+        this.#flush();
         if (!this.#isOver)
-            this.#socket.write(frameBytes(
-                typeof frame === 'string' ? frame : JSON.stringify(frame)));
+            this.#write(frameBytes(typeof frame === 'string' ? frame : JSON.stringify(frame)));
+    }
+
+    #flush() {
+        if (this.#unsent.length > 0)
+            this.#write(framesBytes(this.#unsent.splice(0)));
+    }
+
+    /** @param {Buffer} bytes */
+    #write(bytes) {
+        const n = this.#writeAtOnce(bytes);
+        if (n < bytes.length)
+            this.#socket.write(bytes.subarray(n));
+    }
+
+    /** Passes by the stream, which costs as much as an empty run. Returns how many bytes
+     * have gone. The stream waits for room, and reports errors.
+     * @param {Buffer} bytes */
+    #writeAtOnce(bytes) {
+        const {fd} = this.#host;
+        if (fd === undefined || this.#socket.writableLength > 0 || !this.#socket.writable)
+            return 0;
+        try {
+            return writeSync(fd, bytes);
+        } catch {
+            return 0;
+        }
     }
 
     flushed() {
@@ -132,6 +170,7 @@ export class Child {
     end(fault) {
         if (this.#isOver)
             return;
+        this.#flush();
         this.#isOver = true;
         registry.nAnnounced--;
         for (const {run} of this.#runs.values()) {
@@ -169,7 +208,10 @@ export class Child {
                 Run.saved(this.#runs.get(frame.run).run, frame.n, true);
             break;
         case 'ping':
-            this.send({type: 'pong', n: frame.n});
+            if (this.#nBegun === this.#nTaken)
+                this.send({type: 'pong', n: frame.n});
+            else // the worker wants to know whether those handlers block
+                setImmediate(() => this.send({type: 'pong', n: frame.n}));
             break;
         case 'ready':
             this.#host.onReady?.();
@@ -214,36 +256,54 @@ export class Child {
             frame, (one, more) => this.send(
                 typeof more === 'string' ? more : {...more, run: one.runId}),
             (one, value) => this.#answer(one, value));
-        const going = {run, isSole};
+        const going = {run, isSole, isQuick: !isSole && this.#turns.isQuick(run.function),
+                       number: 0, giveUp: undefined};
         this.#runs.set(run.runId, going);
         if (isSole)
             current.sole = run;
         else
             outputTap(run, isGuest);
+        this.#nTaken++;
         // Frames that came with this one are read first.
-        setImmediate(() => current.storage.run(run, () => this.#perform(going)));
-        this.#outcomes.releaseNext(); // before the next handler, which may block
+        if (this.#turns.add(going, going.isQuick))
+            this.#outcomes.releaseNext(); // before the next turn, which may block
     }
 
     /** @param {Going} going */
-    async #perform(going) {
+    #perform(going) {
         const {run} = going, startMs = performance.now();
         going.number = ++this.#nBegun;
-        const invoked = invoke(run, (working) => this.#watch(going, working));
-        this.#blockingLog(run.function, performance.now() - startMs);
-        await this.#finish(going, await invoked);
+        const bare = invokeBare(run);
+        if (bare === undefined) {
+            invoke(run, (working) => new Promise((resolve, reject) =>
+                this.#watch(going, working, resolve, reject)))
+                .then((frame) => this.#settle(going, frame));
+        } else {
+            this.#watch(going, bare,
+                (value) => this.#settle(going, current.storage.run(run, bareFrame, run, value)),
+                (err) => this.#settle(going, failedFrame(run, err)));
+        }
+        const ms = performance.now() - startMs;
+        this.#turns.note(run.function, ms);
+        this.#blockingLog(run.function, ms);
+    }
+
+    /** Finishes a run when its output has left, and its programs have ended.
+     * @param {Going} going @param {string} frame */
+    #settle(going, frame, lingers = false) {
+        clearTimeout(going.timer);
+        clearTimeout(going.limit);
+        const waiting = going.isSole ? outputFlushed() : programsGone(going.run);
+        if (waiting === undefined)
+            this.#finish(going, frame, lingers);
+        else
+            waiting.then(() => this.#finish(going, frame, lingers));
     }
 
     /** Sends the last frame of a run, unless the run has had one.
-     * @param {Going} going @param {string} frame */
-    async #finish(going, frame, lingers = false) {
+     * @param {Going} going @param {string} frame @param {boolean} lingers */
+    #finish(going, frame, lingers) {
         const {run} = going;
-        clearTimeout(going.timer);
-        clearTimeout(going.limit);
-        if (going.isSole) // what comes after the last frame would be lost
-            await outputFlushed();
-        if (this.#host.isGuest)
-            await programsGone(run);
         if (this.#going(run) === undefined)
             return;
         outputUntap(run);
@@ -252,7 +312,8 @@ export class Child {
         if (going.isSole)
             current.sole = null;
         const last = going.fault?.isSure === false ? `{"unsure":true,${frame.slice(1)}` : frame;
-        this.#sendLast(run, going.early ?? last, lingers || going.giveUp !== undefined);
+        this.#sendLast(run, going.early ?? last, lingers || going.giveUp !== undefined,
+                       going.isQuick);
         if (this.isIdle)
             this.#host.onIdle?.();
     }
@@ -266,27 +327,27 @@ export class Child {
             'of other runs went on: give it {concurrent: false}');
     }
 
-    /** Returns the outcome of a handler, or throws what nobody caught meanwhile.
-     * @param {Going} going @param {Promise<unknown>} working */
-    #watch(going, working) {
-        return new Promise((resolve, reject) => {
-            const settle = (how) => (outcome) => this.#outcomes.hold(() => {
-                going.giveUp = undefined;
-                if (going.fault && how === resolve) // its work must not be done again
-                    going.fault.isSure = true;
-                if (going.fault)
-                    reject(going.fault.error);
-                else
-                    how(outcome);
-            });
-            going.giveUp = reject;
-            working.then(settle(resolve), settle(reject));
+    /** Passes on the outcome of a handler, or rejects with what nobody caught meanwhile.
+     * @param {Going} going @param {Promise<unknown>} working
+     * @param {(value: unknown) => void} resolve @param {(error: unknown) => void} reject */
+    #watch(going, working, resolve, reject) {
+        const settle = (how) => (outcome) => this.#outcomes.hold(() => {
+            going.giveUp = undefined;
+            if (going.fault && how === resolve) // its work must not be done again
+                going.fault.isSure = true;
+            if (going.fault)
+                reject(going.fault.error);
+            else
+                how(outcome);
         });
+        going.giveUp = reject;
+        working.then(settle(resolve), settle(reject));
     }
 
     /** Notes an error that nobody caught, whether or not it fails a run. */
     errorNote() {
         this.#hasErred = true;
+        this.#turns.distrust();
     }
 
     /** Fails a run by an error that nobody caught. Returns false if its handler has
@@ -327,7 +388,7 @@ export class Child {
                 this.#host.onUnsure?.();
                 const frame = going.fault ? failureFrame(going.fault.error)
                                           : {...failureFrame(error), unsure: true};
-                this.#finish(going, JSON.stringify(frame), true);
+                this.#settle(going, JSON.stringify(frame), true);
                 // In an application's process nothing else ends the handler.
                 current.storage.run(going.run, Run.cancel, going.run, 'shutdown');
             }, Math.max(ms, this.#host.graceMs)).unref();
@@ -343,8 +404,12 @@ export class Child {
     }
 
     /** @param {Run} run @param {string} frame without its run */
-    #sendLast(run, frame, lingers = false) {
-        this.send(`{"run":${JSON.stringify(run.runId)},${
-            lingers ? '"lingers":true,' : ''}${frame.slice(1)}`);
+    #sendLast(run, frame, lingers = false, isQuick = false) {
+        const text = `{"run":${JSON.stringify(run.runId)},${
+            lingers ? '"lingers":true,' : ''}${frame.slice(1)}`;
+        if (!isQuick || text.length > SHORT_CHARS || this.#isOver)
+            this.send(text);
+        else if (this.#unsent.push(text) === 1)
+            process.nextTick(() => this.#flush());
     }
 }

@@ -15,6 +15,18 @@ export function frameBytes(json) {
     return bytes;
 }
 
+/** Makes frames of many texts.
+ * @param {string[]} texts */
+export function framesBytes(texts) {
+    const bytes = Buffer.allocUnsafe(texts.reduce((n, text) => n + 4 + 3 * text.length, 0));
+    let at = 0;
+    for (const text of texts) {
+        const length = bytes.write(text, at + 4);
+        at = bytes.writeUInt32BE(length, at) + length;
+    }
+    return bytes.subarray(0, at);
+}
+
 // Replaces what JSON of the worker cannot hold: NUL and halves of surrogate
 // pairs.
 export function textClean(text) {
@@ -31,12 +43,15 @@ export class FrameError extends Error {
     }
 }
 
-function frameRead(bytes) {
+const strict = new TextDecoder('utf-8', {fatal: true, ignoreBOM: true});
+
+/** @param {Buffer} bytes @param {number} start @param {number} end */
+function frameRead(bytes, start, end) {
     let frame;
     try {
-        frame = jsonRead(new TextDecoder('utf-8', {fatal: true,
-                                                   ignoreBOM: true})
-            .decode(bytes));
+        const text = bytes.toString('utf8', start, end); // it replaces what is no UTF-8
+        frame = jsonRead(text.includes('\ufffd') ? strict.decode(bytes.subarray(start, end))
+                                                 : text);
     } catch (err) {
         throw new FrameError('json', `a frame that is not JSON: ${
             err.message}`);
@@ -52,21 +67,30 @@ function frameRead(bytes) {
 export class FrameReader {
     #chunks = [];
     #length = 0;
+    #needed = 4; // bytes, before it is worth joining the chunks
 
     // Yields the frames that are complete. Throws FrameError.
     *push(chunk) {
         this.#chunks.push(chunk);
         this.#length += chunk.length;
-        while (this.#length >= 4) {
-            const size = this.#head().readUInt32BE(0);
-            if (size === 0 || size > FRAME_BYTES_MAX)
-                throw new FrameError('length', `a frame of ${size} bytes`);
-            if (this.#length < 4 + size)
-                break;
-            const all = this.rest;
-            this.#chunks = [all.subarray(4 + size)];
-            this.#length = all.length - 4 - size;
-            yield frameRead(all.subarray(4, 4 + size));
+        if (this.#length < this.#needed)
+            return;
+        const all = this.rest;
+        let at = 0;
+        try {
+            for (this.#needed = 4; all.length - at >= 4; this.#needed = 4) {
+                const size = all.readUInt32BE(at);
+                if (size === 0 || size > FRAME_BYTES_MAX)
+                    throw new FrameError('length', `a frame of ${size} bytes`);
+                this.#needed += size;
+                if (all.length - at < this.#needed)
+                    break;
+                at += 4 + size;
+                yield frameRead(all, at - size, at);
+            }
+        } finally {
+            this.#chunks = at < all.length ? [all.subarray(at)] : [];
+            this.#length = all.length - at;
         }
     }
 
@@ -74,12 +98,5 @@ export class FrameReader {
     get rest() {
         return this.#chunks.length === 1 ? this.#chunks[0]
                                          : Buffer.concat(this.#chunks);
-    }
-
-    // Returns at least four bytes in one piece.
-    #head() {
-        if (this.#chunks[0].length < 4)
-            this.#chunks = [this.rest];
-        return this.#chunks[0];
     }
 }

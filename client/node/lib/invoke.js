@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Calls the handler of a run within its span and the hooks, and makes the run's
-// last frame. Workers and testing() share this.
+// last frame. Workers and testing() share this. While AsyncLocalStorage is in use each
+// promise costs about a microsecond, so the usual way makes few.
 import {Cancelled} from './errors.js';
 import {failureFrame, isError, isFinal, markFinal} from './failure.js';
 import {RESULT_BYTES_MAX} from './generated.js';
@@ -9,7 +10,7 @@ import {jsonWrite} from './json.js';
 import {registry} from './registry.cjs';
 import {Run} from './run.js';
 import {argsRead, Mismatch, travelled, valueWrite} from './schema.cjs';
-import {traceRun} from './trace.js';
+import {isTracing, traceRun} from './trace.js';
 
 /** @typedef {import('./definition.cjs').Definition} Definition */
 
@@ -42,10 +43,11 @@ function doneFrame(value) {
     return `{"type":"done","result":${text}}`;
 }
 
-/** @param {Definition} definition @param {unknown} value */
-async function resultFrame({result}, value) {
-    return doneFrame(result === undefined ? value
-        : await valueWrite(result, 'the result', value).catch(mismatchThrow));
+/** @param {Definition} definition @param {unknown} value
+ * @returns {string | Promise<string>} */
+function resultFrame({result}, value) {
+    return result === undefined ? doneFrame(value)
+        : valueWrite(result, 'the result', value).then(doneFrame, mismatchThrow);
 }
 
 /** Returns the text of the frame "failed", without its run.
@@ -104,10 +106,15 @@ async function answerEach(definition, all) {
 }
 
 /** @param {Definition} definition @param {Run} run */
-async function answerOne({handler, schemas}, run) {
+function answerOne({handler, schemas}, run) {
     if (schemas)
-        run.args = await argsRead(schemas, run.task.args ?? []).catch(mismatchThrow);
-    return handler(run, ...run.args);
+        return argsRead(schemas, run.task.args ?? []).then(
+            (args) => handler(run, ...(run.args = args)), mismatchThrow);
+    try {
+        return Promise.resolve(handler(run, ...run.args));
+    } catch (err) {
+        return Promise.reject(err);
+    }
 }
 
 /** Returns why this process cannot run it, or undefined.
@@ -119,6 +126,26 @@ function lackOf(run) {
     return run.runs.length > 0 && !definition.collect
         ? `the worker collects tasks of ${run.function}: it needs {collect: true}`
         : undefined;
+}
+
+/** Calls the handler of a run that needs nothing around it, and returns its outcome.
+ * For other runs it returns undefined, and invoke() has to do them.
+ * @param {Run} run @returns {Promise<unknown> | undefined} */
+export function invokeBare(run) {
+    const definition = registry.tasks.get(run.function);
+    return definition === undefined || definition.collect || definition.result !== undefined ||
+        run.runs.length > 0 || registry.hooks.around.length > 0 || isTracing()
+        ? undefined : answerOne(definition, run);
+}
+
+/** Returns the text of the last frame of such a run, without the run.
+ * @param {Run} run @param {unknown} value that its handler has returned */
+export function bareFrame(run, value) {
+    try {
+        return Run.againFrame(run) ?? doneFrame(value);
+    } catch (err) {
+        return failedFrame(run, err);
+    }
 }
 
 /** Returns the text of the last frame of a run, without the run. It never throws.
@@ -136,7 +163,8 @@ export async function invoke(run, watch = (working) => working) {
     const body = async () => {
         result = await watch(definition.collect ? answerEach(definition, runs)
                                                 : answerOne(definition, run));
-        frame = await frameOf(result); // here, so that hooks see what is wrong with it
+        const made = frameOf(result); // here, so that hooks see what is wrong with it
+        frame = typeof made === 'string' ? made : await made;
         return result;
     };
     try {

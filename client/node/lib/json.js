@@ -117,10 +117,15 @@ export function jsonSorted(v) {
 
 // ---- Reading ----------------------------------------------------------------
 
+// Both find every integer beyond 2^53, but no fence. The first is quicker, and the second
+// passes over the digits that begin a text.
+const MANY_DIGITS = /\d\d\d\d\d\d\d\d\d\d\d\d\d\d\d\d(?:\d|(?<=9\d{15}))/;
+const MAY_BE_UNSAFE = /(?:^|[:,[\s-])(?:9\d{15}|\d{17})/;
+
 // Works like JSON.parse, but integers beyond 2^53 become BigInts. It marks them
 // as strings with a random prefix first.
 export function jsonRead(text) {
-    if (!/\d{16}/.test(text))
+    if (!MANY_DIGITS.test(text) || !MAY_BE_UNSAFE.test(text))
         return JSON.parse(text);
     const mark = randomUUID();
     const marked = text.replace(/"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*/g,

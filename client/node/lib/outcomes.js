@@ -10,6 +10,7 @@ export class Outcomes {
     /** @type {(() => void)[]} */
     #held = [];
     #sinceMs = 0;
+    #nReleases = 0; // that are to come
 
     /** @param {() => void} release */
     hold(release) {
@@ -18,13 +19,18 @@ export class Outcomes {
             this.#release();
         if (this.#held.push(release) === 1) {
             this.#sinceMs = nowMs;
-            this.releaseNext();
+            if (this.#nReleases === 0)
+                this.releaseNext();
         }
     }
 
     // Releases all that are held once the immediates so far have run.
     releaseNext() {
-        setImmediate(() => this.#release());
+        this.#nReleases++;
+        setImmediate(() => {
+            this.#nReleases--;
+            this.#release();
+        });
     }
 
     #release() {

@@ -11,8 +11,8 @@ import {current} from './current.cjs';
 /** @typedef {import('./run.js').Run} Run */
 /** @typedef {{run: Run, isCopy: boolean, decoders: StringDecoder[]}} Tap */
 
-/** @type {WeakMap<Run, Tap>} */
-const taps = new WeakMap();
+/** @type {Map<Run, Tap>} a WeakMap would keep each run until a full collection */
+const taps = new Map();
 let isWatching = false;
 
 /** @returns {Tap | undefined} */

@@ -23,7 +23,8 @@ function stateText(frame, state) {
 export class Run {
     #send;
     #answer;
-    #abort = new AbortController();
+    /** @type {AbortController | undefined} it is dear, and few handlers ask for it */
+    #abort;
     #progress = null; // to be sent when the timer fires
     #timer = null;
     #isOver = false;
@@ -71,11 +72,11 @@ export class Run {
     // Aborted when the run has to end: with a Cancelled, or with an error of the
     // run that nobody caught.
     get signal() {
-        return this.#abort.signal;
+        return (this.#abort ??= new AbortController()).signal;
     }
 
     get isCancelled() {
-        return this.#abort.signal.aborted;
+        return this.#abort?.signal.aborted ?? false;
     }
 
     // Tells people how far the task is. Of several calls within 100 ms the last
@@ -165,7 +166,7 @@ export class Run {
     /** For this package: the same, for any reason.
      * @param {Run} run @param {unknown} why */
     static abort(run, why) {
-        run.#abort.abort(why);
+        (run.#abort ??= new AbortController()).abort(why);
         for (const one of run.runs)
             Run.abort(one, why);
         Run.saved(run, Infinity, false);

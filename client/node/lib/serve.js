@@ -28,9 +28,9 @@ async function leave(status, graceMs) {
     await exit(status);
 }
 
-/** @param {net.Socket} socket
+/** @param {net.Socket} socket @param {number} fd
  * @param {{grace?: number} | null} options null: the worker does not know "retire" */
-function childStart(socket, options) {
+function childStart(socket, fd, options) {
     const graceMs = (options?.grace ?? GRACE_S) * 1000;
     let status = 0, isSpoilt = false;
     const leaveIfSpoilt = () => {
@@ -39,7 +39,7 @@ function childStart(socket, options) {
             child.end();
         }
     };
-    const child = new Child(socket, {isGuest: false, graceMs, onIdle: leaveIfSpoilt,
+    const child = new Child(socket, {isGuest: false, fd, graceMs, onIdle: leaveIfSpoilt,
         onUnsure() {
             if (options === null) { // this worker gives runs back only if we exit
                 status = 1;
@@ -81,7 +81,7 @@ function serveAs(how) {
         delete process.env[`STINT_CHILD_${name}`];
     registry.served = how;
     const socket = new net.Socket({fd: Number(fd), readable: true, writable: true});
-    hooksStart().then(() => childStart(socket, JSON.parse(options))).catch((err) => {
+    hooksStart().then(() => childStart(socket, Number(fd), JSON.parse(options))).catch((err) => {
         process.stderr.write(`stint: onStart: ${traceback(err)}\n`);
         return exit(1);
     });

@@ -13,6 +13,10 @@ function apiGet() {
     return loaded;
 }
 
+export function isTracing() {
+    return Boolean(apiGet());
+}
+
 // Calls body(span) in a new span about tasks: [{function, group}, …].
 function within(api, operation, tasks, {parent, ...options}, body) {
     const shared = (key) => tasks.every((task) => task[key] === tasks[0][key])

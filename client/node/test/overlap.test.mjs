@@ -232,6 +232,44 @@ test('a program has the mark of its run', async () => {
     await d.end();
 });
 
+test('runs of a quick function share a turn, and each has its own outcome', async () => {
+    const d = new Driver(`
+    import {currentRun, serve, task} from 'stint';
+    task('f', async (run, how) => {
+        if (how === 'throws')
+            throw new Error(how);
+        if (how === 'rejects')
+            Promise.reject(new Error(how));
+        return how === 'nan' ? NaN : 'é' + currentRun().runId; });
+    serve();`);
+    await d.next();
+    const outcomes = async (all) => {
+        d.socket.write(Buffer.concat(all.map((how, i) => frame(
+            {type: 'run', run: `${i}`, concurrent: true, task: {function: 'f', args: [how]}}))));
+        const found = [];
+        for (let n = 0; n < all.length; n++) {
+            const {run, result, error, unsure} = await d.next();
+            found[run] = result ?? [error, unsure];
+        }
+        return found;
+    };
+    assert.deepEqual(await outcomes(Array(1000).fill('')),
+                     Array.from({length: 1000}, (_, i) => `é${i}`));
+    assert.deepEqual(await outcomes(['', 'throws', 'nan', '', 'rejects']), [
+        'é0', ['Error: throws', undefined], ['TypeError: the result holds NaN', undefined],
+        'é3', ['Error: rejects', undefined]]);
+    await d.end();
+});
+
+test('a pong tells that the runs before its ping have begun', async () => {
+    const d = await started();
+    d.socket.write(Buffer.concat([
+        {type: 'run', run: 'a', concurrent: true, task: {function: 'waits'}},
+        {type: 'ping', n: 1}].map(frame)));
+    assert.deepEqual([(await d.next()).type, (await d.next()).type], ['progress', 'pong']);
+    await d.end();
+});
+
 test('a handler that blocks holds back no answer of an earlier one', async () => {
     const d = new Driver(`
     import {existsSync} from 'node:fs';
