@@ -9,6 +9,8 @@ from typing import Any
 
 from ._generated import FRAME_BYTES_MAX
 
+_scan = json.JSONDecoder().raw_decode
+
 
 class BrokenFrame(Exception):
     """The bytes are no frame. kind: length, json or type. before: the frames in
@@ -26,9 +28,12 @@ def frame(text: str) -> bytes:
     return struct.pack(">I", len(data)) + data
 
 
-def _decode(data: bytes) -> dict[str, Any]:
+def _decode(data: bytearray) -> dict[str, Any]:
     try:
-        o = json.loads(data.decode("utf-8"))
+        text = data.decode("utf-8")
+        o, end = _scan(text) if text[0] == "{" else (None, 0)
+        if end < len(text):  # it has blanks around it, or is broken
+            o = json.loads(text)
     except (ValueError, RecursionError) as why:
         raise BrokenFrame("json", "is not JSON: %s" % why) from None
     if not isinstance(o, dict):
@@ -55,7 +60,7 @@ class Frames:
                     raise BrokenFrame("length", "has %d bytes" % size)
                 if len(self.rest) < 4 + size:
                     break
-                found.append(_decode(bytes(self.rest[4:4 + size])))
+                found.append(_decode(self.rest[4:4 + size]))
                 del self.rest[:4 + size]
         except BrokenFrame as why:
             why.before = found

@@ -7,11 +7,12 @@ import contextlib
 import os
 import signal
 import traceback
+from json.encoder import encode_basestring
 from types import TracebackType
 from typing import Any
 
 from . import _json
-from ._generated import ERROR_BYTES_MAX, RESULT_BYTES_MAX
+from ._generated import ERROR_BYTES_MAX, JSON_DEPTH_MAX, RESULT_BYTES_MAX
 from ._registry import Errors, Handler
 from ._run import NO_STEPS, Again, NoRetry, Retry, Run
 from ._values import Codec
@@ -126,6 +127,13 @@ def done(value: Any, codec: Codec) -> Frame:
         raise _final(ValueError("the result has %d bytes of JSON, more than %d"
                                 % (size, RESULT_BYTES_MAX)))
     return {"type": "done", "result": data}
+
+
+def text_of(o: Frame, run: Run) -> str:
+    """Returns the JSON of a run's frame."""
+    if o == {"type": "done"}:
+        return '{"type":"done","run":%s}' % encode_basestring(run.run_id)
+    return _json.dumps(dict(o, run=run.run_id), JSON_DEPTH_MAX + 1)
 
 
 def answered(value: Any, run: Run, handler: Handler) -> Frame:

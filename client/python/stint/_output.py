@@ -16,7 +16,9 @@ CHUNK_CHARS = 64 * 1024  # of output in one frame
 
 
 def flush() -> None:
-    for stream in (sys.stdout, sys.__stdout__, sys.stderr, sys.__stderr__):
+    own = sys.__stdout__, sys.__stderr__
+    is_usual = sys.stdout is own[0] and sys.stderr is own[1]
+    for stream in own if is_usual else (sys.stdout, sys.stderr, *own):
         try:
             if stream is not None:
                 stream.flush()

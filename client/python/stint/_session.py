@@ -4,7 +4,11 @@
 A thread, the reader, reads the frames, and passes runs and cancellations on.
 The thread that calls `serve` does the runs that have the process to themselves,
 and turns the event loop in between. Runs that overlap are tasks on that loop,
-or have a thread each."""
+or have a thread each.
+
+Passing a run from one thread to another takes longer than an empty run. So
+while there is neither a loop nor a run, the serving thread reads the frames
+itself, and the reader does not watch the socket."""
 from __future__ import annotations
 
 import _thread
@@ -85,6 +89,10 @@ class Session:
         loop.on_open = partial(self._queue.put, True)
         self._frames = Frames()
         self._reading = threading.Lock()  # held while the reader runs
+        self._receiving = threading.Lock()  # by the thread that takes frames
+        self._watch: select.epoll  # what the reader waits for
+        self._is_watched = True
+        self._poll = select.poll()  # what the serving thread waits for
         self._quits = False  # Ctrl-C was pressed
         self._prepare_hello()
         _leftovers.install()
@@ -109,12 +117,18 @@ class Session:
         s = os.fstat(self._sock.fileno())
         return s.st_dev, s.st_ino
 
-    def _write(self, data: bytes) -> None:
-        """Needs the lock. A task may have closed the socket, and its number may
-        belong to another file."""
+    def _check_socket(self) -> None:
+        """A task may have closed it, and its number may belong to another
+        file."""
+        if self._identity() != self._id:
+            raise OSError("the task has closed it")
+
+    def _write(self, data: bytes, *, is_last: bool = False) -> None:
+        """Needs the lock. is_last: it ends a run that was alone."""
         try:
-            if self._identity() != self._id:
-                raise OSError("the task has closed it")
+            self._check_socket()
+            if is_last and self._may_read_here():
+                self._set_watched(False)  # first: the answer brings a run
             self._sock.sendall(data)
         except OSError as why:
             self._lost("the connection to the worker is lost: %s" % why)
@@ -151,14 +165,15 @@ class Session:
         if active.early is not None:
             o = dict(active.early, **({"lingers": True} if "lingers" in o
                                       else {}))
-        data = frame(_json.dumps(dict(o, run=run.run_id), JSON_DEPTH_MAX + 1))
+        data = frame(_outcome.text_of(o, run))
         with self._lock:
+            was_alone = self._alone is active
             for one in (run, *run.runs):
                 one._is_over = True
             del self._active[run.run_id]
-            if self._alone is active:
+            if was_alone:
                 self._alone, self._members = None, {}
-            self._write(data)
+            self._write(data, is_last=was_alone)
         run._saved.put(False)
 
     # ---- Cancelling ---------------------------------------------------------
@@ -187,8 +202,15 @@ class Session:
     def _read(self) -> None:
         """Reads frames until the worker is gone."""
         try:
-            while self._read_some():
+            while self._goes_well(self._read_some):
                 pass
+        finally:
+            self._on_end()
+            self._reading.release()
+
+    def _goes_well(self, read: Callable[[], bool]) -> bool:
+        try:
+            return read()
         except Lost as why:
             self._lost(str(why))
         except BrokenFrame as why:
@@ -197,18 +219,38 @@ class Session:
             self._lost("the worker sent a frame that lacks something: %r" % why)
         except OSError as why:
             self._lost("the connection to the worker is lost: %s" % why)
-        finally:
-            self._on_end()
-            self._reading.release()
+        return False
+
+    def _may_read_here(self) -> bool:
+        return self._threads is None and not self._loop.is_open()
+
+    def _set_watched(self, is_watched: bool) -> None:
+        if is_watched != self._is_watched:
+            self._is_watched = is_watched
+            self._watch.modify(self._sock, select.EPOLLIN if is_watched else 0)
 
     def _read_some(self) -> bool:
-        poll = select.poll()
-        poll.register(self._sock.fileno(), select.POLLIN)
-        while not poll.poll(NAG_S * 1000 if self._is_nagging() else None):
+        while not self._watch.poll(NAG_S if self._is_nagging() else None, 1):
             pass
-        if self._identity() != self._id:
-            raise OSError("the task has closed it")
-        data = self._sock.recv(65536)
+        self._check_socket()
+        with self._receiving:
+            return self._receive()
+
+    def _read_here(self) -> bool:
+        """Reads in the serving thread, until that has something else to do."""
+        with self._receiving:
+            while self._queue.empty() and not self._loop.is_open():
+                if self._poll.poll(SIGNAL_S * 1000) and not self._receive():
+                    break
+            self._set_watched(True)
+        return True
+
+    def _receive(self) -> bool:
+        """Returns False at the end of the socket."""
+        try:
+            data = self._sock.recv(65536, socket.MSG_DONTWAIT)
+        except BlockingIOError:  # the other thread has been quicker
+            return True
         if not data and self._frames.rest:
             raise Lost("the worker closed the connection in the middle of a "
                        "frame")
@@ -226,7 +268,8 @@ class Session:
         pong = {"type": "pong", "n": o["n"]}
         if any(one.run._overlaps and one.handler.is_async
                for one in list(self._active.values())):
-            self._loop.soon(self._send, pong)  # not if it is blocked
+            # Not if it is blocked, even by the runs that have just come.
+            self._loop.soon(self._loop.soon, self._send, pong)
         else:
             self._send(pong)
 
@@ -363,6 +406,8 @@ class Session:
             raise KeyboardInterrupt
 
     def _next(self) -> _Active | bool:
+        if not self._is_watched:
+            self._goes_well(self._read_here)
         if self._loop.is_open() and self._loop.owner and self._queue.empty():
             self._loop.turn(lambda: not self._queue.empty())
         try:
@@ -400,6 +445,9 @@ class Session:
                 undo = _output.divert(copies=self.is_guest)
             _output.flush()
             self._write(self._hello)
+            self._watch = select.epoll()
+            self._watch.register(self._sock, select.EPOLLIN)
+            self._poll.register(self._sock, select.POLLIN)
             self._reading.acquire()
             # A threading.Thread would cost each fork 150 KiB of copied pages.
             _thread.start_new_thread(self._read, ())
@@ -418,7 +466,7 @@ class Session:
         with contextlib.suppress(OSError):
             self._sock.shutdown(socket.SHUT_RDWR)
         with self._reading:
-            pass
+            self._watch.close()
 
     def stop(self) -> None:
         """Calls the stop hooks, and closes the loop."""

@@ -9,6 +9,8 @@ from typing import Any
 
 from . import _run
 
+_NO_SPAN = contextlib.nullcontext()
+
 Tasks = Iterable[Mapping[str, Any]]
 
 
@@ -42,7 +44,7 @@ def _sending(trace: Any, tasks: Tasks) -> Iterator[Tasks]:
 def running() -> Any:
     """Returns the context for the function of the current run."""
     trace = sys.modules.get("opentelemetry.trace")
-    return _span(trace) if trace else contextlib.nullcontext()
+    return _span(trace) if trace else _NO_SPAN
 
 
 @contextlib.contextmanager
