@@ -534,6 +534,7 @@ set(system_tests
   test_pool_end
   test_pool_room
   test_pool_start
+  test_pool_width
   test_preload
   test_shutdown
   test_verbs

@@ -27,11 +27,17 @@ static int concurrency_default(const struct config *c)
     return most > CONCURRENCY_MAX ? CONCURRENCY_MAX : most;
 }
 
-/* Spreads the worker's concurrency over the processes of a pool. */
-static void pool_spread(struct child_pool *p, int concurrency)
+/* Spreads the worker's concurrency over the processes of a pool. The cores do
+ * not decide which runs share a process: with a run for each core, the default,
+ * none do. Otherwise all do, until they saturate it. */
+static void pool_spread(struct child_pool *p, int concurrency, int is_default)
 {
     if (p->reports && p->concurrency == 0) {
-        int n = p->processes > 0 ? p->processes : cores_count();
+        int n = p->processes > 0 ? p->processes : 1, cores = cores_count();
+        if (p->processes == 0 && is_default && concurrency <= cores)
+            n = concurrency;
+        else if (p->processes == 0 && concurrency > 1)
+            p->widest = cores < concurrency ? cores : concurrency;
         p->concurrency = (concurrency + n - 1) / n;
     }
     if (p->concurrency > 1 && p->processes == 0)
@@ -53,10 +59,11 @@ static int options_add(const stint_worker *sw, struct config *c,
         return -1;
     if (sw->concurrency > 0)
         c->concurrency = sw->concurrency;
-    if (c->concurrency == 0)
+    int is_default = c->concurrency == 0;
+    if (is_default)
         c->concurrency = concurrency_default(c);
     for (int i = 0; i < c->n_pools; i++)
-        pool_spread(c->pools[i], c->concurrency);
+        pool_spread(c->pools[i], c->concurrency, is_default);
     return 0;
 }
 

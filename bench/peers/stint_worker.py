@@ -18,6 +18,7 @@ from servers import Redis
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 POLL_S = 0.004
+FORKS_S = 1.0  # the worker names its functions when the first fork is ready
 LONE_POLL_S = 0.25  # more looks would disturb the times of lone tasks
 
 stint, *options, address, what, count = sys.argv[1:]
@@ -50,6 +51,8 @@ def main(notes: str) -> None:
         stdout=sys.stderr)
     while worker.poll() is None and b"noop" not in run("workers", "--json"):
         time.sleep(0.05)
+    if "--preload" in options:
+        time.sleep(FORKS_S)
     is_lone = what in ("listen", "serve")
     if is_lone:
         run("group", "bench", "--resume")

@@ -13,6 +13,7 @@ target_sources(stintcore PRIVATE
   task_encode.c
   task_fields.c
   task_meaning.c
+  task_run_text.c
   task_shown.c
   task_state.c
   unique_key.c)

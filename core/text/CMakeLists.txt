@@ -5,6 +5,7 @@ target_sources(stintcore PRIVATE
   crc32c.c
   error_digest.c
   json_flat.c
+  json_plain.c
   json_text.c
   last_line.c
   log.c

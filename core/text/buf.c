@@ -48,9 +48,12 @@ int buf_add_str(struct buf *b, const char *s)
 int buf_printf(struct buf *b, const char *fmt, ...)
 {
     va_list ap;
+    char small[256]; /* most texts need to be written only once */
     va_start(ap, fmt);
-    int n = vsnprintf(NULL, 0, fmt, ap);
+    int n = vsnprintf(small, sizeof(small), fmt, ap);
     va_end(ap);
+    if (n >= 0 && (size_t)n < sizeof(small))
+        return buf_add(b, small, (size_t)n);
     if (n < 0 || buf_reserve(b, (size_t)n) < 0)
         return -1;
     va_start(ap, fmt);

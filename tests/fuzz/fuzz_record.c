@@ -6,6 +6,20 @@
 #include "fuzz.h"
 
 #include "task/task.h"
+#include "task/task_run_text.h"
+#include "text/json_text.h"
+
+/* What is written without parsing is what parsing and writing would give. */
+static void run_look(const char *text, size_t len, const struct task_state *st)
+{
+    json_t *run = task_run_json("id", "main", text, len, st);
+    char *copied = task_run_text("id", "main", text, len, st);
+    char *written = run != NULL ? json_write(run, JSON_COMPACT) : NULL;
+    must(copied == NULL || (written != NULL && strcmp(copied, written) == 0));
+    free(copied);
+    free(written);
+    json_decref(run);
+}
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -18,7 +32,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         must(memchr(st.status, '\0', sizeof(st.status)) != NULL);
         must(memchr(st.ticket, '\0', sizeof(st.ticket)) != NULL);
         must(memchr(st.worker, '\0', sizeof(st.worker)) != NULL);
-        json_decref(task_run_json("id", "main", text, size, &st));
+        run_look(text, size, &st);
     }
     const char *json = task_text_split(text, size, &name_len);
     if (json != NULL)

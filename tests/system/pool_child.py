@@ -163,6 +163,7 @@ def be_template():
         pid = int(os.read(up, 20))
         for fd in (up, down, *fds):
             os.close(fd)
+        note("fork", pid)
         send(type="forked", pid=pid)
 
 
@@ -182,6 +183,8 @@ def serve():
             note("cancel", runs[frame["run"]].id, frame["reason"])
             runs[frame["run"]].cancelled.set()
         elif frame["type"] == "ping":
+            while runs and os.path.exists(f"blocked.{os.getpid()}"):
+                time.sleep(0.05)
             send(type="pong", n=frame["n"])
         elif frame["type"] == "ready":
             note("ready", os.getpid())

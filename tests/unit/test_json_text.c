@@ -6,6 +6,7 @@
 
 #include "../test.h"
 #include "text/json_flat.h"
+#include "text/json_plain.h"
 #include "text/json_text.h"
 
 static const struct {
@@ -137,6 +138,48 @@ TEST(test_only_what_is_written_so_is_flat)
     assert_true(json_is_flat("[0,-12,\"a b/c\",\"\"]"));
     for (size_t i = 0; i < sizeof(others) / sizeof(*others); i++)
         assert_false(json_is_flat(others[i]));
+}
+
+static void assert_written_again(const char *text)
+{
+    json_t *v =
+        json_loads(text, JSON_DECODE_ANY | JSON_REJECT_DUPLICATES, NULL);
+    assert_non_null(v);
+    char *again = json_write(v, JSON_COMPACT | JSON_ENCODE_ANY);
+    assert_string_equal(again, text);
+    free(again);
+    json_decref(v);
+}
+
+/* Changes a few bytes of a plain text at a time. */
+TEST(test_plain_json_is_written_again_as_it_is)
+{
+    static const char plain[] =
+        "{\"a\":[0,-12,0.0001,-0.0,99999999999999.5,123456789012345678],"
+        "\"b\":{\"a\":{},\"b\":[]},\"\":[true,false,null,\"\xc3\xa9\\n\\\"/"
+        "\"]}";
+    static const char bytes[] = "\"\\/{}[],:.-+eE019abu \x1f\x7f\xc3\xed\xff";
+    int n_plain = 0;
+    assert_true(json_is_plain(plain, strlen(plain)));
+    srand(1);
+    for (int i = 0; i < 100000; i++) {
+        char text[sizeof(plain) + 4];
+        memcpy(text, plain, sizeof(plain));
+        for (int k = 0; k <= i % 3; k++) {
+            char *at = text + (size_t)rand() % strlen(text);
+            int how = rand() % 3;
+            memmove(at + (how == 1), at + (how == 2), strlen(at) + (how != 2));
+            if (how != 2)
+                *at = bytes[(size_t)rand() % (sizeof(bytes) - 1)];
+        }
+        if (json_is_plain(text, strlen(text))) {
+            assert_written_again(text);
+            n_plain++;
+        }
+    }
+    assert_true(n_plain > 1000);
+    for (size_t len = 0; len < strlen(plain); len++)
+        assert_false(json_is_plain(plain, len));
 }
 
 int main(void)

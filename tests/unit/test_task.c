@@ -6,6 +6,7 @@
 #include "task/task.h"
 #include "task/task_edit.h"
 #include "task/task_fields.h"
+#include "task/task_run_text.h"
 
 static stint_task *read_task(const char *json, struct stint_errors *errors)
 {
@@ -209,6 +210,11 @@ TEST(test_run_json)
                         "\"group_name\":\"main\",\"fence\":9,\"attempt\":3,"
                         "\"run_id\":\"x@9\",\"times_run\":0,\"times_failed\":2,"
                         "\"start_time\":\"1970-01-01T00:00:00.000Z\"}");
+    char *copied = task_run_text("x", "main", task, strlen(task), &st);
+    assert_string_equal(copied, text);
+    assert_null(task_run_text("x", "main", "f {\"id\":1}", 10, &st));
+    assert_null(task_run_text("x", "main", "f {\"a\":", 7, &st));
+    free(copied);
     free(text);
     json_decref(o);
     st.times_past = 2; /* of earlier runs of the series */

@@ -14,6 +14,8 @@
  * no time, as each then needs `start`, a call like `assign`. */
 #define AHEAD_MS  5
 #define AHEAD_MAX 2000
+#define LULL_MS   2 /* see lull_end_ms */
+#define LULL_MIN  8 /* tasks ahead */
 
 /* ---- Heartbeats ---------------------------------------------------------- */
 
@@ -259,10 +261,27 @@ static int64_t tick_executors(struct worker *w, int64_t now_ms)
     return next;
 }
 
+/* Processes end their runs one by one, and a call for each would cost Redis and
+ * the worker more than the run. So while half of the tasks taken ahead are left,
+ * reports and assigns gather. Returns until when; 0: they go now. */
+static int64_t lull_end_ms(struct worker *w, int64_t now_ms)
+{
+    struct worker_slots *s = &w->slots;
+    if (w->config->n_pools > 0 && s->ahead >= LULL_MIN &&
+        worker_used_slots(w) > w->config->concurrency + s->ahead / 2 &&
+        now_ms < s->called_mono_ms + LULL_MS)
+        return s->called_mono_ms + LULL_MS;
+    s->called_mono_ms = now_ms;
+    return 0;
+}
+
 /* What needs Redis. */
 static int64_t tick_connected(struct worker *w, int64_t now_ms)
 {
-    int64_t next = groups_look(w, now_ms);
+    int64_t next = lull_end_ms(w, now_ms);
+    if (next > 0)
+        return next;
+    next = groups_look(w, now_ms);
     next = sooner(next, unwoken_tick(w, now_ms));
     rooms_look(w);
     offers_tick_close(w, now_ms); /* before a heartbeat lists what we hold */

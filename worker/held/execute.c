@@ -8,6 +8,7 @@
 #include "err.h"
 #include "held/gathering.h"
 #include "held/held.h"
+#include "task/task_run_text.h"
 #include "text/json_text.h"
 
 #define MISSED_MS 60000 /* a cron run that begins later was missed */
@@ -19,19 +20,31 @@ static struct executor *held_executor(const struct held *h)
 
 /* ---- Starting ------------------------------------------------------------ */
 
-/* Processes get the whole task; a C function asks for what it needs. */
-static int held_describe(struct held *h)
+/* Returns the text of the whole task, and keeps it parsed. NULL: it is no JSON. */
+static char *held_parse(struct held *h)
 {
     h->run.task = task_run_json(h->run.id, h->group->shown, h->queued,
                                 strlen(h->queued), &h->record);
     if (h->run.task == NULL)
-        return -1;
+        return NULL;
     if (h->run.parents != NULL)
         json_object_set(h->run.task, "parents", h->run.parents);
     if (h->step.given != NULL)
         json_object_set(h->run.task, "step", h->step.given);
-    h->json = json_write(h->run.task, JSON_COMPACT);
-    check(h->json != NULL);
+    char *json = json_write(h->run.task, JSON_COMPACT);
+    check(json != NULL);
+    return json;
+}
+
+/* Processes get the whole task; a C function asks for what it needs. */
+static int held_describe(struct held *h)
+{
+    if (h->type->runs_on != EXECUTOR_PROGRAM && h->run.parents == NULL &&
+        h->step.given == NULL)
+        h->json = task_run_text(h->run.id, h->group->shown, h->queued,
+                                strlen(h->queued), &h->record);
+    if (h->json == NULL && (h->json = held_parse(h)) == NULL)
+        return -1;
     h->run.json = h->json;
     h->run.json_len = strlen(h->json);
     return 0;

@@ -9,6 +9,7 @@
 
 #include "err.h"
 #include "held/gathering.h"
+#include "text/json_plain.h"
 
 /* Kept for the next tasks, so that a busy worker allocates nothing for one. */
 #define SPARE_MAX      1024
@@ -115,6 +116,24 @@ static int held_has(const struct held *h, const char *key)
     return memmem(h->run.json, h->run.json_len, key, strlen(key)) != NULL;
 }
 
+/* Returns the task, or an object with only the options that we read. */
+static json_t *options_parse(const struct held *h)
+{
+    static const char *const keys[] = {"timeout", "sync_output", "traceparent"};
+    struct json_members all;
+    if (!json_plain_object(h->run.json, h->run.json_len, &all))
+        return json_loadb(h->run.json, h->run.json_len, 0, NULL);
+    json_t *options = json_object();
+    for (size_t i = 0; i < sizeof(keys) / sizeof(*keys); i++) {
+        const struct json_member *m = json_member_find(&all, keys[i]);
+        if (m != NULL)
+            json_object_set_new(
+                options, keys[i],
+                json_loadb(m->value, m->value_len, JSON_DECODE_ANY, NULL));
+    }
+    return options;
+}
+
 /* Parses only tasks that have one of these options. */
 static void held_read_options(struct held *h)
 {
@@ -122,7 +141,7 @@ static void held_read_options(struct held *h)
     if (!held_has(h, "\"timeout\":") && !held_has(h, "\"sync_output\":") &&
         !held_has(h, "\"traceparent\":"))
         return;
-    json_t *task = json_loadb(h->run.json, h->run.json_len, 0, NULL);
+    json_t *task = options_parse(h);
     int64_t timeout_ms = seconds_of(task, "timeout");
     if (timeout_ms > 0)
         h->run.timeout_ms = timeout_ms;

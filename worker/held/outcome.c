@@ -6,12 +6,14 @@
 #include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "err.h"
 #include "held/held.h"
 #include "task/keyed_digest.h"
 #include "text/error_digest.h"
+#include "text/json_plain.h"
 #include "text/json_text.h"
 
 #define DATE_AGAIN_MS 1000 /* after a date that could not be told */
@@ -174,8 +176,21 @@ static json_t *payload_error(const struct held *h, const struct run_result *r)
     return json_sprintf("%s: %s", missing, r->error);
 }
 
-static void held_set_payload(const struct worker *w, struct held *h,
-                             const struct run_result *r)
+/* NULL: the run has more than a plain result. */
+static char *payload_copy(const struct run_result *r)
+{
+    static const char head[] = "{\"result\":";
+    if (r->outcome != RUN_COMPLETED || r->result == NULL || r->output_len > 0 ||
+        r->error != NULL || !json_is_plain(r->result, r->result_len))
+        return NULL;
+    char *text = malloc(sizeof(head) + r->result_len + 1);
+    check(text != NULL);
+    char *value = memcpy(stpcpy(text, head), r->result, r->result_len);
+    memcpy(value + r->result_len, "}", 2);
+    return text;
+}
+
+static char *payload_write(const struct held *h, const struct run_result *r)
 {
     json_t *o = json_object();
     if (r->result != NULL)
@@ -189,10 +204,18 @@ static void held_set_payload(const struct worker *w, struct held *h,
         json_object_set_new(o, "error", payload_error(h, r));
     if (r->outcome != RUN_COMPLETED)
         payload_add_exit(o, r);
-    h->payload = held_seal(w, h, json_write(o, JSON_COMPACT));
+    char *text = json_write(o, JSON_COMPACT);
+    json_decref(o);
+    return text;
+}
+
+static void held_set_payload(const struct worker *w, struct held *h,
+                             const struct run_result *r)
+{
+    char *text = payload_copy(r);
+    h->payload = held_seal(w, h, text != NULL ? text : payload_write(h, r));
     check(h->payload != NULL);
     h->payload_len = strlen(h->payload);
-    json_decref(o);
 }
 
 void held_set_outcome(struct worker *w, struct held *h,

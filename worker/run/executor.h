@@ -240,6 +240,8 @@ struct child_pool {
     int processes;   /* 0: as many as the worker's concurrency */
     int at_first;    /* start so many, and the rest when runs wait; 0: all */
     int concurrency; /* runs at once in a process that can; 0: one */
+    int widest;   /* runs that can share use as few processes as they need, and
+                   at most so many; 0: they use all */
     int reports;  /* the worker serves the functions that its children name */
     int threads;  /* the child is asked to run plain functions on so many */
     int preloads; /* its processes are forks of one that has loaded the tasks */

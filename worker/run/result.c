@@ -8,6 +8,7 @@
 
 #include "bounds.h"
 #include "frame.h"
+#include "text/json_plain.h"
 #include "text/json_text.h"
 #include "text/last_line.h"
 #include "text/utf8.h"
@@ -22,6 +23,8 @@ const char *result_fault(const char *s, size_t len)
 
     if (len > RESULT_BYTES_MAX)
         return "is larger than 262144 bytes";
+    if (json_is_plain(s, len))
+        return NULL;
     value = json_loadb(s, len, JSON_DECODE_ANY | JSON_REJECT_DUPLICATES, &why);
     if (!value)
         return json_fault(&why);

@@ -335,12 +335,13 @@ struct drain {
 
 /* How many tasks to take. */
 struct worker_slots {
-    int prefetch;         /* tasks to hold beside those that run */
-    int never_offers;     /* in the testing mode tasks wait until it runs */
-    int follow_min;       /* FOLLOW_MIN, or fewer in the simulator */
-    int ahead;            /* tasks to take beyond the slots, where C functions
+    int prefetch;           /* tasks to hold beside those that run */
+    int64_t called_mono_ms; /* when the last tick could call Redis */
+    int never_offers;       /* in the testing mode tasks wait until it runs */
+    int follow_min;         /* FOLLOW_MIN, or fewer in the simulator */
+    int ahead;              /* tasks to take beyond the slots, where C functions
                               take microseconds */
-    int64_t rate_mono_ms; /* since when n_ended counts */
+    int64_t rate_mono_ms;   /* since when n_ended counts */
     int n_ended;
 };
 

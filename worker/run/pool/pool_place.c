@@ -13,11 +13,13 @@
 #include "run/again.h"
 #include "run/base/proc_file.h"
 #include "run/collection.h"
+#include "text/json_plain.h"
 #include "text/log.h"
 #include "time/clock.h"
 
-#define PING_MS 10000
-#define PONG_MS 10000
+#define PING_MS     10000
+#define PONG_MS     10000
+#define STREAM_RUNS 80
 
 /* ---- The timer ----------------------------------------------------------- */
 
@@ -102,7 +104,9 @@ static void place_hold(struct place *p, struct pool_run *e)
     p->resident.also = NULL;
     p->resident.is_hushed = 0;
     p->resident.n_unechoed += !e->run->is_echoed;
+    e->prev = NULL;
     e->next = p->run;
+    *(p->run != NULL ? &p->run->prev : &p->oldest) = e;
     p->run = e;
     p->n_held++;
     p->pool->n_held++;
@@ -112,10 +116,8 @@ static void place_hold(struct place *p, struct pool_run *e)
 
 static void place_let_go(struct place *p, struct pool_run *e)
 {
-    struct pool_run **at = &p->run;
-    while (*at != e)
-        at = &(*at)->next;
-    *at = e->next;
+    *(e->prev != NULL ? &e->prev->next : &p->run) = e->next;
+    *(e->next != NULL ? &e->next->prev : &p->oldest) = e->prev;
     if (p->resident.is_echoed && !e->run->is_echoed) {
         resident_drain(&p->resident);
         p->resident.is_hushed = 1; /* a logger may write its lines later */
@@ -147,6 +149,7 @@ static void place_take(struct place *p, struct pool_run *e)
     if (p->state == PLACE_IDLE)
         idle_remove(p);
     p->state = PLACE_BUSY;
+    width_on_take(p, now_ms);
     e->is_concurrent = sharing_is_concurrent(p, e);
     p->takes_more = e->is_concurrent && !sharing_is_alone(e);
     place_hold(p, e);
@@ -449,6 +452,7 @@ void place_on_caught_up(struct resident *r)
 static void place_on_pong(struct place *p)
 {
     p->n_pongs++;
+    width_on_pong(p);
     if (p->state != PLACE_IDLE || !p->is_pinged)
         return;
     p->is_pinged = 0;
@@ -478,6 +482,19 @@ static const struct heard *heard_find(const char *type)
     return NULL;
 }
 
+/* While answers stream in and the process has work for long, we read them in
+ * batches. */
+static void place_note_answer(struct place *p, int64_t now_ms)
+{
+    if (now_ms - p->load.answered_ms > 1)
+        p->load.n_answers = 0;
+    p->load.answered_ms = now_ms;
+    if (p->load.n_answers < STREAM_RUNS)
+        p->load.n_answers++;
+    else if (p->n_held >= STREAM_RUNS)
+        resident_nap(&p->resident);
+}
+
 static void place_hear_answer(struct place *p, struct pool_run *e,
                               const struct heard *h, const json_t *frame,
                               const char *json)
@@ -485,7 +502,9 @@ static void place_hear_answer(struct place *p, struct pool_run *e,
     int64_t max_rss_bytes = e->run->settings.max_rss_bytes;
     if (!e->is_displaced)
         json_object_del(p->pool->displaced, e->run->id);
-    pool_note_answer(p->pool, e, clock_mono_ms());
+    int64_t now_ms = clock_mono_ms();
+    place_note_answer(p, now_ms);
+    pool_note_answer(p->pool, e, now_ms);
     place_let_go(p, e);
     if (e->is_given_up)
         pool_run_return(e);
@@ -518,14 +537,44 @@ static void place_hear_unrun(struct place *p, const struct pool_run *e,
     place_retire(p, NULL);
 }
 
+/* The oldest runs are the likeliest to answer. */
+static struct pool_run *place_find(const struct place *p, const char *name,
+                                   size_t len)
+{
+    struct pool_run *e = len < sizeof(e->name) ? p->oldest : NULL;
+    while (e != NULL && (strncmp(e->name, name, len) != 0 || e->name[len] != 0))
+        e = e->prev;
+    return e;
+}
+
+/* Takes the usual frame: a plain "done" of a run that nobody has cancelled. */
+int place_on_text(struct resident *r, const char *json, size_t len)
+{
+    static const char done[] = "\"done\"";
+    struct place *p = (struct place *)r;
+    struct json_members all;
+    if (!json_plain_object(json, len, &all))
+        return 0;
+    const struct json_member *type = json_member_find(&all, "type");
+    const struct json_member *run = json_member_find(&all, "run");
+    if (type == NULL || type->value_len != strlen(done) ||
+        memcmp(type->value, done, strlen(done)) != 0 || run == NULL ||
+        run->value[0] != '"' || json_member_find(&all, "lingers") != NULL)
+        return 0;
+    struct pool_run *e = place_find(p, run->value + 1, run->value_len - 2);
+    if (e == NULL || e->answer != NULL || e->ending != RUN_COMPLETED)
+        return 0;
+    place_hear_answer(p, e, heard_find("done"), NULL, json);
+    return 1;
+}
+
 static void place_hear(struct place *p, const struct heard *h,
                        const json_t *frame, const char *json)
 {
     const char *name = json_string_value(json_object_get(frame, "run"));
     struct collection *call = p->run != NULL ? p->run->run->collection : NULL;
-    struct pool_run *e = name != NULL ? p->run : NULL;
-    while (e != NULL && strcmp(name, e->name) != 0)
-        e = e->next;
+    struct pool_run *e =
+        name != NULL ? place_find(p, name, strlen(name)) : NULL;
     struct member *m =
         e == NULL && call != NULL ? collection_find(call, name) : NULL;
     if (m != NULL)

@@ -222,7 +222,10 @@ int pool_run_begin(struct pool_run *e, struct place *place, int64_t now_ms)
         resident_listen(&place->resident);
     if (!e->had_company && e->is_concurrent)
         place->resident.also = &e->output;
-    resident_send(&place->resident, frame);
+    if (e->had_company)
+        resident_send_soon(&place->resident, frame);
+    else
+        resident_send(&place->resident, frame);
     return 0;
 }
 

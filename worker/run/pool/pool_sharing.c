@@ -68,6 +68,8 @@ static int place_has_room(const struct place *p)
 int sharing_spare(const struct pool *pool)
 {
     int n = 2 * pool->how->at_first;
+    if (pool->how->widest > 0)
+        return width_spare(pool);
     for (const struct place *p = pool->places;
          n > 0 && p < pool->places + pool->n_places; p++)
         n -= !place_is_unused(p) && (p->state != PLACE_BUSY || p->takes_more);
@@ -81,6 +83,8 @@ struct place *sharing_find_place(struct pool *pool, const struct pool_run *e)
         return pool->idle;
     if (pool->n_held >= pool->pools->o.n_threads)
         return NULL;
+    if (pool->how->widest > 0 && !sharing_is_alone(e))
+        return width_find_place(pool, e);
     if (pool->idle != NULL || sharing_is_alone(e))
         return pool->idle;
     for (struct place *p = pool->places; p < pool->places + pool->n_places; p++)
@@ -112,8 +116,8 @@ struct place *sharing_find_unused(struct pool *pool)
     }
     if (e == NULL || room <= 0 || busy == NULL)
         return NULL;
-    return sharing_is_concurrent(busy, e) && sharing_spare(pool) == 0 ? NULL
-                                                                      : unused;
+    int can_share = sharing_is_concurrent(busy, e) && !sharing_is_alone(e);
+    return can_share && sharing_spare(pool) == 0 ? NULL : unused;
 }
 
 /* Was it told to end while its process still answered? */

@@ -191,8 +191,14 @@ void place_on_hello(struct place *p, const json_t *frame, const char *json)
         template_feed(pool);
         return;
     }
+    int is_first = !pool->hello.has_come;
     abilities_read(p, frame);
+    int n_shared = (int)json_object_size(p->concurrent);
+    if (is_first && !json_is_true(p->concurrent))
+        width_warm_up(pool, n_shared,
+                      (int)json_object_size(p->functions) - n_shared);
     p->n_pings = p->n_pongs = 0;
+    p->load = (struct place_load){0};
     json_t *settings = settings_read(json);
     place_report(p, NULL, settings);
     json_decref(settings);

@@ -47,6 +47,11 @@ static int64_t pools_tick(struct executor *e, int64_t now_mono_ms)
             if (p->due_ms <= now_mono_ms)
                 place_due(p, now_mono_ms);
         }
+    for (int i = 0; i < ps->n_pools; i++) {
+        int64_t width_ms = width_tick(&ps->pools[i], now_mono_ms);
+        if (width_ms < next_ms)
+            next_ms = width_ms;
+    }
     for (int i = 0; i < ps->n_pools; i++)
         for (int k = 0; k < ps->pools[i].n_all; k++)
             if (ps->pools[i].places[k].due_ms < next_ms)
@@ -301,6 +306,7 @@ static int pool_init(struct pools *ps, struct pool *pool,
         return err_set(err, STINT_NOMEM, "out of memory");
     }
     pool->n_places = n;
+    pool->width = 1;
     pool->n_all = n + how->preloads;
     pool->template = how->preloads ? &pool->places[n] : NULL;
     for (int i = 0; i < pool->n_all; i++) {
@@ -326,6 +332,7 @@ static int pools_init(struct pools *ps, struct stint_err *err)
                                    .grace_ms = o->grace_ms,
                                    .nursery = &ps->nursery,
                                    .env = env_child(o->worker),
+                                   .on_text = place_on_text,
                                    .on_frame = place_on_frame,
                                    .on_silent = place_on_silent,
                                    .on_caught_up = place_on_caught_up,

@@ -7,6 +7,7 @@
  *     pool_fork.c     the template that a pool's processes are forks of
  *     pool_end.c      runs that are cancelled, or leave something behind
  *     pool_sharing.c  which runs share a process
+ *     pool_width.c    over how many processes these are spread
  *     pool_room.c     how many more runs a pool can start
  *     pool_run.c      one run: its frames and its result */
 #ifndef STINT_WORKER_POOLS_H
@@ -28,7 +29,7 @@ struct pools;
 
 /* A run in a pool, from start to on_done. */
 struct pool_run {
-    struct pool_run *prev, *next; /* in its pool's queue; else by next only */
+    struct pool_run *prev, *next; /* in its pool's queue, or its place's list */
     struct pool *pool;
     struct run *run;
     struct place *place;     /* its process; NULL: it waits, or is over */
@@ -73,6 +74,7 @@ struct place {
     enum place_state state;
     int64_t due_ms;
     struct pool_run *run;      /* a list: those it has, or had at its end */
+    struct pool_run *oldest;   /* the last of that list */
     int n_held;                /* how many these are */
     int takes_more;            /* another run may join them */
     struct json_t *concurrent; /* functions that can share it: an object, true
@@ -86,8 +88,16 @@ struct place {
     int is_retired; /* it takes no more runs */
     int64_t retired_ms;
     int64_t began_ms;
-    struct json_t *counts; /* runs by function, of those with max_tasks */
-    int n_failures;        /* processes in a row that failed here */
+    struct json_t *counts;       /* runs by function, of those with max_tasks */
+    int n_failures;              /* processes in a row that failed here */
+    struct place_load {          /* of its process, see pool_width.c */
+        int trust;               /* it may have so many runs */
+        int64_t probe, probe_ms; /* the ping that it has to answer; 0: none */
+        int64_t answered_ms;
+        int n_answers; /* in a row, with less than 2 ms between them */
+        int64_t sampled_ms, cpu_ms;
+        int is_busy; /* between the last two samples */
+    } load;
 };
 
 struct pool {
@@ -96,6 +106,7 @@ struct pool {
     struct place *places;
     int n_places;
     int n_all;              /* with the template's */
+    int width;              /* see pool_width.c */
     struct place *template; /* behind the others; NULL: it has none */
     struct place *forking;  /* what the template was asked for; or NULL */
     struct place *idle;     /* the last one first: its memory is warm */
@@ -179,6 +190,7 @@ void place_hear_kept(struct place *p, struct pool_run *e);
 /* Its process is gone: ends its runs, or queues one again. */
 void place_lose_runs(struct place *p);
 /* For resident_home. */
+int place_on_text(struct resident *r, const char *json, size_t len);
 void place_on_frame(struct resident *r, const char *type, struct json_t *frame,
                     const char *json);
 void place_on_silent(struct resident *r);
@@ -263,6 +275,19 @@ struct place *sharing_find_place(struct pool *pool, const struct pool_run *e);
 struct place *sharing_find_unused(struct pool *pool);
 /* The process is gone: sets is_displaced of its runs. */
 void sharing_judge(struct place *p);
+
+/* ---- pool_width.c -------------------------------------------------------- */
+
+/* These two replace their namesakes of pool_sharing.c if the pool has `widest`. */
+struct place *width_find_place(struct pool *pool, const struct pool_run *e);
+int width_spare(const struct pool *pool);
+void width_on_take(struct place *p, int64_t now_ms);
+void width_on_pong(struct place *p);
+/* Looks whether runs wait for a late pong. Returns when to call it again. */
+int64_t width_tick(struct pool *pool, int64_t now_ms);
+/* At the first hello, with the numbers of functions whose runs can and cannot
+ * share a process: starts processes for the latter before there is work. */
+void width_warm_up(struct pool *pool, int n_shared, int n_alone);
 
 /* ---- pool_run.c ---------------------------------------------------------- */
 

@@ -18,7 +18,9 @@
 #include "text/log.h"
 #include "text/utf8.h"
 
-#define DRAIN_READS 32  /* of what is left at the end */
+#define DRAIN_READS 32    /* of what is left at the end */
+#define BATCH_BYTES 32768 /* of frames in one write */
+#define NAP_US      400
 #define SHOWN_BYTES 400 /* logged of output between runs */
 
 /* ---- Output -------------------------------------------------------------- */
@@ -120,6 +122,8 @@ static void frames_take(struct resident *r)
     int rc = 0;
     while (r->fault[0] == '\0') {
         rc = frames_next(&r->frames, &text, &len, &err);
+        if (rc > 0 && r->home->on_text(r, text, len))
+            continue;
         struct json_t *frame =
             rc > 0 ? frame_parse(text, len, &type, &err) : NULL;
         if (frame == NULL)
@@ -163,6 +167,22 @@ static void resident_on_socket(evutil_socket_t fd, short what, void *arg)
     socket_read(arg);
 }
 
+void resident_nap(struct resident *r)
+{
+    const struct timeval nap = {0, NAP_US};
+    if (r->has_events && !evtimer_pending(&r->on_nap_end, NULL) &&
+        evtimer_add(&r->on_nap_end, &nap) == 0)
+        event_del(&r->on_socket);
+}
+
+static void resident_on_nap_end(evutil_socket_t fd, short what, void *arg)
+{
+    struct resident *r = arg;
+    (void)fd, (void)what;
+    if (!r->at_eof && r->fault[0] == '\0')
+        watch_add(&r->on_socket);
+}
+
 /* ---- Frames to it -------------------------------------------------------- */
 
 /* Returns how many bytes went. On an error it returns len: the end of the
@@ -178,38 +198,59 @@ static size_t socket_write(struct resident *r, const char *data, size_t len)
     return len;
 }
 
+/* Returns whether all has gone. */
+static int unsent_write(struct resident *r)
+{
+    if (r->unsent.len == 0)
+        return 1;
+    size_t n = socket_write(r, r->unsent.data, r->unsent.len);
+    r->unsent.len -= n;
+    memmove(r->unsent.data, r->unsent.data + n, r->unsent.len);
+    if (r->unsent.len == 0 && r->unsent.cap > 2 * BATCH_BYTES)
+        buf_close(&r->unsent);
+    if (r->unsent.len > 0 && !r->is_behind)
+        watch_add(&r->on_room);
+    r->is_behind |= r->unsent.len > 0;
+    return r->unsent.len == 0;
+}
+
 static void resident_on_room(evutil_socket_t fd, short what, void *arg)
 {
     struct resident *r = arg;
     (void)fd, (void)what;
-    size_t n = socket_write(r, r->unsent.data, r->unsent.len);
-    r->unsent.len -= n;
-    memmove(r->unsent.data, r->unsent.data + n, r->unsent.len);
-    if (r->unsent.len > 0)
+    if (!unsent_write(r) || !r->is_behind)
         return;
-    buf_close(&r->unsent);
+    r->is_behind = 0;
     event_del(&r->on_room);
     r->home->on_caught_up(r);
 }
 
 int resident_is_behind(const struct resident *r)
 {
-    return r->unsent.len > 0;
+    return r->is_behind;
+}
+
+/* Writes at once when so many bytes wait. */
+static void unsent_add(struct resident *r, const struct buf *frame, size_t most)
+{
+    if (r->fd < 0)
+        return;
+    if (buf_add(&r->unsent, frame->data, frame->len) < 0)
+        resident_break(r, "it does not read its frames");
+    else if (!r->is_behind && r->unsent.len >= most)
+        (void)unsent_write(r);
+    else if (!r->is_behind && r->unsent.len == frame->len)
+        event_active(&r->on_room, EV_WRITE, 0);
 }
 
 void resident_send(struct resident *r, const struct buf *frame)
 {
-    size_t n = 0;
-    if (r->fd < 0)
-        return;
-    if (r->unsent.len == 0)
-        n = socket_write(r, frame->data, frame->len);
-    if (n == frame->len)
-        return;
-    if (buf_add(&r->unsent, frame->data + n, frame->len - n) < 0)
-        resident_break(r, "it does not read its frames");
-    else
-        watch_add(&r->on_room);
+    unsent_add(r, frame, 0);
+}
+
+void resident_send_soon(struct resident *r, const struct buf *frame)
+{
+    unsent_add(r, frame, BATCH_BYTES);
 }
 
 /* ---- The end ------------------------------------------------------------- */
@@ -261,6 +302,7 @@ void resident_release(struct resident *r)
 {
     if (r->has_events) {
         event_del(&r->on_socket);
+        event_del(&r->on_nap_end);
         event_del(&r->on_room);
         for (int i = 0; i <= PIPE_ERR; i++)
             if (r->out_fd[i] >= 0)
@@ -275,6 +317,7 @@ void resident_release(struct resident *r)
             echo_end(r->home->echo, &r->lines[i]);
     frames_close(&r->frames);
     buf_close(&r->unsent);
+    r->is_behind = 0;
 }
 
 static void resident_on_gone(struct kid *kid)
@@ -309,6 +352,7 @@ void resident_open(struct resident *r)
     r->kid.on_gone = resident_on_gone;
     event_assign(&r->on_socket, base, r->fd, EV_READ | EV_PERSIST,
                  resident_on_socket, r);
+    evtimer_assign(&r->on_nap_end, base, resident_on_nap_end, r);
     event_assign(&r->on_room, base, r->fd, EV_WRITE | EV_PERSIST,
                  resident_on_room, r);
     for (int i = 0; i <= PIPE_ERR && r->out_fd[i] >= 0; i++) {

@@ -36,6 +36,8 @@ struct resident_home {
     /* A frame came: its type, object and text, all borrowed. */
     void (*on_frame)(struct resident *r, const char *type, struct json_t *frame,
                      const char *json);
+    /* Comes before on_frame. Returns 1 if it has taken the frame unparsed. */
+    int (*on_text)(struct resident *r, const char *json, size_t len);
     /* No frame will come, and none should be sent: it has closed its socket, or
      * broke the protocol. May come twice. */
     void (*on_silent)(struct resident *r);
@@ -74,10 +76,11 @@ struct resident {
     /* -- its own -- */
     int fd; /* -1: closed, or there is none */
     int out_fd[PIPE_ERR + 1];
-    struct event on_socket, on_room, on_out[PIPE_ERR + 1];
+    struct event on_socket, on_nap_end, on_room, on_out[PIPE_ERR + 1];
     int has_events;
     struct frames frames;
     struct buf unsent;
+    int is_behind; /* the socket has had no room for them */
 };
 
 /* home and how must be set. -1: fault says why it could not be started. */
@@ -104,11 +107,16 @@ void resident_listen(struct resident *r);
 struct capture *resident_capture(struct resident *r);
 /* Drops the capture, and logs later output. */
 void resident_ignore(struct resident *r);
+/* Reads no frames for a moment, so that they gather, and writing them wakes
+ * nobody. */
+void resident_nap(struct resident *r);
 /* Reads what it has written so far, up to a limit. */
 void resident_drain(struct resident *r);
 /* Sends a frame, copied. Keeps what the process does not read at once; if that
  * gets too much, breaks it. */
 void resident_send(struct resident *r, const struct buf *frame);
+/* The same, but together with other frames of this turn of the event loop. */
+void resident_send_soon(struct resident *r, const struct buf *frame);
 /* Do frames wait until it has read earlier ones? */
 int resident_is_behind(const struct resident *r);
 /* Kills it and its process group; on_gone follows. */

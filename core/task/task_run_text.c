@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: MIT */
+/* fuzz_record compares this with task_run_json, which must give the same. */
+#define _GNU_SOURCE /* mempcpy */
+#include "task_run_text.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "task_state.h"
+#include "text/json_plain.h"
+#include "text/time_text.h"
+
+#define ADDED_BYTES 400 /* by keys, numbers and the time */
+
+/* Can the text stand between quotes as it is? */
+static int needs_no_escape(const char *text)
+{
+    while (*text >= ' ' && *text <= '~' && *text != '"' && *text != '\\')
+        text++;
+    return *text == '\0';
+}
+
+static int has_key_of_run(const struct json_members *queued)
+{
+    static const char *const keys[] = {
+        "function", "id",        "group_name",   "fence",     "attempt",
+        "run_id",   "times_run", "times_failed", "start_time"};
+    for (size_t i = 0; i < sizeof(keys) / sizeof(*keys); i++)
+        if (json_member_find(queued, keys[i]) != NULL)
+            return 1;
+    return 0;
+}
+
+/* Like stpcpy, these return the end of what they have written. */
+static char *number_add(char *to, const char *before, int64_t n)
+{
+    char digits[20], *first = digits + sizeof(digits);
+    uint64_t left = n < 0 ? -(uint64_t)n : (uint64_t)n;
+    do
+        *--first = (char)('0' + left % 10);
+    while ((left /= 10) > 0);
+    to = stpcpy(stpcpy(to, before), n < 0 ? "-" : "");
+    return mempcpy(to, first, (size_t)(digits + sizeof(digits) - first));
+}
+
+static char *defaults_add(char *to, const struct json_members *queued,
+                          const char *name, size_t name_len)
+{
+    if (json_member_find(queued, "args") == NULL)
+        to = stpcpy(to, ",\"args\":[]");
+    if (json_member_find(queued, "vars") == NULL)
+        to = stpcpy(to, ",\"vars\":{}");
+    if (json_member_find(queued, "task_name") == NULL)
+        to = stpcpy(mempcpy(stpcpy(to, ",\"task_name\":\""), name, name_len),
+                    "\"");
+    if (json_member_find(queued, "timeout") == NULL)
+        to = stpcpy(to, ",\"timeout\":60");
+    return to;
+}
+
+static char *run_add(char *to, const char *id, const char *group,
+                     const struct task_state *st)
+{
+    char start[TIME_TEXT_LEN];
+    time_text_write(st->begin_ms != 0 ? st->begin_ms : st->next_ms, start);
+    to = stpcpy(stpcpy(to, ",\"id\":\""), id);
+    to = stpcpy(stpcpy(to, "\",\"group_name\":\""), group);
+    to = number_add(to, "\",\"fence\":", (int64_t)st->fence);
+    to = number_add(to, ",\"attempt\":", task_attempt(st));
+    to = stpcpy(stpcpy(to, ",\"run_id\":\""), id);
+    to = number_add(to, "@", (int64_t)st->fence);
+    to = number_add(to, "\",\"times_run\":", st->times_run);
+    to = number_add(to, ",\"times_failed\":", st->times_failed);
+    return stpcpy(stpcpy(stpcpy(to, ",\"start_time\":\""), start), "\"}");
+}
+
+char *task_run_text(const char *id, const char *group, const char *task,
+                    size_t task_len, const struct task_state *st)
+{
+    struct json_members queued;
+    size_t name_len;
+    const char *json = task_text_split(task, task_len, &name_len);
+    if (json == NULL || st->fence > INT64_MAX || !needs_no_escape(id) ||
+        !needs_no_escape(group))
+        return NULL;
+    size_t len = task_len - name_len - 1;
+    if (!json_plain_object(json, len, &queued) || has_key_of_run(&queued))
+        return NULL;
+    char *text = malloc(task_len + name_len + 2 * strlen(id) + strlen(group) +
+                        ADDED_BYTES);
+    if (text == NULL)
+        return NULL;
+    char *to = mempcpy(stpcpy(text, "{\"function\":\""), task, name_len);
+    to = mempcpy(stpcpy(to, queued.n > 0 ? "\"," : "\""), json + 1, len - 2);
+    run_add(defaults_add(to, &queued, task, name_len), id, group, st);
+    return text;
+}
