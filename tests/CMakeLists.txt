@@ -165,6 +165,11 @@ set(script_tests
   test_cluster
   test_close_offer
   test_declared
+  test_fleet_owner
+  test_moves
+  test_retire_schedule
+  test_schedules
+  test_stop_run
   test_delete_task
   test_depends
   test_dependents
@@ -277,6 +282,10 @@ set(both_tests
   test_close_breaker
   test_close_offer
   test_declared
+  test_fleet_owner
+  test_retire_schedule
+  test_schedules
+  test_stop_run
   test_delete_task
   test_depends
   test_disable_task
@@ -421,6 +430,8 @@ set(system_tests
   test_broker_acl
   test_breaker
   test_declare
+  test_schedules
+  test_schedules_sync
   test_broker_auth
   test_broker_limits
   test_broker_life
@@ -600,6 +611,7 @@ endif()
 # Debian's modules are in /usr/share/nodejs.
 find_program(NODE_PROGRAM NAMES node nodejs)
 set(node_tests
+  schedules
   application
   child
   client
@@ -684,6 +696,7 @@ set(python_tests
   test_queueing
   test_readme
   test_runs
+  test_schedules
   test_seal
   test_serve
   test_vectors)

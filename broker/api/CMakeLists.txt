@@ -17,6 +17,7 @@ target_sources(stinthttp PRIVATE
   api_limits.c
   api_list.c
   api_queue.c
+  api_schedules.c
   api_service.c
   api_tasks.c
   api_timeline.c

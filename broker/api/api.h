@@ -8,9 +8,10 @@
 
 /* Bounds of what may be asked for. */
 enum {
-    API_LIMIT = 100,        /* rows of a page, */
-    API_LIMIT_MAX = 1000,   /* and at most */
-    API_WAIT_MAX = 60,      /* seconds of a long poll */
+    API_LIMIT = 100,      /* rows of a page, */
+    API_LIMIT_MAX = 1000, /* and at most */
+    API_WAIT_MAX = 60,    /* seconds of a long poll */
+    API_SCHEDULES_MAX = 10000,
     API_TIMES_MAX = 1000,   /* times of a cronline */
     API_GRAPH_MAX = 2000,   /* tasks of a graph */
     API_WORKERS_MAX = 10000 /* rows, of a fleet gone wrong */
@@ -88,6 +89,10 @@ API_HANDLER(group_failed);
 API_HANDLER(list);
 /* api_errors.c */
 API_HANDLER(errors);
+/* api_schedules.c */
+API_HANDLER(schedules);
+API_HANDLER(owner_sync);
+API_HANDLER(owner_forget);
 /* api_actions.c */
 API_HANDLER(actions);
 API_HANDLER(requeue);
@@ -100,6 +105,7 @@ API_HANDLER(task_graph);
 API_HANDLER(task_signal);
 /* begin generated: actions (schema/actions.toml) */
 API_HANDLER(task_stop);
+API_HANDLER(task_stop_run);
 API_HANDLER(task_requeue);
 API_HANDLER(task_delete);
 API_HANDLER(task_enable);

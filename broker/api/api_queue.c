@@ -113,6 +113,8 @@ static void queued_answer(struct http_call *c, int status,
     const char *declared = stint_task_declared(task);
     if (declared) {
         json_put(o, "declared", json_of_text(declared));
+        if (stint_task_is_stopped(task))
+            json_put(o, "stopped", json_boolean(true));
         status = strcmp(declared, "created") ? 200 : 201;
     }
     call_json(c, duplicate ? 200 : status, o);

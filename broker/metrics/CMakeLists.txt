@@ -5,4 +5,5 @@ target_sources(stinthttp PRIVATE
   health.c
   metric_writer.c
   metrics.c
+  metrics_schedules.c
   snapshot.c)

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "metric_writer.h"
+#include "metrics_schedules.h"
 #include "snapshot.h"
 
 /* ---- Counts of groups ------------------------------------------------------ */
@@ -310,6 +311,7 @@ int metrics_get(stint *s, struct http_call *c, struct stint_err *err)
         times_show(&e, &snap, 1);
         worker_states_show(&e, &snap);
         workers_show(&e, &snap);
+        schedules_show(&e, rc == 0 ? s : NULL);
         left_out_show(&e, &snap);
         metric_end(&e);
         if (!e.failed)

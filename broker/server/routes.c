@@ -75,6 +75,7 @@ static const struct route routes[] = {
     /* begin generated: actions (schema/actions.toml) */
     /* clang-format off */
     {"POST", "/api/v1/tasks/{id}/stop", ROLE_ADMIN, ROUTE_BODY, api_task_stop},
+    {"POST", "/api/v1/tasks/{id}/stop-run", ROLE_ADMIN, ROUTE_BODY, api_task_stop_run},
     {"POST", "/api/v1/tasks/{id}/requeue", ROLE_ADMIN, ROUTE_BODY, api_task_requeue},
     {"DELETE", "/api/v1/tasks/{id}", ROLE_ADMIN, 0, api_task_delete},
     {"POST", "/api/v1/tasks/{id}/enable", ROLE_ADMIN, ROUTE_BODY, api_task_enable},
@@ -86,6 +87,12 @@ static const struct route routes[] = {
 
     {"GET", "/api/v1/errors", ROLE_READ, ROUTE_SHARED | ROUTE_COSTLY,
      api_errors},
+
+    {"GET", "/api/v1/schedules", ROLE_READ, ROUTE_SHARED, api_schedules},
+    {"PUT", "/api/v1/owners/{owner}/schedules", ROLE_ADMIN, ROUTE_BODY,
+     api_owner_sync},
+    {"POST", "/api/v1/owners/{owner}/forget", ROLE_ADMIN, ROUTE_BODY,
+     api_owner_forget},
 
     {"GET", "/api/v1/batches", ROLE_READ, ROUTE_SHARED, api_batches},
     {"GET", "/api/v1/batches/{batch}", ROLE_READ, 0, api_batch},

@@ -12,6 +12,13 @@ const DEPENDENTS = 'the tasks that failed because of them';
 /* The actions by name, in the order of their buttons. */
 export const ACTIONS = {
     /* begin generated: actions (schema/actions.toml) */
+    'stop-run': {
+        label: 'Stop this run',
+        past: 'told to stop its run',
+        method: 'POST',
+        states: ['RUNNING'],
+        skips: {},
+    },
     'requeue': {
         label: 'Requeue',
         past: 'requeued',

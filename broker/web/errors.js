@@ -21,6 +21,14 @@ function actionButton(action, e, done) {
         }, {class: 'small'});
 }
 
+/* A failed run of a schedule is in no list of failed tasks, because its task is QUEUED again. */
+function counts(e) {
+    const ended = e.count - e.runs;
+    return [ended > 0 && h('a', {href: address(filterOf(e)), class: 'bad-text'}, count(ended)),
+        e.runs > 0 && [' ', h('a', {href: '#/schedules', class: 'bad-text'},
+            `${count(e.runs)} scheduled ${e.runs === 1 ? 'run' : 'runs'}`)]];
+}
+
 export function page(ctx) {
     const age = h('span', {class: 'muted'});
     let rows = [];
@@ -44,13 +52,12 @@ export function page(ctx) {
             h('a', {href: taskPath(e), title: 'The latest task'},
                 text(e.locked ? '(encrypted)' : e.error || '(no message)', 300))},
         {label: 'Function', class: 'half', cell: (e) => text(e.function)},
-        {label: 'Tasks', class: 'num half', cell: (e) =>
-            h('a', {href: address(filterOf(e)), class: 'bad-text'}, count(e.count))},
+        {label: 'Tasks', class: 'num half', cell: counts},
         {label: 'First', class: 'num half', cell: (e) => when(e.first_time)},
         {label: 'Last', class: 'num half', cell: (e) => when(e.last_time)},
         {label: 'Chart', class: 'error-chart', cell: (e) => [spark(e[span.value]),
             `${count(e[span.value].reduce((a, b) => a + b))} in ${SPANS[span.value]}`]},
-        {say: 'What can be done', class: 'right error-actions', cell: (e) =>
+        {say: 'What can be done', class: 'right error-actions', cell: (e) => e.count > e.runs &&
             [actionButton('requeue', e, look), ' ', actionButton('delete', e, look)]},
     ], {key: keyOf, steady: true});
     ctx.head('Errors', age, h('label', {class: 'inline'}, 'Charts show', span));

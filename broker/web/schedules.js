@@ -1,17 +1,20 @@
 /* SPDX-License-Identifier: MIT */
-/* What comes back by itself: by cron or by period, with its next times. */
+/* The schedules, with how their last runs went. Those in trouble come first. */
 import {fill, h, toast} from './dom.js';
-import {ageNote, get, now, seg} from './api.js';
+import {ageNote, get, madeAt, now} from './api.js';
 import {act} from './actions.js';
-import {duration, time} from './format.js';
+import {ago, duration, time} from './format.js';
 import {ENDED, badge, button, field, fieldErrors, groupLink, taskLink, text, waits, when}
     from './parts.js';
-import {restUntil, scan} from './scan.js';
 import {Table} from './table.js';
 import {zone as shownZone} from './zone.js';
 
-const ROWS = 2000;  /* shown before the reader asks for more */
-const RENEWED = 10; /* rows read again at a time, between two searches */
+const ROWS = 500;       /* shown before the reader asks for more */
+const ROWS_MAX = 10000; /* the broker lists no more */
+const MOVES = {
+    arriving: 'waits for a run in its old group',
+    leaving: 'leaves this group when its run ends',
+};
 
 const keyOf = (task) => `${task.group_name}/${task.id}`;
 const zoneOf = (task) => task.timezone || 'UTC';
@@ -55,6 +58,46 @@ function nextTen(task, signal) {
     }}}, h('summary', null, 'Next ten'), place);
 }
 
+const lastLine = (error) => error.trimEnd().split('\n').pop();
+
+/* Says in a few words what is wrong with a schedule that is in trouble. */
+export function troubleText(one) {
+    if (one.trouble === 'failing')
+        return one.error ? `is failing: ${lastLine(one.error)}` : 'is failing';
+    if (one.trouble === 'late')
+        return `is late: it was due ${ago(one.next_run_time, now())}`;
+    return one.last_success_time
+        ? `is overdue: it last succeeded ${ago(one.last_success_time, now())}`
+        : 'is overdue: it has never succeeded';
+}
+
+function state(one) {
+    const note = MOVES[one.move] ?? (one.trouble === 'late' && one.reason);
+    return [one.trouble && [badge(one.trouble), ' '],
+        (!one.trouble || one.status !== 'QUEUED') && [badge(one.status), ' '],
+        one.disabled && one.move !== 'arriving' && badge('disabled'),
+        note && h('span', {class: 'sub last-error'}, text(note, 120))];
+}
+
+/* The last runs, the newest at the right. */
+function strip({recent_runs: runs, usual_duration: usual}) {
+    if (runs.length === 0) return '–';
+    const good = runs.filter((run) => run.status === 'COMPLETED').length;
+    const label = `${good} of the last ${runs.length} runs succeeded`;
+    return [h('span', {class: 'strip', role: 'img', 'aria-label': label},
+        [...runs].reverse().map((run) => h('span', {
+            class: `${run.status}${run.retried ? ' retried' : ''}`,
+            title: `${run.status} after ${duration(run.duration)}${
+                run.retried ? ', retried' : ''}`}))),
+    usual !== null && h('span', {class: 'sub'}, `usually ${duration(usual)}`)];
+}
+
+function lastRun(one) {
+    if (!one.last_status && !one.error) return 'never';
+    return [one.last_status && [badge(one.last_status), ' '], when(one.last_run_time, ''),
+        one.error && h('span', {class: 'sub last-error'}, text(lastLine(one.error), 200))];
+}
+
 function buttons(task, look) {
     const one = (action, label, told) => button([label, h('span', {class: 'unseen'},
         ` ${task.id}`)], 'admin', async () => {
@@ -62,7 +105,11 @@ function buttons(task, look) {
         toast(told);
         await look();
     }, {class: 'small'});
-    return h('div', {class: 'row'}, one('run-now', 'Run now', 'It is due now.'),
+    if (ENDED.includes(task.status)) return one('requeue', 'Start again', 'It is due now.');
+    return h('div', {class: 'row'},
+        task.status === 'RUNNING'
+            ? one('stop-run', 'Stop this run', 'This run is being stopped. The schedule goes on.')
+            : !task.disabled && one('run-now', 'Run now', 'It is due now.'),
         task.disabled ? one('enable', 'Enable', 'It is enabled.')
             : one('disable', 'Disable', 'It stays queued until it is enabled.'));
 }
@@ -94,58 +141,40 @@ function trial(ctx) {
 }
 
 export function page(ctx) {
-    let most = ROWS;
-    let found = [];
-    let rest = 0;
-    let at = Infinity;
+    let limit = ROWS;
     const age = h('p', {class: 'muted'});
-    const empty = h('p', {class: 'empty'}, 'Looking…');
+    const note = h('p', {class: 'empty'}, 'Looking…');
     const more = h('div', {class: 'pager', hidden: true}, button('Show more', 'read', () => {
-        most += ROWS;
-        return search();
+        limit = Math.min(4 * limit, ROWS_MAX);
+        return look();
     }));
-    const show = () => {
+    const look = async () => {
+        const told = await get('/schedules', {limit}, ctx.signal);
         const opened = new Set([...rows.body.querySelectorAll('details[open]')]
             .map((d) => d.dataset.id));
-        rows.show([...found].sort((a, b) => keyOf(a).localeCompare(keyOf(b))));
+        rows.show(told.schedules);
         for (const d of rows.body.querySelectorAll('details'))
             if (opened.has(d.dataset.id) && !d.open) d.open = true;
-        age.textContent = ageNote(at) && `Searched${ageNote(at)}`;
-        empty.hidden = found.length > 0;
-        empty.textContent = 'Nothing comes back by itself.';
-    };
-    const search = async () => {
-        const told = await scan({scheduled: 1}, most, ctx.signal);
-        ({tasks: found, at} = told);
-        rest = restUntil(told.scanned);
-        more.hidden = !told.more;
-        show();
-    };
-    /* Reads one task again, and moves it to the end of `found`. */
-    const renew = async (task) => {
-        const told = await get(`/tasks/${seg(task.id)}`, {group_name: task.group_name},
-            ctx.signal).catch((e) => (e.status === 404 ? [] : Promise.reject(e)));
-        found = found.filter((t) => keyOf(t) !== keyOf(task)).concat(told);
-        show();
-    };
-    const look = async () => {
-        if (Date.now() >= rest) await search();
-        else for (const task of found.slice(0, RENEWED)) await renew(task);
+        age.textContent = ageNote(madeAt(told)) && `Read${ageNote(madeAt(told))}`;
+        more.hidden = !told.more || limit === ROWS_MAX;
+        note.hidden = told.schedules.length > 0 && !told.missing;
+        note.textContent = told.missing ?? 'There are no schedules.';
     };
     const rows = new Table('Schedules', [
         {label: 'Task', head: true, cell: (t) => [text(t.function, 60),
             t.task_name !== t.function && [' ', h('span', {class: 'muted'},
-                text(t.task_name, 60))], h('span', {class: 'sub'}, taskLink(t))]},
-        {label: 'State', cell: (t) => [badge(t.status), ' ',
-            t.disabled && badge('disabled')]},
+                text(t.task_name, 60))], h('span', {class: 'sub'}, taskLink(t), ' in ',
+                groupLink(t.group_name), t.owner && [', of ', text(t.owner)])]},
+        {label: 'State', cell: state},
         {label: 'Rhythm', cell: rhythm},
-        {label: 'Group', class: 'opt', cell: (t) => groupLink(t.group_name)},
-        {label: 'Last run', class: 'opt', cell: (t) => when(t.last_run_time, 'never')},
+        {label: 'Last 20 runs', cell: strip},
+        {label: 'Last run', cell: lastRun},
+        {label: 'Last success', class: 'opt', cell: (t) => when(t.last_success_time, 'never')},
         {label: 'Next run', cell: (t) => (ENDED.includes(t.status) ? '–'
             : [waits(t) && when(t.next_run_time), nextTen(t, ctx.signal)])},
-        {say: 'What can be done', cell: (t) => buttons(t, () => renew(t))},
+        {say: 'What can be done', cell: (t) => buttons(t, look)},
     ], {key: keyOf});
     ctx.head('Schedules');
-    ctx.root.append(h('div', {class: 'card flush'}, rows.node, empty, more), trial(ctx), age);
+    ctx.root.append(h('div', {class: 'card flush'}, rows.node, note, more), trial(ctx), age);
     ctx.every(5000, look);
 }

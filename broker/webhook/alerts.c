@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "alerts_schedules.h"
 #include "err.h"
 #include "task/keyed_digest.h"
 #include "task/public_json.h"
@@ -36,6 +37,7 @@ struct look {
     struct keyring keys;
     json_t *notes, *known, *firing; /* the last two are members of the first */
     json_t *groups;                 /* name -> its counts now */
+    json_t *failed_runs;            /* see struct schedule_alerts */
     int64_t now_ms;
     int64_t newest_ms; /* the latest failure that was found in a group */
     size_t n_new;      /* errors in the page */
@@ -141,7 +143,7 @@ static int errors_check(struct look *l, const char *group, const json_t *before,
     struct stint_search_options o = STINT_SEARCH_OPTIONS_INIT;
     int64_t ended = number_of(now, "ended") - number_of(before, "ended");
     o.group = group;
-    if (before != NULL && ended > 0) {
+    if (before != NULL && ended >= 0) {
         o.scan = (size_t)ended + SCAN_MORE;
         l->newest_ms = 0;
         if (stint_failures(l->s, &o, error_meet, l, NULL, err))
@@ -243,6 +245,31 @@ static int rate_check(struct look *l, const char *group, const json_t *now,
     return 0;
 }
 
+/* ---- Schedules -------------------------------------------------------------- */
+
+static bool schedule_send(void *arg, const char *alert, const char *subject,
+                          bool fires, json_t *body)
+{
+    struct look *l = arg;
+    bool has_room = l->page->n < WEBHOOK_PAGE;
+    if (has_room)
+        alert_add(l, alert, subject, fires, body);
+    else
+        json_decref(body);
+    return has_room;
+}
+
+static void schedules_check(struct look *l)
+{
+    if (!json_is_object(json_object_get(l->notes, "schedules")))
+        json_put(l->notes, "schedules", json_new_object());
+    const struct schedule_alerts a = {l->c,
+                                      json_object_get(l->notes, "schedules"),
+                                      l->failed_runs, schedule_send, l};
+    if (l->c->alerts.schedules || l->c->alerts.new_error)
+        schedule_alerts_check(&a, l->s);
+}
+
 /* ---- A look at all groups ---------------------------------------------------- */
 
 static int group_add(const struct stint_stats *t, void *arg)
@@ -254,6 +281,8 @@ static int group_add(const struct stint_stats *t, void *arg)
     int64_t failed = t->failed + t->timeout;
     json_put(o, "at", json_of_number(l->now_ms));
     json_put(o, "failed", json_of_number(failed));
+    json_put(o, "failed_runs",
+             json_of_number(number_of(l->failed_runs, t->group)));
     json_put(o, "ended",
              json_of_number(failed + t->completed + t->stopped + t->expired));
     json_put(o, "wait_ms", json_of_number(t->oldest_due_ms));
@@ -277,6 +306,8 @@ static int group_check(struct look *l, const char *group, json_t *counts,
         wait_check(l, group, now);
     if (a->failure_rate > 0 && rate_check(l, group, now, err))
         return -1;
+    has_failed |=
+        number_of(now, "failed_runs") != number_of(before, "failed_runs");
     if (a->new_error && has_failed && errors_check(l, group, before, now, err))
         return -1;
     if (!l->is_behind)
@@ -355,12 +386,18 @@ static int look_run(struct look *l, json_t *counts, struct stint_err *err)
     if (keyring_load(&l->keys, keyring_path(), why))
         return err_set(err, STINT_INVALID, "%s", why);
     l->groups = json_new_object();
+    l->failed_runs = json_new_object();
+    schedules_check(l);
     int rc = groups_check(l, counts, err);
+    json_decref(l->failed_runs);
     json_decref(l->groups);
     keyring_close(&l->keys);
     if (rc)
         return -1;
     json_put(l->notes, "at", json_of_number(l->now_ms));
+    /* Only very long names fill the notes. Then these alerts are sent again. */
+    if (json_dumpb(l->notes, NULL, 0, JSON_COMPACT) > STINT_NOTES_LEN)
+        json_object_del(l->notes, "schedules");
     size_t len =
         json_dumpb(l->notes, l->page->cursor, STINT_NOTES_LEN, JSON_COMPACT);
     if (l->lacks_memory || len == 0 || len > STINT_NOTES_LEN)

@@ -27,10 +27,12 @@
 struct hook {
     struct webhooks *w;
     struct webhook_config c;
-    struct event *timer; /* looks, or renews */
-    stint_call *call;    /* NULL: none is under way */
-    int is_reading;      /* the call is to bring a page */
-    json_t *counts;      /* see alerts_read */
+    struct event *timer;               /* looks, or renews */
+    stint_call *call;                  /* NULL: none is under way */
+    int is_reading;                    /* the call is to bring a page */
+    int is_checked;                    /* its groups were checked for events */
+    char warning[WEBHOOK_WARNING_CAP]; /* from that check, until it is logged */
+    json_t *counts;                    /* see alerts_read */
     int has_page;
     struct webhook_page page;     /* being read, or sent */
     struct webhook_page renewed;  /* of a call that only renews: no items */
@@ -135,6 +137,10 @@ static void hook_send(struct hook *h)
 static int hook_work(stint *s, void *arg, struct stint_err *err)
 {
     struct hook *h = arg;
+    struct stint_err ignored = {0}; /* the read below reports it */
+    if (!h->is_checked && !h->c.has_alerts && !h->is_down)
+        h->is_checked =
+            webhook_events_check(h->warning, s, &h->c, &ignored) == 0;
     if (h->is_reading && h->c.has_alerts)
         return alerts_read(&h->page, s, &h->c, h->w->who, *h->at ? h->at : NULL,
                            h->counts, err);
@@ -179,6 +185,9 @@ static void hook_on_call(int rc, const struct stint_err *err, void *arg)
             webhooks_free(w);
         return;
     }
+    if (*h->warning != '\0')
+        hook_say(h, STINT_LOG_WARN, log_text("text", h->warning));
+    *h->warning = '\0';
     if (rc != 0 && !h->is_down)
         hook_say(h, STINT_LOG_WARN, log_text("error", err->text));
     h->is_down = rc != 0;

@@ -170,6 +170,15 @@ static int statuses_check(const struct webhook_config *c, struct stint_err *err)
     return 0;
 }
 
+static int schedules_key_read(struct webhook_config *c, const json_t *v,
+                              struct stint_err *err)
+{
+    if (!json_is_boolean(v))
+        return fail(err, c->name, "alerts: schedules must be true or false");
+    c->alerts.schedules = json_is_true(v);
+    return 0;
+}
+
 static int alert_key_read(struct webhook_config *c, const char *key,
                           const json_t *v, struct stint_err *err)
 {
@@ -208,16 +217,17 @@ static int alert_config_read(struct webhook_config *c, const json_t *object,
     json_t *v;
     c->has_alerts = 1;
     c->alerts = (struct alert_config){
-        .window_s = 300, .min_failures = 5, .every_s = 10};
+        .schedules = -1, .window_s = 300, .min_failures = 5, .every_s = 10};
     json_object_foreach ((json_t *)object, key, v)
-        if (alert_key_read(c, key, v, err))
+        if (strcmp(key, "schedules") == 0 ? schedules_key_read(c, v, err)
+                                          : alert_key_read(c, key, v, err))
             return -1;
-    if (c->alerts.new_error || c->alerts.failure_rate > 0 ||
-        c->alerts.wait_s > 0)
+    if (c->alerts.schedules == 1 || c->alerts.new_error ||
+        c->alerts.failure_rate > 0 || c->alerts.wait_s > 0)
         return 0;
-    return fail(
-        err, c->name,
-        "alerts must be an object with new_error, failure_rate or wait_s");
+    return fail(err, c->name,
+                "alerts must be an object with schedules, new_error, "
+                "failure_rate or wait_s");
 }
 
 static int key_read(struct webhook_config *c, const char *key, const json_t *v,

@@ -25,6 +25,7 @@
 /* The object "alerts" of a hook: docs/http.md. */
 struct alert_config {
     int new_error;
+    int schedules; /* 0, 1 if it is asked for, or -1: on by default */
     double failure_rate, wait_s;   /* thresholds; 0: no such alert */
     double window_s, min_failures; /* of the failure rate */
     double every_s;                /* between two looks */

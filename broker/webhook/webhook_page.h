@@ -29,4 +29,10 @@ int webhook_page_read(struct webhook_page *p, stint *s,
                       const struct webhook_config *c, const char *who,
                       const char *at, int more, struct stint_err *err);
 
+/* Writes a warning if the hook is about a group that keeps no events, and
+ * otherwise "". */
+enum { WEBHOOK_WARNING_CAP = 2 * STINT_NAME_LEN + 150 };
+int webhook_events_check(char warning[static WEBHOOK_WARNING_CAP], stint *s,
+                         const struct webhook_config *c, struct stint_err *err);
+
 #endif

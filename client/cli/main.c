@@ -18,6 +18,7 @@ static const struct command commands[] = {
     COMMAND("task-status", task_status, "show one task"),
     COMMAND("list", list, "list tasks"),
     COMMAND("errors", errors, "count failed tasks by error"),
+    COMMAND("schedules", schedules, "show or synchronize schedules"),
     COMMAND("wait", wait, "wait until tasks have ended"),
     COMMAND("why", why, "say why a task does not run"),
     COMMAND("graph", graph, "show the dependencies around a task"),

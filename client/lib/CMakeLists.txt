@@ -4,7 +4,8 @@ target_sources(stintcore PRIVATE
   library.c
   open.c
   queue_and_wait.c
-  queue_task.c)
+  queue_task.c
+  sync_schedules.c)
 
 add_subdirectory(async)
 add_subdirectory(change)

@@ -17,7 +17,7 @@ const imported = import('./index.js');
 const defining = imported.then(() => import('./lib/define.js'));
 
 // begin generated: actions (schema/actions.toml)
-const ACTION_METHODS = ['stopTask', 'requeueTask', 'deleteTask', 'enableTask',
+const ACTION_METHODS = ['stopTask', 'stopRun', 'requeueTask', 'deleteTask', 'enableTask',
                         'disableTask', 'setPriority', 'runNow'];
 // end generated: actions
 
@@ -38,6 +38,7 @@ class Client {
                             'setParts', 'setBreaker', 'closeBreaker', 'breakers',
                             'list', 'stats', 'workers',
                             'setLimit', 'deleteLimit', 'limits',
+                            'syncSchedules', 'forgetOwner', 'schedules',
                             'signalTask', 'schedule', 'close', AWAIT_YOUNG,
                             QUEUE_AWAITED, ...ACTION_METHODS])
             this.prototype[name] = async function (...args) {
@@ -78,10 +79,14 @@ async function startWorker(options) {
     return (await imported).startWorker(options);
 }
 
+async function syncSchedules(owner, options) {
+    return (await imported).syncSchedules(owner, options);
+}
+
 async function testing(options) {
     return (await imported).testing(options);
 }
 
 module.exports = {...errors, Client, around, configure, currentRun, defaultClient,
                   logFields, onQueue, onStart, onStop, serve, setDefaultClient,
-                  startWorker, task, testing, useSentry};
+                  startWorker, syncSchedules, task, testing, useSentry};

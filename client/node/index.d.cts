@@ -14,6 +14,9 @@ export interface Run {
     readonly fence: number;
     /** The number of this attempt, which is 1 for the first. */
     readonly attempt: number;
+    /** The time that this run of a schedule stands for, however late it starts. Its retries
+     * have the same. It is null for other tasks. */
+    readonly scheduledTime: Date | null;
     /** The name of the task's function. */
     readonly function: string;
     /** The task's group. */
@@ -247,6 +250,59 @@ export interface Worker {
 /** Starts a worker that runs the defined functions inside this process. Resolves when it
  * has reached Redis. */
 export function startWorker(options?: WorkerOptions): Promise<Worker>;
+
+/** A schedule to synchronize. It needs a `cronline` or a `period`. By default `repeats` is
+ * 0, and `on_failure` is 'next'. */
+export type ScheduleDeclaration = TaskOptions & {id: string; function: string; args?: unknown[]};
+
+/** How to synchronize schedules. */
+export interface SyncOptions {
+    /** The same schedules count as new with another release. Default: STINT_RELEASE. */
+    release?: string;
+    /** Applies the schedules even if later ones have replaced them. */
+    rollback?: boolean;
+    /** Lets an empty list remove all schedules of the owner. */
+    allowEmpty?: boolean;
+    /** Changes nothing, and returns what would change. */
+    dryRun?: boolean;
+}
+
+/** What a synchronization has done. */
+export interface SyncResult {
+    /** It has given up, because later schedules have replaced these. */
+    superseded: boolean;
+    /** `after_run` says that the schedule moves or is removed when its current run ends. */
+    changes: {
+        id: string; group_name: string; from_group: string | null; after_run: boolean;
+        change: 'created' | 'changed' | 'unchanged' | 'moved' | 'removed' | 'restarted' |
+            'stopped' | 'refused';
+        error: string | null;
+    }[];
+}
+
+/** A task that has a cronline or repeats, and how its runs went. */
+export interface Schedule extends TaskStatus {
+    /** What is wrong with the schedule, or null. */
+    trouble: 'failing' | 'late' | 'overdue' | null;
+    /** How its last run ended, or null. */
+    last_status: string | null;
+    /** When its last successful run ended, or null. */
+    last_success_time: string | null;
+    /** The median duration of its recent successful runs in seconds, or null. */
+    usual_duration: number | null;
+    /** Its last 20 runs, newest first. */
+    recent_runs: {status: string; duration: number; retried: boolean}[];
+    /** The owner that synchronizes it, or null. */
+    owner: string | null;
+    /** Set while it waits for a run to end before it moves or is removed. */
+    move: 'arriving' | 'leaving' | null;
+}
+
+/** Makes the schedules of `owner` match the tasks that were defined with a cronline or a
+ * period, using the default client. Import all modules with tasks first. The id of such a
+ * schedule is its name, or else its option `id`. `more` has further schedules. */
+export function syncSchedules(owner: string,
+    options?: SyncOptions & {more?: Iterable<ScheduleDeclaration>}): Promise<SyncResult>;
 
 /** Returns the client that delay() uses. Unless you set one, it connects to STINT_URL or
  * else to the embedded Redis, and does not keep the program running. */
@@ -729,8 +785,8 @@ export interface TaskEvent {
 
 // begin generated: action-names (schema/actions.toml)
 /** What `act` can do to tasks. */
-export type Action = 'stop' | 'requeue' | 'delete' | 'enable' | 'disable' | 'priority' |
-    'run-now';
+export type Action = 'stop' | 'stop-run' | 'requeue' | 'delete' | 'enable' | 'disable' |
+    'priority' | 'run-now';
 // end generated: action-names
 
 /** Queues, reads and changes tasks in Redis. `connection` is a URL as in stint(1), or a
@@ -796,6 +852,10 @@ export class Client {
         id: string; group_name: string; function: string; task_name: string;
         status: Ending; parents: string[]}[]}>;
     // begin generated: actions (schema/actions.toml)
+    /** Stops the current run of a schedule, but not the schedule. The worker ends all
+     * processes of the run. The run is not retried, and the next one follows as planned.
+     * A task that does not repeat is STOPPED. */
+    stopRun(id: string, options?: OfGroup): Promise<void>;
     /** Deletes a task that is QUEUED or has ended. Its runs are deleted with it, and its
      * id is free again. Tasks that depend on a QUEUED task fail. */
     deleteTask(id: string, options?: OfGroup): Promise<void>;
@@ -865,7 +925,17 @@ export class Client {
                 options?: OfGroup & {reset?: boolean; dependents?: boolean}): Promise<boolean>;
     /** Declares a task: creates the task with that id, or changes it if it differs. */
     schedule(id: string, fn: string, options?: TaskOptions & {args?: unknown[]}):
-        Promise<'created' | 'changed' | 'unchanged'>;
+        Promise<'created' | 'changed' | 'unchanged' | 'restarted'>;
+    /** Makes the schedules of `owner` match the list: creates, changes, moves and removes
+     * them. If later schedules have replaced these, it changes nothing. It throws if Redis
+     * has refused some changes; the others are made. */
+    syncSchedules(owner: string, schedules: Iterable<ScheduleDeclaration>,
+                  options?: SyncOptions): Promise<SyncResult>;
+    /** Forgets which earlier schedules an owner has had, so that they can be synchronized
+     * again without `rollback`. It changes no schedule. */
+    forgetOwner(owner: string): Promise<void>;
+    /** Returns the schedules, those in trouble first. With `trouble`, only those. */
+    schedules(options?: OfGroup & {trouble?: boolean}): Promise<Schedule[]>;
     /** Makes the breaker of a function open after this many `failures` with the same
      * error within `window` seconds. With 0 failures, breakers never open. */
     setBreaker(failures: number, window?: number, options?: OfGroup): Promise<void>;

@@ -7,6 +7,7 @@ export {startWorker} from './lib/attached.js';
 export {Client} from './lib/client.js';
 export {currentRun, logFields} from './lib/current.cjs';
 export {setDefaultClient} from './lib/default_client.cjs';
+export {syncSchedules} from './lib/declared_tasks.js';
 export {defaultClient, onStart, task} from './lib/define.js';
 export {Cancelled, NoRetry, Refused, Retry, StintError,
         TaskFailed} from './lib/errors.js';

@@ -12,6 +12,7 @@
 /* clang-format off */
 enum change_id {
     CHANGE_STOP,
+    CHANGE_STOP_RUN,
     CHANGE_REQUEUE,
     CHANGE_DELETE,
     CHANGE_ENABLE,
@@ -22,7 +23,7 @@ enum change_id {
 };
 
 /* All names, for messages. */
-#define CHANGE_NAMES "stop, requeue, delete, enable, disable, priority or run-now"
+#define CHANGE_NAMES "stop, stop-run, requeue, delete, enable, disable, priority or run-now"
 /* clang-format on */
 /* end generated: names */
 

@@ -250,6 +250,7 @@ json_t *failure_json(const struct stint_failure *f, bool hides_error)
     json_put(o, "error", json_of_text(hides_error ? JSON_HIDDEN : f->error));
     json_put(o, "locked", json_boolean(f->locked));
     json_put(o, "count", json_of_number(f->count));
+    json_put(o, "runs", json_of_number(f->runs));
     json_put(o, "first_time", json_of_time(f->first_ms));
     json_put(o, "last_time", json_of_time(f->last_ms));
     json_put(o, "group_name", json_of_text(f->group_name));
@@ -369,4 +370,43 @@ void filter_json_hide(json_t *filter)
     for (size_t i = 0; i < 2 && keyring_path() != NULL; i++)
         if (json_object_get(filter, names[i]) != NULL)
             json_object_set_new(filter, names[i], json_string("(hidden)"));
+}
+
+static json_t *schedule_runs_json(const struct stint_schedule *c)
+{
+    json_t *runs = json_new_array();
+    for (size_t i = 0; i < c->n_runs; i++) {
+        json_t *run = json_new_object();
+        json_put(run, "status", json_of_text(c->runs[i].status));
+        json_put(run, "duration", json_of_seconds(c->runs[i].duration_ms));
+        json_put(run, "retried", json_boolean(c->runs[i].is_retried));
+        json_add(runs, run);
+    }
+    return runs;
+}
+
+json_t *schedule_json(json_t *o, const struct stint_schedule *c)
+{
+    json_put(o, "trouble", json_of_text(c->trouble));
+    json_put(o, "last_status",
+             json_of_text(c->n_runs ? c->runs[0].status : NULL));
+    json_put(o, "last_success_time", json_of_time(c->last_success_ms));
+    json_put(o, "usual_duration",
+             c->usual_ms < 0 ? json_null() : json_of_seconds(c->usual_ms));
+    json_put(o, "recent_runs", schedule_runs_json(c));
+    json_put(o, "owner", json_of_text(c->owner));
+    json_put(o, "move", json_of_text(c->move));
+    return o;
+}
+
+json_t *sync_change_json(const struct stint_sync_change *c)
+{
+    json_t *o = json_new_object();
+    json_put(o, "id", json_of_text(c->id));
+    json_put(o, "group_name", json_of_text(c->group_name));
+    json_put(o, "change", json_of_text(c->change));
+    json_put(o, "from_group", json_of_text(c->from_group));
+    json_put(o, "after_run", json_boolean(c->is_after_run));
+    json_put(o, "error", json_of_text(c->error));
+    return o;
 }

@@ -39,6 +39,10 @@ json_t *event_json(const struct stint_event *e);
 json_t *batch_json(const struct stint_batch *b);
 json_t *batch_deleted_json(const char *name);
 json_t *failure_json(const struct stint_failure *f, bool hides_error);
+/* Adds what is known of the runs of a schedule to `o`, the JSON of its task, and
+ * returns `o`. */
+json_t *schedule_json(json_t *o, const struct stint_schedule *c);
+json_t *sync_change_json(const struct stint_sync_change *c);
 json_t *limit_json(const struct stint_limit *t);
 /* A finding of stint_doctor, and the word for its state. */
 json_t *finding_json(const struct stint_finding *f);

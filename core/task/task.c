@@ -396,6 +396,18 @@ int stint_task_declare(stint_task *t, struct stint_err *err)
     return 0;
 }
 
+int task_rules_append(struct stint_task *t, const char *rules,
+                      struct stint_err *err)
+{
+    size_t len = strlen(t->rules), cap = len + strlen(rules) + 2;
+    char *text = realloc(t->rules, cap);
+    if (text == NULL)
+        return err_set(err, STINT_NOMEM, "out of memory");
+    snprintf(text + len, cap - len, " %s", rules);
+    t->rules = text;
+    return 0;
+}
+
 int task_note_key(struct stint_task *t, const char key[static 41],
                   struct stint_err *err)
 {
@@ -429,7 +441,15 @@ const char *stint_task_declared(const stint_task *t)
         return NULL;
     if (t->duplicate == NULL)
         return "created";
+    if (strcmp(t->note, "restarted") == 0)
+        return "restarted";
     return strcmp(t->duplicate, "kept") == 0 ? "unchanged" : "changed";
+}
+
+int stint_task_is_stopped(const stint_task *t)
+{
+    return t != NULL && t->is_declared && t->duplicate != NULL &&
+           strcmp(t->note, "stopped") == 0;
 }
 
 /* ---- Cronlines ---------------------------------------------------------- */

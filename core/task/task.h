@@ -34,6 +34,8 @@ struct stint_task {
     char holder[STINT_ID_LEN + 1]; /* who has its unique key, if that is another
                        task, */
     const char *duplicate; /* and that was "kept" or "replaced"; or NULL */
+    char note[12];         /* what Redis says about a declaration: "restarted",
+                       "stopped", "superseded", or nothing of interest */
     int is_declared;       /* by stint_task_declare */
     const char *obstacle;  /* why it cannot be declared; a constant, or NULL */
     struct durability durability;
@@ -68,6 +70,9 @@ int task_compare(struct task_comparison *c, const struct stint_task *t,
 /* Gives an edited task the rule `unique`, with a key that was made. */
 int task_note_key(struct stint_task *t, const char key[static 41],
                   struct stint_err *err);
+/* Appends rules to those of the task. Errors: NOMEM. */
+int task_rules_append(struct stint_task *t, const char *rules,
+                      struct stint_err *err);
 /* Gives a declared task the rules `meaning`, `same` and `anew`, in place of those
  * that it has. edited: from the record of the stored task. */
 int task_note_comparison(struct stint_task *t, const struct task_comparison *c,

@@ -131,6 +131,7 @@ static const struct state_field state_fields[] = {
     STATE_FIELD("keeps", FLAG, keeps),
     STATE_FIELD("batch", TEXT, is_member),
     STATE_FIELD("zoned", FLAG, zoned),
+    STATE_FIELD("good", NUMBER, succeeded_ms),
     /* end generated: fields */
 };
 
@@ -204,6 +205,22 @@ static int set_default(json_t *o, const char *key, json_t *v)
     return 0;
 }
 
+int64_t task_scheduled_ms(const struct task_state *st)
+{
+    if (st->planned_ms != 0)
+        return st->planned_ms;
+    return st->cron || st->repeats != 1 ? st->next_ms : 0;
+}
+
+static int scheduled_time_add(json_t *o, const struct task_state *st)
+{
+    char text[TIME_TEXT_LEN];
+    int64_t ms = task_scheduled_ms(st);
+    return ms != 0 &&
+           json_object_set_new(o, "scheduled_time",
+                               json_string(time_text_write(ms, text)));
+}
+
 static int run_json_fill(json_t *o, const char *id, const char *group,
                          const struct task_state *st)
 {
@@ -224,7 +241,8 @@ static int run_json_fill(json_t *o, const char *id, const char *group,
            json_object_set_new(o, "times_run", json_integer(st->times_run)) ||
            json_object_set_new(o, "times_failed",
                                json_integer(st->times_failed)) ||
-           json_object_set_new(o, "start_time", json_string(start));
+           json_object_set_new(o, "start_time", json_string(start)) ||
+           scheduled_time_add(o, st);
 }
 
 json_t *task_run_json(const char *id, const char *group, const char *task,

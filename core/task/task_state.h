@@ -50,8 +50,8 @@ struct task_state {
     int disabled;
     /* The option `missed`: 1 means `all`, and 2 means `none`. */
     int64_t missed;
-    /* With the option `missed`: the match of the cronline that the current run
-     * belongs to. It is set once that run has begun. */
+    /* The scheduled time that the current run of a schedule stands for. It is
+     * set when that run is queued again, as for a retry. */
     int64_t planned_ms;
     /* The mark of the last declaration or edit that changed the task. */
     int64_t edited;
@@ -140,6 +140,8 @@ struct task_state {
     /* A worker gave the task back because it lacked the time zone of the
      * cronline. */
     int zoned;
+    /* When the last successful run of a schedule ended. */
+    int64_t succeeded_ms;
     /* end generated: fields */
     /* clang-format on */
 };
@@ -162,5 +164,9 @@ int64_t task_attempt(const struct task_state *st);
  * New reference, or NULL (not JSON, or out of memory). */
 json_t *task_run_json(const char *id, const char *group, const char *task,
                       size_t task_len, const struct task_state *st);
+
+/* Returns the time that the current run of a schedule stands for, or 0 if the
+ * task is no schedule. */
+int64_t task_scheduled_ms(const struct task_state *st);
 
 #endif

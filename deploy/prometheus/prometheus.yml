@@ -7,6 +7,7 @@ global:
 
 rule_files:
   - alerts.yaml
+  - schedules.yaml
 
 scrape_configs:
   - job_name: stint

@@ -15,7 +15,7 @@ fields.KEYS = {
     'heard', 'woken', 'awaits', 'gone', 'blame', 'match', 'of', 'again', 'born',
     'onward', 'past', 'late', 'limits', 'slot', 'keeps', 'unique', 'hold', 'since',
     'sought', 'spared', 'under', 'stood', 'dup', 'renew', 'batch', 'counted', 'watch',
-    'zoned'
+    'zoned', 'recent', 'good', 'owed', 'skip', 'owner', 'arrives', 'move', 'leaves'
 }
 
 -- The names, in the same order.
@@ -35,7 +35,8 @@ fields.NAMES = {
     'continue_after_failure', 'earlier_failures', 'late', 'limits', 'slot',
     'keeps_place', 'unique', 'unique_for', 'unique_since', 'sought_by', 'free_failures',
     'passed_under', 'turn_in_line', 'on_duplicate', 'renew_at', 'batch', 'counted',
-    'watch', 'zone_was_missing'
+    'watch', 'zone_was_missing', 'recent_runs', 'succeeded_at', 'owed_since',
+    'stops_run', 'owner', 'arrives_from', 'move_generation', 'leaves_for'
 }
 
 -- The keys of the fields that the shortcuts in fast/ can handle.
@@ -59,8 +60,8 @@ fields.RULES = {
 
 -- The keys of the rules that do not affect whether and where the first run begins.
 fields.HANDED = {
-    repeats = true, period = true, drift = true, retry = true, delay = true,
-    backoff = true, cap = true, level = true, ttl = true, discard = true, onward = true
+    period = true, drift = true, retry = true, delay = true, backoff = true, cap = true,
+    level = true, ttl = true, discard = true, onward = true
 }
 
 -- The names of the fields that an edit or a new declaration sets anew.

@@ -22,6 +22,7 @@ keys.RUN_OF = ':run:'               -- ID, list: the earlier runs of a task
 keys.EXPIRY = ':expiry'             -- zset: id -> stop_time, of tasks that have not started
 keys.STEP_OF = ':step:'             -- ID, hash: the state and the signals of a task
 keys.UNIQUE = ':unique'             -- hash: unique key -> the id of the task that has it
+keys.SCHEDULES = ':schedules'       -- zset: the tasks that repeat (features/schedules.lua)
 
 -- The sets of tasks. Each task is in exactly one of them (task/placement.lua). Each comment says
 -- which tasks the set holds
@@ -99,6 +100,7 @@ keys.LEADER = ':leader'             -- string: the process that does the reaper'
 keys.COMMAND = ':command'           -- string: the number of the last command to workers
 keys.COMMANDS_OF = ':commands:'     -- WORKER, zset: commands that the worker has not confirmed
 keys.READERS = ':readers'           -- hash: how far each webhook has read the events
+keys.OWNERS = ':owners'             -- hash: which schedules each owner has, and where
 keys.SESSIONS = ':sessions'         -- zset: logins
 keys.AUDIT = ':audit'               -- zset: changes by administrators
 

@@ -25,6 +25,7 @@ local writer = require 'base.writer'
 local list = require('base.writer').list
 local put = require('base.writer').put
 local moves = require 'task.moves'
+local recent = require 'task.recent'
 local series = require 'task.series'
 local events = require 'features.events'
 
@@ -113,8 +114,11 @@ local function judge_broadcast(r, now)
                                         '!never')
         return ended, due, outcome
     elseif status ~= 'LOST' then
+        if recent.is_schedule(r) then
+            recent.note(r, status, now)
+        end
         return status, nil, outcome
-    elseif r.blame and series.lose_run(r, 'maybe') then
+    elseif r.blame and series.lose_run(r, 'maybe', now) then
         local n = series.times_lost(r)
         return 'FAILED', nil, '{"error":"its workers were lost ' .. n
             .. ' (max_crashes)"}'
@@ -147,10 +151,10 @@ function broadcasts.copies_ended(w, id, ended, now)
     local status, due, outcome = judge_broadcast(r, now)
     put(w, 'ZREM', w.base .. keys.CASTING, id)
     r.copies_run, r.copies_failed, r.copies_lost, r.open_copies, r.copies = nil, nil, nil, nil, nil
-    local is_tried = outcome or not r.zone_was_missing
+    local is_tried, next_match = outcome or not r.zone_was_missing, tonumber(r.next_match or nil)
     r.next_match, r.stopping, r.blame, r.zone_was_missing = nil, nil, nil, nil
     if status then
-        moves.finish(w, id, r, status, now, outcome)
+        moves.finish(w, id, r, status, now, outcome, next_match)
     else
         if is_tried then
             events.tell_failed(w, id, r, 'FAILED')
@@ -189,6 +193,7 @@ local function make_copies(w, id, r, task, workers, now)
                   retry_backoff = r.retry_backoff, retry_max_delay = r.retry_max_delay,
                   period = r.period, has_cronline = r.has_cronline,
                   discard_results = r.discard_results,
+                  planned = recent.is_schedule(r) and (r.planned or num(r.next)),
                   parents = r.parents, seal = r.seal}
     if r.has_cronline and tonumber(r.start_time or 0) > now then
         -- The worker that runs a copy works out the next match of the cronline. It needs the

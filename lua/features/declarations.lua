@@ -8,8 +8,10 @@ local reads = require 'base.reads'
 local ENDED = require('base.records').ENDED
 local writer = require 'base.writer'
 local moves = require 'task.moves'
+local recent = require 'task.recent'
 local declared = require 'features.declared'
 local hooks = require 'features.hooks'
+local owners = require 'features.owners'
 
 local format = string.format
 
@@ -34,11 +36,28 @@ function declarations.obstacle(r, new)
     elseif r.parents or r.open_parents or r.unique or r.batch then
         return 'id', 'belongs to a task with parents, a batch or a unique key, which cannot be '
             .. 'declared'
+    elseif new.owner and r.owner and r.owner ~= new.owner then
+        return 'id', 'belongs to a schedule of the owner ' .. r.owner
+    elseif new.owner and not r.owner and not r.declared_start and not recent.is_schedule(r) then
+        return 'id', 'belongs to a task that is no schedule'
     elseif r.broadcast ~= new.broadcast then
         return 'broadcast', 'cannot change: delete the task first'
     elseif r.status == 'RUNNING' and r.limits ~= new.limits then
         return 'limits', 'cannot change while the task runs'
     end
+end
+
+-- Returns true if even an unchanged declaration starts a task again that has this status. That is
+-- so for a schedule that a failure has ended.
+function declarations.restarts(status, new, now)
+    return (status == 'FAILED' or status == 'TIMEOUT') and recent.is_schedule(new)
+        and tonumber(new.stop_time or now) >= now
+end
+
+-- Returns the third word of the reply for a task that keeps this status: see `field` in
+-- schema/verbs/run.toml.
+function declarations.note_on(status, new)
+    return status == 'STOPPED' and recent.is_schedule(new) and 'stopped' or 'id'
 end
 
 -- Handles a declaration that changes nothing about the task. If the new payload is encrypted with
@@ -48,7 +67,8 @@ function declarations.keep(base, id, r, task, new, now)
     local json_at = #payloads.function_of(task) + 2
     local has_other_key = payloads.seal_of(task, json_at) ~= payloads.seal_of(new.task, json_at)
     new.meaning = new.meaning or r.meaning
-    if not has_other_key and new.meaning == r.meaning then
+    local is_claimed = new.owner and owners.claim(r, new)
+    if not has_other_key and new.meaning == r.meaning and not is_claimed then
         return
     end
     local w = hooks.writer(base, 'queue_task')
@@ -60,6 +80,36 @@ function declarations.keep(base, id, r, task, new, now)
             declared.store_task(w, id, r, new.task)
         end
         moves.save(w, id, r)
+    end
+    writer.flush(w, now)
+end
+
+-- Gives the task the new definition. Returns an error reply, or nil. A synchronization does not
+-- start a schedule that an operator has stopped.
+local function change(base, id, r, task, new, now, now_us)
+    local w = hooks.writer(base, 'queue_task')
+    if r.status == 'RUNNING' and not r.restart_at then
+        local fingerprint = declared.fingerprint(r, task)
+        r.prior_declaration = fingerprint
+            and format('%s,%s,%s', fingerprint, r.start_time, r.stop_time or '')
+    end
+    if new.owner then
+        owners.claim(r, new)
+    end
+    declared.note(r, new)
+    declared.copy(r, new, declared.OTHERS)
+    r.edit_mark = num(now_us)
+    if r.status == 'STOPPED' and new.owner then
+        declared.change_stopped(w, id, r, new)
+    elseif ENDED[r.status] then
+        local refusal = declared.change_ended(w, id, r, new, now, now_us)
+        if refusal then
+            return refusal
+        end
+    elseif r.status == 'RUNNING' then
+        declared.change_running(w, id, r, task, new, now)
+    else
+        declared.change_waiting(w, id, r, task, new, now)
     end
     writer.flush(w, now)
 end
@@ -77,7 +127,7 @@ function declarations.replace(base, id, task, new, now, now_us)
     if new.declared_stop and new.declared_stop == r.declared_stop then
         new.stop_time = r.stop_time
     end
-    if new.declared_disabled == r.declared_disabled then
+    if new.declared_disabled == r.declared_disabled or r.arrives_from then
         new.disabled = r.disabled
     end
     -- Two payloads can differ in their bytes and still mean the same, for example if they are
@@ -87,34 +137,23 @@ function declarations.replace(base, id, task, new, now, now_us)
     local is_same_json = (task == new.task or new.same == (r.edit_mark or '0'))
         or new.meaning and new.meaning == r.meaning
     new.has_other_work = new.has_other_work and not is_same_json
-    if is_same_json and not new.is_restarted
+    local is_same = is_same_json and not new.is_restarted
         and r.limits == new.limits and r.declared_disabled == new.declared_disabled
         and not declared.differs(r, new, declared.EDITABLE)
-        and not declared.differs(r, new, declared.OTHERS) then
-        declarations.keep(base, id, r, task, new, now)
-        return {num(now_us), '0', 'KEPT', 'id', id}
-    end
-    local w = hooks.writer(base, 'queue_task')
-    if r.status == 'RUNNING' and not r.restart_at then
-        local fingerprint = declared.fingerprint(r, task)
-        r.prior_declaration = fingerprint
-            and format('%s,%s,%s', fingerprint, r.start_time, r.stop_time or '')
-    end
-    declared.note(r, new)
-    declared.copy(r, new, declared.OTHERS)
-    r.edit_mark = num(now_us)
-    if ENDED[r.status] then
-        local refusal = declared.change_ended(w, id, r, new, now, now_us)
+        and not declared.differs(r, new, declared.OTHERS)
+    local restarts = is_same and declarations.restarts(r.status, new, now)
+    local is_kept = is_same and not restarts
+    local note = restarts and 'restarted'
+        or (is_kept or new.owner) and declarations.note_on(r.status, new) or 'id'
+    if not new.is_dry then
+        local apply = is_kept and declarations.keep or change
+        local refusal = apply(base, id, r, task, new, now, now_us)
         if refusal then
             return refusal
         end
-    elseif r.status == 'RUNNING' then
-        declared.change_running(w, id, r, task, new, now)
-    else
-        declared.change_waiting(w, id, r, task, new, now)
+        owners.note_declaration(base, new)
     end
-    writer.flush(w, now)
-    return {num(now_us), '0', 'REPLACED', 'id', id}
+    return {num(now_us), '0', is_kept and 'KEPT' or 'REPLACED', note, id}
 end
 
 return declarations

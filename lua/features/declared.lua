@@ -35,10 +35,12 @@ local writer = require 'base.writer'
 local put = require('base.writer').put
 local moves = require 'task.moves'
 local placement = require 'task.placement'
+local recent = require 'task.recent'
 local series = require 'task.series'
 local dependencies = require 'features.dependencies'
 local events = require 'features.events'
 local limits = require 'features.limits'
+local schedules = require 'features.schedules'
 local steps = require 'features.steps'
 
 local find, format, match, sub = string.find, string.format, string.match, string.sub
@@ -128,6 +130,9 @@ end
 function declared.take_over(w, id, r, new)
     if new.stop_time ~= r.stop_time then
         r.late = nil
+    end
+    if recent.is_schedule(r) then -- It may be none afterwards.
+        schedules.drop(w, id)
     end
     declared.copy(r, new, declared.EDITABLE)
     r.start_time = new.is_restarted and new.start_time or r.start_time
@@ -222,6 +227,16 @@ function declared.change_ended(w, id, r, new, now, now_us)
     return r.has_children and dependencies.end_life(w, id, ended, now, now_us)
 end
 
+-- Changes a STOPPED task, which stays STOPPED.
+function declared.change_stopped(w, id, r, new)
+    if new.has_other_work then
+        steps.restart(w, id, r)
+    end
+    declared.take_over(w, id, r, new)
+    put(w, 'ZADD', w.base .. keys.FINISHED, num(placement.score_of(r)), id)
+    moves.save(w, id, r)
+end
+
 -- ---- For queue_task ---------------------------------------------------------------
 
 -- Reads the rules of a task that has declare=START. `stop` is its stop_time as the client has
@@ -241,8 +256,10 @@ function declared.read_rules(text, stop)
     new.declared_stop = find(stop, '^[-+]') and stop
     new.same = match(text, 'same=(%d+)')
     new.has_other_work = find(text, 'anew=1', 1, true) ~= nil
+    new.token_of_sync, new.is_dry = match(text, 'sync=(%S+)'), find(text, 'dry=1', 1, true)
     for _, rule in ipairs({'declare=[-+]?%d+ ?', 'match=%d+ ?', 'same=%d+ ?', 'anew=1 ?',
-                           'meaning=%x+ ?'}) do
+                           'meaning=%x+ ?', 'owner=%S+ ?', 'sync=%S+ ?', 'arrives=%S+ ?',
+                           'dry=1 ?'}) do
         text = string.gsub(text, rule, '')
     end
     return text, new

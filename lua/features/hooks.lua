@@ -12,6 +12,7 @@ local keys = require 'base.keys'
 local payloads = require 'base.payloads'
 local turns = require 'base.turns'
 local writer = require 'base.writer'
+local recent = require 'task.recent'
 local batch_mail = require 'features.batch_mail'
 local batches = require 'features.batches'
 local broadcasts = require 'features.broadcasts'
@@ -22,8 +23,11 @@ local gates = require 'features.gates'
 local kept_ids = require 'features.kept_ids'
 local limits = require 'features.limits'
 local measures = require 'features.measures'
+local owners = require 'features.owners'
 local parents = require 'features.parents'
+local schedules = require 'features.schedules'
 local steps = require 'features.steps'
+local stopping = require 'features.stopping'
 local unique = require 'features.unique'
 local watch = require 'features.watch'
 
@@ -47,6 +51,7 @@ function hooks.on_queue(w, q, i, r)
     r.has_children, r.limits, r.batch = q.has_children[i], q.lines[i], q.batches[i]
     if q.declaration then
         declared.note(r, q.declaration)
+        owners.on_create(r, q.declaration)
         kept_ids.free_id(w, q.kept_hours, q.ids[i])
     end
     if q.unique_keys[i] then
@@ -57,6 +62,26 @@ function hooks.on_queue(w, q, i, r)
         writer.put(w, 'HSET', w.base .. keys.UNIQUE, r.unique, q.ids[i])
     end
     return failure
+end
+
+-- Applies what a declaration has changed during the task's run. Returns when the task is due.
+local function follow_declaration(w, id, r, due)
+    if r.moved_due then -- A declaration has changed the task's times during its run.
+        if due < tonumber(r.start_time) then -- Not even a retry runs before the new start.
+            due = tonumber(r.moved_due)
+            if r.limits then
+                limits.free_slots(w, id, r)
+            end
+        end
+        r.moved_due = nil
+    end
+    if r.has_outdated_state then -- The saved state belongs to other arguments.
+        steps.restart(w, id, r)
+    end
+    if r.restart_at or r.prior_declaration or r.has_outdated_state then
+        r.restart_at, r.prior_declaration, r.has_outdated_state = nil, nil, nil
+    end
+    return due
 end
 
 -- Called when a new or an existing task becomes QUEUED. `r` still has the status that it had
@@ -70,27 +95,16 @@ function hooks.on_requeue(w, id, r, due, task, turn)
             ids[#ids + 1] = id
         end
     end
-    if r.moved_due then -- A declaration has changed the task's times during its run.
-        if due < tonumber(r.start_time) then -- Not even a retry runs before the new start.
-            due = tonumber(r.moved_due)
-            if r.limits then
-                limits.free_slots(w, id, r)
-            end
-        end
-        r.moved_due = nil
-    end
-    if r.has_outdated_state then -- The saved state belongs to other arguments.
-        steps.restart(w, id, r)
+    if r.edit_mark then
+        due = follow_declaration(w, id, r, due)
     end
     if r.renew_at then -- The task was replaced during its run, and starts over.
         due, r.renew_at, r.start, r.stop = tonumber(r.renew_at), nil, 0, 0
+        r.restart_at = nil
         steps.restart(w, id, r)
         if r.slot then
             limits.free_slots(w, id, r)
         end
-    end
-    if r.restart_at or r.prior_declaration or r.has_outdated_state then
-        r.restart_at, r.prior_declaration, r.has_outdated_state = nil, nil, nil
     end
     if r.limits then
         limits.line_up(w, id, r, turns.score_of(due, turn))
@@ -120,6 +134,8 @@ function hooks.instead_of_end(w, id, r, status, now, outcome, next_match)
     if r.copy_of then -- A copy becomes one run of its broadcast, and is erased.
         broadcasts.gather(w, id, r, status, now, outcome, next_match)
         return true
+    elseif r.stops_run and stopping.go_on(w, id, r, status, now, outcome, next_match) then
+        return true -- Only this run of the schedule has ended.
     elseif r.restart_at then -- The task was changed during its run, and starts over.
         declared.begin_anew(w, id, r, status, now, outcome)
         return true
@@ -159,6 +175,9 @@ function hooks.before_end(w, id, r, status)
     if r.moved_due or r.prior_declaration then
         r.moved_due, r.prior_declaration = nil, nil
     end
+    if r.arrives_from then -- The schedule was disabled only for its move.
+        r.arrives_from, r.disabled = nil, r.declared_disabled
+    end
     if r.copies or r.open_copies then
         r.copies, r.open_copies = nil, nil
     end
@@ -179,6 +198,9 @@ end
 -- Called when a task is deleted.
 function hooks.on_erase(w, id, r)
     steps.drop(w, id, r)
+    if recent.is_schedule(r) then
+        schedules.drop(w, id)
+    end
     if r.watch then
         watch.note(w, id, r, true)
     end
@@ -191,6 +213,10 @@ end
 function hooks.on_save(w, id, r)
     if r.watch then
         watch.note(w, id, r)
+    end
+    if (r.repeats or r.has_cronline) and recent.is_schedule(r) then
+        schedules.on_save(w, id, r)
+        owners.on_save(w, id, r)
     end
 end
 
@@ -245,6 +271,9 @@ function hooks.after_write(w, now)
     if w.must_settle then
         hooks.settle(w, now)
         writer.write(w)
+    end
+    if w.leaving then
+        owners.leave_after_runs(w, now)
     end
     if w.batches then
         batch_mail.deliver(w, now)

@@ -191,9 +191,21 @@ local function write_hours(w)
     end
 end
 
+-- Keeps an ended schedule until somebody deletes it. Returns false if there is no room for it, or
+-- if the caller empties the group.
+local function keep_for_good(w, id)
+    local key, score = w.base .. keys.FINISHED, retention.FOR_GOOD
+    if w.keeps_nothing or redis.call('ZCOUNT', key, score, score) >= retention.FOR_GOOD_MAX then
+        return false
+    end
+    put(w, 'ZADD', key, score, id)
+    return true
+end
+
 -- Deletes ended tasks whose retention is over. The last `n_ids` of the ids come from :ids,
 -- and the others from :finished. `n_ids` may be nil. Returns how many ids it has dealt with.
--- Three kinds of tasks stay:
+-- Four kinds of tasks stay:
+-- - A schedule that is kept for good (task/retention.lua). It counts as dealt with.
 -- - A task whose children have not all been told of its end.
 -- - A failure that is kept longer (task/retention.lua), unless :finished `is_full`. It
 --   counts as dealt with.
@@ -215,6 +227,8 @@ function kept_ids.prune_ids(w, ids, now, n_ids, is_full)
         if r and i <= n_tasks and not is_full and retention.is_long(r)
             and now < r.stop + retention.FAILURES then
             put(w, 'ZADD', base .. keys.FINISHED, retention.score(r.stop), id)
+            stays, n = true, n + 1
+        elseif r and ENDED[r.status] and retention.is_for_good(r) and keep_for_good(w, id) then
             stays, n = true, n + 1
         end
         if not stays and has_ended and r and now < r.stop + HOUR then

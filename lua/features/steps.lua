@@ -105,9 +105,9 @@ end
 -- first form, the task goes on after MS. With the second, it waits for a signal, but for at most
 -- MS. Returns a result as report uses it, or nil if the text is malformed.
 function steps.read_result(text, fn)
-    local what, ms = match(text, '^CONTINUED[ %d]* !(%l*)(%d+)$')
+    local next_match, what, ms = match(text, '^CONTINUED ?(%d*) !(%l*)(%d+)$')
     if (what == '' or what == 'signal') and #ms <= MS_DIGITS then
-        return {fn = fn, is_ruled = true, ms = tonumber(ms),
+        return {fn = fn, is_ruled = true, ms = tonumber(ms), next_match = tonumber(next_match),
                 awaits = what == '' and steps.TIME or steps.SIGNAL}
     end
 end
@@ -141,7 +141,7 @@ function steps.continue(w, id, r, result, report, now, turn)
     local due = (r.woken or r.has_outdated_state) and now or now + result.ms
     if r.stopping then
         r.next = due
-        moves.finish(w, id, r, 'STOPPED', now, outcome)
+        moves.finish(w, id, r, 'STOPPED', now, outcome, result.next_match)
         return
     end
     moves.add_to_history(w, id, r, 'CONTINUED', now, outcome)

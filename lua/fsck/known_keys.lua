@@ -23,6 +23,7 @@ known_keys.GROUP = {
     {keys.BATCHES, 'zset'}, {keys.BATCHED, 'hash'},
     {keys.CHANGED, 'string'}, {keys.LIMITS, 'hash'}, {keys.LINES, 'zset'},
     {keys.GATES, 'zset'}, {keys.UNSET, 'zset'}, {keys.UNIQUE, 'hash'},
+    {keys.SCHEDULES, 'zset'},
 }
 known_keys.N_WALKED, known_keys.N_HASHES = 12, 3
 
@@ -47,6 +48,7 @@ known_keys.FLEET = {
     {keys.WORKERS, 'hash'}, {keys.LEASES, 'zset'}, {keys.GROUPS, 'zset'},
     {keys.PARTS, 'hash'}, {keys.COMMAND, 'string'}, {keys.LEADER, 'string'},
     {keys.FORMAT, 'string'}, {keys.READERS, 'hash'}, {keys.QUARANTINE, 'hash'},
+    {keys.OWNERS, 'hash'},
 }
 
 -- Returns true if the list GROUP or FLEET has this name.

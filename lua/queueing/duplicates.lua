@@ -2,12 +2,14 @@
 -- unique key. Such a task is either refused, or noted in q.existing and skipped, or it replaces
 -- the task that is there.
 local keys = require 'base.keys'
+local num = require('base.numbers').num
 local payloads = require 'base.payloads'
 local reads = require 'base.reads'
 local request = require 'task.request'
 local declarations = require 'features.declarations'
 local declared = require 'features.declared'
 local kept_ids = require 'features.kept_ids'
+local owners = require 'features.owners'
 local unique = require 'features.unique'
 
 local duplicates = {}
@@ -44,13 +46,20 @@ function duplicates.apply_declaration(q)
     new.task, new.limits = q.tasks[1], q.lines[1]
     new.next, new.start_time = tonumber(start), new.start_time or start
     new.stop_time = request.time_of(q, q.argv[6 + request.STOP]) or nil
-    if stored and stored ~= '-' then
+    if new.owner and owners.is_superseded(q.base, new.owner, new.token_of_sync) then
+        return {q.reply[1], '0', 'KEPT', 'superseded', id}
+    elseif stored and stored ~= '-' then
         return declarations.replace(q.base, id, stored, new, q.now, q.now_us)
     end
     local ending, digest = kept_ids.find_kept(q.base, q.kept_hours, id)
-    if ending and digest == declared.digest(new, new.task) then
+    if ending and digest == declared.digest(new, new.task)
+        and not declarations.restarts(ending, new, q.now) then
         -- This same declaration has already run, and its task was deleted since.
-        return {q.reply[1], '0', 'KEPT', 'id', id}
+        return {q.reply[1], '0', 'KEPT', declarations.note_on(ending, new), id}
+    elseif new.is_dry then
+        return q.reply
+    elseif new.arrives_from then -- It has run in its old group, and so makes up for no match.
+        q.argv[6 + request.START] = num(declared.first_due(new))
     end
 end
 

@@ -4,6 +4,7 @@ local bounds = require 'base.bounds'
 local request = require 'task.request'
 local parse_rules = require('task.rules').parse
 local declared = require 'features.declared'
+local owners = require 'features.owners'
 local parents = require 'features.parents'
 local unique = require 'features.unique'
 local admission = require 'queueing.admission'
@@ -83,6 +84,8 @@ local function read_feature_rules(q, i, rules)
         if q.unique_keys[1] or names_batch or q.parents[1] then
             refuse(q, 1, 'INVALID', 'id', 'is declared, so the task cannot have parents, '
                    .. 'a batch or a unique key')
+        elseif q.declaration and not owners.are_valid_rules(q.declaration) then
+            refuse(q, 1, 'INVALID', 'owner', 'or its token is malformed')
         end
     end
     return rules

@@ -80,11 +80,11 @@ end
 function moves.requeue(w, id, r, due, task, turn)
     moves.forget_output(w, id, r)
     end_stopping(w, id, r)
-    -- A task with the option `missed` has to know for which time of its cronline a run was
-    -- planned. A retry belongs to the same planned time as the run that failed, so remember that
+    -- A run of a schedule has to know for which time it was planned.
+    -- A retry belongs to the same planned time as the run that failed, so remember that
     -- time in r.planned. If the task goes on to its next scheduled run instead, task/series.lua
     -- has already set r.planned to false, and nothing is remembered.
-    if r.missed and r.status == 'RUNNING' and r.planned == nil then
+    if r.status == 'RUNNING' and (r.has_cronline or r.repeats) and r.planned == nil then
         r.planned = not r.renew_at and num(r.next)
     end
     due = w.hooks.on_requeue(w, id, r, due, task, turn)

@@ -7,6 +7,7 @@
 -- therefore sort first, the oldest at the front. When the set is full, they are the first to be
 -- deleted.
 local DAY = require('base.numbers').DAY
+local recent = require 'task.recent'
 
 local retention = {}
 
@@ -19,6 +20,18 @@ retention.BORDER = '10000000000'
 -- Returns true if prune spares the task after its first day.
 function retention.is_long(r)
     return not r.result_ttl and (r.status == 'FAILED' or r.status == 'TIMEOUT')
+end
+
+-- The score of an ended schedule that is kept until somebody deletes it, and how many of them a
+-- part keeps.
+retention.FOR_GOOD, retention.FOR_GOOD_MAX = '0', 10000
+
+-- Returns a true value if the next declaration would run the ended task again once it is deleted,
+-- although it must not. That is so for a declared schedule that was stopped, and for any schedule
+-- with an owner.
+function retention.is_for_good(r)
+    return r.owner or r.status == 'STOPPED' and r.declared_start and not r.result_ttl
+        and recent.is_schedule(r)
 end
 
 -- Returns the score of a spared task that ended at that time.

@@ -9,6 +9,7 @@ local HOUR = require('base.numbers').HOUR
 local num = require('base.numbers').num
 local put = require('base.writer').put
 local moves = require 'task.moves'
+local recent = require 'task.recent'
 
 local PERIOD = 60000 -- the default period, in ms
 local LOST_MAX = 3   -- the default of max_crashes
@@ -123,12 +124,7 @@ local function judge_failure(r, status, now, next_match, advice)
     return status
 end
 
--- Counts a run that has ended with `status`. Returns the task's end state, or nil and the
--- time when the task runs again. `advice` comes from the worker, and may be:
---   !MS      retry after so many ms, if a retry is left
---   !never   do not retry this run
---   !missed  with STOPPED: the worker has skipped a run of a cronline that was too late
-function series.judge(r, status, now, next_match, advice)
+local function judge_run(r, status, now, next_match, advice)
     if r.renew_at and not r.stopping and (status ~= 'STOPPED' or advice == '!missed') then
         -- The task was replaced during this run, so the run does not count for the new one.
         series.reset_failures(r)
@@ -145,6 +141,21 @@ function series.judge(r, status, now, next_match, advice)
     return judge_failure(r, status, now, next_match, advice)
 end
 
+-- Counts a run that has ended with `status`. Returns the task's end state, or nil and the
+-- time when the task runs again. `advice` comes from the worker, and may be:
+--   !MS      retry after so many ms, if a retry is left
+--   !never   do not retry this run
+--   !missed  with STOPPED: the worker has skipped a run of a cronline that was too late
+function series.judge(r, status, now, next_match, advice)
+    local ended, due = judge_run(r, status, now, next_match, advice)
+    if (r.repeats or r.has_cronline) and recent.is_schedule(r) then
+        local has_failed = status == 'FAILED' or status == 'TIMEOUT'
+        recent.note(r, status, now,
+                    has_failed and not ended and r.times_failed ~= r.earlier_failures)
+    end
+    return ended, due
+end
+
 -- Counts a run that was lost with its worker. Returns true if the task has now been lost
 -- too often, and has to fail. `blame` says how the worker ended:
 --   'crash'  it was seen to crash
@@ -155,7 +166,10 @@ end
 -- innocent, so a task becomes a suspect only after a 'crash', or after its second *doubtful*
 -- loss. Each 'maybe' is a doubtful loss. Every ten losses without blame also count as one
 -- doubtful loss, because a task may run for a long time before it kills its worker.
-function series.lose_run(r, blame)
+function series.lose_run(r, blame, now)
+    if recent.is_schedule(r) then
+        recent.note(r, 'LOST', now)
+    end
     local n = tonumber(r.suspect_losses or r.losses or 0) + 1
     local blameless = tonumber(r.blameless_losses or 0) + (blame and 0 or 1)
     local doubtful = n - blameless + math.floor(blameless / 10)

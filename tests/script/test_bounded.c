@@ -348,6 +348,27 @@ struct one {
     const char *each[5];
 };
 
+#define SCHEDULE  "QUEUED_0_-_-_NOW_0_0_repeats=0"
+#define FIVE_RUNS "C1200C1300C1400F900C1100"
+
+static char new_places[32 * KIB];
+
+static void schedules_index(void)
+{
+    CALL("schedules", "", "1");
+}
+
+static void owner_places(void)
+{
+    for (int round = 0; round < 2; round++) {
+        for (int i = 0, at = 0; i < 1000; i++)
+            at += snprintf(new_places + at, 32, "nightly-report-%d/g%d ", i,
+                           round);
+        if (round == 0)
+            CALL("fleet_owner", "begin", "o", "a", "", "", new_places);
+    }
+}
+
 static const struct one ones[] = {
     {"queue_task", "one of 1 MiB", KNOWN,
      .args = {"0", "a", "f", "+0", "", "", largest}},
@@ -539,6 +560,23 @@ static const struct one ones[] = {
      .args = {"0", "q1", "f", "+0", "", "declare=+0", "{}"}},
     {"run_now", "1 MiB", .has = {"q", 1, "-", ":queued", LARGEST, 0},
      .args = {"q1"}},
+    {"stop_run", "1 MiB",
+     .has = {"r", 1, RUNNING "_repeats=0", ":running:w1", LARGEST, 0},
+     .args = {"r1"}},
+    {"retire_schedule", "1 MiB",
+     .has = {"q", 1, SCHEDULE "_owner=o", ":queued", LARGEST, 0},
+     .args = {"q1", "o", "1.a", "other", "0"}},
+    {"schedules", "of an older version",
+     .has = {"q", 1000, SCHEDULE, ":queued", 10, 0}, .args = {"", "0"}},
+    {"schedules", "with 20 runs each",
+     .has = {"q", 100,
+             SCHEDULE "_recent=" FIVE_RUNS FIVE_RUNS FIVE_RUNS FIVE_RUNS,
+             ":queued", 10, 0},
+     .prepare = schedules_index, .args = {"0 !", "0"}},
+    {"schedules", "1 MiB each",
+     .has = {"q", 5, SCHEDULE, ":queued", LARGEST, 0}, .args = {"", "0"}},
+    {"fleet_owner", "1,000 places for 1,000 others", .prepare = owner_places,
+     .args = {"begin", "o", "b", "", "", new_places}},
     {"pause_group", "many places", .prepare = places},
     {"resume_group", "many places", .prepare = places},
     {"deliver", "the end of a parent of 1 MiB", .prepare = make_parents,

@@ -45,6 +45,10 @@ static struct stint_cron_options cron = STINT_CRON_OPTIONS_INIT;
 static struct stint_worker_options works = STINT_WORKER_OPTIONS_INIT;
 static struct stint_duties_options duties = STINT_DUTIES_OPTIONS_INIT;
 static struct stint_function_options function = STINT_FUNCTION_OPTIONS_INIT;
+static struct stint_sync_options synced = STINT_SYNC_OPTIONS_INIT;
+static const char yearly[] =
+    "{\"id\":\"y\",\"function\":\"f\",\"cronline\":\"@yearly\"}";
+static stint_task *wanted[1]; /* of that schedule */
 static struct stint_errors errors;
 static struct stint_why why;
 static struct stint_cron_time times[1];
@@ -111,6 +115,7 @@ SHOWS(on_batch, stint_batch)
 SHOWS(on_limit, stint_limit)
 SHOWS(on_stray_limit, stint_stray_limit)
 SHOWS(on_failures, stint_failure)
+SHOWS(on_schedule, stint_schedule)
 
 static int on_first(const struct stint_status *t, void *arg)
 {
@@ -287,6 +292,17 @@ static int is_missing(int kind)
                                              N(notes), O(NULL), E))            \
     X(stint_follow_task,                                                       \
       stint_follow_task(N(s), O("g"), N("there"), 0, N(on_first), O(NULL), E)) \
+    X(stint_sync_schedules,                                                    \
+      stint_sync_schedules(N(s), N("shop"), N(wanted), 1, O(&synced), O(NULL), \
+                           O(NULL), E))                                        \
+    X(stint_forget_owner, stint_forget_owner(N(s), N("shop"), E))              \
+    X(stint_schedules,                                                         \
+      stint_schedules(N(s), O("g"), 0, N(on_schedule), O(NULL), O(NULL), E))   \
+    X(stint_schedule_from_json,                                                \
+      task_freed(stint_schedule_from_json(N(yearly), sizeof(yearly) - 1,       \
+                                          O(&errors), E)))                     \
+    X(stint_stop_run, stint_stop_run(N(s), O("g"), N("there"), E))             \
+    X(stint_task_is_stopped, stint_task_is_stopped(O(task)))                   \
     X(stint_forget_group, stint_forget_group(N(s), N("old"), O(&many), E))     \
     X(stint_fsck, stint_fsck(N(s), O(NULL), O(NULL), O(&many), O(&more), E))   \
     X(stint_graph,                                                             \
@@ -347,6 +363,7 @@ static int is_missing(int kind)
     X(stint_run_log, (stint_run_log(O(NULL), "%d", 1), 0))                     \
     X(stint_run_now, stint_run_now(N(s), O("g"), N("there"), E))               \
     X(stint_run_progress, (stint_run_progress(O(NULL), 1, NULL), 0))           \
+    X(stint_run_scheduled_ms, -(stint_run_scheduled_ms(O(NULL)) != 0))         \
     X(stint_run_save, -(stint_run_save(O(NULL), "1") != -1))                   \
     X(stint_run_set_error, (stint_run_set_error(O(NULL), NULL), 0))            \
     X(stint_run_set_result, -(stint_run_set_result(O(NULL), "1") != -1))       \
@@ -494,6 +511,7 @@ static const struct {
     {"STINT_TASK_OPTIONS_INIT", "stint_async_queue_task", &queued.size},
     {"STINT_SPOOL_STATUS_INIT", "stint_spool_status", &spool.size},
     {"STINT_LIST_OPTIONS_INIT", "stint_list", &listed.size},
+    {"STINT_SYNC_OPTIONS_INIT", "stint_sync_schedules", &synced.size},
     {"STINT_SEARCH_OPTIONS_INIT", "stint_search", &searched.size},
     {"STINT_SEARCH_OPTIONS_INIT", "stint_act", &searched.size}, /* its filter */
     {"STINT_ACT_OPTIONS_INIT", "stint_act", &changed.size},
@@ -746,6 +764,8 @@ static int setup(void **state)
     queued.id = "there";
     int rc = stint_queue_task(s, &queued, id, NULL, &err);
     named = stint_task_new(&queued, NULL, &err);
+    wanted[0] =
+        stint_schedule_from_json(yearly, sizeof(yearly) - 1, NULL, &err);
     queued.id = NULL;
     one[0] = task = stint_task_new(&queued, NULL, &err);
     if (rc || !base || !async || !spooled || !worker || !idle || !supervisor)
@@ -758,6 +778,7 @@ static int teardown(void **state)
     (void)state;
     stint_async_close(async);
     stint_task_free(task);
+    stint_task_free(wanted[0]);
     stint_task_free(named);
     stint_supervisor_free(supervisor);
     stint_worker_free(worker);

@@ -12,6 +12,13 @@ static int change_stop(stint *s, const char *group, const char *id, int arg,
     return stint_stop_task(s, group, id, err);
 }
 
+static int change_stop_run(stint *s, const char *group, const char *id, int arg,
+                           struct stint_err *err)
+{
+    (void)arg;
+    return stint_stop_run(s, group, id, err);
+}
+
 static int change_disable(stint *s, const char *group, const char *id, int arg,
                           struct stint_err *err)
 {
@@ -58,6 +65,21 @@ static void change_in_state(struct sim_client *c, change_fn fn, int arg,
 void act_stop(struct sim_client *c)
 {
     (void)change(c, change_stop, 0);
+}
+
+/* Waits for a run of a schedule. */
+void act_stop_run(struct sim_client *c)
+{
+    const struct sim_task *t = c->tasks[0];
+    const struct sim_kind *k = c->sim->kinds[t - c->sim->tasks];
+    if (!sim_tends_schedules(c->sim) || k[0].options.broadcast ||
+        k[1].options.broadcast || k[0].options.unique || k[1].options.unique)
+        return;
+    for (int i = 0; i < 100 && !c->sim->ends_quietly; i++) {
+        if (t->rec.status[0] == 'R' && (t->rec.cron || t->rec.repeats != 1))
+            (void)change(c, change_stop_run, 0);
+        sim_client_sleep(c, 20, 200);
+    }
 }
 
 void act_requeue(struct sim_client *c)

@@ -282,6 +282,7 @@ struct sim_task {
     unsigned turn;           /* of those that were to run at once: when it came;
                                  0: it is none */
     int was_stopping;        /* its record before this call said so */
+    int was_stopping_run;    /* and that only this run was to stop */
     int64_t n_run, n_failed; /* by the reports that were accepted */
     int64_t n_past;          /* of n_failed, by earlier runs of the series */
     int64_t n_lost, n_calm;  /* calm: those that it is not blamed for */
@@ -773,6 +774,8 @@ void sim_removal_taken(struct sim *s, const struct sim_task *t);
 int sim_declare_call(struct sim *s, const struct sim_call_view *c);
 /* Does the seed declare and replace tasks by their ids? Then it deletes none. */
 int sim_declares(const struct sim *s);
+/* Does this course stop single runs, and synchronize its declarations? */
+int sim_tends_schedules(const struct sim *s);
 /* The record has changed; before the counters are checked. */
 void sim_declare_changed(struct sim *s, struct sim_task *t);
 /* sim_check.c. A time as queue_task takes it, by Redis's clock. */

@@ -38,6 +38,7 @@ static const struct action {
     {FEATURE_UNIQUE_AT, 500, 0, 0, 3000, act_replace},
     {FEATURE_SEAL_AT, 0, 0, 3000, WHOLE, act_rotate},
     {FEATURE_BULK_AT, 0, 0, 1500, WHOLE, act_bulk},
+    {FEATURE_DECLARE_AT, 600, 0, 0, 6000, act_stop_run},
 };
 #define ACTIONS (sizeof(actions) / sizeof(*actions))
 

@@ -28,14 +28,33 @@ int sim_declares(const struct sim *s)
             s->seed / 8 % 2);
 }
 
-static void declare_once(struct sim_client *c, struct stint_task_options *o)
+int sim_tends_schedules(const struct sim *s)
+{
+    return s->seed % 3 == 1 && !(s->faults & (FAULT_ROLLBACK | FAULT_FAILOVER));
+}
+
+/* Each task has an owner of its own, because the model knows no task that moves
+ * or is removed: tests/script/test_moves.c draws those. */
+static int declare_call(struct sim_client *c, stint_task *task,
+                        int synchronizes, struct stint_err *err)
+{
+    struct stint_sync_options how = STINT_SYNC_OPTIONS_INIT;
+    how.rollback = synchronizes && dice_chance(&c->dice, 500);
+    return synchronizes ? stint_sync_schedules(&c->s, c->tasks[0]->id, &task, 1,
+                                               &how, NULL, NULL, err) < 0
+                        : stint_queue_tasks(&c->s, &task, 1, NULL, NULL, NULL,
+                                            NULL, err);
+}
+
+static void declare_once(struct sim_client *c, struct stint_task_options *o,
+                         int synchronizes)
 {
     struct stint_err err = {0};
     o->args = sim_seal_client(c->sim, c->tasks[0]);
     stint_task *task = stint_task_new(o, NULL, &err);
     sim_seal_client(c->sim, NULL);
     check(stint_task_declare(task, &err) == 0);
-    while (stint_queue_tasks(&c->s, &task, 1, NULL, NULL, NULL, NULL, &err) &&
+    while (declare_call(c, task, synchronizes, &err) &&
            sim_client_again(c, &err))
         continue;
     stint_task_free(task);
@@ -60,7 +79,7 @@ void act_declare(struct sim_client *c)
             o.cronline = lines[dice_random(&c->dice, 3)];
             o.period_s = (double)dice_between(&c->dice, 2, 4);
         }
-        declare_once(c, &o);
+        declare_once(c, &o, i > 0 && sim_tends_schedules(c->sim));
         sim_client_sleep(c, 0, dice_chance(&c->dice, 500) ? 50 : 2000);
     }
 }
@@ -153,10 +172,19 @@ static void model_take_back(struct sim *s, struct sim_task *t)
     t->redo_ms = t->moved_ms = t->is_outdated = 0;
 }
 
-static void model_declare(struct sim *s, const char *id, const char *const *a)
+/* `note` is what Redis says about the declaration. */
+static void model_declare(struct sim *s, const char *id, const char *const *a,
+                          const char *note)
 {
     struct sim_task *t = sim_task_find(s, id);
-    if (t->declared == declaration_digest(a) && !(s->faults & FAULT_LATE))
+    int has_failed = t->ended != NULL && (*t->ended == 'F' || *t->ended == 'T');
+    int stays_stopped =
+        t->ended != NULL && *t->ended == 'S' && strstr(a[2], "owner=") != NULL;
+    if (stays_stopped != (strcmp(note, "stopped") == 0))
+        sim_fail(s, "%s is %s, and its declaration says %s", t->id,
+                 t->rec.status, note);
+    if (t->declared == declaration_digest(a) && !has_failed &&
+        !(s->faults & FAULT_LATE))
         sim_fail(s, "%s is declared as it was, and counts as changed", t->id);
     if (t->redo_ms == 0)
         model_note_prior(t);
@@ -185,7 +213,7 @@ static void model_declare(struct sim *s, const char *id, const char *const *a)
     t->repeats = 0;
     t->cronline = *line;
     t->timezone = t->options.missed = NULL;
-    if (t->ended != NULL)
+    if (t->ended != NULL && !stays_stopped)
         model_revive(s, t);
 }
 
@@ -222,6 +250,6 @@ int sim_declare_call(struct sim *s, const struct sim_call_view *c)
     if (strcmp(c->verb, "queue_task") != 0 || !strstr(c->argv[5], "declare="))
         return 0;
     if (n == 5 && strcmp(reply_str(c->reply, 2, &len), "REPLACED") == 0)
-        model_declare(s, c->argv[1], c->argv + 3);
+        model_declare(s, c->argv[1], c->argv + 3, reply_str(c->reply, 3, &len));
     return 1;
 }

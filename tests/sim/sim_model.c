@@ -201,7 +201,7 @@ static enum sim_stage stage_of(const struct sim_task *t)
 static int is_retry(const struct sim_task *t)
 {
     return t->rec.times_run == t->before.times_run && !t->is_missed &&
-           t->rec.times_past == t->before.times_past;
+           !t->was_stopping_run && t->rec.times_past == t->before.times_past;
 }
 
 /* Follows one task. Returns 1 if it has got its slots in this call. */

@@ -51,6 +51,7 @@ static const struct {
     {"rewind", S_QUEUED, S_QUEUED},
     {"stop_task", S_QUEUED | S_ASSIGNED, S_STOPPED},
     {"stop_task", S_RUNNING, S_RUNNING}, /* marked */
+    {"stop_run", S_RUNNING, S_RUNNING},
     {"requeue_task", S_ENDED, S_QUEUED},
     {"deliver", 0, 0},
     {"settle", 0, 0},
@@ -102,10 +103,11 @@ static void check_move(struct sim *s, const struct sim_call_view *c,
     if (sim_limits_is_gate(t) || (strcmp(c->verb, "stop_task") == 0 &&
                                   t->before.doomed_ms != 0 && *to == 'S'))
         return;
-    /* A declaration gives a new key also to a task that has ended. */
+    /* A declaration gives a new key or an owner also to a task that has ended. */
     if (leaves_status(c->verb) && strcmp(from, to) == 0 &&
-        (t->ended == NULL ||
-         (strcmp(c->verb, "queue_task") == 0 && t->rec.seal != t->before.seal)))
+        (t->ended == NULL || (strcmp(c->verb, "queue_task") == 0 &&
+                              (t->rec.seal != t->before.seal ||
+                               strstr(t->text, " owner=") != NULL))))
         return;
     for (size_t i = 0; i < sizeof(moves) / sizeof(*moves); i++) {
         if (strcmp(moves[i].verb, c->verb) != 0)
@@ -389,10 +391,10 @@ const char *sim_lost_status(const struct sim_task *t)
 static void check_lost(struct sim *s, const struct sim_task *t)
 {
     int is_running = has_lost_run(s, t, &t->before);
-    const char *status = t->redo_ms != 0   ? "QUEUED"
-                         : t->was_stopping ? "STOPPED"
-                         : is_running      ? sim_lost_status(t)
-                                           : "QUEUED";
+    const char *status = t->redo_ms != 0 || t->was_stopping_run ? "QUEUED"
+                         : t->was_stopping                      ? "STOPPED"
+                         : is_running ? sim_lost_status(t)
+                                      : "QUEUED";
     if (strcmp(t->rec.status, status) != 0)
         sim_fail(s, "%s was lost %" PRId64 " times and is %s; it should be %s",
                  t->id, t->n_lost, t->rec.status, status);
@@ -453,6 +455,20 @@ static void check_judged(struct sim *s, const struct sim_call_view *c,
     t->judged = NULL;
 }
 
+/* The schedule goes on after a run that was stopped, and the failures of that run
+ * count no more. But only a report knows the next match of a cronline, and without
+ * that the run is repeated. */
+static void follow_stopped_run(const struct sim_call_view *c,
+                               struct sim_task *t)
+{
+    if (!t->was_stopping_run || strcmp(t->rec.status, "QUEUED") != 0)
+        return;
+    sim_steps_restart(t);
+    if (strcmp(c->verb, "report") == 0 || t->cronline == NULL ||
+        t->moved_ms != 0)
+        t->n_failed = t->n_past;
+}
+
 /* A failed task gets its first child: kids=1 is all that its record gains. */
 static int is_late_parent(const struct sim_call_view *c,
                           const struct sim_task *t, const char *text)
@@ -474,6 +490,7 @@ void sim_record_check(struct sim *s, const struct sim_call_view *c,
     if (len >= sizeof(t->text) || task_state_decode(&t->rec, text, len) < 0)
         sim_fail(s, "the record of %s cannot be read: %s", t->id, text);
     t->was_stopping = strstr(t->text, " stopping=") != NULL;
+    t->was_stopping_run = strstr(t->text, " skip=") != NULL;
     t->changed = s->n_calls;
     t->starves_ms = 0;
     sim_breaker_record(s, t, text);
@@ -497,6 +514,7 @@ void sim_record_check(struct sim *s, const struct sim_call_view *c,
         strcmp(t->rec.status, "RUNNING") == 0)
         check_started(s, t);
     check_judged(s, c, t);
+    follow_stopped_run(c, t);
     sim_declare_changed(s, t);
     sim_steps_changed(s, t);
     t->is_renewed = t->is_renewed && sim_is_held(&t->rec);

@@ -368,6 +368,7 @@ def changes():
     c.post(f"{API}/tasks/c/priority", {"priority": 5})
     same("priority", 5, c.get(f"{API}/tasks/c")["priority"])
     c.post(f"{API}/tasks/c/requeue", wanted=409)
+    c.post(f"{API}/tasks/c/stop-run", wanted=409)
     c.post(f"{API}/tasks/c/run-now")
     until("it runs", lambda: c.get(f"{API}/tasks/c")["status"] == "RUNNING")
     c.call("DELETE", f"{API}/tasks/c", wanted=409)
@@ -684,6 +685,29 @@ def errors():
           *(row[k] for k in ("function", "id", "count", "hours"))])
 
 
+def schedules():
+    path = f"{API}/owners/shop/schedules"
+    leap = {"id": "leap", "function": "echo", "cronline": "0 3 29 2 *"}
+
+    def sync(wanted=200, **body):
+        return c.call("PUT", path, body, wanted=wanted)
+
+    def owned():
+        return [s["id"] for s in c.get(f"{API}/schedules")["schedules"]
+                if s["owner"] == "shop"]
+
+    same("created", "created", sync(schedules=[leap])["changes"][0]["change"])
+    c.refused("PUT", path, {"allow_empty": True}, "schedules")
+    c.refused("PUT", path, {"schedules": [dict(leap, id=None)]}, "id")
+    sync(400, schedules=[])
+    same("listed", ["leap"], owned())
+    sync(schedules=[], allow_empty=True)
+    same("an earlier list", True, sync(schedules=[leap])["superseded"])
+    same("removed", [], owned())
+    c.post(f"{API}/owners/shop/forget")
+    c.post(f"{API}/owners/shop/forget", wanted=404)
+
+
 def batches():
     path = f"{API}/batches/b"
     queue(function="nap", id="b1", args=["no number"], batch="b")
@@ -900,7 +924,7 @@ def main():
     for test in (pages, actions):
         timed(test, good)
     for test in (groups, batches, breaker, limits, events, stream, cron,
-                 copied_and_requeued,
+                 copied_and_requeued, schedules,
                  service, workers):
         timed(test)
     print("ok all: %d operations, %d kinds of answers" % covered(),

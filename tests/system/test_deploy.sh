@@ -26,6 +26,9 @@ if command -v promtool >/dev/null 2>&1; then
     exits "the alerts" 0 promtool check rules "$deploy/prometheus/alerts.yaml"
     exits "the example of a configuration" 0 promtool check config \
         --syntax-only "$deploy/prometheus/prometheus.yml"
+    cp "$deploy/prometheus/schedules.yaml" "$here/schedule_alerts_test.yaml" "$tmp"
+    exits "those about schedules fire when they should" 0 \
+        promtool test rules "$tmp/schedule_alerts_test.yaml"
     cp "$deploy/prometheus/alerts.yaml" "$here/alerts_test.yaml" "$tmp"
     exits "they fire when they should" 0 \
         promtool test rules "$tmp/alerts_test.yaml"
@@ -38,7 +41,7 @@ fi
 # Each metric is one that is documented.
 if [ -f "$docs/metrics.md" ]; then
     grep -oh '\bstint_[a-z_]*' "$deploy/grafana/stint.json" \
-        "$deploy/prometheus/alerts.yaml" \
+        "$deploy/prometheus/alerts.yaml" "$deploy/prometheus/schedules.yaml" \
         "$deploy/kubernetes/autoscale-hpa.yaml" |
         sed 's/_bucket$//; s/_total$//' | sort -u >"$tmp/used"
     grep -oh '\bstint_[a-z_]*' "$docs/metrics.md" |

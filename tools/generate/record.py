@@ -12,7 +12,7 @@ RESERVED = {'status', 'fence', 'token', 'worker', 'next', 'start', 'stop',
 TOPICS = {
     'options': 'Options', 'runs': 'Runs', 'limits': 'Limits',
     'unique': 'Unique tasks', 'dependencies': 'Dependencies and batches',
-    'steps': 'Steps', 'declarations': 'Declarations',
+    'steps': 'Steps', 'declarations': 'Declarations', 'schedules': 'Schedules',
     'broadcasts': 'Broadcasts'}
 CHANGERS = ('edit', 'declaration', 'own code')
 

@@ -220,6 +220,7 @@ struct held *held_new(struct worker *w, struct worker_group *g,
     h->run.function = h->type->name;
     h->run.fence = h->record.fence;
     h->run.attempt = (int)task_attempt(&h->record);
+    h->run.scheduled_ms = task_scheduled_ms(&h->record);
     h->run.how = config_how(h->type);
     held_unseal(w, h);
     held_read_options(h);

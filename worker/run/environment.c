@@ -14,7 +14,7 @@
 #include "run/sandbox/confine.h"
 #include "text/time_text.h"
 
-#define ENV_OWN 8 /* variables that env_fill allocates */
+#define ENV_OWN 9 /* variables that env_fill allocates */
 
 /* ---- What is inherited --------------------------------------------------- */
 
@@ -24,12 +24,12 @@
 static int env_is_hidden(const char *entry)
 {
     static const char *const names[] = {
-        "STINT_URL=",      "STINT_RUN_ID=",   "STINT_WORKER=",
-        "STINT_TASK_ID=",  "STINT_FENCE=",    "STINT_ATTEMPT=",
-        "STINT_FUNCTION=", "STINT_DEADLINE=", "STINT_RESULT_FD=",
-        "NOTIFY_SOCKET=",  "WATCHDOG_USEC=",  "WATCHDOG_PID=",
-        "TRACEPARENT=",    "TRACESTATE=",     "STINT_KEY_FILE=",
-        "STINT_RUN="};
+        "STINT_URL=",      "STINT_RUN_ID=",        "STINT_WORKER=",
+        "STINT_TASK_ID=",  "STINT_FENCE=",         "STINT_ATTEMPT=",
+        "STINT_FUNCTION=", "STINT_DEADLINE=",      "STINT_RESULT_FD=",
+        "NOTIFY_SOCKET=",  "WATCHDOG_USEC=",       "WATCHDOG_PID=",
+        "TRACEPARENT=",    "TRACESTATE=",          "STINT_KEY_FILE=",
+        "STINT_RUN=",      "STINT_SCHEDULED_TIME="};
 
     for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
         if (strncmp(entry, names[i], strlen(names[i])) == 0)
@@ -81,6 +81,7 @@ char **env_fill(char *const *inherited, const char *worker,
     char **env = calloc(ENV_OWN + n + 2, sizeof(*env));
     size_t own = ENV_OWN;
     char fence[24], attempt[16], deadline[TIME_TEXT_LEN];
+    char scheduled[TIME_TEXT_LEN] = "";
     int ok = 1;
 
     if (!env)
@@ -88,6 +89,8 @@ char **env_fill(char *const *inherited, const char *worker,
     snprintf(fence, sizeof(fence), "%" PRIu64, run->fence);
     snprintf(attempt, sizeof(attempt), "%d", run->attempt);
     time_text_write(run->deadline_wall_ms, deadline);
+    if (run->scheduled_ms != 0)
+        time_text_write(run->scheduled_ms, scheduled);
     env[0] = strdup(run_entry);
     env[1] = string_entry("STINT_WORKER", worker);
     env[2] = string_entry("STINT_TASK_ID", run->id);
@@ -96,6 +99,7 @@ char **env_fill(char *const *inherited, const char *worker,
     env[5] = string_entry("STINT_FUNCTION", run->function);
     env[6] = string_entry("STINT_DEADLINE", deadline);
     env[7] = env_entry_last(run->traceparent);
+    env[8] = string_entry("STINT_SCHEDULED_TIME", scheduled);
     if (env[7] && run->traceparent && !confine_sets(confine, "TRACEPARENT"))
         env[own++] = env[7] + strlen(env[7]) + 1;
     for (size_t i = 0; i < ENV_OWN; i++)

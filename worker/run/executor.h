@@ -103,6 +103,7 @@ struct run {
     const char *function;
     uint64_t fence;
     int attempt;              /* 1, 2, … */
+    int64_t scheduled_ms;     /* see task_scheduled_ms */
     const char *traceparent;  /* W3C, from whoever queued it; NULL: none */
     int64_t timeout_ms;       /* > 0 */
     int64_t deadline_wall_ms; /* start + timeout by Redis's clock */

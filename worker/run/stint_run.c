@@ -44,6 +44,11 @@ int stint_run_attempt(const stint_run *r)
     return r != NULL ? r->attempt : 0;
 }
 
+int64_t stint_run_scheduled_ms(const stint_run *r)
+{
+    return r != NULL ? r->scheduled_ms : 0;
+}
+
 int64_t stint_run_deadline_ms(const stint_run *r)
 {
     return r != NULL ? r->deadline_wall_ms : 0;
@@ -339,6 +344,7 @@ void stint_run_show(struct stint_run *r, const struct run *run,
     r->json_len = run->json_len;
     r->fence = run->fence;
     r->attempt = run->attempt;
+    r->scheduled_ms = run->scheduled_ms;
     r->deadline_wall_ms = run->deadline_wall_ms;
     r->end_mono_ms = end_mono_ms;
 }

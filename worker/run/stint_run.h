@@ -34,6 +34,7 @@ struct stint_run {
     size_t json_len;
     uint64_t fence;
     int attempt;
+    int64_t scheduled_ms;     /* see task_scheduled_ms */
     int64_t deadline_wall_ms; /* by Redis's clock */
     int64_t end_mono_ms;      /* the same by our clock */
     /* What the handler says: */

@@ -19,6 +19,7 @@ target_sources(stint-cli PRIVATE
   cmd_limit.c
   cmd_list.c
   cmd_queue_task.c
+  cmd_schedules.c
   cmd_signal.c
   cmd_spool.c
   cmd_stats.c
@@ -29,8 +30,10 @@ target_sources(stint-cli PRIVATE
   cmd_workers.c
   follow.c
   matching.c
+  namesakes.c
   queue_file.c
   record.c
+  schedules_sync.c
   stats_functions.c
   worker_celery.c
   worker_child.c)

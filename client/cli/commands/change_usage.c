@@ -17,6 +17,18 @@ const char cmd_stop_task_usage[] =
     "not retried or repeated. The exit status is 1 if any task could not be\n"
     "changed; the others are changed all the same.\n";
 
+const char cmd_stop_run_usage[] =
+    "usage: stint stop-run ID... [options]\n"
+    "       stint stop-run --matching [options]\n"
+    "\n"
+    "  --group-name G    The group of the tasks. Default: any.\n"
+    MATCHING_USAGE
+    "\n"
+    "Stops the current run of a schedule, but not the schedule. The worker ends\n"
+    "all processes of the run. The run is not retried, and the next one follows\n"
+    "as planned. A task that does not repeat is STOPPED. The exit status is 1 if\n"
+    "any task could not be changed; the others are changed all the same.\n";
+
 const char cmd_requeue_task_usage[] =
     "usage: stint requeue-task ID... [options]\n"
     "       stint requeue-task --matching [options]\n"

@@ -13,6 +13,7 @@
 /* The function of each action that needs only the id. */
 static const change_fn by_id[CHANGES] = {
     [CHANGE_STOP] = stint_stop_task,
+    [CHANGE_STOP_RUN] = stint_stop_run,
     [CHANGE_DELETE] = stint_delete_task,
     [CHANGE_ENABLE] = stint_enable_task,
     [CHANGE_DISABLE] = stint_disable_task,

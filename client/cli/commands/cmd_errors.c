@@ -6,7 +6,7 @@ const char cmd_errors_usage[] =
     "usage: stint errors [options]\n"
     "\n"
     "Counts FAILED and TIMEOUT tasks by function and error, most frequent\n"
-    "first.\n"
+    "first. A run of a schedule that fails without a retry counts, too.\n"
     "\n"
     "  --group G         Only tasks of this group.\n"
     "  --function F      Only tasks of this function.\n"

@@ -2,6 +2,7 @@
 /* stint queue-task: one task from options. queue_file.c does the files. */
 #include "follow.h"
 #include "queue_file.h"
+#include "schedules.h"
 
 #include <jansson.h>
 #include <limits.h>
@@ -232,6 +233,8 @@ static int task_queue(const struct common *common, const stint_task *task,
         if (stint_task_duplicate(task) && !common->json)
             message("task %s has the unique key, and was %s",
                     stint_task_id(task), stint_task_duplicate(task));
+        if (stint_task_declared(task))
+            namesakes_warn(s, one, 1);
         if (waits_in)
             status = follow_result(s, common, waits_in, stint_task_id(task));
         else if (common->json)

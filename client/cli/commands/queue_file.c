@@ -13,6 +13,7 @@
 #include <jansson.h>
 
 #include "input/entries.h"
+#include "schedules.h"
 
 #define MIB ((size_t)1024 * 1024)
 
@@ -334,8 +335,15 @@ static int file_check(struct bulk *b)
     return status;
 }
 
+static void stopped_warn(const stint_task *task)
+{
+    if (stint_task_is_stopped(task))
+        schedule_warn_stopped(stint_task_group(task), stint_task_id(task));
+}
+
 void queued_print(const stint_task *task)
 {
+    stopped_warn(task);
     if (stint_task_declared(task))
         printf("%s %s\n", stint_task_id(task), stint_task_declared(task));
     else
@@ -348,6 +356,9 @@ void queued_put(json_t *o, const stint_task *task, int spooled)
         json_put(o, "duplicate", json_of_text(stint_task_duplicate(task)));
     if (stint_task_declared(task))
         json_put(o, "declared", json_of_text(stint_task_declared(task)));
+    if (stint_task_is_stopped(task))
+        json_put(o, "stopped", json_boolean(true));
+    stopped_warn(task);
     if (spooled)
         json_put(o, "spooled", json_boolean(true));
 }
@@ -416,6 +427,8 @@ static int chunk_queue(struct bulk *b, stint_task *const *tasks,
     /* Of a family the first ones queued are not the first ones here. */
     for (size_t i = 0; i < done && i < n && (rc >= 0 || !b->family); i++)
         id_print(b, tasks[i], rc);
+    if (b->replaces)
+        namesakes_warn(b->s, tasks, done);
     b->progress.base += done;
     bool named = err.code == STINT_EXISTS || err.code == STINT_INVALID ||
                  err.code == STINT_NOT_FOUND;

@@ -671,6 +671,11 @@ STINT_API STINT_CHECKED int stint_requeue_tasks(stint *s, const char *group,
 
 /* begin generated: actions (schema/actions.toml) */
 /* clang-format off */
+/* Stops the current run of a schedule, but not the schedule. The worker ends
+ * all processes of the run. The run is not retried, and the next one follows as
+ * planned. A task that does not repeat is STOPPED. */
+STINT_API STINT_CHECKED int stint_stop_run(stint *s, const char *group, const char *id,
+                                           struct stint_err *err);
 /* Deletes a task that is QUEUED or has ended. Its runs are deleted with it, and
  * its id is free again. Tasks that depend on a QUEUED task fail. */
 STINT_API STINT_CHECKED int stint_delete_task(stint *s, const char *group, const char *id,

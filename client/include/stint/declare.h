@@ -21,11 +21,16 @@ extern "C" {
 STINT_API STINT_CHECKED int stint_task_declare(stint_task *t,
                                                struct stint_err *err);
 
-/* Returns what queueing has done with a declaration: "created", "changed" or
- * "unchanged". It is also "unchanged" if the library had to repeat the call
- * because an answer was lost. The text is a constant. Returns NULL if `t` is
- * not a declaration. */
+/* Returns what queueing has done with a declaration: "created", "changed",
+ * "unchanged", or "restarted" if the task is a schedule that a failure had
+ * ended. It is also "unchanged" if the library had to repeat the call because
+ * an answer was lost. The text is a constant. Returns NULL if `t` is not a
+ * declaration. */
 STINT_API const char *stint_task_declared(const stint_task *t);
+
+/* Returns 1 if queueing has found that the declared schedule is STOPPED, and has
+ * left it so. It does not run until somebody requeues it. */
+STINT_API int stint_task_is_stopped(const stint_task *t);
 
 /* Changes some options of a task that is QUEUED or ASSIGNED. Returns 1 if the
  * task has changed, 0 if it already had these values, or -1. If `group` is

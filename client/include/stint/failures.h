@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Counts the FAILED and TIMEOUT tasks that Redis keeps, by function and error.
+ * The recent runs of schedules that failed without a retry count, too.
  * Errors count as the same if they differ only in numbers, ids and mail
  * addresses. */
 #ifndef STINT_FAILURES_H
@@ -37,6 +38,9 @@ struct stint_failure {
     /* How many tasks have ended in each hour and day, oldest first. The last
      * hour and the last day end now. */
     int64_t hours[STINT_FAILURE_HOURS], days[STINT_FAILURE_DAYS];
+    /* How many of `count` are failed runs of schedules that have gone on. A
+     * search for failed tasks does not find them. */
+    int64_t runs;
 };
 
 /* Receives one row, which is valid during the call. Return non-zero to stop. */

@@ -37,15 +37,16 @@
 #include <stint/access.h> /* sessions and the audit log of brokers */
 #include <stint/async.h>  /* make calls on an event loop */
 #include <stint/base.h>
-#include <stint/batches.h>  /* tasks that are counted together */
-#include <stint/breaker.h>  /* hold the tasks of a function that fails */
-#include <stint/client.h>   /* queue tasks, look at them */
-#include <stint/declare.h>  /* declare schedules, edit tasks */
-#include <stint/duties.h>   /* be the reaper without running tasks */
-#include <stint/events.h>   /* read what has happened to tasks */
-#include <stint/failures.h> /* failed tasks, grouped by error */
-#include <stint/measures.h> /* how long tasks wait and run */
-#include <stint/notify.h>   /* tell the service manager */
-#include <stint/worker.h>   /* run tasks */
+#include <stint/batches.h>   /* tasks that are counted together */
+#include <stint/breaker.h>   /* hold the tasks of a function that fails */
+#include <stint/client.h>    /* queue tasks, look at them */
+#include <stint/declare.h>   /* declare schedules, edit tasks */
+#include <stint/duties.h>    /* be the reaper without running tasks */
+#include <stint/events.h>    /* read what has happened to tasks */
+#include <stint/failures.h>  /* failed tasks, grouped by error */
+#include <stint/measures.h>  /* how long tasks wait and run */
+#include <stint/notify.h>    /* tell the service manager */
+#include <stint/schedules.h> /* watch and synchronize schedules */
+#include <stint/worker.h>    /* run tasks */
 
 #endif

@@ -50,6 +50,11 @@ STINT_API uint64_t stint_run_fence(const stint_run *r);
 /* Returns the number of this attempt, which is 1 for the first. */
 STINT_API int stint_run_attempt(const stint_run *r);
 
+/* Returns the time that this run of a schedule stands for, in ms since the
+ * epoch, however late it starts. Its retries have the same. Returns 0 if the task
+ * is no schedule. */
+STINT_API int64_t stint_run_scheduled_ms(const stint_run *r);
+
 /* Returns the W3C Trace Context of the code that queued the task, or NULL. Make
  * the span of the run a child of it. */
 STINT_API const char *stint_run_traceparent(const stint_run *r);

@@ -122,6 +122,12 @@ int stint_stop_task(stint *s, const char *group, const char *id,
 
 /* begin generated: functions (schema/actions.toml) */
 /* clang-format off */
+int stint_stop_run(stint *s, const char *group, const char *id,
+                   struct stint_err *err)
+{
+    return change_plainly(s, CHANGE_STOP_RUN, group, id, err);
+}
+
 int stint_delete_task(stint *s, const char *group, const char *id,
                       struct stint_err *err)
 {

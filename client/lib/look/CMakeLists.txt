@@ -2,12 +2,14 @@
 # Reads tasks: their status, lists, searches and waiting.
 target_sources(stintcore PRIVATE
   cron_next.c
+  failed_runs.c
   failures.c
   follow_task.c
   graph.c
   ids_exist.c
   listing.c
   locate.c
+  schedules.c
   search.c
   search_ended.c
   search_filter.c

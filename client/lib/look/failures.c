@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "err.h"
+#include "failed_runs.h"
 #include "search.h"
 #include "sized.h"
 #include "text/error_digest.h"
@@ -70,15 +71,15 @@ static struct row *tally_row(struct tally *y, const struct stint_status *t)
     return r;
 }
 
-static int tally_add(const struct stint_status *t, void *arg)
+/* Counts a failure that happened at `ms`. Returns its row, or NULL. */
+static struct row *tally_count(struct tally *y, const struct stint_status *t,
+                               int64_t ms)
 {
-    struct tally *y = arg;
     struct row *r = tally_row(y, t);
     if (r == NULL) {
         y->is_cut = true;
-        return 0;
+        return NULL;
     }
-    int64_t ms = y->q.st->stop_ms;
     if (r->pub.count++ == 0 || ms > r->pub.last_ms) {
         r->pub.last_ms = ms;
         row_set_latest(r, t);
@@ -90,7 +91,32 @@ static int tally_add(const struct stint_status *t, void *arg)
         r->pub.hours[STINT_FAILURE_HOURS - 1 - hours]++;
     if (hours / 24 < STINT_FAILURE_DAYS)
         r->pub.days[STINT_FAILURE_DAYS - 1 - hours / 24]++;
+    return r;
+}
+
+static int tally_add(const struct stint_status *t, void *arg)
+{
+    struct tally *y = arg;
+    tally_count(y, t, y->q.st->stop_ms);
     return y->lacks_memory;
+}
+
+static void tally_add_run(const struct stint_status *t, int64_t ms, void *arg)
+{
+    struct row *r = tally_count(arg, t, ms);
+    if (r != NULL)
+        r->pub.runs++;
+}
+
+/* Call it after the search, which has read the filter. */
+static int tally_runs(struct tally *y, stint *s, const char *group,
+                      struct stint_err *err)
+{
+    struct failed_runs runs = {&y->q.f, tally_add_run, y, 0};
+    if (failed_runs_find(s, group, &runs, err))
+        return -1;
+    y->is_cut |= runs.is_cut;
+    return y->lacks_memory ? err_set(err, STINT_NOMEM, "out of memory") : 0;
 }
 
 static int tally_search(struct tally *y, stint *s,
@@ -160,6 +186,8 @@ int stint_failures(stint *s, const struct stint_search_options *o,
     if (y.rows == NULL)
         return err_set(err, STINT_NOMEM, "out of memory");
     int rc = tally_search(&y, s, full, err);
+    if (rc == 0)
+        rc = tally_runs(&y, s, full.group, err);
     name_map_close(&y.by_key);
     tally_tell(&y, fn, arg);
     if (complete != NULL)

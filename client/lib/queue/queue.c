@@ -58,8 +58,9 @@ int queue_tasks(struct queueing *q, struct stint_err *err)
         queue_order(q, err))
         return -1;
     int rc = queue_cycle_check(q, err) ? -1 : queue_send(q, err);
-    queue_nudge(q);
-    if (rc == 0 && q->durability.replicas > 0)
+    if (!q->is_dry)
+        queue_nudge(q);
+    if (rc == 0 && !q->is_dry && q->durability.replicas > 0)
         rc = queue_confirm(q, err);
     queue_order_end(q);
     return rc;

@@ -30,6 +30,7 @@ struct queueing {
     stint_task *const *tasks; /* borrowed */
     size_t n;
     enum queueing_again again;
+    int is_dry; /* the tasks have the rule dry=1, so nothing is written */
     stint_progress_fn fn; /* hears how many are queued; NULL: nobody does */
     void *arg;
     struct stint_errors *errors; /* by field; NULL: not wanted */

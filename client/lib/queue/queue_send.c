@@ -195,6 +195,7 @@ static void batch_note_duplicates(const struct window *w, const struct batch *b)
                            ? "kept"
                            : "replaced";
         snprintf(t->holder, sizeof(t->holder), "%s", reply_str(r, i + 3, &len));
+        snprintf(t->note, sizeof(t->note), "%s", reply_str(r, i + 2, &len));
     }
 }
 
@@ -383,7 +384,8 @@ static int window_deal(struct window *w, struct stint_err *err)
     for (size_t i = 0; i < w->n; i++) {
         if (w->state[i] == TASK_DONE)
             continue;
-        if (client_register(w->q->s, window_task(w, i)->group, err))
+        if (!w->q->is_dry &&
+            client_register(w->q->s, window_task(w, i)->group, err))
             return -1;
         struct batch *b;
         if (window_batch(w, i, &b))

@@ -11,6 +11,12 @@ export const ACTIONS = {
         skips: {},
         postpones: 'doom',
     },
+    'stop-run': {
+        verb: 'stop_run',
+        states: ['RUNNING'],
+        doneIn: ['QUEUED', 'STOPPED'],
+        skips: {},
+    },
     'requeue': {
         verb: 'requeue_task',
         states: ['COMPLETED', 'FAILED', 'TIMEOUT', 'STOPPED', 'EXPIRED'],

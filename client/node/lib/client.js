@@ -30,12 +30,14 @@ import {deliver, parentsAreFar, parentsOrder} from './parents.js';
 import {partName} from './parts.js';
 import {regroup} from './regroup.js';
 import {dependentsFind, parentsRead, refOf, requeueAll} from './requeue.js';
+import {schedulesRead} from './schedules.js';
 import {keysLoad, sealReady} from './seal.js';
 import {filterRead, searchPages} from './search.js';
 import {settingsChange} from './settings.js';
 import {completedRead, hasEnded, isThere, partIds, partRun, stateRead, statusFull,
         STATUSES, statusMake} from './status.js';
 import {signalEncode} from './step_value.js';
+import {schedulesSync} from './sync.js';
 import {cronStart, taskMake, taskSeal, taskTrace} from './task.js';
 import {timeWrite} from './time.js';
 import {traceQueue} from './trace.js';
@@ -221,6 +223,20 @@ export class Client {
         // Without the caller's trace: it would differ at each deployment.
         await this.#send(this.#groups.timed(), [task], keys, {});
         return declared(task);
+    }
+
+    // See index.d.cts.
+    async syncSchedules(owner, schedules, options = {}) {
+        return schedulesSync(this.#groups, owner, schedules, options,
+                             (groups, task, keys) => this.#send(groups, [task], keys, {}));
+    }
+
+    async forgetOwner(owner) {
+        await this.#groups.timed().caller.call('fleet_owner', null, ['forget', owner]);
+    }
+
+    async schedules(options = {}) {
+        return schedulesRead(this.#groups, options);
     }
 
     async #cronStart(groups, tasks) {
@@ -754,6 +770,11 @@ export class Client {
     }
 
     // begin generated: actions (schema/actions.toml)
+    // Stops the current run of a schedule, but not the schedule.
+    async stopRun(id, options = {}) {
+        await this.#change('stop_run', id, options, [], ACTIONS['stop-run'].doneIn);
+    }
+
     // Deletes a task that is QUEUED or has ended.
     async deleteTask(id, options = {}) {
         await this.#change('delete_task', id, options, [], ACTIONS['delete'].doneIn);

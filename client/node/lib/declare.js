@@ -34,6 +34,13 @@ function meaningOf(text) {
     return {fn, options: o};
 }
 
+/** Returns a digest of a task's JSON that no encryption key changes.
+ * @param {string} text */
+export function meaningDigest(text) {
+    const {fn, options} = meaningOf(text);
+    return valueDigest([fn, [options], {}], keysLoad()).slice(0, MEANING_DIGITS);
+}
+
 /** @param {ReturnType<typeof meaningOf>} meaning */
 function workOf({fn, options}) {
     return [fn, options.args, options.vars, options.locked];
@@ -51,17 +58,21 @@ export async function meaningCompare(caller, groups, task) {
     const own = meaningOf(task.text), stored = isThere(text) && meaningOf(text);
     if (own.options.locked) // its key has gone since: Redis compares the bytes
         return;
-    const digest = valueDigest([own.fn, [own.options], {}], keysLoad());
-    task.rules += ` meaning=${digest.slice(0, MEANING_DIGITS)}`;
+    task.rules += ` meaning=${meaningDigest(task.text)}`;
     if (isDeepStrictEqual(stored, own))
         task.rules += ` same=${stateRead(record).rules['edited'] ?? 0}`;
     else if (!stored || !isDeepStrictEqual(workOf(stored), workOf(own)))
         task.rules += ' anew=1';
 }
 
-// Returns what became of a declaration that is queued.
+// Returns what became of a declaration that is queued. Warns if the schedule stays stopped.
 export function declared(task) {
     if (task.duplicate === null)
         return 'created';
+    if (task.duplicate.note === 'restarted')
+        return 'restarted';
+    if (task.duplicate.note === 'stopped')
+        process.emitWarning(`the schedule ${task.id} is stopped, and stays so; to start it: ` +
+            `stint requeue-task ${task.id} --group ${task.group}`, 'StintWarning');
     return task.duplicate.word === 'KEPT' ? 'unchanged' : 'changed';
 }

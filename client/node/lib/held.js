@@ -31,6 +31,8 @@ export class Held {
             function: fn, id, group_name: group, fence: Number(fence),
             attempt: failed - past + 1, run_id: `${id}@${fence}`, times_run: run,
             times_failed: failed, start_time: timeWrite(begin)};
+        if (rules.planned || rules.cron || 'repeats' in rules)
+            task.scheduled_time = timeWrite(rules.planned ?? next);
         if (task.depends_on)
             task.parents = this.#parents(task.depends_on);
         if (state || signal)

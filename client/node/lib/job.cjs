@@ -85,7 +85,7 @@ function directRun(name, args, {group = 'main', vars = {}}) {
     return {
         id: '', runId: '', fence: 0, attempt: 1, function: name, groupName: group,
         args, vars, context: {}, parents: {}, runs: [], timeout: Infinity, deadline: Infinity,
-        task: {function: name, args, vars}, state: null, signalData: null,
+        task: {function: name, args, vars}, state: null, signalData: null, scheduledTime: null,
         signal: new AbortController().signal, isCancelled: false,
         progress() {}, log() {}, answer() {}, save: async () => true,
         again() {

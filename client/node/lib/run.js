@@ -41,6 +41,7 @@ export class Run {
         this.runId = frame.run;
         this.fence = task.fence;
         this.attempt = task.attempt;
+        this.scheduledTime = task.scheduled_time ? new Date(task.scheduled_time) : null;
         this.function = task.function;
         this.groupName = task.group_name;
         this.args = task.args ?? [];

@@ -5,14 +5,15 @@
  *     'save_state' | 'load_state' | 'report' | 'release' | 'heartbeat' | 'awaited' |
  *     'stop_task' | 'requeue_task' | 'delete_task' | 'enable_task' | 'disable_task' |
  *     'set_priority' | 'run_now' | 'postpone_task' | 'edit_task' | 'signal_task' |
- *     'watch' | 'task_status' | 'list' | 'search' | 'why' | 'family' | 'waiters' |
- *     'stats' | 'measures' | 'history' | 'events' | 'event_functions' | 'pause_group' |
- *     'resume_group' | 'keep_events' | 'parts' | 'set_parts' | 'set_limit' | 'limits' |
- *     'set_breaker' | 'close_breaker' | 'breakers' | 'join_batch' | 'change_batch' |
- *     'batches' | 'wake' | 'expire' | 'fire' | 'settle' | 'recover' | 'rewind' |
- *     'prune' | 'sample' | 'messages' | 'deliver' | 'fleet_heartbeat' | 'fleet_list' |
- *     'fleet_command' | 'fleet_reader' | 'fleet_session' | 'fleet_set_session' |
- *     'fleet_audit' | 'fleet_add_audit' | 'fsck' | 'repair' | 'fsck_keys' |
+ *     'watch' | 'stop_run' | 'retire_schedule' | 'task_status' | 'list' | 'search' |
+ *     'why' | 'family' | 'waiters' | 'stats' | 'measures' | 'history' | 'events' |
+ *     'event_functions' | 'schedules' | 'pause_group' | 'resume_group' | 'keep_events'
+ *     | 'parts' | 'set_parts' | 'set_limit' | 'limits' | 'set_breaker' |
+ *     'close_breaker' | 'breakers' | 'join_batch' | 'change_batch' | 'batches' | 'wake'
+ *     | 'expire' | 'fire' | 'settle' | 'recover' | 'rewind' | 'prune' | 'sample' |
+ *     'messages' | 'deliver' | 'fleet_heartbeat' | 'fleet_list' | 'fleet_command' |
+ *     'fleet_reader' | 'fleet_session' | 'fleet_set_session' | 'fleet_audit' |
+ *     'fleet_add_audit' | 'fleet_owner' | 'fsck' | 'repair' | 'fsck_keys' |
  *     'repair_keys' | 'repair_parents' | 'fsck_batches' | 'repair_batch' |
  *     'quarantine'} Verb */
 

@@ -4,6 +4,7 @@ from . import aio as aio
 from ._calling import TaskFunction, task
 from ._child import run
 from ._client import Client
+from ._declared_tasks import sync_schedules
 from ._default import default_client, set_default_client
 from ._errors import (Error, NotFound, Refused, StateError, TaskFailed,
                       Unreachable, WaitTimeout)
@@ -21,4 +22,4 @@ __all__ = ["Again", "Cancelled", "Client", "Error", "Job", "NoRetry",
            "TaskFailed", "TaskFunction", "Unreachable", "WaitTimeout",
            "current_run", "default_client", "run", "set_default_client", "task",
            "Testing", "testing", "Worker", "around", "configure", "on_queue",
-           "on_start", "on_stop"]
+           "on_start", "on_stop", "sync_schedules"]

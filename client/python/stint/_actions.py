@@ -20,6 +20,8 @@ ACTIONS = {
     'stop': Action(
         'stop_task', ('QUEUED', 'ASSIGNED', 'RUNNING'), ('STOPPED',), {},
         'doom'),
+    'stop-run': Action(
+        'stop_run', ('RUNNING',), ('QUEUED', 'STOPPED'), {}, ''),
     'requeue': Action(
         'requeue_task', ('COMPLETED', 'FAILED', 'TIMEOUT', 'STOPPED',
         'EXPIRED'), ('QUEUED', 'ASSIGNED', 'RUNNING'), {}, ''),

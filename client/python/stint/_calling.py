@@ -228,6 +228,7 @@ def task(fn: Any = None, *, name: str | None = None, cancel: str = "raise",
         handler = Handler(fn, name=name, polls=cancel == "poll",
                           collects=bool(collect), retry_on=retry_on,
                           settings=settings)
+        handler.defaults = dict(defaults)
         registry.add(handler)
         _run.tag_log_records()
         call: Call[..., Any] = Call(handler, defaults)

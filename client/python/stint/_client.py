@@ -9,7 +9,8 @@ from functools import partial
 from itertools import islice
 from typing import TYPE_CHECKING, Any
 
-from . import _batches, _fleet, _matching, _memory, _search, _status, _trace
+from . import (_batches, _fleet, _matching, _memory, _schedules, _search,
+               _status, _sync, _trace)
 from ._actions import ACTIONS
 from ._breaker import breakers_read, call_parts
 from ._cycle import cycle_check
@@ -39,6 +40,7 @@ if TYPE_CHECKING:
 Reply = list[Any]  # Client has a `list` of its own
 Tasks = list[Task]
 Texts = list[str]
+Schedules = list[dict[str, Any]]
 Duplicate = Callable[[str, str, int], None]
 
 
@@ -178,13 +180,48 @@ class Client:
                  vars: Mapping[str, Any] | None = None,
                  **options: Any) -> Declared:
         """Declares a task: creates the task with that id, or changes it if it
-        differs. Returns "created", "changed" or "unchanged". A changed task
-        keeps its history. The options are those of `queue_task`."""
+        differs. Returns "created", "changed", "unchanged", or "restarted" for
+        a schedule that a failure had ended. A changed task keeps its history.
+        The options are those of `queue_task`."""
         task = declaration(id, _task_options(function, args, vars, options))
         with self._link.deadline.call():
             meaning_compare(self._link, task)
             self._queue([task], None)
         return declared(task)
+
+    def sync_schedules(self, owner: str,
+                       schedules: Iterable[Mapping[str, Any]], *,
+                       release: str | None = None, rollback: bool = False,
+                       allow_empty: bool = False, dry_run: bool = False
+                       ) -> dict[str, Any]:
+        """Makes the schedules of `owner` match `schedules`: creates, changes,
+        moves and removes them. Each is a dict of id, function, cronline or
+        period, and other options. Returns {"superseded", "changes"}, with the
+        changes as `stint schedules sync --json` prints them.
+
+        If later schedules have replaced these, it changes nothing, and
+        "superseded" is True, unless you pass `rollback`. The same schedules
+        count as new with another `release`, by default $STINT_RELEASE.
+
+        Raises Refused for a wrong schedule, and for an empty list that would
+        remove some, unless you pass `allow_empty`. Raises StateError if Redis
+        has refused some changes; the others are made."""
+        flags = {"rollback": rollback, "empty": allow_empty, "dry": dry_run}
+        sync = _sync.Sync(self._link, lambda t: self._queue([t], None), owner,
+                          [name for name, is_set in flags.items() if is_set])
+        return sync.run(schedules, release)
+
+    def forget_owner(self, owner: str) -> None:
+        """Forgets which earlier schedules an owner has had, so that they can
+        be synchronized again without `rollback`. It changes no schedule."""
+        with self._link.deadline.call():
+            self._link.call("fleet_owner", None, "forget", owner)
+
+    def schedules(self, *, group: str | None = None, trouble: bool = False
+                  ) -> Schedules:
+        """Returns the schedules as `stint schedules --json` prints them, those
+        in trouble first. With `trouble`, it returns only those."""
+        return _schedules.schedules_read(self._link, group, trouble)
 
     def _nudge(self, queued: Tasks) -> None:
         """Starts broadcasts and tells other groups of children at once. If that
@@ -627,6 +664,13 @@ class Client:
         self._change("set_priority", group, id, (), "%d" % priority)
 
     # begin generated: actions (schema/actions.toml)
+    def stop_run(self, id: str, *, group: str | None = None) -> None:
+        """Stops the current run of a schedule, but not the schedule. The worker
+        ends all processes of the run. The run is not retried, and the next one
+        follows as planned. A task that does not repeat is STOPPED."""
+        action = ACTIONS["stop-run"]
+        self._change(action.verb, group, id, action.done_in)
+
     def delete_task(self, id: str, *, group: str | None = None) -> None:
         """Deletes a task that is QUEUED or has ended. Its runs are deleted with
         it, and its id is free again. Tasks that depend on a QUEUED task

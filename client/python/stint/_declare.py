@@ -4,6 +4,7 @@ or changes it if it differs."""
 from __future__ import annotations
 
 import json
+import logging
 from collections.abc import Mapping
 from typing import Any, Literal
 
@@ -13,7 +14,8 @@ from ._seal import keys_load, unseal
 from ._status import State
 from ._task import Task, unique_key
 
-Declared = Literal["created", "changed", "unchanged"]
+Declared = Literal["created", "changed", "unchanged", "restarted"]
+log = logging.getLogger("stint")
 _TIES = ("depends_on", "batch", "after_batch", "unique", "unique_for")
 _MEANING_DIGITS = 20
 
@@ -60,6 +62,17 @@ def _work(function: str, options: Mapping[str, Any]) -> list[Any]:
     return [function, options.get("args"), options.get("vars")]
 
 
+def _digest(meaning: tuple[str, dict[str, Any]]) -> str:
+    return unique_key(meaning[0], json.dumps([meaning[1]]), "{}",
+                      keys_load())[:_MEANING_DIGITS]
+
+
+def meaning_digest(task: Task) -> str:
+    """Returns a digest of the task's JSON that no encryption key changes."""
+    meaning = _meaning(task.text.decode())
+    return _digest(meaning) if meaning else ""
+
+
 def meaning_compare(link: Link, task: Task) -> None:
     """Tells Redis what the task means, and how it compares with the stored one,
     as queue_declared.c of the C library does."""
@@ -69,8 +82,7 @@ def meaning_compare(link: Link, task: Task) -> None:
     own, stored = _meaning(task.text.decode()), _meaning(text)
     if own is None:  # its key has gone since: Redis compares the bytes
         return
-    digest = unique_key(own[0], json.dumps([own[1]]), "{}", keys_load())
-    task.rules += " meaning=" + digest[:_MEANING_DIGITS]
+    task.rules += " meaning=" + _digest(own)
     if _are_equal(own, stored):
         task.rules += " same=%d" % State(record).rule("edited")
     elif stored is None or not _are_equal(_work(*own), _work(*stored)):
@@ -78,7 +90,14 @@ def meaning_compare(link: Link, task: Task) -> None:
 
 
 def declared(task: Task) -> Declared:
-    """Returns what became of a declaration that is queued."""
+    """Returns what became of a declaration that is queued. Logs a warning if
+    the schedule stays stopped."""
     if task.duplicate is None:
         return "created"
+    if task.note == "restarted":
+        return "restarted"
+    if task.note == "stopped":
+        log.warning("the schedule %s is stopped, and stays so; to start it: "
+                    "stint requeue-task %s --group %s", task.id, task.id,
+                    task.group)
     return "unchanged" if task.duplicate[0] == "KEPT" else "changed"

@@ -196,6 +196,7 @@ class Flight:
             for i in range(1, len(reply) - 3, 4):
                 t = batch.tasks[int(reply[i])]
                 t.duplicate = reply[i + 1], reply[i + 3]
+                t.note = reply[i + 2]
         elif len(reply) >= 5:
             errors = {reply[i + 2]: reply[i + 3]
                       for i in range(1, len(reply) - 3, 4)

@@ -55,6 +55,7 @@ class Handler:
         self.bare_name: str = fn.__name__ if name is None else name
         self._is_named = name is not None
         self.name = self.bare_name
+        self.defaults: dict[str, Any] = {}  # the options of its tasks
         self.public: Any = None  # what @task returned; it shows the name
 
     def name_in(self, names: Names) -> str:

@@ -12,6 +12,7 @@ import time
 import weakref
 from collections.abc import Callable
 from contextvars import ContextVar
+from datetime import datetime
 from typing import Any
 
 from ._errors import Error
@@ -95,6 +96,12 @@ class Run:
         self.fence: int = self.task.get("fence", 0)
         #: The number of this attempt, which is 1 for the first.
         self.attempt: int = self.task.get("attempt", 1)
+        scheduled = self.task.get("scheduled_time")
+        #: The time that this run of a schedule stands for, in UTC, however late
+        #: it starts. Its retries have the same. It is None for other tasks.
+        self.scheduled_time: datetime | None = (
+            datetime.fromisoformat(scheduled.replace("Z", "+00:00"))
+            if scheduled else None)
         #: What the on_queue hooks have added to the task.
         self.context: dict[str, Any] = self.task.get("context") or {}
         #: The state that an earlier run has saved, or None.

@@ -436,8 +436,8 @@ class Task:
 
     __slots__ = ("_options", "broadcast", "cronline", "depends", "duplicate",
                  "function", "generation", "group", "id", "index", "level",
-                 "is_simple", "made", "may_exist", "replicas", "rules", "start",
-                 "stop", "text", "timezone", "watch")
+                 "is_simple", "made", "may_exist", "note", "replicas", "rules",
+                 "start", "stop", "text", "timezone", "watch")
 
     def __init__(self, options: Mapping[str, Any], index: int = 0,
                  keys: Keys | None = None,
@@ -455,6 +455,7 @@ class Task:
             self.id = f.get("id") or _text.id_join(self.id, key)
         # KEPT or REPLACED, and the id of the other task
         self.duplicate: tuple[str, str] | None = None
+        self.note = ""  # what Redis says about a declaration, as "restarted"
         self.group: str = f.get("group_name", "main")
         self.function: str = f["function"]
         self.start: str = f.get("start_time", "+0")

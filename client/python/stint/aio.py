@@ -151,6 +151,9 @@ class Client:
 
     queue_tasks = _awaited(_Sync.queue_tasks)
     schedule = _awaited(_Sync.schedule)
+    sync_schedules = _awaited(_Sync.sync_schedules)
+    forget_owner = _awaited(_Sync.forget_owner)
+    schedules = _awaited(_Sync.schedules)
     task_status = _awaited(_Sync.task_status)
     list = _iterated(_Sync.list)
     search = _iterated(_Sync.search)
@@ -179,6 +182,7 @@ class Client:
     act = _awaited(_Sync.act)
     # begin generated: actions (schema/actions.toml)
     stop_task = _awaited(_Sync.stop_task)
+    stop_run = _awaited(_Sync.stop_run)
     requeue_task = _awaited(_Sync.requeue_task)
     delete_task = _awaited(_Sync.delete_task)
     enable_task = _awaited(_Sync.enable_task)

@@ -52,6 +52,9 @@ return function(KEYS, ARGV)
         events.tell(w, id, r, payloads.function_of(task))
     elseif not r.disabled then
         disable_waiting(w, id, r, task)
+    elseif r.arrives_from then -- Otherwise the end of its move would enable the schedule.
+        r.arrives_from = nil
+        moves.save(w, id, r)
     end
     writer.flush(w, now)
     return {num(now_us), 'OK'}

@@ -49,7 +49,7 @@ return function(KEYS, ARGV)
     local w = hooks.writer(base, 'enable_task')
     if r.disabled then
         local old_set = placement.set_of(base, r, task)
-        r.disabled = nil
+        r.disabled, r.arrives_from = nil, nil
         if r.status == 'QUEUED' then
             put(w, 'ZREM', old_set, id)
             moves.requeue(w, id, r, r.next, task, turns.turn_in(old_set, id))

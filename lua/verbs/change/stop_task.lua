@@ -12,44 +12,13 @@
 -- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
-local payloads = require 'base.payloads'
 local protocol = require 'base.protocol'
 local reads = require 'base.reads'
 local records = require 'base.records'
 local writer = require 'base.writer'
-local put = require('base.writer').put
 local moves = require 'task.moves'
-local events = require 'features.events'
 local hooks = require 'features.hooks'
-
--- Marks a RUNNING task as stopping, and tells its worker. A broadcast has no worker of its own.
-local function stop_running(w, id, r, task, now)
-    if r.stopping and not r.restart_at then
-        return
-    end
-    r.stopping, r.restart_at = '1', nil
-    moves.save(w, id, r)
-    events.tell(w, id, r, payloads.function_of(task))
-    if not r.broadcast then
-        put(w, 'ZADD', w.base .. keys.STOPS_OF .. r.worker, num(now), id)
-        writer.signal(w, r.worker)
-    end
-end
-
--- Stops a task or the copy of a broadcast. Returns true if it is still RUNNING.
-local function stop(w, id, r, task, now)
-    if r.status == 'RUNNING' then
-        stop_running(w, id, r, task, now)
-        return true
-    end
-    moves.leave(w, id, r, task)
-    r.token = '-'
-    if not r.copy_of then
-        r.worker = '-'
-    end
-    moves.finish(w, id, r, 'STOPPED', now)
-    return false
-end
+local stopping = require 'features.stopping'
 
 -- A client that stops many tasks first sets doomed_until on each of them (postpone_task.lua).
 -- When the client then stops a parent, the child becomes STOPPED too, before the client has
@@ -71,12 +40,7 @@ return function(KEYS, ARGV)
     local r, task, refusal = reads.live_task(base, id)
     local w, is_running = hooks.writer(base, 'stop_task'), false
     if r then
-        for i = 1, tonumber(r.copies or 0) do
-            local copy_id = id .. '@' .. num(i)
-            local copy, copy_task = reads.look_up(base, copy_id)
-            is_running = copy and stop(w, copy_id, copy, copy_task, now) or is_running
-        end
-        is_running = stop(w, id, r, task, now) or is_running
+        is_running = stopping.stop(w, id, r, task, now)
     elseif not confirm_doomed(w, id) then
         return refusal
     end

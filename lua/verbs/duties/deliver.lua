@@ -6,9 +6,10 @@
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
--- Arguments: [<kind:link|ended> <id> <from> <word>]...
+-- Arguments: [<kind:link|ended|moved> <id> <from> <word>]...
 --   ARGV[3] kind  `link` says that the task `from` waits for the task `id`. `ended` says that the
---                 task `from` has ended.
+--                 task `from` has ended. `moved` says that the schedule `id` has left the group
+--                 of `from`, and then `word` says how it goes on.
 --   ARGV[4] id    The id of a task of this group, or `@NAME` of a batch.
 --   ARGV[5] from  `GROUP/ID` of the task in the other group.
 --   ARGV[6] word  The content of the message. BORN is the time in us when the child began to
@@ -35,6 +36,7 @@ local batches = require 'features.batches'
 local dependencies = require 'features.dependencies'
 local hooks = require 'features.hooks'
 local kept_ids = require 'features.kept_ids'
+local owners = require 'features.owners'
 
 local find, match, sub = string.find, string.match, string.sub
 
@@ -89,9 +91,21 @@ local function link(w, own, id, child, word, now, decoded)
     end
 end
 
+-- Applies the messages "moved". One schedule may get several, so each is written by itself.
+local function apply_moves(base, argv, now)
+    for i = 3, #argv, 4 do
+        if argv[i] == 'moved' then
+            local w = hooks.writer(base, 'deliver')
+            owners.arrive(w, argv[i + 1], argv[i + 2], argv[i + 3], now)
+            writer.flush(w, now)
+        end
+    end
+end
+
 return function(KEYS, ARGV)
     local base = KEYS[1]
     local now, now_us = protocol.enter(ARGV, base)
+    apply_moves(base, ARGV, now)
     local own = dependencies.own_group(base)
     local w, decoded, n = hooks.writer(base, 'deliver'), {}, 0
     for i = 3, #ARGV, 4 do

@@ -31,10 +31,10 @@ end
 
 -- Returns up to `limit` tasks whose retention is over. Failures that are kept longer than other
 -- tasks have their own range of scores (task/retention.lua).
-local function past_retention(finished, now, limit)
+local function past_retention(finished, now, limit, lowest)
     local ids = redis.call('ZRANGEBYSCORE', finished, retention.BORDER, num(now), 'LIMIT', 0, limit)
     local ended_by = math.min(now - retention.FAILURES, retention.BORDER * 1000 - 1)
-    append(ids, redis.call('ZRANGEBYSCORE', finished, '-inf', retention.score(ended_by),
+    append(ids, redis.call('ZRANGEBYSCORE', finished, lowest, retention.score(ended_by),
                            'LIMIT', 0, limit - #ids))
     return ids
 end
@@ -44,12 +44,15 @@ return function(KEYS, ARGV)
     local now, now_us = protocol.enter(ARGV)
     local limit, most_kept = tonumber(ARGV[3]), tonumber(ARGV[4])
     local finished = base .. keys.FINISHED
-    local ids = past_retention(finished, now, limit)
+    -- Schedules that are kept for good go only if the group is to keep nothing.
+    local lowest = most_kept > 0 and '(' .. retention.FOR_GOOD or '-inf'
+    local ids = past_retention(finished, now, limit, lowest)
     local excess = redis.call('ZCARD', finished) - most_kept
     local has_more, is_full = #ids == limit, #ids == 0 and excess > 0
     if is_full then
-        ids = redis.call('ZRANGE', finished, 0, math.min(excess, limit) - 1)
-        has_more = excess > limit
+        ids = redis.call('ZRANGEBYSCORE', finished, lowest, '+inf', 'LIMIT', 0,
+                         math.min(excess, limit))
+        has_more = excess > limit and #ids == limit
     end
 
     -- Older versions kept the ids of deleted tasks in a set of their own. Empty that set, too.
@@ -59,6 +62,7 @@ return function(KEYS, ARGV)
     has_more = has_more or #old_ids > 0 and #ids == limit
 
     local w = hooks.writer(base, 'prune')
+    w.keeps_nothing = most_kept == 0
     local n = kept_ids.prune_ids(w, ids, now, #old_ids, is_full)
     has_more = kept_ids.drop_hour(w, now, ARGV[2] ~= '0') or has_more or w.has_more
     if dependencies.own_group(base) == batches.HOME then

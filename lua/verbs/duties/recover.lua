@@ -79,7 +79,7 @@ end
 local function lose_run(w, id, r, task, lost, now)
     r.stop = now
     moves.add_to_history(w, id, r, 'LOST', now, outcome_of(lost, 'its worker'))
-    if series.lose_run(r, blame_for(r, lost)) then
+    if series.lose_run(r, blame_for(r, lost), now) then
         local opening = format('its worker was lost %s (max_crashes); the last time',
                                series.times_lost(r))
         r.token = '-'

@@ -27,6 +27,7 @@
 -- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
+local whole = require('base.numbers').whole
 local protocol = require 'base.protocol'
 local ranges = require 'base.ranges'
 local reads = require 'base.reads'
@@ -43,7 +44,8 @@ local format = string.format
 -- Returns the time when prune will next delete or spare an ended task, or nil. To spare a failed
 -- task means to keep it longer than other tasks (task/retention.lua).
 local function next_end_of_retention(base)
-    local first = ranges.first_score(base .. keys.FINISHED)
+    local first = whole(redis.call('ZRANGE', base .. keys.FINISHED, '(' .. retention.FOR_GOOD,
+                                   '+inf', 'BYSCORE', 'LIMIT', '0', '1', 'WITHSCORES')[2])
     if not first or tonumber(first) >= tonumber(retention.BORDER) then
         return first
     end

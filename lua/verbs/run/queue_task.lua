@@ -30,7 +30,7 @@
 --                     - `declare=START` makes the call a declaration, and needs a call with one
 --                       task. If a task with the id exists, it is KEPT if it equals the new task,
 --                       and otherwise REPLACED. START is the start time as the user wrote it.
---                       Only a declaration may have the next four rules.
+--                       Only a declaration may have the rules below.
 --                     - `match=MS` is the first time from now on that matches the task's
 --                       cronline.
 --                     - `meaning=HEX` is a digest of what the JSON means, however it is written.
@@ -39,6 +39,9 @@
 --                       the record that the caller has read, or 0.
 --                     - `anew=1` drops the saved state, because the function or the arguments
 --                       have changed.
+--                     - `owner=NAME` and `sync=TOKEN` make the declaration a step of a
+--                       synchronization (see `fleet_owner`). `arrives=GROUP,…` then names the
+--                       other groups that may have the schedule, and `dry=1` changes nothing.
 --   ARGV[9] json      The rest of the task as a JSON object. The caller may put the function and
 --                     a blank before it. Redis stores payloads in that form, so the script then
 --                     need not copy the text.
@@ -47,7 +50,9 @@
 --          duplicates.
 --   code   Why the task was refused. KEPT and REPLACED are no refusals: they say that the task's
 --          unique key or declaration has matched an existing task.
---   field  The option that is wrong. With KEPT and REPLACED, it is `id`.
+--   field  The option that is wrong, or `id` for a duplicate. For a declared schedule it may be a
+--          note instead: `restarted` if a failure had ended the schedule, `stopped` if it stays
+--          STOPPED, or `superseded` if a later synchronization has begun.
 --   text   What is wrong. With KEPT and REPLACED, it is the id of the existing task.
 -- Refuses: INVALID, PARTS
 -- end generated: call
@@ -56,6 +61,7 @@ local writer = require 'base.writer'
 local request = require 'task.request'
 local hooks = require 'features.hooks'
 local kept_ids = require 'features.kept_ids'
+local owners = require 'features.owners'
 local parents = require 'features.parents'
 local watch = require 'features.watch'
 local admission = require 'queueing.admission'
@@ -104,6 +110,8 @@ return function(KEYS, ARGV)
     writer.flush(w, now)
     if waiter then
         watch.post(base, waiter, q.ids[1])
+    elseif q.declaration then
+        owners.note_declaration(base, q.declaration)
     end
     return request.success(q)
 end

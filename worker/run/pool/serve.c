@@ -14,6 +14,7 @@
 
 #include "run/frame.h"
 #include "run/stint_run.h"
+#include "text/time_text.h"
 #include "text/utf8.h"
 #include "time/clock.h"
 
@@ -199,6 +200,16 @@ static const struct stint_run_ops serve_ops = {
 
 /* ---- A run --------------------------------------------------------------- */
 
+static int64_t scheduled_ms_of(const json_t *task)
+{
+    const char *text =
+        json_string_value(json_object_get(task, "scheduled_time"));
+    int64_t ms = 0;
+    int is_relative = 0;
+    return text != NULL && time_text_read(text, &ms, &is_relative) == 0 ? ms
+                                                                        : 0;
+}
+
 static void run_show(struct stint_run *pub, const json_t *frame)
 {
     json_t *task = json_object_get(frame, "task");
@@ -207,6 +218,7 @@ static void run_show(struct stint_run *pub, const json_t *frame)
     pub->function = word_of(task, "function");
     pub->fence = (uint64_t)json_integer_value(json_object_get(task, "fence"));
     pub->attempt = (int)json_integer_value(json_object_get(task, "attempt"));
+    pub->scheduled_ms = scheduled_ms_of(task);
     pub->deadline_wall_ms =
         json_integer_value(json_object_get(frame, "deadline"));
     pub->end_mono_ms =

@@ -128,9 +128,10 @@ static int cwd_read(struct confine *c, const json_t *value,
 static int name_is_free(const char *name)
 {
     static const char *const own[] = {
-        "STINT_WORKER",   "STINT_TASK_ID",  "STINT_RUN_ID",   "STINT_FENCE",
-        "STINT_ATTEMPT",  "STINT_FUNCTION", "STINT_DEADLINE", "STINT_RESULT_FD",
-        "STINT_CHILD_ID", "STINT_CHILD_FD", "STINT_PROTOCOL"};
+        "STINT_WORKER",   "STINT_TASK_ID",   "STINT_RUN_ID",
+        "STINT_FENCE",    "STINT_ATTEMPT",   "STINT_FUNCTION",
+        "STINT_DEADLINE", "STINT_RESULT_FD", "STINT_CHILD_ID",
+        "STINT_CHILD_FD", "STINT_PROTOCOL",  "STINT_SCHEDULED_TIME"};
 
     for (size_t i = 0; i < sizeof(own) / sizeof(*own); i++)
         if (strcmp(name, own[i]) == 0)

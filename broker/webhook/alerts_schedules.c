@@ -1,0 +1,122 @@
+/* SPDX-License-Identifier: MIT */
+#include "alerts_schedules.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "task/public_json.h"
+#include "text/json_build.h"
+#include "text/last_line.h"
+#include "text/sha1.h"
+
+enum {
+    KEY_CAP = STINT_NAME_LEN + STINT_ID_LEN + 2,
+    LINE_CAP = 300,
+    HASH_LEN = 12
+};
+
+struct check {
+    const struct schedule_alerts *a;
+    json_t *seen; /* "GROUP/ID" of the schedules that are in trouble now */
+};
+
+/* Adds the names and the text to the body, and sends it. */
+static bool alert_send(const struct schedule_alerts *a, const char *key,
+                       const char *trouble, const char *words, json_t *body)
+{
+    char alert[32], hash[41], group[KEY_CAP], text[KEY_CAP + LINE_CAP + 100];
+    size_t group_len = strcspn(key, "/");
+    const char *id = key + group_len + (key[group_len] != '\0');
+    snprintf(alert, sizeof(alert), "schedule_%s", trouble);
+    snprintf(group, sizeof(group), "%.*s", (int)group_len, key);
+    sha1_hex(key, strlen(key), hash);
+    hash[HASH_LEN] = '\0';
+    if (words != NULL)
+        snprintf(text, sizeof(text), "Schedule %s of group %s %s", id, group,
+                 words);
+    else
+        snprintf(text, sizeof(text),
+                 "Resolved. Schedule %s of group %s is no longer %s", id, group,
+                 trouble);
+    json_put(body, "group_name", json_of_text(group));
+    json_put(body, "id", json_of_text(id));
+    json_put(body, "text", json_of_text(text));
+    return a->send(a->arg, alert, hash, words != NULL, body);
+}
+
+static bool alert_resolve(const struct schedule_alerts *a, const char *key)
+{
+    const char *trouble = json_string_value(json_object_get(a->firing, key));
+    if (trouble != NULL &&
+        !alert_send(a, key, trouble, NULL, json_new_object()))
+        return false;
+    json_object_del(a->firing, key);
+    return true;
+}
+
+static void alert_fire(const struct schedule_alerts *a, const char *key,
+                       const struct stint_schedule *c)
+{
+    const struct stint_status *t = c->task;
+    char line[LINE_CAP], words[LINE_CAP + 60];
+    last_line(line, sizeof(line), t->error);
+    const char *error = t->error == NULL    ? NULL
+                        : a->c->hides_error ? JSON_HIDDEN
+                                            : line;
+    if (strcmp(c->trouble, "failing") == 0)
+        snprintf(words, sizeof(words), "is failing%s%s", error ? ": " : "",
+                 error ? error : "");
+    else if (strcmp(c->trouble, "late") == 0)
+        snprintf(words, sizeof(words), "is late: %.200s", t->reason);
+    else
+        snprintf(words, sizeof(words), "has not succeeded for too long");
+    json_t *body = json_new_object();
+    json_put(body, "function", json_of_text(t->function));
+    json_put(body, "task_name", json_of_text(t->task_name));
+    json_put(body, "error", json_of_text(error));
+    json_put(body, "last_success_time", json_of_time(c->last_success_ms));
+    json_put(body, "next_run_time", json_of_time(t->next_run_time_ms));
+    if (alert_send(a, key, c->trouble, words, body))
+        json_put(a->firing, key, json_of_text(c->trouble));
+}
+
+static int schedule_meet(const struct stint_schedule *c, void *arg)
+{
+    const struct check *x = arg;
+    const struct schedule_alerts *a = x->a;
+    const struct stint_status *t = c->task;
+    char key[KEY_CAP];
+    if (!webhook_list_has(a->c->groups, t->group_name) ||
+        !webhook_list_has(a->c->functions, t->function))
+        return 0;
+    json_int_t failures =
+        json_integer_value(json_object_get(a->failures, t->group_name));
+    json_put(a->failures, t->group_name,
+             json_of_number(failures + t->times_failed));
+    snprintf(key, sizeof(key), "%s/%s", t->group_name, t->id);
+    json_put(x->seen, key, json_true());
+    const char *fired = json_string_value(json_object_get(a->firing, key));
+    if (a->c->alerts.schedules &&
+        (fired == NULL || strcmp(fired, c->trouble) != 0) &&
+        alert_resolve(a, key) &&
+        json_dumpb(a->firing, NULL, 0, JSON_COMPACT) <
+            SCHEDULE_NOTES_MAX - KEY_CAP - 20)
+        alert_fire(a, key, c);
+    return 0;
+}
+
+void schedule_alerts_check(const struct schedule_alerts *a, stint *s)
+{
+    struct check x = {a, json_new_object()};
+    const char *key;
+    json_t *trouble;
+    void *next;
+    int complete = 0;
+    if (stint_schedules(s, NULL, STINT_ONLY_TROUBLE, schedule_meet, &x,
+                        &complete, NULL) == 0 &&
+        complete)
+        json_object_foreach_safe (a->firing, next, key, trouble)
+            if (json_object_get(x.seen, key) == NULL)
+                alert_resolve(a, key);
+    json_decref(x.seen);
+}

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: MIT */
+/* The subcommands of stint schedules, and the warnings about declarations. */
+#ifndef STINT_CLI_SCHEDULES_H
+#define STINT_CLI_SCHEDULES_H
+
+#include "cli.h"
+
+/* What the user has typed behind `stint schedules`. */
+struct schedules_options {
+    struct common common; /* its first word is the subcommand */
+    const char *group, *owner, *release;
+    int only_trouble, dry_run, yes, keeps_newer;
+};
+
+/* Each subcommand returns the exit status. */
+int schedules_sync_run(const struct command *c,
+                       const struct schedules_options *o);
+int schedules_forget_run(const struct command *c,
+                         const struct schedules_options *o);
+
+/* Warns that a declared schedule is stopped, and says how to start it. */
+void schedule_warn_stopped(const char *group, const char *id);
+
+/* Warns of each declared task whose id is also that of a live task in another
+ * group. It is only a warning, so errors are ignored. In namesakes.c. */
+void namesakes_warn(stint *s, stint_task *const *tasks, size_t n);
+
+#endif

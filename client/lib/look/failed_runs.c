@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: MIT */
+#include "failed_runs.h"
+
+#include <string.h>
+
+#include "err.h"
+#include "handle/client.h"
+#include "time/clock.h"
+
+enum { LOOK_MS_MAX = 3000 };
+
+struct finding {
+    stint *s;
+    struct failed_runs *f;
+    int64_t until_ms;
+    struct stint_err err;
+};
+
+static int is_failure(const char *status)
+{
+    return strcmp(status, "FAILED") == 0 || strcmp(status, "TIMEOUT") == 0;
+}
+
+/* Returns the index of the first failed run of the schedule from `at` on. */
+static size_t failure_next(const struct stint_schedule *c, size_t at)
+{
+    while (at < c->n_runs && !is_failure(c->runs[at].status))
+        at++;
+    return at;
+}
+
+/* -1: out of memory. */
+static int run_tell(const struct failed_runs *f, const struct stint_status *t,
+                    const struct stint_run_status *run)
+{
+    struct stint_status failed = *t;
+    struct task_state st = {
+        .status = "FAILED", .stop_ms = run->stop_time_ms, .cron = 1};
+    failed.status = run->status;
+    failed.error = run->error;
+    int fits = search_fits(f->filter, &failed, &st);
+    if (fits == 1)
+        f->fn(&failed, run->stop_time_ms, f->arg);
+    return fits < 0 ? -1 : 0;
+}
+
+/* The history `t` has the errors, and the schedule `c` knows which runs were
+ * retried. Both list the failed runs in the same order. */
+static int runs_tell(const struct failed_runs *f,
+                     const struct stint_schedule *c,
+                     const struct stint_status *t)
+{
+    size_t at = 0;
+    int is_counted = is_failure(t->status); /* the last run, as a failed task */
+    for (size_t i = 0; i < t->n_runs; i++) {
+        if (!is_failure(t->runs[i].status)) {
+            is_counted = 0;
+            continue;
+        }
+        at = failure_next(c, at);
+        int is_retried = at < c->n_runs && c->runs[at++].is_retried;
+        if (!is_retried && !is_counted && run_tell(f, t, &t->runs[i]))
+            return -1;
+        is_counted = 0;
+    }
+    return 0;
+}
+
+static int schedule_look(const struct stint_schedule *c, void *arg)
+{
+    struct finding *x = arg;
+    struct stint_err why = {0};
+    size_t at = failure_next(c, 0);
+    while (at < c->n_runs && c->runs[at].is_retried)
+        at = failure_next(c, at + 1);
+    if (at == c->n_runs)
+        return 0;
+    if (clock_mono_ms() > x->until_ms)
+        return x->f->is_cut = 1;
+    struct stint_status *t = stint_task_status(
+        x->s, c->task->group_name, c->task->id, STINT_WITH_RUNS, &why);
+    if (t == NULL && why.code != STINT_NOT_FOUND)
+        x->err = why;
+    if (t != NULL && runs_tell(x->f, c, t))
+        err_set(&x->err, STINT_NOMEM, "out of memory");
+    stint_status_free(t);
+    return x->err.code != STINT_OK;
+}
+
+int failed_runs_find(stint *s, const char *group, struct failed_runs *f,
+                     struct stint_err *err)
+{
+    struct finding x = {s, f, clock_mono_ms() + LOOK_MS_MAX, {0}};
+    struct stint_err why = {0};
+    if (stint_schedules(s, group, STINT_FEW_SCHEDULES, schedule_look, &x, NULL,
+                        &why) == 0)
+        why = x.err;
+    if (why.code == STINT_NOMEM || client_may_retry(why.code))
+        return err_set(err, why.code, "%s", why.text);
+    f->is_cut |= why.code != STINT_OK; /* such as a user who lacks the right */
+    return 0;
+}

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: MIT */
+/* Finds the runs of schedules that have failed and had no retry left. A search
+ * for failed tasks misses them, because their schedule is QUEUED again. */
+#ifndef STINT_LIB_FAILED_RUNS_H
+#define STINT_LIB_FAILED_RUNS_H
+
+#include "search_filter.h"
+
+struct failed_runs {
+    const struct search_filter *filter;
+    /* Receives the schedule with the status and the error of one run, and the
+     * time when that run ended. */
+    void (*fn)(const struct stint_status *t, int64_t ended_ms, void *arg);
+    void *arg;
+    int is_cut; /* set if some runs may have been left out */
+};
+
+/* `group` may be NULL for all. Errors: NOMEM, or Redis is away. */
+int failed_runs_find(stint *s, const char *group, struct failed_runs *f,
+                     struct stint_err *err);
+
+#endif

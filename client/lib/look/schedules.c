@@ -1,0 +1,263 @@
+/* SPDX-License-Identifier: MIT */
+/* Lists schedules. Redis decides which are in trouble (lua/features/
+ * schedules.lua). This file collects the pages of all groups, and sorts them. */
+#include <hiredis/hiredis.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "array.h"
+#include "err.h"
+#include "handle/missing.h"
+#include "handle/parts.h"
+#include "redis/part.h"
+#include "status.h"
+#include "time/clock.h"
+
+enum {
+    ROWS_MAX = 10000,
+    BYTES_MAX = 64 << 20,
+    SCAN_MS_MAX = 3000, /* for finding what an older version has stored */
+    RUNS_MAX = 20,
+    FIRST_ROW = 2
+};
+/* The elements of one schedule in a reply. */
+enum { ID, RECORD, TASK, USUAL, OUTCOME, TROUBLE, RUNS, OWNER, MOVE, ROW_LEN };
+
+struct row {
+    struct redisReply *page; /* the row at FIRST_ROW owns it */
+    size_t at;
+    size_t number; /* a row with a higher one was read later */
+    group_name group;
+};
+
+struct listing {
+    struct row *rows;
+    size_t n, room;
+    int only_trouble;
+    size_t rows_max, rows_left, bytes_left;
+    int64_t scan_until_ms;
+    int is_cut, is_unindexed;
+};
+
+static const char *row_text(const struct row *r, int element)
+{
+    size_t len;
+    return reply_str(r->page, r->at + (size_t)element, &len);
+}
+
+/* ---- Reading -------------------------------------------------------------- */
+
+/* Takes the page over. -1: out of memory. */
+static int page_keep(struct listing *l, const char *group,
+                     struct redisReply *page)
+{
+    size_t n =
+        reply_n(page) > FIRST_ROW ? (reply_n(page) - FIRST_ROW) / ROW_LEN : 0;
+    if (n == 0 || ARRAY_RESERVE(&l->rows, &l->room, l->n + n)) {
+        client_reply_free(page);
+        return n == 0 ? 0 : -1;
+    }
+    for (size_t i = 0; i < n; i++, l->n++) {
+        struct row *r = &l->rows[l->n];
+        *r = (struct row){page, FIRST_ROW + i * ROW_LEN, l->n, ""};
+        snprintf(r->group, sizeof(r->group), "%s", group);
+        size_t bytes = strlen(row_text(r, TASK)) + strlen(row_text(r, OUTCOME));
+        l->bytes_left -= bytes < l->bytes_left ? bytes : l->bytes_left;
+    }
+    l->rows_left -= n < l->rows_left ? n : l->rows_left;
+    return 0;
+}
+
+static int pages_read(stint *s, struct listing *l, const char *group,
+                      const char *part, struct stint_err *err)
+{
+    char cursor[STINT_ID_LEN + 24] = "";
+    do {
+        struct args a;
+        size_t len;
+        l->is_cut |= l->rows_left == 0 || l->bytes_left == 0;
+        if (l->is_cut)
+            return 0;
+        if (strcmp(cursor, "scan") == 0 && clock_mono_ms() > l->scan_until_ms) {
+            snprintf(cursor, sizeof(cursor), "0 !");
+            l->is_unindexed = 1;
+        }
+        args_init(&a);
+        args_add_str(&a, cursor);
+        args_add_i64(&a, l->only_trouble);
+        struct redisReply *page =
+            client_call(s, SCRIPT_SCHEDULES, part, &a, err);
+        args_close(&a);
+        if (page == NULL)
+            return -1;
+        snprintf(cursor, sizeof(cursor), "%s", reply_str(page, 1, &len));
+        if (page_keep(l, group, page))
+            return err_set(err, STINT_NOMEM, "out of memory");
+    } while (*cursor != '\0');
+    return 0;
+}
+
+static int group_read(stint *s, const char *group, void *arg,
+                      struct stint_err *err)
+{
+    for (int k = 0; k < parts_of(s, group); k++) {
+        group_name part;
+        part_name(part, group, k);
+        if (pages_read(s, arg, group, part, err))
+            return -1;
+    }
+    return 0;
+}
+
+static int groups_read(stint *s, struct listing *l, const char *group,
+                       struct stint_err *err)
+{
+    l->rows_left = l->rows_max;
+    l->bytes_left = BYTES_MAX;
+    l->is_cut = 0;
+    return missing_each_group(s, group, group_read, l, err);
+}
+
+/* ---- Sorting -------------------------------------------------------------- */
+
+static int name_compare(const struct row *x, const struct row *y)
+{
+    int order = strcmp(x->group, y->group);
+    return order != 0 ? order : strcmp(row_text(x, ID), row_text(y, ID));
+}
+
+/* Of the rows of one schedule, the one that was read last comes first. */
+static int identity_compare(const void *a, const void *b)
+{
+    const struct row *x = a, *y = b;
+    int order = name_compare(x, y);
+    return order != 0 ? order : x->number > y->number ? -1 : 1;
+}
+
+static int row_rank(const struct row *r)
+{
+    static const char *const troubles[] = {"failing", "late", "overdue"};
+    enum { N = sizeof(troubles) / sizeof(*troubles) };
+    char status[12];
+    for (int i = 0; i < N; i++)
+        if (strcmp(row_text(r, TROUBLE), troubles[i]) == 0)
+            return i;
+    const char *record = row_text(r, RECORD);
+    snprintf(status, sizeof(status), "%.*s", (int)strcspn(record, " "), record);
+    return N + status_has_ended(status);
+}
+
+static int rank_compare(const void *a, const void *b)
+{
+    int order = row_rank(a) - row_rank(b);
+    return order != 0 ? order : name_compare(a, b);
+}
+
+/* Sorts the rows, and returns how many different schedules they are. A schedule
+ * that has run between two pages has come twice. Such rows go to the end. */
+static size_t rows_sort(struct listing *l)
+{
+    size_t n = 0;
+    if (l->n == 0)
+        return 0;
+    qsort(l->rows, l->n, sizeof(*l->rows), identity_compare);
+    for (size_t i = 0; i < l->n; i++) {
+        if (n > 0 && name_compare(&l->rows[n - 1], &l->rows[i]) == 0)
+            continue;
+        struct row other = l->rows[n];
+        l->rows[n++] = l->rows[i];
+        l->rows[i] = other;
+    }
+    qsort(l->rows, n, sizeof(*l->rows), rank_compare);
+    return n;
+}
+
+/* ---- Showing -------------------------------------------------------------- */
+
+struct runs {
+    struct stint_schedule_run at[RUNS_MAX];
+    char text[RUNS_MAX * 32]; /* the statuses point into it */
+};
+
+/* Reads "STATUS:MS:RETRIED ...", and returns how many runs that is. */
+static size_t runs_read(struct runs *runs, const char *text)
+{
+    size_t n = 0;
+    char *rest = NULL;
+    snprintf(runs->text, sizeof(runs->text), "%s", text);
+    for (char *word = strtok_r(runs->text, " ", &rest);
+         word != NULL && n < RUNS_MAX; word = strtok_r(NULL, " ", &rest)) {
+        char *at = strchr(word, ':');
+        if (at == NULL)
+            break;
+        *at = '\0';
+        runs->at[n].status = word;
+        runs->at[n].duration_ms = strtoll(at + 1, &at, 10);
+        runs->at[n++].is_retried = strcmp(at, ":1") == 0;
+    }
+    return n;
+}
+
+static const char *or_null(const char *text)
+{
+    return *text != '\0' ? text : NULL;
+}
+
+/* Returns 1 if fn wants no more, or -1 if memory is short. */
+static int row_show(const struct row *r, stint_schedule_fn fn, void *arg)
+{
+    struct status_box b = {0};
+    struct task_state st;
+    struct runs runs;
+    int rc = status_fill(&b, &st, r->group, row_text(r, ID), r->page,
+                         r->at + RECORD);
+    if (rc == 0) {
+        b.pub.reason = status_reason(&b, &st, reply_i64(r->page, 0) / 1000);
+        status_error(&b, row_text(r, OUTCOME), strlen(row_text(r, OUTCOME)));
+        const struct stint_schedule c = {
+            .size = sizeof(c),
+            .task = &b.pub,
+            .trouble = or_null(row_text(r, TROUBLE)),
+            .last_success_ms = st.succeeded_ms,
+            .usual_ms =
+                *row_text(r, USUAL) ? reply_i64(r->page, r->at + USUAL) : -1,
+            .n_runs = runs_read(&runs, row_text(r, RUNS)),
+            .runs = runs.at,
+            .owner = or_null(row_text(r, OWNER)),
+            .move = or_null(row_text(r, MOVE))};
+        rc = b.failed ? -1 : fn(&c, arg) != 0;
+    }
+    status_box_clear(&b);
+    return rc;
+}
+
+int stint_schedules(stint *s, const char *group, unsigned flags,
+                    stint_schedule_fn fn, void *arg, int *complete,
+                    struct stint_err *err)
+{
+    ERR_OWN(err);
+    if (s == NULL || fn == NULL)
+        return err_null(err, "s, fn");
+    struct listing l = {.only_trouble = (flags & STINT_ONLY_TROUBLE) != 0,
+                        .rows_max = flags & STINT_FEW_SCHEDULES ? STINT_FEW_MAX
+                                                                : ROWS_MAX,
+                        .scan_until_ms = clock_mono_ms() + SCAN_MS_MAX};
+    int rc = groups_read(s, &l, group, err), is_cut = l.is_cut, shown = 0;
+    if (rc == 0 && is_cut &&
+        !l.only_trouble) { /* the bound must hide no trouble */
+        l.only_trouble = 1;
+        rc = groups_read(s, &l, group, err);
+    }
+    for (size_t i = 0, n = rows_sort(&l); i < n && shown == 0; i++)
+        shown = row_show(&l.rows[i], fn, arg);
+    for (size_t i = 0; i < l.n; i++)
+        if (l.rows[i].at == FIRST_ROW)
+            client_reply_free(l.rows[i].page);
+    free(l.rows);
+    if (shown < 0 && rc == 0)
+        rc = err_set(err, STINT_NOMEM, "out of memory");
+    if (complete != NULL)
+        *complete = rc == 0 && !is_cut && !l.is_unindexed;
+    return rc;
+}

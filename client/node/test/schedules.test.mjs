@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: MIT
+// Schedules are listed and synchronized.
+import assert from 'node:assert/strict';
+import {writeFileSync} from 'node:fs';
+import path from 'node:path';
+import test from 'node:test';
+import {setTimeout as sleep} from 'node:timers/promises';
+
+import {Client, setDefaultClient, syncSchedules, task} from '../index.js';
+import {Server, libraries} from './server.mjs';
+
+const INDEX = new URL('../index.js', import.meta.url);
+const LEAP = '0 3 29 2 *';
+
+const server = await new Server().start();
+test.after(() => server.stop());
+const skip = Object.keys((await libraries(server)).found).length === 0;
+const changes = (result) => result.changes.map((c) => `${c.id}:${c.change}`).join(' ');
+
+test('an old worker undoes nothing, but a rollback does', {skip}, async (t) => {
+    const client = new Client(server.url, {namespace: 'moves'});
+    t.after(() => client.close());
+    const sync = (wanted, options) => client.syncSchedules('shop', Object.entries(wanted).map(
+        ([id, group]) => ({id, function: 'f', cronline: LEAP, group})), options);
+    const places = async () => Object.fromEntries((await client.schedules())
+        .filter((one) => !one.disabled).map((one) => [one.id, one.group_name]));
+    const old = {a: 'main', b: 'main'}, young = {a: 'other'};
+    assert.equal(changes(await sync(old)), 'a:created b:created');
+    assert.equal(changes(await sync(young, {dryRun: true})), 'a:moved b:removed');
+    assert.deepEqual(await places(), old);
+    assert.equal(changes(await sync(young)), 'a:moved b:removed');
+    assert.deepEqual(await sync(old), {superseded: true, changes: []});
+    assert.deepEqual(await places(), young);
+    await sync(old, {rollback: true});
+    await assert.rejects(sync({}), {code: 'INVALID'});
+    await assert.rejects(client.syncSchedules('blog', [{id: 'a', function: 'f', period: 5}]),
+                         {code: 'STATE'});
+    await assert.rejects(client.syncSchedules('shop', [{id: 'a', function: 'f'}]),
+                         {code: 'INVALID'});
+    assert.deepEqual(await places(), old);
+    await client.forgetOwner('shop');
+    assert.equal(changes(await sync(young)), 'a:moved b:removed');
+    assert.equal(changes(await sync({}, {allowEmpty: true})), 'a:removed');
+});
+
+test('functions declare schedules', {skip}, async (t) => {
+    const client = new Client(server.url);
+    setDefaultClient(client);
+    t.after(() => client.close());
+    task('leap', {cronline: LEAP, timezone: 'Europe/Rome'}, () => {});
+    task('when', {period: 3600, id: 'hourly', start_time: '2020-01-01T00:00:00Z'}, () => {});
+    task('plain', {retry_failed: 2}, () => {});
+    assert.equal(changes(await syncSchedules('shop')), 'hourly:created leap:created');
+
+    const tasks = path.join(server.folder, 'tasks.mjs');
+    writeFileSync(tasks, `import {task} from '${INDEX}';
+        task('when', (run) => { throw new Error(run.scheduledTime.toISOString()); });`);
+    server.worker('--node', tasks, '--processes', '1');
+    while ((await client.taskStatus('hourly')).times_failed === 0)
+        await sleep(50);
+    const listed = await client.schedules();
+    assert.deepEqual(listed.map((one) => one.trouble), ['failing', null]);
+    assert.match(listed[0].error, /2020-01-01T00:00:00.000Z/);
+    assert.equal(listed[0].recent_runs[0].status, 'FAILED');
+    assert.equal((await client.schedules({trouble: true})).length, 1);
+
+    await client.stopTask('leap');
+    assert.equal(changes(await syncSchedules('shop')), 'hourly:unchanged leap:stopped');
+    task('unclear', {period: 5, retry_failed: 2}, () => {});
+    await assert.rejects(syncSchedules('shop'), /retry_delay/);
+});

@@ -1,0 +1,127 @@
+# SPDX-License-Identifier: MIT
+"""Schedules are listed and synchronized."""
+import json
+import subprocess
+import unittest
+from datetime import datetime, timezone
+
+import stint
+from stint import task
+from test_calling import worker_start
+from test_client import PROGRAM, Server
+
+LEAP = "0 3 29 2 *"
+
+
+@task(cronline=LEAP, timezone="Europe/Rome")
+def leap():
+    pass
+
+
+@task(period=3600, id="hourly", start_time="2020-01-01T00:00:00Z")
+def when():
+    raise ValueError(stint.current_run().scheduled_time.isoformat())
+
+
+def changes(result):
+    return " ".join("%(id)s:%(change)s" % c for c in result["changes"])
+
+
+class Schedules(unittest.TestCase):
+    def setUp(self):
+        self.server = Server()
+        self.addCleanup(self.server.close)
+        self.client = stint.Client(self.server.url)
+        self.addCleanup(self.client.close)
+
+    def sync(self, places, **options):
+        return self.client.sync_schedules("shop", [
+            {"id": id, "function": "f", "cronline": LEAP, "group_name": group}
+            for id, group in places.items()], **options)
+
+    def places(self):
+        return {s["id"]: s["group_name"] for s in self.client.schedules()
+                if not s["disabled"]}
+
+    def test_an_old_worker_undoes_nothing_but_a_rollback_does(self):
+        old, new = {"a": "main", "b": "main"}, {"a": "other"}
+        self.assertEqual(changes(self.sync(old)), "a:created b:created")
+        self.assertEqual(changes(self.sync(new, dry_run=True)),
+                         "a:moved b:removed")
+        self.assertEqual(self.places(), old)
+        self.assertEqual(changes(self.sync(new)), "a:moved b:removed")
+        with self.assertLogs("stint", "WARNING"):
+            self.assertEqual(self.sync(old),
+                             {"superseded": True, "changes": []})
+        self.assertEqual(self.places(), new)
+        self.sync(old, rollback=True)
+        self.assertEqual(self.places(), old)
+        self.sync(new, release="v3")
+        self.assertEqual(self.places(), new)
+        self.client.forget_owner("shop")
+        self.sync(old)
+        self.assertEqual(self.places(), old)
+
+    def test_a_synchronization_is_cut_off_at_every_call(self):
+        old, new = {"a": "main", "b": "main"}, {"a": "other", "c": "main"}
+        caller, calls = self.client._link.caller, 0
+        real = caller.once
+
+        def once(*args):
+            nonlocal left
+            left -= 1
+            if left < 0:
+                raise KeyboardInterrupt
+            return real(*args)
+
+        while True:
+            self.sync(old, rollback=True)
+            self.assertEqual(self.places(), old)
+            caller.once, left, calls = once, calls, calls + 1
+            try:
+                self.sync(new, rollback=True)
+                break
+            except KeyboardInterrupt:
+                caller.once = real
+            copies = [s for s in self.client.schedules() if s["id"] == "a"]
+            self.assertTrue(copies)
+            self.assertLess(sum(not s["disabled"] for s in copies), 2)
+            if calls % 2:  # otherwise the next round takes it back
+                self.sync(new, rollback=True)
+                self.assertEqual(self.places(), new)
+        self.assertGreater(calls, 10)
+
+    def test_what_is_refused_changes_nothing(self):
+        self.sync({"a": "main"})
+        good = {"id": "b", "function": "f", "period": 5}
+        for wrong in ([], [good, good], [good, {"id": "c", "function": "f"}],
+                      [{**good, "id": None}], [{**good, "unique": True}]):
+            self.assertRaises(stint.Refused, self.client.sync_schedules,
+                              "shop", wrong)
+        self.assertRaises(stint.StateError, self.client.sync_schedules, "blog",
+                          [{**good, "id": "a"}])
+        self.assertEqual(self.places(), {"a": "main"})
+        self.assertEqual(changes(self.sync({}, allow_empty=True)), "a:removed")
+
+    def test_functions_declare_schedules(self):
+        self.addCleanup(stint.set_default_client,
+                        stint.set_default_client(self.client))
+        self.assertEqual(changes(stint.sync_schedules("shop")),
+                         "hourly:created leap:created")
+        worker_start(self.addCleanup, self.server, "test_schedules", ["when"])
+        while not self.client.task_status("hourly")["times_failed"]:
+            self.assertRaises(stint.WaitTimeout, self.client.wait, ["hourly"],
+                              timeout=0.05)
+        listed = self.client.schedules()
+        self.assertEqual([s["trouble"] for s in listed], ["failing", None])
+        self.assertIn(datetime(2020, 1, 1, tzinfo=timezone.utc).isoformat(),
+                      listed[0]["error"])
+        printed = subprocess.check_output(
+            [PROGRAM, "schedules", "--json", "--url", self.server.url])
+        self.assertEqual(
+            [{**s, "reason": ""} for s in listed],
+            [{**json.loads(s), "reason": ""} for s in printed.splitlines()])
+        self.client.stop_task("leap")
+        with self.assertLogs("stint", "WARNING"):
+            self.assertEqual(changes(stint.sync_schedules("shop")),
+                             "hourly:unchanged leap:stopped")

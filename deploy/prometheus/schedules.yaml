@@ -1,0 +1,24 @@
+# SPDX-License-Identifier: MIT
+# Alerts about schedules. docs/guides/schedules.md says what each trouble means.
+groups:
+  - name: stint-schedules
+    rules:
+      - alert: StintScheduleFailing
+        expr: max by (group, id) (stint_schedule_failing{job="stint"}) == 1
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.group }}: the schedule {{ $labels.id }} is failing"
+          description: stint schedules shows its error.
+      - alert: StintScheduleLate
+        expr: max by (group, id) (stint_schedule_late{job="stint"}) == 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.group }}: the schedule {{ $labels.id }} is late"
+          description: stint why says what holds its run.
+      - alert: StintScheduleOverdue
+        expr: max by (group, id) (stint_schedule_overdue{job="stint"}) == 1
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.group }}: the schedule {{ $labels.id }} has not succeeded for too long"
+          description: Its run hangs, or its runs are retried, stopped or lost.

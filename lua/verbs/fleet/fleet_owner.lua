@@ -1,0 +1,155 @@
+-- fleet_owner: begins or ends the synchronization of an owner's schedules. KEYS[1] is the base of
+-- the fleet. No script can touch two groups, so a client takes these steps:
+--   1. begin. The fleet notes the place of each schedule, which is its id and its group. It returns
+--      a token, and the places that the owner has had before and does not want any more.
+--   2. The client declares each schedule with queue_task, and passes that token.
+--   3. It calls retire_schedule for each unwanted place (features/owners.lua).
+--   4. end. The fleet forgets the places that are empty.
+-- A place is noted before a schedule is written there, and forgotten only after the schedule is
+-- gone. So if a client dies, the next one finds all that is left.
+--
+-- The hash :owners has two fields for each owner:
+--   NAME         "TOKEN SEEN...". TOKEN is that of the last synchronization. Each SEEN identifies a
+--                set of schedules and a release that the owner has had, the newest first
+--   NAME places  "ID/GROUP ..."
+--
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS:
+-- Arguments: begin <owner> <digest> <release> <flags> <places>
+--        or: end <owner> <token> <places>
+--        or: forget <owner>
+--   ARGV[4] owner    The name of the owner.
+--   ARGV[5] digest   Up to 40 hexadecimal digits that are equal for equal sets of schedules.
+--   ARGV[6] release  The name of the release that declares the schedules. It may be empty.
+--   ARGV[7] flags    Any of these words. `rollback` applies a set even if a later one has
+--                    replaced it. `empty` allows an empty set to remove all schedules. `dry`
+--                    changes nothing.
+--   ARGV[6] places   `ID/GROUP` of schedules, with blanks between. For `begin` these are all that
+--                    the owner wants, and for `end` those that are gone.
+--   ARGV[5] token    Identifies the synchronization.
+-- Reply: <now_us> <verdict:OK|SUPERSEDED> [<token> [<place>]...]
+--   verdict  SUPERSEDED means that a later set of schedules has replaced this one, and that
+--            nothing has changed.
+--   place    `ID/GROUP` of a schedule that the owner has had, and does not want there any more.
+-- Refuses: INVALID, NOTFOUND, STATE
+-- end generated: call
+local keys = require 'base.keys'
+local num = require('base.numbers').num
+local protocol = require 'base.protocol'
+local owners = require 'features.owners'
+
+local concat, find, gmatch, match = table.concat, string.find, string.gmatch, string.match
+
+local OWNERS_MAX = 1000
+local SCHEDULES_MAX = 1000
+local PLACES_MAX = 3 * SCHEDULES_MAX
+local SEEN_MAX = 100
+local SEEN_DIGITS = 12
+
+local function words_of(text)
+    local words = {}
+    for word in gmatch(text or '', '%S+') do
+        words[#words + 1] = word
+    end
+    return words
+end
+
+local function read_owner(base, name)
+    local key = base .. keys.OWNERS
+    local found = redis.call('HMGET', key, name, name .. ' places')
+    local generation, digest, seen = match(found[1] or '', '^(%d+)%.(%x+)(.*)$')
+    return {key = key, name = name, generation = generation, digest = digest, seen = seen or '',
+            places = found[2] or ''}
+end
+
+-- Returns the places of the owner that are not in the list `places`.
+local function other_places(owner, places)
+    local is_listed, others = {}, {}
+    for _, place in ipairs(places) do
+        is_listed[place] = true
+    end
+    for place in gmatch(owner.places, '%S+') do
+        others[#others + 1] = not is_listed[place] and place or nil
+    end
+    return others
+end
+
+local function write_owner(owner, token, seen, places)
+    redis.call('HSET', owner.key, owner.name, token .. seen, owner.name .. ' places', places)
+end
+
+-- Returns the text of the error if the synchronization must not begin, or nil.
+local function refusal_of(owner, wanted, others, flags)
+    if #wanted > SCHEDULES_MAX then
+        return 'INVALID an owner can have at most ' .. num(SCHEDULES_MAX) .. ' schedules'
+    elseif #wanted + #others > PLACES_MAX then
+        return 'STATE too many earlier schedules of this owner have yet to be removed'
+    elseif #wanted == 0 and #others > 0 and not flags.empty and not flags.dry then
+        return 'INVALID no schedule is declared, which would remove all of this owner'
+    elseif not owner.digest and redis.call('HLEN', owner.key) >= 2 * OWNERS_MAX then
+        return 'STATE there are too many owners'
+    end
+end
+
+local steps = {}
+
+function steps.begin(owner, argv, now_us)
+    local digest, release, flags, wanted = argv[5], argv[6], {}, words_of(argv[8])
+    if #argv ~= 8 or not owners.is_token('1.' .. digest) or find(argv[8], '[^%w_.:/ -]') then
+        return redis.error_reply('INVALID a digest or a place is malformed')
+    end
+    for flag in gmatch(argv[7], '%l+') do
+        flags[flag] = true
+    end
+    local identity = ' ' .. string.sub(redis.sha1hex(digest .. ' ' .. release), 1, SEEN_DIGITS)
+    if digest ~= owner.digest and find(owner.seen, identity, 1, true) and not flags.rollback then
+        return {num(now_us), 'SUPERSEDED'}
+    end
+    local others = other_places(owner, wanted)
+    local refusal = refusal_of(owner, wanted, others, flags)
+    if refusal then
+        return redis.error_reply(refusal)
+    end
+    local generation = digest == owner.digest and owner.generation
+        or num(math.max(tonumber(owner.generation or 0) + 1, now_us))
+    local token = generation .. '.' .. digest
+    if not flags.dry then
+        local seen = identity .. string.gsub(owner.seen, identity, '')
+        write_owner(owner, token, string.sub(seen, 1, SEEN_MAX * #identity),
+                    argv[8] .. ' ' .. concat(others, ' '))
+    end
+    return {num(now_us), 'OK', token, unpack(others)}
+end
+
+steps['end'] = function(owner, argv, now_us)
+    if not owner.digest or argv[5] ~= owner.generation .. '.' .. owner.digest then
+        return {num(now_us), 'SUPERSEDED'}
+    end
+    write_owner(owner, argv[5], owner.seen, concat(other_places(owner, words_of(argv[6])), ' '))
+    return {num(now_us), 'OK'}
+end
+
+-- The set that is in force stays known. Otherwise its workers would undo a rollback. It gets a new
+-- generation, in case the groups have seen a later one that the fleet has lost.
+function steps.forget(owner, _, now_us)
+    if not owner.digest then
+        return redis.error_reply('NOTFOUND no such owner')
+    elseif find(owner.places, '%S') then
+        write_owner(owner, num(math.max(owner.generation + 1, now_us)) .. '.' .. owner.digest,
+                    string.sub(owner.seen, 1, SEEN_DIGITS + 1), owner.places)
+    else
+        redis.call('HDEL', owner.key, owner.name, owner.name .. ' places')
+    end
+    return {num(now_us), 'OK'}
+end
+
+return function(KEYS, ARGV)
+    local _, now_us = protocol.enter(ARGV, KEYS[1])
+    local step, name = steps[ARGV[3]], ARGV[4]
+    if not step then
+        return redis.error_reply('INVALID the step is begin, end or forget')
+    elseif not owners.is_name(name) then
+        return redis.error_reply('INVALID the name of an owner must be 1 to 64 of A-Za-z0-9_.:-')
+    end
+    return step(read_owner(KEYS[1], name), ARGV, now_us)
+end

@@ -1,0 +1,156 @@
+-- schedules: returns a page of the schedules of a group, each with its trouble and its last error.
+-- Those that may be in trouble come first (features/schedules.lua). A schedule that runs between
+-- two calls may come twice, and one that fails between them may be missed.
+--
+-- Older versions kept no index of schedules. So before the first page, the verb scans the records
+-- and adds the schedules to the index. If that takes several calls, the field `indexed` of :ended
+-- has the cursor of the scan, and then 0. A small group is scanned every time instead.
+--
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: allow-oom
+-- Arguments: <cursor> <only_trouble:0|1>
+--   ARGV[3] cursor        Where to go on. It is empty in the first call, and after the last page.
+--                         `scan` means that the verb is still looking for schedules that an older
+--                         version has stored. To list the others without waiting for that, pass
+--                         `0 !`.
+--   ARGV[4] only_trouble  With 1, only the schedules that are in trouble.
+-- Reply: <now_us> <cursor> [<id> <record> <task> <usual> <outcome> <trouble> <runs> <owner>
+--        <move>]...
+--   id       The id of a task.
+--   record   A task's state record. It is empty if the task has none, because it has no rules and
+--            is still as it was queued.
+--   task     The task's payload: the function, a blank, and a JSON object.
+--   usual    The median duration of the recent successful runs, in ms.
+--   outcome  The JSON of the run that explains the trouble, or of the last run if that did not
+--            succeed. It may be empty.
+--   trouble  `failing`, `late`, `overdue`, or an empty text.
+--   runs     Up to 20 runs, newest first and with blanks between. Each is `STATUS:MS:RETRIED`,
+--            where RETRIED is 1 or 0.
+--   owner    The owner of the schedule, or an empty text.
+--   move     `arriving` or `leaving` while the schedule waits for a run to end before it moves or
+--            is removed. Otherwise it is empty.
+-- end generated: call
+local bounds = require 'base.bounds'
+local keys = require 'base.keys'
+local num = require('base.numbers').num
+local protocol = require 'base.protocol'
+local ranges = require 'base.ranges'
+local reads = require 'base.reads'
+local records = require 'base.records'
+local recent = require 'task.recent'
+local schedules = require 'features.schedules'
+
+local find, match = string.find, string.match
+
+local PAGE = 25       -- schedules
+local SCAN_STEP = 200 -- records
+
+-- Scans some records for schedules that the index lacks. Returns true if the index is complete.
+local function complete_index(base)
+    local cursor = redis.call('HGET', base .. keys.ENDED, 'indexed')
+    if cursor == '0' then
+        return true
+    end
+    local found = redis.call('HSCAN', base .. keys.STATE, cursor or '0', 'COUNT', num(SCAN_STEP))
+    for i = 1, #found[2], 2 do
+        local id, text = found[2][i], found[2][i + 1]
+        local r = (find(text, ' cron=1', 1, true) or find(text, ' repeats=', 1, true))
+            and not redis.call('ZSCORE', base .. keys.SCHEDULES, id) and records.decode(text)
+        if r and recent.is_schedule(r) then
+            redis.call('ZADD', base .. keys.SCHEDULES, schedules.score_of(r), id)
+        end
+    end
+    if cursor or found[1] ~= '0' then
+        redis.call('HSET', base .. keys.ENDED, 'indexed', found[1])
+    end
+    return found[1] == '0'
+end
+
+-- Returns the outcome of the run that explains the schedule's state, or ''. That is its last run
+-- if that did not succeed. For a failing schedule, it is the last run that failed.
+local function outcome_of(call, id, r, trouble)
+    if records.ENDED[r.status] then
+        return r.status ~= 'COMPLETED' and redis.call('HGET', call.base .. keys.RUN, id) or ''
+    elseif find(r.recent_runs or 'C', '^C') then
+        return ''
+    end
+    for i = 0, recent.MOST - 1 do
+        local line = schedules.history_line(call, id, i) or ''
+        local status, outcome = match(line, '^(%u+) %d+ %S+ %d+ %d+ (.*)$')
+        if not status or status == 'FAILED' or status == 'TIMEOUT'
+            or trouble ~= 'failing' and status ~= 'CONTINUED' then
+            return outcome or ''
+        end
+    end
+    return ''
+end
+
+-- Fills in the recent runs of a schedule that an older version has stored.
+local function add_old_runs(call, id, r)
+    if records.ENDED[r.status] and r.token ~= '-' and r.start > 0 and r.status ~= 'EXPIRED' then
+        recent.note(r, r.status, r.stop)
+    end
+    schedules.add_history(call, id, r)
+end
+
+-- Returns the recent runs as the reply has them.
+local function runs_of(r)
+    local runs = recent.entries(r.recent_runs)
+    for i, entry in ipairs(runs) do
+        local status, ms, is_retried = recent.read_entry(entry)
+        runs[i] = string.format('%s:%s:%s', status, num(ms), is_retried and '1' or '0')
+    end
+    return table.concat(runs, ' ')
+end
+
+local function add_schedule(call, id)
+    local r, task = reads.look_up(call.base, id)
+    if not r or not recent.is_schedule(r) then
+        call.strays[#call.strays + 1] = id
+        return
+    end
+    local trouble = schedules.trouble_of(r, call.now)
+    if call.only_trouble and not trouble then
+        return
+    elseif not r.recent_runs then
+        add_old_runs(call, id, r)
+    end
+    local outcome, usual = outcome_of(call, id, r, trouble), schedules.usual_duration(r)
+    call.bytes = call.bytes + #task + #outcome
+    local move = r.arrives_from and 'arriving' or r.leaves_for and 'leaving' or ''
+    for _, value in ipairs({id, records.encode(r), task, usual and num(usual) or '', outcome,
+                            trouble or '', runs_of(r), r.owner or '', move}) do
+        call.reply[#call.reply + 1] = value
+    end
+end
+
+return function(KEYS, ARGV)
+    local base, cursor = KEYS[1], ARGV[3]
+    local now, now_us = protocol.enter(ARGV, base)
+    local key, rank = base .. keys.SCHEDULES, 0
+    local after_score, after_id = match(cursor, '^(%d+) (%S+)$')
+    if after_id then
+        local before, is_there = ranges.rank_of(key, after_score, after_id)
+        rank = before + (is_there and 1 or 0)
+    elseif not complete_index(base) then
+        return {num(now_us), 'scan'}
+    end
+    local call = {base = base, now = now, only_trouble = ARGV[4] == '1', bytes = 0,
+                  history_bytes = 0, strays = {}, reply = {num(now_us), ''}}
+    local found = redis.call('ZRANGE', key, num(rank), num(rank + PAGE - 1), 'WITHSCORES')
+    for i = 1, #found, 2 do
+        local id, score = found[i], tonumber(found[i + 1])
+        if call.only_trouble and score >= now - schedules.LATE_MS then
+            break
+        end
+        add_schedule(call, id)
+        if i + 1 == 2 * PAGE or call.bytes + call.history_bytes >= bounds.ROOM / 2 then
+            call.reply[2] = num(score) .. ' ' .. id
+            break
+        end
+    end
+    if call.strays[1] then
+        redis.call('ZREM', key, unpack(call.strays))
+    end
+    return call.reply
+end

@@ -1,0 +1,144 @@
+/* SPDX-License-Identifier: MIT */
+/* What is known of the runs of a schedule, and when it is in trouble. */
+#include "rules.h"
+
+#define MINUTE INT64_C(60000)
+#define HOURLY "repeats=0 period=3600000 onward=1"
+
+/* Returns what the verb says about the only schedule, behind its payload:
+ * usual, outcome, trouble and runs. */
+static const char *health(const char *only_trouble)
+{
+    const char *at = strstr(ASK("schedules", "", only_trouble), "f {}");
+    if (at == NULL)
+        return "none";
+    at += strlen("f {}");
+    at += strspn(at, " ");
+    size_t len = strlen(at);
+    while (len > 0 && at[len - 1] == ' ')
+        len--;
+    return rules_text("%.*s", (int)len, at);
+}
+
+static void run(int64_t ms, const char *status, const char *outcome)
+{
+    if (rules_now < rules_number("a", "next"))
+        rules_now = rules_number("a", "next");
+    ASK("heartbeat", "w1", "999999999", "0");
+    assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
+    rules_now += ms;
+    EXPECT("OK", "report", "w1", "a", rules_ticket("a"), status, outcome);
+}
+
+TEST(test_a_task_that_is_no_schedule_leaves_no_trace)
+{
+    rules_queue("a", "retry=1 delay=1");
+    run(5, "FAILED", "");
+    run(5, "COMPLETED", "");
+    assert_null(strstr(rules_record("a"), "recent"));
+    ASSERT_NO_WRITE(assert_string_equal(health("0"), "none"));
+    REDIS("0", "EXISTS {stint:main}:schedules");
+}
+
+TEST(test_a_schedule_is_failing_from_its_last_retry_to_its_next_success)
+{
+    rules_queue("a", HOURLY " retry=1 delay=10");
+    run(7, "COMPLETED", "");
+    run(5, "FAILED", "{1}");
+    assert_string_equal(health("0"), "7 {1}  FAILED:5:1 COMPLETED:7:0");
+    assert_string_equal(health("1"), "none");
+    assert_int_equal(rules_number("a", "planned"), RULES_START + HOUR);
+    run(6, "TIMEOUT", "{2}");
+    assert_string_equal(health("1"),
+                        "7 {2} failing TIMEOUT:6:0 FAILED:5:1 COMPLETED:7:0");
+    assert_int_equal(rules_number("a", "good"), RULES_START + 7);
+    assert_string_equal(rules_field("a", "planned"), "");
+    EXPECT("OK", "disable_task", "a");
+    assert_string_equal(health("1"), "none");
+    EXPECT("OK", "enable_task", "a");
+    run(9, "COMPLETED", "");
+    assert_string_equal(health("1"), "none");
+}
+
+TEST(test_a_schedule_is_late_after_a_minute)
+{
+    rules_queue("a", HOURLY);
+    rules_now += MINUTE;
+    assert_string_equal(health("1"), "none");
+    rules_now += 1;
+    assert_string_equal(health("1"), "late");
+}
+
+TEST(test_a_run_that_hangs_makes_its_schedule_overdue)
+{
+    rules_queue("a", HOURLY);
+    run(0, "COMPLETED", "");
+    rules_now += HOUR;
+    ASK("heartbeat", "w1", "999999999", "0");
+    assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
+    rules_now += HOUR;
+    assert_string_equal(health("1"), "none");
+    rules_now += 1;
+    assert_string_equal(health("1"), "0  overdue COMPLETED:0:0");
+}
+
+TEST(test_endless_retries_make_a_schedule_overdue)
+{
+    rules_queue("a", HOURLY " retry=-1 delay=2400000");
+    run(0, "FAILED", "");
+    run(0, "FAILED", "");
+    assert_string_equal(health("1"), "none");
+    run(0, "FAILED", "");
+    assert_non_null(strstr(health("1"), "overdue"));
+}
+
+/* Workers of an older version refuse a record with a longer field. */
+TEST(test_twenty_runs_are_noted_in_few_bytes)
+{
+    rules_queue("a", HOURLY);
+    for (int i = 0; i < 21; i++)
+        run(i % 2 ? 999999 : 3 * DAY, "COMPLETED", "");
+    assert_int_equal(strlen(rules_field("a", "recent")), 140);
+    assert_non_null(
+        strstr(health("0"), "COMPLETED:99999000:0 COMPLETED:999999:0"));
+}
+
+TEST(test_a_schedule_of_an_older_version_is_found_with_its_runs)
+{
+    rules_is_quick = 1;
+    for (int i = 0; i < 700; i++)
+        rules_queue(rules_text("t%d", i), "disabled=1");
+    REDIS("1", "HSET {stint:main}:task a %s", "f {}");
+    REDIS("1", "HSET {stint:main}:state a %s",
+          "QUEUED 2 - - 1000000000000 30 35 " HOURLY " run=1 failed=1 past=1");
+    REDIS("1", "ZADD {stint:main}:queued 1000000000000 a");
+    REDIS("2", "RPUSH {stint:main}:run:a %s %s", "FAILED 2 w1 30 35 {1}",
+          "COMPLETED 1 w1 10 18 ");
+    int scans = 0;
+    while (strcmp(ASK("schedules", "", "1"), "scan") == 0)
+        assert_true(++scans < 20);
+    assert_true(scans > 0);
+    assert_string_equal(health("1"), "8 {1} failing FAILED:5:0 COMPLETED:8:0");
+    run(4, "FAILED", "{2}");
+    assert_string_equal(rules_field("a", "recent"), "F4F5C8");
+    assert_int_equal(rules_number("a", "good"), 18);
+}
+
+TEST(test_a_declaration_restarts_what_a_failure_has_ended)
+{
+    const char *rules = "repeats=0 period=100 declare=+0";
+    EXPECT("", "queue_task", "0", "a", "f", "+0", "", rules, "{}");
+    run(1, "FAILED", "{1}");
+    assert_string_equal(health("1"), "{1} failing FAILED:1:0");
+    EXPECT("0 REPLACED restarted a", "queue_task", "0", "a", "f", "+0", "",
+           rules, "{}");
+    run(1, "COMPLETED", "");
+    EXPECT("STOPPED", "stop_task", "a");
+    rules_now += 30 * DAY;
+    ASK("prune", "10", "10");
+    EXPECT("0 KEPT stopped a", "queue_task", "0", "a", "f", "+0", "", rules,
+           "{}");
+    assert_string_equal(health("0"), "1   COMPLETED:1:0 FAILED:1:0");
+}
+
+RULES_MAIN()

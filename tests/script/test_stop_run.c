@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: MIT */
+/* One run of a schedule is stopped, and the schedule goes on. */
+#include "rules.h"
+
+static void run_and_stop(const char *rules)
+{
+    rules_queue("a", rules);
+    assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
+    EXPECT("OK", "stop_run", "a");
+    ASSERT_NO_WRITE(EXPECT("OK", "stop_run", "a"));
+    REDIS("a", "ZRANGE {stint:main}:stops:w1 0 -1");
+}
+
+TEST(test_the_next_run_follows_however_the_run_ends)
+{
+    static const char *const ends[] = {"STOPPED", "FAILED", "COMPLETED"};
+    for (int i = 0; i < 3; i++) {
+        rules_clean(NULL);
+        run_and_stop("repeats=0 cron=1 retry=3 delay=1 limit=x");
+        rules_report("a", rules_text("%s 1000000000500", ends[i]));
+        assert_string_equal(rules_status("a"), "QUEUED");
+        assert_int_equal(rules_number("a", "next"), RULES_START + 500);
+        assert_string_equal(rules_field("a", "skip"), "");
+        REDIS("1", "LLEN {stint:main}:run:a");
+        REDIS("0", "EXISTS {stint:main}:stops:w1 {stint:main}:ended");
+    }
+}
+
+TEST(test_a_lost_worker_does_not_end_the_schedule)
+{
+    run_and_stop("repeats=0 period=100");
+    EXPECT("1 0", "recover", "9", "0", "w1", "");
+    assert_int_equal(rules_number("a", "next"), RULES_START + 100);
+    assert_string_equal(rules_status("a"), "QUEUED");
+}
+
+TEST(test_a_stop_of_the_task_wins_in_either_order)
+{
+    run_and_stop("repeats=0");
+    EXPECT("STOPPING", "stop_task", "a");
+    EXPECT("OK", "stop_run", "a");
+    rules_report("a", "STOPPED");
+    assert_string_equal(rules_status("a"), "STOPPED");
+}
+
+TEST(test_a_task_that_does_not_repeat_is_stopped)
+{
+    run_and_stop("");
+    rules_report("a", "STOPPED");
+    assert_string_equal(rules_status("a"), "STOPPED");
+}
+
+TEST(test_a_broadcast_goes_on)
+{
+    rules_queue("a", "cast=1 repeats=0 period=100");
+    ASK("fire", "1");
+    EXPECT("OK", "stop_run", "a");
+    assert_string_equal(rules_status("a"), "QUEUED");
+    assert_int_equal(rules_number("a", "next"), RULES_START + 100);
+}
+
+TEST(test_only_a_run_that_is_under_way_is_stopped)
+{
+    rules_queue("a", "repeats=0");
+    ASSERT_NO_WRITE(EXPECT_START("-STATE", "stop_run", "a"));
+    EXPECT_START("-NOTFOUND", "stop_run", "b");
+}
+
+RULES_MAIN()

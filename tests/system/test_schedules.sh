@@ -1,0 +1,104 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: MIT
+# A schedule that fails and one that is late show in every place where an operator
+# looks. A run knows its time, and can be stopped alone.
+. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/broker.sh"
+cd "$tmp" || exit 1
+
+cat >worker.json <<END
+{"tasks": {
+ "backup": {"exec": ["sh", "-c", "test -e $tmp/mended || { echo disk full >&2; exit 3; }"]},
+ "hang": {"exec": ["sleep", "600"]},
+ "day": {"exec": ["sh", "-c", "echo \$STINT_SCHEDULED_TIME >>$tmp/days; test \$STINT_ATTEMPT = 2"]}}}
+END
+mkdir hook
+: >hook/received
+echo 200 >hook/answer
+python3 "$here/webhook_receiver.py" hook none >hook/log 2>&1 </dev/null &
+pids+=("$!")
+until_true 30 "the receiver runs" test -s hook/port
+to=http://127.0.0.1:$(cat hook/port)
+cat >broker.json <<END
+{"webhooks": [{"name": "ends", "url": "$to/ends", "groups": ["main"], "statuses": ["FAILED"]},
+              {"name": "deaf", "url": "$to/deaf", "groups": ["quiet"]},
+              {"name": "ops", "url": "$to/ops", "alerts": {"new_error": true, "every_s": 1}}]}
+END
+received() { grep -qE "$1" hook/received; }
+has_field() { [ "$(field "$1" "$2")" = "$3" ]; }
+row() { "$STINT" schedules | grep "^$1 " | tr -s ' '; }
+# A hook posts only what happens after its first look.
+have_begun() {
+    [ "$(redis-cli -s "$STINT_HOME/redis/redis.sock" HMGET '{stint}:readers' webhook:ends alerts:ops |
+        grep -cE '^[^ ]+ [0-9]+ .')" = 2 ]
+}
+
+exits "events" 0 "$STINT" group main --events 100
+broker b --config broker.json
+until_true 30 "a hook without events says so" logs b "group quiet, because no events are kept"
+until_true 30 "the hooks have begun" have_begun
+logs b "group main" && fail "a hook with events is warned of"
+worker w1
+
+# ---- Failing and late -------------------------------------------------------
+exits "a backup" 0 "$STINT" queue-task backup --id nightly --cronline '0 3 29 2 *' \
+    --retry-failed 1 --retry-delay 0.01 --replace
+exits "no trouble" 0 "$STINT" schedules --trouble
+exits "one without a worker" 0 "$STINT" queue-task backup --id alone --group quiet \
+    --start-time -10m --repeats 0 --period 3600
+exits "run it" 0 "$STINT" run-now nightly
+until_true 30 "it fails twice" has_field times_failed nightly 2
+exits "trouble" 1 "$STINT" schedules --trouble --json
+equal "the failing one comes first" "nightly alone" "$(grep -oP '^\{"id":"\K\w+' <<<"$out" | xargs)"
+contains "its runs" "nightly main failing fF FAILED" "$(row nightly)"
+contains "its error" "disk full" "$(row nightly)"
+contains "the late one" "alone quiet late" "$(row alone)"
+exits "errors" 0 "$STINT" errors --json
+contains "count the run, but not the attempt that was retried" '"count":1,"runs":1,' "$out"
+equal "and obey their filter" "" "$("$STINT" errors --function hang)"
+until_true 30 "the webhook has the error" received '/ends .*"id":"nightly".*"times_failed":2.*disk full'
+until_true 30 "an alert" received '/ops .*disk full.*"alert":"schedule_failing","state":"firing"'
+until_true 30 "and one about the late one" received '"id":"alone".*"alert":"schedule_late"'
+until_true 30 "the error is new" received 'New error in backup'
+metrics=$(curl -s "${url%/}/metrics")
+labels='{group="main",id="nightly",function="backup"}'
+contains "a metric" "stint_schedule_failing$labels 1" "$metrics"
+contains "of the last success" "stint_schedule_last_success_timestamp_seconds$labels 0" "$metrics"
+
+touch mended
+exits "run it again" 0 "$STINT" run-now nightly
+until_true 30 "the alert is resolved" received '"alert":"schedule_failing","state":"resolved"'
+equal "each was sent once" 2 "$(grep -c '"alert":"schedule_failing"' hook/received)"
+contains "it is well" "nightly main ok fF. COMPLETED 20" "$(row nightly)"
+contains "the failure is still an error" "disk full" "$("$STINT" errors)"
+
+# ---- Stopping ---------------------------------------------------------------
+hangs=("$STINT" queue-task hang --id slow --repeats 0 --period 3600 --replace)
+exits "a run that hangs" 0 "${hangs[@]}"
+until_true 30 "it runs" has_status RUNNING slow
+exits "stop-run" 0 "$STINT" stop-run slow
+until_true 30 "the schedule goes on" has_status QUEUED slow
+contains "with that run stopped" "slow main ok S STOPPED" "$(row slow)"
+exits "stop it" 0 "$STINT" stop-task slow
+exits "declare it again" 0 "${hangs[@]}"
+equal "it stays" "slow unchanged" "$out"
+contains "with a warning" "slow is stopped" "$errout"
+contains "and is listed" "slow main STOPPED" "$(row slow)"
+
+rm mended
+hourly=("$STINT" queue-task backup --id hourly --repeats 0 --period 3600 --replace)
+exits "an interval" 0 "${hourly[@]}"
+until_true 30 "a failure ends it" has_status FAILED hourly
+contains "its run is counted once" '"count":2,"runs":1,' "$("$STINT" errors --json)"
+equal "a declaration starts it again" "hourly restarted" "$("${hourly[@]}")"
+exits "the id in another group" 0 "$STINT" queue-task backup --id alone --cronline @yearly --replace
+contains "is warned of" "also a task of the group quiet" "$errout"
+
+# ---- The time that a run stands for -----------------------------------------
+exits "two days" 0 "$STINT" queue-task day --id days --cronline @daily --missed all --repeats 2 \
+    --start-time 2020-02-28T00:00:00Z --retry-failed 1 --retry-delay 0.01
+exits "are made up for" 0 "$STINT" wait days --timeout 60
+equal "each run and its retry know their day" "2 2020-02-28T00:00:00.000Z 2 2020-02-29T00:00:00.000Z" \
+    "$(uniq -c days | xargs)"
+fsck_clean
+passed
