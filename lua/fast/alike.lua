@@ -56,14 +56,14 @@ local function key_between(text, before, after)
 end
 
 -- queueing/validate.lua calls this when it has found the task with the index `from` valid, and
--- that task has no parents or limits. This function accepts the following tasks that have the
+-- that task has no parents. This function accepts the following tasks that have the
 -- same function, times and rules, apart from a unique key. It copies them into the call `q`
 -- (task/request.lua).
 function alike.validate(q, from)
     local argv, ids, tasks, index_of, all_rules = q.argv, q.ids, q.tasks, q.index_of, q.rules
     local _, fn, start, stop, rules = unpack(argv, 6 * from + request.ID, 6 * from + request.RULES)
     local opening, pattern, last = fn .. ' {', request.ID_PATTERN, from
-    local record_rules, batch = all_rules[from], q.batches[from]
+    local record_rules, batch, line = all_rules[from], q.batches[from], q.lines[from]
     local ending = batch and #tasks[from] <= LARGE and batch_ending(tasks[from], batch)
     local before, after
     if batch and not ending or q.unique_keys[from] and q.parts ~= '1' then
@@ -92,6 +92,9 @@ function alike.validate(q, from)
             all_rules[last] = record_rules
             if batch then
                 q.batches[last] = batch
+            end
+            if line then
+                q.lines[last] = line
             end
         end
     end

@@ -288,6 +288,9 @@ end
 -- If the task is due now, some of those tasks may have just passed their limits and moved to the
 -- ordinary queue, from where they could return to their lines. So the turn then also puts the
 -- task after the tasks in that queue.
+--
+-- The result is a table with the `turn` and the task's `id`. The caller may give further tasks of
+-- the same line that turn, and then has to store the last one's id in the table.
 function limits.next_turn(w, id, r, due, now)
     w.last_turns = w.last_turns or {} -- the turns that this call has given, not yet in Redis
     local names, turn = limits.names(r.limits), 0
@@ -308,7 +311,7 @@ function limits.next_turn(w, id, r, due, now)
     for _, name in ipairs(names) do
         w.last_turns[name .. ' ' .. due] = own
     end
-    return turn
+    return own
 end
 
 -- ---- The moves of a task ----------------------------------------------------------

@@ -96,16 +96,17 @@ end
 -- (fast/alike.lua). Returns the index of the last task that it has queued.
 local function queue_with_record(w, q, out, i, r, due)
     local id = q.ids[i]
-    local key, row, turn
+    local key = placement.queued_set(q.base, r, q.tasks[i])
+    local row
     if r.limits and limits.line_of(r) then
         -- The task is going to wait for its limits, so its turn has to put it after the tasks
         -- that already wait for them.
-        turn = limits.next_turn(w, id, r, due, q.now)
+        row = limits.next_turn(w, id, r, due, q.now)
+        row.score = turns.score_of(due, row.turn)
     else
-        key = placement.queued_set(q.base, r, q.tasks[i])
         row = join_row(q, out, key, q.argv[6 * i + START], id)
-        turn = row.turn
     end
+    local turn = row.turn
     if r.limits then
         -- A new task cannot have held up other tasks at its limits. With is_new, limits.line_up
         -- skips the work of checking for such tasks.
@@ -113,7 +114,9 @@ local function queue_with_record(w, q, out, i, r, due)
         r.turn = turn > 0 and num(turn) or nil
     end
     moves.requeue(w, id, r, due + 0, q.tasks[i], turn)
-    if out.alike_until <= i or not r.was_simple or r.has_children then
+    -- A task with several limits is also listed at each of them, which fast/alike.lua does not do.
+    if out.alike_until <= i or not r.was_simple or r.has_children
+        or r.limits and limits.names(r.limits)[2] then
         return i
     end
     local last = alike.store(q, out, i, row, writer.list(w, 'ZADD', key), out.states[#out.states],

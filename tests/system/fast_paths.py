@@ -21,7 +21,8 @@ RULES = ["", "", "", "", "retry=2 delay=5", "level=3", "crashes=2",
          "ttl=900000", "repeats=2 period=9", "limit=api", "disabled=1",
          "discard=1", "ttl=800000 retry=1 level=-2", "level=0", "begin=5",
          "unique=KEY", "retry=1 unique=KEY", "unique=KEY hold=7 dup=2", "batch=b",
-         "batch=b", "retry=1 batch=c", "batch=c unique=KEY", "unique=KEY dup=1"]
+         "batch=b", "retry=1 batch=c", "batch=c unique=KEY", "unique=KEY dup=1",
+         "limit=wide", "limit=wide retry=1", "limit=api limit=wide"]
 RESULTS = ["COMPLETED @f"] * 6 + ["COMPLETED", "FAILED @f", "TIMEOUT @f",
                                   "STOPPED @f", "COMPLETED ~2 @f"]
 # Returns all keys under a base, with their contents, in a fixed order.
@@ -79,6 +80,7 @@ class Trial:
         for base in BASES.values():
             redis.call("ZADD", base + ":workers", 2 * self.now, "w")
         self.permits = self.call("join_batch", "main", 0, "batch=b", "batch=c")[1][1:]
+        self.call("set_limit", "wide", "running", 5, "waiting", 20)
         if seed % 2:
             self.call("keep_events", 100000)
 
@@ -193,6 +195,7 @@ class Trial:
         for option in [("unique=KEY",), ("unique=KEY hold=9 retry=1",), ("batch=b",),
                        ("retry=1 batch=b",), ("retry=1", "", True)]:
             self.check_shortcuts(many, 4, *option)
+        self.check_shortcuts(["alike.validate", "alike.store"], 4, "limit=wide")
 
     def run(self):
         steps = [self.queue, self.assign, self.report] * 4 + [self.queue_again]
