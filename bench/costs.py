@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""Measures Redis's CPU time for the life of a task with an option, in bulk, as a
-multiple of a plain task's. The options take turns, and the medians count."""
+"""Measures Redis's CPU time for the life of a task with an option, in bulk, as
+a multiple of a plain task's. The options take turns, and the medians count."""
+
 import argparse
 import pathlib
 import statistics
@@ -10,8 +11,16 @@ from lives import CASES, Lives
 from server import Server
 
 # The most that each option may cost.
-GOALS = {'result_ttl': 1.5, 'discard_results': 1.5, 'stop_time': 1.5, 'priority': 1.5,
-         'unique': 2.5, 'batch': 2.5, 'limit': 4.0, 'parent': 4.0}
+GOALS = {
+    'result_ttl': 1.5,
+    'discard_results': 1.5,
+    'stop_time': 1.5,
+    'priority': 1.5,
+    'unique': 2.5,
+    'batch': 2.5,
+    'limit': 4.0,
+    'parent': 4.0,
+}
 
 
 def life_us(server: Server, name: str, n: int) -> float:
@@ -30,36 +39,55 @@ def life_us(server: Server, name: str, n: int) -> float:
     return 1e6 * sum(lives.spent.values()) / n
 
 
-def measure_us(library: pathlib.Path, names: list[str], n: int,
-               turns: int) -> dict[str, float]:
+def measure_us(
+    library: pathlib.Path, names: list[str], n: int, turns: int
+) -> dict[str, float]:
     """Returns the CPU time for a task of each case, in µs."""
     with Server(None) as server:
         server.call('FUNCTION', 'LOAD', library.read_bytes())
-        rows = [[life_us(server, name, n) for name in names] for _ in range(turns)]
+        rows = [
+            [life_us(server, name, n) for name in names] for _ in range(turns)
+        ]
     return dict(zip(names, map(statistics.median, zip(*rows))))
 
 
 def measure(build: str, n: int = 10000, turns: int = 5) -> dict[str, float]:
-    """Returns the multiple for each option in GOALS. n is a multiple of 1000."""
-    us = measure_us(pathlib.Path(build, 'lua/library.lua'), ['plain', *GOALS], n, turns)
+    """Returns the ratio for each option in GOALS. n is a multiple of 1000."""
+    us = measure_us(
+        pathlib.Path(build, 'lua/library.lua'), ['plain', *GOALS], n, turns
+    )
     return {name: us[name] / us['plain'] for name in GOALS}
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument('library', type=pathlib.Path, help='what lua/join prints')
-    parser.add_argument('--case', action='append', choices=CASES,
-                        help='default: the options that have a goal')
-    parser.add_argument('-n', type=int, default=10000, help='tasks, a multiple of 1000')
+    parser.add_argument(
+        'library', type=pathlib.Path, help='what lua/join prints'
+    )
+    parser.add_argument(
+        '--case',
+        action='append',
+        choices=CASES,
+        help='default: the options that have a goal',
+    )
+    parser.add_argument(
+        '-n', type=int, default=10000, help='tasks, a multiple of 1000'
+    )
     parser.add_argument('-r', '--turns', type=int, default=5)
     args = parser.parse_args()
     if args.n <= 0 or args.n % 1000 or args.turns < 1:
-        parser.error('-n must be a positive multiple of 1000, and -r at least 1')
-    us = measure_us(args.library, ['plain', *(args.case or GOALS)], args.n, args.turns)
+        parser.error(
+            '-n must be a positive multiple of 1000, and -r at least 1'
+        )
+    us = measure_us(
+        args.library, ['plain', *(args.case or GOALS)], args.n, args.turns
+    )
     print(f'{"":16} {"µs":>7} {"of plain":>8} {"goal":>5}')
     for name, spent in us.items():
-        print(f'{name:16} {spent:7.1f} {spent / us["plain"]:8.2f} '
-              f'{GOALS.get(name, ""):>5}')
+        print(
+            f'{name:16} {spent:7.1f} {spent / us["plain"]:8.2f} '
+            f'{GOALS.get(name, ""):>5}'
+        )
 
 
 if __name__ == '__main__':

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
-"""Takes tasks through their lives by bare calls of the scripts, and measures what
-that costs Redis. bench/instructions and bench/options bring the meter."""
+"""Takes tasks through their lives by bare calls of the scripts, and measures
+what that costs Redis. bench/instructions and bench/costs.py bring the meter."""
+
 import dataclasses
 import random
 import uuid
@@ -16,12 +17,13 @@ NOW_MS = 1800000000123
 class Case:
     """In `rules`, {i} is the number of the task, {key} the same modulo 100, and
     {parent} the id of the task's parent."""
+
     rules: str = ''
     stop: str = ''
-    step: int = 250             # how many tasks a call has
-    n_functions: int = 1        # the tasks take turns among these
-    n_children: int = 0         # each parent is followed by so many children
-    is_handed: bool = False     # the worker offers its slot before each task
+    step: int = 250  # how many tasks a call has
+    n_functions: int = 1  # the tasks take turns among these
+    n_children: int = 0  # each parent is followed by so many children
+    is_handed: bool = False  # the worker offers its slot before each task
 
 
 CASES = {
@@ -47,16 +49,17 @@ CASES = {
 
 
 class Lives:
-    """`call` sends a command to Redis. `meter` returns what Redis has spent since
-    the meter was last read."""
+    """`call` sends a command to Redis. `meter` returns what Redis has spent
+    since the meter was last read."""
 
-    def __init__(self, call: Callable[..., Any], meter: Callable[[], float],
-                 case: Case) -> None:
+    def __init__(
+        self, call: Callable[..., Any], meter: Callable[[], float], case: Case
+    ) -> None:
         self.call, self.meter, self.case = call, meter, case
         self.functions = [f'noop{k or ""}' for k in range(case.n_functions)]
         self.now_ms, self.bits = NOW_MS, random.Random(1).getrandbits
         self.spent = {'queue_task': 0.0, 'assign': 0.0, 'report': 0.0}
-        self.column = ''  # the entry of `spent` to which the meter's next reading goes
+        self.column = ''  # the entry of `spent` that gets the next reading
         self.n_ended = 0
         call('FLUSHALL', 'SYNC')
         call('ZADD', BASE + ':workers', 2 * NOW_MS, WORKER)
@@ -64,13 +67,17 @@ class Lives:
         if 'limit=' in case.rules:
             self.verb('set_limit', 'api', 'running', 5)
         if 'batch=' in case.rules:
-            self.header = '0 1' + self.verb('join_batch', 'main', 0, case.rules)[1][1:]
+            self.header = (
+                '0 1' + self.verb('join_batch', 'main', 0, case.rules)[1][1:]
+            )
         if case.is_handed:
             self.verb('offer', WORKER, -1, *self.functions)
 
     def verb(self, name: str, *words: object) -> list[str]:
         self.now_ms += 1
-        return self.call('FCALL', 'stint_' + name, 1, BASE, 1, self.now_ms, *words)
+        return self.call(
+            'FCALL', 'stint_' + name, 1, BASE, 1, self.now_ms, *words
+        )
 
     def metered(self, column: str, name: str, *words: object) -> list[str]:
         if column != self.column:
@@ -94,10 +101,18 @@ class Lives:
                 parent, rules = task, ''
             function = self.functions[i % case.n_functions]
             batch = ',"batch":"import"' if 'batch=' in rules else ''
-            words += [task, function, '+0', case.stop, rules,
-                      '%s {"args":["%096d"]%s}' % (function, i, batch)]
+            words += [
+                task,
+                function,
+                '+0',
+                case.stop,
+                rules,
+                '%s {"args":["%096d"]%s}' % (function, i, batch),
+            ]
             if len(words) == 6 * case.step:
-                reply = self.metered('queue_task', 'queue_task', self.header, *words)
+                reply = self.metered(
+                    'queue_task', 'queue_task', self.header, *words
+                )
                 assert len(reply) == 1, reply
                 words = []
                 if case.is_handed:
@@ -109,25 +124,37 @@ class Lives:
         """`tasks` has the id, the record and the payload of each task."""
         words = []
         for task, record, payload in zip(tasks[::3], tasks[1::3], tasks[2::3]):
-            words += [task, ' '.join(record.split()[1:3]),
-                      'COMPLETED @' + payload.split()[0], '']
+            words += [
+                task,
+                ' '.join(record.split()[1:3]),
+                'COMPLETED @' + payload.split()[0],
+                '',
+            ]
         verdicts = self.metered('report', 'report', worker, *words)[1:]
-        assert verdicts[:len(tasks) // 3] == ['OK'] * (len(tasks) // 3), verdicts
+        assert verdicts[: len(tasks) // 3] == ['OK'] * (len(tasks) // 3), (
+            verdicts
+        )
         self.n_ended += len(tasks) // 3
         has_more = verdicts[-1] == 'MORE'
         while has_more:
             has_more = self.metered('report', 'settle', 100)[2] == '1'
 
     def drain(self, n: int) -> None:
-        """Like a worker with `step` slots, this asks until its slots are full or
-        nothing is left, and then reports."""
+        """Like a worker with room for `step` tasks, this asks until it is full
+        or nothing is left, and then reports."""
         while self.n_ended < n:
             tasks: list[str] = []
             has_more = True
             while has_more and len(tasks) < 3 * self.case.step:
                 reply = self.metered(
-                    'assign', 'assign', WORKER, '%016x' % self.bits(64),
-                    self.case.step - len(tasks) // 3, 0, *self.functions)
+                    'assign',
+                    'assign',
+                    WORKER,
+                    '%016x' % self.bits(64),
+                    self.case.step - len(tasks) // 3,
+                    0,
+                    *self.functions,
+                )
                 tasks += reply[3:]
                 has_more = reply[2] == '1' or 0 < int(reply[1]) <= self.now_ms
             assert tasks, 'tasks are left, but the worker gets none'

@@ -17,12 +17,13 @@ DECLINES = {
     "alike.report_plain": "nil",
     "lone.queue": "nil", "lone.report": "nil"}
 BASES = {"fast": "{fast:main}", "slow": "{slow:main}"}
-RULES = ["", "", "", "", "retry=2 delay=5", "level=3", "crashes=2",
+RULES = ["", "", "", "", "", "", "retry=2 delay=5", "level=3", "crashes=2",
          "ttl=900000", "repeats=2 period=9", "limit=api", "disabled=1",
          "discard=1", "ttl=800000 retry=1 level=-2", "level=0", "begin=5",
-         "unique=KEY", "retry=1 unique=KEY", "unique=KEY hold=7 dup=2", "batch=b",
-         "batch=b", "retry=1 batch=c", "batch=c unique=KEY", "unique=KEY dup=1",
-         "limit=wide", "limit=wide retry=1", "limit=api limit=wide"]
+         "unique=KEY", "retry=1 unique=KEY", "unique=KEY hold=7 dup=2",
+         "unique=KEY dup=1", "batch=b", "batch=b", "retry=1 batch=c",
+         "batch=c unique=KEY", "limit=wide", "limit=wide retry=1",
+         "limit=api limit=wide"]
 RESULTS = ["COMPLETED @f"] * 6 + ["COMPLETED", "FAILED @f", "TIMEOUT @f",
                                   "STOPPED @f", "COMPLETED ~2 @f"]
 # Returns all keys under a base, with their contents, in a fixed order.
@@ -79,7 +80,8 @@ class Trial:
         self.last_call = None
         for base in BASES.values():
             redis.call("ZADD", base + ":workers", 2 * self.now, "w")
-        self.permits = self.call("join_batch", "main", 0, "batch=b", "batch=c")[1][1:]
+        joined = self.call("join_batch", "main", 0, "batch=b", "batch=c")
+        self.permits = joined[1][1:]
         self.call("set_limit", "wide", "running", 5, "waiting", 20)
         if seed % 2:
             self.call("keep_events", 100000)
@@ -127,8 +129,10 @@ class Trial:
             json = self.often('{"args":[1]}', '{"task_name":"x"}',
                               '{"args":"%s"}' % ("x" * 2100))
             own_rules = self.often(rules, "", "retry=1", "after=" + earlier)
-            own_rules = own_rules.replace("KEY", self.often(new, new, earlier, "\t"))
-            batch = re.search(r"batch=(\w)", self.often(own_rules, "", "batch=c"))
+            key = self.often(new, new, earlier, "\t")
+            own_rules = own_rules.replace("KEY", key)
+            named = self.often(own_rules, "", "batch=c")
+            batch = re.search(r"batch=(\w)", named)
             if batch:
                 json = json[:-1] + ',"batch":"%s"}' % batch[1]
             words += [self.often(new, *[new] * 5, earlier, "no id"), function,
@@ -139,8 +143,8 @@ class Trial:
 
     def queue_again(self):
         if self.last_call:
-            self.call("queue_task", self.header(self.dice.choice("01"), self.last_call),
-                      *self.last_call)
+            header = self.header(self.dice.choice("01"), self.last_call)
+            self.call("queue_task", header, *self.last_call)
 
     def assign(self):
         slots = self.often(self.dice.choice([1, 3, 20]), "9 o")
@@ -176,26 +180,29 @@ class Trial:
             self.now += 1
             reply = self.call("assign", "w", "a1", n, 0, "f")
             assert len(reply) == 3 + 3 * n, (rules, reply)
-            self.call("report", "w", *[
-                word for task, record in zip(reply[3::3], reply[4::3]) for word in (
-                    task, " ".join(record.split()[1:3]), "COMPLETED @f", "{}")])
+            words = []
+            for task, record in zip(reply[3::3], reply[4::3]):
+                ticket = " ".join(record.split()[1:3])
+                words += [task, ticket, "COMPLETED @f", "{}"]
+            self.call("report", "w", *words)
 
     def check_shortcuts(self, shortcuts, *lives):
         self.redis.call("DEL", "used")
         self.whole_lives(*lives)
         for name in shortcuts:
-            assert self.redis.call("HGET", "used", name), f"{lives} did not use {name}"
+            assert self.redis.call("HGET", "used", name), (lives, name)
 
     def options_take_shortcuts(self):
         many = ["alike.validate", "alike.store", "alike.take", "alike.report"]
-        for option in [("retry=3",), ("ttl=900000",), ("discard=1",), ("level=5",),
-                       ("crashes=2",), ("", "+900")]:
+        for option in [("retry=3",), ("ttl=900000",), ("discard=1",),
+                       ("level=5",), ("crashes=2",), ("", "+900")]:
             self.check_shortcuts(["lone.queue", "lone.report"], 1, *option)
             self.check_shortcuts(many, 4, *option)
-        for option in [("unique=KEY",), ("unique=KEY hold=9 retry=1",), ("batch=b",),
-                       ("retry=1 batch=b",), ("retry=1", "", True)]:
+        for option in [("unique=KEY",), ("unique=KEY hold=9 retry=1",),
+                       ("batch=b",), ("retry=1 batch=b",),
+                       ("retry=1", "", True)]:
             self.check_shortcuts(many, 4, *option)
-        self.check_shortcuts(["alike.validate", "alike.store"], 4, "limit=wide")
+        self.check_shortcuts(many[:2], 4, "limit=wide")
 
     def run(self):
         steps = [self.queue, self.assign, self.report] * 4 + [self.queue_again]
