@@ -50,7 +50,7 @@ exits "and removes nothing" 0 "$STINT" schedules sync empty --owner blog --yes
 equal "all is as it was" "main/a main/b main/c" "$(places)"
 
 # ---- A move during a run ----------------------------------------------------
-worker w1 --groups main,wide
+worker w1 --group main --group wide
 until_true 30 "a runs" has_status RUNNING a
 exits "a dry move" 0 "${sync[@]}" v2.csv --dry-run
 said=$out
