@@ -93,9 +93,12 @@ function strip({recent_runs: runs, usual_duration: usual}) {
 }
 
 function lastRun(one) {
-    if (!one.last_status && !one.error) return 'never';
-    return [one.last_status && [badge(one.last_status), ' '], when(one.last_run_time, ''),
-        one.error && h('span', {class: 'sub last-error'}, text(lastLine(one.error), 200))];
+    const begun = when(one.last_run_time, 'never');
+    return [one.last_status && [badge(one.last_status), ' '],
+        one.status === 'RUNNING' ? h('span', {class: 'sub'}, 'this run began ', begun) : begun,
+        one.error && h('span', {class: 'sub last-error'}, text(lastLine(one.error), 200)),
+        one.last_status && h('span', {class: 'sub'}, 'last success: ',
+            when(one.last_success_time, 'never'))];
 }
 
 function buttons(task, look) {
@@ -163,13 +166,12 @@ export function page(ctx) {
     const rows = new Table('Schedules', [
         {label: 'Task', head: true, cell: (t) => [text(t.function, 60),
             t.task_name !== t.function && [' ', h('span', {class: 'muted'},
-                text(t.task_name, 60))], h('span', {class: 'sub'}, taskLink(t), ' in ',
-                groupLink(t.group_name), t.owner && [', of ', text(t.owner)])]},
+                text(t.task_name, 60))], h('span', {class: 'sub'}, taskLink(t)),
+        h('span', {class: 'sub'}, groupLink(t.group_name), t.owner && [' · ', text(t.owner)])]},
         {label: 'State', cell: state},
-        {label: 'Rhythm', cell: rhythm},
+        {label: 'Rhythm', class: 'rhythm', cell: rhythm},
         {label: 'Last 20 runs', cell: strip},
         {label: 'Last run', cell: lastRun},
-        {label: 'Last success', class: 'opt', cell: (t) => when(t.last_success_time, 'never')},
         {label: 'Next run', cell: (t) => (ENDED.includes(t.status) ? '–'
             : [waits(t) && when(t.next_run_time), nextTen(t, ctx.signal)])},
         {say: 'What can be done', cell: (t) => buttons(t, look)},
