@@ -229,9 +229,10 @@ add_custom_command(
   COMMENT "Embedding broker/api/openapi.json"
   VERBATIM)
 
-# libstint does not need the two files of core/ in this list.
+# libstint does not need the files of core/ in this list.
 add_library(stinthttp OBJECT
   core/task/public_json.c
+  core/task/settings_json.c
   core/text/json_build.c
   ${PROJECT_BINARY_DIR}/broker/assets.c
   ${PROJECT_BINARY_DIR}/broker/openapi.c)

@@ -48,6 +48,7 @@ enum duty {
 #define FORMER_AGAIN       10 /* periods, for parts without tasks and workers */
 #define SAMPLE_MS          10000 /* the shortest step of sample.lua */
 #define SAMPLE_IDLE_MS     60000 /* of a group that looks as it did */
+#define SAMPLE_AGAIN_MS    50    /* while it counts the keys of limits */
 #define SAMPLES_PER_SECOND 50    /* of all groups */
 
 void reaper_init(struct reaper *r, struct script_caller *caller,
@@ -255,8 +256,15 @@ static void reaper_on_duty(const struct redisReply *reply,
         step_failed(g, g->doing, err);
         return;
     }
-    if (g->doing == SCRIPT_SAMPLE)
+    if (g->doing == SCRIPT_SAMPLE) {
+        g->is_counting = reply_i64(reply, 2) == 1;
+        if (g->is_counting) {
+            g->sample_mono_ms = g->idle_mono_ms = now_ms + SAMPLE_AGAIN_MS;
+            if (g->sample_mono_ms < g->look_mono_ms)
+                g->look_mono_ms = g->sample_mono_ms;
+        }
         return; /* the next look is at its time */
+    }
     int64_t moved = reply_i64(reply, 1);
     if (g->doing == SCRIPT_EXPIRE || g->doing == SCRIPT_RECOVER ||
         g->doing == SCRIPT_PRUNE)
@@ -407,6 +415,8 @@ static void reaper_plan_sample(struct reaper_group *g, const char *word,
     int64_t step_ms = SAMPLE_MS - redis_ms % SAMPLE_MS;
     if (!is_idle && g->sampled[0] != '\0' && step_ms < *wait_ms)
         *wait_ms = step_ms;
+    if (g->is_counting && SAMPLE_AGAIN_MS < *wait_ms)
+        *wait_ms = SAMPLE_AGAIN_MS;
 }
 
 /* May a sample be taken now? All groups share one limit. */
@@ -417,7 +427,8 @@ static int reaper_may_sample(struct reaper_group *g, int64_t now_ms)
         r->samples_mono_ms = now_ms;
         r->n_samples = 0;
     }
-    if (r->n_samples >= SAMPLES_PER_SECOND)
+    /* Steps of counting leave half of the samples to the other groups. */
+    if (r->n_samples >= SAMPLES_PER_SECOND / (g->is_counting ? 2 : 1))
         return 0;
     r->n_samples++;
     int64_t seen_ms = reaper_sees_ms(g);

@@ -513,6 +513,8 @@ set(system_tests
   test_reload
   test_replica
   test_reproducible
+  test_backlog
+  test_releases
   test_requeue
   test_reshard
   test_reshard_clients

@@ -21,7 +21,16 @@
 
 /* ---- Making one ---------------------------------------------------------- */
 
-static void name_make(stint_worker *sw, const char *name)
+static int release_is_valid(const char *release)
+{
+    for (const char *p = release; *p != '\0'; p++)
+        if (*p != '+' && !task_group_is_valid(p, 1))
+            return 0;
+    return strlen(release) <= STINT_RELEASE_LEN;
+}
+
+/* The name in Redis is NAME.RANDOM, or NAME.RANDOM+RELEASE. */
+static void name_make(stint_worker *sw, const char *name, const char *release)
 {
     static const char digits[] = "0123456789abcdefghjkmnpqrstvwxyz";
     unsigned char random[8] = {0};
@@ -43,7 +52,9 @@ static void name_make(stint_worker *sw, const char *name)
     for (int i = 0; i < 8; i++)
         tail[i] = digits[random[i] & 31];
     tail[8] = '\0';
-    snprintf(w->name, sizeof(w->name), "%.110s.%s", w->record.shown, tail);
+    int room = 110 - (int)strlen(release) - (*release != '\0');
+    snprintf(w->name, sizeof(w->name), "%.*s.%s%s%s", room, w->record.shown,
+             tail, *release != '\0' ? "+" : "", release);
 }
 
 static int options_keep(stint_worker *sw, const struct stint_worker_options *o,
@@ -106,7 +117,12 @@ static int options_read(stint_worker *sw, const struct stint_worker_options *o,
     if (o->max_empty_runs < 0)
         return err_set(err, STINT_INVALID, "max_empty_runs must be >= 0");
     w->empty.max = o->max_empty_runs;
-    name_make(sw, o->name);
+    const char *release = o->release ? o->release : getenv("STINT_RELEASE");
+    if (release != NULL && !release_is_valid(release))
+        return err_set(err, STINT_INVALID,
+                       "release must be 1 to %d of A-Za-z0-9_.+-",
+                       STINT_RELEASE_LEN);
+    name_make(sw, o->name, release != NULL ? release : "");
     if (options_keep(sw, o, err) < 0 || directory_enter(sw, err) < 0 ||
         task_keys_load(&w->keys, err) < 0)
         return -1;

@@ -2,6 +2,7 @@
 # The handlers of /api/v1.
 target_sources(stinthttp PRIVATE
   api_actions.c
+  api_backlog.c
   api_batches.c
   api_breaker.c
   api_copy.c

@@ -87,6 +87,8 @@ API_HANDLER(group_functions);
 API_HANDLER(group_failed);
 /* api_list.c */
 API_HANDLER(list);
+/* api_backlog.c */
+API_HANDLER(backlog);
 /* api_errors.c */
 API_HANDLER(errors);
 /* api_schedules.c */
@@ -126,6 +128,7 @@ API_HANDLER(edit);
 API_HANDLER(queue_lines);
 /* api_workers.c */
 API_HANDLER(workers);
+API_HANDLER(releases);
 API_HANDLER(workers_disable);
 API_HANDLER(workers_resume);
 API_HANDLER(workers_terminate);

@@ -18,6 +18,7 @@ static const struct {
     TEXT("error", error),         TEXT("text", text),
     TEXT("from", from),           TEXT("until", until),
     TEXT("batch", batch),         TEXT("error_digest", error_digest),
+    TEXT("limit_key", limit_key), TEXT("waits_for", waits_for),
 #undef TEXT
 };
 #define TEXTS (sizeof texts / sizeof *texts)

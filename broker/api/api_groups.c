@@ -62,6 +62,7 @@ static int stats_add(const struct stint_stats *t, void *arg)
     json_put(o, "oldest_due_s", json_of_seconds(t->oldest_due_ms));
     json_put(o, "paused", json_boolean(t->paused != 0));
     json_put(o, "paused_since", json_of_time(t->paused));
+    json_put(o, "breakers_open", json_of_number(t->breakers_open));
     json_put(o, "events", json_of_number(t->events < 0 ? 0 : t->events));
     json_add(to->groups, o);
     to->n_known += t->queued || t->assigned || t->running || t->retained ||

@@ -101,6 +101,7 @@ static int node_add(const struct stint_graph_node *node, void *arg)
     json_put(o, "task_name", json_of_text(node->task_name));
     json_put(o, "status", json_of_text(node->status));
     json_put(o, "parents", parents);
+    json_put(o, "first_cause", json_boolean(node->is_first_cause));
     json_add(arg, o);
     return 0;
 }

@@ -22,6 +22,21 @@ int api_workers(stint *s, struct http_call *c, struct stint_err *err)
     return api_answer_list(c, rc, "workers", workers);
 }
 
+static int release_add(const struct stint_release *r, void *arg)
+{
+    json_add(arg, release_json(r));
+    return 0;
+}
+
+int api_releases(stint *s, struct http_call *c, struct stint_err *err)
+{
+    if (!query_allows(c, ""))
+        return 0;
+    json_t *releases = json_new_array();
+    int rc = stint_releases(s, release_add, releases, err);
+    return api_answer_list(c, rc, "releases", releases);
+}
+
 /* ---- Commands -------------------------------------------------------------- */
 
 static int name_add(const struct stint_worker_status *w, void *arg)

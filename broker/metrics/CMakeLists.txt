@@ -5,5 +5,6 @@ target_sources(stinthttp PRIVATE
   health.c
   metric_writer.c
   metrics.c
+  metrics_late.c
   metrics_schedules.c
   snapshot.c)

@@ -29,7 +29,7 @@ static int can_be_done(const struct snapshot *s, const char *group)
 int health_is_stuck(const struct snapshot *s, const struct snapshot_group *g)
 {
     return !g->stats.paused && g->stats.due > 0 &&
-           g->stats.oldest_due_ms >= STUCK_MS && g->rate.window_s > 0 &&
+           g->stats.oldest_ready_ms >= STUCK_MS && g->rate.window_s > 0 &&
            g->rate.queue_time.count == 0 && can_be_done(s, g->name);
 }
 
@@ -79,7 +79,7 @@ int health_ready(stint *s, struct http_call *c, struct stint_err *err)
                        "group %s: due tasks and free workers, but none has "
                        "been assigned for %.0f s",
                        snap.groups[i].name,
-                       (double)snap.groups[i].stats.oldest_due_ms / 1000);
+                       (double)snap.groups[i].stats.oldest_ready_ms / 1000);
     int is_ready = json_array_size(reasons) == 0;
     json_t *answer =
         json_pack("{s:s, s:o, s:o}", "status", is_ready ? "ready" : "unready",

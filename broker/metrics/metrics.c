@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "metric_writer.h"
+#include "metrics_late.h"
 #include "metrics_schedules.h"
 #include "snapshot.h"
 
@@ -301,7 +302,9 @@ int metrics_get(stint *s, struct http_call *c, struct stint_err *err)
         int rc = snapshot_take(
             &snap, s, SNAPSHOT_RATES | SNAPSHOT_MEASURES | SNAPSHOT_WORKERS,
             &why);
-        self_show(&e, rc == 0 && snap.missing.code == STINT_OK);
+        int is_up = rc == 0 && snap.missing.code == STINT_OK;
+        is_up &= metrics_late_show(&e, s, &snap, is_up) == 0;
+        self_show(&e, is_up);
         groups_show(&e, &snap);
         ended_show(&e, &snap);
         rates_show(&e, &snap);

@@ -10,6 +10,7 @@
 #include "http/answer.h"
 #include "http_call.h"
 #include "task/public_json.h"
+#include "task/settings_json.h"
 #include "text/time_text.h"
 
 #define DETAILS_MAX 1024 /* bytes of JSON */
@@ -22,6 +23,7 @@ struct change {
     char path[PATH_LEN + 1]; /* below /api/v1 */
     int status;
     int64_t tasks; /* -1: not known, or not about tasks */
+    json_t *old;   /* the settings before the change, or NULL */
 };
 
 int audit_wants(const struct http_call *c)
@@ -85,6 +87,63 @@ static json_t *details_of(const struct http_call *c)
     return details;
 }
 
+/* Returns the settings of all schedules in a list, each as ID/NAME. */
+static json_t *schedules_read(stint *s, const json_t *schedules)
+{
+    json_t *all = json_object(), *one, *value;
+    const char *name;
+    size_t i;
+    json_array_foreach (schedules, i, one) {
+        const char *id = json_string_value(json_object_get(one, "id"));
+        const char *group =
+            json_string_value(json_object_get(one, "group_name"));
+        json_t *own =
+            i < STINT_SYNC_MAX
+                ? settings_read(s, "tasks", group ? group : "main", id)
+                : NULL;
+        if (own == NULL) {
+            json_decref(all);
+            return NULL;
+        }
+        json_object_foreach (own, name, value) {
+            char key[STINT_ID_LEN + 64];
+            snprintf(key, sizeof(key), "%s/%s", id, name);
+            json_object_set(all, key, value);
+        }
+        json_decref(own);
+    }
+    return all;
+}
+
+/* Returns the settings of the task, limit, group or schedules that the request is
+ * about, or NULL. */
+static json_t *settings_of(stint *s, const struct http_call *c)
+{
+    const char *id = call_segment(c, "id"), *group = call_segment(c, "group");
+    handler_fn run = c->route->run;
+    if (call_segment(c, "owner") != NULL)
+        return schedules_read(s, json_object_get(c->body, "schedules"));
+    if (run == api_limit_set || run == api_limit_delete)
+        return settings_read(
+            s, "limits", group,
+            run == api_limit_delete
+                ? call_query(c, "limit")
+                : json_string_value(json_object_get(c->body, "limit")));
+    if (id == NULL)
+        return settings_read(s, "groups", NULL, group);
+    group = call_query(c, "group_name");
+    if (group == NULL)
+        group = json_string_value(json_object_get(c->body, "group_name"));
+    if (group == NULL && run == api_declare)
+        group = "main";
+    return settings_read(s, "tasks", group, id);
+}
+
+static bool name_is_hidden(const void *call, const char *name)
+{
+    return call_hides(call, name);
+}
+
 static void change_record(stint *s, const struct change *change)
 {
     struct http_call *c = change->call;
@@ -106,6 +165,9 @@ static void change_record(stint *s, const struct change *change)
             change->status, "tasks",
             change->tasks < 0 ? json_null() : json_integer(change->tasks),
             "continues", json_is_string(json_object_get(c->body, "cursor")));
+    json_t *now = change->old != NULL ? settings_of(s, c) : NULL;
+    settings_changes_put(entry, change->old, now, name_is_hidden, c);
+    json_decref(now);
     char *text = json_dumps(entry, JSON_COMPACT);
     if (text == NULL || stint_add_audit(s, text, &why) < 0)
         server_say(c->server, STINT_LOG_ERROR, "audit_not_stored",
@@ -114,9 +176,10 @@ static void change_record(stint *s, const struct change *change)
     json_decref(entry);
 }
 
-int audit_run(stint *s, struct http_call *c, struct stint_err *err)
+static int change_run(stint *s, struct http_call *c, json_t *old,
+                      struct stint_err *err)
 {
-    struct change change = {.call = c, .tasks = -1};
+    struct change change = {.call = c, .tasks = -1, .old = old};
     const char *batch = call_segment(c, "batch"), *word;
     for (size_t i = 2, n = 0; i < c->target.n_segments && n < PATH_LEN; i++)
         n += (size_t)snprintf(change.path + n, sizeof(change.path) - n, "/%s",
@@ -137,6 +200,14 @@ int audit_run(stint *s, struct http_call *c, struct stint_err *err)
     if (change.tasks != 0 ||
         !json_is_string(json_object_get(c->body, "cursor")))
         change_record(s, &change);
+    return rc;
+}
+
+int audit_run(stint *s, struct http_call *c, struct stint_err *err)
+{
+    json_t *old = settings_of(s, c);
+    int rc = change_run(s, c, old, err);
+    json_decref(old);
     return rc;
 }
 

@@ -87,6 +87,7 @@ static const struct route routes[] = {
 
     {"GET", "/api/v1/errors", ROLE_READ, ROUTE_SHARED | ROUTE_COSTLY,
      api_errors},
+    {"GET", "/api/v1/backlog", ROLE_READ, ROUTE_SHARED, api_backlog},
 
     {"GET", "/api/v1/schedules", ROLE_READ, ROUTE_SHARED, api_schedules},
     {"PUT", "/api/v1/owners/{owner}/schedules", ROLE_ADMIN, ROUTE_BODY,
@@ -113,6 +114,7 @@ static const struct route routes[] = {
     {"POST", "/api/v1/workers/terminate", ROLE_ADMIN, ROUTE_BODY,
      api_workers_terminate},
     {"POST", "/api/v1/workers/kill", ROLE_ADMIN, ROUTE_BODY, api_workers_kill},
+    {"GET", "/api/v1/releases", ROLE_READ, ROUTE_SHARED, api_releases},
 
     {"GET", "/api/v1/cron/next", ROLE_READ, 0, api_cron_next},
     {"GET", "/api/v1/events", ROLE_READ, 0, api_events},

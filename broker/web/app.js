@@ -15,6 +15,7 @@ import {page as group} from './group.js';
 import {page as tasks} from './tasks.js';
 import {page as task} from './task.js';
 import {page as errors} from './errors.js';
+import {page as backlog} from './backlog.js';
 import {page as workers} from './workers.js';
 import {page as batches} from './batches.js';
 import {page as agenda} from './agenda.js';
@@ -31,6 +32,8 @@ const PAGES = [
     {path: 'tasks', label: 'Tasks', key: 't',
         icon: 'M4 6h2M4 12h2M4 18h2M10 6h10M10 12h10M10 18h10'},
     {path: 'errors', label: 'Errors', key: 'f', icon: 'M12 4l9 16H3zM12 10v4M12 17h.01'},
+    {path: 'backlog', label: 'Backlog', key: 'l',
+        icon: 'M7 4h10M7 20h10M8 4v3l8 10v3M16 4v3L8 17v3'},
     {path: 'batches', label: 'Batches', key: 'b',
         icon: 'M12 4l8 4-8 4-8-4zM4 12l8 4 8-4M4 16l8 4 8-4'},
     {path: 'workers', label: 'Workers', key: 'w',
@@ -48,7 +51,7 @@ const ROUTES = {
     'agenda/0': agenda,
     '/0': overview, 'groups/0': groups, 'groups/1': group, 'tasks/0': tasks,
     'tasks/1': task, 'tasks/2': task, 'workers/0': workers, 'schedules/0': schedules,
-    'batches/0': batches, 'errors/0': errors,
+    'batches/0': batches, 'errors/0': errors, 'backlog/0': backlog,
     'events/0': events, 'queue/0': queue, 'login/0': login, 'audit/0': audit,
 };
 

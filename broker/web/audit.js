@@ -19,6 +19,14 @@ function particulars({details: {action: _, filter, ...rest}}) {
         .map(([name, value]) => `${name}=${value}`).join(', ');
 }
 
+/* "running: 5 → 2" for each setting that has changed */
+function changed({changes}) {
+    const shown = (value) => text(value === null ? '–'
+        : typeof value === 'string' ? value : JSON.stringify(value), 200);
+    return Object.entries(changes ?? {}).map(([name, change]) =>
+        h('div', null, `${name}: `, shown(change.old), ' → ', shown(change.new)));
+}
+
 /* A change of many tasks takes several requests. Makes one row of them. */
 function joined(entries) {
     const rows = [];
@@ -47,7 +55,7 @@ export function page(ctx) {
         {label: 'Who', class: 'user', cell: (e) => text(e.user || 'this host')},
         {label: 'From', class: 'opt nowrap', cell: (e) => text(e.address)},
         {label: 'What', cell: (e) => [text(what(e)),
-            h('span', {class: 'sub'}, text(particulars(e), 1000)),
+            h('span', {class: 'sub'}, text(particulars(e), 1000)), changed(e),
             e.status >= 400 ? `Failed with ${e.status}; a part may be done.` : '']},
         {label: 'Tasks', class: 'num', cell: (e) => (e.tasks === null ? '–' : count(e.tasks))},
     ], {key: (e) => e.id});

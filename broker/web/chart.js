@@ -2,7 +2,7 @@
 /* Lines over time in SVG. Pointing at it, or the arrow keys when it has the
  * focus, read out a moment; below it the same numbers are a table. */
 import {h, s, fill, fresh} from './dom.js';
-import {brief, tick, time} from './format.js';
+import {brief, short, tick, time} from './format.js';
 
 const PAD = {right: 10, top: 8, bottom: 20};
 const LETTER = 7.5; /* px: no label is wider for each of its characters */
@@ -44,7 +44,7 @@ function logarithmic(values) {
 export class Chart {
     /* series: [{name, label, class: 's1'…, get(point) → number or null, area}] */
     constructor(title, series, {format = brief, log = false, level = 'h2'} = {}) {
-        Object.assign(this, {title, series, format, log, points: [], at: -1});
+        Object.assign(this, {title, series, format, log, points: [], marks: [], at: -1});
         this.width = 480;
         this.left = 0; /* room for the labels of the values */
         this.readout = h('span', {class: 'readout'});
@@ -96,13 +96,39 @@ export class Chart {
         });
     }
 
-    /* points: [{at: ms, …}], oldest first */
-    show(points) {
+    /* points: [{at: ms, …}] and marks: [{at: ms, label}], both oldest first */
+    show(points, marks = []) {
         this.points = points;
+        /* A mark stands at the first point that is not before it, or at the last one. */
+        this.marks = marks.filter((m) => m.at >= points[0]?.at - this.step()).map((m) => {
+            const i = points.findIndex((point) => point.at >= m.at);
+            return {label: m.label, i: i < 0 ? points.length - 1 : i};
+        });
         this.plot.setAttribute('aria-valuemax', Math.max(0, points.length - 1));
         this.draw();
         this.fillTable();
         if (document.activeElement !== this.plot) this.read(-1);
+    }
+
+    step() {
+        return this.points.length > 1 ? this.points[1].at - this.points[0].at : 0;
+    }
+
+    /* A line for each mark. A label is left out where it would cover a later one. */
+    markLines() {
+        let free = Infinity; /* labels end to the left of this */
+        return [...this.marks].reverse().map(({label, i}) => {
+            const x = this.x(i);
+            const shown = short(label, 16);
+            const width = LETTER * shown.length + 4;
+            const isLeft = x - width >= this.left;
+            const fits = (isLeft ? x : x + width) <= free;
+            if (fits) free = isLeft ? x - width : x;
+            return s('g', {class: 'release'}, s('title', null, `release ${label}`),
+                s('path', {d: `M${x.toFixed(1)} ${PAD.top}V${HEIGHT - PAD.bottom}`}),
+                fits && s('text', {x: x + (isLeft ? -4 : 4), y: PAD.top + 12,
+                    'text-anchor': isLeft ? 'end' : 'start'}, shown));
+        });
     }
 
     x(i) {
@@ -140,7 +166,7 @@ export class Chart {
             ...this.scale.ticks.map((v) => this.format(v).length));
         this.plot.setAttribute('viewBox', `0 0 ${this.width} ${HEIGHT}`);
         fill(this.plot, this.axis(values.length > 0), this.series.map((one) =>
-            this.pieces(one).map((piece) => this.stroke(one, piece))));
+            this.pieces(one).map((piece) => this.stroke(one, piece))), this.markLines());
         this.cross = s('g');
         this.plot.append(this.cross);
     }
@@ -184,7 +210,8 @@ export class Chart {
             const v = one.get(point);
             const told = v === null || v === undefined ? '–' : this.format(v);
             return this.series.length > 1 ? `${one.label} ${told}` : told;
-        }).join(' · ');
+        }).concat(this.marks.filter((m) => this.at >= 0 && this.points[m.i] === point)
+            .map((m) => `release ${m.label}`)).join(' · ');
     }
 
     read(i) {

@@ -32,6 +32,7 @@ function counts(e) {
 export function page(ctx) {
     const age = h('span', {class: 'muted'});
     let rows = [];
+    const release = ctx.query.get('release');
     const show = () => table.show(rows, {fresh: true});
     const span = select('span', Object.entries(SPANS), 'hours',
         {class: 'inline', on: {change: show}});
@@ -41,10 +42,11 @@ export function page(ctx) {
         const {errors, complete, missing} = told;
         const ago = ageNote(madeAt(told));
         age.textContent = ago && `Counted${ago}`;
-        rows = errors;
+        rows = errors.filter((e) => !release || e.first_release === release);
         show();
-        note.hidden = complete && errors.length > 0;
-        note.textContent = complete ? 'No task has failed.' : missing
+        note.hidden = complete && rows.length > 0;
+        const none = release ? 'No error began in this release.' : 'No task has failed.';
+        note.textContent = complete ? none : missing
             ?? 'Only the latest tasks are counted. Links and buttons reach all of them.';
     };
     const table = new Table('Errors', [
@@ -53,7 +55,10 @@ export function page(ctx) {
                 text(e.locked ? '(encrypted)' : e.error || '(no message)', 300))},
         {label: 'Function', class: 'half', cell: (e) => text(e.function)},
         {label: 'Tasks', class: 'num half', cell: counts},
-        {label: 'First', class: 'num half', cell: (e) => when(e.first_time)},
+        {label: 'First', class: 'num half', cell: (e) => [when(e.first_time),
+            e.first_release && h('span', {class: 'sub'}, 'began in ', h('a',
+                {href: address({release: e.first_release}, null, 'errors')},
+                text(e.first_release, 24)))]},
         {label: 'Last', class: 'num half', cell: (e) => when(e.last_time)},
         {label: 'Chart', class: 'error-chart', cell: (e) => [spark(e[span.value]),
             `${count(e[span.value].reduce((a, b) => a + b))} in ${SPANS[span.value]}`]},
@@ -61,6 +66,9 @@ export function page(ctx) {
             [actionButton('requeue', e, look), ' ', actionButton('delete', e, look)]},
     ], {key: keyOf, steady: true});
     ctx.head('Errors', age, h('label', {class: 'inline'}, 'Charts show', span));
+    if (release)
+        ctx.root.append(h('p', {class: 'muted'}, 'Only the errors that began in release ',
+            text(release), '. ', h('a', {href: '#/errors'}, 'Show all errors')));
     ctx.root.append(h('div', {class: 'card flush'}, table.node, note));
     ctx.every(5000, look);
 }

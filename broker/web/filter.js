@@ -8,7 +8,10 @@ import {STATES, field, select} from './parts.js';
 import {day, fromWall, toWall, zone} from './zone.js';
 
 const WORDS = ['status', 'text', 'group_name', 'function', 'id', 'task_name', 'tag',
-    'batch', 'error', 'error_digest', 'from', 'until', 'scheduled'];
+    'batch', 'error', 'error_digest', 'limit_key', 'waits_for', 'from', 'until', 'scheduled'];
+const WAITS = [['', 'anything'], ['limit', 'a limit'], ['parent', 'a parent'],
+    ['signal', 'a signal'], ['breaker', 'a breaker'], ['worker', 'a free worker'],
+    ['function', 'a worker that can run it']];
 
 /* {status: 'FAILED', …} of an address, without what is empty. */
 export function read(query) {
@@ -47,6 +50,8 @@ export function filterForm(change) {
             field('Batch', input('batch')),
             field('Error contains', input('error')),
             field('Error digest', input('error_digest')),
+            field('Limit or its key', input('limit_key')),
+            field('Waits for', select('waits_for', WAITS, '')),
             field(`From, ${zone()}`, input('from', {type: 'datetime-local', step: 1})),
             field(`Until, ${zone()}`, input('until', {type: 'datetime-local', step: 1}))));
     const text = input('text', {type: 'search', 'aria-label': 'Search for tasks',
@@ -88,7 +93,8 @@ export function filterForm(change) {
 
     /* The fields stay folded, or they would fill a narrow screen. */
     function summarize() {
-        fill(inUse, [...more.querySelectorAll('input')].filter((control) => control.value)
+        fill(inUse, [...more.querySelectorAll('input, [name=waits_for]')]
+            .filter((control) => control.value)
             .map((control) => [' ', h('span', {class: 'chip'},
                 `${control.labels[0].textContent}: ${short(control.value, 30)}`)]));
     }

@@ -77,12 +77,15 @@ function box(n, at, here) {
     const known = /^[A-Z]+$/.test(n.status) ? n.status : '';
     const name = n.task_name && n.task_name !== n.function
         ? `${n.task_name} · ${n.function}` : n.function;
-    return s('a', {href: taskPath(n), class: `${known} ${keyOf(n) === here ? 'here' : ''}`,
-        'aria-label': `${visible(name)}, ${visible(n.status)}, ${n.id}`},
+    const mark = keyOf(n) === here ? 'here' : n.first_cause ? 'cause' : '';
+    return s('a', {href: taskPath(n), class: `${known} ${mark}`,
+        'aria-label': `${visible(name)}, ${visible(n.status)}, ${n.id}${
+            n.first_cause ? ', the first cause' : ''}`},
     s('title', null, visible(`${name}\n${n.status}\n${keyOf(n)}`)),
     s('rect', {class: 'box', x: at.x, y: at.y, width: BOX.w, height: BOX.h, rx: 6}),
     s('text', {class: 'name', x: at.x + 10, y: at.y + 19}, short(name, 22)),
-    s('text', {class: 'state', x: at.x + 10, y: at.y + 36}, visible(n.status)),
+    s('text', {class: 'state', x: at.x + 10, y: at.y + 36},
+        n.first_cause ? 'First cause' : visible(n.status)),
     s('text', {x: at.x + BOX.w - 10, y: at.y + 36, 'text-anchor': 'end'},
         n.id.length > 13 ? `…${n.id.slice(-12)}` : n.id));
 }
@@ -123,7 +126,7 @@ export function graph(nodes, task) {
     const table = new Table('Tasks of the graph', [
         {label: 'Task', head: true, cell: (n) => [text(n.function, 60),
             h('span', {class: 'sub'}, taskLink(n))]},
-        {label: 'State', cell: (n) => badge(n.status)},
+        {label: 'State', cell: (n) => [badge(n.status), n.first_cause && ' first cause']},
         {label: 'Depends on', cell: (n) => n.parents.map((p) =>
             h('span', {class: 'sub mono'}, shortId(p)))},
     ], {key: keyOf});

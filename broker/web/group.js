@@ -49,7 +49,8 @@ function tiles(g) {
         tile('Stopped, expired', count((g.stopped ?? 0) + (g.expired ?? 0)),
             total('STOPPED,EXPIRED')),
         tile('Oldest due', duration(g.oldest_due_s), g.due > 0
-            ? `clear in ${duration(g.time_to_clear_s)}` : 'nothing is due'),
+            ? `clear in ${duration(g.time_to_clear_s)}` : g.oldest_due_s > 0 ? 'held back' : 'nothing is due',
+        {href: '#/backlog'}),
         tile('Workers', count(g.workers), g.unknown
             ? `${tasks(g.unknown)} none of them knows` : 'serve it',
         {href: '#/workers', bad: g.due > 0 && g.workers === 0}),

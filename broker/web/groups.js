@@ -28,7 +28,8 @@ export function pauseButton(group, done, props) {
 export function groupsTable(caption, brief, done) {
     const columns = [
         {label: 'Group', head: true, cell: (g) => [groupLink(g.group_name), ' ',
-            g.paused && badge('paused')]},
+            g.paused && badge('paused'), g.breakers_open > 0
+                && h('span', {class: 'badge FAILED'}, 'breaker open')]},
         {label: 'Due', class: 'num', cell: dueLink},
         {label: 'Queued', class: 'num opt',
             cell: (g) => listLink(g, 'QUEUED', count(queuedTotal(g)))},

@@ -27,7 +27,8 @@ function join(into, point) {
     }
 }
 
-/* {step_s, points: [{at: ms, …}]}, oldest first */
+/* {step_s, points: [{at: ms, …}], marks: [{at: ms, label}]}, oldest first. The marks
+ * say when each release first appeared. */
 export async function history(groups, span, signal) {
     const all = await Promise.all(groups.map((name) =>
         get(`/groups/${seg(name)}/history`, {span}, signal)));
@@ -40,7 +41,9 @@ export async function history(groups, span, signal) {
             join(by.get(at), point);
         }
     }
-    return {step_s: step, points: [...by.values()].sort((a, b) => a.at - b.at)};
+    const {releases} = await get('/releases', null, signal);
+    const marks = releases.map((r) => ({at: Date.parse(r.first_seen), label: r.release})).reverse();
+    return {step_s: step, marks, points: [...by.values()].sort((a, b) => a.at - b.at)};
 }
 
 /* The five charts, and show(history). */
@@ -68,7 +71,7 @@ export function charts() {
         node: h('div', {class: 'grid two gap'}, all.map((c) => c.node)),
         show(told) {
             step = told.step_s || 1;
-            all.forEach((c) => c.show(told.points));
+            all.forEach((c) => c.show(told.points, told.marks));
         },
     };
 }

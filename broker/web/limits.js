@@ -2,6 +2,7 @@
 /* The limits of a group: a table, and a form that sets one. */
 import {h, toast} from './dom.js';
 import {call, get, remove, seg} from './api.js';
+import {countNote, isKey, lateLink} from './backlog.js';
 import {confirm, open} from './dialog.js';
 import {count, duration} from './format.js';
 import {button, field, fieldErrors, text} from './parts.js';
@@ -61,7 +62,7 @@ export function limits(ctx, group) {
         await fn(path, l);
         await look();
     }, props);
-    const table = new Table('Limits; a name without a key counts only tasks without one', [
+    const table = new Table('Limits; a name counts the tasks of all its keys', [
         {label: 'Limit', head: true, cell: (l) => text(l.limit)},
         counted('May run', 'running'),
         {label: 'May start', class: 'num', cell: (l) => (l.rate
@@ -73,11 +74,24 @@ export function limits(ctx, group) {
         {say: 'Actions', cell: (l) => h('div', {class: 'row'},
             act('Change…', edit, l), act('Delete', forget, l, {class: 'danger'}))},
     ], {key: (l) => l.limit, shownCaption: true});
-    const card = h('div', {class: 'card flush', hidden: true}, table.node);
+    const keys = new Table('The busiest keys', [
+        {label: 'Key', head: true, cell: (l) => text(l.name)},
+        {label: 'Due', class: 'num half', cell: lateLink},
+        {label: 'Longest wait', class: 'num half', cell: (l) => duration(l.wait_s)},
+    ], {key: (l) => l.name, shownCaption: true});
+    const note = h('p', {class: 'empty', hidden: true});
+    keys.node.hidden = true;
+    const card = h('div', {class: 'card flush', hidden: true}, table.node, keys.node, note);
     async function look() {
         const told = await get(path, null, ctx.signal);
         table.show(told.limits.sort((a, b) => a.limit.localeCompare(b.limit)));
         card.hidden = told.limits.length === 0;
+        const {backlog} = card.hidden ? {backlog: []}
+            : await get('/backlog', {group_name: group}, ctx.signal);
+        keys.show(backlog.filter(isKey));
+        keys.node.hidden = !backlog.some(isKey);
+        note.textContent = countNote(backlog);
+        note.hidden = !note.textContent;
     }
     ctx.every(5000, look);
     return {card, add: act('Limit…', edit, {limit: ''})};

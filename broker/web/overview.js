@@ -2,12 +2,13 @@
 /* Is it well? Rates, depth, age and latencies of all groups, and what needs a
  * hand. */
 import {fresh, h, redraw} from './dom.js';
-import {get, seg} from './api.js';
-import {brief, count, duration, rate, tasks} from './format.js';
+import {get} from './api.js';
+import {brief, count, duration, rate} from './format.js';
 import {countFailed, dueTile, failedAge, failedLink, failedTotal, listLink} from './counts.js';
 import {charts, history, spanChoice} from './history.js';
 import {groupsTable} from './groups.js';
-import {select, spark, text, tile} from './parts.js';
+import {select, spark, tile} from './parts.js';
+import {troubles} from './troubles.js';
 
 const KEPT = 60;        /* live rates that are kept */
 const GROUPS_MAX = 12;  /* whose history is put together */
@@ -43,32 +44,6 @@ function settled(values) {
     return some.length ? some.reduce((a, b) => a + b, 0) / some.length : null;
 }
 
-function alert(bad, name, href, sentence) {
-    return h('li', {class: bad ? 'notice bad' : 'notice warn'},
-        h('b', null, bad ? 'Needs a hand' : 'Note'),
-        h('a', {href}, text(name, 60)), h('span', null, sentence));
-}
-
-function alerts(told) {
-    const list = [];
-    for (const g of told.groups) {
-        const href = `#/groups/${seg(g.group_name)}`;
-        if (g.due > 0 && g.workers === 0 && !g.paused)
-            list.push(alert(true, g.group_name, href,
-                `${tasks(g.due)} due and no worker takes them.`));
-        if (g.unknown > 0)
-            list.push(alert(true, g.group_name, href,
-                `${tasks(g.unknown)} of a function that no live worker knows.`));
-        if (g.paused)
-            list.push(alert(false, g.group_name, href,
-                `paused, ${tasks(g.due)} due.`));
-    }
-    if (told.workers.dead > 0)
-        list.push(alert(true, 'workers', '#/workers', `${count(told.workers.dead)} dead: `
-            + 'no sign of life; other workers get their tasks.'));
-    return list.sort((a, b) => b.classList.contains('bad') - a.classList.contains('bad'));
-}
-
 function tiles(told) {
     const t = told.totals;
     const w = told.workers;
@@ -86,7 +61,7 @@ function tiles(told) {
             `of ${brief(w.concurrency)} places`,
             {href: '#/tasks?status=RUNNING'}),
         tile('Oldest due', duration(oldest),
-            clear > 0 ? `clear in about ${duration(clear)}` : 'waiting now'),
+            clear > 0 ? `clear in about ${duration(clear)}` : 'waiting now', {href: '#/backlog'}),
         tile('Workers', brief(w.live), w.dead ? `${count(w.dead)} dead`
             : w.live ? 'all live' : 'none', {href: '#/workers', bad: w.dead > 0}),
     ];
@@ -108,6 +83,16 @@ export function page(ctx) {
     const table = groupsTable('Groups', true);
     const which = h('span', {class: 'row'});
     let names = '';
+    const trouble = troubles();
+    const showNotices = () => {
+        redraw(notes, trouble.notices(last));
+        notes.hidden = !notes.children.length;
+    };
+    const lookForTrouble = async () => {
+        if (!last) return;
+        await trouble.look(last, ctx.signal);
+        showNotices();
+    };
 
     const past = async () => {
         if (!last?.groups.length) return;
@@ -139,12 +124,12 @@ export function page(ctx) {
         const first = !last;
         last = told;
         measure(told);
-        redraw(notes, alerts(told));
-        notes.hidden = !notes.children.length;
+        showNotices();
         redraw(row, tiles(told));
         choice(told.groups);
         table.show(told.groups);
-        if (first) await past();
+        if (first) await Promise.all([past(), lookForTrouble()]);
     });
+    ctx.every(10000, lookForTrouble);
     ctx.every(10000, past);
 }

@@ -120,7 +120,8 @@ function runsTable() {
         {label: 'Started', head: true, cell: (r) => when(r.start_time)},
         {label: 'Took', class: 'num', cell: (r) => (r.start_time && r.stop_time ? duration(
             (Date.parse(r.stop_time) - Date.parse(r.start_time)) / 1000) : '–')},
-        {label: 'Worker', class: 'opt', cell: (r) => text(r.worker, 60)},
+        {label: 'Worker', class: 'opt', cell: (r) => [text(r.worker.split('+')[0], 60),
+            r.release && h('span', {class: 'sub'}, 'release ', text(r.release))]},
         {label: 'Fence', class: 'opt mono', cell: (r) => r.run_id.split('@')[1] ?? ''},
         {label: 'What it left', class: 'wordy', cell: (r) => [r.error
             && (r.repeated ? h('span', {class: 'muted'}, 'The error shown above')

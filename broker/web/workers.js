@@ -60,6 +60,7 @@ function details(worker) {
             ['Process', `${worker.pid} on ${worker.host}`],
             ['Functions', words(worker.functions).map((f) => [text(f, 60), ' '])],
             ['Version', worker.version],
+            ['Release', worker.release],
             ['Unreported', worker.outbox > 0 && `${count(worker.outbox)} finished `
                 + 'that Redis does not know yet'],
             ['Reconnects', worker.reconnects > 0 && count(worker.reconnects)],
@@ -72,7 +73,8 @@ function table(state) {
     return new Table('Workers', [
         {label: 'Worker', head: true, cell: (worker) => [
             text(worker.shown || worker.name, 60),
-            h('span', {class: 'sub'}, text(worker.host, 60), ` · ${worker.pid}`)]},
+            h('span', {class: 'sub'}, text(worker.host, 60), ` · ${worker.pid}`),
+            worker.release && h('span', {class: 'sub'}, 'release ', text(worker.release, 24))]},
         {label: 'State', cell: (worker) => [badge(worker.status),
             troubles(worker).map((t) => h('div', {class: 'bad-text'}, `Trouble: ${t}.`))]},
         {label: 'Busy', cell: (worker) => isLive(worker) && [

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "alerts_late.h"
 #include "alerts_schedules.h"
 #include "err.h"
 #include "task/keyed_digest.h"
@@ -102,8 +103,10 @@ static void error_send(struct look *l, const struct stint_failure *f,
     json_object_del(body, "hours");
     json_object_del(body, "days");
     const char *line = json_string_value(json_object_get(body, "error"));
-    char text[512];
-    snprintf(text, sizeof(text), "New error in %s: %s", f->function,
+    char text[600];
+    snprintf(text, sizeof(text), "New error in %s%s%s: %s", f->function,
+             f->first_release ? ", release " : "",
+             f->first_release ? f->first_release : "",
              f->locked ? "(encrypted)" : line);
     json_put(body, "text", json_of_text(text));
     alert_add(l, "new_error", hash, true, body);
@@ -161,7 +164,9 @@ struct level {
     const char *alert;
     double value, threshold;
     bool may_fire;
-    char words[100]; /* the value, for people */
+    char words[300]; /* the value, for people */
+    /* Of long_wait: what the tasks wait for, and the function or key with most. */
+    const char *reason, *name;
 };
 
 static bool level_fires(const struct look *l, const char *alert,
@@ -177,7 +182,14 @@ static void level_judge(struct look *l, const char *group,
                         const struct level *v)
 {
     char key[KEY_CAP], text[KEY_CAP + sizeof(v->words)];
-    bool fired = level_fires(l, v->alert, group, key);
+    char kind[24], subject[KEY_CAP];
+    /* Each reason has an alert of its own. That of "worker" has no suffix. */
+    bool has_suffix = v->reason != NULL && strcmp(v->reason, "worker") != 0;
+    const char *colon = has_suffix ? ":" : "",
+               *suffix = has_suffix ? v->reason : "";
+    snprintf(kind, sizeof(kind), "%s%s%s", v->alert, colon, suffix);
+    snprintf(subject, sizeof(subject), "%s%s%s", group, colon, suffix);
+    bool fired = level_fires(l, kind, group, key);
     bool fires = fired ? v->value >= v->threshold / 2
                        : v->may_fire && v->value >= v->threshold &&
                              json_object_size(l->firing) < FIRING_MAX;
@@ -190,22 +202,41 @@ static void level_judge(struct look *l, const char *group,
     json_put(body, "value", json_of_real(v->value));
     json_put(body, "threshold", json_of_real(v->threshold));
     json_put(body, "text", json_of_text(text));
-    alert_add(l, v->alert, group, fires, body);
+    if (v->reason != NULL) {
+        json_put(body, "reason", json_of_text(v->reason));
+        json_put(body, "name", json_of_text(*v->name ? v->name : NULL));
+    }
+    alert_add(l, v->alert, subject, fires, body);
     if (fires)
         json_put(l->firing, key, json_of_number(l->now_ms));
     else
         json_object_del(l->firing, key);
 }
 
-static void wait_check(struct look *l, const char *group, const json_t *now)
+static int wait_check(struct look *l, const char *group, const json_t *now,
+                      struct stint_err *err)
 {
-    struct level v = {.alert = "long_wait",
-                      .value = (double)number_of(now, "wait_ms") / 1000,
-                      .threshold = l->c->alerts.wait_s,
-                      .may_fire = number_of(now, "paused") == 0};
-    snprintf(v.words, sizeof(v.words), "due tasks wait up to %" PRId64 " s",
-             number_of(now, "wait_ms") / 1000);
-    level_judge(l, group, &v);
+    const struct alert_config *a = &l->c->alerts;
+    struct late late[LATE_REASONS] = {0};
+    /* The group's counts have the longest wait of the usual reasons. */
+    bool may_be_late =
+        (double)number_of(now, "wait_ms") / 1000 >= a->wait_s / 2 ||
+        (a->wait_for & ~LATE_USUAL) != 0;
+    late[LATE_WORKER].wait_ms = number_of(now, "wait_ms");
+    if (may_be_late && late_read(l->s, group, late, err))
+        return -1;
+    for (enum late_reason i = 0; i < LATE_REASONS; i++) {
+        struct level v = {.alert = "long_wait",
+                          .value = (double)late[i].wait_ms / 1000,
+                          .threshold = a->wait_s,
+                          .may_fire = number_of(now, "paused") == 0 &&
+                                      a->wait_for & 1U << i,
+                          .reason = late_reasons[i],
+                          .name = late[i].name};
+        late_describe(&late[i], i, v.words, sizeof(v.words));
+        level_judge(l, group, &v);
+    }
+    return 0;
 }
 
 struct window {
@@ -302,8 +333,8 @@ static int group_check(struct look *l, const char *group, json_t *counts,
              json_of_number(has_failed ? l->now_ms
                                        : number_of(before, "failed_at")));
     l->is_behind = false;
-    if (a->wait_s > 0)
-        wait_check(l, group, now);
+    if (a->wait_s > 0 && wait_check(l, group, now, err))
+        return -1;
     if (a->failure_rate > 0 && rate_check(l, group, now, err))
         return -1;
     has_failed |=

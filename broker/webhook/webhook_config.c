@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "alerts_late.h"
 #include "text/text_file.h"
 #include "webhook_sign.h"
 
@@ -179,6 +180,25 @@ static int schedules_key_read(struct webhook_config *c, const json_t *v,
     return 0;
 }
 
+static int reasons_read(struct webhook_config *c, const json_t *list,
+                        struct stint_err *err)
+{
+    size_t n = 0, i;
+    const json_t *word;
+    c->alerts.wait_for = 0;
+    json_array_foreach (list, i, word)
+        for (unsigned k = 0; k < LATE_REASONS && json_is_string(word); k++)
+            if (strcmp(json_string_value(word), late_reasons[k]) == 0) {
+                c->alerts.wait_for |= 1U << k;
+                n++;
+            }
+    if (n > 0 && n == json_array_size(list))
+        return 0;
+    return fail(err, c->name,
+                "alerts: wait_for must be a list of worker, function, breaker, "
+                "limit and parent");
+}
+
 static int alert_key_read(struct webhook_config *c, const char *key,
                           const json_t *v, struct stint_err *err)
 {
@@ -202,6 +222,8 @@ static int alert_key_read(struct webhook_config *c, const char *key,
         *numbers[i].to = n;
         return 0;
     }
+    if (strcmp(key, "wait_for") == 0)
+        return reasons_read(c, v, err);
     if (strcmp(key, "new_error") != 0)
         return fail(err, c->name, "alerts: there is no such key: %.40s", key);
     if (!json_is_boolean(v))
@@ -216,8 +238,11 @@ static int alert_config_read(struct webhook_config *c, const json_t *object,
     const char *key;
     json_t *v;
     c->has_alerts = 1;
-    c->alerts = (struct alert_config){
-        .schedules = -1, .window_s = 300, .min_failures = 5, .every_s = 10};
+    c->alerts = (struct alert_config){.schedules = -1,
+                                      .window_s = 300,
+                                      .min_failures = 5,
+                                      .every_s = 10,
+                                      .wait_for = LATE_USUAL};
     json_object_foreach ((json_t *)object, key, v)
         if (strcmp(key, "schedules") == 0 ? schedules_key_read(c, v, err)
                                           : alert_key_read(c, key, v, err))

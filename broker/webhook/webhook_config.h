@@ -29,6 +29,7 @@ struct alert_config {
     double failure_rate, wait_s;   /* thresholds; 0: no such alert */
     double window_s, min_failures; /* of the failure rate */
     double every_s;                /* between two looks */
+    unsigned wait_for; /* of long_wait: a bit for each enum late_reason */
 };
 
 struct webhook_config {

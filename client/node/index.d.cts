@@ -230,6 +230,8 @@ export interface WorkerOptions {
     heartbeat?: number;
     grace?: number;
     shutdown?: number;
+    /** The version of the code that the worker runs. Default: STINT_RELEASE. */
+    release?: string;
     log?: 'text' | 'json';
     log_level?: 'error' | 'warn' | 'info' | 'debug';
     /** The path of the program stint; by default that of the package, or of PATH. */
@@ -481,6 +483,8 @@ export interface RunStatus {
     status: string;
     /** The worker that ran it. */
     worker: string;
+    /** The release of that worker, or null if it had none. */
+    release: string | null;
     /** When the run started, or null if it has not. */
     start_time: string | null;
     /** When the run ended, or null if it has not. */
@@ -667,6 +671,23 @@ export interface GroupStats {
     workers: number;
     oldest_due_ms: number;
     paused: boolean;
+    breakers_open: number;
+}
+
+/** The tasks of a group that are due and wait for one thing, as `stint backlog --json` prints
+ * them. */
+export interface Late {
+    group_name: string;
+    reason: 'worker' | 'paused' | 'function' | 'breaker' | 'limit' | 'parent';
+    /** A function or a limit, or null for all tasks of the reason. */
+    name: string | null;
+    tasks: number;
+    /** How long the oldest of them has been due. */
+    wait_s: number;
+    /** How long ago the totals of limits were counted. */
+    age_s: number;
+    /** False if the count has not reached all tasks. */
+    complete: boolean;
 }
 
 /** The counts of a batch, as `stint batch NAME --json` prints them. */
@@ -698,6 +719,7 @@ export interface WorkerStatus {
     running: number;
     version: string;
     started: string | null;
+    release: string | null;
     heartbeat_age_ms: number;
     shown: string;
     functions: string;
@@ -767,6 +789,10 @@ export interface Filter extends OfGroup {
     until?: Time;
     /** Only tasks with a cronline or repeats. */
     scheduled?: boolean;
+    /** Only tasks that name this limit: NAME/KEY, or NAME with any key. */
+    limit_key?: string;
+    /** Only QUEUED tasks that wait for this. 'function' is a worker that can run them. */
+    waits_for?: 'limit' | 'parent' | 'signal' | 'breaker' | 'function' | 'worker';
 }
 
 /** One event, as `stint events --json` prints it. */
@@ -831,8 +857,13 @@ export class Client {
     }): Promise<TaskStatus[]>;
     /** Returns the counts of one group, or of each group. */
     stats(options?: OfGroup): Promise<GroupStats[]>;
+    /** Counts the tasks that are due and have not started, by what they wait for. */
+    backlog(options?: OfGroup): Promise<Late[]>;
     /** Returns all workers. */
     workers(): Promise<WorkerStatus[]>;
+    /** Returns the last 200 releases of workers, the newest first, each with the number of
+     * its live workers. */
+    releases(): Promise<{release: string, first_seen: string, workers: number}[]>;
     /** Yields the tasks that fit the filter. A task that changes meanwhile may be missed,
      * or come twice. */
     search(filter?: Filter): AsyncGenerator<TaskStatus, void>;
@@ -847,10 +878,10 @@ export class Client {
     why(id: string, options?: OfGroup): Promise<{id: string; status: Status;
         reason: string; ahead: number | null; about_s: number | null}>;
     /** Returns all tasks that dependencies connect with this one, parents first. A parent
-     * is written GROUP/ID. */
+     * is written GROUP/ID. `first_cause` marks the task that why() names as the first cause. */
     graph(id: string, options?: OfGroup & {limit?: number}): Promise<{tasks: {
         id: string; group_name: string; function: string; task_name: string;
-        status: Ending; parents: string[]}[]}>;
+        status: Ending; parents: string[]; first_cause: boolean}[]}>;
     // begin generated: actions (schema/actions.toml)
     /** Stops the current run of a schedule, but not the schedule. The worker ends all
      * processes of the run. The run is not retried, and the next one follows as planned.

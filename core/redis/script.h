@@ -51,6 +51,7 @@ enum script_id {
     SCRIPT_FAMILY,
     SCRIPT_WAITERS,
     SCRIPT_STATS,
+    SCRIPT_BACKLOG,
     SCRIPT_MEASURES,
     SCRIPT_HISTORY,
     SCRIPT_EVENTS,
@@ -124,6 +125,7 @@ enum {
     STATS_REPLY_EVENTS = 19,
     STATS_REPLY_PARTS = 20,
     STATS_REPLY_DORMANT = 21,
+    STATS_REPLY_BREAKERS = 22,
 };
 
 /* The positions in the reply of wake. */

@@ -88,6 +88,11 @@ json_t *signal_json(const char *id, int what)
 
 /* ---- A task ------------------------------------------------------------------ */
 
+static void release_put(json_t *o, const char *name, const char *worker)
+{
+    json_put(o, name, json_of_text(stint_release_of(worker)));
+}
+
 static json_t *run_json(const struct stint_run_status *t,
                         const struct task_json *how)
 {
@@ -96,6 +101,7 @@ static json_t *run_json(const struct stint_run_status *t,
     json_put(o, "run_id", json_of_text(t->run_id));
     json_put(o, "status", json_of_text(t->status));
     json_put(o, "worker", json_of_text(t->worker));
+    release_put(o, "release", t->worker);
     json_put(o, "start_time", json_of_time(t->start_time_ms));
     json_put(o, "stop_time", json_of_time(t->stop_time_ms));
     value_put(how, o, "result", t->result);
@@ -208,6 +214,7 @@ json_t *worker_json(const struct stint_worker_status *w)
     json_put(o, "concurrency", json_of_number(w->concurrency));
     json_put(o, "running", json_of_number(w->running));
     json_put(o, "version", json_of_text(w->version));
+    release_put(o, "release", w->name);
     json_put(o, "started", json_of_time(w->started_ms));
     json_put(o, "heartbeat_age_ms", json_of_number(w->heartbeat_age_ms));
     json_put(o, "shown", json_of_text(w->shown));
@@ -252,11 +259,34 @@ json_t *failure_json(const struct stint_failure *f, bool hides_error)
     json_put(o, "count", json_of_number(f->count));
     json_put(o, "runs", json_of_number(f->runs));
     json_put(o, "first_time", json_of_time(f->first_ms));
+    json_put(o, "first_release", json_of_text(f->first_release));
     json_put(o, "last_time", json_of_time(f->last_ms));
     json_put(o, "group_name", json_of_text(f->group_name));
     json_put(o, "id", json_of_text(f->id));
     json_put(o, "hours", series_json(f->hours, STINT_FAILURE_HOURS));
     json_put(o, "days", series_json(f->days, STINT_FAILURE_DAYS));
+    return o;
+}
+
+json_t *late_json(const struct stint_late *l)
+{
+    json_t *o = json_new_object();
+    json_put(o, "group_name", json_of_text(l->group_name));
+    json_put(o, "reason", json_of_text(l->reason));
+    json_put(o, "name", json_of_text(*l->name ? l->name : NULL));
+    json_put(o, "tasks", json_of_number(l->tasks));
+    json_put(o, "wait_s", json_of_seconds(l->wait_ms));
+    json_put(o, "age_s", json_of_seconds(l->age_ms));
+    json_put(o, "complete", json_boolean(l->is_complete));
+    return o;
+}
+
+json_t *release_json(const struct stint_release *r)
+{
+    json_t *o = json_new_object();
+    json_put(o, "release", json_of_text(r->name));
+    json_put(o, "first_seen", json_of_time(r->first_seen_ms));
+    json_put(o, "workers", json_of_number(r->workers));
     return o;
 }
 

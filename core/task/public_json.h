@@ -43,6 +43,8 @@ json_t *failure_json(const struct stint_failure *f, bool hides_error);
  * returns `o`. */
 json_t *schedule_json(json_t *o, const struct stint_schedule *c);
 json_t *sync_change_json(const struct stint_sync_change *c);
+json_t *late_json(const struct stint_late *l);
+json_t *release_json(const struct stint_release *r);
 json_t *limit_json(const struct stint_limit *t);
 /* A finding of stint_doctor, and the word for its state. */
 json_t *finding_json(const struct stint_finding *f);

@@ -54,7 +54,7 @@ groups:
 
       # ---- People wait -------------------------------------------------------
       - alert: StintBacklogOld
-        expr: max by (group) (stint_oldest_due_seconds{job="stint"}) > 300
+        expr: max by (group) (stint_late_seconds{job="stint",reason=~"worker|paused"}) > 300
         for: 5m
         labels: {severity: page}
         annotations:
@@ -62,6 +62,29 @@ groups:
           description: >-
             More workers (/api/v1/autoscale says how many), or a function became
             slow: see its run time.
+      - alert: StintFunctionUnserved
+        expr: max by (group) (stint_late_seconds{job="stint",reason="function"}) > 300
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.group }}: no worker has run a function for {{ $value | humanizeDuration }}"
+          description: Has a deployment renamed it, or are its processes busy? stint backlog names the function.
+      - alert: StintBreakerHolds
+        expr: max by (group) (stint_late_seconds{job="stint",reason="breaker"}) > 300
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.group }}: a breaker has held tasks for {{ $value | humanizeDuration }}"
+          description: stint group NAME names the function, and a task with its error.
+      - alert: StintLimitClogged
+        expr: >-
+          max by (group, limit) (stint_limit_late_seconds{job="stint"}) > 300
+          unless on (group) max by (group) (stint_group_paused{job="stint"}) == 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.group }}: tasks have waited for limit {{ $labels.limit }} for {{ $value | humanizeDuration }}"
+          description: stint backlog names the keys that hold most tasks.
       - alert: StintQueueTimeHigh
         expr: >-
           histogram_quantile(0.95, max by (group, le)
@@ -89,6 +112,20 @@ groups:
           description: >-
             Search by the error's text on the dashboard; when it is mended, queue
             all that match again.
+      # A function fails that did not in the day before, and a release is new.
+      - alert: StintFailuresAfterRelease
+        expr: >-
+          (max by (group, function, status)
+          (stint_runs_ended_total{job="stint",status=~"FAILED|TIMEOUT"}) > 0
+          unless max by (group, function, status)
+          (stint_runs_ended_total{job="stint"} == stint_runs_ended_total{job="stint"} offset 1h)
+          unless max by (group, function, status)
+          (increase(stint_runs_ended_total{job="stint"}[1d] offset 1h)) > 0)
+          and on () time() - max(stint_release_first_seen_timestamp_seconds{job="stint"}) < 3600
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.group }}: {{ $labels.function }} has begun to fail around a new release"
+          description: stint releases shows the errors that began in each release.
       - alert: StintRunsLost
         expr: >-
           sum by (group) (max by (group, function)

@@ -89,6 +89,7 @@ keys.STARTS_OF = ':starts:'         -- LIMIT, zset: when recent runs began, if t
 keys.ARRIVALS_OF = ':turns:'        -- LIMIT, zset: the lines that wait for the limit
 keys.CLAIMS_OF = ':claims:'         -- LIMIT, zset: the lines for which the limit keeps a slot free
 keys.UNSET = ':unset'               -- zset: limits that tasks name and nobody has set
+keys.TOTALS = ':totals'             -- hash: the tasks of all keys of limits, added up
 keys.BREAKERS = ':breakers'         -- hash: function -> the state of its breaker
 keys.FAILURES = ':failures'         -- zset: recent failures, which may open a breaker
 
@@ -102,6 +103,7 @@ keys.COMMANDS_OF = ':commands:'     -- WORKER, zset: commands that the worker ha
 keys.READERS = ':readers'           -- hash: how far each webhook has read the events
 keys.OWNERS = ':owners'             -- hash: which schedules each owner has, and where
 keys.SESSIONS = ':sessions'         -- zset: logins
+keys.RELEASES = ':releases'         -- zset: release -> when its first worker started
 keys.AUDIT = ':audit'               -- zset: changes by administrators
 
 return keys

@@ -7,6 +7,7 @@ local reads = require 'base.reads'
 local records = require 'base.records'
 local priorities = require 'task.priorities'
 local breaker = require 'features.breaker'
+local limit_totals = require 'features.limit_totals'
 local steps = require 'features.steps'
 
 local find, match = string.find, string.match
@@ -17,6 +18,7 @@ local census = {}
 -- (features/limits.lua).
 local SETS_COUNTED = 1000
 local BROADCASTS_COUNTED = 20
+local PARKED_TIMED = 200 -- how many queues of parked tasks longest_hold searches
 local DORMANT_LINES = 200 -- how many lines of limits count_dormant searches
 local WORKERS_READ, NAMES_BYTES = 50, 16384 -- the bounds of functions_served
 
@@ -82,12 +84,23 @@ local function functions_served(base, now)
     return served
 end
 
+-- Returns the longest time that a task has been due, among those that are parked in the queues
+-- `parked` or wait in the `lines` of limits.
+local function longest_hold(base, now, parked, lines)
+    local wait = limit_totals.longest_wait(base, now, lines)
+    for i = 1, math.min(#parked, PARKED_TIMED) do
+        local first = ranges.first_score(base .. keys.QUEUED_OF .. parked[i])
+        wait = math.max(wait, now - tonumber(first or now))
+    end
+    return wait
+end
+
 -- Returns a table of counts:
 --   queued    the tasks that wait for a worker, their time, a limit or a breaker
 --   limited   the queued tasks that wait for a limit or a breaker
 --   due       the queued tasks that are due and not counted in `limited`
 --   first     the earliest due time of the queued tasks not counted in `limited`, or nil
---   oldest    equal to `first` if that time has come, and otherwise nil
+--   oldest    since when the oldest of the queued and parked tasks has been due, or nil
 --   parked    the tasks that no worker could run. Those that only wait for a free process count
 --             as queued, but not with `wants_dormant`: a worker that drains does not wait for them
 --   assigned, running
@@ -104,12 +117,13 @@ function census.count_tasks(base, now, wants_dormant)
             sets[#sets + 1] = base .. keys.QUEUED_OF .. levels[i]
         end
     end
-    local breakers, served
+    local breakers, served, parked = nil, nil, {}
     for _, level in ipairs(redis.call('ZRANGE', base .. keys.LEVELS, '0',
                                   num(SETS_COUNTED - 1))) do
         local fn = match(level, ':([^@]+)')
         breakers = breakers or fn and breaker.read_breakers(base, now)
         local b = fn and breakers[fn]
+        parked[#parked + 1] = fn and level
         local plain = not b and not wants_dormant and match(level, '%d:([^@]+)$')
         served = served or plain and functions_served(base, now)
         if b and b.is_over or plain and plain == fn and served[fn] then
@@ -145,6 +159,10 @@ function census.count_tasks(base, now, wants_dormant)
     local lines = redis.call('ZRANGE', base .. keys.LINES, '0', num(SETS_COUNTED - 1))
     for _, line in ipairs(lines) do
         c.limited = c.limited + redis.call('ZCARD', base .. keys.LINE_OF .. line)
+    end
+    local held_for = longest_hold(base, now, parked, lines)
+    if held_for > 0 then
+        c.oldest = math.min(c.oldest or now, now - held_for)
     end
     c.live = redis.call('ZCOUNT', workers, now_text, '+inf')
     -- If there were more than SETS_COUNTED sets of one kind, assume that the tasks that were

@@ -8,6 +8,7 @@ local match = string.match
 
 local registry = {}
 
+registry.RELEASES_KEPT = 200 -- how many members :releases keeps
 registry.GROUPS_STEP = 1000 -- how many groups a page has
 
 -- Returns a page of at most `most` members, as a flat list of name and score. `cursor` is ''

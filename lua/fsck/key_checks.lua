@@ -9,6 +9,7 @@ local put = require('base.writer').put
 local moves = require 'task.moves'
 local breaker = require 'features.breaker'
 local damage = require 'features.damage'
+local limit_totals = require 'features.limit_totals'
 local batch_checks = require 'fsck.batch_checks'
 local dependency_checks = require 'fsck.dependency_checks'
 local faults = require 'fsck.faults'
@@ -75,6 +76,21 @@ local function check_breakers(f, key)
     end
 end
 
+-- Checks that the counts in :totals can be decoded. A repair deletes one that cannot, and the
+-- reaper counts again. The numbers are not compared with the tasks, which have moved on since.
+-- They are made from :lines and the sets of the limits, which have their own checks.
+local function check_totals(f, key)
+    for _, field in ipairs({'done', 'going'}) do
+        local text = redis.call('HGET', key, field)
+        if text and not limit_totals.decode(text) then
+            faults.report(f, key .. ': a count of the limits cannot be read')
+            if f.w then
+                put(f.w, 'HDEL', key, field)
+            end
+        end
+    end
+end
+
 -- Checks one key of a group. Returns true if the key holds ids of tasks and the walk of
 -- fsck/scan.lua does not reach it. The client then has to ask for a walk of this key.
 local function check_group_key(f, name, key)
@@ -85,6 +101,8 @@ local function check_group_key(f, name, key)
         return
     elseif name == keys.BREAKERS and faults.type_of(f, key) == 'hash' then
         check_breakers(f, key)
+    elseif name == keys.TOTALS and faults.type_of(f, key) == 'hash' then
+        check_totals(f, key)
     elseif not row then
         if not known_keys.has(known_keys.GROUP, name) then
             faults.report(f, key .. ': is not a key that Stint knows', 'LEFT')

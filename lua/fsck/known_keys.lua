@@ -24,6 +24,7 @@ known_keys.GROUP = {
     {keys.CHANGED, 'string'}, {keys.LIMITS, 'hash'}, {keys.LINES, 'zset'},
     {keys.GATES, 'zset'}, {keys.UNSET, 'zset'}, {keys.UNIQUE, 'hash'},
     {keys.SCHEDULES, 'zset'},
+    {keys.TOTALS, 'hash'},
 }
 known_keys.N_WALKED, known_keys.N_HASHES = 12, 3
 
@@ -44,7 +45,7 @@ known_keys.KINDS = {
 
 -- The keys of the fleet that have a fixed name.
 known_keys.FLEET = {
-    {keys.SESSIONS, 'zset'}, {keys.AUDIT, 'zset'},
+    {keys.SESSIONS, 'zset'}, {keys.AUDIT, 'zset'}, {keys.RELEASES, 'zset'},
     {keys.WORKERS, 'hash'}, {keys.LEASES, 'zset'}, {keys.GROUPS, 'zset'},
     {keys.PARTS, 'hash'}, {keys.COMMAND, 'string'}, {keys.LEADER, 'string'},
     {keys.FORMAT, 'string'}, {keys.READERS, 'hash'}, {keys.QUARANTINE, 'hash'},

@@ -12,6 +12,7 @@ export async function pages() {
         ['tasks', '#/tasks?group_name=main', 'Tasks', 'tbody tr'],
         ['failed', '#/tasks?status=FAILED&text=script', 'Tasks', 'tbody tr'],
         ['errors', '#/errors', 'Errors', 'tbody tr'],
+        ['backlog', '#/backlog', 'Backlog', ':is(tbody tr, .empty:visible)'],
         ['task', `#/tasks/main/${ids.hostile}`, 'hostile', '.timeline li'],
         ['task-failed', `#/tasks/main/${ids.wrong}`, 'wrong', '.timeline li'],
         ['task-graph', `#/tasks/main/${ids.child}`, 'echo', '.graph .box'],

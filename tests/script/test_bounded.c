@@ -117,6 +117,41 @@ static void far_parents(void)
          NULL, NULL);
 }
 
+/* 3,000 keys of 300 limits with a due task each, and 1,000 tasks that run. Later keys
+ * wait longer, so each one enters the list of the oldest. Every third task also names a
+ * second limit. */
+static void many_keys(void)
+{
+    make((struct some){"r", 1000, RUNNING "_limits=l1/a+l2/b_slot=1",
+                       ":running:w1", 10, 0});
+    eval("local g = '" G "' for i = 1000, 3999 do"
+         "    local name = 'l' .. math.floor(i / 10)"
+         "    local line = name .. '/k' .. i .. (i % 3 == 0 and '+gpu' or '')"
+         "    redis.call('HSET', g .. ':limits', name, 'running=1')"
+         "    redis.call('ZADD', g .. ':lines', 0, line)"
+         "    redis.call('ZADD', g .. ':line:' .. line, 9999 - i, 't' .. i)"
+         "end",
+         NULL, NULL);
+}
+
+/* many_keys when the reaper has taken so many steps. */
+static void keys_counted(int steps)
+{
+    many_keys();
+    for (int i = 0; i < steps; i++)
+        call("sample", 0, NULL);
+}
+
+static void keys_half_counted(void)
+{
+    keys_counted(20);
+}
+
+static void keys_all_counted(void)
+{
+    keys_counted(30);
+}
+
 /* Earlier runs of large tasks. */
 static void histories(void)
 {
@@ -585,6 +620,17 @@ static const struct one ones[] = {
     {"stats", "many places", .prepare = places},
     {"measures", "200 functions", .prepare = measures, .args = {"0", "1000"}},
     {"sample", "many places", .prepare = places},
+    {"sample", "3,000 keys", .prepare = many_keys},
+    {"sample", "3,000 keys, a later step", .prepare = keys_half_counted},
+    {"stats", "3,000 keys", .prepare = many_keys, .args = {"breakers"}},
+    {"stats", "3,000 keys, counted", .prepare = keys_all_counted},
+    {"limits", "3,000 keys", .prepare = many_keys, .args = {"0"}},
+    {"backlog", "3,000 keys", .prepare = many_keys},
+    {"backlog", "3,000 keys, counted", .prepare = keys_all_counted},
+    {"backlog", "many places", .prepare = places},
+    {"backlog", "99 open breakers", .prepare = breakers},
+    {"why", "the cause, 1,000 parents", .prepare = make_parents,
+     .args = {"k1", "cause"}},
     {"history", "720 samples", .prepare = samples, .args = {"month", "720"}},
     {"why", "1 MiB, many places", .has = {"q", 1, "-", ":queued", LARGEST, 0},
      .prepare = places, .args = {"q1"}},

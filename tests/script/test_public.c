@@ -110,6 +110,8 @@ SHOWS(on_finding, stint_finding)
 SHOWS(on_measure, stint_measure)
 SHOWS(on_point, stint_point)
 SHOWS(on_breaker, stint_breaker)
+SHOWS(on_late, stint_late)
+SHOWS(on_release, stint_release)
 SHOWS(on_rate, stint_rate)
 SHOWS(on_batch, stint_batch)
 SHOWS(on_limit, stint_limit)
@@ -380,6 +382,9 @@ static int is_missing(int kind)
     X(stint_server_usage, stint_server_usage(N(s), N(&usage), E))              \
     X(stint_breakers, stint_breakers(N(s), N("g"), O(NULL), O(NULL),           \
                                      N(on_breaker), O(NULL), E))               \
+    X(stint_backlog, stint_backlog(N(s), O("g"), N(on_late), O(NULL), E))      \
+    X(stint_releases, stint_releases(N(s), N(on_release), O(NULL), E))         \
+    X(stint_release_of, -(stint_release_of(O("w")) != NULL))                   \
     X(stint_close_breaker, stint_close_breaker(N(s), N("g"), N("f"), E))       \
     X(stint_set_breaker, stint_set_breaker(N(s), N("g"), 20, 60, E))           \
     X(stint_set_limit,                                                         \

@@ -118,3 +118,63 @@ tests:
             exp_annotations:
               summary: "a cannot do all of its work"
               description: stint workers and stint doctor name the cause.
+
+  - name: each reason for a wait has its alert; parents and the limits of a paused group have none
+    interval: 30s
+    input_series:
+      - {series: 'stint_late_seconds{job="stint",group="a",reason="worker"}', values: '600x20'}
+      - {series: 'stint_late_seconds{job="stint",group="b",reason="function"}', values: '600x20'}
+      - {series: 'stint_late_seconds{job="stint",group="c",reason="breaker"}', values: '600x20'}
+      - {series: 'stint_late_seconds{job="stint",group="d",reason="parent"}', values: '600x20'}
+      - {series: 'stint_limit_late_seconds{job="stint",group="e",limit="customer"}', values: '600x20'}
+      - {series: 'stint_limit_late_seconds{job="stint",group="f",limit="customer"}', values: '600x20'}
+      - {series: 'stint_group_paused{job="stint",group="f"}', values: '1x20'}
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: StintBacklogOld
+        exp_alerts:
+          - exp_labels: {severity: page, group: a}
+            exp_annotations:
+              summary: "a: a task has been due for 10m 0s"
+              description: >-
+                More workers (/api/v1/autoscale says how many), or a function became
+                slow: see its run time.
+      - eval_time: 6m
+        alertname: StintFunctionUnserved
+        exp_alerts:
+          - exp_labels: {severity: page, group: b}
+            exp_annotations:
+              summary: "b: no worker has run a function for 10m 0s"
+              description: Has a deployment renamed it, or are its processes busy? stint backlog names the function.
+      - eval_time: 6m
+        alertname: StintBreakerHolds
+        exp_alerts:
+          - exp_labels: {severity: page, group: c}
+            exp_annotations:
+              summary: "c: a breaker has held tasks for 10m 0s"
+              description: stint group NAME names the function, and a task with its error.
+      - eval_time: 6m
+        alertname: StintLimitClogged
+        exp_alerts:
+          - exp_labels: {severity: ticket, group: e, limit: customer}
+            exp_annotations:
+              summary: "e: tasks have waited for limit customer for 10m 0s"
+              description: stint backlog names the keys that hold most tasks.
+
+  - name: a release makes one function fail; another always fails, and a third did long ago
+    interval: 1m
+    input_series:
+      - {series: 'stint_release_first_seen_timestamp_seconds{job="stint",release="v2"}', values: '_x120 7200x100'}
+      - {series: 'stint_runs_ended_total{job="stint",group="main",function="new",status="FAILED"}', values: '0x125 1+1x95'}
+      - {series: 'stint_runs_ended_total{job="stint",group="main",function="always",status="FAILED"}', values: '1+1x220'}
+      - {series: 'stint_runs_ended_total{job="stint",group="main",function="once",status="FAILED"}', values: '3x220'}
+    alert_rule_test:
+      - {eval_time: 122m, alertname: StintFailuresAfterRelease, exp_alerts: []}
+      - eval_time: 130m
+        alertname: StintFailuresAfterRelease
+        exp_alerts:
+          - exp_labels: {severity: ticket, group: main, function: new, status: FAILED}
+            exp_annotations:
+              summary: "main: new has begun to fail around a new release"
+              description: stint releases shows the errors that began in each release.
+      - {eval_time: 200m, alertname: StintFailuresAfterRelease, exp_alerts: []}

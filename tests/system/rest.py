@@ -569,7 +569,7 @@ def actions(good):
             ({"action": "requeue", "filter": bulk, "reset": "yes"}, "reset")]:
         c.refused("POST", url, body, field)
     for field in ("status group_name function id task_name tag batch error "
-                  "error_digest text from until scheduled").split():
+                  "error_digest limit_key waits_for text from until scheduled").split():
         for empty in "", None, False:
             body = {"action": "delete", "filter": {**bulk, field: empty}}
             c.refused("POST", url, body, field)
@@ -743,6 +743,12 @@ def limits():
          c.get(f"{API}/tasks/l2")["limits"])
     same("it waits", 1, c.get(f"{path}?limit=api/acme")["limits"][0]
          ["tasks_waiting"])
+    same("its key is in the backlog", [("api", 1), ("api/acme", 1)],
+         [(row["name"], row["tasks"])
+          for row in c.get(f"{API}/backlog?group_name=main")["backlog"]
+          if row["reason"] == "limit" and row["name"]])
+    same("and finds it", ["l2"], [t["id"] for t in c.get(
+        f"{API}/tasks?waits_for=limit&limit_key=api/acme")["tasks"]])
     c.post(f"{API}/tasks/l1/stop")
     same("it runs", "COMPLETED", ended("l2")["status"])
     c.call("PUT", path, {"limit": "api", "waiting": 1}, 200)
@@ -856,6 +862,7 @@ def service():
     c.get(f"{API}/autoscale")
     c.get(f"{API}/autoscale?target_s=0", 400)
     c.post("/login", {"user": "x", "password": "y"}, 409)
+    same("no worker has a release", [], c.get(f"{API}/releases")["releases"])
     check(c.get(f"{API}/audit")["entries"], "changes are recorded")
     d = c.get(f"{API}/doctor")
     check(len(d["findings"]) > 5, d.body)

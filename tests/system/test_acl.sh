@@ -25,9 +25,9 @@ altered() {
 altered lua/verbs/look/stats.lua "s/'HMGET'/'ZLEXCOUNT'/"
 exits "a command nobody has heard of" 1 "$tmp/altered/deploy/acl"
 contains "is named" "does ZLEXCOUNT read or write" "$errout"
-altered lua/verbs/look/stats.lua "\$i redis.call('SSCAN', base .. ':task', '0')"
+altered lua/verbs/look/stats.lua "\$i redis.call('SRANDMEMBER', base .. ':task', '0')"
 exits "a command that a role lacks" 1 "$tmp/altered/deploy/acl"
-contains "is named, with the role" "stint-monitor lacks +sscan" "$out"
+contains "is named, with the role" "stint-monitor lacks +srandmember" "$out"
 altered lua/task/moves.lua "s/put(w, 'ZREM', w.base .. keys.STOPS/put(w, 'ZPOPMAX', w.base .. keys.STOPS/"
 exits "one in a module, by a writer" 1 "$tmp/altered/deploy/acl"
 contains "is named, too" "ZPOPMAX" "$errout"
@@ -171,6 +171,11 @@ stint-broker enable_task disable_task delete_task list stats why family
 stint-broker set_priority run_now search measures history fleet_command
 stint-broker pause_group resume_group keep_events postpone_task
 stint-monitor stats fleet_list measures history breakers
+stint-monitor backlog
+stint-client backlog
+stint-worker backlog
+stint-broker backlog
+stint-admin backlog
 stint-broker fleet_session fleet_set_session fleet_audit fleet_add_audit
 stint-admin fleet_session fleet_set_session fleet_audit fleet_add_audit
 stint-client breakers
@@ -360,6 +365,11 @@ for role in $roles; do
     contains "$role may not see Redis's settings" NOPERM \
         "$(as "$role" CONFIG GET requirepass)"
 done
+as stint-client FCALL stint_set_limit 1 '{stint:late}' 1 0 door running 1 >/dev/null
+for id in a b; do
+    as stint-client FCALL stint_queue_task 1 '{stint:late}' 1 0 0 "$id" f +0 '' limit=door/key '{}' >/dev/null
+done
+contains "a monitor sees the backlog" door/key "$(as stint-monitor FCALL stint_backlog 1 '{stint:late}' 1 0)"
 contains "a monitor does not see tasks" NOPERM \
     "$(as stint-monitor HMGET '{stint:main}:task' one)"
 contains "nor scans them" NOPERM \

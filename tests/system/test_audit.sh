@@ -40,4 +40,56 @@ equal "and leaves no entry" 7 "$(R ZCARD '{stint}:audit')"
 
 curl -s "$url/api/v1/tasks/requeue" -H 'Content-Type: application/json' -d '{"ids":["d"]}'
 contains "ticked tasks are named" '"ids":["d"]' "$(curl -s "$url/api/v1/audit")"
+
+# ---- Old and new values ----------------------------------------------------------
+
+# changes: those of the newest entry, a line each
+changes() { "$STINT" audit --limit 1 | sed -n 's/^    //p' | sort; }
+# http METHOD PATH BODY
+http() { curl -sf -X "$1" "$url/api/v1/$2" -H 'Content-Type: application/json' -d "$3" >/dev/null ||
+    fail "$1 $2"; }
+"$STINT" limit l --running 5 --rate 10/60
+equal "a limit" "per: null -> 60
+rate: null -> 10
+running: 1 -> 5" "$(changes)"
+http PUT groups/main/limits '{"limit":"l","running":2}'
+equal "a limit over HTTP" "running: 5 -> 2" "$(changes)"
+"$STINT" group main --events 100 --resume
+equal "the second of two changes of a group" "paused: true -> false" "$(changes)"
+http POST groups/main/events '{"keep":7}'
+equal "a group over HTTP" "events: 100 -> 7" "$(changes)"
+
+export STINT_KEY_FILE=$tmp/keys
+"$STINT" key add
+nightly=(queue-task backup --id nightly --replace --start-time 2999-01-01T00:00:00Z)
+"$STINT" "${nightly[@]}" --cronline '0 3 * * *' --args '["classified"]'
+contains "a new declaration" 'cronline: null -> "0 3 * * *"' "$(changes)"
+"$STINT" "${nightly[@]}" --cronline '0 4 * * *' --args '["confidential"]'
+contains "a changed one" 'cronline: "0 3 * * *" -> "0 4 * * *"' "$(changes)"
+contains "says that its arguments differ" 'args: "(hidden)" -> "(hidden)"' "$(changes)"
+entries=$(R ZCARD '{stint}:audit')
+"$STINT" "${nightly[@]}" --cronline '0 4 * * *' --args '["confidential"]'
+equal "an unchanged one leaves no entry" "$entries" "$(R ZCARD '{stint}:audit')"
+"$STINT" set-priority nightly 9
+equal "an action" "priority: 0 -> 9" "$(changes)"
+unset STINT_KEY_FILE
+"$STINT" queue-task --replace --file - <<<'{"id":"d","function":"noop","timeout":5,"disabled":true}'
+contains "a declaration in a file" "timeout: null -> 5" "$(changes)"
+http PATCH tasks/d '{"priority":8}'
+equal "an edit over HTTP" "priority: 0 -> 8" "$(changes)"
+http PUT tasks/d '{"function":"other","task_name":"private","disabled":true}'
+contains "a declaration over HTTP" 'function: "noop" -> "other"' "$(changes)"
+contains "with --hide" 'task_name: "(hidden)" -> "(hidden)"' "$(changes)"
+synchronize() { "$STINT" schedules sync - --owner shop --yes "${@:2}" <<<"$1"; }
+synchronize '{"id":"s","function":"f","cronline":"0 1 * * *"}'
+synchronize '{"id":"s","function":"f","cronline":"0 2 * * *"}'
+synchronize '{"id":"s","function":"f","cronline":"0 9 * * *"}' --dry-run
+contains "schedules sync" 'cronline: "0 1 * * *" -> "0 2 * * *"' "$(changes)"
+http PUT owners/shop/schedules '{"schedules":[{"id":"s","function":"f","cronline":"0 5 * * *","args":["private"]}]}'
+contains "the same over HTTP" 's/cronline: "0 2 * * *" -> "0 5 * * *"' "$(changes)"
+synchronize ''
+contains "a schedule that it removes" "sync-remove  /tasks/s" "$("$STINT" audit --limit 1)"
+equal "no secret is in the log" 0 \
+    "$(R ZRANGE '{stint}:audit' 0 -1 | grep -c 'classified\|confidential\|private')"
+equal "--json has all entries" "$(R ZCARD '{stint}:audit')" "$("$STINT" audit --json --limit 0 | wc -l)"
 passed

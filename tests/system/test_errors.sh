@@ -51,6 +51,7 @@ pids+=("$!")
 until_true 20 "the receiver runs" test -s port
 hook() { echo '{"webhooks": [{"name": "h", "url": "http://127.0.0.1:'"$(cat port)"'/", "alerts": '"$1}]}"; }
 for wrong in '{}' true '{"failure_rate": 20}' '{"wait": 5}' '{"new_error": 1}' \
+    '{"wait_s": 5, "wait_for": []}' '{"wait_s": 5, "wait_for": ["limit", "limits"]}' \
     '{"wait_s": 5}, "statuses": ["FAILED"]'; do
     exits "alerts: $wrong" 2 "$STINT" broker --listen 127.0.0.1:0 --config <(hook "$wrong")
     contains "says where" "webhook h: alerts" "$errout"

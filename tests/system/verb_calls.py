@@ -159,8 +159,12 @@ def reason_faults():
     text = (ROOT / "lua/explaining/reasons.lua").read_text()
     given = dict(re.findall(r"say\(e, '(\w+)'(?:, (\{.*?\}))?\)", text, re.S))
     known = {"group", "outcome", "troubled_worker", "trouble"}
+    causes = (ROOT / "lua/explaining/causes.lua").read_text()
+    for name in set(re.findall(r"'(cause_\w+)'", causes)) ^ {
+            name for name in sentences if name.startswith("cause_")}:
+        yield f"the cause {name} is never given, or has no phrase"
     for name, sentence in sentences.items():
-        if name.startswith(("lack_", "doing_", "parent_", "unknown_")):
+        if name.startswith(("lack_", "doing_", "parent_", "unknown_", "cause")):
             continue
         if name not in given:
             yield f"why never gives the reason {name}"

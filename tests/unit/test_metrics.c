@@ -205,7 +205,7 @@ TEST(a_paused_group_is_not_stuck)
     struct snapshot_worker w = {
         .status = "ACTIVE", .groups = name, .is.concurrency = 1};
     struct snapshot_group g = {.name = "main",
-                               .stats = {.due = 1, .oldest_due_ms = 90000},
+                               .stats = {.due = 1, .oldest_ready_ms = 90000},
                                .rate.window_s = 60};
     const struct snapshot s = {.workers = &w, .n_workers = 1};
     assert_true(health_is_stuck(&s, &g));

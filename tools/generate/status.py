@@ -32,6 +32,8 @@ TYPES = {
     'time': Type('time', 'string | null', ref('TimeOrNull'),
                  'json_put(o, "NAME", json_of_time(t->NAME_ms));'),
     'any': Type('any JSON', 'any', {}, C_VALUE),
+    'release': Type('text', 'string | null', {'type': ['string', 'null']},
+                    'release_put(o, "NAME", t->worker);'),
     'status': Type('word', 'Status', ref('Status'), C_TEXT),
     'run status': Type('word', 'string', {'enum': RUN_STATUSES}, C_TEXT),
     # payload_put also puts vars, cut and locked.

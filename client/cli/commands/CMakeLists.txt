@@ -2,6 +2,8 @@
 # The commands that need no folder of their own.
 target_sources(stint-cli PRIVATE
   change_usage.c
+  cmd_audit.c
+  cmd_backlog.c
   cmd_batch.c
   cmd_broker.c
   cmd_change.c
@@ -19,6 +21,7 @@ target_sources(stint-cli PRIVATE
   cmd_limit.c
   cmd_list.c
   cmd_queue_task.c
+  cmd_releases.c
   cmd_schedules.c
   cmd_signal.c
   cmd_spool.c

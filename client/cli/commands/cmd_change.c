@@ -107,13 +107,13 @@ static void dependent_count(const struct stint_requeued *t, void *arg)
     r->n_dependents += t->is_dependent != 0;
 }
 
-static void ids_record(stint *s, const struct words *ids, const struct plan *p,
-                       int64_t n_done)
+/* Only a change of one task is recorded with old and new values. */
+static struct record ids_record(stint *s, const struct words *ids,
+                                const struct plan *p)
 {
-    if (n_done)
-        record_change(s, (struct record){p->m.change->name, "tasks",
-                                         ids->n == 1 ? ids->at[0] : NULL,
-                                         .n_tasks = n_done});
+    return record_begin(s, (struct record){p->m.change->name, "tasks",
+                                           ids->n == 1 ? ids->at[0] : NULL,
+                                           .group = p->group});
 }
 
 /* In one call, so that children wait for parents. */
@@ -126,9 +126,11 @@ static int requeue_all(stint *s, const struct common *common,
     size_t n = common->words.n;
     unsigned flags = (p->m.act.reset ? STINT_REQUEUE_RESET : 0u) |
                      (p->dependents ? STINT_REQUEUE_DEPENDENTS : 0u);
+    struct record record = ids_record(s, &common->words, p);
     int rc = stint_requeue_tasks(s, p->group, ids, n, flags, requeued_print, &r,
                                  &err);
-    ids_record(s, &common->words, p, r.n_done);
+    record.n_tasks = r.n_done;
+    record_end(s, record, r.n_done > 0);
     if (rc)
         return error_print(&err);
     if (!p->dependents && r.status == EXIT_DONE &&
@@ -151,15 +153,16 @@ static int change_all(const struct common *common, const struct plan *p)
     if (s && requeues)
         status = requeue_all(s, common, p);
     bool go_on = s && !requeues;
-    int64_t n_done = 0;
+    struct record record =
+        go_on ? ids_record(s, &common->words, p) : (struct record){0};
     for (size_t i = 0; go_on && i < common->words.n; i++) {
         int one = change_one(s, common, p, common->words.at[i]);
         go_on = one != EXIT_REDIS;
-        n_done += one == EXIT_DONE;
+        record.n_tasks += one == EXIT_DONE;
         if (one > status)
             status = one;
     }
-    ids_record(s, &common->words, p, n_done);
+    record_end(s, record, record.n_tasks > 0);
     stint_close(s);
     return status;
 }

@@ -7,6 +7,7 @@ const char cmd_errors_usage[] =
     "\n"
     "Counts FAILED and TIMEOUT tasks by function and error, most frequent\n"
     "first. A run of a schedule that fails without a retry counts, too.\n"
+    "BEGAN IN is the release in which the first of them failed.\n"
     "\n"
     "  --group G         Only tasks of this group.\n"
     "  --function F      Only tasks of this function.\n"
@@ -35,8 +36,9 @@ static const char *chart_write(const int64_t *hours,
 
 static int row_add(const struct stint_failure *f, void *arg)
 {
-    static const char *const heads[] = {"TASKS", "FUNCTION", "DIGEST", "FIRST",
-                                        "LAST",  "24 HOURS", "ERROR"};
+    static const char *const heads[] = {"TASKS",    "FUNCTION", "DIGEST",
+                                        "FIRST",    "BEGAN IN", "LAST",
+                                        "24 HOURS", "ERROR"};
     struct table *t = arg;
     char time[TIME_TEXT_LEN], chart[STINT_FAILURE_HOURS + 1];
     if (t->columns == 0)
@@ -45,6 +47,7 @@ static int row_add(const struct stint_failure *f, void *arg)
     table_add(t, f->function);
     table_add(t, f->error_digest);
     table_add(t, time_text_write(f->first_ms, time));
+    table_add(t, f->first_release);
     table_add(t, time_text_write(f->last_ms, time));
     table_add(t, chart_write(f->hours, chart));
     table_add(t, f->locked ? "(encrypted)" : f->error);

@@ -22,7 +22,8 @@ const char cmd_graph_usage[] =
     "\n"
     "A line has the status, id, function and parents of a task. If there\n"
     "are several groups, an id is GROUP/ID. GONE means that the task was\n"
-    "deleted, or that its retention is over.\n";
+    "deleted, or that its retention is over. If the task ID waits for\n"
+    "parents, the first cause of that wait is marked.\n";
 
 /* One task of the graph: copies. */
 struct row {
@@ -30,6 +31,7 @@ struct row {
     char *id, *group, *function, *name, *status;
     char **parents;
     size_t n_parents;
+    bool is_first_cause;
 };
 
 struct graph {
@@ -59,7 +61,8 @@ static int row_add(const struct stint_graph_node *node, void *arg)
                       .function = copy(node->function),
                       .name = copy(node->task_name),
                       .status = copy(node->status),
-                      .n_parents = node->n_parents};
+                      .n_parents = node->n_parents,
+                      .is_first_cause = node->is_first_cause};
     r->parents = memory_new(r->n_parents, sizeof *r->parents);
     for (size_t i = 0; i < r->n_parents; i++)
         r->parents[i] = copy(node->parents[i]);
@@ -103,8 +106,12 @@ static void parents_cell(struct table *t, const struct graph *g,
         used += (size_t)snprintf(text + used, sizeof text - used, "%s%s",
                                  i ? ", " : "<- ", ref_shown(g, r->parents[i]));
     if (r->n_parents > PARENTS_SHOWN)
-        snprintf(text + used, sizeof text - used, " … and %zu more",
-                 r->n_parents - PARENTS_SHOWN);
+        used +=
+            (size_t)snprintf(text + used, sizeof text - used, " … and %zu more",
+                             r->n_parents - PARENTS_SHOWN);
+    if (r->is_first_cause)
+        snprintf(text + used, sizeof text - used, "%s(first cause)",
+                 used ? " " : "");
     table_add(t, text);
 }
 
@@ -140,6 +147,7 @@ static void graph_json(const struct graph *g)
         for (size_t k = 0; k < r->n_parents; k++)
             json_add(parents, json_of_text(r->parents[k]));
         json_put(task, "parents", parents);
+        json_put(task, "first_cause", json_boolean(r->is_first_cause));
         json_add(tasks, task);
     }
     json_put(o, "tasks", tasks);
@@ -186,7 +194,9 @@ static void dot_node(const struct graph *g, const struct row *r)
     }
     fputs("\\n", stdout);
     dot_text(r->status);
-    printf("\", fillcolor=\"%s\"];\n", status_color(r->status));
+    printf("%s\", fillcolor=\"%s\"%s];\n",
+           r->is_first_cause ? "\\n(first cause)" : "", status_color(r->status),
+           r->is_first_cause ? ", penwidth=3" : "");
 }
 
 static void graph_dot(const struct graph *g)

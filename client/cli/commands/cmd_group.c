@@ -185,11 +185,15 @@ struct group_options {
     struct matching m; /* for purge */
 };
 
-/* Records a change that has succeeded. Returns rc. */
-static int group_record(stint *s, const char *group, const char *action, int rc)
+/* Records a change if it has succeeded, and notes the settings as the old ones of
+ * the next change. Returns rc. */
+static int group_record(stint *s, struct record *r, const char *action, int rc)
 {
+    r->action = action;
+    record_end(s, *r, !rc);
+    r->old = NULL;
     if (!rc)
-        record_change(s, (struct record){action, "groups", .name = group});
+        *r = record_begin(s, *r);
     return rc;
 }
 
@@ -201,30 +205,34 @@ static int group_show(const struct common *common,
     stint *s = common_open(common, &status);
     if (!s)
         return status;
+    struct record r = {.kind = "groups", .name = g->group};
+    if (g->parts || g->keep >= 0 || g->breaker || g->close || g->pause ||
+        g->resume)
+        r = record_begin(s, r);
     int rc =
         g->parts
-            ? group_record(s, g->group, "parts",
+            ? group_record(s, &r, "parts",
                            stint_set_parts(s, g->group, (int)g->parts, &err))
             : 0;
     if (!rc && g->parts > 1)
         message("order and priority of tasks apply only within a part of the "
                 "group");
     if (!rc && g->keep >= 0)
-        rc = group_record(s, g->group, "events",
+        rc = group_record(s, &r, "events",
                           stint_keep_events(s, g->group, g->keep, &err));
     if (!rc && g->breaker)
         rc = group_record(
-            s, g->group, "breaker",
+            s, &r, "breaker",
             stint_set_breaker(s, g->group, g->failures, g->window_s, &err));
     if (!rc && g->close)
-        rc = group_record(s, g->group, "close-breaker",
+        rc = group_record(s, &r, "close-breaker",
                           breaker_close(s, g->group, g->close, &err));
     if (!rc && g->pause)
-        rc = group_record(s, g->group, "pause",
-                          stint_pause_group(s, g->group, &err));
+        rc = group_record(s, &r, "pause", stint_pause_group(s, g->group, &err));
     if (!rc && g->resume)
-        rc = group_record(s, g->group, "resume",
+        rc = group_record(s, &r, "resume",
                           stint_resume_group(s, g->group, &err));
+    record_end(s, r, false);
     if (!rc)
         rc = parts_show(s, g->group, common->json, colour_on(common), &err);
     if (rc)

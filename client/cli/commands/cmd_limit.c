@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "backlog.h"
 #include "cli.h"
 #include "record.h"
 
@@ -29,9 +30,10 @@ const char cmd_limit_usage[] =
 const char cmd_limits_usage[] =
     "usage: stint limits [options]\n"
     "\n"
-    "Shows all limits that have settings, and how many tasks name exactly\n"
-    "each one. It warns of a limit that is set in one group, but named by\n"
-    "tasks of another.\n"
+    "Shows all limits that have settings, and how many tasks run and wait\n"
+    "under each one. The counts of NAME include all its keys. Then it shows\n"
+    "the keys that hold most tasks, or hold them longest. It warns of a\n"
+    "limit that is set in one group, but named by tasks of another.\n"
     "\n"
     "  --group G         Show the limits of this group. Default: main.\n";
 
@@ -110,6 +112,18 @@ static void strays_show(stint *s, const char *group)
                 err.text);
 }
 
+static int limit_change(stint *s, const struct limit_options *l,
+                        struct stint_err *err)
+{
+    struct record r =
+        record_begin(s, (struct record){l->is_delete ? "delete" : "change",
+                                        "limits", l->name, .group = l->group});
+    int rc =
+        stint_set_limit(s, l->group, l->name, l->is_delete ? NULL : &l->o, err);
+    record_end(s, r, !rc);
+    return rc;
+}
+
 static int limit_run(const struct common *common, const struct limit_options *l)
 {
     static const char *const heads[] = {
@@ -122,17 +136,14 @@ static int limit_run(const struct common *common, const struct limit_options *l)
         return status;
     g.table.colour = colour_on(common);
     table_heads(&g.table, heads, sizeof heads / sizeof *heads);
-    int rc = l->is_change ? stint_set_limit(s, l->group, l->name,
-                                            l->is_delete ? NULL : &l->o, &err)
-                          : 0;
-    if (!rc && l->is_change)
-        record_change(s, (struct record){l->is_delete ? "delete" : "change",
-                                         "limits", .name = l->name});
+    int rc = l->is_change ? limit_change(s, l, &err) : 0;
     if (!rc)
         rc = stint_limits(s, l->group, l->name, limit_show, &g, &err);
     if (!rc && !common->json)
         table_print(&g.table);
     table_free(&g.table);
+    if (!rc && !common->json && !l->is_change)
+        rc = backlog_keys_print(s, l->group, l->name, colour_on(common), &err);
     if (!rc && !l->name)
         strays_show(s, l->group);
     if (rc)

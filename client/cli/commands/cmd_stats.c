@@ -50,15 +50,21 @@ static int row_json(const struct stint_stats *t, void *arg)
 #undef STATS_JSON
     json_put(o, "oldest_due_ms", json_of_number(t->oldest_due_ms));
     json_put(o, "paused", json_boolean(t->paused != 0));
+    json_put(o, "breakers_open", json_of_number(t->breakers_open));
     json_print(o);
     return ferror(stdout);
 }
 
 static void name_add(struct table *table, const struct stint_stats *t)
 {
-    char name[STINT_NAME_LEN + 16];
-    snprintf(name, sizeof name, "%s%s", t->group, t->paused ? " (paused)" : "");
-    table_add_cell(table, name, t->paused ? PAINT_WARN : PAINT_NONE);
+    char name[STINT_NAME_LEN + 32];
+    snprintf(name, sizeof name, "%s%s%s", t->group,
+             t->paused ? " (paused)" : "",
+             t->breakers_open ? " (breaker open)" : "");
+    table_add_cell(table, name,
+                   t->breakers_open ? PAINT_BAD
+                   : t->paused      ? PAINT_WARN
+                                    : PAINT_NONE);
 }
 
 static int row_add(const struct stint_stats *t, void *arg)

@@ -98,6 +98,7 @@ static void runs_print(const struct common *common,
         field_print("run_id", r->run_id);
         field_print("status", r->status);
         field_print("worker", r->worker);
+        field_print("release", stint_release_of(r->worker));
         time_field("start_time", r->start_time_ms);
         time_field("stop_time", r->stop_time_ms);
         field_print("result", r->result);

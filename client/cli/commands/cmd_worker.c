@@ -64,6 +64,8 @@ const char cmd_worker_usage[] =
     "\n"
     "Its life:\n"
     "  --name NAME       The name of the worker. Default: HOST.PID.\n"
+    "  --release NAME    The version of the code that it runs, such as\n"
+    "                    v2.3.1. Default: $STINT_RELEASE.\n"
     "  --heartbeat S     The seconds between heartbeats. Default:\n"
     "                    $STINT_HEARTBEAT, or 3.\n"
     "  --grace S         Kill a run S seconds after cancelling it. Default:\n"
@@ -302,6 +304,7 @@ int cmd_worker_run(const struct command *c, int argc, char **argv)
         {"concurrency", OPTION_COUNT, &g.concurrency},
         {"prefetch", OPTION_COUNT, &g.prefetch},
         {"name", OPTION_TEXT, &o.name},
+        {"release", OPTION_TEXT, &o.release},
         {"heartbeat", OPTION_NUMBER, &o.heartbeat_s},
         {"grace", OPTION_NUMBER, &o.grace_s},
         {"shutdown", OPTION_NUMBER, &o.shutdown_s},

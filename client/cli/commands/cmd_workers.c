@@ -11,9 +11,10 @@ const char cmd_workers_usage[] =
     "usage: stint workers [options]\n"
     "\n"
     "Shows every worker as of its last heartbeat. LOAD is the load average\n"
-    "of its host over a minute. SKEW is its host's clock minus Redis's. If\n"
-    "a live worker cannot do all of its work, TROUBLE says why. --json adds\n"
-    "its functions, its longest runs and its counts.\n";
+    "of its host over a minute. SKEW is its host's clock minus Redis's.\n"
+    "VERSION is that of Stint, and RELEASE that of your code. If a live\n"
+    "worker cannot do all of its work, TROUBLE says why. --json adds its\n"
+    "functions, its longest runs and its counts.\n";
 
 static const char *load_text(double load, char text[TIME_TEXT_LEN])
 {
@@ -55,6 +56,7 @@ static int row_add(const struct stint_worker_status *w, void *arg)
     table_add(t, w->host);
     table_add_count(t, w->pid, PAINT_NONE);
     table_add(t, w->version);
+    table_add(t, stint_release_of(w->name));
     table_add(t, w->started_ms ? time_text_write(w->started_ms, text) : NULL);
     table_add_right(t, age_text(w->heartbeat_age_ms, text), PAINT_NONE);
     troubles_add(t, w);
@@ -64,9 +66,9 @@ static int row_add(const struct stint_worker_status *w, void *arg)
 static int workers_show(const struct common *common)
 {
     static const char *const heads[] = {
-        "NAME",    "STATUS",    "RUNNING", "OF",  "LOAD",
-        "SKEW",    "GROUPS",    "HOST",    "PID", "VERSION",
-        "STARTED", "HEARTBEAT", "TROUBLE",
+        "NAME",    "STATUS",  "RUNNING",   "OF",      "LOAD",
+        "SKEW",    "GROUPS",  "HOST",      "PID",     "VERSION",
+        "RELEASE", "STARTED", "HEARTBEAT", "TROUBLE",
     };
     int status = EXIT_DONE;
     stint *s = common_open(common, &status);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "input/entries.h"
+#include "record.h"
 #include "schedules.h"
 
 struct wanted {
@@ -86,6 +87,58 @@ static void change_print(const struct stint_sync_change *c, void *arg)
     fflush(stdout); /* the line must not be lost if the command is killed */
 }
 
+struct syncing {
+    stint *s;
+    const struct schedules_options *o;
+    struct record records[STINT_SYNC_MAX]; /* of the wanted schedules */
+    size_t n_records;
+};
+
+/* Prints a change, and records it in the audit log. A schedule that is removed
+ * or has moved gets no old values, because the file does not name its place. */
+static void change_note(const struct stint_sync_change *c, void *arg)
+{
+    static const char *const idle[] = {"unchanged", "stopped", "refused"};
+    const struct syncing *y = arg;
+    struct record r = {"sync", "tasks", c->id, .n_tasks = 1,
+                       .group = c->group_name};
+    bool has_changed = !y->o->dry_run;
+    change_print(c, (void *)&y->o->common);
+    for (size_t i = 0; i < sizeof idle / sizeof *idle; i++)
+        has_changed &= strcmp(c->change, idle[i]) != 0;
+    for (size_t i = 0; i < y->n_records; i++)
+        if (!strcmp(y->records[i].name, c->id) &&
+            !strcmp(y->records[i].group, c->group_name))
+            r.old = y->records[i].old;
+    r.action = !strcmp(c->change, "removed") ? "sync-remove"
+               : !strcmp(c->change, "moved") ? "sync-move"
+                                             : "sync";
+    if (has_changed)
+        record_change(y->s, r);
+}
+
+static int wanted_sync(stint *s, const struct wanted *w,
+                       const struct schedules_options *o,
+                       const struct stint_sync_options *how,
+                       struct stint_err *err)
+{
+    struct syncing *y = memory_new(1, sizeof *y);
+    y->s = s;
+    y->o = o;
+    /* If Redis is away, one failed read is enough. */
+    for (size_t i = 0;
+         i < w->n && !o->dry_run && (i == 0 || y->records[i - 1].old); i++)
+        y->records[y->n_records++] = record_begin(
+            s, (struct record){"sync", "tasks", stint_task_id(w->tasks[i]),
+                               .group = stint_task_group(w->tasks[i])});
+    int rc = stint_sync_schedules(s, o->owner, w->tasks, w->n, how, change_note,
+                                  y, err);
+    while (y->n_records > 0)
+        record_end(s, y->records[--y->n_records], false);
+    free(y);
+    return rc;
+}
+
 static int wanted_apply(stint *s, const struct wanted *w,
                         const struct schedules_options *o)
 {
@@ -95,8 +148,7 @@ static int wanted_apply(stint *s, const struct wanted *w,
     how.rollback = !o->keeps_newer;
     how.allow_empty = o->yes;
     how.dry_run = o->dry_run;
-    int rc = stint_sync_schedules(s, o->owner, w->tasks, w->n, &how,
-                                  change_print, (void *)&o->common, &err);
+    int rc = wanted_sync(s, w, o, &how, &err);
     if (rc < 0 && err.code == STINT_INVALID) {
         message("%s: %s%s", w->name, err.text,
                 strstr(err.text, "remove all") ? "; add --yes to do that" : "");

@@ -15,6 +15,8 @@ size_t filter_rows(struct option_row *rows, struct stint_search_options *o)
         {"batch", OPTION_TEXT, &o->batch},
         {"error", OPTION_TEXT, &o->error},
         {"error-digest", OPTION_TEXT, &o->error_digest},
+        {"limit-key", OPTION_TEXT, &o->limit_key},
+        {"waits-for", OPTION_TEXT, &o->waits_for},
         {"text", OPTION_TEXT, &o->text},
         {"from", OPTION_TIME, &o->from},
         {"until", OPTION_TIME, &o->until},
@@ -39,5 +41,5 @@ bool filter_is_given(const struct stint_search_options *o)
 {
     return o->status || o->group || o->function || o->id || o->task_name ||
            o->tag || o->batch || o->error || o->text || o->from || o->until ||
-           o->scheduled || o->error_digest;
+           o->scheduled || o->error_digest || o->limit_key || o->waits_for;
 }

@@ -5,7 +5,7 @@
 
 #include "cli.h"
 
-enum { FILTER_ROWS = 13 };
+enum { FILTER_ROWS = 15 };
 
 /* Fills FILTER_ROWS rows, which store into *o (STINT_SEARCH_OPTIONS_INIT
  * before), and returns that number. */
@@ -28,6 +28,12 @@ bool filter_is_given(const struct stint_search_options *o);
     "  --task-name TEXT  Only tasks with this text in their label.\n"          \
     "  --tag T           Only tasks with this tag.\n"                          \
     "  --batch B         Only members of this batch.\n"                        \
+    "  --limit-key L     Only tasks that name this limit: NAME/KEY, or NAME\n" \
+    "                    with any key.\n"                                      \
+    "  --waits-for limit|parent|signal|breaker|function|worker\n"              \
+    "                    Only QUEUED tasks that wait for this. function is "   \
+    "a\n"                                                                      \
+    "                    worker that can run them, and worker a free one.\n"   \
     "  --error TEXT      Only tasks with this text in their last error.\n"     \
     "  --error-digest D  Only tasks with this digest in stint errors.\n"       \
     "  --text TEXT       Only tasks with this text in their function, id,\n"   \

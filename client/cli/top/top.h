@@ -28,7 +28,7 @@ struct top_series {
 
 struct top_group {
     char name[STINT_NAME_LEN + 1];
-    int64_t queued, due, running, workers, oldest_due_ms;
+    int64_t queued, due, running, workers, oldest_due_ms, breakers_open;
     int64_t paused;              /* since when; 0: it is not */
     int64_t live;                /* tasks that have not ended */
     int64_t done, failed, ended; /* since the group began */

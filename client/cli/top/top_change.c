@@ -123,9 +123,11 @@ int top_change_work(stint *s, const struct top_change *c, struct stint_err *err)
         [TOP_DISABLE] = {"disable", "workers", .name = c->name},
         [TOP_ENABLE] = {"resume", "workers", .name = c->name},
     };
+    struct record r = records[c->verb];
+    r.group = r.n_tasks ? c->group : NULL;
+    r = record_begin(s, r);
     int rc = change_make(s, c, err);
-    if (rc >= 0)
-        record_change(s, records[c->verb]);
+    record_end(s, r, rc >= 0);
     return rc;
 }
 

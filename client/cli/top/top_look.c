@@ -32,6 +32,7 @@ static int group_seen(const struct stint_stats *t, void *arg)
     g->ended = g->done + g->failed + t->stopped + t->expired;
     g->queued_rate = g->done_rate = g->failed_rate = -1;
     g->paused = t->paused;
+    g->breakers_open = t->breakers_open;
     return 0;
 }
 

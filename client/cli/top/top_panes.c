@@ -54,8 +54,11 @@ static void group_cell(const struct top_look *look, size_t row, size_t column,
     const struct top_group *g = &look->groups[row];
     switch (column) {
     case 0:
-        CELL(c, "%s%s", g->paused ? "[PAUSED] " : "", g->name);
-        c->paint = g->paused ? PAINT_WARN : PAINT_NONE;
+        CELL(c, "%s%s%s", g->paused ? "[PAUSED] " : "",
+             g->breakers_open ? "[BREAKER] " : "", g->name);
+        c->paint = g->breakers_open ? PAINT_BAD
+                   : g->paused      ? PAINT_WARN
+                                    : PAINT_NONE;
         return;
     case 1: count_cell(c, g->queued, PAINT_NONE); return;
     case 2: count_cell(c, g->due, PAINT_NONE); return;

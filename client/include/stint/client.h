@@ -523,6 +523,12 @@ struct stint_search_options {
     /* Only FAILED and TIMEOUT tasks whose error has this digest. See
      * stint_failures. */
     const char *error_digest;
+    /* Only tasks that name this limit: NAME/KEY, or NAME with any key or none. */
+    const char *limit_key;
+    /* Only QUEUED tasks that wait for this: "limit", "parent", "signal",
+     * "breaker", "function" (a worker that can run them) or "worker" (a free
+     * one). */
+    const char *waits_for;
 };
 #define STINT_SEARCH_OPTIONS_INIT                                              \
     {sizeof(struct stint_search_options),                                      \
@@ -538,6 +544,8 @@ struct stint_search_options {
      0,                                                                        \
      0,                                                                        \
      100,                                                                      \
+     0,                                                                        \
+     0,                                                                        \
      0,                                                                        \
      0,                                                                        \
      0,                                                                        \
@@ -825,6 +833,9 @@ struct stint_graph_node {
     size_t n_parents;
     /* Each parent as GROUP/ID. */
     const char *const *parents;
+    /* 1 for the task that stint_why names as the first cause of the wait of the
+     * task that you have asked for. */
+    int is_first_cause;
 };
 
 /* Receives one task of a graph. Return non-zero to stop. */
@@ -950,7 +961,8 @@ struct stint_stats {
     int64_t completed, failed, timeout, stopped, expired;
     /* The ended tasks that are still kept. */
     int64_t retained;
-    /* How long the oldest due task has been due, or 0. */
+    /* How long the oldest due task has been due, or 0. It may wait for a worker,
+     * a limit or a breaker: stint_backlog says for which. */
     int64_t oldest_due_ms;
     /* The workers that have a live lease on the group. */
     int64_t workers;
@@ -962,6 +974,11 @@ struct stint_stats {
     int64_t paused;
     /* How many entries of events the group keeps, or -1 for the default. */
     int64_t events;
+    /* The same as oldest_due_ms, but only for the tasks that are counted in
+     * `due`, which any worker may take. */
+    int64_t oldest_ready_ms;
+    /* The breakers that are open, in the part of the group that has most. */
+    int64_t breakers_open;
 };
 
 /* Receives the counts of one group. Return non-zero to stop. */
@@ -1029,9 +1046,11 @@ struct stint_limit {
     int64_t running, rate;
     double per_s;
     int64_t burst, waiting;
-    /* The running and the waiting tasks that name exactly this limit. */
+    /* The tasks that run under this limit, and those that wait for it. For NAME,
+     * they include all its keys. stint_backlog names the busiest keys. */
     int64_t n_running, n_waiting;
-    /* The tasks that have a slot, and wait for a worker. */
+    /* The tasks that have a slot, and wait for a worker. This count and the next
+     * cover only the tasks that name exactly this limit. */
     int64_t n_ready;
     /* The tasks that have started within per_s. */
     int64_t n_started;

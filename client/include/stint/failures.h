@@ -41,6 +41,8 @@ struct stint_failure {
     /* How many of `count` are failed runs of schedules that have gone on. A
      * search for failed tasks does not find them. */
     int64_t runs;
+    /* The release of the worker on which the first task failed, or NULL. */
+    const char *first_release;
 };
 
 /* Receives one row, which is valid during the call. Return non-zero to stop. */

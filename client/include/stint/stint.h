@@ -34,8 +34,9 @@
 #ifndef STINT_STINT_H
 #define STINT_STINT_H
 
-#include <stint/access.h> /* sessions and the audit log of brokers */
-#include <stint/async.h>  /* make calls on an event loop */
+#include <stint/access.h>  /* sessions and the audit log of brokers */
+#include <stint/async.h>   /* make calls on an event loop */
+#include <stint/backlog.h> /* what holds the tasks that are due */
 #include <stint/base.h>
 #include <stint/batches.h>   /* tasks that are counted together */
 #include <stint/breaker.h>   /* hold the tasks of a function that fails */
@@ -46,6 +47,7 @@
 #include <stint/failures.h>  /* failed tasks, grouped by error */
 #include <stint/measures.h>  /* how long tasks wait and run */
 #include <stint/notify.h>    /* tell the service manager */
+#include <stint/releases.h>  /* the versions of code that workers run */
 #include <stint/schedules.h> /* watch and synchronize schedules */
 #include <stint/worker.h>    /* run tasks */
 

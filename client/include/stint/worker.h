@@ -297,6 +297,9 @@ struct stint_worker_options {
     double start_timeout_s;
     /* The default for functions that do not set "log_output". */
     enum stint_log_output log_output;
+    /* The version of the code that the worker runs, such as "v2.3.1": 1 to 64 of
+     * A-Za-z0-9_.+-. NULL means STINT_RELEASE, and "" means none. */
+    const char *release;
 };
 #define STINT_WORKER_OPTIONS_INIT                                              \
     {sizeof(struct stint_worker_options),                                      \
@@ -320,7 +323,8 @@ struct stint_worker_options {
      NULL,                                                                     \
      NULL,                                                                     \
      0,                                                                        \
-     STINT_OUTPUT_OFF}
+     STINT_OUTPUT_OFF,                                                         \
+     NULL}
 
 /* A worker, which takes tasks from Redis and runs them. */
 typedef struct stint_worker stint_worker;

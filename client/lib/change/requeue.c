@@ -109,7 +109,9 @@ static int parent_is_wanted(const struct requeueing *q, const char *ref,
     if (rc == 0 && len > 0)
         status_error(&box, outcome, len);
     if (rc == 0)
-        rc = box.failed ? -1 : search_fits(&q->search->f, &box.pub, &st);
+        rc = box.failed ? -1
+                        : search_fits(&q->search->f, &box.pub, &st,
+                                      reply_i64(r, 0) / 1000);
     status_box_clear(&box);
     return rc < 0 ? err_set(err, STINT_NOMEM, "out of memory") : rc;
 }

@@ -13,7 +13,8 @@
 #define WARNING STINT_FINDING_WARNING
 #define FAULT   STINT_FINDING_FAULT
 
-#define CLOCK_OFF_MS 2000 /* people read times of both */
+#define CLOCK_OFF_MS 2000   /* people read times of both */
+#define LATE_MS      300000 /* as in deploy/prometheus/alerts.yaml */
 
 static int look_clock(struct doctor *d, struct finding *f)
 {
@@ -220,10 +221,41 @@ static int look_limits(struct doctor *d, struct finding *f)
     return stint_stray_limits(d->s, stray_see, f, d->err);
 }
 
+/* ---- Breakers and late tasks --------------------------------------------- */
+
+static int late_see(const struct stint_late *l, void *arg)
+{
+    struct finding *f = arg;
+    char span[TIME_TEXT_LEN];
+    if (strcmp(l->reason, "breaker") == 0 && *l->name != '\0') {
+        finding_say(f, WARNING,
+                    "stint group NAME shows a task with the error that has "
+                    "opened it",
+                    "the breaker of %.80s in group %.80s is open or closing, "
+                    "and holds %" PRId64 " tasks",
+                    l->name, l->group_name, l->tasks);
+        return 1;
+    }
+    if (strcmp(l->reason, "limit") == 0 && *l->name != '\0' &&
+        l->wait_ms >= LATE_MS && f->state == OK)
+        finding_say(f, WARNING, "stint backlog shows the keys that hold most",
+                    "%" PRId64 " tasks of group %.80s wait for limit %.80s, "
+                    "for up to %s",
+                    l->tasks, l->group_name, l->name,
+                    time_text_span(l->wait_ms, span));
+    return 0;
+}
+
+static int look_backlog(struct doctor *d, struct finding *f)
+{
+    if (d->missing.n > 0)
+        return 0; /* it would wait for the missing groups again */
+    finding_say(f, OK, NULL,
+                "no breaker is open, and no limit holds a task for long");
+    return stint_backlog(d->s, NULL, late_see, f, d->err);
+}
+
 const struct doctor_look doctor_fleet_looks[] = {
-    {"clock", look_clock},
-    {"workers", look_workers},
-    {"groups", look_groups},
-    {"limits", look_limits},
-    {NULL, NULL},
+    {"clock", look_clock},   {"workers", look_workers}, {"groups", look_groups},
+    {"limits", look_limits}, {"backlog", look_backlog}, {NULL, NULL},
 };

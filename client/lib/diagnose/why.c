@@ -11,6 +11,7 @@
 #include "err.h"
 #include "handle/missing.h"
 #include "handle/parts.h"
+#include "look/first_cause.h"
 #include "look/status.h"
 #include "redis/part.h"
 #include "sentence.h"
@@ -261,6 +262,33 @@ static int reason_write(const struct explaining *e,
     return sentence_write(text, REASON_CAP, reply_str(reason, 0, &len), values);
 }
 
+/* Appends the sentence about the first cause. A parent that is running needs
+ * none, because the reason before has said so. */
+static int cause_write(const struct explaining *e, char text[static REASON_CAP],
+                       struct stint_err *err)
+{
+    struct first_cause c;
+    char between[24];
+    if (first_cause_find(e->s, e->part, e->id, &c, err))
+        return -1;
+    if (c.depth == 0 ||
+        (c.depth == 1 && strcmp(c.phrase, "cause_running") == 0))
+        return 0;
+    snprintf(between, sizeof(between), "%d", c.depth - 2);
+    const struct sentence_value values[] = {{"first", c.first},
+                                            {"parent", c.parent},
+                                            {"cause", c.phrase},
+                                            {"between", between},
+                                            {NULL, NULL}};
+    if (sentence_append(text, REASON_CAP, " ") == 0)
+        sentence_write(text, REASON_CAP,
+                       c.depth == 1   ? "caused_by_parent"
+                       : c.depth == 2 ? "caused_by_grandparent"
+                                      : "caused_by_ancestor",
+                       values);
+    return 0;
+}
+
 static int why_tell(struct explaining *e, const struct redisReply *r,
                     struct stint_why *why, struct stint_err *err)
 {
@@ -277,9 +305,14 @@ static int why_tell(struct explaining *e, const struct redisReply *r,
         why->about_s = (double)why->ahead * 60 / (double)reply_i64(r, 3);
     if (status_has_ended(why->status) && outcome_read(e, err))
         return -1;
-    for (size_t i = 0; i < reply_n(reasons); i++)
-        if (reason_write(e, reply_at(reasons, i), why->reason))
+    for (size_t i = 0; i < reply_n(reasons); i++) {
+        const struct redisReply *reason = reply_at(reasons, i);
+        if (reason_write(e, reason, why->reason))
             break;
+        if (strstr(reply_str(reason, 0, &len), "_parents") != NULL &&
+            cause_write(e, why->reason, err))
+            return -1;
+    }
     return 0;
 }
 

@@ -2,7 +2,9 @@
 # Workers, counts, history and the audit log.
 target_sources(stintcore PRIVATE
   access.c
+  backlog.c
   fleet.c
   history.c
   measures.c
+  releases.c
   server.c)

@@ -378,6 +378,11 @@ static void stats_add(struct stint_stats *t, const struct redisReply *r)
     int64_t now_ms = reply_i64(r, 0) / 1000;
     if (oldest != 0 && now_ms - oldest > t->oldest_due_ms)
         t->oldest_due_ms = now_ms - oldest;
+    int64_t next = reply_i64(r, STATS_REPLY_NEXT_DUE);
+    if (next != 0 && now_ms - next > t->oldest_ready_ms)
+        t->oldest_ready_ms = now_ms - next;
+    if (reply_i64(r, STATS_REPLY_BREAKERS) > t->breakers_open)
+        t->breakers_open = reply_i64(r, STATS_REPLY_BREAKERS);
     if (reply_i64(r, STATS_REPLY_WORKERS) > t->workers)
         t->workers = reply_i64(r, STATS_REPLY_WORKERS);
     t->waiting += reply_i64(r, STATS_REPLY_WAITING);
@@ -398,6 +403,7 @@ static int stats_part(stint *s, const char *group, int part,
     struct args a;
     part_name(base, group, part);
     args_init(&a);
+    args_add_str(&a, "breakers");
     struct redisReply *r = client_call(s, SCRIPT_STATS, base, &a, err);
     args_close(&a);
     if (r == NULL)

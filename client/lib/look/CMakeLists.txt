@@ -4,6 +4,7 @@ target_sources(stintcore PRIVATE
   cron_next.c
   failed_runs.c
   failures.c
+  first_cause.c
   follow_task.c
   graph.c
   ids_exist.c
@@ -13,6 +14,7 @@ target_sources(stintcore PRIVATE
   search.c
   search_ended.c
   search_filter.c
+  search_waits.c
   status.c
   wait.c
   watch.c)

@@ -38,7 +38,8 @@ static int run_tell(const struct failed_runs *f, const struct stint_status *t,
         .status = "FAILED", .stop_ms = run->stop_time_ms, .cron = 1};
     failed.status = run->status;
     failed.error = run->error;
-    int fits = search_fits(f->filter, &failed, &st);
+    failed.worker = run->worker;
+    int fits = search_fits(f->filter, &failed, &st, run->stop_time_ms);
     if (fits == 1)
         f->fn(&failed, run->stop_time_ms, f->arg);
     return fits < 0 ? -1 : 0;

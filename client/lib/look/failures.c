@@ -35,6 +35,7 @@ struct row {
     group_name group;
     char id[STINT_ID_LEN + STINT_NAME_LEN + 2]; /* ID@WORKER of a broadcast */
     char line[LINE_BYTES_MAX + 1];
+    char first_worker[STINT_NAME_LEN + 1];
 };
 
 struct tally {
@@ -84,8 +85,10 @@ static struct row *tally_count(struct tally *y, const struct stint_status *t,
         r->pub.last_ms = ms;
         row_set_latest(r, t);
     }
-    if (ms < r->pub.first_ms)
+    if (ms < r->pub.first_ms) {
         r->pub.first_ms = ms;
+        snprintf(r->first_worker, sizeof(r->first_worker), "%s", t->worker);
+    }
     int64_t hours = ms < y->now_ms ? (y->now_ms - ms) / HOUR_MS : 0;
     if (hours < STINT_FAILURE_HOURS)
         r->pub.hours[STINT_FAILURE_HOURS - 1 - hours]++;
@@ -164,6 +167,7 @@ static void tally_tell(struct tally *y, stint_failure_fn fn, void *arg)
         r->pub.group_name = r->group;
         r->pub.id = r->id;
         r->pub.error = r->line;
+        r->pub.first_release = stint_release_of(r->first_worker);
         if (fn(&r->pub, arg) != 0)
             return;
     }

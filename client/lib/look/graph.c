@@ -13,6 +13,7 @@
 #include "array.h"
 #include "bounds.h"
 #include "err.h"
+#include "first_cause.h"
 #include "handle/parts.h"
 #include "redis/part.h"
 #include "status.h"
@@ -42,6 +43,7 @@ struct graph {
     size_t n, room, aliases;
     size_t limit;
     struct name_map by_ref; /* value: index + 1, as nodes move */
+    struct first_cause cause;
 };
 
 /* ---- Nodes --------------------------------------------------------------- */
@@ -259,7 +261,8 @@ static int node_show(const struct graph *g, const struct node *v,
         .task_name = v->name != NULL ? v->name : v->function,
         .status = v->status,
         .n_parents = v->n_parents,
-        .parents = refs};
+        .parents = refs,
+        .is_first_cause = strcmp(v->ref, g->cause.first) == 0};
     int rc = fn(&pub, arg) != 0;
     free(refs);
     return rc;
@@ -337,6 +340,8 @@ static int graph_look(stint *s, const char *group, const char *id, size_t limit,
             rc = graph_step(&g, i, err);
     if (rc == 0 && strcmp(g.nodes[0].status, "GONE") == 0)
         rc = err_set(err, STINT_NOT_FOUND, "there is no task %.128s", id);
+    if (rc == 0 && g.n > 1 && strcmp(g.nodes[0].status, "QUEUED") == 0)
+        rc = first_cause_find(s, in, id, &g.cause, err);
     if (rc == 0)
         rc = graph_show(&g, fn, arg, err);
     graph_free(&g);

@@ -76,7 +76,7 @@ static int search_meet(struct search *q, const char *part, const char *id,
         fits = b.failed ? -1
                : q->is_marked && q->is_marked(&st, q->arg)
                    ? 1
-                   : search_fits(&q->f, &b.pub, &st);
+                   : search_fits(&q->f, &b.pub, &st, reply_i64(r, 0) / 1000);
     }
     if (fits == 1) {
         q->st = &st;
@@ -119,11 +119,12 @@ static void time_add(struct args *a, int64_t ms)
 
 enum { WORD_CAP = STINT_NAME_LEN + 3 };
 
-/* A JSON string that the task must have, unless the word is "". */
+/* A JSON string that the task must have, unless the word is "". `end` is the
+ * closing quote, or "" if the string only has to begin with the word. */
 static void word_add(struct args *a, char text[static WORD_CAP],
-                     const char *word)
+                     const char *word, const char *end)
 {
-    int n = snprintf(text, WORD_CAP, "\"%s\"", word);
+    int n = snprintf(text, WORD_CAP, "\"%s%s", word, end);
     for (int i = 0; i < n; i++)
         if (text[i] >= 'A' && text[i] <= 'Z')
             text[i] = (char)(text[i] - 'A' + 'a');
@@ -136,16 +137,20 @@ struct redisReply *search_call(struct search *q, const char *part,
                                struct stint_err *err)
 {
     const struct search_filter *f = &q->f;
-    char tag[WORD_CAP], batch[WORD_CAP], states[sizeof(f->states) + 64];
+    char tag[WORD_CAP], batch[WORD_CAP], limit[WORD_CAP];
+    char states[sizeof(f->states) + 80 + WORD_CAP];
+    int has_line =
+        !strcmp(f->waits_for, "LIMIT") && strchr(f->limit, '/') != NULL;
     struct args a;
     uint64_t step = *f->id || f->scheduled ? STEP_IDS : STEP;
     if (step > most)
         step = most;
     if (q->scanned < q->o.scan && step > q->o.scan - q->scanned)
         step = q->o.scan - q->scanned;
-    snprintf(states, sizeof(states), "%s%s%s", f->states,
+    snprintf(states, sizeof(states), "%s%s%s%s%s%s%s", f->states,
              *f->states && !q->is_listing && !f->whole_errors ? " BRIEF" : "",
-             q->how != NULL ? q->how : "");
+             q->how != NULL ? q->how : "", *f->waits_for ? " " : "",
+             f->waits_for, has_line ? " /" : "", has_line ? f->limit : "");
     args_init(&a);
     args_add_i64(&a, (int64_t)step);
     args_add_str(&a, rest);
@@ -159,8 +164,9 @@ struct redisReply *search_call(struct search *q, const char *part,
     args_add_str(&a, f->text);
     if (f->name[0])
         args_add_str(&a, f->name);
-    word_add(&a, tag, f->tag);
-    word_add(&a, batch, f->batch);
+    word_add(&a, tag, f->tag, "\"");
+    word_add(&a, batch, f->batch, "\"");
+    word_add(&a, limit, f->limit, "");
     struct redisReply *r = client_call(q->s, SCRIPT_SEARCH, part, &a, err);
     args_close(&a);
     if (r != NULL)

@@ -14,6 +14,7 @@
 
 #include "bounds.h"
 #include "err.h"
+#include "search_waits.h"
 #include "text/error_digest.h"
 #include "text/json_text.h"
 #include "text/time_text.h"
@@ -159,13 +160,35 @@ static int digest_read(struct search_filter *f, const char *text,
     return search_filter_failures(f, err);
 }
 
+static int waits_read(struct search_filter *f,
+                      const struct stint_search_options *o,
+                      struct stint_err *err)
+{
+    f->limit = o->limit_key != NULL ? o->limit_key : "";
+    f->waits_for = "";
+    if (*f->limit && !task_limit_is_valid(f->limit, strlen(f->limit)))
+        return err_set(err, STINT_INVALID,
+                       "limit_key: must be NAME or NAME/KEY of A-Za-z0-9_.-");
+    if (o->waits_for == NULL || *o->waits_for == '\0')
+        return 0;
+    f->waits_for = search_waits_word(o->waits_for);
+    if (f->waits_for == NULL)
+        return err_set(err, STINT_INVALID,
+                       "waits_for: must be limit, parent, signal, breaker, "
+                       "function or worker");
+    if (!search_filter_narrow(f, "QUEUED"))
+        return err_set(err, STINT_INVALID,
+                       "waits_for: only QUEUED tasks wait for something");
+    return 0;
+}
+
 int search_filter_read(struct search_filter *f,
                        const struct stint_search_options *o,
                        struct stint_err *err)
 {
     *f = (struct search_filter){.scheduled = o->scheduled != 0};
     if (states_read(f, o->status, err) || names_read(f, o, err) ||
-        digest_read(f, o->error_digest, err) ||
+        digest_read(f, o->error_digest, err) || waits_read(f, o, err) ||
         text_read(f->name, "task_name", o->task_name, err) ||
         text_read(f->error, "error", o->error, err) ||
         text_read(f->text, "text", o->text, err) ||
@@ -186,6 +209,7 @@ const char *search_filter_empty(const struct stint_search_options *o)
         {"error", o->error},         {"text", o->text},
         {"from", o->from},           {"until", o->until},
         {"batch", o->batch},         {"error_digest", o->error_digest},
+        {"limit_key", o->limit_key}, {"waits_for", o->waits_for},
     };
     for (size_t i = 0; i < sizeof(fields) / sizeof(*fields); i++)
         if (fields[i].value != NULL && *fields[i].value == '\0')
@@ -361,7 +385,7 @@ static int time_fits(const struct search_filter *f, const struct task_state *st)
 }
 
 int search_fits(const struct search_filter *f, const struct stint_status *t,
-                const struct task_state *st)
+                const struct task_state *st, int64_t now_ms)
 {
     int fits = 1;
     if ((f->states[0] && !word_is_in(f->states, t->status)) ||
@@ -369,10 +393,14 @@ int search_fits(const struct search_filter *f, const struct stint_status *t,
         strncmp(f->id, t->id, strlen(f->id)) != 0 || !time_fits(f, st) ||
         (*f->digest && !digest_fits(f->digest, t)) ||
         (*f->batch && !batch_fits(f->batch, t)) ||
+        (*f->waits_for &&
+         strcmp(f->waits_for, search_waits_of(st, now_ms)) != 0) ||
         (f->scheduled && t->repeats == 1 && !st->cron))
         return 0;
     if (*f->tag)
         fits = tag_fits(f->tag, t);
+    if (fits == 1 && *f->limit)
+        fits = search_names_limit(t, f->limit);
     if (fits == 1 && f->name[0])
         fits = string_has(t->task_name, f->name);
     if (fits == 1 && f->error[0])

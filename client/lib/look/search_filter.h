@@ -15,8 +15,10 @@ struct search_filter {
     const char *function; /* borrowed from the options, as is id; "": any */
     const char *id;       /* how it begins */
     const char *tag, *batch;
-    const char *digest; /* of the error; "": any */
-    int whole_errors;   /* Redis is to send errors of any size */
+    const char *limit;     /* "": any */
+    const char *waits_for; /* a word of search_waits.h; "": anything */
+    const char *digest;    /* of the error; "": any */
+    int whole_errors;      /* Redis is to send errors of any size */
     /* Lower case; "": any. */
     char name[SEARCH_TEXT_MAX + 1], error[SEARCH_TEXT_MAX + 1];
     char text[SEARCH_TEXT_MAX + 1];
@@ -42,7 +44,7 @@ void search_filter_settle(struct search_filter *f, int64_t now_ms);
 
 /* 1, 0, or -1: out of memory. t: with the error of its last run, if known. */
 int search_fits(const struct search_filter *f, const struct stint_status *t,
-                const struct task_state *st);
+                const struct task_state *st, int64_t now_ms);
 
 /* Keeps the states that are among `words` (blanks between them), too; all of
  * them if all are wanted. 0: none is left. */

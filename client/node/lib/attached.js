@@ -16,7 +16,7 @@ import {registry} from './registry.cjs';
 import {handledWatch, runsSuspect, uncaughtJudge} from './uncaught.js';
 
 const FLAGS = ['concurrency', 'group', 'name', 'namespace', 'prefetch', 'heartbeat',
-               'grace', 'shutdown', 'log', 'log_level'];
+               'grace', 'shutdown', 'release', 'log', 'log_level'];
 const TAIL_CHARS = 2000; // of the worker's log, for an error
 
 /** @type {Set<Child>} */

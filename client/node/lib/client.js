@@ -5,6 +5,7 @@ import {randomBytes} from 'node:crypto';
 import {abortable} from './abort.js';
 import {act, changeIsDone, priorityWord} from './act.js';
 import {ACTIONS} from './actions.js';
+import {backlogRead} from './backlog.js';
 import {Batch} from './batches.js';
 import {breakersRead} from './breaker.js';
 import {Caller, replyMs} from './caller.js';
@@ -34,8 +35,8 @@ import {schedulesRead} from './schedules.js';
 import {keysLoad, sealReady} from './seal.js';
 import {filterRead, searchPages} from './search.js';
 import {settingsChange} from './settings.js';
-import {completedRead, hasEnded, isThere, partIds, partRun, stateRead, statusFull,
-        STATUSES, statusMake} from './status.js';
+import {completedRead, hasEnded, isThere, partIds, partRun, releaseOf, stateRead,
+        statusFull, STATUSES, statusMake} from './status.js';
 import {signalEncode} from './step_value.js';
 import {schedulesSync} from './sync.js';
 import {cronStart, taskMake, taskSeal, taskTrace} from './task.js';
@@ -72,7 +73,7 @@ function workerRow(name, end, o, nowMs) {
         status: end < nowMs ? 'DEAD' : o.status ?? '',
         concurrency: o.concurrency ?? 0, running: o.running ?? 0,
         busy: o.busy ?? o.running ?? 0,
-        version: o.version ?? '',
+        version: o.version ?? '', release: releaseOf(name),
         started: o.started_ms ? timeWrite(o.started_ms) : null,
         heartbeat_age_ms: Math.max(0, nowMs - end + (o.lease_ms ?? 0)),
         shown: o.name ?? '', functions: (o.functions ?? []).join(','),
@@ -523,12 +524,12 @@ export class Client {
             const row = {
                 group: name, ...Object.fromEntries(Object.keys(COUNTS).map((key) => [key, 0])),
                 workers: 0, waiting: 0, broadcasts: 0, oldest_due_ms: 0,
-                paused: false};
+                paused: false, breakers_open: 0};
             // A group that had more parts keeps their counts there.
             for (let k = 0, parts = this.#groups.partsOf(name); k < parts;
                  k++) {
                 const reply = await this.#caller.call('stats',
-                                                      partName(name, k), []);
+                                                      partName(name, k), ['breakers']);
                 const n = reply.map(Number);
                 parts = Math.max(parts, n[AT.PARTS] ?? 0);
                 for (const [key, at] of Object.entries(COUNTS))
@@ -540,9 +541,18 @@ export class Client {
                 row.waiting += n[AT.WAITING];
                 row.broadcasts += n[AT.BROADCASTS];
                 row.paused ||= n[AT.PAUSED] > 0;
+                row.breakers_open = Math.max(row.breakers_open, n[AT.BREAKERS] ?? 0);
             }
             rows.push(row);
         }
+        return rows;
+    }
+
+    // Returns the late tasks by what they wait for, as `stint backlog --json`.
+    async backlog(options = {}) {
+        const rows = [];
+        for (const name of (await this.#groups.wanted(groupOf(options))).sort())
+            rows.push(...await backlogRead(this.#caller, this.#groups, name));
         return rows;
     }
 
@@ -586,6 +596,16 @@ export class Client {
     }
 
     // ---- Workers and groups -------------------------------------------------
+
+    // Returns the last 200 releases of workers, the newest first.
+    async releases() {
+        const reply = await this.#caller.call('fleet_list', null, ['releases']), rows = [];
+        const live = (await this.workers()).filter((w) => w.status !== 'DEAD');
+        for (let i = 4; i + 1 < reply.length; i += 2)
+            rows.push({release: reply[i], first_seen: timeWrite(Number(reply[i + 1])),
+                       workers: live.filter((w) => w.release === reply[i]).length});
+        return rows;
+    }
 
     async command(verb, options = {}) {
         return commandSend(this.#caller, await this.workers(), verb, options);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Finds all tasks that one is connected with, as client/lib/look/graph.c does.
 import {StintError} from './errors.js';
+import {firstCause} from './first_cause.js';
 import {groupOfPart} from './parts.js';
 import {isThere, stateRead} from './status.js';
 
@@ -50,7 +51,10 @@ export async function graphRead(caller, groups, first, limit) {
     }
     if (root.status === 'GONE')
         throw new StintError('NOTFOUND', `there is no task ${root.id}`);
-    for (const node of nodes.values()) // both ends may have named an edge
-        node.parents = [...new Set(node.parents)];
+    const cause = root.status === 'QUEUED' && (await firstCause(caller, first)).path.at(-1);
+    for (const [ref, node] of nodes) {
+        node.parents = [...new Set(node.parents)]; // both ends may have named an edge
+        node.first_cause = ref === cause;
+    }
     return {tasks: parentsFirst(nodes)};
 }

@@ -16,7 +16,7 @@ const NODES_KEPT = 16;
 
 // Returns a module that the program or this package can load, or null.
 export function moduleOf(name) {
-    const program = process.argv[1] ?? path.join(process.cwd(), 'program');
+    const program = path.resolve(process.argv[1] ?? 'program');
     for (const from of [program, OWN_FOLDER ?? program]) {
         try {
             return createRequire(from)(name);

@@ -12,6 +12,8 @@ const STEP = 150; // tasks that Redis looks at in a call: about 1 ms
 const TEXT_BYTES_MAX = 200;
 const ENDED = ['COMPLETED', 'FAILED', 'TIMEOUT', 'STOPPED', 'EXPIRED'];
 const TEXTS = ['task_name', 'error', 'text'];
+const WAITS = ['limit', 'parent', 'signal', 'breaker', 'function', 'worker'];
+const LIMIT = /^(?=.{1,128}$)[\w.-]+(\/[\w.:@-]+)?$/;
 // Filters that have the form of a task's option.
 const LIKE = {function: 'function', id: 'id', batch: 'batch', tag: 'function',
               from: 'start_time', until: 'start_time'};
@@ -19,15 +21,30 @@ const LIKE = {function: 'function', id: 'id', batch: 'batch', tag: 'function',
 // Only ASCII, as in Lua.
 const lower = (text = '') => text.replace(/[A-Z]+/g, (s) => s.toLowerCase());
 
+/** Checks the filters limit_key and waits_for, and returns what they add to a filter.
+ * @param {Record<string, any>} given
+ * @param {string[]} states */
+function waitsRead({limit_key: limit, waits_for: waits}, states) {
+    if (limit && !LIMIT.test(limit))
+        throw new StintError('INVALID', 'limit_key: must be NAME or NAME/KEY of A-Za-z0-9_.-');
+    if (waits && !WAITS.includes(waits))
+        throw new StintError('INVALID', `waits_for: must be one of ${WAITS.join(', ')}`);
+    if (waits && !states.includes('QUEUED'))
+        throw new StintError('INVALID', 'waits_for: only QUEUED tasks wait for something');
+    return {limit_key: limit, waits_for: waits, ...waits && {states: ['QUEUED']}};
+}
+
 /** Checks a filter, and returns it with its times in ms.
  * @param {import('./caller.js').Caller} caller
  * @param {Record<string, any>} given */
 export async function filterRead(caller, given) {
-    namesCheck(given, ['status', 'group', 'scheduled', ...TEXTS, ...Object.keys(LIKE)]);
+    namesCheck(given, ['status', 'group', 'scheduled', 'limit_key', 'waits_for', ...TEXTS,
+                       ...Object.keys(LIKE)]);
     const states = String(given.status ?? STATUSES).toUpperCase().split(',');
     if (!states.every((state) => STATUSES.includes(state)))
         throw new StintError('INVALID', `status: no such status: ${given.status}`);
-    const filter = {states, group: groupOf(given), scheduled: given.scheduled};
+    const filter = {states, group: groupOf(given), scheduled: given.scheduled,
+                    ...waitsRead(given, states)};
     for (const name of TEXTS) {
         const text = given[name] ?? '';
         if (typeof text !== 'string' || Buffer.byteLength(text) > TEXT_BYTES_MAX)
@@ -62,11 +79,27 @@ function timeFits({from = 0, until = Infinity}, st) {
     return ms >= from && ms <= until;
 }
 
-function fits(f, {task: t, st}) {
+function waitsFor({status, next, rules}, nowMs) {
+    if (status !== 'QUEUED')
+        return null;
+    if (rules.wait)
+        return 'parent';
+    if (rules.disabled)
+        return null;
+    if (next > nowMs)
+        return rules.awaits === 2 ? 'signal' : null;
+    if (rules.parked)
+        return rules.parked === 2 ? 'breaker' : 'function';
+    return 'limits' in rules && !rules.slot ? 'limit' : 'worker';
+}
+
+function fits(f, {task: t, st, nowMs}) {
     const places = [t.id, t.function, t.task_name, t.error, t.args, t.vars, t.unique];
     return f.states.includes(t.status) && timeFits(f, st) &&
         (!f.function || t.function === f.function) &&
         (!f.batch || t.batch === f.batch) && (!f.tag || t.tags.includes(f.tag)) &&
+        (!f.waits_for || f.waits_for === waitsFor(st, nowMs)) &&
+        (!f.limit_key || t.limits.some((one) => [one, one.split('/')[0]].includes(f.limit_key))) &&
         (!f.scheduled || t.repeats !== 1 || t.cronline !== null) &&
         has(t.task_name, f.task_name) && has(t.error ?? '', f.error) &&
         (!f.text || has(places.filter(Boolean), f.text));
@@ -75,7 +108,7 @@ function fits(f, {task: t, st}) {
 function rowRead(part, row, nowMs) {
     const [id, record, text, due, outcome] = row;
     const st = stateRead(record, due), task = statusMake(id, part, st, text, null, nowMs);
-    return {part, st, task: {...task, error: outcomeRead(outcome || '{}').error}};
+    return {part, st, nowMs, task: {...task, error: outcomeRead(outcome || '{}').error}};
 }
 
 /** Returns the rows of the tasks that have exactly the filter's id. */
@@ -106,12 +139,16 @@ export async function* searchPages(caller, groups, f) {
         return;
     }
     const words = [f.tag, f.batch].map((word) => word && `"${lower(word)}"`);
+    words.push(f.limit_key && `"${lower(f.limit_key)}`);
+    const waits = f.waits_for ? [f.waits_for.toUpperCase()] : [];
+    if (f.waits_for === 'limit' && f.limit_key?.includes('/'))
+        waits.push(`/${f.limit_key}`);
     const args = [f.function, f.id, f.from, f.until, f.scheduled ? 1 : '',
                   f.error, f.text, ...[f.task_name, ...words].filter(Boolean)]
         .map((arg) => String(arg ?? ''));
     const read = async (part, states, cursor) => {
         const reply = await caller.call('search', part,
-                                        [`${STEP}`, cursor, states.join(' '), ...args]);
+            [`${STEP}`, cursor, [...states, ...waits].join(' '), ...args]);
         const rows = [];
         for (let i = 3; i + 5 < reply.length; i += 6)
             rows.push({...rowRead(part, reply.slice(i, i + 5), replyMs(reply)),

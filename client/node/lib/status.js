@@ -68,10 +68,13 @@ export function outcomeRead(text) {
                 : null};
 }
 
+// The name of a worker that has a release ends with +RELEASE.
+export const releaseOf = (worker) => /\+(.+)$/.exec(worker)?.[1] ?? null;
+
 function runMake(id, {fence, status, worker, start}, stop, outcome) {
     return {run_id: `${id}@${fence}`, status,
-            worker: worker === '-' ? '' : worker, start_time: time(start),
-            stop_time: time(stop), ...outcomeRead(outcome)};
+            worker: worker === '-' ? '' : worker, release: releaseOf(worker),
+            start_time: time(start), stop_time: time(stop), ...outcomeRead(outcome)};
 }
 
 // Reads "STATUS fence worker start stop payload".

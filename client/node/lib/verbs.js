@@ -6,9 +6,9 @@
  *     'stop_task' | 'requeue_task' | 'delete_task' | 'enable_task' | 'disable_task' |
  *     'set_priority' | 'run_now' | 'postpone_task' | 'edit_task' | 'signal_task' |
  *     'watch' | 'stop_run' | 'retire_schedule' | 'task_status' | 'list' | 'search' |
- *     'why' | 'family' | 'waiters' | 'stats' | 'measures' | 'history' | 'events' |
- *     'event_functions' | 'schedules' | 'pause_group' | 'resume_group' | 'keep_events'
- *     | 'parts' | 'set_parts' | 'set_limit' | 'limits' | 'set_breaker' |
+ *     'why' | 'family' | 'waiters' | 'stats' | 'backlog' | 'measures' | 'history' |
+ *     'events' | 'event_functions' | 'schedules' | 'pause_group' | 'resume_group' |
+ *     'keep_events' | 'parts' | 'set_parts' | 'set_limit' | 'limits' | 'set_breaker' |
  *     'close_breaker' | 'breakers' | 'join_batch' | 'change_batch' | 'batches' | 'wake'
  *     | 'expire' | 'fire' | 'settle' | 'recover' | 'rewind' | 'prune' | 'sample' |
  *     'messages' | 'deliver' | 'fleet_heartbeat' | 'fleet_list' | 'fleet_command' |
@@ -40,4 +40,5 @@ export const STATS_REPLY = {
     EVENTS: 19,
     PARTS: 20,
     DORMANT: 21,
+    BREAKERS: 22,
 };

@@ -3,6 +3,7 @@
 // it about the workers, looks up what it cannot see in its own group, and joins the
 // sentences of schema/reasons.toml.
 import {StintError} from './errors.js';
+import {firstCause} from './first_cause.js';
 import {groupOfPart} from './parts.js';
 import {SENTENCES} from './sentences.js';
 import {hasEnded, stateRead} from './status.js';
@@ -84,6 +85,19 @@ function fleetRead(fleet, group, fn, holder) {
                       trouble: troubled[0]?.troubles.join('; ')}};
 }
 
+/** Returns a blank and the sentence about the first cause, if there is more to say than
+ * that a parent is running.
+ * @param {Caller} caller
+ * @param {string} ref PART/ID */
+async function causeText(caller, ref) {
+    const {path, phrase} = await firstCause(caller, ref);
+    if (path.length === 0 || (path.length === 1 && phrase === 'cause_running'))
+        return '';
+    const name = ['parent', 'grandparent', 'ancestor'][Math.min(path.length, 3) - 1];
+    return ` ${sentence(`caused_by_${name}`, {parent: path[0], first: path.at(-1),
+                                              between: path.length - 2, cause: phrase})}`;
+}
+
 /** Ends the sentence about an ended task.
  * @param {string} reason */
 function outcomeText(reason) {
@@ -111,8 +125,9 @@ export async function whyRead(client, caller, part, id) {
             'Stint\'s functions in Redis give no reasons: run stint library load');
     if (hasEnded(status))
         known.outcome = outcomeText((await client.taskStatus(id, {group})).reason);
-    const sentences = await Promise.all(
-        reasons.map((reason) => reasonText(client, caller, reason, known)));
+    const sentences = await Promise.all(reasons.map(async (reason) =>
+        await reasonText(client, caller, reason, known) +
+        (reason[0].endsWith('_parents') ? await causeText(caller, `${part}/${id}`) : '')));
     return {id, status, reason: sentences.join(' '), ahead: ahead ? Number(ahead) : null,
             about_s: ended ? Math.round(ahead * 600 / ended) / 10 : null};
 }

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any
 from . import (_batches, _fleet, _matching, _memory, _schedules, _search,
                _status, _sync, _trace)
 from ._actions import ACTIONS
+from ._backlog import backlog_read
 from ._breaker import breakers_read, call_parts
 from ._cycle import cycle_check
 from ._declare import Declared, declaration, declared, meaning_compare
@@ -380,6 +381,11 @@ class Client:
         """Returns all workers, as `stint workers --json` prints them."""
         return _fleet.workers(self._link)
 
+    def releases(self) -> _fleet.Rows:
+        """Returns the last 200 releases of workers, the newest first. Each has
+        `release`, `first_seen` and the number of its live `workers`."""
+        return _fleet.releases(self._link)
+
     def command(self, verb: str, *, worker: str | None = None,
                 group: str | None = None, limit: int | None = None,
                 all: bool = False) -> _fleet.Rows:
@@ -394,6 +400,12 @@ class Client:
         """Returns the counts of each group, as `stint stats --json`."""
         return [_fleet.stats(self._link, name)
                 for name in sorted(self._link.groups_wanted(group))]
+
+    def backlog(self, *, group: str | None = None) -> _fleet.Rows:
+        """Counts the tasks that are due and have not started, by what they
+        wait for, as `stint backlog --json` prints them."""
+        return [row for name in sorted(self._link.groups_wanted(group))
+                for row in backlog_read(self._link, name)]
 
     def pause_group(self, group: str) -> None:
         """Gives no more tasks of the group to workers. The tasks that workers

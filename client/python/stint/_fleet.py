@@ -7,7 +7,7 @@ from typing import Any
 
 from ._errors import Error, NotFound
 from ._link import Link
-from ._text import part_name, time_write
+from ._text import part_name, release_of, time_write
 from ._verbs import StatsReply as At
 from ._verbs import Verb
 
@@ -32,6 +32,7 @@ def _worker(name: str, left_ms: int, record: str) -> dict[str, Any]:
         o = {}
     return {
         "name": name, "shown": o.get("name", ""),
+        "release": release_of(name),
         "status": "DEAD" if left_ms < 0 else o.get("status", ""),
         **{key: o.get(key, "") for key in ("host", "version")},
         **{key: ",".join(o.get(key, ())) for key in ("groups", "functions")},
@@ -54,6 +55,14 @@ def workers(link: Link) -> Rows:
             return list(rows.values())
 
 
+def releases(link: Link) -> Rows:
+    rows = link.call("fleet_list", None, "releases")[4:]
+    live = [w["release"] for w in workers(link) if w["status"] != "DEAD"]
+    return [{"release": name, "first_seen": time_write(int(at)),
+             "workers": live.count(name)}
+            for name, at in zip(rows[::2], rows[1::2])]
+
+
 def command(link: Link, verb: str, worker: str | None, group: str | None,
             limit: int | None) -> Rows:
     if verb not in ("disable", "resume", "terminate", "kill"):
@@ -71,18 +80,25 @@ def command(link: Link, verb: str, worker: str | None, group: str | None,
     return told
 
 
+def _extra(reply: list[Any], at: int) -> int:
+    """Returns a number of the verb stats that may be absent or empty."""
+    return int(reply[at] or 0) if at < len(reply) else 0
+
+
 def stats(link: Link, group: str) -> dict[str, Any]:
-    rows = [link.call("stats", group)]
+    rows = [link.call("stats", group, "breakers")]
     # Parts that the group had before keep their counts.
-    parts = max([link.parts_of(group), *map(int, rows[0][At.PARTS:][:1])])
-    rows += [link.call("stats", part_name(group, k)) for k in range(1, parts)]
+    parts = max(link.parts_of(group), _extra(rows[0], At.PARTS))
+    rows += [link.call("stats", part_name(group, k), "breakers")
+             for k in range(1, parts)]
     ages = [int(r[0]) // 1000 - int(r[At.OLDEST_DUE])
             for r in rows if int(r[At.OLDEST_DUE])]
     return {"group": group,
             **{key: sum(int(r[i]) for r in rows) for key, i in _COUNTS.items()},
             "workers": max(int(r[At.WORKERS]) for r in rows),
             "oldest_due_ms": max([0, *ages]),
-            "paused": any(int(r[At.PAUSED]) for r in rows)}
+            "paused": any(int(r[At.PAUSED]) for r in rows),
+            "breakers_open": max(_extra(r, At.BREAKERS) for r in rows)}
 
 
 def setting_change(link: Link, verb: Verb, group: str, *args: str) -> None:

@@ -4,6 +4,7 @@ cannot fit; the client decides about the rest."""
 from __future__ import annotations
 
 import heapq
+import re
 from collections.abc import Iterator, Mapping
 from datetime import datetime, timedelta
 from typing import Any, TypedDict
@@ -16,6 +17,8 @@ from ._task import options_read
 
 STEP = 150  # tasks that Redis looks at in a call
 STATES = {"QUEUED", "ASSIGNED", "RUNNING", *ENDED}
+WAITS = ("limit", "parent", "signal", "breaker", "function", "worker")
+_LIMIT = re.compile(r"(?=.{1,128}$)[\w.-]+(/[\w.:@-]+)?", re.ASCII)
 
 
 class Filter(TypedDict, total=False):
@@ -33,6 +36,8 @@ class Filter(TypedDict, total=False):
     since: datetime | timedelta | float | str | None
     until: datetime | timedelta | float | str | None
     scheduled: bool | None
+    limit_key: str | None
+    waits_for: str | None
 
 
 def _lower(text: str) -> bytes:
@@ -61,6 +66,10 @@ def _read(link: Link, name: str, value: Any) -> Any:
         return max(0, int(ms) + (link.now_ms() if ms[0] in "+-" else 0))
     if name != "scheduled" and not isinstance(value, str):
         raise Refused({name: "must be text"})
+    if name == "waits_for" and value not in WAITS:
+        raise Refused({name: "must be one of " + ", ".join(WAITS)})
+    if name == "limit_key" and not _LIMIT.fullmatch(value):
+        raise Refused({name: "must be NAME or NAME/KEY of A-Za-z0-9_.-"})
     if name == "status":
         value = value.upper().split(",")
         if not STATES.issuperset(value):
@@ -68,7 +77,22 @@ def _read(link: Link, name: str, value: Any) -> Any:
     return _lower(value) if name in ("task_name", "error", "text") else value
 
 
-def _fits(f: dict[str, Any], t: dict[str, Any], st: State) -> bool:
+def _waits_for(st: State, now_ms: int) -> str | None:
+    if st.status != "QUEUED":
+        return None
+    if st.rule("wait"):
+        return "parent"
+    if st.rule("disabled"):
+        return None
+    if st.next_ms > now_ms:
+        return "signal" if st.rule("awaits") == 2 else None
+    if st.rule("parked"):
+        return "breaker" if st.rule("parked") == 2 else "function"
+    return "limit" if "limits" in st.rules and not st.rule("slot") else "worker"
+
+
+def _fits(f: dict[str, Any], t: dict[str, Any], st: State,
+          now_ms: int) -> bool:
     ms = (st.stop_ms if st.has_ended() else
           st.start_ms if st.status == "RUNNING" else st.next_ms)
     places = ("id", "function", "task_name", "error", "args", "vars", "unique")
@@ -79,6 +103,10 @@ def _fits(f: dict[str, Any], t: dict[str, Any], st: State) -> bool:
         and f.get("since", ms) <= ms <= f.get("until", ms)
         and (not f.get("scheduled") or t["repeats"] != 1 or t["cronline"])
         and ("tag" not in f or f["tag"] in t["tags"])
+        and ("waits_for" not in f or f["waits_for"] == _waits_for(st, now_ms))
+        and ("limit_key" not in f
+             or any(f["limit_key"] in (one, one.partition("/")[0])
+                    for one in t["limits"]))
         and all(_has(t[k] or "", f[k])
                 for k in f.keys() & {"task_name", "error"})
         and ("text" not in f
@@ -99,15 +127,20 @@ def _candidates(link: Link, f: dict[str, Any],
             "1" if f.get("scheduled") else "",
             *(f.get(k, "") for k in ("error", "text")),
             *(_lower('"%s"' % f[k]) for k in ("tag", "batch") if k in f),
+            *([_lower('"' + f["limit_key"])] if "limit_key" in f else []),
             *([f["task_name"]] if "task_name" in f else [])]
     parts = [] if is_exact else list(link.parts(groups))
     wanted = set(f.get("status", STATES))
+    words = [f["waits_for"].upper()] if "waits_for" in f else []
+    if words == ["LIMIT"] and "/" in f.get("limit_key", ""):
+        words.append("/" + f["limit_key"])
 
     def walk(part: str, states: set[str]) -> Iterator[tuple[str, ...]]:
         cursor = None
         while states and cursor != "":
             now, cursor, _, *rows = link.call(
-                "search", part, STEP, cursor or "", " ".join(states), *args)
+                "search", part, STEP, cursor or "",
+                " ".join([*states, *words]), *args)
             for i in range(0, len(rows), 6):
                 yield part, now, *rows[i:i + 6]
 
@@ -125,9 +158,13 @@ def search(link: Link, given: Mapping[str, Any], sweeps: bool = False
            ) -> Iterator[tuple[dict[str, Any], State]]:
     """sweeps: misses no task that moves meanwhile, but yields many twice."""
     f = {k: _read(link, k, v) for k, v in given.items() if v not in (None, "")}
+    if "waits_for" in f:
+        if "QUEUED" not in f.get("status", STATES):
+            raise Refused({"waits_for": "only QUEUED tasks wait for something"})
+        f["status"] = ["QUEUED"]
     for row in _candidates(link, f, sweeps):
         part, now, id, record, text, due, outcome = row
         st, error = State(record, due), _outcome(outcome)["error"]
         t = dict(status_dict(id, part, st, text, int(now) // 1000), error=error)
-        if _fits(f, t, st):
+        if _fits(f, t, st, int(now) // 1000):
             yield t, st

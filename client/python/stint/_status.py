@@ -12,7 +12,7 @@ from typing import Any
 from ._generated import COUNTS, FIELDS, SHOWN
 from ._seal import unseal
 from ._task import FUNCTION
-from ._text import span, time_write
+from ._text import release_of, span, time_write
 
 ENDED = ("COMPLETED", "FAILED", "TIMEOUT", "STOPPED", "EXPIRED")
 CAST_MAX = 1000  # parts of a broadcast, as in lua/base/bounds.lua
@@ -93,6 +93,7 @@ def _run(id: str, fence: str, status: str, worker: str, start_ms: int,
          stop_ms: int, payload: str = "") -> dict[str, Any]:
     return {"run_id": "%s@%s" % (id, fence), "status": status,
             "worker": "" if worker == "-" else worker,
+            "release": release_of(worker),
             "start_time": _time(start_ms), "stop_time": _time(stop_ms),
             **_outcome(payload)}
 

@@ -132,6 +132,11 @@ def part_of_id(id: str, n: int) -> int:
     return part_slot(id) % n if n > 1 else 0
 
 
+def release_of(worker: str) -> str | None:
+    """The name of a worker that has a release ends with +RELEASE."""
+    return worker.partition("+")[2] or None
+
+
 def part_name(group: str, part: int) -> str:
     return group if part == 0 else "%s~%d" % (group[:124], part)
 

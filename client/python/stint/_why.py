@@ -10,6 +10,7 @@ from typing import Any
 
 from ._batches import Batch
 from ._errors import Error, NotFound
+from ._first_cause import first_cause
 from ._fleet import workers
 from ._link import Link
 from ._sentences import SENTENCES
@@ -85,6 +86,18 @@ def _outcome(reason: str) -> str:
     return (reason and ": " + reason) + stop
 
 
+def _cause(link: Link, part: str, id: str) -> list[str]:
+    """Returns the sentence about the first cause, if there is more to say than
+    that a parent is running."""
+    path, phrase = first_cause(link, part, id)
+    if not path or (len(path) == 1 and phrase == "cause_running"):
+        return []
+    name = ("parent", "grandparent", "ancestor")[min(len(path), 3) - 1]
+    return [_sentence(link, "caused_by_" + name, {
+        "parent": path[0], "first": path[-1], "between": len(path) - 2,
+        "cause": phrase})]
+
+
 def explain(link: Link, part: str, id: str,
             reason_of: Callable[[str], str]) -> dict[str, Any]:
     """reason_of(group) returns the `reason` in the task's status."""
@@ -104,9 +117,13 @@ def explain(link: Link, part: str, id: str,
                     "library load", "PROTOCOL")
     if status in ENDED:
         known["outcome"] = _outcome(reason_of(group))
-    text = " ".join(
-        _sentence(link, name, {**dict(zip(pairs[::2], pairs[1::2])), **known})
-        for name, *pairs in reasons)
+    sentences = []
+    for name, *pairs in reasons:
+        values = {**dict(zip(pairs[::2], pairs[1::2])), **known}
+        sentences.append(_sentence(link, name, values))
+        if name.endswith("_parents"):
+            sentences += _cause(link, part, id)
+    text = " ".join(sentences)
     about_s = round(int(ahead) * 60 / int(ended), 1) if ended else None
     return {"id": id, "status": status, "reason": text,
             "ahead": int(ahead) if ahead else None, "about_s": about_s}

@@ -69,19 +69,19 @@ class Worker:
     a time. `def` tasks run on threads. After `async with`, `async def` tasks
     run on the application's event loop; after `with`, on one of their own.
 
-    `url`, `namespace`, `groups`, `grace` and `shutdown` are as for `stint
-    worker`, and `options` are more of its arguments. Within testing() it does
-    nothing."""
+    `url`, `namespace`, `groups`, `grace`, `shutdown` and `release` are as for
+    `stint worker`, and `options` are more of its arguments. Within testing() it
+    does nothing."""
 
     def __init__(self, *, concurrency: int = 4, groups: Sequence[str] = (),
                  url: str | None = None, namespace: str | None = None,
                  grace: float = GRACE_S, shutdown: float | None = None,
-                 options: Sequence[str] = (),
+                 options: Sequence[str] = (), release: str | None = None,
                  program: str | None = None) -> None:
         if isinstance(groups, str) or isinstance(options, str):
             raise TypeError("groups and options must be lists")
         values = [("concurrency", concurrency), ("namespace", namespace),
-                  ("grace", grace), ("shutdown", shutdown),
+                  ("grace", grace), ("shutdown", shutdown), ("release", release),
                   *(("group", group) for group in groups)]
         self._words = [word for name, value in values if value is not None
                        for word in ("--" + name, str(value))]

@@ -3,16 +3,21 @@
 -- most one sample in each step, and only if the counts have changed. So an idle group writes
 -- nothing.
 --
+-- Each call also takes one step of counting the keys of limits (features/limit_totals.lua).
+--
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
 -- Arguments: none
--- Reply: <now_us> <written>
+-- Reply: <now_us> <written> [<more>]
 --   written  To how many of the three histories the call has written.
+--   more     1 if the count of the limits' keys needs more steps, so that the caller should call
+--            again soon.
 -- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local writer = require 'base.writer'
+local limit_totals = require 'features.limit_totals'
 local samples = require 'features.samples'
 
 local floor, match = math.floor, string.match
@@ -41,5 +46,5 @@ return function(KEYS, ARGV)
             end
         end
     end
-    return {num(now_us), num(n)}
+    return {num(now_us), num(n), limit_totals.advance(base, now) and '1' or nil}
 end

@@ -86,6 +86,15 @@ local function forget_worker(base, worker)
     redis.call('UNLINK', base .. keys.COMMANDS_OF .. worker, base .. keys.SIGNAL_OF .. worker)
 end
 
+-- Notes when the first worker of a release has started. The name of a worker that has a release
+-- ends with +RELEASE.
+local function note_release(base, worker, now)
+    local key, release = base .. keys.RELEASES, match(worker, '%+(.+)$')
+    if release and redis.call('ZADD', key, 'NX', num(now), release) == 1 then
+        redis.call('ZREMRANGEBYRANK', key, '0', num(-registry.RELEASES_KEPT - 1))
+    end
+end
+
 -- Renews the worker's lease, or removes the worker if `lease` is 0. Returns true if the worker
 -- is the reaper.
 local function renew(base, worker, description, lease, now)
@@ -98,7 +107,9 @@ local function renew(base, worker, description, lease, now)
         end
         return false
     elseif description ~= '' then
-        redis.call('HSET', base .. keys.WORKERS, worker, description)
+        if redis.call('HSET', base .. keys.WORKERS, worker, description) == 1 then
+            note_release(base, worker, now)
+        end
         redis.call('ZADD', base .. keys.LEASES, num(now + lease), worker)
     end
     -- If the key that names the reaper expires far later than any lease would, Redis's clock has

@@ -2,20 +2,23 @@
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: no-writes
--- Arguments: [<what:groups|workers|none|0> [<cursor>]]
+-- Arguments: [<what:groups|workers|releases|none|0> [<cursor>]]
 --   ARGV[3] what    `groups` and `workers` return a page of these, and `none` returns neither.
 --                   Without this argument the reply has the first 1,000 of both, and with `0` the
 --                   first 1,000 groups.
 --   ARGV[4] cursor  Where to go on. It is empty in the first call, and in the last reply.
 -- Reply: <now_us> <reaper> <library> <groups> [<group>]... [<worker> <lease> <json>]...
 --        [<cursor>]
---   reaper   The name of the reaper. It is empty if there is none.
---   library  The version of the library, and its SHA-1 after a blank.
---   groups   How many groups follow.
---   group    The name of a group. If it has several parts, their number follows after a blank.
---   worker   The name of a worker.
---   lease    When the worker's lease ends, in ms since the epoch.
---   json     What the worker says about itself.
+--    or: <now_us> <reaper> <library> <groups> [<release> <first_seen>]...
+--   reaper      The name of the reaper. It is empty if there is none.
+--   library     The version of the library, and its SHA-1 after a blank.
+--   groups      How many groups follow.
+--   group       The name of a group. If it has several parts, their number follows after a blank.
+--   worker      The name of a worker.
+--   lease       When the worker's lease ends, in ms since the epoch.
+--   json        What the worker says about itself.
+--   release     After `releases`, the name of each of the last 200 releases, the newest first.
+--   first_seen  When the first worker of that release started, in ms since the epoch.
 -- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
@@ -49,6 +52,14 @@ local function add_workers(reply, base, cursor, room)
     return registry.page_end(page, cursor, n, WORKERS_STEP)
 end
 
+-- Appends the name and the time of each release to the reply, the newest first.
+local function add_releases(reply, base)
+    for _, text in ipairs(redis.call('ZRANGE', base .. keys.RELEASES, '0',
+                                     num(registry.RELEASES_KEPT - 1), 'REV', 'WITHSCORES')) do
+        reply[#reply + 1] = text
+    end
+end
+
 return function(KEYS, ARGV)
     local base, what, cursor = KEYS[1], ARGV[3] or '', ARGV[4] or ''
     local now, now_us = protocol.enter(ARGV, base)
@@ -59,6 +70,8 @@ return function(KEYS, ARGV)
         next_cursor = add_groups(reply, base, cursor)
     elseif what == 'workers' then
         next_cursor = add_workers(reply, base, cursor, BYTES_MAX)
+    elseif what == 'releases' then
+        add_releases(reply, base)
     elseif what == '0' then
         add_groups(reply, base, cursor)
     elseif what == '' then -- This caller does not ask again, so it gets any number of bytes.

@@ -7,7 +7,7 @@
 --                   `unset`, the reply lists the limits without settings that tasks have named
 --                   within a day.
 --   ARGV[4] limit   `NAME` or `NAME/KEY`. As an argument, it asks for this limit only. The counts
---                   of `NAME` cover only the tasks that name it without a key.
+--                   of `NAME` include the running and the waiting tasks of all its keys.
 -- Reply: <now_us> <cursor> [<limit> <settings> <slots> <running> <waiting> <started>]...
 --    or: <now_us> 0 [<limit>]...
 --   settings  What is set, such as `running=5 rate=100 per=60000`.
@@ -22,16 +22,28 @@ local DAY = require('base.numbers').DAY
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local hooks = require 'features.hooks'
+local limit_totals = require 'features.limit_totals'
 local limits = require 'features.limits'
 
+local NO_KEYS = {waiting = 0, running = 0}
+
+-- Returns the totals of the tasks that name the limit with any key.
+local function totals_of_keys(w, name, now)
+    if string.find(name, '/', 1, true) then
+        return NO_KEYS
+    end
+    w.count = w.count or limit_totals.read(w.base, now)
+    return w.count.totals[name] or NO_KEYS
+end
+
 local function add_limit(reply, w, name, settings, now)
-    local base, n = w.base, #reply
+    local base, n, keyed = w.base, #reply, totals_of_keys(w, name, now)
     local slots, rate_window = base .. keys.SLOTS_OF .. name, limits.of(w, name).per or 0
     reply[n + 1] = name
     reply[n + 2] = settings -- such as "running=5 rate=100 per=60000", or ''
-    reply[n + 3] = num(redis.call('ZCARD', slots)) -- the tasks that have a slot
-    reply[n + 4] = num(redis.call('ZCOUNT', slots, '1', '+inf')) -- those of them that have started
-    reply[n + 5] = num(limits.count_waiting(base, name))
+    reply[n + 3] = num(redis.call('ZCARD', slots) + keyed.running) -- the tasks that have a slot
+    reply[n + 4] = num(redis.call('ZCOUNT', slots, '1', '+inf') + keyed.running) -- and have started
+    reply[n + 5] = num(limits.count_waiting(base, name) + keyed.waiting)
     reply[n + 6] = num(redis.call('ZCOUNT', base .. keys.STARTS_OF .. name, -- the recent starts
                                   '(' .. num(now - rate_window), num(now)))
 end

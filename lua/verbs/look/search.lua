@@ -25,6 +25,10 @@
 --                       - RECORDS searches all tasks that have a record, in no order.
 --                       - `KEY=NUMBER` lets a task whose record has that field skip all filters
 --                         except `function`, `prefix` and `needed`.
+--                       - LIMIT, PARENT, SIGNAL, BREAKER, FUNCTION and WORKER leave out tasks
+--                         that certainly wait for something else.
+--                       - `/NAME/KEY`, as the last word, searches only the tasks that wait for
+--                         this limit.
 --   ARGV[6] function    Only tasks of this function. Empty means all.
 --   ARGV[7] prefix      Only tasks whose id begins with this text.
 --   ARGV[8] from        The earliest time in ms since the epoch, or empty. The time of a waiting
@@ -84,6 +88,17 @@ local KINDS = {
     {keys.FINISHED, 'COMPLETED FAILED TIMEOUT STOPPED EXPIRED'},
 }
 
+-- The words by which a filter says what its tasks wait for, each with the sets that hold such tasks.
+local WAITS_IN = {
+    LIMIT = {[keys.LINE_OF] = true}, PARENT = {[keys.WAITING] = true, [keys.HELD] = true},
+    BREAKER = {[keys.QUEUED_OF] = true}, FUNCTION = {[keys.QUEUED_OF] = true},
+    WORKER = {[keys.QUEUED_OF] = true, [keys.SUSPECTS] = true, [keys.QUEUED] = true,
+              [keys.BROADCAST] = true},
+}
+
+-- The field that the record of such a task has, for the words that need one.
+local WAITS_WITH = {SIGNAL = ' awaits=2', BREAKER = ' parked=2', FUNCTION = ' parked=1'}
+
 -- A cursor is "KIND,WORD,AT,ID". KIND is an index into KINDS, or RECORDED for the scan of all
 -- records. WORD is the worker, level or line. AT is a score, or the cursor of a scan.
 local FIRST_QUEUED, FINISHED, RECORDED = 4, 11, 12
@@ -94,8 +109,10 @@ local FIRST_QUEUED, FINISHED, RECORDED = 4, 11, 12
 
 local function read_filter(argv)
     local words = {} -- the statuses, and WAITING, BRIEF, OLDEST and RECORDS
-    for word in gmatch(argv[5], '%u+') do
+    local limit, waits_in, waits_with = match(argv[5], ' /(%S+)$'), nil, nil
+    for word in gmatch(match(argv[5], '^[^/]*'), '%u+') do
         words[word] = true
+        waits_in, waits_with = waits_in or WAITS_IN[word], waits_with or WAITS_WITH[word]
     end
     local in_payload = {}
     for i = 13, #argv do
@@ -103,6 +120,7 @@ local function read_filter(argv)
     end
     return {
         words = words, any_status = argv[5] == '',
+        limit = limit, waits_in = waits_in, waits_with = waits_with,
         -- The client may look for tasks that it has changed itself, by a field such as "
         -- doomed=1795476318834". `mark` is that text. A task whose record contains it has to fit
         -- only id_prefix, fn and in_payload, and skips the other filters.
@@ -178,6 +196,7 @@ local function fits_record(filter, record, score)
         return false -- A disabled task counts as waiting only if it has open parents.
     end
     return (filter.any_status or filter.words[status]) and fits_time(filter, record, status, score)
+        and (not filter.waits_with or record and find(record, filter.waits_with, 1, true))
         and (not filter.only_schedules or is_schedule(record))
         and (filter.in_error == '' or may_have_error(record, status))
 end
@@ -376,6 +395,8 @@ local function is_wanted(filter, row)
     if filter.words.WAITING
         and row[1] ~= keys.WAITING and row[1] ~= keys.HELD and row[1] ~= keys.LINE_OF then
         return false
+    elseif filter.waits_in and not filter.waits_in[row[1]] then
+        return false
     end
     for status in gmatch(row[2], '%u+') do
         if filter.any_status or filter.words[status] then
@@ -385,15 +406,24 @@ local function is_wanted(filter, row)
     return false
 end
 
--- Searches the sets from the cursor on, and returns the next cursor.
-local function search_sets(call, first_kind, word, at, id)
-    local places = {base = call.base, n = 0}
-    for kind, row in ipairs(KINDS) do
-        if kind >= first_kind and is_wanted(call.filter, row) then
+-- Returns the plan (task/walk.lua) of the sets that remain to be searched. Two sets hold all tasks
+-- that wait for one limit (features/limits.lua). They stand in for the first two kinds, so the
+-- search need not go through the lines of a million other keys.
+local function plan_places(call, first_kind)
+    local places, limit = {base = call.base, n = 0}, call.filter.limit
+    local kinds = limit and {{keys.NAMING_OF .. limit}, {keys.LINE_OF .. limit}} or KINDS
+    for kind, row in ipairs(kinds) do
+        if kind >= first_kind and (limit or is_wanted(call.filter, row)) then
             walk.add_places(places, row[1], row[3])
             places[#places].kind = kind
         end
     end
+    return places
+end
+
+-- Searches the sets from the cursor on, and returns the next cursor.
+local function search_sets(call, first_kind, word, at, id)
+    local places = plan_places(call, first_kind)
     -- If the set that the cursor names is gone, begin at the start of the next one.
     local first, is_there = 1, false
     if places[1] and places[1].kind == first_kind then

@@ -2,10 +2,11 @@
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: no-writes
--- Arguments: [dormant]
+-- Arguments: [<extra:dormant|breakers>]
+--   ARGV[3] extra  A further count that the reply is to have.
 -- Reply: <now_us> <queued> <parked> <disabled> <assigned> <running> <due> <completed> <failed>
 --        <timeout> <stopped> <expired> <retained> <oldest_due> <workers> <next_due> <waiting>
---        <broadcasts> <paused> <events> [<parts> [<dormant>]]
+--        <broadcasts> <paused> <events> [<parts> [<dormant> [<breakers>]]]
 --   queued      How many tasks are QUEUED.
 --   parked      How many due tasks are set aside, because no worker could run them. Those whose
 --               function a live worker has named in `offer` count as queued and due, unless the
@@ -20,7 +21,8 @@
 --   stopped     How many tasks have ever ended STOPPED.
 --   expired     How many tasks have ever ended EXPIRED.
 --   retained    How many ended tasks are still kept.
---   oldest_due  Since when the oldest due task has been due, in ms since the epoch, or 0.
+--   oldest_due  Since when the oldest due task has been due, in ms since the epoch, or 0. It may
+--               wait for a worker, a limit or a breaker.
 --   workers     How many workers have a lease on the group.
 --   next_due    When the next task is due, in ms since the epoch, or 0.
 --   waiting     How many tasks wait for other tasks.
@@ -31,12 +33,22 @@
 --               has given up still hold their counts of ended tasks.
 --   dormant     How many tasks are due in over five years. The reply has this only if the call
 --               asks for it.
+--   breakers    How many breakers are open. The reply has this only if the call asks for it.
 -- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local reads = require 'base.reads'
+local breaker = require 'features.breaker'
 local census = require 'features.census'
+
+local function count_open_breakers(base, now)
+    local all, n = breaker.read_breakers(base, now), 0
+    for _, fn in ipairs(all) do
+        n = n + (all[fn].is_open and 1 or 0)
+    end
+    return n
+end
 
 return function(KEYS, ARGV)
     local base = KEYS[1]
@@ -60,11 +72,13 @@ return function(KEYS, ARGV)
     }
     -- If the group once had more parts than now, the parts that are no longer used still hold their
     -- counts of ended tasks. former_parts tells the caller to ask those parts, too.
-    if former_parts or counts.dormant then
+    if former_parts or counts.dormant or ARGV[3] == 'breakers' then
         reply[#reply + 1] = former_parts or ''
     end
     if counts.dormant then
         reply[#reply + 1] = num(counts.dormant)
+    elseif ARGV[3] == 'breakers' then
+        reply[#reply + 1], reply[#reply + 2] = '', num(count_open_breakers(base, now))
     end
     return reply
 end

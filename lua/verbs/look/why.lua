@@ -9,6 +9,7 @@
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: no-writes
 -- Arguments: <id> [reasons [<knowing> <active> <capacity> <busy> <troubled> <dead>]]
+--        or: <id> cause
 --   ARGV[3] id        The id of a task.
 --   ARGV[5] knowing   How many live workers of the group know the task's function. -1 means that
 --                     their records cannot be read.
@@ -19,6 +20,7 @@
 --   ARGV[10] dead     The name of the task's worker if it is dead. Otherwise it is empty.
 -- Reply: <now_us> FLEET <function> <worker>
 --    or: <now_us> <status> <ahead> <ended> <reasons>
+--    or: <now_us> <cause> <weight> <parents>
 --    or: <now_us> <record> <task> <due> <ahead> <ended> <workers> <resting> <parents> <paused>
 --        [<limit> <lack> <place> <room> <other> <doing> [<unset>]]
 --   function  The name of a task's function.
@@ -30,6 +32,10 @@
 --             it is empty unless the task waits only for a worker.
 --   reasons   The reasons, the decisive one first. Each is a list of its name, and then the name
 --             and the text of each value. `schema/reasons.toml` has the sentence for each name.
+--   cause     The name of a phrase in `schema/reasons.toml` that says what holds the task.
+--   weight    The larger it is, the less likely the cause ends by itself. It is 0 if the task
+--             only waits for other tasks.
+--   parents   `PART/ID` of up to 20 parents that the task waits for.
 --   record    A task's state record. It is empty if the task has none, because it has no rules
 --             and is still as it was queued.
 --   task      The function, and `{}` after a blank. It is empty if there is no such task, and `-`
@@ -37,7 +43,6 @@
 --   due       When the task is due, in ms since the epoch.
 --   workers   How many workers have a lease on the group.
 --   resting   How many of these workers are disabled.
---   parents   `PART/ID` of up to 20 parents that the task waits for.
 --   paused    Since when the group has been paused, in ms since the epoch. 0 means that it is
 --             not.
 --   limit     The limit that the task waits for.
@@ -55,6 +60,7 @@ local num = require('base.numbers').num
 local payloads = require 'base.payloads'
 local protocol = require 'base.protocol'
 local records = require 'base.records'
+local causes = require 'explaining.causes'
 local facts = require 'explaining.facts'
 local reasons = require 'explaining.reasons'
 
@@ -101,7 +107,10 @@ return function(KEYS, ARGV)
     local base, id = KEYS[1], ARGV[3]
     local now, now_us = protocol.enter(ARGV, base)
     local t = facts.of_task(base, id, now)
-    if ARGV[4] ~= 'reasons' then
+    if ARGV[4] == 'cause' then
+        local cause, weight, parents = causes.of_task(t)
+        return {num(now_us), cause, num(weight), parents}
+    elseif ARGV[4] ~= 'reasons' then
         return reply_with_facts(t, now_us)
     elseif not exists(t) then
         return redis.error_reply('NOTFOUND no such task')

@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: MIT */
+/* The tasks that are due and have not started, by what holds them. */
+import {h} from './dom.js';
+import {get} from './api.js';
+import {address} from './filter.js';
+import {count, duration} from './format.js';
+import {bar, groupLink, text} from './parts.js';
+import {Table} from './table.js';
+
+export const WAITS_FOR = {
+    worker: 'a free worker',
+    paused: 'the end of the pause',
+    function: 'a worker that can run the function',
+    breaker: 'a breaker',
+    limit: 'a limit',
+    parent: 'a parent',
+};
+
+const keyOf = (l) => `${l.group_name} ${l.reason} ${l.name ?? ''}`;
+export const isKey = (l) => l.reason === 'limit' && Boolean(l.name?.includes('/'));
+
+/* The address of the list of a row's tasks. */
+const listOf = (l) => address({
+    group_name: l.group_name,
+    waits_for: l.reason === 'paused' ? 'worker' : l.reason,
+    [l.reason === 'limit' ? 'limit_key' : 'function']: l.name,
+    until: l.reason === 'parent' ? 'now' : null,
+});
+
+export const lateLink = (l) =>
+    h('a', {href: listOf(l)}, `${count(l.tasks)}${l.complete ? '' : '+'}`);
+
+/* Says if the numbers of these rows are old, or may be too small. */
+export function countNote(rows) {
+    const age = Math.max(0, ...rows.map((l) => l.age_s));
+    if (rows.some((l) => !l.complete))
+        return 'A number with + may be too small, because the count has not reached all tasks.';
+    return age > 0 ? `The totals of limits were counted ${duration(age)} ago.` : '';
+}
+
+function share(l, rows) {
+    const total = rows.find((one) => keyOf(one) === keyOf({...l, name: null}));
+    return l.name && bar(l.tasks, total.tasks, `${count(l.tasks)} of ${count(total.tasks)}`);
+}
+
+export function page(ctx) {
+    let rows = [];
+    const table = new Table('Late tasks', [
+        {label: 'Waiting for', head: true, cell: (l) => (l.name
+            ? h('span', {class: 'below'}, text(l.name, 80)) : h('b', null, WAITS_FOR[l.reason]))},
+        {label: 'Group', class: 'half', cell: (l) => groupLink(l.group_name)},
+        {label: 'Tasks', class: 'num half', cell: lateLink},
+        {label: 'Share', class: 'opt', cell: (l) => share(l, rows)},
+        {label: 'Longest wait', class: 'num half', cell: (l) => duration(l.wait_s)},
+    ], {key: keyOf});
+    const note = h('p', {class: 'empty'}, 'Counting…');
+    ctx.head('Backlog');
+    ctx.root.append(
+        h('p', {class: 'muted'}, 'The tasks that are due and have not started. Below each total '
+            + 'are the functions, limits and keys that hold most tasks, or hold them longest.'),
+        h('div', {class: 'card flush'}, table.node, note));
+    ctx.every(5000, async () => {
+        const told = await get('/backlog', null, ctx.signal);
+        rows = told.backlog;
+        table.show(rows);
+        note.textContent = told.missing ?? (rows.length ? countNote(rows) : 'No task is late.');
+        note.hidden = !note.textContent;
+    });
+}

@@ -1,0 +1,64 @@
+-- Says in a word what holds one task, for a client that follows parents to the first cause of a
+-- wait. Each word has a phrase in schema/reasons.toml. This file writes nothing.
+local payloads = require 'base.payloads'
+local records = require 'base.records'
+local breaker = require 'features.breaker'
+local limits = require 'features.limits'
+local steps = require 'features.steps'
+local facts = require 'explaining.facts'
+
+local PARENTS_MAX = 20
+
+-- A task may have several first causes, one behind each parent. The client names the heaviest. A
+-- cause is heavier if it is less likely to end by itself.
+local WEIGHTS = {
+    cause_parents = 0, cause_ended = 1, cause_running = 2, cause_worker = 3, cause_batch = 4,
+    cause_time = 5, cause_limit = 6, cause_signal = 7, cause_breaker = 8, cause_no_worker = 9,
+    cause_function = 10, cause_paused = 11, cause_disabled = 12,
+}
+
+local causes = {}
+
+local function cause_of_due(t, r)
+    local group = facts.of_group(t)
+    local b = facts.active_breaker(t, payloads.function_of(t.task))
+    if group.paused_since then
+        return 'cause_paused'
+    elseif group.resting >= group.workers then
+        return 'cause_no_worker'
+    elseif r.parked == breaker.HELD or b and b.is_open then
+        return 'cause_breaker'
+    elseif r.parked then
+        return 'cause_function'
+    end
+    return limits.line_of(r) and 'cause_limit' or 'cause_worker'
+end
+
+local function cause_of(t, r, has_parent_tasks)
+    if t.task == '' or t.task == '-' or records.ENDED[r.status] then
+        return 'cause_ended'
+    elseif r.status ~= 'QUEUED' then
+        return 'cause_running'
+    elseif r.disabled then
+        return 'cause_disabled'
+    elseif r.open_parents then
+        return has_parent_tasks and 'cause_parents' or 'cause_batch'
+    elseif r.next > t.now then
+        return r.awaits == steps.SIGNAL and 'cause_signal' or 'cause_time'
+    end
+    return cause_of_due(t, r)
+end
+
+-- Takes a task from facts.of_task(). Returns the word for what holds it, the weight of that
+-- word, and PART/ID of some tasks that it waits for.
+function causes.of_task(t)
+    local parents = {}
+    for _, ref in ipairs(facts.parents(t, PARENTS_MAX)) do
+        parents[#parents + 1] = not string.find(ref, '/@', 1, true) and ref or nil
+    end
+    table.sort(parents)
+    local cause = cause_of(t, t.r or records.fresh(t.due or 0), #parents > 0)
+    return cause, WEIGHTS[cause], parents
+end
+
+return causes

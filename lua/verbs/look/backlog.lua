@@ -1,0 +1,159 @@
+-- backlog: says how many tasks of a group are due and have not started, and what holds them.
+--
+-- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
+-- FLAGS: no-writes
+-- Arguments: none
+-- Reply: <now_us> [<reason:worker|paused|function|breaker|limit|parent> <name> <tasks> <wait>
+--        <age> <complete:0|1>]...
+--   reason    What the tasks wait for: a free worker, the end of a pause, a worker that can run
+--             their function, a breaker, a limit, or their parents.
+--   name      A function, the NAME of a limit with all its keys, or NAME/KEY. It is empty for the
+--             total of the reason.
+--   tasks     How many due tasks wait for it.
+--   wait      How long the oldest of them has been due, in ms.
+--   age       How many ms ago the totals were counted. It is 0 unless a group has so many keys
+--             that the reaper counts them.
+--   complete  0 if the numbers may be too small, because the count has not reached all tasks.
+-- end generated: call
+local keys = require 'base.keys'
+local num = require('base.numbers').num
+local protocol = require 'base.protocol'
+local reads = require 'base.reads'
+local priorities = require 'task.priorities'
+local breaker = require 'features.breaker'
+local limit_totals = require 'features.limit_totals'
+
+local max = math.max
+
+local LEVELS_READ = 200 -- how many queues are searched for parked tasks
+local NAMES_SHOWN = 20  -- how many functions, or names of limits, get a row for their size
+
+-- A *row* has the `tasks` and the longest `wait` of one `reason` and one `name`. The row with the
+-- name '' is the total of its reason. `rows` is a list, and also maps "REASON NAME" to each row.
+local function add(rows, reason, name, tasks, wait)
+    local label = string.format('%s %s', reason, name)
+    local row = rows[label]
+    if not row then
+        row = {reason = reason, name = name, tasks = 0, wait = 0}
+        rows[label], rows[#rows + 1] = row, row
+    end
+    row.tasks, row.wait = row.tasks + tasks, max(row.wait, wait)
+end
+
+-- Adds the due tasks of a sorted set to the total of a reason.
+local function add_set(rows, reason, key, now)
+    local tasks, wait = limit_totals.due_in(key, now)
+    if tasks > 0 then
+        add(rows, reason, '', tasks, wait)
+    end
+    return tasks, wait
+end
+
+-- Moves the NAMES_SHOWN rows with the most tasks from `some` to `rows`.
+local function add_largest(rows, some)
+    table.sort(some, function(a, b)
+        return a.tasks > b.tasks or a.tasks == b.tasks and a.name < b.name
+    end)
+    for i = 1, math.min(#some, NAMES_SHOWN) do
+        add(rows, some[i].reason, some[i].name, some[i].tasks, some[i].wait)
+    end
+end
+
+-- Adds the tasks that any worker may take. `reason` is 'worker' or 'paused'.
+local function add_queues(rows, base, now, reason)
+    for _, name in ipairs({keys.QUEUED, keys.SUSPECTS, keys.BROADCAST}) do
+        add_set(rows, reason, base .. name, now)
+    end
+    local levels = priorities.levels_of(base)
+    for i = 1, #levels, 2 do
+        if not string.find(levels[i], ':', 1, true) then
+            add_set(rows, reason, base .. keys.QUEUED_OF .. levels[i], now)
+        end
+    end
+end
+
+-- Adds the parked tasks (task/priorities.lua), by function. Returns false if it has left some out.
+local function add_parked(rows, base, now, queue_reason)
+    local breakers, unknown = breaker.read_breakers(base, now), {}
+    for _, fn in ipairs(breakers) do
+        if breakers[fn].is_open then -- It gets a row even while it holds no task.
+            add(rows, 'breaker', '', 0, 0)
+            add(rows, 'breaker', fn, 0, 0)
+        end
+    end
+    local levels = redis.call('ZRANGE', base .. keys.LEVELS, '0', num(LEVELS_READ))
+    for i = 1, math.min(#levels, LEVELS_READ) do
+        local fn = string.match(levels[i], ':([^@]+)')
+        local b = fn and breakers[fn]
+        local reason = not b and 'function' or b.is_over and queue_reason or 'breaker'
+        if fn then
+            local tasks, wait = add_set(rows, reason, base .. keys.QUEUED_OF .. levels[i], now)
+            if tasks > 0 and reason ~= queue_reason then
+                add(reason == 'function' and unknown or rows, reason, fn, tasks, wait)
+            end
+        end
+    end
+    add_largest(rows, unknown)
+    return #levels <= LEVELS_READ
+end
+
+-- Adds the tasks that wait for limits. The count `c` (features/limit_totals.lua) may be some
+-- minutes old. It gives the totals and chooses the limits, whose own numbers are read anew.
+local function add_limits(rows, base, now, c)
+    local chosen, is_chosen, named = {}, {}, {}
+    for _, top in ipairs({c.fullest, c.oldest}) do
+        for _, entry in ipairs(top) do
+            chosen[#chosen + 1] = not is_chosen[entry.limit] and entry or nil
+            is_chosen[entry.limit] = true
+        end
+    end
+    local totals = {}
+    for name, t in pairs(c.totals) do
+        totals[#totals + 1] = t.due > 0 and {reason = 'limit', name = name, tasks = t.due,
+                                              wait = t.wait} or nil
+    end
+    add_largest(named, totals)
+    local longest, most = c.wait, c.due
+    for _, entry in ipairs(chosen) do
+        local tasks, wait = limit_totals.due_at_limit(base, entry.limit, now)
+        local line = entry.line
+        local in_line, line_wait = limit_totals.due_in(base .. keys.LINE_OF .. line, now)
+        longest, most = max(longest, line_wait), max(most, in_line)
+        if max(tasks, in_line) > 0 then
+            add(named, 'limit', entry.limit, max(tasks, in_line), max(wait, line_wait))
+        end
+    end
+    if most > 0 then
+        add(rows, 'limit', '', most, longest)
+        for _, row in ipairs(named) do
+            rows[#rows + 1] = row
+        end
+    end
+end
+
+return function(KEYS, ARGV)
+    local base = KEYS[1]
+    local now, now_us = protocol.enter(ARGV, base)
+    local rows, queue_reason = {}, reads.paused_since(base) and 'paused' or 'worker'
+    add_queues(rows, base, now, queue_reason)
+    local has_all_parked = add_parked(rows, base, now, queue_reason)
+    local c, is_finished = limit_totals.read(base, now)
+    add_limits(rows, base, now, c)
+    add_set(rows, 'parent', base .. keys.WAITING, now)
+    local is_complete = {
+        ['function'] = has_all_parked, breaker = has_all_parked,
+        limit = is_finished and c.n_totals < limit_totals.NAMES_MAX,
+    }
+    if not is_finished then -- The caller has to know that tasks may be missing.
+        add(rows, 'limit', '', 0, 0)
+    end
+    local reply = {num(now_us)}
+    for _, row in ipairs(rows) do
+        local age = row.reason == 'limit' and max(now - c.at, 0) or 0
+        for _, word in ipairs({row.reason, row.name, num(row.tasks), num(row.wait), num(age),
+                               is_complete[row.reason] == false and '0' or '1'}) do
+            reply[#reply + 1] = word
+        end
+    end
+    return reply
+end
