@@ -3,6 +3,7 @@
 // started both.
 import {discard, fail, leave, quit, setMode, summary} from './browser.mjs';
 import {errors} from './errors.mjs';
+import {onCall} from './on_call.mjs';
 import {agenda, ages, counts, deadWorker} from './agenda.mjs';
 import {literally, pages} from './pages.mjs';
 import {filtered, oneTask, queueing, searching, thousands, waiting} from './tasks.mjs';
@@ -19,7 +20,7 @@ const NARROW = '390-dark-keys';
  * something to show. The last tests take tasks and a worker away. */
 const all = [
     [WIDE, {keys, queueing, oneTask, literally, searching, thousands, schedules, batches,
-        events, theme, lost, roles}],
+        events, theme, lost, roles, onCall}],
     [NARROW, {sessions, audit, redisAway, errors, steady, tracebacks, failures, labels,
         longSearch, editing, again, family, agenda, counts, ages, deadWorker}],
     [WIDE, {pages, charts, waiting, filtered, breaker, groups, limits, workers}],
