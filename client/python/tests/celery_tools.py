@@ -14,6 +14,7 @@ import time
 import unittest
 
 import redis
+from celery.result import AsyncResult
 
 import stint
 
@@ -33,6 +34,8 @@ def _start_redis():
     atexit.register(shutil.rmtree, FOLDER)
     atexit.register(server.wait)
     atexit.register(server.terminate)
+    # Results that are collected later would keep trying to reach the server.
+    atexit.register(delattr, AsyncResult, "__del__")
     while True:
         try:
             socket.create_connection(("127.0.0.1", port)).close()

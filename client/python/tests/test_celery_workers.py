@@ -69,7 +69,7 @@ class Workers(Case):
             "worker_shutdown"])
 
     def test_beat_schedule(self):
-        self.start("--concurrency", "1", settings=BEAT % OFTEN)
+        first = self.start("--concurrency", "1", settings=BEAT % OFTEN)
         self.until(lambda: len(shop.noted("often")) >= 2)
         flush()  # the worker declares them again
         (night, task), (often, _) = sorted(self.until(
@@ -78,6 +78,9 @@ class Workers(Case):
                          ("30 3 * * 1,2,3,4,5", "Europe/Rome"))
         client.run_now(night)
         self.until(lambda: shop.noted("night"))
+        first.end()
+        self.start("--concurrency", "1", settings=BEAT % "")
+        self.until(lambda: list(schedules()) == [night])
         self.assertEqual(often, "beat.shop:often")
 
     def test_what_cannot_start_says_why(self):

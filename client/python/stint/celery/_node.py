@@ -182,8 +182,8 @@ class Node:
         for name, one in self.app.tasks.items():
             if _sending.rate_limit_of(one):
                 self.set_rate(name, one.rate_limit)
-        for options in self._schedules:
-            self.broker.client.schedule(repeats=0, on_failure="next", **options)
+        self.broker.client.sync_schedules(
+            _names.beat_of(self.app), self._schedules, allow_empty=True)
 
     def warn(self) -> None:
         """Logs what the application may expect, and does not get."""
