@@ -102,6 +102,14 @@ class Sending(Case):
             self.ends("repeated")
         self.assertEqual(ids_with("repeated"), {"repeated"})
 
+    def test_protocol_1(self):
+        for transport in app.conf.broker_transport, None:  # None: it is moved
+            old = celery.Celery(broker=app.conf.broker_url,
+                                set_as_current=False)
+            old.conf.update(task_protocol=1, broker_transport=transport)
+            id = old.send_task("add", [1], {"b": 2}).id
+            self.assertEqual(self.get(app.AsyncResult(id)), 3)
+
     def test_stint_can_queue_a_task_of_celery(self):
         id = client.queue_task("add", [1], {"b": 2}, group="celery")
         self.assertEqual(self.get(app.AsyncResult(id)), 3)

@@ -83,6 +83,20 @@ class Workers(Case):
         self.until(lambda: list(schedules()) == [night])
         self.assertEqual(often, "beat.shop:often")
 
+    def test_going_back(self):
+        declared = [{"id": "s", "function": "add", "group_name": "beat.shop",
+                     "cronline": "@yearly"}]
+        client.sync_schedules("beat.shop", declared)
+        last = (shop.add.s(1) | shop.add.s(1)).delay()
+        worker = self.start("--drain", "--concurrency", "1",
+                            settings='{"broker_transport": None}')
+        self.assertEqual(worker.process.wait(WAIT_S), 0)
+        self.assertIn("sends its tasks to Celery's lists", worker.log())
+        self.assertEqual((self.get(last.parent), shop.notes.llen("celery"),
+                          schedules()), (1, 1, {}))
+        self.assertFalse(
+            client.sync_schedules("beat.shop", declared)["superseded"])
+
     def test_what_cannot_start_says_why(self):
         worker = self.start(settings=BEAT % '"odd": {"task": "add", "schedule":'
                             ' 5, "relative": True}')

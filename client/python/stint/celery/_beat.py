@@ -106,7 +106,7 @@ def send(app: Any, entry: Any, run: Run) -> str | None:
     a fault sends the same message, which is then not queued again."""
     when = entry.schedule
     if _needs_weekday_check(when):
-        meant = getattr(run, "scheduled_time", None) or datetime.now(when.tz)
+        meant = run.scheduled_time or datetime.now(when.tz)
         if meant.astimezone(when.tz).isoweekday() % 7 not in when.day_of_week:
             return None
     id: str = run.state or str(uuid.uuid4())

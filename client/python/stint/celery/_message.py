@@ -36,6 +36,29 @@ def is_task(message: Message) -> bool:
     return "task" in message["headers"] and "id" in message["headers"]
 
 
+def upgraded(message: Message) -> Message:
+    """Turns a task of Celery's protocol 1 in JSON into one of protocol 2, and
+    returns any other message as it is."""
+    properties = message["properties"]
+    if (is_task(message) or "correlation_id" not in properties
+            or message["content-type"] != _JSON["content-type"]):
+        return message
+    try:
+        body = message["body"]
+        fields = json.loads(base64.b64decode(body) if properties.get(
+            "body_encoding") == "base64" else body)
+        if "task" not in fields or fields["id"] != properties["correlation_id"]:
+            return message
+        call = [fields.pop("args"), fields.pop("kwargs"),
+                {key: fields.pop(key, None) for key in _USUAL_CANVAS}]
+    except (KeyError, TypeError, ValueError):
+        return message
+    fields.setdefault("group", fields.get("taskset"))
+    properties.pop("body_encoding", None)
+    return {**message, "body": json.dumps(call),
+            "headers": {**fields, **message["headers"]}}
+
+
 def eta_of(message: Message, app: Any) -> datetime | None:
     """Returns the message's eta if that lies ahead."""
     text = message["headers"].get("eta")
@@ -94,13 +117,17 @@ def message_of(task: dict[str, Any], name: str | None = None) -> Message:
     `name` is Celery's name of its function."""
     kwargs = dict(task["vars"])
     text = kwargs.pop(ENVELOPE, None)
-    envelope = (kombu_json.loads(text) if text
-                else _made_up(task, name or task["function"]))
+    if text is None:
+        envelope = _made_up(task, name or task["function"])
+    else:  # kombu's is slower, and needed only for values such as dates
+        envelope = (kombu_json if '"__type__"' in text else json).loads(text)
     message = {"headers": {**_USUAL_HEADERS, **envelope["headers"]},
                "properties": envelope["properties"]}
     if "body" in envelope:
         return {**message, **envelope["content"],
                 "body": zlib.decompress(base64.b64decode(envelope["body"]))}
-    canvas = {**_USUAL_CANVAS, **json.loads(envelope["canvas"])}
+    canvas = _USUAL_CANVAS
+    if envelope["canvas"] != "{}":
+        canvas = {**canvas, **json.loads(envelope["canvas"])}
     return {**message, **_JSON,
             "body": json.dumps([task["args"], kwargs, canvas]).encode()}

@@ -25,9 +25,9 @@ _log = logging.getLogger("stint.celery")
 
 def _queue(channel: Any, queue: str, text: bytes) -> None:
     try:
-        message = kombu_json.loads(text)
+        message = _message.upgraded(kombu_json.loads(text))
         if not _message.is_task(message):
-            raise ValueError("it is not a task of Celery's protocol 2")
+            raise ValueError("it is not a task of Celery")
         channel.send(queue, message)
     except (AttributeError, EncodeError, KeyError, TypeError,
             ValueError) as why:

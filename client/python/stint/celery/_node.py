@@ -74,8 +74,11 @@ class Node:
     def __init__(self, app: Any, hostname: str, worker: str,
                  queues: Sequence[str]) -> None:
         """`worker` is the name of Stint's worker, or its beginning."""
-        if app.conf.task_protocol != 2:
-            raise ImproperlyConfigured("Stint needs task_protocol = 2")
+        if app.conf.task_protocol == 1 and (
+                app.conf.task_serializer != "json"
+                or app.conf.task_compression):
+            raise ImproperlyConfigured(
+                "Stint takes task_protocol = 1 only as plain JSON")
         self.app, self.hostname, self._worker = app, hostname, worker
         self.controller = self
         self.queues = queues_of(app, queues)
@@ -182,8 +185,11 @@ class Node:
         for name, one in self.app.tasks.items():
             if _sending.rate_limit_of(one):
                 self.set_rate(name, one.rate_limit)
-        self.broker.client.sync_schedules(
-            _names.beat_of(self.app), self._schedules, allow_empty=True)
+        client, owner = self.broker.client, _names.beat_of(self.app)
+        client.sync_schedules(owner, self._schedules, allow_empty=True,
+                              rollback=not self.is_switched)
+        if not self.is_switched:  # the same schedules may come back later
+            client.forget_owner(owner)
 
     def warn(self) -> None:
         """Logs what the application may expect, and does not get."""

@@ -3,6 +3,7 @@
 the signals of whatever happens to a task outside its function."""
 from __future__ import annotations
 
+import functools
 from typing import TYPE_CHECKING, Any
 
 from billiard.einfo import ExceptionInfo
@@ -16,12 +17,14 @@ from ._message import Message
 if TYPE_CHECKING:
     from ._node import Node
 
+_class_of = functools.cache(symbol_by_name)
+
 
 def request_of(node: Node, message: Message, **callbacks: Any) -> Any:
     """Raises ContentDisallowed if the serializer is not accepted."""
     task = node.app.tasks[message["headers"]["task"]]
     properties = message["properties"]
-    return symbol_by_name(task.Request)(
+    return _class_of(task.Request)(
         KombuMessage(message["body"], properties.get("delivery_tag"),
                      message["content-type"], message["content-encoding"],
                      properties.get("delivery_info"), properties,

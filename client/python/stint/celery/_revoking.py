@@ -20,7 +20,7 @@ from . import _message, _names
 from ._broker import Broker
 
 REMEMBER_S = 3 * 3600  # as long as Celery's workers remember
-TRUST_S = 0.005        # for which runs rely on "nothing at all is revoked"
+TRUST_S = 0.1          # for which runs rely on "nothing at all is revoked"
 UNTOLD_MAX, UNTOLD_S = 100_000, 14 * 86400
 
 
@@ -43,18 +43,18 @@ def is_revoked(broker: Broker, celery_id: str) -> bool:
 
 class Check:
     """Tells runs if they are revoked. While nothing is, a process that runs
-    many short tasks asks Redis only once in TRUST_S."""
+    many short tasks asks Redis only once in TRUST_S. That is not enough for a
+    part of a canvas, whose message may be sent right after it is revoked."""
 
     def __init__(self) -> None:
         self._none_until = 0.0
 
-    def __call__(self, broker: Broker, celery_id: str,
-                 stamps: Mapping[str, Any]) -> bool:
-        now = time.monotonic()
-        if now < self._none_until and not stamps:
+    def __call__(self, broker: Broker, request: Any) -> bool:
+        now, stamps = time.monotonic(), request.stamps
+        if now < self._none_until and not (stamps or request.parent_id):
             return False
         anything, *found = broker.redis.mget(
-            broker.key("revoked"), broker.key("revoked", celery_id),
+            broker.key("revoked"), broker.key("revoked", request.id),
             *_stamp_keys(broker, stamps))
         if anything is None:
             self._none_until = now + TRUST_S

@@ -189,7 +189,7 @@ class Delivery:
 
     def _drop_if_revoked(self) -> None:
         request = self.request
-        if self.node.is_revoked(self.node.broker, request.id, request.stamps):
+        if self.node.is_revoked(self.node.broker, request):
             tell_revoked(request)
             self._end_stopped("revoked")
         if request.expires and request.maybe_expire():

@@ -12,6 +12,8 @@ from typing import Any
 from kombu.message import Message as KombuMessage
 from kombu.transport import redis as kombu_redis
 
+from celery import current_app
+
 from . import _message, _names, _revoking, _sending
 from ._broker import Broker
 from ._message import Message
@@ -50,6 +52,20 @@ class Channel(kombu_redis.Channel):  # type: ignore[misc]
             properties["delivery_tag"] = self._next_delivery_tag()
         properties["delivery_info"].update(exchange=exchange,
                                            routing_key=routing_key)
+
+    def basic_publish(self, message: Message, exchange: str, routing_key: str,
+                      **kwargs: Any) -> Any:
+        """Celery does not declare the exchange of a Broadcast. kombu would take
+        it for a direct one, and drop the message."""
+        message = _message.upgraded(message)
+        if (exchange and exchange not in self.state.exchanges
+                and _message.is_task(message)):
+            task = _sending.definition_of(message["headers"]["task"])
+            app = current_app if task is None else task.app
+            for queue in app.amqp.queues.values():
+                if getattr(queue.exchange, "name", None) == exchange:
+                    queue.exchange(self).declare()
+        return super().basic_publish(message, exchange, routing_key, **kwargs)
 
     def _put(self, queue: str, message: Message, **kwargs: Any) -> None:
         if _message.is_task(message):
