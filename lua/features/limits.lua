@@ -293,6 +293,11 @@ end
 -- the same line that turn, and then has to store the last one's id in the table.
 function limits.next_turn(w, id, r, due, now)
     w.last_turns = w.last_turns or {} -- the turns that this call has given, not yet in Redis
+    local before = w.last_in_line -- the result for the previous task with limits
+    if before and before.line == r.limits and before.due == due then
+        before.turn, before.id = turns.turn_after(before.turn, before.id, id), id
+        return before
+    end
     local names, turn = limits.names(r.limits), 0
     for _, name in ipairs(names) do
         local last = w.last_turns[name .. ' ' .. due]
@@ -307,7 +312,8 @@ function limits.next_turn(w, id, r, due, now)
             end
         end
     end
-    local own = {turn = turn, id = id}
+    local own = {turn = turn, id = id, line = r.limits, due = due}
+    w.last_in_line = own
     for _, name in ipairs(names) do
         w.last_turns[name .. ' ' .. due] = own
     end

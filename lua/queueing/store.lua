@@ -96,14 +96,13 @@ end
 -- (fast/alike.lua). Returns the index of the last task that it has queued.
 local function queue_with_record(w, q, out, i, r, due)
     local id = q.ids[i]
-    local key = placement.queued_set(q.base, r, q.tasks[i])
     local row
     if r.limits and limits.line_of(r) then
         -- The task is going to wait for its limits, so its turn has to put it after the tasks
         -- that already wait for them.
         row = limits.next_turn(w, id, r, due, q.now)
-        row.score = turns.score_of(due, row.turn)
     else
+        local key = placement.queued_set(q.base, r, q.tasks[i])
         row = join_row(q, out, key, q.argv[6 * i + START], id)
     end
     local turn = row.turn
@@ -119,7 +118,9 @@ local function queue_with_record(w, q, out, i, r, due)
         or r.limits and limits.names(r.limits)[2] then
         return i
     end
-    local last = alike.store(q, out, i, row, writer.list(w, 'ZADD', key), out.states[#out.states],
+    local set = writer.list(w, 'ZADD', (placement.queued_set(q.base, r, q.tasks[i])))
+    row.score = turns.score_of(due, turn)
+    local last = alike.store(q, out, i, row, set, out.states[#out.states],
                              events.id_list(w, 'QUEUED', '-', '0', q.argv[6 * i + FUNCTION]))
     if r.stop_time then
         local expiry = writer.list(w, 'ZADD', q.base .. keys.EXPIRY)
