@@ -50,8 +50,9 @@ async function troubleComes(url, alerted) {
     await fails('charge', 'an-old-fault');
     await fails('raises');
     stint('limit', 'customer', '--running', '1');
-    queue({function: 'slow', limits: ['customer/acme'], start_time: '-10m'}, 871, ...NAMESPACE);
-    queue({function: 'slow', limits: ['customer/tiny'], start_time: '-2m'}, 3, ...NAMESPACE);
+    const slow = {function: 'slow', timeout: 3600};
+    queue({...slow, limits: ['customer/acme'], start_time: '-10m'}, 871, ...NAMESPACE);
+    queue({...slow, limits: ['customer/tiny'], start_time: '-2m'}, 3, ...NAMESPACE);
     await alerted('schedule_failing', 'nightly-backup');
     await alerted('long_wait', 'customer/acme has 870');
     await alerted('new_error', 'New error in raises, release v2');

@@ -9,7 +9,7 @@ cd "$tmp" || exit 1
 heartbeat=10
 
 cat >worker.json <<'END'
-{"concurrency": 4, "tasks": {"stay": {"exec": ["sleep", "600"]}, "broken": {"exec": ["false"]},
+{"concurrency": 4, "tasks": {"stay": {"exec": ["sleep", "3600"]}, "broken": {"exec": ["false"]},
  "asks": {"child": ["/usr/bin/python3", "-B", "-m", "stint", "tasks"]}}}
 END
 cat >tasks.py <<'END'
@@ -26,7 +26,7 @@ R() { redis-cli -s "$STINT_HOME/redis/redis.sock" "$@"; }
 S() { "$STINT" "$@" >/dev/null 2>>commands.log || fail "stint $*"; }
 # queue N PREFIX FUNCTION [MORE]: tasks that have been due for ten minutes. In MORE, & is the number.
 queue() {
-    seq "$1" | sed "s|.*|{\"id\":\"$2-&\",\"function\":\"$3\",\"start_time\":\"-10m\"${4:-}}|" |
+    seq "$1" | sed "s|.*|{\"id\":\"$2-&\",\"function\":\"$3\",\"start_time\":\"-10m\",\"timeout\":3600${4:-}}|" |
         S queue-task --file -
 }
 # late GROUP: a line "REASON NAME TASKS" for each row
