@@ -156,14 +156,16 @@ def own_table(build: str) -> list[Peer]:
             server="redis", counts=Counts(), more_rows=("pickup",),
             argv=[ceiling], program=ceiling, turn=CeilingTurn,
             settings="a script of five commands hands the task to a thread"),
+        # Also tried: no threads, with and without --prefetch 200; 16 threads.
         Peer(
             **python("stint-python", "stint_turn.py"), title="Stint",
             role="stint", left=queued, more_rows=(*LONE, "waiting"),
             counts=Counts(15000, 15000, singly=6000, together=25000),
-            workers={"work": python_worker("--processes 1"),
-                     "wait": python_worker("--processes 1 --threads 64")},
+            workers={"work": python_worker("--processes 1 --threads 64"),
+                     "listen": python_worker("--processes 1"),
+                     "serve": python_worker("--processes 1")},
             settings="delay and get; adelay on uvloop; queue_tasks of 1,000; "
-            "--processes 1, and --threads 64 for tasks that wait"),
+            "--processes 1; --threads 64 for a drain"),
         Peer(
             **python("stint-preload", "stint_turn.py"), title="Stint",
             remark="with `--preload`", role="variant", left=queued,
