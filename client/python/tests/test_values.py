@@ -244,5 +244,6 @@ class Values(unittest.TestCase):
             """], capture_output=True, text=True)
         self.assertEqual(said.stdout, "False\n")
         self.assertIn("stay plain JSON", said.stderr)
-        self.assertIn("holds a date, which JSON cannot. Its annotation needs a "
+        self.assertIn("holds a date, which JSON cannot represent. "
+                      "Its annotation needs a "
                       "package: pip install", said.stderr)
