@@ -36,7 +36,7 @@ class Client {
                             'why', 'act', 'command',
                             'pauseGroup', 'resumeGroup', 'keepEvents', 'parts', 'graph',
                             'setParts', 'setBreaker', 'closeBreaker', 'breakers',
-                            'list', 'stats', 'workers',
+                            'list', 'stats', 'workers', 'backlog', 'releases',
                             'setLimit', 'deleteLimit', 'limits',
                             'syncSchedules', 'forgetOwner', 'schedules',
                             'signalTask', 'schedule', 'close', AWAIT_YOUNG,
