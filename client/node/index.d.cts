@@ -221,18 +221,27 @@ export function useSentry(sentry: {withIsolationScope(callback: any): unknown}):
 export interface WorkerOptions {
     /** How many tasks run at once. Default: 1. */
     concurrency?: number;
+    /** The groups that it serves. Default: main. */
     group?: string | string[];
     /** By default STINT_URL, or else the embedded Redis. */
     url?: string;
+    /** The namespace of the keys in Redis. */
     namespace?: string;
+    /** The name of the worker. Default: HOST.PID. */
     name?: string;
+    /** How many more tasks it takes in advance. Default: 0. */
     prefetch?: number;
+    /** The time between heartbeats. */
     heartbeat?: number;
+    /** How long a cancelled run has to end. */
     grace?: number;
+    /** How long its runs may go on when the worker ends. */
     shutdown?: number;
     /** The version of the code that the worker runs. Default: STINT_RELEASE. */
     release?: string;
+    /** The format of its log. */
     log?: 'text' | 'json';
+    /** The least severe level that it logs. */
     log_level?: 'error' | 'warn' | 'info' | 'debug';
     /** The path of the program stint; by default that of the package, or of PATH. */
     program?: string;
@@ -401,7 +410,8 @@ export interface TaskOptions extends OfGroup {
     /** How many seconds the task is kept after it has ended. With the default of one day,
      * a task that has failed is kept for 14 days. Default: 86400. */
     result_ttl?: number;
-    /** Stint keeps neither the results nor the runs of the task. */
+    /** Stint keeps no result, error or output of the task, and no history of its earlier
+     * runs. */
     discard_results?: boolean;
     /** The task runs whenever this cron expression matches, instead of once every period.
      * See `stint cron --help`. */
@@ -593,7 +603,8 @@ export interface TaskStatus {
     /** How many seconds the task is kept after it has ended. With the default of one day,
      * a task that has failed is kept for 14 days. Default: 86400. */
     result_ttl: number;
-    /** Stint keeps neither the results nor the runs of the task. */
+    /** Stint keeps no result, error or output of the task, and no history of its earlier
+     * runs. */
     discard_results: boolean;
     /** The task runs whenever this cron expression matches, instead of once every period.
      * See `stint cron --help`. */
@@ -653,23 +664,41 @@ export interface TaskStatus {
 
 /** The counts of a group, as `stint stats --json` prints them. */
 export interface GroupStats {
+    /** The name of the group. */
     group: string;
+    /** The tasks that are due or scheduled, without the unknown and disabled ones. */
     queued: number;
+    /** Those of `queued` that are due now. */
     due: number;
+    /** The tasks whose function, key or time zone a worker lacked. */
     unknown: number;
+    /** The tasks that are disabled. */
     disabled: number;
+    /** The tasks that wait for their parents. */
     waiting: number;
+    /** The broadcasts that are queued or running. */
     broadcasts: number;
+    /** The tasks that a worker holds, but has not started. */
     assigned: number;
+    /** The tasks that run now. */
     running: number;
+    /** How many tasks have ever ended as COMPLETED. */
     completed: number;
+    /** How many tasks have ever ended as FAILED. */
     failed: number;
+    /** How many tasks have ever ended as TIMEOUT. */
     timeout: number;
+    /** How many tasks have ever ended as STOPPED. */
     stopped: number;
+    /** How many tasks have ever ended as EXPIRED. */
     expired: number;
+    /** The ended tasks that are still kept. */
     retained: number;
+    /** The workers that have a live lease on the group. */
     workers: number;
+    /** How long the oldest due task has been due, or 0. */
     oldest_due_ms: number;
+    /** Whether the group is paused. */
     paused: boolean;
     breakers_open: number;
 }
@@ -692,49 +721,86 @@ export interface Late {
 
 /** The counts of a batch, as `stint batch NAME --json` prints them. */
 export interface BatchStatus {
+    /** The name of the batch. */
     batch: string;
+    /** Only an open batch takes more tasks. */
     status: 'open' | 'closed' | 'stopped' | 'ended';
+    /** All its tasks, which is the sum of the next seven counts. */
     total: number;
+    /** The tasks that have not ended. */
     pending: number;
+    /** The tasks that have ended as COMPLETED. */
     completed: number;
+    /** The tasks that have ended as FAILED. */
     failed: number;
+    /** The tasks that have ended as TIMEOUT. */
     timeout: number;
+    /** The tasks that have ended as STOPPED. */
     stopped: number;
+    /** The tasks that have ended as EXPIRED. */
     expired: number;
+    /** The tasks that were deleted before they ended. */
     deleted: number;
+    /** How many tasks have lately ended in a second. */
     rate: number;
+    /** The time until its end at that rate, if that is known. */
     remaining_s: number | null;
+    /** When it was created. */
     created: string;
+    /** When it has ended. */
     ended: string | null;
 }
 
 /** A worker as of its last heartbeat, as `stint workers --json` prints it. */
 export interface WorkerStatus {
+    /** Its name with a suffix that differs at each start. */
     name: string;
+    /** The name of its host. */
     host: string;
+    /** The id of its process. */
     pid: number;
+    /** The groups that it serves, with commas between them. */
     groups: string;
+    /** ACTIVE, DISABLED, TERMINATING, KILLED or DEAD. */
     status: string;
+    /** How many tasks it may run at once. */
     concurrency: number;
+    /** How many tasks it runs now. */
     running: number;
+    /** Its version of Stint. */
     version: string;
+    /** When it started. */
     started: string | null;
     release: string | null;
+    /** The time since its last heartbeat. */
     heartbeat_age_ms: number;
+    /** The name that it was given. */
     shown: string;
+    /** The functions that it can run, with commas between them. */
     functions: string;
+    /** The load average of its host over a minute. */
     load: number | null;
+    /** Its host's clock minus Redis's clock. */
     skew_ms: number;
+    /** How often it has connected to Redis again. */
     reconnects: number;
+    /** How often it has lost its lease on a group. */
     leases_lost: number;
+    /** The runs that have ended but are not reported to Redis yet. */
     outbox: number;
+    /** How many scripts it has called. */
     calls: number;
+    /** The total time until their answers came. */
     calls_us: number;
+    /** The tasks that it has expired, recovered or removed as the reaper. */
     reaped: number;
+    /** Those of the calls that it has made as the reaper. */
     reaper_calls: number;
     /** How much of its concurrency is in use. The tasks of a call that collects count once. */
     busy: number;
+    /** The memory that its process uses. */
     rss_kb: number;
+    /** Its up to 20 longest runs. */
     runs: {id: string, function: string, since: string}[];
     /** What keeps it from doing all of its work. */
     troubles: string[];
@@ -775,17 +841,25 @@ export type OnDuplicate =
 
 /** The filters of `stint list`. A task must fit all. */
 export interface Filter extends OfGroup {
+    /** The task has one of these statuses. */
     status?: Status | Status[];
+    /** The name of its function. */
     function?: string;
     /** The id of a task, or else the beginning of ids. */
     id?: string;
+    /** Text in its label. */
     task_name?: string;
+    /** One of its tags. */
     tag?: string;
+    /** The name of its batch. */
     batch?: string;
+    /** Text in its error. */
     error?: string;
     /** Text in the id, function, label, error, arguments or unique key. */
     text?: string;
+    /** The earliest time, as for `stint list --from`. */
     from?: Time;
+    /** The latest time, as for `stint list --until`. */
     until?: Time;
     /** Only tasks with a cronline or repeats. */
     scheduled?: boolean;
@@ -799,13 +873,21 @@ export interface Filter extends OfGroup {
 export interface TaskEvent {
     /** Pass it as `after` to continue behind this event. */
     cursor: string;
+    /** The group of the task. */
     group_name: string;
+    /** When it happened, by Redis's clock. */
     at: string;
+    /** The verb that caused it, such as queue_task, assign or report. */
     verb: string;
+    /** The id of the task. */
     id: string;
+    /** The function of the task, or "" if that is not known. */
     function: string;
+    /** The status of the task after the event, or GONE if it was deleted. */
     status: string;
+    /** The worker that has the task, or had it until then, or "". */
     worker: string;
+    /** The number of its last assignment, or 0. */
     fence: number;
 }
 

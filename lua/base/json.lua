@@ -56,7 +56,8 @@ local function skip_string(text, at)
     return at + 1
 end
 
--- Returns the position after the value that begins at `at`, or nil if it is cut off.
+-- Skips the JSON value that begins at `at` in the reversed text, where `]` and `}` open an array
+-- and an object. Returns the position after the value, or nil if it is cut off.
 local function skip_value(text, at)
     local depth = 0
     repeat

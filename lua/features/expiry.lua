@@ -13,7 +13,8 @@ local limits = require 'features.limits'
 local expiry = {}
 
 -- Makes at most `limit` overdue tasks EXPIRED. Returns their ids as a set, and a count of
--- the overdue entries. If the count equals `limit`, there may be more.
+-- the overdue entries. If the count equals `limit`, or if the call has used up its budget of work
+-- (`w.is_spent`), there may be more.
 function expiry.expire_due(w, now, limit)
     local ids = redis.call('ZRANGEBYSCORE', w.base .. keys.EXPIRY, '-inf',
                            '(' .. num(now), 'LIMIT', '0', num(limit))

@@ -58,7 +58,9 @@ local function add_measures(words, base)
         for i = 1, n_buckets do
             local count = values[2 + (k - 1) * n_buckets + i]
             runs[i] = (runs[i] or 0) + (count or 0)
-            if count and KINDS[k] == 'H' then -- A run that was handed over has not waited.
+            if count and KINDS[k] == 'H' then
+                -- These runs went straight from queue_task to an idle worker. So they also count
+                -- in the bucket of the shortest waits.
                 waits[1] = num((waits[1] or 0) + count)
             end
         end

@@ -50,7 +50,8 @@ end
 --
 -- The caller's `cursor` is a position followed by the name of the place. The name is needed
 -- because numbers shift when workers come and go. If that place is gone, the walk continues
--- at the next one.
+-- at the next one. `at` is the number that the place had in the last call. A caller passes 0
+-- to have only the set checked that the cursor names.
 local function resume(places, at, cursor)
     local position, name = match(cursor, '^(%d+%b())(:.*)$')
     if not name then

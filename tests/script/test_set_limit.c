@@ -360,14 +360,14 @@ TEST(test_refused)
     for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++)
         EXPECT(rules_text("0 INVALID limits %s", rows[i].text), "queue_task",
                "0", "t", "f", "+0", "", rows[i].rules, "{}");
-    EXPECT("-INVALID a limit is NAME or NAME/KEY, of up to 128 of A-Za-z0-9_.-",
+    EXPECT("-INVALID a limit is NAME or NAME/KEY, of up to 128 of "
+           "A-Za-z0-9_.-, in a KEY also : and @",
            "set_limit", "a b", "running", "1");
-    EXPECT("-INVALID a setting of the limit is unknown, or its value is out of "
-           "range",
+    EXPECT("-INVALID the settings of a limit are running, rate, per, burst and "
+           "waiting",
            "set_limit", "a", "runing", "1");
-    EXPECT("-INVALID a setting of the limit is unknown, or its value is out of "
-           "range",
-           "set_limit", "a", "running", "1000001");
+    EXPECT("-INVALID running must be from 0 to 1000000", "set_limit", "a",
+           "running", "1000001");
     EXPECT("-INVALID a rate needs its period: set per, too", "set_limit", "a",
            "rate", "1");
     REDIS("", "KEYS *:limits");

@@ -18,6 +18,10 @@ most() {
 }
 "$STINT" limit api --running 3 >"$tmp/out" || fail "stint limit"
 contains "what is set" "api" "$(cat "$tmp/out")"
+"$STINT" limit api --running -1 2>"$tmp/out" && fail "-1 was accepted"
+contains "-1 is refused" "0 means no restriction" "$(cat "$tmp/out")"
+contains "an empty unique key" "the value is empty" \
+    "$("$STINT" queue-task other --group other --unique= 2>&1)"
 "$STINT" limit one --running 1 >/dev/null || fail "stint limit one"
 seq 40 | sed 's/.*/{"function":"work","id":"w&","limits":["api"]}/' >"$tmp/tasks"
 seq 20 | sed 's/.*/{"function":"note","id":"n&","args":[&],"limits":["one\/k"]}/' \

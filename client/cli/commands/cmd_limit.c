@@ -152,18 +152,24 @@ static int limit_run(const struct common *common, const struct limit_options *l)
     return status;
 }
 
+#define NOT_GIVEN INT64_MIN
+
 static int limit_status(const struct command *c, struct common *common,
                         struct limit_options *l)
 {
     const struct {
         const char *name;
-        int64_t n;
-    } counts[] = {{"running", l->o.running},
-                  {"burst", l->o.burst},
-                  {"waiting", l->o.waiting}};
+        int64_t *n;
+    } counts[] = {{"running", &l->o.running},
+                  {"burst", &l->o.burst},
+                  {"waiting", &l->o.waiting}};
     for (size_t i = 0; i < sizeof counts / sizeof *counts; i++)
-        if (counts[i].n < -1)
-            return usage_fail(c, "--%s: must be 0 or more", counts[i].name);
+        if (*counts[i].n == NOT_GIVEN)
+            *counts[i].n = -1; /* The library leaves such a setting as it is. */
+        else if (*counts[i].n < 0)
+            return usage_fail(c,
+                              "--%s: must be 0 or more; 0 means no restriction",
+                              counts[i].name);
     return limit_run(common, l);
 }
 
@@ -172,6 +178,7 @@ int cmd_limit_run(const struct command *c, int argc, char **argv)
     struct common common = {0};
     struct limit_options l = {.group = "main", .o = STINT_LIMIT_OPTIONS_INIT};
     const char *rate = NULL;
+    l.o.running = l.o.burst = l.o.waiting = NOT_GIVEN;
     const struct option_row rows[] = {{"running", OPTION_COUNT, &l.o.running},
                                       {"rate", OPTION_TEXT, &rate},
                                       {"burst", OPTION_COUNT, &l.o.burst},
@@ -184,8 +191,8 @@ int cmd_limit_run(const struct command *c, int argc, char **argv)
         status = usage_fail(c, "name one limit");
     if (status < 0 && rate && !rate_parse(rate, &l.o.rate, &l.o.per_s))
         status = usage_fail(c, "--rate: must be N/SECONDS, such as 100/60");
-    bool is_set =
-        rate || l.o.running != -1 || l.o.burst != -1 || l.o.waiting != -1;
+    bool is_set = rate || l.o.running != NOT_GIVEN || l.o.burst != NOT_GIVEN ||
+                  l.o.waiting != NOT_GIVEN;
     if (status < 0 && is_set && l.is_delete)
         status = usage_fail(c, "--delete goes alone");
     l.is_change = is_set || l.is_delete;

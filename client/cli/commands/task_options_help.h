@@ -101,8 +101,8 @@
     "  --result-ttl S        How many seconds the task is kept after it has ended.\n" \
     "                        With the default of one day, a task that has failed is\n" \
     "                        kept for 14 days. Default: 86400.\n" \
-    "  --discard-results     Stint keeps neither the results nor the runs of the\n" \
-    "                        task.\n" \
+    "  --discard-results     Stint keeps no result, error or output of the task, and\n" \
+    "                        no history of its earlier runs.\n" \
     "  --sync-output S       The worker publishes the output of a running task every\n" \
     "                        so many seconds. With 0, it does so only when the run\n" \
     "                        ends. Default: 0.\n" \

@@ -138,6 +138,10 @@ static int option_take(const struct command *c, const struct option_row *row,
         value = next;
         *used_next = 1;
     }
+    if (row->kind == OPTION_MAYBE && !*value &&
+        (*used_next || strchr(word, '=')))
+        message("--%s: the value is empty, which counts as no value",
+                row->name);
     struct stint_err err = {0};
     if (row->kind == OPTION_TIME && strcmp(value, "0") != 0 &&
         stint_time_check(value, &err))

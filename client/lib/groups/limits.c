@@ -18,7 +18,8 @@ static int limit_check(const char *group, const char *limit,
                        "that is not a valid name of a group");
     if (limit != NULL && !task_limit_is_valid(limit, strlen(limit)))
         return err_set(err, STINT_INVALID,
-                       "a limit is NAME or NAME/KEY of A-Za-z0-9_.-");
+                       "a limit is NAME or NAME/KEY of A-Za-z0-9_.-, in a KEY "
+                       "also : and @");
     return 0;
 }
 

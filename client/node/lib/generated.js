@@ -77,7 +77,7 @@ export const FIELDS = {
     batch: {kind: "BATCH", error: "must be 1 to 64 of A-Za-z0-9_.:-", least: 0, most: 0, usual: null, choices: [], rule: ""},
     after_batch: {kind: "BATCH", error: "must be 1 to 64 of A-Za-z0-9_.:-", least: 0, most: 0, usual: null, choices: [], rule: ""},
     on_failure: {kind: "CHOICE", error: "must be next or end", least: 0, most: 0, usual: "end", choices: ["end", "next"], rule: "onward"},
-    limits: {kind: "LIMITS", error: "must be an array of up to three limits, each NAME or NAME/KEY of A-Za-z0-9_.-", least: 0, most: 0, usual: [], choices: [], rule: ""},
+    limits: {kind: "LIMITS", error: "must be an array of up to three limits, each NAME or NAME/KEY of A-Za-z0-9_.-, in a KEY also : and @", least: 0, most: 0, usual: [], choices: [], rule: ""},
     unique: {kind: "UNIQUE", error: "must be true, or 1 to 128 visible characters of ASCII", least: 0, most: 0, usual: false, choices: [], rule: "unique"},
     unique_for: {kind: "SECONDS", error: "must be a number of seconds >= 0", least: 0, most: 10000000000, usual: 0, choices: [], rule: "hold"},
     on_duplicate: {kind: "CHOICE", error: "must be keep, refuse or replace", least: 0, most: 0, usual: "keep", choices: ["keep", "refuse", "replace"], rule: "dup"},

@@ -83,7 +83,7 @@ FIELDS = {
     'batch': Field('BATCH', 'must be 1 to 64 of A-Za-z0-9_.:-'),
     'after_batch': Field('BATCH', 'must be 1 to 64 of A-Za-z0-9_.:-'),
     'on_failure': Field('CHOICE', 'must be next or end', default='end', choices=('end', 'next'), rule='onward'),
-    'limits': Field('LIMITS', 'must be an array of up to three limits, each NAME or NAME/KEY of A-Za-z0-9_.-', default=[]),
+    'limits': Field('LIMITS', 'must be an array of up to three limits, each NAME or NAME/KEY of A-Za-z0-9_.-, in a KEY also : and @', default=[]),
     'unique': Field('UNIQUE', 'must be true, or 1 to 128 visible characters of ASCII', default=False, rule='unique'),
     'unique_for': Field('SECONDS', 'must be a number of seconds >= 0', most=10000000000, default=0, rule='hold'),
     'on_duplicate': Field('CHOICE', 'must be keep, refuse or replace', default='keep', choices=('keep', 'refuse', 'replace'), rule='dup'),

@@ -2,6 +2,7 @@
 """Sets and lists the limits of a group. Redis checks names and values."""
 from __future__ import annotations
 
+import math
 from collections.abc import Mapping
 from typing import Any
 
@@ -20,9 +21,9 @@ def limit_words(values: Mapping[str, float | None]) -> list[str]:
         if value is None:
             continue
         is_time = name == "per"
-        if type(value) not in (int, float) or not 0 <= value <= 1e9 or (
+        if type(value) not in (int, float) or not 0 <= value < math.inf or (
                 value % 1 and not is_time):
-            raise Error("%s must be a %snumber from 0 to 1e9"
+            raise Error("%s must be a %snumber >= 0"
                         % (name, "" if is_time else "whole "), "INVALID")
         words += [name, "%d" % (value * 1000 + 0.5 if is_time else value)]
     if not words:

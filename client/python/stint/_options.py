@@ -62,7 +62,8 @@ class Options(TypedDict, total=False):
     """How many seconds the task is kept after it has ended. With the default of
     one day, a task that has failed is kept for 14 days. Default: 86400."""
     discard_results: bool | None
-    """Stint keeps neither the results nor the runs of the task."""
+    """Stint keeps no result, error or output of the task, and no history of its
+    earlier runs."""
     cronline: str | None
     """The task runs whenever this cron expression matches, instead of once
     every period. See `stint cron --help`."""

@@ -31,7 +31,7 @@ local LIMITS_MAX = 100000 -- in one group
 -- The settings, each with its highest value. `rate` counts the starts within `per` ms.
 local MOST = {running = 1000000, rate = 100000, per = 31 * DAY, burst = 100000, waiting = 10 ^ 9}
 
--- Returns `values` with the settings of the call applied, or nil if one of them is invalid.
+-- Returns `values` with the settings of the call applied, or nil and a refusal.
 local function apply_settings(values, argv)
     if #argv == 3 then
         return {}
@@ -39,9 +39,11 @@ local function apply_settings(values, argv)
     for i = 4, #argv, 2 do
         local setting, value = argv[i], argv[i + 1]
         local n = tonumber(value or nil)
-        if not MOST[setting]
-            or value ~= '' and not (find(value, '^%d+$') and n <= MOST[setting]) then
-            return nil
+        if not MOST[setting] then
+            return nil, 'the settings of a limit are running, rate, per, burst and waiting'
+        elseif value ~= '' and not (find(value or '', '^%d+$') and n <= MOST[setting]) then
+            return nil, setting == 'per' and 'per must be from 0 to 31 days'
+                or string.format('%s must be from 0 to %d', setting, MOST[setting])
         end
         values[setting] = n
     end
@@ -62,16 +64,15 @@ return function(KEYS, ARGV)
     local now, now_us = protocol.enter(ARGV, base)
     if not limits.is_name(name) then
         return redis.error_reply('INVALID a limit is NAME or NAME/KEY, of up to 128 of '
-                                 .. 'A-Za-z0-9_.-')
+                                 .. 'A-Za-z0-9_.-, in a KEY also : and @')
     elseif (redis.call('GET', base .. keys.PARTS) or '1') ~= '1' then
         return redis.error_reply('STATE limits need a group in one part')
     end
     local key = base .. keys.LIMITS
     local stored = redis.call('HGET', key, name)
-    local values = apply_settings(limits.read_values(stored), ARGV)
+    local values, refusal = apply_settings(limits.read_values(stored), ARGV)
     if not values then
-        return redis.error_reply('INVALID a setting of the limit is unknown, or its value is '
-            .. 'out of range')
+        return redis.error_reply('INVALID ' .. refusal)
     elseif (values.rate or 0) > 0 and (values.per or 0) == 0 then
         return redis.error_reply('INVALID a rate needs its period: set per, too')
     elseif not stored and redis.call('HLEN', key) >= LIMITS_MAX then
