@@ -19,6 +19,7 @@ class Case:
     {parent} the id of the task's parent."""
 
     rules: str = ''
+    start: str = '+0'  # may have {i}, too
     stop: str = ''
     step: int = 250  # how many tasks a call has
     n_functions: int = 1  # the tasks take turns among these
@@ -40,6 +41,7 @@ CASES = {
     'parent': Case('after=main/{parent}', n_children=1, step=200),
     'shared_parent': Case('after=main/{parent}', n_children=99, step=100),
     'unlike': Case(n_functions=2),
+    'own_start': Case(start='-{i}'),
     'unlike_retry': Case('retry=3', n_functions=2, step=100),
     'lone': Case(step=1),
     'lone_retry': Case('retry=3', step=1),
@@ -104,7 +106,7 @@ class Lives:
             words += [
                 task,
                 function,
-                '+0',
+                case.start.format(i=i),
                 case.stop,
                 rules,
                 '%s {"args":["%096d"]%s}' % (function, i, batch),

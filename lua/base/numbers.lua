@@ -26,7 +26,7 @@ end
 -- Returns the time as text, or nil if it is malformed or out of range.
 function numbers.read_time(text, now)
     local ms = find(text or '', '^[-+]?%d+$') and text + (find(text, '^[-+]') and now or 0)
-    return ms and ms >= 0 and ms < 2 ^ 52 and numbers.num(ms) or nil
+    return ms and ms >= 0 and ms < 2 ^ 52 and format('%d', ms) or nil
 end
 
 return numbers

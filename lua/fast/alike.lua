@@ -1,4 +1,4 @@
--- Shortcuts for many tasks that are alike: they differ only in their ids, JSON and unique keys.
+-- Shortcuts for many tasks that are alike: they differ only in their ids, payloads and unique keys.
 -- Tasks that are queued together usually are.
 --
 -- The general path, which is a verb's ordinary code, handles the first such task. A function
@@ -57,7 +57,7 @@ end
 
 -- queueing/validate.lua calls this when it has found the task with the index `from` valid, and
 -- that task has no parents. This function accepts the following tasks that have the
--- same function, times and rules, apart from a unique key. It copies them into the call `q`
+-- same times and rules, apart from a unique key. It copies them into the call `q`
 -- (task/request.lua).
 function alike.validate(q, from)
     local argv, ids, tasks, index_of, all_rules = q.argv, q.ids, q.tasks, q.index_of, q.rules
@@ -73,7 +73,10 @@ function alike.validate(q, from)
     end
     for at = 6 * (from + 1) + request.ID, #argv, 6 do
         local id, task = argv[at], argv[at + 5]
-        if argv[at + 1] ~= fn or argv[at + 2] ~= start or argv[at + 3] ~= stop
+        if argv[at + 1] ~= fn then
+            fn, opening = argv[at + 1], request.opening_of(argv[at + 1])
+        end
+        if not opening or argv[at + 2] ~= start or argv[at + 3] ~= stop
             or argv[at + 4] ~= rules and not before or index_of[id] or #id > 120
             or not find(id, pattern) or #task > LARGE
             or find(task, opening, 1, true) ~= 1 or byte(task, -1) ~= CLOSE
@@ -117,13 +120,15 @@ function alike.store(q, out, from, row, set, record, event)
     local ids, existing, has_children = q.ids, q.existing, q.has_children
     local new_tasks, tasks, states = q.tasks, out.tasks, out.states
     local n_tasks, n_set, n_states, score = #tasks, #set, #states, row.score
+    local fn = event and q.argv[6 * from + request.FUNCTION] -- An event names one function.
     local before, after
     if q.unique_keys[from] then
         before, after = around_key(record)
     end
     for i = from + 1, out.alike_until do
         local id = ids[i]
-        if existing[i] or has_children[i] or not IN_BYTES or id < row.id then
+        if existing[i] or has_children[i] or not IN_BYTES or id < row.id
+            or fn and q.argv[6 * i + request.FUNCTION] ~= fn then
             return i - 1
         end
         row.id = id

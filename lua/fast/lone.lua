@@ -64,15 +64,9 @@ local keys_of = memo.of(function(base)
     return k
 end)
 
--- Returns the text with which every payload of the function `fn` begins, or false if `fn` is not
--- a valid name.
-local opening_of = memo.of(function(fn)
-    return #fn <= 128 and find(fn, '^[%w_.:/-]+$') and fn .. ' {'
-end)
-
 -- Returns the payload if the task is small, and its id, function and JSON are valid.
 local function payload_of(id, fn, task)
-    local opening = opening_of(fn)
+    local opening = request.opening_of(fn)
     if not opening or #id > 128 or #fn + #task >= bounds.LARGE
         or not find(id, request.ID_PATTERN) then
         return nil

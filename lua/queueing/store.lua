@@ -165,7 +165,7 @@ function store.all_tasks(w, q)
         queued = writer.list(w, 'ZADD', q.base .. keys.QUEUED),
         states = writer.list(w, 'HSET', q.base .. keys.STATE),
         rows = {},
-        alike_until = 0, -- up to this index, the tasks differ from task i only in id and JSON
+        alike_until = 0, -- up to this index, the tasks differ from task i only in id and payload
     }
     local i, tasks, has_large = 1, out.tasks, false
     while i <= q.n do

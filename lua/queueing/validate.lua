@@ -123,9 +123,9 @@ function validate.all_tasks(q)
             check_rules(q, i, read_feature_rules(q, i, rules))
         end
         -- Following tasks that are like this one need only a short check, provided that this task
-        -- is valid and has no parents. argv[at + 7], argv[at + 8] and argv[at + 10] are the
-        -- function, the start time and the rules of the next task.
-        if argv[at + 7] == fn and argv[at + 8] == start and has_prefix
+        -- is valid and has no parents. argv[at + 8] and argv[at + 10] are the
+        -- start time and the rules of the next task.
+        if argv[at + 8] == start and has_prefix
             and (argv[at + 10] == rules or q.unique_keys[i])
             and not q.parents[i] and not request.has_faults(q) then
             i = alike.validate(q, i)

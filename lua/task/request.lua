@@ -3,6 +3,7 @@
 -- A call may bring thousands of tasks, and a table for each would be slow. So `q` has one
 -- list for each property, and a task is an index into these lists.
 local keys = require 'base.keys'
+local memo = require 'base.memo'
 local numbers = require 'base.numbers'
 local protocol = require 'base.protocol'
 local rules = require 'task.rules'
@@ -17,6 +18,12 @@ request.STOP, request.RULES, request.PAYLOAD = 1, 2, 3
 
 -- The pattern of an id. Ranges are quicker than %w.
 request.ID_PATTERN = '^[0-9a-zA-Z_.:-]+$'
+
+-- Returns the text with which every payload of the function `fn` begins, or false if `fn` is no
+-- valid name for a function.
+request.opening_of = memo.of(function(fn)
+    return #fn <= 128 and find(fn, '^[%w_.:/-]+$') and fn .. ' {'
+end)
 
 -- If the call has one task, and the task's last rule is watch=NAME, this removes that rule and
 -- returns NAME. Only rules that are fields of the record may stand before it.
