@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
-"""For test_backlog.sh: asks the command line, Python and Node.js the same questions
-about the Redis of STINT_URL, and fails if their answers differ."""
+"""For test_backlog.sh: asks the command line, Python and Node.js the same
+questions about STINT_URL, and fails if their answers differ."""
 import json
 import os
 import pathlib
@@ -48,13 +48,14 @@ def cause(why):
 
 
 def questions(client):
-    """Yields a call of Node.js, the answers of the others, and what of them counts."""
+    """Yields a call of Node.js, the other answers, and what is compared."""
     late = only("group_name", "reason", "name", "tasks", "complete")
     yield ["backlog"], [cli("backlog"), client.backlog()], late
     yield (["stats"], [cli("stats"), client.stats()],
            lambda rows: sorted(only("group", "breakers_open")(rows)))
     yield (["limits"], [cli("limits"), client.limits()],
-           lambda rows: sorted(only("limit", "tasks_waiting", "tasks_running")(rows)))
+           lambda rows: sorted(
+               only("limit", "tasks_waiting", "tasks_running")(rows)))
     yield (["releases"], [cli("releases"), client.releases()],
            only("release", "first_seen", "workers"))
     yield ["workers"], [cli("workers"), client.workers()], only("release")
@@ -69,7 +70,8 @@ def questions(client):
     for one in FILTERS:
         words = [word for name, value in one.items()
                  for word in ("--" + name.replace("_", "-"), value)]
-        yield (["search", one], [cli("list", *words), list(client.search(**one))],
+        yield (["search", one],
+               [cli("list", *words), list(client.search(**one))],
                lambda tasks: sorted(ids(tasks)))
 
 
@@ -77,7 +79,7 @@ def main():
     asked = list(questions(stint.Client()))
     of_node = json.loads(subprocess.check_output(
         ["node", "--input-type=module", "-e", NODE],
-        env={**os.environ, "CALLS": json.dumps([call for call, _, _ in asked])}))
+        env={**os.environ, "CALLS": json.dumps([one[0] for one in asked])}))
     for (call, answers, essence), last in zip(asked, of_node, strict=True):
         first, *others = map(essence, [*answers, last])
         assert first, call

@@ -573,7 +573,8 @@ def actions(good):
             ({"action": "requeue", "filter": bulk, "reset": "yes"}, "reset")]:
         c.refused("POST", url, body, field)
     for field in ("status group_name function id task_name tag batch error "
-                  "error_digest limit_key waits_for text from until scheduled").split():
+                  "error_digest limit_key waits_for text from until "
+                  "scheduled").split():
         for empty in "", None, False:
             body = {"action": "delete", "filter": {**bulk, field: empty}}
             c.refused("POST", url, body, field)

@@ -196,7 +196,7 @@ S delete-task flood-2
 equal "the keys themselves are read anew" "limit customer/zebra 29" "$(late many | grep -m 1 /)"
 fsck_clean
 
-R HSET '{stint:many}:totals' done damaged >/dev/null
+R HSET '{stint:many}:totals' 'done' damaged >/dev/null
 exits "a damaged count stops no reader" 0 "$STINT" backlog --group many
 exits "fsck finds it" 1 "$STINT" fsck
 contains "and names it" "a count of the limits cannot be read" "$out$errout"

@@ -81,7 +81,8 @@ class Worker:
         if isinstance(groups, str) or isinstance(options, str):
             raise TypeError("groups and options must be lists")
         values = [("concurrency", concurrency), ("namespace", namespace),
-                  ("grace", grace), ("shutdown", shutdown), ("release", release),
+                  ("grace", grace), ("shutdown", shutdown),
+                  ("release", release),
                   *(("group", group) for group in groups)]
         self._words = [word for name, value in values if value is not None
                        for word in ("--" + name, str(value))]
