@@ -57,7 +57,7 @@ export async function counts() {
 
 export async function ages() {
     await reaches((await api('POST', '/tasks', {function: 'wrong'})).id, 'FAILED');
-    const searches = /\/api\/v1\/(tasks\?|errors|groups\/[^/]+\/failed)/;
+    const searches = /\/api\/v1\/(tasks\?|errors|schedules|groups\/[^/]+\/failed)/;
     const page = await open('#/nowhere');
     await page.route(searches, async (r) => r.fulfill({headers: {Age: '100'},
         json: await api('GET', r.request().url().split('/api/v1')[1])}));
