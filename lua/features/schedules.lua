@@ -5,12 +5,13 @@
 --   0      the schedule is failing
 --   NEVER  it is disabled, or has ended without a failure
 --   else   when its next run is due, or since when it has been trying to succeed
--- The set is only an index. Readers judge by the record, and drop ids that are no schedules.
+-- The set is only an index. Readers judge by the record, and skip ids that are no schedules.
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local DAY = require('base.numbers').DAY
 local HOUR = require('base.numbers').HOUR
 local num = require('base.numbers').num
+local records = require 'base.records'
 local ENDED = require('base.records').ENDED
 local put = require('base.writer').put
 local recent = require 'task.recent'
@@ -20,6 +21,7 @@ local max, min = math.max, math.min
 local NEVER = 2 ^ 52
 local SLACK_MIN = 300000 -- no schedule is overdue sooner than so many ms after a run began
 local USUAL_TIMES = 3    -- nor sooner than after so many times its usual duration
+local SCAN_STEP = 50     -- records
 local LINE_COST = 1024   -- reading a line of a history counts as at least so many bytes
 
 local schedules = {}
@@ -116,6 +118,27 @@ function schedules.on_save(w, id, r)
         schedules.add_history(w, id, r)
     end
     put(w, 'ZADD', w.base .. keys.SCHEDULES, schedules.score_of(r), id)
+end
+
+-- Scans some records for schedules that an older version has stored, and adds them to the index.
+-- If that takes several calls, the field `indexed` of :ended has the cursor, and then 0.
+function schedules.complete_index(base)
+    local cursor = redis.call('HGET', base .. keys.ENDED, 'indexed')
+    if cursor == '0' then
+        return
+    end
+    local found = redis.call('HSCAN', base .. keys.STATE, cursor or '0', 'COUNT', num(SCAN_STEP))
+    for i = 1, #found[2], 2 do
+        local id, text = found[2][i], found[2][i + 1]
+        local r = (string.find(text, ' cron=1', 1, true) or string.find(text, ' repeats=', 1, true))
+            and not redis.call('ZSCORE', base .. keys.SCHEDULES, id) and records.decode(text)
+        if r and recent.is_schedule(r) then
+            redis.call('ZADD', base .. keys.SCHEDULES, schedules.score_of(r), id)
+        end
+    end
+    if cursor or found[1] ~= '0' then
+        redis.call('HSET', base .. keys.ENDED, 'indexed', found[1])
+    end
 end
 
 -- Takes a task out of the index. Saving a schedule in the same call puts it back.

@@ -390,7 +390,9 @@ static char new_places[32 * KIB];
 
 static void schedules_index(void)
 {
-    CALL("schedules", "", "1");
+    eval("for i = 1, 100 do redis.call('ZADD', '" G
+         ":schedules', 1, 'q' .. i) end",
+         NULL, NULL);
 }
 
 static void owner_places(void)
@@ -602,14 +604,16 @@ static const struct one ones[] = {
      .has = {"q", 1, SCHEDULE "_owner=o", ":queued", LARGEST, 0},
      .args = {"q1", "o", "1.a", "other", "0"}},
     {"schedules", "of an older version",
-     .has = {"q", 1000, SCHEDULE, ":queued", 10, 0}, .args = {"", "0"}},
+     .has = {"q", 1000, SCHEDULE, ":queued", 10, 0}, .prepare = schedules_index,
+     .args = {"", "0"}},
     {"schedules", "with 20 runs each",
      .has = {"q", 100,
              SCHEDULE "_recent=" FIVE_RUNS FIVE_RUNS FIVE_RUNS FIVE_RUNS,
              ":queued", 10, 0},
-     .prepare = schedules_index, .args = {"0 !", "0"}},
+     .prepare = schedules_index, .args = {"", "0"}},
     {"schedules", "1 MiB each",
-     .has = {"q", 5, SCHEDULE, ":queued", LARGEST, 0}, .args = {"", "0"}},
+     .has = {"q", 5, SCHEDULE, ":queued", LARGEST, 0},
+     .prepare = schedules_index, .args = {"", "0"}},
     {"fleet_owner", "1,000 places for 1,000 others", .prepare = owner_places,
      .args = {"begin", "o", "b", "", "", new_places}},
     {"pause_group", "many places", .prepare = places},

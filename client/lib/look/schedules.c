@@ -12,15 +12,8 @@
 #include "handle/parts.h"
 #include "redis/part.h"
 #include "status.h"
-#include "time/clock.h"
 
-enum {
-    ROWS_MAX = 10000,
-    BYTES_MAX = 64 << 20,
-    SCAN_MS_MAX = 3000, /* for finding what an older version has stored */
-    RUNS_MAX = 20,
-    FIRST_ROW = 2
-};
+enum { ROWS_MAX = 10000, BYTES_MAX = 64 << 20, RUNS_MAX = 20, FIRST_ROW = 2 };
 /* The elements of one schedule in a reply. */
 enum { ID, RECORD, TASK, USUAL, OUTCOME, TROUBLE, RUNS, OWNER, MOVE, ROW_LEN };
 
@@ -36,8 +29,7 @@ struct listing {
     size_t n, room;
     int only_trouble;
     size_t rows_max, rows_left, bytes_left;
-    int64_t scan_until_ms;
-    int is_cut, is_unindexed;
+    int is_cut;
 };
 
 static const char *row_text(const struct row *r, int element)
@@ -79,10 +71,6 @@ static int pages_read(stint *s, struct listing *l, const char *group,
         l->is_cut |= l->rows_left == 0 || l->bytes_left == 0;
         if (l->is_cut)
             return 0;
-        if (strcmp(cursor, "scan") == 0 && clock_mono_ms() > l->scan_until_ms) {
-            snprintf(cursor, sizeof(cursor), "0 !");
-            l->is_unindexed = 1;
-        }
         args_init(&a);
         args_add_str(&a, cursor);
         args_add_i64(&a, l->only_trouble);
@@ -241,8 +229,7 @@ int stint_schedules(stint *s, const char *group, unsigned flags,
         return err_null(err, "s, fn");
     struct listing l = {.only_trouble = (flags & STINT_ONLY_TROUBLE) != 0,
                         .rows_max = flags & STINT_FEW_SCHEDULES ? STINT_FEW_MAX
-                                                                : ROWS_MAX,
-                        .scan_until_ms = clock_mono_ms() + SCAN_MS_MAX};
+                                                                : ROWS_MAX};
     int rc = groups_read(s, &l, group, err), is_cut = l.is_cut, shown = 0;
     if (rc == 0 && is_cut &&
         !l.only_trouble) { /* the bound must hide no trouble */
@@ -258,6 +245,6 @@ int stint_schedules(stint *s, const char *group, unsigned flags,
     if (shown < 0 && rc == 0)
         rc = err_set(err, STINT_NOMEM, "out of memory");
     if (complete != NULL)
-        *complete = rc == 0 && !is_cut && !l.is_unindexed;
+        *complete = rc == 0 && !is_cut;
     return rc;
 }

@@ -3,7 +3,8 @@
 -- most one sample in each step, and only if the counts have changed. So an idle group writes
 -- nothing.
 --
--- Each call also takes one step of counting the keys of limits (features/limit_totals.lua).
+-- Each call also takes one step of counting the keys of limits (features/limit_totals.lua),
+-- and one of indexing the schedules that an older version has stored (features/schedules.lua).
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
@@ -19,6 +20,7 @@ local protocol = require 'base.protocol'
 local writer = require 'base.writer'
 local limit_totals = require 'features.limit_totals'
 local samples = require 'features.samples'
+local schedules = require 'features.schedules'
 
 local floor, match = math.floor, string.match
 
@@ -46,5 +48,6 @@ return function(KEYS, ARGV)
             end
         end
     end
+    schedules.complete_index(base)
     return {num(now_us), num(n), limit_totals.advance(base, now) and '1' or nil}
 end

@@ -2,17 +2,10 @@
 -- Those that may be in trouble come first (features/schedules.lua). A schedule that runs between
 -- two calls may come twice, and one that fails between them may be missed.
 --
--- Older versions kept no index of schedules. So before the first page, the verb scans the records
--- and adds the schedules to the index. If that takes several calls, the field `indexed` of :ended
--- has the cursor of the scan, and then 0. A small group is scanned every time instead.
---
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
--- FLAGS: allow-oom
+-- FLAGS: no-writes
 -- Arguments: <cursor> <only_trouble:0|1>
 --   ARGV[3] cursor        Where to go on. It is empty in the first call, and after the last page.
---                         `scan` means that the verb is still looking for schedules that an older
---                         version has stored. To list the others without waiting for that, pass
---                         `0 !`.
 --   ARGV[4] only_trouble  With 1, only the schedules that are in trouble.
 -- Reply: <now_us> <cursor> [<id> <record> <task> <usual> <outcome> <trouble> <runs> <owner>
 --        <move>]...
@@ -42,29 +35,7 @@ local schedules = require 'features.schedules'
 
 local find, match = string.find, string.match
 
-local PAGE = 25       -- schedules
-local SCAN_STEP = 200 -- records
-
--- Scans some records for schedules that the index lacks. Returns true if the index is complete.
-local function complete_index(base)
-    local cursor = redis.call('HGET', base .. keys.ENDED, 'indexed')
-    if cursor == '0' then
-        return true
-    end
-    local found = redis.call('HSCAN', base .. keys.STATE, cursor or '0', 'COUNT', num(SCAN_STEP))
-    for i = 1, #found[2], 2 do
-        local id, text = found[2][i], found[2][i + 1]
-        local r = (find(text, ' cron=1', 1, true) or find(text, ' repeats=', 1, true))
-            and not redis.call('ZSCORE', base .. keys.SCHEDULES, id) and records.decode(text)
-        if r and recent.is_schedule(r) then
-            redis.call('ZADD', base .. keys.SCHEDULES, schedules.score_of(r), id)
-        end
-    end
-    if cursor or found[1] ~= '0' then
-        redis.call('HSET', base .. keys.ENDED, 'indexed', found[1])
-    end
-    return found[1] == '0'
-end
+local PAGE = 25 -- schedules
 
 -- Returns the outcome of the run that explains the schedule's state, or ''. That is its last run
 -- if that did not succeed. For a failing schedule, it is the last run that failed.
@@ -106,7 +77,6 @@ end
 local function add_schedule(call, id)
     local r, task = reads.look_up(call.base, id)
     if not r or not recent.is_schedule(r) then
-        call.strays[#call.strays + 1] = id
         return
     end
     local trouble = schedules.trouble_of(r, call.now)
@@ -132,11 +102,9 @@ return function(KEYS, ARGV)
     if after_id then
         local before, is_there = ranges.rank_of(key, after_score, after_id)
         rank = before + (is_there and 1 or 0)
-    elseif not complete_index(base) then
-        return {num(now_us), 'scan'}
     end
     local call = {base = base, now = now, only_trouble = ARGV[4] == '1', bytes = 0,
-                  history_bytes = 0, strays = {}, reply = {num(now_us), ''}}
+                  history_bytes = 0, reply = {num(now_us), ''}}
     local found = redis.call('ZRANGE', key, num(rank), num(rank + PAGE - 1), 'WITHSCORES')
     for i = 1, #found, 2 do
         local id, score = found[i], tonumber(found[i + 1])
@@ -148,9 +116,6 @@ return function(KEYS, ARGV)
             call.reply[2] = num(score) .. ' ' .. id
             break
         end
-    end
-    if call.strays[1] then
-        redis.call('ZREM', key, unpack(call.strays))
     end
     return call.reply
 end
