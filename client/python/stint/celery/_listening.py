@@ -63,10 +63,16 @@ class Listener:
     def _serve(self, connection: Any, goes_on: Callable[[], bool]) -> None:
         node, channel = self._node, connection.default_channel
         if node.app.conf.worker_enable_remote_control:
-            node.app.control.mailbox(connection).Node(
+            mailbox = node.app.control.mailbox(connection).Node(
                 node.hostname, channel=channel, handlers=_commands.handlers(),
                 state=AttributeDict(app=node.app, hostname=node.hostname,
-                                    consumer=node, tset=set)).listen()
+                                    consumer=node, tset=set))
+
+            def answer(body: Any, message: Any) -> None:
+                node.app.clock.forward()
+                mailbox.handle_message(body, message)
+
+            mailbox.listen(callback=answer)
         tick_at = 0.0
         while goes_on():
             with contextlib.suppress(socket.timeout):  # it also subscribes

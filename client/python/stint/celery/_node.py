@@ -104,6 +104,8 @@ class Node:
         self.is_utc: bool = app.uses_utc_timezone()
         self.reruns_lost = bool(app.conf.get("stint_rerun_lost_tasks"))
         self.groups = groups_of(app, self.queues)
+        app.conf.include = tuple({*app.conf.include, *(  # as Celery's worker
+            type(one).__module__ for one in app.tasks.values())})
         with app.connection_for_write() as own:
             self.is_switched = isinstance(own.transport, Transport)
         for name, one in app.tasks.items():
