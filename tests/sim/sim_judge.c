@@ -173,8 +173,13 @@ void sim_judge_report(struct sim *s, struct sim_task *t,
                       int is_gone)
 {
     struct verdict v = judge(s, t, before, status, t->was_stopping);
-    if (t->was_stopping_run && strcmp(v.status, "STOPPED") == 0)
-        judge_series(s, t, before, "QUEUED", &v);
+    if (t->was_stopping_run && strcmp(v.status, "STOPPED") == 0) {
+        /* Here the period counts from the start that the worker has reported,
+         * which is checked below. */
+        struct task_state reported = *before;
+        reported.start_ms = t->rec.start_ms;
+        judge_series(s, t, &reported, "QUEUED", &v);
+    }
     if (t->redo_ms != 0 && strcmp(v.status, "QUEUED") != 0) {
         v = (struct verdict){"QUEUED", t->redo_ms, t->redo_ms};
         t->is_renewed = 1;

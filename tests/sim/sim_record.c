@@ -131,6 +131,23 @@ static int is_family(const struct sim_task *t)
             (strcmp(t->rec.status, "STOPPED") == 0 && t->rec.doomed_ms != 0));
 }
 
+/* A requeued task fails at once if a parent that was requeued with it has ended
+ * again, and not as COMPLETED. */
+static int fails_with_parent(const struct sim_call_view *c,
+                             const struct sim_task *t)
+{
+    if (strcmp(c->verb, "requeue_task") != 0 || t->anyway ||
+        strcmp(t->rec.status, "FAILED") != 0)
+        return 0;
+    for (int i = 0; i < t->n_parents; i++) {
+        const struct task_state *p = &t->parents[i]->rec;
+        if (p->again == t->rec.again &&
+            (status_bit(p->status) & S_ENDED & ~S_COMPLETED))
+            return 1;
+    }
+    return 0;
+}
+
 /* And what ends a part may end a broadcast: sim_cast.c. */
 static int is_cast(const struct sim_task *t)
 {
@@ -496,7 +513,7 @@ void sim_record_check(struct sim *s, const struct sim_call_view *c,
     sim_breaker_record(s, t, text);
     int stays = is_late_parent(c, t, text);
     memcpy(t->text, text, len + 1);
-    if (!stays && !is_family(t) && !is_cast(t))
+    if (!stays && !is_family(t) && !is_cast(t) && !fails_with_parent(c, t))
         check_move(s, c, t);
     check_early(s, c, t);
     if (is_cast(t))
