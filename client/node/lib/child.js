@@ -7,7 +7,7 @@ import fs from 'node:fs';
 import {connectionsWatch} from './connections.js';
 import {current} from './current.cjs';
 import {failureFrame, traceback} from './failure.js';
-import {FrameReader, frameBytes, framesBytes} from './frames.js';
+import {FrameReader, frameBytes} from './frames.js';
 import {intervalsWatch} from './intervals.js';
 import {answerFrame, bareFrame, failedFrame, invoke, invokeBare} from './invoke.js';
 import {moduleName, sourceChecksum} from './origin.cjs';
@@ -16,7 +16,6 @@ import {flushed, outputFlushed, outputTap, outputUntap, outputWatch} from './out
 import {programsEnd, programsGone, programsMark} from './programs.js';
 import {registry} from './registry.cjs';
 import {Run} from './run.js';
-import {Turns} from './turns.js';
 
 const {writeSync} = fs; // before output.js watches it
 const PROTOCOL = 1;
@@ -27,7 +26,6 @@ const FAULT_MS = 1000;
 // A handler usually goes on after a rejection. Nobody can end it in an application's
 // process, where its next try would run beside it, so it has this long.
 const GUEST_REJECTION_MS = 30000;
-const SHORT_CHARS = 1000; // of a frame that may wait for others
 const BLOCK_MS = 1000; // a handler that keeps other runs waiting so long is logged
 
 /** @typedef {object} Host
@@ -42,7 +40,6 @@ const BLOCK_MS = 1000; // a handler that keeps other runs waiting so long is log
 /** @typedef {object} Going a run that has not been answered
  * @property {Run} run
  * @property {boolean} isSole
- * @property {boolean} isQuick see turns.js
  * @property {string} [early] its last frame, by its own answer()
  * @property {number} [number] how many handlers had begun here, with its own
  * @property {{error: unknown, isSure: boolean}} [fault] what it threw where nobody
@@ -86,10 +83,6 @@ export class Child {
     /** @type {Map<string, Going>} by runId */
     #runs = new Map();
     #outcomes = new Outcomes();
-    /** @type {Turns<Going>} */
-    #turns = new Turns((going) => current.storage.run(going.run, () => this.#perform(going)));
-    /** @type {string[]} last frames of quick runs, until the present callback ends */
-    #unsent = [];
     /** @type {Set<string>} functions that were logged for blocking */
     #blockers = new Set();
     #isOver = false;
@@ -130,14 +123,8 @@ export class Child {
 
     /** @param {object | string} frame */
     send(frame) {
-        this.#flush();
         if (!this.#isOver)
             this.#write(frameBytes(typeof frame === 'string' ? frame : JSON.stringify(frame)));
-    }
-
-    #flush() {
-        if (this.#unsent.length > 0)
-            this.#write(framesBytes(this.#unsent.splice(0)));
     }
 
     /** @param {Buffer} bytes */
@@ -170,7 +157,6 @@ export class Child {
     end(fault) {
         if (this.#isOver)
             return;
-        this.#flush();
         this.#isOver = true;
         registry.nAnnounced--;
         for (const {run} of this.#runs.values()) {
@@ -256,17 +242,17 @@ export class Child {
             frame, (one, more) => this.send(
                 typeof more === 'string' ? more : {...more, run: one.runId}),
             (one, value) => this.#answer(one, value));
-        const going = {run, isSole, isQuick: !isSole && this.#turns.isQuick(run.function),
-                       number: 0, giveUp: undefined};
+        const going = {run, isSole, number: 0, giveUp: undefined};
         this.#runs.set(run.runId, going);
         if (isSole)
             current.sole = run;
         else
             outputTap(run, isGuest);
         this.#nTaken++;
-        // Frames that came with this one are read first.
-        if (this.#turns.add(going, going.isQuick))
-            this.#outcomes.releaseNext(); // before the next turn, which may block
+        // Frames that came with this one are read first. Each handler begins in a callback
+        // of its own, so that its answer has left before the next one can block or crash.
+        setImmediate(() => current.storage.run(run, () => this.#perform(going)));
+        this.#outcomes.releaseNext();
     }
 
     /** @param {Going} going */
@@ -283,9 +269,7 @@ export class Child {
                 (value) => this.#settle(going, current.storage.run(run, bareFrame, run, value)),
                 (err) => this.#settle(going, failedFrame(run, err)));
         }
-        const ms = performance.now() - startMs;
-        this.#turns.note(run.function, ms);
-        this.#blockingLog(run.function, ms);
+        this.#blockingLog(run.function, performance.now() - startMs);
     }
 
     /** Finishes a run when its output has left, and its programs have ended.
@@ -312,8 +296,7 @@ export class Child {
         if (going.isSole)
             current.sole = null;
         const last = going.fault?.isSure === false ? `{"unsure":true,${frame.slice(1)}` : frame;
-        this.#sendLast(run, going.early ?? last, lingers || going.giveUp !== undefined,
-                       going.isQuick);
+        this.#sendLast(run, going.early ?? last, lingers || going.giveUp !== undefined);
         if (this.isIdle)
             this.#host.onIdle?.();
     }
@@ -347,7 +330,6 @@ export class Child {
     /** Notes an error that nobody caught, whether or not it fails a run. */
     errorNote() {
         this.#hasErred = true;
-        this.#turns.distrust();
     }
 
     /** Fails a run by an error that nobody caught. Returns false if its handler has
@@ -404,12 +386,8 @@ export class Child {
     }
 
     /** @param {Run} run @param {string} frame without its run */
-    #sendLast(run, frame, lingers = false, isQuick = false) {
-        const text = `{"run":${JSON.stringify(run.runId)},${
-            lingers ? '"lingers":true,' : ''}${frame.slice(1)}`;
-        if (!isQuick || text.length > SHORT_CHARS || this.#isOver)
-            this.send(text);
-        else if (this.#unsent.push(text) === 1)
-            process.nextTick(() => this.#flush());
+    #sendLast(run, frame, lingers = false) {
+        this.send(`{"run":${JSON.stringify(run.runId)},${
+            lingers ? '"lingers":true,' : ''}${frame.slice(1)}`);
     }
 }

@@ -15,18 +15,6 @@ export function frameBytes(json) {
     return bytes;
 }
 
-/** Makes frames of many texts.
- * @param {string[]} texts */
-export function framesBytes(texts) {
-    const bytes = Buffer.allocUnsafe(texts.reduce((n, text) => n + 4 + 3 * text.length, 0));
-    let at = 0;
-    for (const text of texts) {
-        const length = bytes.write(text, at + 4);
-        at = bytes.writeUInt32BE(length, at) + length;
-    }
-    return bytes.subarray(0, at);
-}
-
 // Replaces what JSON of the worker cannot hold: NUL and halves of surrogate
 // pairs.
 export function textClean(text) {

@@ -232,7 +232,7 @@ test('a program has the mark of its run', async () => {
     await d.end();
 });
 
-test('runs of a quick function share a turn, and each has its own outcome', async () => {
+test('runs that come together each have their own outcome', async () => {
     const d = new Driver(`
     import {currentRun, serve, task} from 'stint';
     task('f', async (run, how) => {
@@ -260,6 +260,22 @@ test('runs of a quick function share a turn, and each has its own outcome', asyn
         'é3', ['Error: rejects', undefined]]);
     await d.end();
 });
+
+for (const hook of ['', 'around((run, next) => next());'])
+    test(`a usually quick handler that crashes takes no earlier answer along ${hook}`, async () => {
+        const d = new Driver(`
+        import {around, serve, task} from 'stint';
+        ${hook}
+        task('f', async (run, dies) => void (dies && process.kill(process.pid, 'SIGKILL')));
+        serve();`);
+        await d.next();
+        for (const all of [Array(1000).fill(false), [...Array(20).fill(false), true]]) {
+            d.socket.write(Buffer.concat(all.map((dies, i) => frame(
+                {type: 'run', run: `${i}`, concurrent: true, task: {function: 'f', args: [dies]}}))));
+            for (let i = 0; all[i] === false; i++)
+                assert.deepEqual(await d.next(), {type: 'done', run: `${i}`});
+        }
+    });
 
 test('a pong tells that the runs before its ping have begun', async () => {
     const d = await started();
