@@ -71,6 +71,36 @@ TEST(test_a_parent_that_has_failed_again)
     assert_string_equal(rules_assign("w1", 1, 0, "f"), "c");
 }
 
+/* The caller has read the parents of an earlier task with this id. */
+TEST(test_the_parents_of_another_life)
+{
+    static const char refusal[] =
+        "-STATE it has ended while the requeue was under way";
+    rules_queue("p", "");
+    rules_queue("q", "");
+    rules_queue("c", "after=p");
+    EXPECT("STOPPED", "stop_task", "c");
+    const char *old = rules_text("requeued @%lld", (long long)rules_now);
+    EXPECT("OK", "delete_task", "c");
+    rules_now += 1;
+    rules_queue("c", "");
+    EXPECT("STOPPED", "stop_task", "c");
+    ASSERT_NO_WRITE(
+        EXPECT(refusal, "requeue_task", "c", "0", "7", old, "main/p"));
+    EXPECT("OK", "requeue_task", "c", "0", "7", "requeued @0");
+
+    EXPECT("OK", "delete_task", "c");
+    rules_queue("c", "after=q");
+    EXPECT("STOPPED", "stop_task", "c");
+    ASSERT_NO_WRITE(
+        EXPECT(refusal, "requeue_task", "c", "0", "8", old, "main/p"));
+    ASSERT_NO_WRITE(
+        EXPECT(refusal, "requeue_task", "c", "0", "8", "requeued hold @0"));
+    EXPECT("OK", "requeue_task", "c", "0", "8",
+           rules_text("requeued hold @%lld", (long long)rules_now), "main/q");
+    REDIS("main/q", "SMEMBERS {stint:main}:parents:c");
+}
+
 TEST(test_a_child_that_came_after_the_failure)
 {
     rules_bring("p", "FAILED", "");

@@ -174,7 +174,7 @@ static enum script_id act_args(const struct acting *a, const struct act_task *t,
     if (!act_is_dooming(a)) {
         change_args(&a->order, t->id, args);
         if (act_is(a, CHANGE_REQUEUE))
-            requeue_add_rule(&a->order, 0, args);
+            requeue_add_rule(&a->order, args);
         return a->order.change->script;
     }
     args_init(args);

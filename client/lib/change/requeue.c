@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <hiredis/hiredis.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -58,6 +59,7 @@ struct step {
     char ref[TASK_REF_CAP];
     json_t *parents; /* PART/ID of each */
     size_t n_seen;   /* of these */
+    int64_t stop_ms; /* of the record that was read with them */
 };
 
 static int parents_read(struct requeueing *q, struct step *t, const char *group,
@@ -131,6 +133,7 @@ static int step_read(struct requeueing *q, struct step *t, int is_parent,
     int is_read =
         status_is_there(r, 2) && task_state_decode(&st, record, len) == 0;
     int rc = !is_parent;
+    t->stop_ms = is_read ? st.stop_ms : 0;
     if (is_read && requeue_has_marked(q->order, &st))
         rc = 0;
     else if (is_read && is_parent && status_has_ended(st.status))
@@ -144,12 +147,9 @@ static int step_read(struct requeueing *q, struct step *t, int is_parent,
 
 /* ---- Requeueing ---------------------------------------------------------- */
 
-void requeue_add_rule(const struct change_order *order, int needs_all,
-                      struct args *args)
+void requeue_add_rule(const struct change_order *order, struct args *args)
 {
-    static const char *const words[2][2] = {{"requeued", "requeued hold"},
-                                            {"all", "all hold"}};
-    args_add_str(args, words[needs_all != 0][order->holds != 0]);
+    args_add_str(args, order->holds ? "requeued hold @0" : "requeued @0");
 }
 
 /* Calls requeue_task with a rule that requeues nothing. */
@@ -201,7 +201,11 @@ static int step_requeue(const struct requeueing *q, const struct step *t,
     json_array_foreach (t->parents, i, one)
         needs_all |=
             json_is_false(json_object_get(q->seen, json_string_value(one)));
-    requeue_add_rule(q->order, needs_all, &args);
+    char rule[48];
+    snprintf(rule, sizeof(rule), "%s%s @%" PRId64,
+             needs_all ? "all" : "requeued", q->order->holds ? " hold" : "",
+             t->stop_ms);
+    args_add_str(&args, rule);
     json_array_foreach (t->parents, i, one)
         args_add_str(&args, json_string_value(one));
     struct redisReply *r =

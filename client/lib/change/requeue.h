@@ -34,9 +34,8 @@ int requeue_with_ancestors(struct requeueing *q, const char *ref,
 /* Requeues q->chosen. flags: STINT_REQUEUE_DEPENDENTS and _DRY_RUN. */
 int requeue_chosen(struct requeueing *q, unsigned flags, struct stint_err *err);
 
-/* Adds the argument of requeue_task that says which parents count. */
-void requeue_add_rule(const struct change_order *order, int needs_all,
-                      struct args *args);
+/* Adds the rule of requeue_task for a task that is known to have no parents. */
+void requeue_add_rule(const struct change_order *order, struct args *args);
 /* Lets a task that the order has held ask its batch. */
 int requeue_release(stint *s, const struct change_order *order, const char *ref,
                     struct stint_err *err);

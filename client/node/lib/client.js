@@ -727,8 +727,8 @@ export class Client {
     async #changeOnce(groups, verb, id, group, args, done) {
         const part = await this.#locate(groups, group, id);
         const seen = {};
-        const parents = verb === 'requeue_task'
-            ? ['requeued', ...await parentsRead(groups.caller, groups, part, id)] : [];
+        const read = verb === 'requeue_task' && await parentsRead(groups.caller, groups, part, id);
+        const parents = read ? [`requeued @${read.stop}`, ...read.parents] : [];
         try {
             const reply = await groups.caller.call(verb, part, [id, ...args, ...parents],
                                                   seen);

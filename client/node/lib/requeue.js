@@ -21,17 +21,20 @@ export function byQueueing(a, b) {
  * @param {{part: string, id: string}} row */
 export const refOf = ({part, id}) => `${part}/${id}`;
 
-/** Returns PART/ID of the parents of a task.
- * @returns {Promise<string[]>} */
+const NO_PARENTS = {parents: [], stop: '0'};
+
+/** Returns PART/ID of the parents of a task, and when the task ended. With that time,
+ * requeue_task notices if the id is another task's by then.
+ * @returns {Promise<{parents: string[], stop: string}>} */
 export async function parentsRead(caller, groups, part, id) {
     const [, record, text] = await caller.call('task_status', part, ['1', id]);
     if (!record.includes(' parents='))
-        return [];
+        return NO_PARENTS;
     const refs = (JSON.parse(text.replace(/^\S+/, '') || '{}').depends_on ?? []).map(
         (name) => name.includes('/') ? name : `${groupOfPart(part)}/${name}`);
     for (const group of new Set(refs.map((ref) => ref.split('/')[0])))
         await groups.refresh(group);
-    return refs.map((ref) => parentPlace(groups, ref));
+    return {parents: refs.map((ref) => parentPlace(groups, ref)), stop: record.split(' ')[6]};
 }
 
 /** Returns the tasks that failed because of these, in the order in which they were
@@ -84,14 +87,15 @@ export async function requeueAll(caller, groups, refs, args, dependents = [],
         if (!left.delete(ref))
             return;
         const [part, id] = ref.split('/');
-        const parents = orphans.has(ref) ? [] : await parentsRead(caller, groups, part, id);
+        const {parents, stop} =
+            orphans.has(ref) ? NO_PARENTS : await parentsRead(caller, groups, part, id);
         for (const parent of parents)
             await requeue(parent);
         const counts = strict.has(ref) || parents.some((parent) => refusals.has(parent))
             ? 'all hold' : 'requeued hold';
         try {
             const reply = await caller.call('requeue_task', part,
-                                            [id, ...args, counts, ...parents]);
+                                            [id, ...args, `${counts} @${stop}`, ...parents]);
             if (reply[2])
                 await deliver(caller, part);
             if (reply[2] === 'HELD')

@@ -602,8 +602,10 @@ class Client:
 
         def change() -> str:
             part = self._locate(group, id)
-            parents = (["requeued", *parents_read(self._link, part, id)]
-                       if verb == "requeue_task" else [])
+            parents: list[str] = []
+            if verb == "requeue_task":
+                refs, stop_ms = parents_read(self._link, part, id)
+                parents = ["requeued @%d" % stop_ms, *refs]
             try:
                 reply = self._link.caller.call(verb, part, id, *more, *parents)
                 if parents and "MORE" in reply:

@@ -24,17 +24,19 @@ def order_of(st: State, id: str) -> tuple[int, int, float, str]:
             int(st.fence) or math.inf, id)
 
 
-def parents_read(link: Link, part: str, id: str) -> list[str]:
-    """Returns PART/ID of the parents of a task."""
+def parents_read(link: Link, part: str, id: str) -> tuple[list[str], int]:
+    """Returns PART/ID of the parents of a task, and when the task ended. With
+    that time, requeue_task notices if the id is another task's by then."""
     record, text = link.call("task_status", part, "1", id)[1:3]
     if " parents=" not in record:
-        return []
+        return [], 0
     own = part.partition("~")[0]
     names = json.loads(text.partition(" ")[2] or "{}").get("depends_on", [])
     refs = [name.split("/") if "/" in name else [own, name] for name in names]
     for group in {ref[0] for ref in refs}:
         link.refresh(group)
-    return ["%s/%s" % (link.route(*ref), ref[1]) for ref in refs]
+    return (["%s/%s" % (link.route(*ref), ref[1]) for ref in refs],
+            State(record).stop_ms)
 
 
 def dependents_find(link: Link, refs: list[str]) -> tuple[list[str], list[str]]:
@@ -81,11 +83,12 @@ def requeue_all(link: Link, refs: Iterable[str], reset: bool,
     stack = [*refs, *dependents][::-1]
     left = set(stack)
     parents: dict[str, list[str]] = {}
+    stops: dict[str, int] = {}
     while stack:
         ref = stack.pop()
         part, id = ref.split("/")
         if ref not in parents:
-            parents[ref] = parents_read(link, part, id)
+            parents[ref], stops[ref] = parents_read(link, part, id)
             stack += [ref, *(p for p in parents[ref]
                              if p in left and p not in parents)]
         elif ref in left:
@@ -94,7 +97,8 @@ def requeue_all(link: Link, refs: Iterable[str], reset: bool,
             try:
                 more = link.caller.call(
                     "requeue_task", part, id, "1" if reset else "0", mark,
-                    "all hold" if needs_all else "requeued hold",
+                    "%s hold @%d" % ("all" if needs_all else "requeued",
+                                     stops[ref]),
                     *parents[ref])[2:]
                 if more:
                     deliver(link, part)

@@ -19,10 +19,10 @@
 --   ARGV[5] mark    A random number, which is the same for all tasks that are requeued together.
 --                   A call that repeats the task's last mark does not requeue the task again,
 --                   whatever has become of the task since.
---   ARGV[6] rule    `RULE[ HOLD]`. RULE says which of the parents that have already failed make
---                   the task fail again. HOLD matters for a task that waits for a batch. Such a
---                   task asks the batch, by a message, whether the batch has ended. Without HOLD
---                   it asks at once.
+--   ARGV[6] rule    `RULE[ HOLD][ @STOP]`. RULE says which of the parents that have already
+--                   failed make the task fail again. HOLD matters for a task that waits for a
+--                   batch. Such a task asks the batch, by a message, whether the batch has ended.
+--                   Without HOLD it asks at once.
 --                   - RULE `all`: each failed parent fails the task.
 --                   - RULE `requeued`: only parents that were requeued with the same mark do.
 --                   - HOLD `hold`: the caller will requeue more tasks, which may be members of
@@ -33,6 +33,11 @@
 --                     a member of a batch, the batch learns the mark, so that the member's
 --                     failure fails the requeued tasks that wait for the batch. The call does
 --                     nothing else.
+--                   - STOP is the word `stop` of the record with which the caller has read the
+--                     parents, or 0 if the caller only knows that the task had none. If the task
+--                     has ended at another time, it may be a new task with the same id and other
+--                     parents. So the call is refused, unless neither the task nor the call names
+--                     a parent.
 --   ARGV[7] parent  `PART/ID` of a parent. The task waits for those that have not ended.
 -- Reply: <now_us> <verdict:OK|ONCE> [<note:HELD|MORE>]
 --   verdict  ONCE means that the task's `stop_time` has passed, so that it runs once.
@@ -74,6 +79,14 @@ local function check_arguments(argv)
             return redis.error_reply('INVALID each parent must be GROUP/ID')
         end
     end
+end
+
+-- Returns an error reply if the caller has read the parents before the task ended. The id may have
+-- been deleted and queued again since then, with other parents.
+local function check_parents_read(argv, r)
+    local stop = match(argv[6] or '', ' @(%d+)$')
+    return stop and tonumber(stop) ~= r.stop and (r.parents or argv[FIRST_PARENT])
+        and redis.error_reply('STATE it has ended while the requeue was under way')
 end
 
 -- Posts the message that asks the awaited batch to tell the task of its end. With "hold", the
@@ -203,6 +216,7 @@ return function(KEYS, ARGV)
 
     local refusal = check_arguments(ARGV)
         or not ENDED[r.status] and redis.error_reply('STATE it is ' .. r.status)
+        or check_parents_read(ARGV, r)
         or r.unique and unique.take_again(w, id, r, now)
     if refusal then
         return refusal
