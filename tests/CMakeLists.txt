@@ -425,7 +425,9 @@ set(system_tests
   test_batch
   test_bench
   test_brevity
+  test_change_many
   test_changes
+  test_key_rotation
   test_broadcast
   test_broker_acl
   test_breaker

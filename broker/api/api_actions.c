@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Changes all tasks that a filter matches. Each call does a bounded step.
- * Also requeues several tasks by their ids. */
+ * Also changes several tasks by their ids. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,7 +11,7 @@
 #include "task/changes.h"
 
 enum {
-    IDS_MAX = 10000,  /* of a requeue */
+    IDS_MAX = 10000,  /* of a request */
     STEP_TASKS = 200, /* changed in a step */
     STEP_LOOK = 2000, /* looked at in a step that changes */
     DRY_LOOK = 10000  /* and in one that only counts */
@@ -77,6 +77,94 @@ static bool step_read(struct http_call *c, struct step *st)
            member_text(c, call_body(c), "cursor", &st->o.cursor);
 }
 
+/* ---- Tasks by their ids ---------------------------------------------------- */
+
+struct named {
+    struct step step;
+    struct stint_acted sum;
+    struct stint_err lost; /* why Redis did not answer, if it did not */
+};
+
+static void named_hear(const struct stint_requeued *t, void *arg)
+{
+    struct named *n = arg;
+    n->sum.matched++;
+    n->sum.done += !t->why;
+    n->sum.failed += !!t->why;
+    task_hear(t->group_name, t->id, t->why, &n->step);
+}
+
+static bool ids_check(struct http_call *c, const json_t *ids)
+{
+    size_t n = json_array_size(ids);
+    bool valid = n > 0 && n <= IDS_MAX;
+    for (size_t i = 0; valid && i < n; i++) {
+        const json_t *id = json_array_get(ids, i);
+        valid = json_is_string(id) &&
+                strlen(json_string_value(id)) == json_string_length(id);
+    }
+    return valid ||
+           input_refuse(c, "ids", "must be 1 to %d of ID or GROUP/ID", IDS_MAX);
+}
+
+static int changed_hear(const char *id, int is_stopping,
+                        const struct stint_err *why, void *arg)
+{
+    (void)is_stopping;
+    named_hear(&(struct stint_requeued){.id = id, .why = why}, arg);
+    /* Each further task would wait for Redis as long as this one. */
+    bool is_lost =
+        why && (why->code == STINT_UNREACHABLE || why->code == STINT_UNKNOWN);
+    if (is_lost)
+        ((struct named *)arg)->lost = *why;
+    return is_lost;
+}
+
+/* Applies the action of `o` to the tasks in the member "ids" of the body. */
+static int named_run(stint *s, struct http_call *c,
+                     const struct stint_act_options *o, struct stint_err *err)
+{
+    const json_t *given = json_object_get(call_body(c), "ids");
+    struct named named = {.sum = STINT_ACTED_INIT};
+    if (!ids_check(c, given))
+        return 0;
+    size_t n = json_array_size(given);
+    const char **ids = calloc(n, sizeof *ids);
+    if (!ids) {
+        err->code = STINT_NOMEM;
+        return -1;
+    }
+    for (size_t i = 0; i < n; i++)
+        ids[i] = json_string_value(json_array_get(given, i));
+    unsigned flags = (o->reset ? STINT_REQUEUE_RESET : 0u) |
+                     (o->dependents ? STINT_REQUEUE_DEPENDENTS : 0u);
+    int rc = strcmp(o->action, "requeue")
+                 ? stint_change_tasks(s, o->action, o->priority, NULL, ids, n,
+                                      changed_hear, &named, err)
+                 : stint_requeue_tasks(s, NULL, ids, n, flags, named_hear,
+                                       &named, err);
+    free(ids);
+    if (named.lost.code) {
+        *err = named.lost;
+        return -1;
+    }
+    if (!rc)
+        step_answer(c, &named.step, &named.sum, NULL);
+    return rc;
+}
+
+int api_requeue(stint *s, struct http_call *c, struct stint_err *err)
+{
+    struct stint_act_options o = {.action = "requeue"};
+    int dependents;
+    if (!body_allows(c, "", "ids reset dependents") ||
+        !member_flag(c, call_body(c), "reset", &o.reset) ||
+        !member_flag(c, call_body(c), "dependents", &dependents))
+        return 0;
+    o.dependents = dependents;
+    return named_run(s, c, &o, err);
+}
+
 /* ---- Actions --------------------------------------------------------------- */
 
 static bool action_read(struct http_call *c, struct step *st)
@@ -107,78 +195,27 @@ static bool priority_read(struct http_call *c, struct step *st)
 int api_actions(stint *s, struct http_call *c, struct stint_err *err)
 {
     const json_t *filter = json_object_get(call_body(c), "filter");
+    bool has_ids = json_object_get(call_body(c), "ids") != NULL;
     struct step st;
     int dependents;
     step_init(&st);
-    if (!body_allows(
-            c, "", "action filter priority reset dependents dry_run cursor") ||
+    if (!body_allows(c, "",
+                     has_ids ? "action ids priority reset dependents"
+                             : "action filter priority reset dependents "
+                               "dry_run cursor") ||
         !member_flag(c, call_body(c), "dependents", &dependents) ||
         !action_read(c, &st) || !priority_read(c, &st) ||
         !member_flag(c, call_body(c), "reset", &st.o.reset) ||
         !api_filter_body(c, filter, &st.filter) || !step_read(c, &st))
         return 0;
+    st.o.dependents = dependents;
+    if (has_ids)
+        return named_run(s, c, &st.o, err);
     if (!json_is_object(filter)) {
         input_refuse(c, "filter", "is required: {} means every task");
         return 0;
     }
-    st.o.dependents = dependents;
     return step_run(s, c, &st, err);
-}
-
-/* ---- Requeueing by ids ----------------------------------------------------- */
-
-struct named {
-    struct step step;
-    struct stint_acted sum;
-};
-
-static void named_hear(const struct stint_requeued *t, void *arg)
-{
-    struct named *n = arg;
-    n->sum.matched++;
-    n->sum.done += !t->why;
-    n->sum.failed += !!t->why;
-    task_hear(t->group_name, t->id, t->why, &n->step);
-}
-
-static bool ids_check(struct http_call *c, const json_t *ids)
-{
-    size_t n = json_array_size(ids);
-    bool valid = n > 0 && n <= IDS_MAX;
-    for (size_t i = 0; valid && i < n; i++) {
-        const json_t *id = json_array_get(ids, i);
-        valid = json_is_string(id) &&
-                strlen(json_string_value(id)) == json_string_length(id);
-    }
-    return valid ||
-           input_refuse(c, "ids", "must be 1 to %d of ID or GROUP/ID", IDS_MAX);
-}
-
-int api_requeue(stint *s, struct http_call *c, struct stint_err *err)
-{
-    const json_t *given = json_object_get(call_body(c), "ids");
-    struct named named = {.sum = STINT_ACTED_INIT};
-    int reset, dependents;
-    if (!body_allows(c, "", "ids reset dependents") || !ids_check(c, given) ||
-        !member_flag(c, call_body(c), "reset", &reset) ||
-        !member_flag(c, call_body(c), "dependents", &dependents))
-        return 0;
-    size_t n = json_array_size(given);
-    const char **ids = calloc(n, sizeof *ids);
-    if (!ids) {
-        err->code = STINT_NOMEM;
-        return -1;
-    }
-    for (size_t i = 0; i < n; i++)
-        ids[i] = json_string_value(json_array_get(given, i));
-    unsigned flags = (reset ? STINT_REQUEUE_RESET : 0u) |
-                     (dependents ? STINT_REQUEUE_DEPENDENTS : 0u);
-    int rc =
-        stint_requeue_tasks(s, NULL, ids, n, flags, named_hear, &named, err);
-    if (!rc)
-        step_answer(c, &named.step, &named.sum, NULL);
-    free(ids);
-    return rc;
 }
 
 /* ---- Purging --------------------------------------------------------------- */

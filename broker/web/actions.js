@@ -135,32 +135,15 @@ export async function actOnOne(action, task) {
     return true;
 }
 
-/* In one call, so that children wait for their parents. */
-async function requeueSome(chosen, extra) {
-    const ids = chosen.map((task) => `${task.group_name}/${task.id}`);
-    const sum = await carryOut(`Requeue: ${tasks(ids.length)}`, '/tasks/requeue',
-        {ids, ...extra}, ids.length);
-    tell('requeue', sum.done, sum.failed, sum.why);
-    return true;
-}
-
-/* Those that were chosen in a list. */
+/* Those that were chosen in a list. One call changes them all, so that none runs or
+ * fails because another one was changed first. */
 export async function actOnSome(action, chosen) {
     const extra = await ask(action, tasks(chosen.length), true, chosen.length, DEPENDENTS);
     if (!extra) return false;
-    if (action === 'requeue') return requeueSome(chosen, extra);
-    let at = 0;
-    const wrong = [];
-    await progress(`${ACTIONS[action].label.replace('…', '')}: ${tasks(chosen.length)}`,
-        async () => {
-            const some = chosen.slice(at, at + 4);
-            await Promise.all(some.map((task) => act(action, task, extra)
-                .catch((e) => wrong.push(e))));
-            at += some.length;
-            return {text: `${count(at)} of ${count(chosen.length)}`,
-                share: at / chosen.length, more: at < chosen.length};
-        });
-    tell(action, at - wrong.length, wrong.length, wrong[0]?.message);
+    const ids = chosen.map((task) => `${task.group_name}/${task.id}`);
+    const sum = await carryOut(`${ACTIONS[action].label.replace('…', '')}: ${tasks(ids.length)}`,
+        '/tasks/actions', {action, ids, ...extra}, ids.length);
+    tell(action, sum.done, sum.failed, sum.why);
     return true;
 }
 

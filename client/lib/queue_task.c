@@ -78,7 +78,20 @@ int stint_queue_tasks_again(stint *s, stint_task *const *tasks, size_t n,
                          .again = QUEUEING_AGAIN,
                          .fn = fn,
                          .arg = arg};
-    int rc = queue_tasks(&q, err);
+    const struct queueing fresh = q;
+    struct stint_err why = {0};
+    int rc = queue_tasks(&q, &why);
+    /* The first call may have encrypted the tasks with another key. */
+    if (rc && why.code == STINT_EXISTS) {
+        struct queueing again = fresh;
+        struct stint_err other = {0};
+        int has_adopted = queue_adopt_stored(&again, &other);
+        if (has_adopted != 0) {
+            q = again;
+            why = other;
+            rc = has_adopted > 0 ? queue_tasks(&q, &why) : -1;
+        }
+    }
     counts_return(&q, n_done, bad);
-    return rc;
+    return rc ? err_set(err, why.code, "%s", why.text) : 0;
 }

@@ -986,8 +986,10 @@ export class Client {
     /** Sets the priority of a task that has not ended, from -100 to 100. */
     setPriority(id: string, priority: number, options?: OfGroup): Promise<void>;
     /** Applies an action to all tasks that fit the filter, and returns the counts. The
-     * filter {} means every task. */
-    act(action: Action, filter: Filter,
+     * filter {} means every task. With `ids`, it changes these tasks, so that none of them
+     * runs or fails because another was changed first. An id without a task then counts as
+     * failed, and neither dry_run nor the action requeue is possible. */
+    act(action: Action, filter: Filter | OfGroup & {ids: string[]},
         options?: {priority?: number; reset?: boolean; dependents?: boolean; dry_run?: boolean}):
         Promise<Record<'matched' | 'done' | 'failed' | 'scanned', number>>;
     /** Sends a command to workers, and returns those that got it. Throws NOTFOUND if no

@@ -32,6 +32,7 @@ struct change {
     const char *name; /* in stint_act_options, and in HTTP */
     enum script_id script;
     const char *states; /* a task in another one cannot be changed so */
+    const char *busy;   /* or only not yet, as a worker has it; may be "" */
     /* A repeated call may fail because the first one has worked. Then the task is
      * in one of these states, a blank before each; " GONE": it is deleted. */
     const char *done;

@@ -67,6 +67,11 @@ struct task_comparison {
  * task_meaning.c. */
 int task_compare(struct task_comparison *c, const struct stint_task *t,
                  const char *stored, size_t len, struct stint_err *err);
+/* If `stored` is the same task, only encrypted with another key, this gives the
+ * task those bytes and returns 1. Otherwise it returns 0. Errors: NOMEM. In
+ * task_meaning.c. */
+int task_adopt_stored(struct stint_task *t, const char *stored, size_t len,
+                      struct stint_err *err);
 /* Gives an edited task the rule `unique`, with a key that was made. */
 int task_note_key(struct stint_task *t, const char key[static 41],
                   struct stint_err *err);

@@ -2,6 +2,7 @@
 /* What a stored task means, whatever its bytes: to compare it, and to make its
  * unique key. */
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "err.h"
@@ -11,6 +12,8 @@
 #include "unique_key.h"
 
 enum { MEANING_DIGITS = 20 };
+
+#define SEALED "{\"sealed\":" /* how encrypted JSON begins */
 
 /* As json_equal, but 1 equals 1.0: JavaScript writes both as 1. The depth is
  * bounded by that of the parser. */
@@ -38,9 +41,8 @@ static int values_are_equal(json_t *a,
     return json_equal(a, b);
 }
 
-/* NULL: it cannot be read, or decrypted; errno is ENOMEM or 0. The rules compare
- * the limits, in whatever order. */
-static json_t *meaning_read(const char *text, size_t len)
+/* NULL: it cannot be read, or decrypted; errno is ENOMEM or 0. */
+static json_t *plain_read(const char *text, size_t len)
 {
     char why[KEYRING_WHY];
     json_t *o = task_text_load(text, len);
@@ -51,6 +53,14 @@ static json_t *meaning_read(const char *text, size_t len)
         errno = error;
         return NULL;
     }
+    return o;
+}
+
+/* The same without what is no part of the meaning. The rules compare the limits,
+ * in whatever order. */
+static json_t *meaning_read(const char *text, size_t len)
+{
+    json_t *o = plain_read(text, len);
     json_object_del(o, "traceparent");
     json_object_del(o, "limits");
     return o;
@@ -99,6 +109,31 @@ int task_compare(struct task_comparison *c, const struct stint_task *t,
     json_decref(own);
     json_decref(other);
     return rc;
+}
+
+int task_adopt_stored(struct stint_task *t, const char *stored, size_t len,
+                      struct stint_err *err)
+{
+    size_t name_len;
+    const char *json = task_text_split(stored, len, &name_len);
+    if (json == NULL || strncmp(json, SEALED, strlen(SEALED)) != 0 ||
+        strcmp(stored, t->text) == 0)
+        return 0;
+    json_t *own = plain_read(t->text, t->text_len);
+    json_t *other = own != NULL ? plain_read(stored, len) : NULL;
+    int is_short_of_memory = other == NULL && errno == ENOMEM;
+    int is_same = other != NULL && json_equal(own, other);
+    json_decref(own);
+    json_decref(other);
+    char *copy = is_same ? strndup(stored, len) : NULL;
+    if (is_short_of_memory || (is_same && copy == NULL))
+        return err_set(err, STINT_NOMEM, "out of memory");
+    if (!is_same)
+        return 0;
+    free(t->text);
+    t->text = copy;
+    t->text_len = len;
+    return 1;
 }
 
 /* The key as a client without encryption makes it. -1: out of memory. */

@@ -12,10 +12,11 @@ fields.KEYS = {
     'lenient', 'apart', 'asked', 'turn', 'many', 'discard', 'crashes', 'cron', 'anyway',
     'cast', 'seal', 'run', 'failed', 'lost', 'away', 'calm', 'parked', 'parents',
     'wait', 'kids', 'stopping', 'live', 'parts', 'open', 'ran', 'bad', 'saved', 'sent',
-    'heard', 'woken', 'awaits', 'gone', 'blame', 'match', 'of', 'again', 'born',
-    'onward', 'past', 'late', 'limits', 'slot', 'keeps', 'unique', 'hold', 'since',
-    'sought', 'spared', 'under', 'stood', 'dup', 'renew', 'batch', 'counted', 'watch',
-    'zoned', 'recent', 'good', 'owed', 'skip', 'owner', 'arrives', 'move', 'leaves'
+    'heard', 'woken', 'awaits', 'gone', 'blame', 'match', 'of', 'acted', 'sigkey',
+    'again', 'born', 'onward', 'past', 'late', 'limits', 'slot', 'keeps', 'unique',
+    'hold', 'since', 'sought', 'spared', 'under', 'stood', 'dup', 'renew', 'batch',
+    'counted', 'watch', 'zoned', 'recent', 'good', 'owed', 'skip', 'owner', 'arrives',
+    'move', 'leaves'
 }
 
 -- The names, in the same order.
@@ -31,12 +32,12 @@ fields.NAMES = {
     'blameless_losses', 'parked', 'parents', 'open_parents', 'has_children', 'stopping',
     'has_live_output', 'copies', 'open_copies', 'copies_run', 'copies_failed',
     'has_state', 'signals_sent', 'signals_heard', 'woken', 'awaits', 'copies_lost',
-    'blame', 'next_match', 'copy_of', 'requeue_mark', 'waiting_since',
-    'continue_after_failure', 'earlier_failures', 'late', 'limits', 'slot',
-    'keeps_place', 'unique', 'unique_for', 'unique_since', 'sought_by', 'free_failures',
-    'passed_under', 'turn_in_line', 'on_duplicate', 'renew_at', 'batch', 'counted',
-    'watch', 'zone_was_missing', 'recent_runs', 'succeeded_at', 'owed_since',
-    'stops_run', 'owner', 'arrives_from', 'move_generation', 'leaves_for'
+    'blame', 'next_match', 'copy_of', 'action_mark', 'signal_key', 'requeue_mark',
+    'waiting_since', 'continue_after_failure', 'earlier_failures', 'late', 'limits',
+    'slot', 'keeps_place', 'unique', 'unique_for', 'unique_since', 'sought_by',
+    'free_failures', 'passed_under', 'turn_in_line', 'on_duplicate', 'renew_at',
+    'batch', 'counted', 'watch', 'zone_was_missing', 'recent_runs', 'succeeded_at',
+    'owed_since', 'stops_run', 'owner', 'arrives_from', 'move_generation', 'leaves_for'
 }
 
 -- The keys of the fields that the shortcuts in fast/ can handle.

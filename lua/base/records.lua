@@ -157,4 +157,9 @@ function records.deadline(r)
     return not r.late and r.stop_time and tonumber(r.stop_time)
 end
 
+-- Returns a true value if `text` may be stored as r.action_mark.
+function records.is_mark(text)
+    return #text <= 15 and string.find(text, '^%d+$')
+end
+
 return records

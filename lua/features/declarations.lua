@@ -60,23 +60,28 @@ function declarations.note_on(status, new)
     return status == 'STOPPED' and recent.is_schedule(new) and 'stopped' or 'id'
 end
 
+-- Returns the id of the key that encrypts a payload, or 0. A newer key has a higher id.
+local function key_of(task)
+    return tonumber(payloads.seal_of(task, #payloads.function_of(task) + 2) or 0)
+end
+
 -- Handles a declaration that changes nothing about the task. If the new payload is encrypted with
--- a different key than the stored one, this stores that payload, so that the old key can be
--- retired. It also updates r.meaning, the client's digest of the declared JSON.
+-- a newer key than the stored one, this stores that payload, so that the old key can be retired.
+-- A host that still encrypts with an older key does not move the task back. This function also
+-- updates r.meaning, the client's digest of the declared JSON.
 function declarations.keep(base, id, r, task, new, now)
-    local json_at = #payloads.function_of(task) + 2
-    local has_other_key = payloads.seal_of(task, json_at) ~= payloads.seal_of(new.task, json_at)
+    local has_newer_key = key_of(new.task) > key_of(task)
     new.meaning = new.meaning or r.meaning
     local is_claimed = new.owner and owners.claim(r, new)
-    if not has_other_key and new.meaning == r.meaning and not is_claimed then
+    if not has_newer_key and new.meaning == r.meaning and not is_claimed then
         return
     end
     local w = hooks.writer(base, 'queue_task')
     r.meaning = new.meaning
-    if has_other_key and r.status == 'QUEUED' then
+    if has_newer_key and r.status == 'QUEUED' then
         declared.change_waiting(w, id, r, task, new, now)
     else
-        if has_other_key then
+        if has_newer_key then
             declared.store_task(w, id, r, new.task)
         end
         moves.save(w, id, r)

@@ -14,6 +14,7 @@
 --   has_state      a state is saved
 --   signals_sent   how many signals the task has received
 --   signals_heard  how many of them have ended a wait
+--   signal_key     the oldest encryption key that the stored signals need, for `stint key check`
 --   woken          the last signal that was heard began the current step
 --   awaits         between two steps: TIME or SIGNAL. A task that ends there keeps this field,
 --                  so that it goes on waiting if it is requeued
@@ -49,6 +50,7 @@ function steps.drop(w, id, r)
     if r.has_state or r.signals_sent then
         put(w, 'UNLINK', steps.key(w.base, id))
         r.has_state, r.signals_sent, r.signals_heard, r.woken = nil, nil, nil, nil
+        r.signal_key = nil
     end
 end
 
@@ -76,6 +78,7 @@ end
 function steps.replace(w, id, r, was)
     r.has_state, r.woken = was.has_state, was.woken
     r.signals_sent, r.signals_heard = was.signals_sent, was.signals_heard
+    r.signal_key = was.signal_key
     r.seal = r.seal or steps.unheard(r) > 0 and was.seal or nil
     if was.status ~= 'RUNNING' then
         steps.restart(w, id, r)
@@ -85,6 +88,14 @@ end
 -- Returns how many signals have arrived and not yet ended a wait.
 function steps.unheard(r)
     return tonumber(r.signals_sent or 0) - tonumber(r.signals_heard or 0)
+end
+
+-- Updates r.signal_key for the signal `data`, which is about to be added. An older key has a lower
+-- id.
+function steps.note_signal_key(r, data)
+    local key = payloads.seal_of(data)
+    local stored = (r.woken or steps.unheard(r) > 0) and r.signal_key or nil
+    r.signal_key = key and stored and num(math.min(key, stored)) or key or stored
 end
 
 -- Ends the task's wait with its oldest unheard signal.

@@ -18,6 +18,7 @@
 local keys = require 'base.keys'
 local DAY = require('base.numbers').DAY
 local num = require('base.numbers').num
+local payloads = require 'base.payloads'
 local reads = require 'base.reads'
 local records = require 'base.records'
 local ENDED = require('base.records').ENDED
@@ -207,7 +208,15 @@ end
 -- the task has children. That makes why_not_replaceable() refuse a duplicate that has parents.
 local function pending_record(q, i)
     return {status = q.replaced[i] and q.replaced[i].status or 'QUEUED', has_children = '1',
-            batch = q.batches[i], limits = q.lines[i]}
+            batch = q.batches[i], limits = q.lines[i], payload = q.tasks[i]}
+end
+
+-- Returns true if task i of the call has the option after_batch, and the owner of its key does not
+-- wait for the same batch. The owner is the task `id`, with the record `r`.
+local function lacks_after_batch(q, i, id, r)
+    local batch = q.parents[i] and payloads.option(q.tasks[i], 'after_batch')
+    return batch and batch ~= payloads.option(
+        r.payload or redis.call('HGET', q.base .. keys.TASK, id) or '', 'after_batch')
 end
 
 -- Decides what happens to task i of the call, which is a duplicate. The owner of its key is the
@@ -237,6 +246,8 @@ local function judge_duplicate(q, i, id, r)
         return not why and 'REPLACED' or nil, why
     elseif q.batches[i] and q.batches[i] ~= r.batch then -- The batch would not wait for the owner.
         return nil, 'it has this key, and is not in the batch'
+    elseif lacks_after_batch(q, i, id, r) then -- Nothing would run after the batch.
+        return nil, 'it has this key, and does not wait for the batch'
     end
     return 'KEPT'
 end

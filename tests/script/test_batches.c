@@ -229,6 +229,20 @@ TEST(test_a_member_is_no_duplicate_of_a_task_outside_its_batch)
     assert_string_equal(add_with(join("0"), "a", "unique=j "), "0 KEPT id in");
 }
 
+TEST(test_a_callback_is_no_duplicate_of_a_task_that_does_not_wait)
+{
+    const char *json = "{\"after_batch\":\"b\"}";
+    rules_queue("out", "unique=k");
+    ASK("join_batch", "main", "0", "behind=b");
+    EXPECT("0 EXISTS unique task out: it has this key, and does not wait for "
+           "the batch",
+           "queue_task", "0", "then", "g", "+0", "", "unique=k behind=b", json);
+    EXPECT("", "queue_task", "0", "then", "g", "+0", "", "unique=j behind=b",
+           json);
+    EXPECT("0 KEPT id then", "queue_task", "0", "twin", "g", "+0", "",
+           "unique=j behind=b", json);
+}
+
 /* The member a has failed, and so has the callback. */
 static void fail_batch(void)
 {

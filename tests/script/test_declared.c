@@ -186,6 +186,14 @@ TEST(test_the_same_under_another_key_runs_nothing_again)
            "seal=9 declare=+0 same=5", SEALED("9"));
 }
 
+TEST(test_the_same_under_an_older_key_changes_nothing)
+{
+    EXPECT(CREATED, "queue_task", "0", "a", "f", "+0", "", "seal=10 declare=+0",
+           SEALED("10"));
+    ASSERT_NO_WRITE(EXPECT(UNCHANGED, "queue_task", "0", "a", "f", "+0", "",
+                           "seal=9 declare=+0 same=0", SEALED("9")));
+}
+
 /* The caller cannot decrypt the stored task, so it sends no `same`. */
 TEST(test_the_same_under_a_key_that_the_caller_lacks_runs_nothing_again)
 {

@@ -72,6 +72,13 @@ static void on_requeued(const struct stint_requeued *t, void *arg)
     (void)t, (void)arg;
 }
 
+static int on_changed(const char *which, int is_stopping,
+                      const struct stint_err *refusal, void *arg)
+{
+    (void)which, (void)is_stopping, (void)refusal, (void)arg;
+    return 0;
+}
+
 static int look(void)
 {
     static const char *const there[] = {"there"};
@@ -341,6 +348,9 @@ static int is_missing(int kind)
                               E))                                              \
     X(stint_rates, stint_rates(N(s), O("g"), N(on_rate), O(NULL), E))          \
     X(stint_repair, stint_repair(N(s), O(&repair), O(&repaired), E))           \
+    X(stint_change_tasks,                                                      \
+      stint_change_tasks(N(s), N("stop"), 0, O("g"), N(ids), 1, N(on_changed), \
+                         NULL, E))                                             \
     X(stint_requeue_task, stint_requeue_task(N(s), O("g"), N("there"), 0, E))  \
     X(stint_requeue_tasks, stint_requeue_tasks(N(s), O("g"), N(ids), 1, 0,     \
                                                N(on_requeued), NULL, E))       \

@@ -34,6 +34,22 @@ TEST(test_due_now)
     }
 }
 
+TEST(test_a_mark_makes_a_task_due_once)
+{
+    for (int is_due = 0; is_due < 2; is_due++) {
+        rules_clean(NULL);
+        rules_queue_at("a", "f", is_due ? "+0" : "+60000", "", "repeats=0");
+        EXPECT("QUEUED", "run_now", "a", "7");
+        assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
+        ASSERT_NO_WRITE(EXPECT("AGAIN", "run_now", "a", "7"));
+        rules_report("a", "COMPLETED");
+        ASSERT_NO_WRITE(EXPECT("AGAIN", "run_now", "a", "7"));
+        EXPECT_START("-INVALID", "run_now", "a", "7 x=1");
+        EXPECT("QUEUED", "run_now", "a", "8");
+        assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
+    }
+}
+
 TEST(test_held_back)
 {
     rules_queue_at("p", "f", "+5000", "", "");

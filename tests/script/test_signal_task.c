@@ -192,4 +192,13 @@ TEST(test_encrypted_json_is_recognized_however_it_is_spelt)
     }
 }
 
+TEST(test_the_record_names_the_oldest_key_of_the_signals)
+{
+    rules_queue("a", "");
+    EXPECT("KEPT", "signal_task", "a", "k1", "{\"sealed\":\"10.x\"}");
+    EXPECT("KEPT", "signal_task", "a", "k2", "{\"sealed\":\"9.x\"}");
+    EXPECT("KEPT", "signal_task", "a", "k3", "{\"sealed\":\"11.x\"}");
+    assert_string_equal(rules_field("a", "sigkey"), "9");
+}
+
 RULES_MAIN()

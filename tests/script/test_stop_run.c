@@ -11,6 +11,18 @@ static void run_and_stop(const char *rules)
     REDIS("a", "ZRANGE {stint:main}:stops:w1 0 -1");
 }
 
+TEST(test_a_mark_stops_one_run_only)
+{
+    rules_queue("a", "repeats=0");
+    assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
+    EXPECT("OK", "stop_run", "a", "7");
+    rules_report("a", "STOPPED");
+    EXPECT("QUEUED", "run_now", "a");
+    assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
+    ASSERT_NO_WRITE(EXPECT("AGAIN", "stop_run", "a", "7"));
+    EXPECT("OK", "stop_run", "a", "8");
+}
+
 TEST(test_the_next_run_follows_however_the_run_ends)
 {
     static const char *const ends[] = {"STOPPED", "FAILED", "COMPLETED"};

@@ -21,6 +21,7 @@ class Action:
     prints: str
     past: str
     button: dict[str, Any]
+    busy: list[str] = dataclasses.field(default_factory=list)
     done_in: list[str] = dataclasses.field(default_factory=list)
     skips: dict[str, int] = dataclasses.field(default_factory=dict)
     postpones: str = ''
@@ -31,6 +32,7 @@ class Action:
 
     def __post_init__(self) -> None:
         wrong = (set(self.states) - {*LIVE, *ENDED} or
+                 set(self.busy) - {*LIVE} or
                  set(self.done_in) - {*LIVE, *ENDED, 'GONE'} or
                  {self.postpones} - {'', 'doom', 'line'} or
                  set(self.button) - {'label', 'place', 'warning', 'past'})

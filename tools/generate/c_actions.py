@@ -39,6 +39,7 @@ def row(action: actions.Action) -> str:
         'script': 'SCRIPT_' + action.verb.upper(),
         'states': string(' '.join(action.states)),
         'done': string(''.join(' ' + state for state in action.done_in)),
+        'busy': string(' '.join(action.busy)),
         'frees': str(int(action.postpones == 'doom')),
         'postpones': string(action.postpones) if action.postpones else 'NULL',
         'word': string(action.prints), 'became': string(action.past)}

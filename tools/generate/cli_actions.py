@@ -2,7 +2,7 @@
 """Writes the commands of the actions. Shell completion reads their help."""
 import actions
 import prose
-from c_actions import enum, string, unformatted
+from c_actions import enum, string
 from source import Source
 
 WIDTH = 76
@@ -53,11 +53,3 @@ def commands(source: Source) -> str:
 
 #endif
 '''
-
-
-def by_id(source: Source) -> str:
-    rows = ''.join(f'    [{enum(action)}] = stint_{action.verb},\n'
-                   for action in actions.load(source) if not action.takes_more)
-    return unformatted(
-        '/* The function of each action that needs only the id. */\n'
-        f'static const change_fn by_id[CHANGES] = {{\n{rows}}};\n')

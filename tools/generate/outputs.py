@@ -70,7 +70,6 @@ OUTPUTS: list[Output] = [
     Output(c_actions.SYMBOLS, c_actions.symbols),
     Output('client/cli/change_commands.h', cli_actions.commands),
     Output('client/cli/commands/change_usage.c', cli_actions.usages),
-    Output('client/cli/commands/cmd_change.c', cli_actions.by_id, 'functions'),
     Output('broker/api/api.h', http_actions.declarations, 'actions'),
     Output('broker/api/api_tasks.c', http_actions.handlers, 'actions'),
     Output('broker/server/routes.c', http_actions.routes, 'actions'),

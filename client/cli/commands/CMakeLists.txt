@@ -32,6 +32,7 @@ target_sources(stint-cli PRIVATE
   cmd_worker.c
   cmd_workers.c
   follow.c
+  key_check.c
   matching.c
   namesakes.c
   queue_file.c

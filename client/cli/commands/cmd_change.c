@@ -8,35 +8,12 @@
 
 #include "record.h"
 
-/* begin generated: functions (schema/actions.toml) */
-/* clang-format off */
-/* The function of each action that needs only the id. */
-static const change_fn by_id[CHANGES] = {
-    [CHANGE_STOP] = stint_stop_task,
-    [CHANGE_STOP_RUN] = stint_stop_run,
-    [CHANGE_DELETE] = stint_delete_task,
-    [CHANGE_ENABLE] = stint_enable_task,
-    [CHANGE_DISABLE] = stint_disable_task,
-    [CHANGE_RUN_NOW] = stint_run_now,
-};
-/* clang-format on */
-/* end generated: functions */
-
 /* What a command does, and to which tasks. */
 struct plan {
     struct matching m; /* its change, priority and --reset are for IDs, too */
     const char *group; /* NULL: look it up */
     int dependents;
 };
-
-/* Changes one task, except for a requeue. -1: err; 1: it is still being stopped. */
-static int task_change(stint *s, const struct plan *p, const char *id,
-                       struct stint_err *err)
-{
-    if (p->m.change->id == CHANGE_PRIORITY)
-        return stint_set_priority(s, p->group, id, p->m.act.priority, err);
-    return by_id[p->m.change->id](s, p->group, id, err);
-}
 
 static void result_print(bool json, const char *id, const char *word,
                          bool runs_once, const char *error)
@@ -69,18 +46,6 @@ static int refusal_print(bool json, const char *id, const struct stint_err *err)
         return status;
     result_print(json, id, NULL, false, text);
     return err->code == STINT_INVALID ? status : EXIT_FAILED;
-}
-
-static int change_one(stint *s, const struct common *common,
-                      const struct plan *p, const char *id)
-{
-    struct stint_err err = {0};
-    int rc = task_change(s, p, id, &err);
-    if (rc < 0)
-        return refusal_print(common->json, id, &err);
-    result_print(common->json, id, rc ? "STOPPING" : p->m.change->word, false,
-                 NULL);
-    return EXIT_DONE;
 }
 
 struct requeued {
@@ -144,25 +109,51 @@ static int requeue_all(stint *s, const struct common *common,
     return r.status;
 }
 
+struct changed {
+    bool json;
+    const char *word;
+    int status; /* the worst exit status so far */
+    int64_t n_done;
+};
+
+/* A stint_changed_fn. It gives up when Redis is lost. */
+static int changed_print(const char *id, int is_stopping,
+                         const struct stint_err *why, void *arg)
+{
+    struct changed *c = arg;
+    int status = why ? refusal_print(c->json, id, why) : EXIT_DONE;
+    if (!why)
+        result_print(c->json, id, is_stopping ? "STOPPING" : c->word, false,
+                     NULL);
+    c->n_done += !why;
+    if (status > c->status)
+        c->status = status;
+    return status == EXIT_REDIS;
+}
+
+/* In one call, so that changing one task does not release or fail another. */
+static int change_named(stint *s, const struct common *common,
+                        const struct plan *p)
+{
+    struct stint_err err = {0};
+    struct changed c = {.json = common->json, .word = p->m.change->word};
+    struct record record = ids_record(s, &common->words, p);
+    int rc = stint_change_tasks(s, p->m.change->name, p->m.act.priority,
+                                p->group, (const char *const *)common->words.at,
+                                common->words.n, changed_print, &c, &err);
+    record.n_tasks = c.n_done;
+    record_end(s, record, c.n_done > 0);
+    return rc ? error_print(&err) : c.status;
+}
+
 /* Tries all, and returns the worst exit status. */
 static int change_all(const struct common *common, const struct plan *p)
 {
     int status = EXIT_DONE;
     stint *s = common_open(common, &status);
-    bool requeues = p->m.change->id == CHANGE_REQUEUE;
-    if (s && requeues)
-        status = requeue_all(s, common, p);
-    bool go_on = s && !requeues;
-    struct record record =
-        go_on ? ids_record(s, &common->words, p) : (struct record){0};
-    for (size_t i = 0; go_on && i < common->words.n; i++) {
-        int one = change_one(s, common, p, common->words.at[i]);
-        go_on = one != EXIT_REDIS;
-        record.n_tasks += one == EXIT_DONE;
-        if (one > status)
-            status = one;
-    }
-    record_end(s, record, record.n_tasks > 0);
+    if (s)
+        status = p->m.change->id == CHANGE_REQUEUE ? requeue_all(s, common, p)
+                                                   : change_named(s, common, p);
     stint_close(s);
     return status;
 }

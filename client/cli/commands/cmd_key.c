@@ -14,10 +14,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "key_check.h"
 #include "task/seal.h"
 
 const char cmd_key_usage[] =
-    "usage: stint key add|use|rotate|list|decrypt [ID] [options]\n"
+    "usage: stint key add|use|rotate|list|check|decrypt [ID] [options]\n"
     "\n"
     "Manages the keys that encrypt payloads.\n"
     "\n"
@@ -26,11 +27,16 @@ const char cmd_key_usage[] =
     "  use ID            Encrypt with this key. The others still decrypt.\n"
     "  rotate            Add a key, and use it at once.\n"
     "  list              Print the ids of the keys.\n"
+    "  check             Print the tasks that need a key that the file\n"
+    "                    lacks. Exit with 1 if there are any.\n"
     "  decrypt           Decrypt JSON lines from stdin, such as the refused\n"
     "                    tasks of a spool.\n"
     "  --file FILE       The key file. Default: $STINT_KEY_FILE.\n";
 
+enum { KEY_ID_FIRST = 100000000, KEY_ID_MAX = 999999999 };
+
 struct key_job {
+    const struct common *common;
     const char *path;
     const char *id; /* of use */
     bool json;
@@ -99,6 +105,19 @@ static int dir_lock(const char *path)
 
 /* ---- The verbs ----------------------------------------------------------- */
 
+/* Returns an id above all ids of the file, because Redis tells the newer of two
+ * keys by its id. The ids are random, so that those of different files differ. */
+static int64_t key_id_next(const struct keyring *k, uint32_t random)
+{
+    int64_t highest = 0;
+    for (size_t i = 0; i < k->n; i++)
+        highest = k->at[i].id > highest ? k->at[i].id : highest;
+    if (!highest)
+        return KEY_ID_FIRST + random % (4 * KEY_ID_FIRST);
+    /* A step takes at most a thousandth of the ids that are left. */
+    return highest + 1 + random % ((KEY_ID_MAX - highest) / 1000 + 1);
+}
+
 static int key_add(struct key_job *j)
 {
     struct keyring *k = &j->keys;
@@ -115,9 +134,11 @@ static int key_add(struct key_job *j)
         message("the system gives no random bytes");
         return EXIT_FAILED;
     }
-    do /* at random, so that keys of different files have different ids */
-        j->changed = 100000000 + number++ % 900000000;
-    while (keyring_find(k, j->changed));
+    j->changed = key_id_next(k, number);
+    if (j->changed > KEY_ID_MAX) {
+        message("%s has a key with the highest possible id", j->path);
+        return EXIT_USAGE;
+    }
     k->at[k->n++].id = j->changed;
     return EXIT_DONE;
 }
@@ -166,6 +187,11 @@ static int key_list(struct key_job *j)
     return EXIT_DONE;
 }
 
+static int key_check(struct key_job *j)
+{
+    return key_check_run(j->common, j->path);
+}
+
 /* A line is a run, a task, or an object with a "task". */
 static int line_decrypt(const struct key_job *j, const char *text,
                         size_t number)
@@ -205,9 +231,9 @@ static const struct key_verb {
     size_t n_words;
     enum { READS, WRITES, CREATES } does;
 } verbs[] = {
-    {"add", key_add, 1, CREATES},       {"use", key_use, 2, WRITES},
-    {"rotate", key_rotate, 1, WRITES},  {"list", key_list, 1, READS},
-    {"decrypt", key_decrypt, 1, READS},
+    {"add", key_add, 1, CREATES},      {"use", key_use, 2, WRITES},
+    {"rotate", key_rotate, 1, WRITES}, {"list", key_list, 1, READS},
+    {"check", key_check, 1, READS},    {"decrypt", key_decrypt, 1, READS},
 };
 
 static int verb_run(const struct key_verb *v, struct key_job *j)
@@ -246,13 +272,14 @@ int cmd_key_run(const struct command *c, int argc, char **argv)
             v = &verbs[i];
     path = path ? path : keyring_path();
     if (status < 0 && !v)
-        status =
-            usage_fail(c, "key needs add, use ID, rotate, list or decrypt");
+        status = usage_fail(
+            c, "key needs add, use ID, rotate, list, check or decrypt");
     else if (status < 0 && !path)
         status = usage_fail(c, "key needs --file or STINT_KEY_FILE");
     else if (status < 0) {
         char *real = realpath(path, NULL); /* a link stays a link */
-        struct key_job j = {.path = real ? real : path,
+        struct key_job j = {.common = &common,
+                            .path = real ? real : path,
                             .id = w->at[w->n - 1],
                             .json = common.json};
         status = verb_run(v, &j);

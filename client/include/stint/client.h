@@ -433,8 +433,9 @@ struct stint_status {
     const char *options;
     /* "next" or "end". */
     const char *on_failure;
-    /* Why something cannot be decrypted, or NULL. If it is set, args and vars
-     * are "null", and the texts of runs are NULL. */
+    /* Why something cannot be decrypted, or NULL. Such args and vars are
+     * "null", and such texts of runs are NULL. With STINT_WITH_OUTPUT, this
+     * also covers the saved state and the signals that the task keeps. */
     const char *locked;
     /* With STINT_WITH_OUTPUT, the saved state as JSON, or NULL. */
     const char *state;
@@ -736,6 +737,27 @@ STINT_API STINT_CHECKED int stint_signal_task(stint *s, const char *group,
                                               const char *key,
                                               struct stint_err *err);
 
+/* Receives the outcome for one task of stint_change_tasks. `why` is NULL if the
+ * task was changed. `is_stopping` is 1 if the action is "stop" and the task's
+ * worker has yet to end the run. Return 0 to go on with the next task. */
+typedef int (*stint_changed_fn)(const char *id, int is_stopping,
+                                const struct stint_err *why, void *arg);
+
+/* Applies an action, such as "stop", to `n` tasks in their order. With "stop",
+ * "delete" and "disable", none of them runs or fails because another one was
+ * changed first. An id may be GROUP/ID. `priority` is for the action
+ * "priority". It calls `fn` for each task. A refused task does not make the
+ * call fail.
+ *
+ * Errors: INVALID (there is no such action, or it is "requeue", for which there
+ * is stint_requeue_tasks). After any other error, repeat the call: some tasks
+ * may be postponed by ten minutes, and none is changed. */
+STINT_API STINT_CHECKED int stint_change_tasks(stint *s, const char *action,
+                                               int priority, const char *group,
+                                               const char *const *ids, size_t n,
+                                               stint_changed_fn fn, void *arg,
+                                               struct stint_err *err);
+
 /* What stint_act does, and to which tasks. Initialize it with
  * STINT_ACT_OPTIONS_INIT. */
 struct stint_act_options {
@@ -786,13 +808,14 @@ struct stint_acted {
 
 /* Applies an action to the tasks that fit a filter. One call looks at up to
  * filter->scan tasks. It skips those to whose status the action does not apply,
- * and those that need no change. `acted` may be NULL.
+ * and those that need no change. But a task counts as failed if "delete" or
+ * "run-now" cannot change it because a worker has it. `acted` may be NULL.
  *
  * It sets *cursor as stint_search does. Call it again with that cursor until it
  * is NULL. By then it has reached every task that fitted the whole time, even
- * one that moved. With "stop" and "delete", no task that fits runs or fails
- * because another one was changed first. A call that only prepares this, or
- * that looks for moved tasks, may match nothing.
+ * one that moved, and has changed none twice. With "stop" and "delete", no task
+ * that fits runs or fails because another one was changed first. A call that
+ * only prepares this, or that looks for moved tasks, may match nothing.
  *
  * Errors: INVALID (an option is wrong, a filter is "", or the action does not
  * apply to the statuses of the filter), and those of the action. After an

@@ -3,6 +3,7 @@
 target_sources(stintcore PRIVATE
   batches.c
   change_matching.c
+  change_named.c
   change_task.c
   edit_task.c
   requeue.c

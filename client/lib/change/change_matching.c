@@ -13,7 +13,10 @@
  * - The sweep goes through all records, and misses none. It also changes the
  *   doomed tasks that fit no more, and releases those that a requeue has held.
  *
- * All steps of a requeue have one mark, which the cursor carries: see requeue.h. */
+ *   And it reports the tasks that cannot be changed because a worker has them.
+ *
+ * All steps have one mark, which the cursor carries. By the mark, the scripts
+ * change no task twice: see change_mark and requeue.h. */
 #include "change_task.h"
 
 #include <hiredis/hiredis.h>
@@ -34,7 +37,6 @@
 #define ORDERED_MAX  10000  /* tasks of a page whose order counts */
 #define ORDERED_SCAN 100000 /* that such a page looks at */
 #define FLIGHT       100    /* calls at once */
-#define POSTPONE_MS  600000 /* the other phases may take so long */
 
 /* See above. The cursor has the number. */
 enum act_phase { PHASE_FIRST, PHASE_WALK = 2, PHASE_SWEEP };
@@ -105,12 +107,20 @@ static int act_is_due(const struct acting *a, const struct stint_status *t)
         return is_sweep || a->q.is_exact || a->o.dry_run;
     if (change_skips(a->order.change, t))
         return 0;
+    /* The script will refuse a task that a worker has. The run may be over before
+     * the sweep, so only the last phase tries such a task. */
+    if (strstr(a->order.change->busy, t->status) != NULL &&
+        (a->o.dry_run || !(is_sweep || a->q.is_exact)))
+        return 0;
+    int has_run_since = st->start_ms > a->began_ms;
     switch (a->order.change->id) {
     case CHANGE_REQUEUE: return !requeue_has_marked(&a->order, st);
     case CHANGE_STOP: return !(is_sweep && st->stopping);
+    case CHANGE_STOP_RUN: return !(is_sweep && (st->stopping || has_run_since));
     case CHANGE_RUN_NOW:
-        return !(is_sweep && (st->waits > 0 || st->next_ms <= a->q.now_ms ||
-                              st->start_ms >= a->began_ms));
+        return !(is_sweep && (st->waits > 0 || has_run_since ||
+                              (strcmp(t->status, "QUEUED") == 0 &&
+                               st->next_ms <= a->q.now_ms)));
     case CHANGE_PRIORITY: return t->priority != a->o.priority;
     default: return 1;
     }
@@ -234,6 +244,14 @@ static void act_tell(struct acting *a, const struct act_task *t)
     act_count(a, t->group, t->id, t->answer.err.code ? &t->answer.err : NULL);
 }
 
+/* Had this change reached the task before? Then it has counted the task, too. */
+static int act_has_met(const struct act_task *t)
+{
+    size_t len;
+    return t->answer.reply != NULL &&
+           strcmp(reply_str(t->answer.reply, 1, &len), "AGAIN") == 0;
+}
+
 /* n of them at once. */
 static int act_flight(struct acting *a, struct act_task *t, size_t n,
                       struct stint_err *err)
@@ -243,10 +261,11 @@ static int act_flight(struct acting *a, struct act_task *t, size_t n,
         act_send(a, &t[i]);
     a->q.s->store->ops->wait(a->q.s->store);
     for (size_t i = 0; i < n; i++) {
+        int has_met = act_has_met(&t[i]);
         if (rc == 0 && t[i].answer.reply == NULL &&
             client_may_retry(t[i].answer.err.code))
             rc = act_again(a, &t[i], err);
-        if (rc == 0)
+        if (rc == 0 && !has_met)
             act_tell(a, &t[i]);
         client_reply_free(t[i].answer.reply);
     }
@@ -442,11 +461,16 @@ static int act_open(struct acting *a, stint *s, const char *cursor,
     f.cursor = cursor;
     if (search_open(&a->q, s, &f, act_collect, a, err))
         return -1;
-    if (!search_filter_narrow(&a->q.f, a->order.change->states))
+    struct search_filter changeable = a->q.f;
+    if (!search_filter_narrow(&changeable, a->order.change->states))
         return err_set(err, STINT_INVALID,
                        "status: %s is for tasks that are "
                        "%s",
                        a->order.change->name, a->order.change->states);
+    char states[sizeof(a->q.f.states)];
+    snprintf(states, sizeof(states), "%s %s", a->order.change->states,
+             a->order.change->busy);
+    search_filter_narrow(&a->q.f, states);
     if (a->q.o.scan > a->sum.scanned) /* by earlier phases of this step */
         a->q.o.scan -= a->sum.scanned;
     a->q.is_prefix = a->is_under_way;
@@ -472,6 +496,14 @@ static int act_find(struct acting *a, stint *s, const char *cursor,
     if (act_open(a, s, cursor, err))
         return -1;
     int rc = search_page(&a->q, missing);
+    /* The filter is the id of a task, and the first phase has left that task out
+     * because it is not QUEUED. Such a task needs only the walk. */
+    if (rc == 0 && a->q.is_exact && a->phase == PHASE_FIRST) {
+        a->phase = PHASE_WALK;
+        if (act_open(a, s, cursor, err))
+            return -1;
+        rc = search_page(&a->q, missing);
+    }
     a->is_under_way = 1;
     if (a->lacks_memory)
         return err_set(err, STINT_NOMEM, "out of memory");

@@ -49,6 +49,9 @@ void change_args(const struct change_order *order, const char *id,
         args_add_str(args, order->reset ? "1" : "0");
         args_add_str(args, order->mark);
     }
+    if (order->mark[0] != '\0' && (order->change->id == CHANGE_RUN_NOW ||
+                                   order->change->id == CHANGE_STOP_RUN))
+        args_add_str(args, order->mark);
 }
 
 int change_priority_check(int priority, struct stint_err *err)
@@ -86,10 +89,9 @@ static int change_once(struct stint *s, const struct change_order *order,
     return err_set(err, why.code, "%s", why.text);
 }
 
-/* word: what the script answers. */
-static int change_order(struct stint *s, const struct change_order *order,
-                        const char *group, const char *id, char word[static 16],
-                        struct stint_err *err)
+int change_order(struct stint *s, const struct change_order *order,
+                 const char *group, const char *id, char word[static 16],
+                 struct stint_err *err)
 {
     ERR_OWN(err);
     if (s == NULL || id == NULL)

@@ -10,17 +10,20 @@
 
 enum { CHANGE_MARK_CAP = 20 };
 
+/* For how long a change of many tasks postpones those that wait for others. */
+#define POSTPONE_MS 600000
+
 /* A change and what it needs. */
 struct change_order {
     const struct change *change;
     int priority;               /* CHANGE_PRIORITY */
     int reset;                  /* CHANGE_REQUEUE: count successful runs anew */
-    char mark[CHANGE_MARK_CAP]; /* CHANGE_REQUEUE: see change_mark */
+    char mark[CHANGE_MARK_CAP]; /* see change_mark; "": none */
     int holds; /* CHANGE_REQUEUE: more tasks follow, see requeue_task.lua */
 };
 
-/* Gives the order a random mark. A repeated call with the same mark requeues a
- * task once only, even if that has run and ended in between. */
+/* Gives the order a random mark. Calls with the same mark requeue a task, make it
+ * due or stop its run only once, even if the task has run in between. */
 void change_mark(struct change_order *order);
 /* The arguments of its script; args_close them. */
 void change_args(const struct change_order *order, const char *id,
@@ -28,6 +31,9 @@ void change_args(const struct change_order *order, const char *id,
 /* Returns 1 if a repeated call failed with `why` only because the first one had
  * worked. */
 int change_is_done(const struct change *change, const struct stint_err *why);
+/* Changes one task. `word` gets what the script answers. */
+int change_order(stint *s, const struct change_order *order, const char *group,
+                 const char *id, char word[static 16], struct stint_err *err);
 /* The priority is in range; else -1 and err. */
 int change_priority_check(int priority, struct stint_err *err);
 

@@ -7,6 +7,7 @@
 
 #include "bounds.h"
 #include "doctor.h"
+#include "look/search.h"
 #include "text/time_text.h"
 
 #define OK      STINT_FINDING_OK
@@ -163,6 +164,53 @@ static int group_see(const struct stint_stats *t, void *arg)
     return 0;
 }
 
+/* An encrypted task that workers have set aside. */
+struct keyed {
+    struct search q;
+    char id[STINT_ID_LEN + 1], function[STINT_NAME_LEN + 1];
+    int64_t key; /* that it needs; 0: no such task was found */
+};
+
+static int keyed_see(const struct stint_status *t, void *arg)
+{
+    struct keyed *k = arg;
+    const struct task_state *st = k->q.st;
+    if (st->parked != PARKED_UNKNOWN || st->seal == 0 || st->zoned)
+        return 0;
+    snprintf(k->id, sizeof(k->id), "%s", t->id);
+    snprintf(k->function, sizeof(k->function), "%s", t->function);
+    k->key = st->seal;
+    return 1;
+}
+
+/* Reports tasks that workers have set aside. If one page of a search finds an
+ * encrypted one among them, the finding names its key. */
+static void unknown_say(struct doctor *d, struct finding *f,
+                        const struct groups_seen *seen)
+{
+    struct stint_search_options o = STINT_SEARCH_OPTIONS_INIT;
+    struct stint_err ignored = {0};
+    struct keyed k = {.key = 0};
+    o.group = seen->unknown;
+    o.status = "QUEUED";
+    if (search_open(&k.q, d->s, &o, keyed_see, &k, &ignored) == 0)
+        (void)search_page(&k.q, &ignored);
+    if (k.key != 0)
+        finding_say(f, WARNING,
+                    "give that key to a worker with that function, unless such "
+                    "workers are only busy",
+                    "group %s has %" PRId64 " tasks that no worker takes: %s "
+                    "needs one with key %" PRId64 " and function %s",
+                    seen->unknown, seen->unknown_n, k.id, k.key, k.function);
+    else
+        finding_say(f, WARNING,
+                    "stint why ID tells whether workers lack the function, a "
+                    "key or a time zone, or are only busy",
+                    "group %s has %" PRId64 " tasks of functions that no "
+                    "worker knows",
+                    seen->unknown, seen->unknown_n);
+}
+
 static int look_groups(struct doctor *d, struct finding *f)
 {
     struct groups_seen seen = {0};
@@ -184,12 +232,7 @@ static int look_groups(struct doctor *d, struct finding *f)
                     "group %s is paused, with %" PRId64 " tasks due (%zu such)",
                     seen.paused, seen.paused_due, seen.n_paused);
     else if (seen.unknown_n > 0)
-        finding_say(f, WARNING,
-                    "stint why ID tells whether workers lack the function, a "
-                    "key or a time zone, or are only busy",
-                    "group %s has %" PRId64 " tasks of functions that no "
-                    "worker knows",
-                    seen.unknown, seen.unknown_n);
+        unknown_say(d, f, &seen);
     else
         finding_say(f, OK, NULL,
                     "%zu groups, %" PRId64 " tasks queued; the "

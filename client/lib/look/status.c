@@ -573,6 +573,31 @@ static void status_state(struct status_box *b, const struct redisReply *r)
     json_decref(o);
 }
 
+/* Sets `locked` if the key file lacks the key of a signal that the task keeps. */
+static void status_signals(struct status_box *b, const struct task_state *st,
+                           const struct redisReply *r)
+{
+    static const char field[] = " sigkey=";
+    char why[KEYRING_WHY];
+    struct keyring keys = {0};
+    size_t len;
+    const char *at = strstr(reply_str(r, 1, &len), field);
+    if (at == NULL || b->pub.locked != NULL ||
+        (st->sent == st->heard && !st->woken))
+        return;
+    int64_t id = strtoll(at + strlen(field), NULL, 10);
+    if (keyring_load(&keys, keyring_path(), why)) {
+        b->failed |= errno == ENOMEM;
+        b->pub.locked = box_keep(b, why, strlen(why));
+    } else if (keyring_find(&keys, id) == NULL) {
+        b->pub.locked = box_printf(b,
+                                   "a signal is encrypted with key %lld, which "
+                                   "STINT_KEY_FILE lacks",
+                                   (long long)id);
+    }
+    keyring_close(&keys);
+}
+
 /* All of it, out of the reply. -1: err, or b->failed. */
 static int status_build(struct stint *s, struct status_box *b,
                         const char *group, const char *id, unsigned flags,
@@ -591,6 +616,8 @@ static int status_build(struct stint *s, struct status_box *b,
         b->pub.result = b->pub.output = b->pub.error = NULL;
     else
         status_state(b, r);
+    if (flags & STINT_WITH_OUTPUT)
+        status_signals(b, &st, r);
     if (!(flags & STINT_WITH_RUNS)) {
         b->pub.n_runs = 0;
         b->pub.runs = NULL;

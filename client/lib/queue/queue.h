@@ -65,6 +65,10 @@ struct durability queue_durability(stint_task *const *tasks, size_t n);
 /* Errors: NOMEM, or of the call. */
 int queue_declared_compare(struct queueing *q, struct stint_err *err);
 
+/* Gives each task that Redis has under another encryption key the stored bytes.
+ * Returns 1 if there was such a task, or 0. Errors: NOMEM, or of the call. */
+int queue_adopt_stored(struct queueing *q, struct stint_err *err);
+
 /* Completes the names of parents to GROUP/ID and sorts q->tasks. An id alone
  * means a task of this call, else one in Redis; in both cases of the child's
  * own group first. Errors: NOT_FOUND (no such parent), INVALID (a cycle, which

@@ -3,7 +3,10 @@
  * encrypts it, the order of its members and the language that wrote it. So the
  * client compares the meaning, and tells Redis by the rule `same`. A client
  * that lacks the key of the stored task cannot do that, so Redis also keeps a
- * digest of the meaning. */
+ * digest of the meaning.
+ *
+ * Redis also recognizes a repeated task by its bytes. If the key was rotated since
+ * the first call, the client sends the stored bytes instead of its own. */
 #include "queue.h"
 
 #include <errno.h>
@@ -56,4 +59,25 @@ int queue_declared_compare(struct queueing *q, struct stint_err *err)
             declared_compare(q->s, q->tasks[i], err))
             return -1;
     return 0;
+}
+
+int queue_adopt_stored(struct queueing *q, struct stint_err *err)
+{
+    int has_adopted = 0;
+    for (size_t i = 0; i < q->n; i++) {
+        stint_task *t = q->tasks[i];
+        size_t len;
+        if (t->is_declared || strstr(t->rules, "seal=") == NULL)
+            continue;
+        struct redisReply *r = stored_read(q->s, t, err);
+        if (r == NULL)
+            return -1;
+        const char *text = reply_str(r, 2, &len);
+        int rc = task_adopt_stored(t, text, len, err);
+        client_reply_free(r);
+        if (rc < 0)
+            return -1;
+        has_adopted |= rc;
+    }
+    return has_adopted;
 }

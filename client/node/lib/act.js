@@ -54,6 +54,32 @@ async function attemptAll(caller, rows, verb, args, done) {
     return failed;
 }
 
+// Does nothing if `how` is undefined.
+async function postponeAll(caller, rows, how) {
+    if (!how)
+        return;
+    const until = String(await caller.nowMs() + POSTPONE_MS);
+    await attemptAll(caller, rows, 'postpone_task', [until, how]);
+}
+
+// Returns how many different ids there are, and the part and id of each task that may exist.
+async function namedFind(groups, {ids, group}, partOf) {
+    if (!Array.isArray(ids))
+        throw new StintError('INVALID', 'ids: must be an array of ids');
+    const unique = new Set(ids), rows = [];
+    if (group !== undefined)
+        await groups.refresh(group);
+    for (const id of unique) {
+        try {
+            rows.push({part: await partOf(group, id), id});
+        } catch (err) {
+            if (err.code !== 'NOTFOUND')
+                throw err;
+        }
+    }
+    return {n: unique.size, rows};
+}
+
 // For its parents, or for the slots of its limits.
 function mayWait({st}) {
     return st.status === 'QUEUED' && ('wait' in st.rules || 'limits' in st.rules);
@@ -74,8 +100,9 @@ function keepersFirst(a, b) {
 
 /** @param {import('./caller.js').Caller} caller
  * @param {import('./groups.js').Groups} groups
- * @param {string} action */
-export async function act(caller, groups, action, given, options) {
+ * @param {string} action
+ * @param {(group: string | undefined, id: string) => Promise<string>} partOf */
+export async function act(caller, groups, action, given, options, partOf) {
     namesCheck(options, ['priority', 'reset', 'dependents', 'dry_run']);
     if (!Object.hasOwn(ACTIONS, action))
         throw new StintError('INVALID',
@@ -83,12 +110,25 @@ export async function act(caller, groups, action, given, options) {
     if (options.dependents && action !== 'requeue')
         throw new StintError('INVALID', 'dependents: applies only to the action ' +
                                         'requeue');
-    const {verb, states, doneIn, postpones} = ACTIONS[action];
+    const {verb, states, doneIn, postpones, busy = []} = ACTIONS[action];
     const skips = Object.entries(
         action === 'priority' ? {priority: options.priority} : ACTIONS[action].skips);
+    // By the mark, Redis knows a call that is repeated after the next run of the task.
+    const mark = String(randomBytes(6).readUIntBE(0, 6));
     const args = action === 'priority' ? [priorityWord(options.priority)]
-        : action === 'requeue'
-            ? [options.reset ? '1' : '0', String(randomBytes(6).readUIntBE(0, 6))] : [];
+        : action === 'requeue' ? [options.reset ? '1' : '0', mark]
+            : ['run-now', 'stop-run'].includes(action) ? [mark] : [];
+    if (given?.ids !== undefined) {
+        namesCheck(given, ['ids', 'group']);
+        if (options.dry_run || action === 'requeue')
+            throw new StintError('INVALID', 'ids: go neither with dry_run nor with the ' +
+                                            'action requeue');
+        const named = await namedFind(groups, given, partOf);
+        await postponeAll(caller, named.rows, postpones);
+        const done = named.rows.length -
+            await attemptAll(caller, named.rows, verb, args, doneIn);
+        return {matched: named.n, done, failed: named.n - done, scanned: named.n};
+    }
     // A Map or a promise has no fields, and would match every task.
     if (given instanceof Object && Object.keys(given).length === 0 &&
         Object.prototype.toString.call(given) !== '[object Object]')
@@ -101,6 +141,8 @@ export async function act(caller, groups, action, given, options) {
     if (wanted.length === 0)
         throw new StintError('INVALID',
                              `status: ${action} is for tasks that are ${states.join(' ')}`);
+    if (!options.dry_run) // Redis refuses these tasks, so they count as failed.
+        wanted.push(...f.states.filter((state) => busy.includes(state)));
     const sum = {matched: 0, done: 0, failed: 0, scanned: 0}, found = new Map();
     Object.assign(f, {states: wanted, sweeps: true});
     for await (const {rows, scanned} of searchPages(caller, groups, f)) {
@@ -118,10 +160,7 @@ export async function act(caller, groups, action, given, options) {
     sum.matched = rows.length + dependents.length;
     if (options.dry_run)
         return sum;
-    if (postpones) {
-        const until = String(await caller.nowMs() + POSTPONE_MS);
-        await attemptAll(caller, rows.filter(mayWait), 'postpone_task', [until, postpones]);
-    }
+    await postponeAll(caller, rows.filter(mayWait), postpones);
     sum.failed = action === 'requeue'
         ? (await requeueAll(caller, groups, [...rows, ...dependents].sort(byQueueing).map(refOf),
             args, dependents.map(refOf),

@@ -2,7 +2,7 @@
 // Generated from schema/ by tools/generate. Do not edit.
 /** The actions by name. schema/actions.toml explains their members.
  * @type {Record<string, {verb: import('./verbs.js').Verb, states: string[],
- *     doneIn: string[], skips: object, postpones?: string}>} */
+ *     doneIn: string[], skips: object, postpones?: string, busy?: string[]}>} */
 export const ACTIONS = {
     'stop': {
         verb: 'stop_task',
@@ -29,6 +29,7 @@ export const ACTIONS = {
         doneIn: ['GONE'],
         skips: {},
         postpones: 'doom',
+        busy: ['ASSIGNED', 'RUNNING'],
     },
     'enable': {
         verb: 'enable_task',
@@ -54,5 +55,6 @@ export const ACTIONS = {
         states: ['QUEUED'],
         doneIn: ['ASSIGNED', 'RUNNING', 'COMPLETED', 'FAILED', 'TIMEOUT'],
         skips: {disabled: true},
+        busy: ['RUNNING'],
     },
 };

@@ -786,7 +786,8 @@ export class Client {
 
     // Changes all tasks that fit the filter, and counts them.
     act(action, filter, options = {}) {
-        return act(this.#caller, this.#groups, action, filter, options);
+        const partOf = (group, id) => this.#locate(this.#groups, group, id);
+        return act(this.#caller, this.#groups, action, filter, options, partOf);
     }
 
     // begin generated: actions (schema/actions.toml)

@@ -14,29 +14,30 @@ class Action(NamedTuple):
     done_in: tuple[str, ...]
     skips: dict[str, object]
     postpones: str
+    busy: tuple[str, ...]
 
 
 ACTIONS = {
     'stop': Action(
         'stop_task', ('QUEUED', 'ASSIGNED', 'RUNNING'), ('STOPPED',), {},
-        'doom'),
+        'doom', ()),
     'stop-run': Action(
-        'stop_run', ('RUNNING',), ('QUEUED', 'STOPPED'), {}, ''),
+        'stop_run', ('RUNNING',), ('QUEUED', 'STOPPED'), {}, '', ()),
     'requeue': Action(
         'requeue_task', ('COMPLETED', 'FAILED', 'TIMEOUT', 'STOPPED',
-        'EXPIRED'), ('QUEUED', 'ASSIGNED', 'RUNNING'), {}, ''),
+        'EXPIRED'), ('QUEUED', 'ASSIGNED', 'RUNNING'), {}, '', ()),
     'delete': Action(
         'delete_task', ('QUEUED', 'COMPLETED', 'FAILED', 'TIMEOUT', 'STOPPED',
-        'EXPIRED'), ('GONE',), {}, 'doom'),
+        'EXPIRED'), ('GONE',), {}, 'doom', ('ASSIGNED', 'RUNNING')),
     'enable': Action(
         'enable_task', ('QUEUED', 'ASSIGNED', 'RUNNING'), (), {'disabled':
-        False}, ''),
+        False}, '', ()),
     'disable': Action(
         'disable_task', ('QUEUED', 'ASSIGNED', 'RUNNING'), (), {'disabled':
-        True}, 'line'),
+        True}, 'line', ()),
     'priority': Action(
-        'set_priority', ('QUEUED', 'ASSIGNED', 'RUNNING'), (), {}, ''),
+        'set_priority', ('QUEUED', 'ASSIGNED', 'RUNNING'), (), {}, '', ()),
     'run-now': Action(
         'run_now', ('QUEUED',), ('ASSIGNED', 'RUNNING', 'COMPLETED', 'FAILED',
-        'TIMEOUT'), {'disabled': True}, ''),
+        'TIMEOUT'), {'disabled': True}, '', ('RUNNING',)),
 }

@@ -27,7 +27,7 @@ from ._link import Link
 from ._parents import deliver, parents_order
 from ._requeue import dependents_find, parents_read, requeue_all
 from ._script import Failed, text_of
-from ._seal import keys_load
+from ._seal import Keys, keys_load
 from ._step_value import signal_encode
 from ._task import GROUP, Task, options_read
 from ._text import part_name
@@ -61,6 +61,21 @@ def _task_options(function: str, args: Sequence[Any],
     return {"function": function, "args": args,
             "vars": {} if vars is None else vars,
             **{k: v for k, v in options.items() if v is not None}}
+
+
+def _task_make(options: Mapping[str, Any], index: int,
+               keys: Keys | None) -> Task:
+    """An option that is None counts as not given. That is rare, so this looks
+    for such options only after a refusal."""
+    context = context_of(options)
+    try:
+        return Task(options, index, keys, context)
+    except Refused:
+        given = {name: value for name, value in options.items()
+                 if value is not None or name in ("function", "args")}
+        if len(given) == len(options):
+            raise
+    return Task(given, index, keys, context)
 
 
 def _ids_told(queued: Tasks, duplicate: Duplicate | None) -> Texts:
@@ -126,9 +141,9 @@ class Client:
                     progress: Progress | None = None, *,
                     duplicate: Duplicate | None = None) -> Texts:
         """Queues any number of tasks, and returns their ids in the same order.
-        Each task is a dict of function, args, vars and options. A parent may
-        stand behind its child. It calls `progress(done, all)` from time to
-        time.
+        Each task is a dict of function, args, vars and options. An option that
+        is None counts as not given. A parent may stand behind its child. It
+        calls `progress(done, all)` from time to time.
 
         It checks all tasks before it queues the first. If Redis then refuses
         one, for example because its id exists, the tasks sent before stay
@@ -138,7 +153,7 @@ class Client:
         and it calls `duplicate("kept" or "replaced", id, index)`."""
         keys = keys_load()
         with _trace.sending(tasks) as traced:
-            given = [Task(options, i, keys, context_of(options))
+            given = [_task_make(options, i, keys)
                      for i, options in enumerate(traced)]
             if given:
                 with self._link.deadline.call():
@@ -658,18 +673,37 @@ class Client:
 
     def act(self, action: str, *, priority: int | None = None,
             reset: bool = False, dependents: bool = False,
-            dry_run: bool = False,
+            dry_run: bool = False, ids: Iterable[str] | None = None,
             **filter: Unpack[_search.Filter]) -> dict[str, int]:
         """Changes all tasks that `search` finds, as --matching does. Returns
         the counts matched, done and failed. `action` is the name of an action,
-        such as "stop", "requeue" or "run-now"."""
+        such as "stop", "requeue" or "run-now".
+
+        With `ids`, it changes these tasks instead, so that none of them runs or
+        fails because another was changed first. Then `group` is the only
+        filter, and an id without a task counts as failed."""
         if action not in ACTIONS:
             raise Refused({"action": "must be " + ", ".join(ACTIONS)})
         change = getattr(self, ACTIONS[action].verb)
         if action == "priority":
             change = partial(change, priority=priority)
+        elif action in ("run-now", "stop-run"):
+            row, mark = ACTIONS[action], str(secrets.randbits(48))
+            change = partial(self._change_once, row.verb, row.done_in, mark)
+        if ids is not None:
+            if dry_run or action == "requeue" or filter.keys() - {"group"}:
+                raise Refused({"ids": "go with no filter but group, and neither "
+                               "with dry_run nor with the action requeue"})
+            return _matching.act_on_ids(self._link, action, ids, change,
+                                        self._locate, filter.get("group"))
         return _matching.act(self._link, action, filter,
                              None if dry_run else change, reset, dependents)
+
+    def _change_once(self, verb: Verb, done: tuple[str, ...], mark: str,
+                     id: str, *, group: str) -> None:
+        """By the mark, Redis knows a call that is repeated after the next run
+        of the task."""
+        self._change(verb, group, id, done, mark)
 
     def set_priority(self, id: str, priority: int, *,
                      group: str | None = None) -> None:

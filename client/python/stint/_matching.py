@@ -5,7 +5,7 @@ postpone_task.lua."""
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
 from ._actions import ACTIONS
@@ -28,11 +28,55 @@ def _is_doomed(st: State) -> bool:
             and "wait" not in st.rules)
 
 
+def _postpone(link: Link, how: str, keys: Iterable[tuple[str, str]]) -> None:
+    """Takes the group and id of each task. Does nothing if `how` is empty."""
+    if not how:
+        return
+    until = link.now_ms() + POSTPONE_MS
+    for group, id in keys:
+        with contextlib.suppress(NotFound, StateError):
+            link.call("postpone_task", link.route(group, id), id, until, how)
+
+
+def _change_all(keys: list[tuple[str, str]],
+                change: Callable[..., Any]) -> dict[str, int]:
+    counts = {"matched": len(keys), "done": 0, "failed": 0}
+    for group, id in keys:
+        try:
+            change(id, group=group)
+            counts["done"] += 1
+        except Error as why:
+            if why.code not in ("NOTFOUND", "STATE", "EXISTS"):
+                raise
+            counts["failed"] += 1
+    return counts
+
+
+def act_on_ids(link: Link, action: str, ids: Iterable[str],
+               change: Callable[..., Any],
+               locate: Callable[[str | None, str], str],
+               group: str | None) -> dict[str, int]:
+    """`locate(group, id)` returns the part in which a task is."""
+    if isinstance(ids, str):
+        raise Refused({"ids": "must be a list of ids"})
+    unique, keys = dict.fromkeys(ids), []
+    if group is not None:
+        link.refresh(group)
+    for id in unique:
+        with contextlib.suppress(NotFound):
+            keys.append((locate(group, id).partition("~")[0], id))
+    _postpone(link, ACTIONS[action].postpones, keys)
+    done = _change_all(keys, change)["done"]
+    return {"matched": len(unique), "done": done, "failed": len(unique) - done}
+
+
 def act(link: Link, action: str, filter: Mapping[str, Any],
         change: Callable[..., Any] | None, reset: bool,
         dependents: bool) -> dict[str, int]:
     """change None: only counts."""
-    _, states, _, skips, postpones = ACTIONS[action]
+    _, states, _, skips, postpones, busy = ACTIONS[action]
+    if change is not None:  # Redis refuses these tasks, so they count as failed
+        states += busy
     if not any(filter.values()):
         raise Refused({"filter": "is required"})
     for name, value in filter.items():
@@ -62,18 +106,5 @@ def act(link: Link, action: str, filter: Mapping[str, Any],
     if action == "requeue":
         failed = len(requeue_all(link, refs, reset, more))
         return {**counts, "done": counts["matched"] - failed, "failed": failed}
-    if postpones:
-        until = link.now_ms() + POSTPONE_MS
-        for group, id in (key for key in keys if found[key][1]):
-            with contextlib.suppress(NotFound, StateError):
-                link.call("postpone_task", link.route(group, id), id, until,
-                          postpones)
-    for group, id in keys:
-        try:
-            change(id, group=group)
-            counts["done"] += 1
-        except Error as why:
-            if why.code not in ("NOTFOUND", "STATE", "EXISTS"):
-                raise
-            counts["failed"] += 1
-    return counts
+    _postpone(link, postpones, (key for key in keys if found[key][1]))
+    return _change_all(keys, change)

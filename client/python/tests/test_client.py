@@ -213,6 +213,14 @@ class Queueing(WithServer):
         self.assertEqual(len(id), 26)
         self.assertEqual(self.client.task_status(id)["id"], id)
 
+    def test_none_in_a_list_of_tasks_counts_as_not_given(self):
+        task = {"function": "f", "depends_on": None, "vars": None}
+        id, = self.client.queue_tasks([task])
+        self.assertEqual(self.client.task_status(id)["status"], "QUEUED")
+        with self.assertRaises(stint.Refused) as caught:
+            self.client.queue_tasks([{**task, "timeout": -1}])
+        self.assertEqual(list(caught.exception.errors), ["timeout"])
+
     def test_datetimes(self):
         at = datetime.datetime(2050, 1, 2, 3, 4, 5, 678000,
                                datetime.timezone(datetime.timedelta(hours=1)))

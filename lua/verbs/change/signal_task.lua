@@ -68,6 +68,7 @@ return function(KEYS, ARGV)
     end
 
     local w, wakes = hooks.writer(base, 'signal_task'), r.awaits == steps.SIGNAL
+    steps.note_signal_key(r, data)
     r.signals_sent = num(tonumber(r.signals_sent or 0) + 1)
     put(w, 'HSET', hash, r.signals_sent, data)
     put(w, 'HSET', hash, 'keys', sub(entry .. seen, 1, KEYS_KEPT * #entry))

@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: MIT */
+#include "key_check.h"
+
+#include <stdlib.h>
+
+struct check {
+    stint *s;
+    bool json;
+    size_t n_locked;
+    struct stint_err err; /* why a task could not be read */
+};
+
+static void locked_print(const struct check *c, const struct stint_status *t)
+{
+    if (!c->json) {
+        printf("%s/%s %s: %s\n", t->group_name, t->id, t->status, t->locked);
+        return;
+    }
+    json_t *o = json_new_object();
+    json_put(o, "id", json_of_text(t->id));
+    json_put(o, "group_name", json_of_text(t->group_name));
+    json_put(o, "status", json_of_text(t->status));
+    json_put(o, "locked", json_of_text(t->locked));
+    json_print(o);
+}
+
+/* A stint_list_fn. A search reads neither the saved state nor the signals, so this
+ * reads the task again. */
+static int task_check(const struct stint_status *found, void *arg)
+{
+    struct check *c = arg;
+    struct stint_err why = {0};
+    struct stint_status *t = stint_task_status(
+        c->s, found->group_name, found->id, STINT_WITH_OUTPUT, &why);
+    if (t && t->locked) {
+        locked_print(c, t);
+        c->n_locked++;
+    } else if (!t && why.code != STINT_NOT_FOUND) {
+        c->err = why;
+    }
+    stint_status_free(t);
+    return c->err.code != STINT_OK;
+}
+
+static int all_check(struct check *c, struct stint_err *err)
+{
+    struct stint_search_options o = STINT_SEARCH_OPTIONS_INIT;
+    char *cursor = NULL;
+    int rc;
+    do {
+        char *last = cursor;
+        o.cursor = last;
+        rc = stint_search(c->s, &o, task_check, c, &cursor, NULL, err);
+        free(last);
+    } while (!rc && cursor && !c->err.code);
+    free(cursor);
+    if (c->err.code)
+        *err = c->err;
+    return rc || c->err.code ? -1 : 0;
+}
+
+int key_check_run(const struct common *common, const char *path)
+{
+    int status = EXIT_FAILED;
+    struct stint_err err = {0};
+    struct check c = {.json = common->json};
+    if (setenv("STINT_KEY_FILE", path, 1)) { /* the library reads it there */
+        message("out of memory");
+        return status;
+    }
+    c.s = common_open(common, &status);
+    if (!c.s)
+        return status;
+    int rc = all_check(&c, &err);
+    stint_close(c.s);
+    if (rc)
+        return error_print(&err);
+    if (c.n_locked)
+        message("%s lacks keys that tasks still need", path);
+    return c.n_locked ? EXIT_FAILED : EXIT_DONE;
+}
