@@ -262,6 +262,7 @@ add_executable(stint-cli
   core/task/option_table.c
   core/task/seal.c
   core/task/unique_key.c
+  core/text/buf.c
   core/text/json_text.c
   core/text/last_line.c
   core/text/log.c
@@ -269,7 +270,11 @@ add_executable(stint-cli
   core/text/text_file.c
   core/text/time_text.c
   core/text/utf8.c
-  core/time/clock.c)
+  core/time/calendar.c
+  core/time/clock.c
+  core/time/cron.c
+  core/time/zone.c
+  core/time/zone_rule.c)
 target_link_libraries(stint-cli PRIVATE
   stint stinthttp PkgConfig::jansson PkgConfig::seal PkgConfig::openssl
   stint_build m)

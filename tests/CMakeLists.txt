@@ -108,10 +108,12 @@ list(TRANSFORM top_parts REPLACE "(.+)"
 stint_test(unit test_top ${top_parts})
 target_include_directories(test_top PRIVATE ${PROJECT_SOURCE_DIR}/client/cli)
 # What reads files of tasks.
-set(entries_parts input/csv input/csv_task input/entries input/options
+set(entries_parts input/csv input/csv_task input/empty_url input/entries
+  input/entry_options input/options input/sheet_time
   input/source output/print output/safe_text)
 list(TRANSFORM entries_parts REPLACE "(.+)"
      "${PROJECT_SOURCE_DIR}/client/cli/\\1.c")
+list(APPEND entries_parts ${PROJECT_SOURCE_DIR}/core/text/json_build.c)
 stint_test(unit test_entries ${entries_parts})
 target_include_directories(test_entries PRIVATE
   ${PROJECT_SOURCE_DIR}/client/cli)
@@ -434,6 +436,8 @@ set(system_tests
   test_declare
   test_schedules
   test_schedules_sync
+  test_schedules_import
+  test_exports
   test_broker_auth
   test_broker_limits
   test_broker_life

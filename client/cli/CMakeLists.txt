@@ -2,7 +2,8 @@
 # The program stint.
 target_sources(stint-cli PRIVATE
   launcher.c
-  main.c)
+  main.c
+  word_distance.c)
 
 add_subdirectory(bench)
 add_subdirectory(commands)

@@ -9,6 +9,7 @@
 
 #include "change_commands.h"
 #include "launcher.h"
+#include "word_distance.h"
 
 #define COMMAND(word, name, help)                                              \
     {word, cmd_##name##_run, help, cmd_##name##_usage, NULL, 0}
@@ -102,32 +103,6 @@ static const struct command *command_find(const char *name)
         if (!strcmp(commands[i].name, name))
             return &commands[i];
     return NULL;
-}
-
-/* The number of edits between two words (Levenshtein). */
-static size_t word_distance(const char *a, const char *b)
-{
-    enum { LONGEST = 32 };
-    size_t row[LONGEST + 1];
-    size_t n = strlen(b);
-    if (n > LONGEST || strlen(a) > LONGEST)
-        return LONGEST;
-    for (size_t i = 0; i <= n; i++)
-        row[i] = i;
-    for (size_t k = 1; *a; a++, k++) {
-        size_t corner = row[0];
-        row[0] = k;
-        for (size_t i = 1; i <= n; i++) {
-            size_t best = corner + (*a != b[i - 1]);
-            if (row[i] + 1 < best)
-                best = row[i] + 1;
-            if (row[i - 1] + 1 < best)
-                best = row[i - 1] + 1;
-            corner = row[i];
-            row[i] = best;
-        }
-    }
-    return row[n];
 }
 
 static int command_unknown(const char *name)

@@ -11,6 +11,7 @@ set(fuzz_targets
   arena
   config
   cron
+  crontab
   entries
   frame
   http
@@ -39,6 +40,14 @@ foreach(name IN LISTS fuzz_targets)
     target_sources(fuzz_${name} PRIVATE ${entries_parts})
     target_include_directories(fuzz_${name} PRIVATE
       ${PROJECT_SOURCE_DIR}/client/cli)
+  endif()
+  if(name STREQUAL "crontab")
+    target_include_directories(fuzz_${name} PRIVATE
+      ${PROJECT_SOURCE_DIR}/client/cli)
+    target_sources(fuzz_${name} PRIVATE
+      ${PROJECT_SOURCE_DIR}/client/cli/input/crontab.c
+      ${PROJECT_SOURCE_DIR}/client/cli/input/crontab_import.c
+      ${PROJECT_SOURCE_DIR}/core/text/json_build.c)
   endif()
   if(name STREQUAL "terminal") # of the program, which is no library
     target_include_directories(fuzz_${name} PRIVATE

@@ -34,22 +34,34 @@ static uint64_t entries_sum(struct entries *e, size_t size)
     return sum;
 }
 
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+/* With options, the file is read as an export. */
+static void file_check(const char *path, size_t size, json_t *options)
 {
-    static int fd = -1;
-    char path[40];
     struct entries e;
-    if (fd < 0)
-        fd = memfd_create("tasks", MFD_CLOEXEC);
-    must(fd >= 0 && ftruncate(fd, 0) == 0);
-    must(pwrite(fd, data, size, 0) == (ssize_t)size);
-    snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
     must(entries_open(&e, path) == 0);
+    e.options = options;
+    e.is_export = options != NULL;
     uint64_t sum = entries_sum(&e, size);
     if (!e.fault[0]) {
         entries_rewind(&e);
         must(entries_sum(&e, size) == sum);
     }
     entries_close(&e);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    static int fd = -1;
+    char path[40];
+    if (fd < 0)
+        fd = memfd_create("tasks", MFD_CLOEXEC);
+    must(fd >= 0 && ftruncate(fd, 0) == 0);
+    must(pwrite(fd, data, size, 0) == (ssize_t)size);
+    snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
+    json_t *options = json_pack("{ssssss}", "function", "\"f\"", "vars",
+                                "{\"a\":1}", "timezone", "\"UTC\"");
+    file_check(path, size, NULL);
+    file_check(path, size, options);
+    json_decref(options);
     return 0;
 }

@@ -60,6 +60,10 @@ compare() { # command, expected, got: line by line
     fail "an example does not do what it shows"
 }
 
+has_live_worker() {
+    [[ $("$STINT" workers) == *ACTIVE* ]]
+}
+
 run() { # command, expected; the pid of what goes on behind is $doc_worker
     [ -n "$1" ] || return 0
     if [[ "$1" == *'&' ]]; then
@@ -72,6 +76,10 @@ run() { # command, expected; the pid of what goes on behind is $doc_worker
             sleep "${doc_pause:-0.5}"
         fi
         return
+    fi
+    # queue-task --file warns of functions that no live worker knows.
+    if [[ $1 == *queue-task*--file* ]]; then
+        until_true 10 "the worker is live" has_live_worker
     fi
     eval "$1" >out 2>&1 </dev/null
     compare "$1" "$2" "$(cat out)"

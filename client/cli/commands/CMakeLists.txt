@@ -37,7 +37,9 @@ target_sources(stint-cli PRIVATE
   namesakes.c
   queue_file.c
   record.c
+  schedules_import.c
   schedules_sync.c
   stats_functions.c
+  unused.c
   worker_celery.c
   worker_child.c)

@@ -2,6 +2,7 @@
 /* stint broker: serves the dashboard, the REST interface and metrics. */
 #include "cli.h"
 
+#include "input/empty_url.h"
 #include "output/log_print.h"
 #include "server/broker.h"
 
@@ -73,6 +74,7 @@ static int broker_serve(const struct command *c, const struct common *common,
         return usage_fail(c, "--log-level: no such level: %s", level);
     if (log_form_find(form, &how.is_json) < 0)
         return usage_fail(c, "--log: must be text or json");
+    empty_url_warn(common->url);
     o->url = common->url;
     o->name_space = common->name_space;
     o->log = log_print;

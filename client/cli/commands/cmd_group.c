@@ -6,6 +6,7 @@
 
 #include "matching.h"
 #include "record.h"
+#include "unused.h"
 
 const char cmd_group_usage[] =
     "usage: stint group GROUP [options]\n"
@@ -237,6 +238,8 @@ static int group_show(const struct common *common,
         rc = parts_show(s, g->group, common->json, colour_on(common), &err);
     if (rc)
         status = error_print(&err);
+    else
+        unused_group_warn(s, g->group, 0);
     if (rc && err.code == STINT_STATE)
         message("choose the number generously before tasks are queued: parts "
                 "cost little, also on one shard");

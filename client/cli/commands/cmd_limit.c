@@ -7,6 +7,7 @@
 #include "backlog.h"
 #include "cli.h"
 #include "record.h"
+#include "unused.h"
 
 const char cmd_limit_usage[] =
     "usage: stint limit NAME[/KEY] [options]\n"
@@ -144,6 +145,8 @@ static int limit_run(const struct common *common, const struct limit_options *l)
     table_free(&g.table);
     if (!rc && !common->json && !l->is_change)
         rc = backlog_keys_print(s, l->group, l->name, colour_on(common), &err);
+    if (!rc && l->is_change)
+        unused_group_warn(s, l->group, 0);
     if (!rc && !l->name)
         strays_show(s, l->group);
     if (rc)

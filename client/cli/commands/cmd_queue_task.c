@@ -4,31 +4,35 @@
 #include "queue_file.h"
 #include "record.h"
 #include "schedules.h"
+#include "unused.h"
 
 #include <jansson.h>
 #include <limits.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "input/entry_options.h"
+#include "input/sheet_time.h"
 #include "task/option_table.h"
 #include "task_options_help.h"
 
 const char cmd_queue_task_usage[] =
     "usage: stint queue-task FUNCTION [options]\n"
-    "       stint queue-task --file FILE [options]\n" TASK_OPTIONS_HELP
-    "\nHow to queue:\n"
-    "  --file FILE           Queue the tasks of this file, or with - those of "
-    "the\n"
-    "                        standard input. The file holds JSON objects, an "
-    "array\n"
-    "                        of them, or CSV whose first row names the "
-    "options\n"
-    "                        (function, args.0, vars.NAME). All tasks are "
-    "checked\n"
-    "                        first, and may depend on tasks of later lines. Of "
-    "the\n"
-    "                        options above, only --batch goes with --file.\n"
+    "       stint queue-task [FUNCTION] --file FILE "
+    "[options]\n" TASK_OPTIONS_HELP "\nHow to queue:\n"
+    "  --file FILE           Queue the tasks of this file; - is stdin.\n"
+    "                        The file holds JSON objects, an array of\n"
+    "                        them, or CSV whose first row names the\n"
+    "                        options (function, args.0, vars.NAME). With\n"
+    "                        a FUNCTION, each row or object is the vars\n"
+    "                        of one task. The options above apply to\n"
+    "                        all tasks that do not set them. All tasks\n"
+    "                        are checked first, and may depend on tasks\n"
+    "                        of later lines.\n"
+    "  --dry-run             Check the tasks and print them as JSON, but\n"
+    "                        queue nothing.\n"
     "  --replace             Create the task of that id, or change it if it "
     "differs,\n"
     "                        and say which. It also works with --file.\n"
@@ -52,7 +56,8 @@ struct queue_options {
     const char *numbers[FIELDS_N]; /* by the rows of option_table */
     struct words lists[FIELDS_N];
     const char *file;
-    int waits, replaces;
+    int waits, replaces, dry_run;
+    char times[2][TIME_TEXT_LEN]; /* see times_rewrite */
 };
 
 static const struct queue_options no_options = {.task =
@@ -145,6 +150,28 @@ static char *list_write(const char *name, const struct words *words,
     return text;
 }
 
+/* Reads the times of spreadsheets. A --timezone that has served for them is not
+ * passed on without a cronline, because the library would refuse it. */
+static void times_rewrite(struct queue_options *q, struct stint_errors *errors)
+{
+    static const char *const names[] = {"start_time", "stop_time"};
+    const char **texts[] = {&q->task.start_time, &q->task.stop_time};
+    const char *zone = q->task.timezone;
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        struct stint_err why = {0};
+        enum sheet_time kind =
+            *texts[i] ? sheet_time_read(*texts[i], zone, q->times[i], &why)
+                      : SHEET_TIME_OTHER;
+        if (kind == SHEET_TIME_WRONG)
+            field_fail(errors, names[i], why.text);
+        if (kind != SHEET_TIME_OTHER)
+            *texts[i] = kind == SHEET_TIME_WRONG ? NULL : q->times[i];
+        if ((kind == SHEET_TIME_LOCAL || kind == SHEET_TIME_WRONG) &&
+            !q->task.cronline)
+            q->task.timezone = NULL;
+    }
+}
+
 /* The task of the options; NULL: *errors or err tell why. */
 static stint_task *options_task(struct queue_options *q,
                                 struct stint_errors *errors,
@@ -152,6 +179,7 @@ static stint_task *options_task(struct queue_options *q,
 {
     struct stint_errors own = {0};
     char *lists[FIELDS_N] = {0};
+    times_rewrite(q, &own);
     for (size_t i = 0; i < FIELDS_N; i++) {
         const struct field *d = &option_table[i];
         void *at = member_of(q, d);
@@ -174,6 +202,82 @@ static stint_task *options_task(struct queue_options *q,
         task = NULL;
     }
     return task;
+}
+
+/* Returns NULL if the text is not UTF-8. A wrong number stays text, which the
+ * library refuses by the name of its option. */
+static json_t *option_value(const struct field *d, const char *text)
+{
+    int64_t count;
+    double number;
+    bool is_number = d->form == FORM_NUMBER || d->form == FORM_COUNT;
+    if (is_number && count_parse(text, &count))
+        return json_integer(count);
+    if (is_number && number_parse(text, &number))
+        return json_real(number);
+    return d->form == FORM_KEY && !*text ? json_true() : json_string(text);
+}
+
+static void option_add(json_t *members, const struct field *d, const char *text,
+                       struct stint_errors *errors)
+{
+    bool is_json = d->form == FORM_JSON || d->form == FORM_LIST;
+    json_t *value = is_json
+                        ? json_loads(text,
+                                     JSON_DECODE_INT_AS_REAL | JSON_ALLOW_NUL |
+                                         JSON_REJECT_DUPLICATES,
+                                     NULL)
+                        : option_value(d, text);
+    bool is_object = d->kind == FIELD_OBJECT;
+    if (!is_json && value) {
+        member_set(members, d->name, value);
+        return;
+    }
+    if (!is_json)
+        field_fail(errors, d->name, "not UTF-8");
+    else if (is_object ? !json_is_object(value) : !json_is_array(value))
+        field_fail(errors, d->name,
+                   is_object ? "must be a JSON object"
+                             : "must be a JSON array");
+    else
+        json_object_set_new(members, d->name, json_string(text));
+    json_decref(value);
+}
+
+/* Returns the options that were given, as members: see input/entry_options.h. */
+static json_t *options_members(struct queue_options *q,
+                               struct stint_errors *errors)
+{
+    json_t *members = json_new_object();
+    for (size_t i = 0; i < FIELDS_N; i++) {
+        const struct field *d = &option_table[i];
+        char *list = list_write(d->name, &q->lists[i], errors);
+        const char *text = list ? list : q->numbers[i];
+        if (d->form == FORM_TEXT || d->form == FORM_JSON || d->form == FORM_KEY)
+            text = *(const char **)member_of(q, d);
+        if (d->form == FORM_FLAG && *(int *)member_of(q, d))
+            member_set(members, d->name, json_true());
+        else if (text)
+            option_add(members, d, text, errors);
+        free(list);
+    }
+    return members;
+}
+
+/* --dry-run of one task, whose options are checked. */
+static int task_show(struct queue_options *q)
+{
+    struct stint_errors errors = {0};
+    json_t *members = options_members(q, &errors);
+    char *text = entry_complete("{}", 2, members, false, &errors);
+    json_decref(members);
+    if (!text)
+        return EXIT_FAILED;
+    puts(text);
+    free(text);
+    fflush(stdout);
+    message("this was a dry run: nothing was queued");
+    return EXIT_DONE;
 }
 
 static void answer_json(const stint_task *task, const char *durability,
@@ -236,6 +340,8 @@ static int task_queue(const struct common *common, const stint_task *task,
                     stint_task_id(task), stint_task_duplicate(task));
         if (stint_task_declared(task))
             namesakes_warn(s, one, 1);
+        if (!rc && isatty(STDERR_FILENO)) /* scripts are spared the call */
+            unused_group_warn(s, stint_task_group(task), 1);
         if (waits_in)
             status = follow_result(s, common, waits_in, stint_task_id(task));
         else if (common->json)
@@ -284,8 +390,6 @@ static int task_run(const struct common *common, struct queue_options *q)
 {
     struct stint_err err = {0};
     struct stint_errors errors = {0};
-    if (common->words.n)
-        q->task.function = common->words.at[0];
     if (!q->task.traceparent && !q->replaces) /* it would differ each time */
         q->task.traceparent = trace_default();
     const char *durability = q->task.durability;
@@ -297,22 +401,31 @@ static int task_run(const struct common *common, struct queue_options *q)
         return task_refused(common, &errors, &err);
     }
     const char *group = q->task.group_name ? q->task.group_name : "main";
-    int status = task_queue(common, task, durability, q->waits ? group : NULL);
+    int status = q->dry_run ? task_show(q)
+                            : task_queue(common, task, durability,
+                                         q->waits ? group : NULL);
     stint_task_free(task);
     return status;
 }
 
 /* ---- The command ------------------------------------------------------- */
 
-/* With --file the tasks say everything themselves, but for their batch. */
-static bool has_task_option(const struct queue_options *q)
+/* queue_file.c adds the batch itself, because a callback must not join it. */
+static int file_run(const struct common *common, struct queue_options *q)
 {
-    struct queue_options none;
-    memcpy(&none, &no_options, sizeof none);
-    none.file = q->file;
-    none.replaces = q->replaces;
-    none.task.batch = q->task.batch;
-    return memcmp(&none, q, sizeof none) != 0;
+    struct stint_errors errors = {0};
+    struct stint_err err = {.code = STINT_INVALID};
+    struct queue_file f = {.path = q->file,
+                           .batch = q->task.batch,
+                           .is_export = q->task.function != NULL,
+                           .replaces = q->replaces,
+                           .dry_run = q->dry_run};
+    q->task.batch = NULL;
+    f.options = options_members(q, &errors);
+    int status = errors.n ? task_refused(common, &errors, &err)
+                          : queue_file_run(common, &f);
+    json_decref(f.options);
+    return status;
 }
 
 static bool batch_is_valid(const char *name)
@@ -351,6 +464,7 @@ int cmd_queue_task_run(const struct command *c, int argc, char **argv)
     memcpy(&q, &no_options, sizeof q);
     const struct option_row own[] = {
         {"replace", OPTION_FLAG, &q.replaces},
+        {"dry-run", OPTION_FLAG, &q.dry_run},
         {"wait", OPTION_FLAG, &q.waits},
         {"spool", OPTION_TEXT, &common.spool},
         {"spool-max", OPTION_COUNT, &common.spool_max},
@@ -364,15 +478,15 @@ int cmd_queue_task_run(const struct command *c, int argc, char **argv)
     for (size_t i = 0; i < sizeof own / sizeof *own; i++)
         rows[n++] = own[i];
     int status = options_parse(c, rows, n, &common, argc, argv);
-    if (status < 0 && common.words.n > (q.file ? 0 : 1))
-        status = usage_fail(c, "unexpected word %s",
-                            common.words.at[q.file ? 0 : 1]);
+    if (status < 0 && common.words.n > 1)
+        status = usage_fail(c, "unexpected word %s", common.words.at[1]);
+    if (common.words.n)
+        q.task.function = common.words.at[0];
     if (status < 0 && q.waits && (q.file || common.spool))
         status = usage_fail(c, "--wait goes with neither --file nor --spool");
-    if (status < 0 && q.file && has_task_option(&q))
-        status = usage_fail(
-            c,
-            "with --file, the file has the options; only --batch may be added");
+    if (status < 0 && q.file && q.task.id)
+        status =
+            usage_fail(c, "--id names one task, and does not go with --file");
     if (status < 0 && q.file && q.task.batch && !batch_is_valid(q.task.batch))
         status = usage_fail(c, "--batch: must be 1 to 64 of A-Za-z0-9_.:-");
     if (status < 0 && common.spool_max < 0)
@@ -382,9 +496,7 @@ int cmd_queue_task_run(const struct command *c, int argc, char **argv)
     if (!q.waits && !q.replaces)
         common_spool(&common);
     if (status < 0)
-        status = q.file
-                     ? queue_file_run(&common, q.file, q.task.batch, q.replaces)
-                     : task_run(&common, &q);
+        status = q.file ? file_run(&common, &q) : task_run(&common, &q);
     for (size_t i = 0; i < FIELDS_N; i++)
         words_free(&q.lists[i]);
     words_free(&common.words);

@@ -6,7 +6,7 @@
 #include "text/last_line.h"
 
 const char cmd_schedules_usage[] =
-    "usage: stint schedules [list|sync|forget] [FILE] [options]\n"
+    "usage: stint schedules [list|sync|forget|import] [FILE] [options]\n"
     "\n"
     "A schedule is a task that has a cronline or repeats.\n"
     "\n"
@@ -34,7 +34,20 @@ const char cmd_schedules_usage[] =
     "\n"
     "  forget            Forget which earlier schedules --owner has had, so\n"
     "                    that the workers of an old release can bring theirs\n"
-    "                    back. Run it before a rollback.\n";
+    "                    back. Run it before a rollback.\n"
+    "\n"
+    "  import            Print a file for sync that has the jobs of the\n"
+    "                    crontab FILE. They go to --group, or else to the\n"
+    "                    group cron. The exit status is 1 if a wrong line\n"
+    "                    was left out.\n"
+    "  --config FILE     Save the worker's configuration in this new file.\n"
+    "                    Default: print it on stderr.\n"
+    "  --timezone Z      The zone of jobs without CRON_TZ. Default: that\n"
+    "                    of this host.\n"
+    "  --user-column yes|no\n"
+    "                    Whether a user stands before each command.\n"
+    "                    Default: yes in /etc/crontab and cron.d, or if\n"
+    "                    a job names root, www-data or nobody there.\n";
 
 enum { RUNS_MAX = 20, ERROR_MAX = 200 };
 
@@ -149,6 +162,7 @@ static const struct subcommand {
     {"list", schedules_list_run, " group trouble "},
     {"sync", schedules_sync_run, " owner dry-run yes keep-newer release "},
     {"forget", schedules_forget_run, " owner "},
+    {"import", schedules_import_run, " group config timezone user-column "},
 };
 
 static bool option_is_given(const struct option_row *row)
@@ -191,6 +205,9 @@ int cmd_schedules_run(const struct command *c, int argc, char **argv)
         {"yes", OPTION_FLAG, &o.yes},
         {"keep-newer", OPTION_FLAG, &o.keeps_newer},
         {"release", OPTION_TEXT, &o.release},
+        {"config", OPTION_TEXT, &o.config},
+        {"timezone", OPTION_TEXT, &o.timezone},
+        {"user-column", OPTION_TEXT, &o.user_column},
     };
     size_t n_rows = sizeof rows / sizeof *rows;
     int status = options_parse(c, rows, n_rows, &o.common, argc, argv);

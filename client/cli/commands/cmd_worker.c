@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "bounds.h"
+#include "input/empty_url.h"
 #include "launcher.h"
 #include "output/log_print.h"
 #include "worker_celery.h"
@@ -340,6 +341,8 @@ int cmd_worker_run(const struct command *c, int argc, char **argv)
     o.concurrency = g.concurrency > 0 ? (int)g.concurrency : 0;
     if (status < 0 && g.child.celery != NULL)
         status = celery_ask(&celery, &g.child, &o, &celery_groups);
+    if (status < 0)
+        empty_url_warn(o.url);
     if (status < 0 && child_flags_are_given(&g.child)) {
         o.tasks = tasks = child_flags_write(&g.child);
         if (tasks == NULL)

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "record.h"
+#include "unused.h"
 
 enum { FAILURES_SHOWN = 10 };
 
@@ -129,6 +130,8 @@ int matching_run(const struct common *common, struct matching *m)
                                              .n_tasks = (int64_t)sum.done,
                                              .filter = &m->filter});
     }
+    if (!rc && !sum.matched && m->filter.group)
+        unused_group_warn(s, m->filter.group, 0);
     stint_close(s);
     if (!rc || sum.done)
         sum_print(common, m, &sum);

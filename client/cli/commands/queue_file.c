@@ -9,12 +9,14 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include <jansson.h>
 
 #include "input/entries.h"
 #include "record.h"
 #include "schedules.h"
+#include "unused.h"
 
 #define MIB ((size_t)1024 * 1024)
 
@@ -55,6 +57,7 @@ struct bulk {
     size_t n_seen, seen_room; /* a power of two */
     struct asked *asked;
     size_t n_asked;
+    json_t *functions; /* see function_note */
     struct progress progress;
 };
 
@@ -175,8 +178,9 @@ static void line_bad_option(struct bulk *b, size_t len, const char *key,
                             const char *why)
 {
     bool is_time = !strcmp(key, "start_time") || !strcmp(key, "stop_time");
-    json_t *o =
-        is_time ? json_loadb(b->in.text, len, JSON_ALLOW_NUL, NULL) : NULL;
+    json_t *o = is_time && !b->in.errors.n
+                    ? json_loadb(b->in.text, len, JSON_ALLOW_NUL, NULL)
+                    : NULL;
     const json_t *v = json_object_get(o, key);
     struct stint_err err = {0};
     char number[32] = "";
@@ -190,8 +194,22 @@ static void line_bad_option(struct bulk *b, size_t len, const char *key,
     json_decref(o);
 }
 
-/* Has this line an id of its own? And does it depend on others? */
-static bool line_look(struct bulk *b, size_t len)
+/* A row of an export that begins with such a word is hardly meant as a task. */
+static void total_warn(const struct bulk *b)
+{
+    static const char *const words[] = {
+        "total", "totals", "total:", "subtotal", "grand total", "sum"};
+    if (!b->in.is_export || b->in.form != ENTRIES_CSV)
+        return;
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+        if (!strcasecmp(b->in.csv.text, words[i]))
+            message("%s:%zu: warning: the row \"%s\" becomes a task, too",
+                    b->name, b->in.number, b->in.csv.text);
+}
+
+/* Notes the function of this line, and whether it depends on others. Returns
+ * true if it has an id of its own. */
+static bool line_look(struct bulk *b, size_t len, const stint_task *task)
 {
     json_error_t error;
     json_t *o = json_loadb(b->in.text, len, JSON_ALLOW_NUL, &error);
@@ -199,6 +217,11 @@ static bool line_look(struct bulk *b, size_t len)
     bool has = id && !json_is_null(id);
     if (json_array_size(json_object_get(o, "depends_on")) > 0)
         b->family = true;
+    const char *function = json_string_value(json_object_get(o, "function"));
+    if (function)
+        function_note(b->functions, stint_task_group(task), function,
+                      b->in.number);
+    total_warn(b);
     json_decref(o);
     return has;
 }
@@ -318,7 +341,7 @@ static int file_check(struct bulk *b)
         stint_task *task = line_task(b, (size_t)len);
         b->lines++;
         b->bytes += (size_t)len;
-        if (task && line_look(b, (size_t)len))
+        if (task && line_look(b, (size_t)len, task))
             status = id_check(b, task);
         if (task)
             stint_task_free(task);
@@ -501,17 +524,39 @@ static int file_queue(struct bulk *b)
     return status;
 }
 
-int queue_file_run(const struct common *common, const char *path,
-                   const char *batch, bool replaces)
+/* Pass 2 of --dry-run: prints each task as a line of JSON. */
+static int file_show(struct bulk *b)
 {
+    ssize_t len;
+    int status;
+    while (!(status = line_next(b, &len)) && len >= 0) {
+        for (ssize_t i = 0; i < len; i++)
+            putchar(b->in.text[i] == '\n' ? ' ' : b->in.text[i]);
+        putchar('\n');
+    }
+    if (status)
+        return status;
+    fflush(stdout);
+    message("%s: this was a dry run: %zu task%s would be queued%s%s", b->name,
+            b->lines, b->lines == 1 ? "" : "s",
+            b->batch ? " in the batch " : "", b->batch ? b->batch : "");
+    return bulk_open(b);
+}
+
+int queue_file_run(const struct common *common, const struct queue_file *f)
+{
+    const char *path = f->path;
     struct bulk b = {.common = common,
-                     .batch = batch,
-                     .replaces = replaces,
+                     .batch = f->batch,
+                     .replaces = f->replaces,
                      .name = strcmp(path, "-") ? path : "stdin"};
     if (entries_open(&b.in, path)) {
         message("%s: %s", b.name, strerror(errno));
         return EXIT_USAGE;
     }
+    b.in.options = f->options;
+    b.in.is_export = f->is_export;
+    b.functions = json_new_object();
     b.asked = memory_new(ASKED_AT_ONCE, sizeof *b.asked);
     int status = file_check(&b);
     free(b.seen);
@@ -519,8 +564,12 @@ int queue_file_run(const struct common *common, const char *path,
     b.seen = NULL;
     if (!status && b.lines) {
         entries_rewind(&b.in);
-        status = file_queue(&b);
-    }
+        status = f->dry_run ? file_show(&b) : file_queue(&b);
+    } else if (!status)
+        message("%s: warning: the file has no tasks", b.name);
+    if (!status && b.s && !b.spooled)
+        unknown_functions_warn(b.s, b.functions, b.name);
+    json_decref(b.functions);
     stint_close(b.s);
     entries_close(&b.in);
     return status;

@@ -5,11 +5,17 @@
 
 #include "cli.h"
 
-/* Queues the tasks of a file ("-": stdin); returns the exit status. batch: a
- * valid name, for tasks that name no batch; or NULL. replaces: all are
- * declarations. */
-int queue_file_run(const struct common *common, const char *path,
-                   const char *batch, bool replaces);
+struct queue_file {
+    const char *path;  /* "-" is stdin */
+    const char *batch; /* a valid name, for tasks that name no batch; or NULL */
+    json_t *options;   /* for all tasks: see input/entry_options.h */
+    bool is_export;    /* the file has only the vars */
+    bool replaces;     /* all tasks are declarations */
+    bool dry_run;
+};
+
+/* Queues the tasks of a file, and returns the exit status. */
+int queue_file_run(const struct common *common, const struct queue_file *f);
 
 /* Prints the id, and what became of a declaration. */
 void queued_print(const stint_task *task);

@@ -9,12 +9,15 @@
 struct schedules_options {
     struct common common; /* its first word is the subcommand */
     const char *group, *owner, *release;
+    const char *config, *timezone, *user_column;
     int only_trouble, dry_run, yes, keeps_newer;
 };
 
 /* Each subcommand returns the exit status. */
 int schedules_sync_run(const struct command *c,
                        const struct schedules_options *o);
+int schedules_import_run(const struct command *c,
+                         const struct schedules_options *o);
 int schedules_forget_run(const struct command *c,
                          const struct schedules_options *o);
 

@@ -1,10 +1,15 @@
 # SPDX-License-Identifier: MIT
-# Reads options, filters and files of tasks.
+# Reads options, filters, files of tasks and crontabs.
 target_sources(stint-cli PRIVATE
+  crontab.c
+  crontab_import.c
   csv.c
   csv_task.c
+  empty_url.c
   entries.c
+  entry_options.c
   filter.c
   lines.c
   options.c
+  sheet_time.c
   source.c)

@@ -11,6 +11,8 @@
 #include "cli.h"
 #include "task/option_table.h"
 
+#define NOT_UTF8 "is not UTF-8: save the file as CSV UTF-8"
+
 /* ---- Columns ------------------------------------------------------------------ */
 
 struct csv_column {
@@ -90,6 +92,22 @@ static const char *column_read(struct csv_column *col)
     return *col->key ? NULL : "must be vars.NAME";
 }
 
+/* Any name is that of a var, perhaps with :json. NULL: fine. */
+static const char *export_column_read(struct csv_column *col)
+{
+    size_t len = strlen(col->own);
+    if (len > 5 && !strcmp(col->own + len - 5, ":json")) {
+        col->own[len - 5] = '\0';
+        col->form = FORM_JSON;
+    }
+    col->key = col->own;
+    col->to = TO_VARS;
+    json_t *name = json_string(col->key);
+    const char *why = name ? NULL : NOT_UTF8;
+    json_decref(name);
+    return why;
+}
+
 /* Do both say the same thing of a task, or one the whole and one a part? */
 static bool columns_clash(const struct csv_column *a,
                           const struct csv_column *b)
@@ -107,14 +125,15 @@ static void column_add(struct csv_head *h, const char *text,
 {
     struct csv_column *col = &h->columns[h->n++];
     col->name = trimmed(text);
-    col->own = option_name(text);
+    col->own = h->is_export ? trimmed(text) : option_name(text);
     col->key = "";
     if (!*col->name)
         return;
-    const char *why = column_read(col);
+    const char *why = h->is_export ? export_column_read(col) : column_read(col);
     for (size_t i = 0; !why && i + 1 < h->n; i++)
         if (*h->columns[i].name && columns_clash(&h->columns[i], col))
-            why = "an earlier column sets the same option";
+            why = h->is_export ? "an earlier column has the same name"
+                               : "an earlier column sets the same option";
     if (why)
         fault_add(errors, col->name, why);
 }
@@ -205,7 +224,7 @@ static json_t *cell_value(const struct csv_column *col, const char *cell,
 {
     json_error_t error;
     json_t *value = NULL;
-    snprintf(why, STINT_ERROR_LEN, "is not UTF-8: save the file as CSV UTF-8");
+    snprintf(why, STINT_ERROR_LEN, NOT_UTF8);
     if (col->to != TO_TASK && col->form == FORM_TEXT)
         return json_string(cell); /* blanks within quotes are meant */
     char *text = trimmed(cell);
@@ -249,6 +268,17 @@ static void value_put(json_t *task, const struct csv_column *col, json_t *value)
     json_array_set_new(to, col->place, value);
 }
 
+/* In an export, a cell that is empty or missing is an empty text. */
+static json_t *export_vars(const struct csv_head *h, const json_t *task)
+{
+    json_t *vars = json_object();
+    for (size_t i = 0; i < h->n; i++)
+        if (*h->columns[i].name)
+            json_object_set_new(vars, h->columns[i].key, json_string(""));
+    json_object_update(vars, json_object_get(task, "vars"));
+    return vars;
+}
+
 char *csv_task(const struct csv_head *h, const struct csv *row,
                struct stint_errors *errors)
 {
@@ -271,6 +301,11 @@ char *csv_task(const struct csv_head *h, const struct csv *row,
             value_put(task, &h->columns[i], value);
         else
             fault_add(errors, h->columns[i].name, why);
+    }
+    if (h->is_export && json_object_size(task)) {
+        json_t *vars = export_vars(h, task);
+        json_decref(task);
+        task = vars;
     }
     char *text = !errors->n && json_object_size(task)
                      ? json_dumps(task, JSON_COMPACT)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Rows of CSV as tasks. The first row names the options: id, priority, args.0,
  * vars.NAME; with ":json" behind it a column of arguments holds JSON instead of
- * text. */
+ * text. In an export, every column is one of the vars. */
 #ifndef STINT_CLI_CSV_TASK_H
 #define STINT_CLI_CSV_TASK_H
 
@@ -12,6 +12,7 @@
 struct csv_head {
     struct csv_column *columns; /* owned */
     size_t n;
+    bool is_export; /* set it before csv_head_read */
 };
 
 /* Does the row name a column "function"? */
@@ -20,8 +21,8 @@ bool csv_head_is(const struct csv *row);
 int csv_head_read(struct csv_head *h, const struct csv *row,
                   struct stint_errors *errors);
 void csv_head_free(struct csv_head *h);
-/* The row as the JSON of a task, which the caller frees; NULL: the row is empty,
- * or *errors tells what is wrong with it. */
+/* Returns the row as the JSON of a task, or of the vars in an export. The caller
+ * frees it. NULL: the row is empty, or *errors tells what is wrong with it. */
 char *csv_task(const struct csv_head *h, const struct csv *row,
                struct stint_errors *errors);
 

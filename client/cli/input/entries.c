@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "cli.h"
+#include "entry_options.h"
 
 enum { LEVELS = 2048 }; /* as deep as the JSON library reads */
 
@@ -241,9 +242,16 @@ static ssize_t csv_begin(struct entries *e, int c)
     if (e->csv.cells == 2 && !strcmp(e->csv.text, "sep=") &&
         row_read(e, source_next(&e->in)) < 0)
         return -1;
-    if (!csv_head_is(&e->csv))
+    while (e->csv.len == e->csv.cells) { /* a row of empty cells */
+        c = source_next(&e->in);
+        if (c < 0 || row_read(e, c) < 0)
+            return -1;
+    }
+    if (!e->is_export && !csv_head_is(&e->csv))
         return fail(e, "neither JSON objects nor CSV: the first row of CSV "
-                       "names the columns, and one of them is function");
+                       "names the columns, and one of them is function; for "
+                       "an export, use queue-task FUNCTION --file");
+    e->head.is_export = e->is_export;
     bool fits = !csv_head_read(&e->head, &e->csv, &e->errors);
     e->form = fits ? ENTRIES_CSV : ENTRIES_END;
     return fits ? csv_entry(e) : 0;
@@ -269,6 +277,18 @@ static ssize_t entry_read(struct entries *e)
     return c < 0 ? -1 : csv_begin(e, c);
 }
 
+static ssize_t entry_finish(struct entries *e)
+{
+    char *whole =
+        entry_complete(e->text, e->len, e->options, e->is_export, &e->errors);
+    if (whole) {
+        free(e->text);
+        e->text = whole;
+        e->len = e->room = strlen(whole);
+    }
+    return (ssize_t)e->len;
+}
+
 ssize_t entries_next(struct entries *e)
 {
     e->len = 0;
@@ -280,5 +300,7 @@ ssize_t entries_next(struct entries *e)
         e->number = e->in.line;
         return fail(e, "%s", e->in.fault);
     }
-    return e->fault[0] ? -1 : len;
+    if (e->fault[0])
+        return -1;
+    return len > 0 && !e->errors.n ? entry_finish(e) : len;
 }

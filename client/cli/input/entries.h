@@ -9,12 +9,17 @@
 #ifndef STINT_CLI_ENTRIES_H
 #define STINT_CLI_ENTRIES_H
 
+#include <jansson.h>
+
 #include "bounds.h"
 #include "csv_task.h"
 #include "source.h"
 
 struct entries {
     struct source in;
+    /* Set these before the first entry. See entry_options.h. */
+    json_t *options; /* borrowed; NULL: none */
+    bool is_export;  /* each row or object is the vars of a task */
     enum {
         ENTRIES_NEW,
         ENTRIES_JSON,

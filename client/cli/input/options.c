@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "empty_url.h"
+
 void words_add(struct words *w, const char *word)
 {
     if (w->n == w->room) {
@@ -274,6 +276,7 @@ void common_spool(struct common *common)
 int common_options(const struct common *common, struct stint_options *o)
 {
     const char *url = common->url ? common->url : getenv("STINT_URL");
+    empty_url_warn(common->url);
     o->url = common->url;
     o->name_space = common->name_space;
     o->spool = common->spool;

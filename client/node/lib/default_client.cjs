@@ -46,6 +46,8 @@ function defaultClientOf(Client) {
     const url = process.env.STINT_URL || embeddedUrl();
     if (url === undefined)
         return new Client(); // it says what is missing
+    if (process.env.STINT_URL === '')
+        process.emitWarning('STINT_URL is empty, so Stint uses the embedded Redis');
     current = new Client(url, {unref: true});
     return current;
 }

@@ -75,7 +75,10 @@ test('without STINT_URL, the embedded Redis; but not in a run', {skip}, () => {
     return program('cjs', `
         await assert.rejects(add.delay(1), {code: 'NOAUTH'});
         delete process.env.STINT_WORKER;
-        await add.delay(1)`,
+        const warnings = [];
+        process.on('warning', (warning) => warnings.push(warning.message));
+        await add.delay(1);
+        assert.match(warnings.join(), /STINT_URL is empty/)`,
         {STINT_URL: '', STINT_HOME: server.folder, STINT_WORKER: 'w'});
 });
 

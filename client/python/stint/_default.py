@@ -2,6 +2,7 @@
 """The client with which `delay` queues tasks."""
 from __future__ import annotations
 
+import logging
 import os
 import subprocess
 from functools import cache
@@ -41,7 +42,12 @@ def _running_url() -> str | None:
 
 @cache
 def _own() -> Client:
-    return Client(None if os.environ.get("STINT_URL") else _embedded_url())
+    named = os.environ.get("STINT_URL")
+    url = None if named else _embedded_url()
+    if url is not None and named == "":
+        logging.getLogger("stint").warning(
+            "STINT_URL is empty, so Stint uses the embedded Redis")
+    return Client(url)
 
 
 if hasattr(os, "register_at_fork"):  # Windows has no fork

@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: MIT */
+/* Splits one line of a crontab, by the rules of crontab(5). */
+#ifndef STINT_CLI_CRONTAB_H
+#define STINT_CLI_CRONTAB_H
+
+#include <stdbool.h>
+
+#include "lines.h"
+
+/* Texts that do not apply are "". */
+struct crontab_line {
+    enum { CRONTAB_COMMENT, CRONTAB_VARIABLE, CRONTAB_JOB, CRONTAB_WRONG } kind;
+    char name[LINE_BYTES_MAX + 1]; /* of a variable */
+    /* The title in a comment, the value of a variable, or the command. A comment
+     * has no title if it is a disabled job, or explains the columns. */
+    char text[LINE_BYTES_MAX + 1];
+    char when[LINE_BYTES_MAX + 1]; /* five fields, or a word with @ */
+    char user[LINE_BYTES_MAX + 1];
+    char input[LINE_BYTES_MAX + 1]; /* what follows a %: the command's stdin */
+};
+
+/* `text` has at most LINE_BYTES_MAX bytes. The fields of the time are not
+ * checked. */
+void crontab_line_read(struct crontab_line *l, const char *text, bool has_user);
+
+#endif

@@ -1,0 +1,231 @@
+/* SPDX-License-Identifier: MIT */
+/* Each job becomes a function of its own, whose command stands in the worker's
+ * configuration. So the right to queue tasks is no right to run any command.
+ * The command is passed in a variable, because the worker would take some of its
+ * braces for placeholders. */
+#include "crontab_import.h"
+
+#include <ctype.h>
+#include <string.h>
+
+#include "bounds.h"
+#include "cli.h"
+#include "text/utf8.h"
+#include "time/cron.h"
+
+enum { SLUG_BYTES = 48, ID_BYTES = 80, VARIABLES_MAX = 256, NOTES_MAX = 1000 };
+
+/* As cron does, these start in the home directory, and pass no task on stdin. */
+#define START      "cd 2>/dev/null; "
+#define COMMAND    "\"$SHELL\" -c \"$CRON_COMMAND\" 3>&-"
+#define NO_INPUT   START "exec " COMMAND " </dev/null"
+#define WITH_INPUT START "printf %s \"$CRON_INPUT\" | " COMMAND
+
+void crontab_import_open(struct crontab_import *c)
+{
+    c->schedules = json_new_array();
+    c->tasks = json_new_object();
+    c->notes = json_new_array();
+    c->variables =
+        json_pack("{ssss}", "SHELL", "/bin/sh", "PATH", "/usr/bin:/bin");
+}
+
+void crontab_import_close(struct crontab_import *c)
+{
+    json_decref(c->schedules);
+    json_decref(c->tasks);
+    json_decref(c->notes);
+    json_decref(c->variables);
+}
+
+static void note_add(struct crontab_import *c, const char *lead,
+                     const char *text)
+{
+    char whole[400];
+    if (json_array_size(c->notes) == NOTES_MAX)
+        return;
+    json_t *note = json_new_object();
+    snprintf(whole, sizeof whole, "%s: %s", lead, text);
+    json_put(note, "line", json_of_number((int64_t)c->number));
+    json_put(note, "text", json_of_text(whole));
+    json_add(c->notes, note);
+}
+
+static void line_refuse(struct crontab_import *c, const char *why)
+{
+    note_add(c, "left out", why);
+    c->n_wrong++;
+}
+
+/* ---- Variables ---------------------------------------------------------- */
+
+static void variable_take(struct crontab_import *c)
+{
+    static const struct {
+        const char *name, *text;
+    } advice[] = {
+        {"MAILTO",
+         "MAILTO is not carried over, because Stint sends no mail. It "
+         "keeps the output of each run. To hear of failures, add a "
+         "webhook with the alert schedule_failing"},
+        {"RANDOM_DELAY", "RANDOM_DELAY is not carried over: give the jobs "
+                         "different minutes, or a limit"},
+        {"TZ", "TZ is passed to the commands, but does not move their times: "
+               "use CRON_TZ or --timezone for that"},
+    };
+    const struct crontab_line *l = &c->line;
+    for (size_t i = 0; i < sizeof advice / sizeof *advice; i++)
+        if (l->text[0] && !strcmp(l->name, advice[i].name))
+            note_add(c, "warning", advice[i].text);
+    if (!json_object_get(c->variables, l->name) &&
+        json_object_size(c->variables) == VARIABLES_MAX)
+        line_refuse(c, "the crontab has too many variables");
+    else
+        json_put(c->variables, l->name, json_string(l->text));
+}
+
+/* ---- Jobs --------------------------------------------------------------- */
+
+/* Writes the first words of a text in lower case, with dashes between them. Of a
+ * command it skips directories, and stops at a redirection. */
+static void slug_write(char slug[static SLUG_BYTES + 1], const char *at,
+                       bool is_command)
+{
+    size_t len = 0, word = 0;
+    for (; *at && !(is_command && *at == '>'); at++) {
+        unsigned char letter = (unsigned char)*at;
+        if (is_command && letter == '/')
+            len = word;
+        else if (len < SLUG_BYTES && letter < 128 && isalnum(letter))
+            slug[len++] = (char)tolower(letter);
+        else if (len > 0 && len < SLUG_BYTES && slug[len - 1] != '-')
+            slug[len++] = '-';
+        if (letter == ' ' || letter == '\t')
+            word = len;
+    }
+    if (len == SLUG_BYTES) /* drops the word that was cut */
+        while (len > SLUG_BYTES / 2 && slug[len - 1] != '-')
+            len--;
+    len -= len > 0 && slug[len - 1] == '-';
+    slug[len] = '\0';
+}
+
+/* The id does not depend on the line's number, so that a second import of an
+ * edited crontab keeps the history of its schedules. */
+static void id_write(const struct crontab_import *c, char id[static ID_BYTES])
+{
+    char slug[SLUG_BYTES + 1];
+    slug_write(slug, c->title, false);
+    if (strlen(slug) < 3)
+        slug_write(slug, c->line.text, true);
+    const char *stem = slug[0] ? slug : "job";
+    snprintf(id, ID_BYTES, "%s", stem);
+    for (int n = 2; json_object_get(c->tasks, id); n++)
+        snprintf(id, ID_BYTES, "%s-%d", stem, n);
+}
+
+static json_t *function_make(const struct crontab_import *c)
+{
+    const struct crontab_line *l = &c->line;
+    json_t *set = json_copy(c->variables);
+    json_put(set, "CRON_COMMAND", json_string(l->text));
+    if (l->input[0])
+        json_put(set, "CRON_INPUT", json_string(l->input));
+    json_t *entry =
+        json_pack("{s[sss]sos[ssss]sb}", "exec", "/bin/sh", "-c",
+                  l->input[0] ? WITH_INPUT : NO_INPUT, "setenv", set, "env",
+                  "HOME", "LOGNAME", "USER", "LANG", "no_new_privs", 0);
+    if (l->user[0])
+        json_put(entry, "user", json_string(l->user));
+    else /* the worker refuses both together */
+        json_put(entry, "keep_background", json_true());
+    return entry;
+}
+
+static void job_add(struct crontab_import *c, const char *zone)
+{
+    char id[ID_BYTES];
+    id_write(c, id);
+    json_t *schedule =
+        json_pack("{sssssssssssI}", "id", id, "function", id, "cronline",
+                  c->line.when, "timezone", zone, "group_name", c->group,
+                  "timeout", (json_int_t)TEN_YEARS_S);
+    if (c->title[0])
+        json_put(schedule, "task_name", json_string(c->title));
+    json_add(c->schedules, schedule);
+    json_put(c->tasks, id, function_make(c));
+}
+
+static void job_take(struct crontab_import *c)
+{
+    const struct crontab_line *l = &c->line;
+    const char *name =
+        json_string_value(json_object_get(c->variables, "CRON_TZ"));
+    struct stint_err err = {0};
+    struct cron cron;
+    struct zone *zone = NULL;
+    if (!name || !*name)
+        name = c->zone;
+    if (!strcmp(l->when, "@reboot"))
+        note_add(c, "warning",
+                 "@reboot is not carried over: use a systemd unit, or let the "
+                 "host run stint queue-task when it starts");
+    else if (cron_parse(&cron, l->when, &err) ||
+             !(zone = zone_open(name, &err)))
+        line_refuse(c, err.text);
+    else if (json_object_size(c->tasks) == FUNCTIONS_MAX)
+        line_refuse(c, "a worker has no room for more functions: split the "
+                       "crontab");
+    else
+        job_add(c, name);
+    if (zone && l->input[0])
+        note_add(c, "warning",
+                 "as in cron, the text behind % is the command's input; write "
+                 "\\% for a percent sign");
+    if (zone && l->user[0] && l->text[strlen(l->text) - 1] == '&')
+        note_add(c, "warning",
+                 "Stint ends the processes that a job with a user leaves in "
+                 "the background: remove the &");
+    zone_close(zone);
+}
+
+/* ---- Lines -------------------------------------------------------------- */
+
+/* The title is the first line of the paragraph right above a job. */
+static void title_take(struct crontab_import *c)
+{
+    const char *text = c->line.text;
+    if (c->title[0] && text[0])
+        return;
+    size_t len = utf8_cut(text, strlen(text), CRONTAB_TITLE_BYTES);
+    for (size_t i = 0; i < len; i++)
+        c->title[i] = (char)(iscntrl((unsigned char)text[i]) ? ' ' : text[i]);
+    c->title[len] = '\0';
+}
+
+void crontab_import_line(struct crontab_import *c, const char *text,
+                         size_t number)
+{
+    json_t *is_utf8 = json_string(text);
+    if (number != c->number + 1 || !is_utf8)
+        c->title[0] = '\0';
+    c->number = number;
+    crontab_line_read(&c->line, text, c->has_user);
+    if (c->line.kind == CRONTAB_COMMENT) {
+        if (is_utf8)
+            title_take(c);
+    } else if (!is_utf8) {
+        line_refuse(c, "the line is not UTF-8");
+    } else if (c->line.kind == CRONTAB_VARIABLE) {
+        variable_take(c);
+    } else if (c->line.kind == CRONTAB_JOB) {
+        job_take(c);
+    } else {
+        line_refuse(c, c->has_user
+                           ? "a job needs five fields, a user and a command"
+                           : "a job needs five fields and a command");
+    }
+    if (c->line.kind != CRONTAB_COMMENT)
+        c->title[0] = '\0';
+    json_decref(is_utf8);
+}

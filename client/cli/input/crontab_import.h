@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: MIT */
+/* Turns the lines of a crontab into schedules and the functions of a worker. */
+#ifndef STINT_CLI_CRONTAB_IMPORT_H
+#define STINT_CLI_CRONTAB_IMPORT_H
+
+#include <jansson.h>
+
+#include "crontab.h"
+
+enum { CRONTAB_TITLE_BYTES = 100 };
+
+struct crontab_import {
+    /* Set these, zero the rest, and call crontab_import_open. */
+    const char *group, *zone;
+    bool has_user; /* the crontab has a user column */
+
+    json_t *schedules; /* an array, for stint schedules sync */
+    json_t *tasks;     /* the key "tasks" of a worker's configuration */
+    json_t *notes;     /* an array of {"line", "text"} */
+    size_t n_wrong;    /* lines that were left out because of a fault */
+
+    json_t *variables;
+    size_t number;                       /* of the last line */
+    char title[CRONTAB_TITLE_BYTES + 1]; /* from the comment above */
+    struct crontab_line line;
+};
+
+void crontab_import_open(struct crontab_import *c);
+/* Takes the line of that number. Blank lines may be skipped. */
+void crontab_import_line(struct crontab_import *c, const char *text,
+                         size_t number);
+void crontab_import_close(struct crontab_import *c);
+
+#endif

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: MIT */
+#include "word_distance.h"
+
+#include <string.h>
+
+#include <stint/stint.h>
+
+size_t word_distance(const char *a, const char *b)
+{
+    enum { LONGEST = STINT_NAME_LEN };
+    size_t row[LONGEST + 1];
+    size_t n = strlen(b);
+    if (n > LONGEST || strlen(a) > LONGEST)
+        return LONGEST;
+    for (size_t i = 0; i <= n; i++)
+        row[i] = i;
+    for (size_t k = 1; *a; a++, k++) {
+        size_t corner = row[0];
+        row[0] = k;
+        for (size_t i = 1; i <= n; i++) {
+            size_t best = corner + (*a != b[i - 1]);
+            if (row[i] + 1 < best)
+                best = row[i] + 1;
+            if (row[i - 1] + 1 < best)
+                best = row[i - 1] + 1;
+            corner = row[i];
+            row[i] = best;
+        }
+    }
+    return row[n];
+}

@@ -1,0 +1,87 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: MIT
+# queue-task with exports, options for all rows and the times of spreadsheets; and
+# the warnings about unknown functions, unused groups and an empty URL.
+. "$(dirname "$0")/lib.sh"
+cd "$tmp" || fail "no directory"
+
+echo '{"groups": ["main", "mails"], "tasks": {"say": {"exec": ["echo", "{vars.Name}"]}}}' >worker.json
+worker w
+exits "the worker is there" 0 "$STINT" queue-task say --group mails --vars '{"Name":1}' --wait
+
+# ---- Exports ---------------------------------------------------------------
+
+printf '\xef\xbb\xbf;;\r\nid;Name;E-Mail\r\n007;"Ann; Co";a@b\r\n;;\r\n8;\r\n' >customers.csv
+exits "a dry run" 0 "$STINT" queue-task say --file customers.csv --dry-run \
+    --vars '{"n":1.10,"id":0}' --tag a,b --priority 5
+equal "columns are vars" '{"vars":{"id":"007","Name":"Ann; Co","E-Mail":"a@b","n":1.10},"function":"say","priority":5,"tags":["a","b"]}
+{"vars":{"id":"8","Name":"","E-Mail":"","n":1.10},"function":"say","priority":5,"tags":["a","b"]}' "$out"
+equal "nothing is queued" "" "$("$STINT" list --group main --json)"
+exits "an export" 0 "$STINT" queue-task say --file customers.csv --batch b
+equal "without a warning" "" "$errout"
+first=${out%%$'\n'*}
+exits "its first task runs" 0 "$STINT" wait "$first"
+contains "with its cell" "Ann; Co" "$("$STINT" task-status "$first" --output | grep ^output)"
+printf 'a,a\n1,2\n' >twice.csv
+exits "a column that comes twice" 2 "$STINT" queue-task say --file twice.csv
+exits "one id for all rows" 2 "$STINT" queue-task say --file customers.csv --id x
+exits "a wrong option for all rows" 2 "$STINT" queue-task say --file customers.csv --vars '[1]'
+printf 'Name,sum\nAnn,1\nTotal,1\n' >sum.csv
+exits "an export with a sum" 0 "$STINT" queue-task say --file sum.csv --dry-run
+contains "is warned of" 'sum.csv:3: warning: the row "Total"' "$errout"
+
+printf '%s\n' '{"function":"say","args":[0.10],"priority":1}' '{ "function" : "say" }' >own.jsonl
+exits "options for a file of tasks" 0 "$STINT" queue-task --file own.jsonl --priority 2 --disabled --dry-run
+equal "a task's own option wins" '{"function":"say","args":[0.10],"priority":1,"disabled":true}
+{"function":"say","priority":2,"disabled":true}' "$out"
+exits "a dry run of one task" 0 "$STINT" queue-task say --id dry --dry-run
+equal "prints it" '{"function":"say","id":"dry"}' "$out"
+exits "and does not queue it" 1 "$STINT" task-status dry
+
+# ---- Times -----------------------------------------------------------------
+
+printf '%s\n' function,start_time,timezone 'say,2027-03-04 09:30' 'say,2027/7/4 9:30:05 PM' \
+    'say,2027-03-04 09:30:00+0000' 'say,2027-03-04,Asia/Tokyo' 'say,2027-03-28 02:30' \
+    'say,2027-10-31 02:30' 'say,2027-03-04T12:30:00.25 AM -05' >times.csv
+exits "times of spreadsheets" 0 "$STINT" queue-task --file times.csv --timezone Europe/Rome --dry-run
+equal "are read in their zones" "03-04T08:30:00.000 07-04T19:30:05.000 03-04T09:30:00.000 \
+03-03T15:00:00.000 03-28T01:00:00.000 10-31T00:30:00.000 03-04T05:30:00.250" \
+    "$(grep -oP '2027-\K[^Z]*' <<<"$out" | xargs)"
+exits "without a zone" 2 "$STINT" queue-task --file times.csv
+contains "it asks for one" "times.csv:2: start_time: 2027-03-04 09:30 has no zone" "$errout"
+exits "a time as an option" 0 "$STINT" queue-task say --id later \
+    --start-time '2097-03-04 09:30' --timezone Europe/Rome
+equal "is read, too" 2097-03-04T08:30:00.000Z "$(field next_run_time later)"
+exits "a date with its year last" 2 "$STINT" queue-task say --start-time 04/03/2027 --timezone UTC
+contains "is not guessed" "is ambiguous" "$errout"
+exits "a day that does not exist" 2 "$STINT" queue-task say --start-time '2027-02-30 09:30' --timezone UTC
+
+# ---- Warnings --------------------------------------------------------------
+
+echo function,id >none.csv
+for file in none.csv /dev/null; do
+    exits "$file has no tasks" 0 "$STINT" queue-task --file $file
+    contains "and says so" "the file has no tasks" "$errout"
+done
+printf 'function,vars.Name\nsay,a\nTotal,1\n' >total.csv
+exits "a last row Total" 0 "$STINT" queue-task --file total.csv
+equal "is warned of" \
+    "stint: total.csv:3: warning: no live worker of the group main knows the function Total" "$errout"
+
+exits "a misspelt group" 0 "$STINT" group mian --pause
+contains "the nearest one is named" "the group mian before; the nearest one is main" "$errout"
+exits "a limit in a misspelt group" 0 "$STINT" limit api --running 1 --group mailz
+contains "has the same warning" "the nearest one is mails" "$errout"
+exits "a purge of a misspelt group" 0 "$STINT" group emails --purge --yes
+contains "has it, too" "the nearest one is mails" "$errout"
+exits "a task for a misspelt group, at a terminal" 0 python3 -c \
+    'import pty, sys; pty.spawn(sys.argv[1:])' "$STINT" queue-task say --group mials
+contains "has it as well" "the nearest one is mails" "$out"
+exits "a group in use" 0 "$STINT" group mails --pause
+equal "has none" "" "$errout"
+
+exits "an empty STINT_URL" 0 env STINT_URL= "$STINT" queue-task say --disabled
+equal "is warned of" "stint: warning: STINT_URL is empty, so Stint uses the embedded Redis" "$errout"
+exits "an empty --url" 0 "$STINT" stats --url ''
+contains "is warned of" "--url is empty" "$errout"
+passed

@@ -1,0 +1,68 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: MIT
+# stint schedules import: what it prints is synchronized, and a worker runs the
+# commands as cron would.
+. "$(dirname "$0")/lib.sh"
+cd "$tmp" || fail "no directory"
+
+# pick EXPRESSION: of the JSON in $out, which is called j
+pick() {
+    python3 -c "import json, sys; j = json.load(sys.stdin); print($1)" <<<"$out"
+}
+
+cat >crontab <<'END'
+# m h dom mon dow command
+MAILTO=ops
+WORD = " two $words "
+# Say it
+# once a year
+0 0 1 1 * echo "[$WORD]" 100\% {id} {a.b} "${LEAK:-clean}" "$PWD" $(cat) >said
+CRON_TZ=Europe/Rome
+WORD=later
+#0 0 * * * disabled
+@yearly /bin/cat >letter%Dear all,%%50\% off
+@reboot start
+
+# Not a title
+
+0	0  1 1 *	/bin/cat >/dev/null
+END
+exits "a crontab" 0 env TZ=Asia/Tokyo "$STINT" schedules import crontab --config worker.json
+equal "its schedules" '{"id":"say-it","function":"say-it","cronline":"0 0 1 1 *","timezone":"Asia/Tokyo","group_name":"cron","timeout":315576000,"task_name":"Say it"}
+{"id":"cat","function":"cat","cronline":"@yearly","timezone":"Europe/Rome","group_name":"cron","timeout":315576000}
+{"id":"cat-2","function":"cat-2","cronline":"0 0 1 1 *","timezone":"Europe/Rome","group_name":"cron","timeout":315576000}' "$out"
+contains "MAILTO is named" "crontab:2: warning: MAILTO is not carried over" "$errout"
+contains "and @reboot" "crontab:11: warning: @reboot is not carried over: use a systemd" "$errout"
+equal "the configuration is private" 600 "$(stat -c %a worker.json)"
+echo "$out" >schedules.jsonl
+exits "a configuration is not overwritten" 2 "$STINT" schedules import crontab --config worker.json
+
+exits "sync takes the file" 0 "$STINT" schedules sync schedules.jsonl --owner cron
+mkdir user
+HOME=$tmp/user LEAK=leaked worker w
+for id in say-it cat; do
+    exits "$id is queued" 0 "$STINT" queue-task $id --group cron --wait
+done
+# shellcheck disable=SC2016
+equal "variables, braces, the directory and an empty input" \
+    '[ two $words ] 100% {id} {a.b} clean '"$tmp/user" "$(<user/said)"
+equal "the input behind %" $'Dear all,\n\n50% off\n.' "$(cat user/letter && echo .)"
+
+printf '17 * * * * root cd / && run-parts /etc/cron.hourly\r\n@daily app report\r\n' >system
+exits "a user column" 0 "$STINT" schedules import system --json --group web --timezone UTC
+equal "its users and commands" "['web'] [('root', 'cd / && run-parts /etc/cron.hourly'), ('app', 'report')]" \
+    "$(pick "j['worker']['groups'], [(t['user'], t['setenv']['CRON_COMMAND']) for t in j['worker']['tasks'].values()]")"
+exits "the guess is overruled" 0 "$STINT" schedules import system --user-column no --timezone UTC
+contains "the configuration is on stderr" '"CRON_COMMAND": "app report"' "$errout"
+
+printf '%s\n' '61 * * * * a' '* * *' '@daily good' 'CRON_TZ=Nowhere/Atall' '@daily b' >wrong
+exits "wrong lines" 1 "$STINT" schedules import wrong --json --timezone UTC
+equal "are named, and the rest is printed" "[1, 2, 5] ['good']" \
+    "$(pick "[n['line'] for n in j['notes']], [s['id'] for s in j['schedules']]")"
+seq 257 | sed 's/^/@daily job/' >long
+exits "too many jobs" 1 "$STINT" schedules import long --config long.json --timezone UTC
+contains "the first that does not fit" "long:257: left out" "$errout"
+exits "no job" 1 "$STINT" schedules import /dev/null --timezone UTC
+exits "a file without an end" 2 "$STINT" schedules import /dev/zero --timezone UTC
+exits "an unknown zone" 2 "$STINT" schedules import crontab --timezone Nowhere/Atall
+passed
