@@ -31,7 +31,7 @@ local LIMITS_MAX = 100000 -- in one group
 -- The settings, each with its highest value. `rate` counts the starts within `per` ms.
 local MOST = {running = 1000000, rate = 100000, per = 31 * DAY, burst = 100000, waiting = 10 ^ 9}
 
--- Returns `values` with the settings of the call applied, or nil and a refusal.
+-- Returns `values` with the settings of the call applied, or nil and an error reply.
 local function apply_settings(values, argv)
     if #argv == 3 then
         return {}
@@ -40,10 +40,12 @@ local function apply_settings(values, argv)
         local setting, value = argv[i], argv[i + 1]
         local n = tonumber(value or nil)
         if not MOST[setting] then
-            return nil, 'the settings of a limit are running, rate, per, burst and waiting'
+            return nil, redis.error_reply(
+                'INVALID the settings of a limit are running, rate, per, burst and waiting')
         elseif value ~= '' and not (find(value or '', '^%d+$') and n <= MOST[setting]) then
-            return nil, setting == 'per' and 'per must be from 0 to 31 days'
-                or string.format('%s must be from 0 to %d', setting, MOST[setting])
+            return nil, redis.error_reply(
+                setting == 'per' and 'INVALID per must be from 0 to 31 days'
+                or string.format('INVALID %s must be from 0 to %d', setting, MOST[setting]))
         end
         values[setting] = n
     end
@@ -72,7 +74,7 @@ return function(KEYS, ARGV)
     local stored = redis.call('HGET', key, name)
     local values, refusal = apply_settings(limits.read_values(stored), ARGV)
     if not values then
-        return redis.error_reply('INVALID ' .. refusal)
+        return refusal
     elseif (values.rate or 0) > 0 and (values.per or 0) == 0 then
         return redis.error_reply('INVALID a rate needs its period: set per, too')
     elseif not stored and redis.call('HLEN', key) >= LIMITS_MAX then
