@@ -692,8 +692,9 @@ class Client:
             change = partial(self._change_once, row.verb, row.done_in, mark)
         if ids is not None:
             if dry_run or action == "requeue" or filter.keys() - {"group"}:
-                raise Refused({"ids": "go with no filter but group, and neither "
-                               "with dry_run nor with the action requeue"})
+                raise Refused({"ids": "go with no filter but group, and "
+                               "neither with dry_run nor with the action "
+                               "requeue"})
             return _matching.act_on_ids(self._link, action, ids, change,
                                         self._locate, filter.get("group"))
         return _matching.act(self._link, action, filter,
