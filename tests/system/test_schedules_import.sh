@@ -10,7 +10,7 @@ pick() {
     python3 -c "import json, sys; j = json.load(sys.stdin); print($1)" <<<"$out"
 }
 
-cat >crontab <<'END'
+cat >./crontab <<'END'
 # m h dom mon dow command
 MAILTO=ops
 WORD = " two $words "
