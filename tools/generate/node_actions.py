@@ -36,7 +36,8 @@ def table(source: Source) -> str:
     return f'''\
 /** The actions by name. schema/actions.toml explains their members.
  * @type {{Record<string, {{verb: import('./verbs.js').Verb, states: string[],
- *     doneIn: string[], skips: object, postpones?: string, busy?: string[]}}>}} */
+ *     doneIn: string[], skips: object, postpones?: string,
+ *     busy?: string[]}}>}} */
 export const ACTIONS = {{
 {entries}}};
 '''

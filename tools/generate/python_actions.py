@@ -9,8 +9,8 @@ WIDTH = 80
 
 def entry(action: actions.Action) -> str:
     members = (f'{action.verb!r}, {tuple(action.states)}, '
-               f'{tuple(action.done_in)}, {action.skips}, {action.postpones!r}, '
-               f'{tuple(action.busy)}')
+               f'{tuple(action.done_in)}, {action.skips}, '
+               f'{action.postpones!r}, {tuple(action.busy)}')
     return (f'    {action.name!r}: Action(\n' +
             prose.wrap(members + '),', WIDTH, ' ' * 8, ' ' * 8) + '\n')
 

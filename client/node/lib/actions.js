@@ -2,7 +2,8 @@
 // Generated from schema/ by tools/generate. Do not edit.
 /** The actions by name. schema/actions.toml explains their members.
  * @type {Record<string, {verb: import('./verbs.js').Verb, states: string[],
- *     doneIn: string[], skips: object, postpones?: string, busy?: string[]}>} */
+ *     doneIn: string[], skips: object, postpones?: string,
+ *     busy?: string[]}>} */
 export const ACTIONS = {
     'stop': {
         verb: 'stop_task',
