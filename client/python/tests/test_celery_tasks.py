@@ -263,6 +263,12 @@ class Control(Case):
         self.assertEqual(self.task(result.id)["status"], "STOPPED")
         self.assert_revoked(result)
 
+    def test_revoke_tells_of_what_an_operator_has_stopped(self):
+        result = shop.add.apply_async([1], countdown=3600)
+        client.stop_task(result.id)
+        result.revoke()
+        self.assertRaises(exceptions.TaskRevokedError, self.get, result)
+
     def test_revoke_lets_a_run_finish_and_drops_what_follows(self):
         last = (shop.holds.s("revoked") | shop.add.s(1)).delay()
         self.until(lambda: self.runs(last.parent))

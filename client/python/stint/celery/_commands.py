@@ -110,10 +110,15 @@ def revoke(state: Any, task_id: Any, **how: Any) -> Any:
     if new:
         _revoking.revoke(node.broker, new, **how)
     tell_stopped(node)
-    for id in ids:  # its message may never come, and `get` must not wait for it
-        if not any(_revoking.tasks_of(node.broker, id)):
+    # A message may never come, or an operator may have stopped its task. `get`
+    # must not wait for either.
+    for id in ids:
+        if all(task["status"] == "STOPPED" and not _revoking.is_told_elsewhere(
+                node.broker, task["group_name"], task["id"])
+               for task in _revoking.tasks_of(node.broker, id)):
             with contextlib.suppress(Exception):  # there may be no backend
-                if node.app.backend.get_state(id) == states.PENDING:
+                if node.app.backend.get_state(id) in (states.PENDING,
+                                                      states.RETRY):
                     node.app.backend.mark_as_revoked(id, "revoked")
     return control.ok("tasks %s flagged as revoked" % ids)
 
