@@ -66,11 +66,13 @@
 #define GROUPS_MAX          64            /* groups */
 #define SERVED_MAX          1024          /* parts of these groups: each has its
                                              heartbeats */
-#define FUNCTIONS_MAX       256           /* functions */
+#define FUNCTIONS_MAX       2048          /* functions */
+#define FUNCTION_NAMES_MAX  2304          /* functions, times one more than it
+                                             has keys: it asks Redis for each
+                                             function alone and with each key */
 #define CONCURRENCY_MAX     1000          /* `concurrency` */
 #define PREFETCH_MAX        1000          /* `prefetch` */
-#define KEYRING_MAX         8             /* keys in `STINT_KEY_FILE`: it asks
-                                             for each function with each */
+#define KEYRING_MAX         8             /* keys in `STINT_KEY_FILE` */
 #define COLLECT_TASKS_MAX   1000          /* tasks in a call with `collect` */
 #define COLLECT_BYTES_MAX   (3 * 1024 * 1024) /* these tasks together: they fit
                                              in a frame */

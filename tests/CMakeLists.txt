@@ -554,6 +554,7 @@ set(system_tests
   test_pool_room
   test_pool_start
   test_pool_width
+  test_many_functions
   test_preload
   test_shutdown
   test_verbs

@@ -49,7 +49,8 @@ int discover_read(stint_worker *sw, struct config *c, struct stint_err *err)
         return err_set(err, STINT_INVALID, "cannot load the tasks: %s",
                        news.error);
     }
-    if (functions_add(c, &news, err) < 0) {
+    if (functions_add(c, &news, err) < 0 ||
+        config_fits_keys(c, sw->w.keys.n, err) < 0) {
         c->n_types = before;
         return -1;
     }

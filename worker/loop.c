@@ -26,7 +26,7 @@ static int64_t access_tick(stint_worker *sw)
 }
 
 /* Follows the key file, about once a heartbeat. While the file cannot be read,
- * the old keys stay. */
+ * or has too many keys for the worker's functions, the old keys stay. */
 static void keys_tick(stint_worker *sw, int64_t now_ms)
 {
     struct worker *w = &sw->w;
@@ -35,9 +35,10 @@ static void keys_tick(stint_worker *sw, int64_t now_ms)
     if (w->keys.n == 0 || now_ms < sw->keys_mono_ms)
         return;
     sw->keys_mono_ms = now_ms + w->times.heartbeat_ms / 2;
-    if (task_keys_load(&keys, &err) < 0)
+    if (task_keys_load(&keys, &err) < 0 ||
+        config_fits_keys(w->config, keys.n, &err) < 0) {
         log_warn(&sw->log, log_event("keys"), log_text("error", err.text));
-    if (keys.n > 0 && memcmp(&keys, &w->keys, sizeof(keys)) != 0) {
+    } else if (keys.n > 0 && memcmp(&keys, &w->keys, sizeof(keys)) != 0) {
         w->keys = keys;
         log_info(&sw->log, log_event("keys"), log_n("keys", (int64_t)keys.n),
                  log_n("encrypts", keys.at[0].id));
@@ -260,7 +261,8 @@ static int loop_set_up(stint_worker *sw, struct stint_err *err)
         return err_set(err, STINT_INVALID,
                        "the worker knows no function: "
                        "give it a configuration with \"tasks\"");
-    if (connections_check(sw, err) < 0 || events_make(sw, err) < 0)
+    if (config_fits_keys(sw->config, sw->w.keys.n, err) < 0 ||
+        connections_check(sw, err) < 0 || events_make(sw, err) < 0)
         return -1;
     announce_begin(sw);
     worker_fill(sw);

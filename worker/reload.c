@@ -128,6 +128,8 @@ static struct config *config_make(stint_worker *sw, struct stint_err *err)
                  ? 0
                  : err_set(err, STINT_INVALID, "there are no functions in it");
     if (rc == 0)
+        rc = config_fits_keys(c, sw->w.keys.n, err);
+    if (rc == 0)
         rc = groups_fit(&sw->w, c, err);
     if (rc == 0)
         rc = files_reserve(&sw->files_open, c, err);

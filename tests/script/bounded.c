@@ -7,7 +7,7 @@
 #include "library.h"
 #include "redis/lua_scripts.h"
 
-enum { ARGS_MAX = 2100, INSTRUCTIONS = 10 /* counted at a time */ };
+enum { ARGS_MAX = 2400, INSTRUCTIONS = 10 /* counted at a time */ };
 
 /* What the call has done so far. */
 static struct {

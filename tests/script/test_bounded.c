@@ -7,7 +7,7 @@
 #include "bounds.h"
 #include "redis/lua_scripts.h"
 
-enum { ARGS_MAX = 2100, KNOWN = 1 /* it takes too long, and that is known */ };
+enum { ARGS_MAX = 2400, KNOWN = 1 /* it takes too long, and that is known */ };
 
 static char kib64[64 * KIB + 16], kib256[256 * KIB + 16], largest[LARGEST + 16];
 
@@ -496,7 +496,12 @@ static const struct one ones[] = {
     {"assign", "tasks of 1 MiB, of functions it does not know",
      .has = {"q", 20, "-", ":queued", LARGEST, 0},
      .args = {"w1", "token", "250", "0", "g"}},
-    {"offer", "1,000 functions", .args = {"w1", "7"}, .id = "f", .n = 1000},
+    {"assign", "250, for a worker with the most functions",
+     .has = {"q", 250, "-", ":queued", 100, 0},
+     .args = {"w1", "token", "250", "0", "f"}, .id = "f",
+     .n = FUNCTION_NAMES_MAX},
+    {"offer", "the most functions", .args = {"w1", "7"}, .id = "f",
+     .n = FUNCTIONS_MAX},
     {"close_offer", "among 5,000",
      .has = {"r", 5000, RUNNING, ":running:w1", 10, 0}, .args = {"w1", "7"}},
     {"start", "20 of 1 MiB",
@@ -697,7 +702,7 @@ static const char *numbered(char to[static 64], const char *text, int number)
 
 static double one_call(const struct one *o)
 {
-    static char ids[1000][16], texts[1000][64];
+    static char ids[ARGS_MAX][16], texts[ARGS_MAX][64];
     const char *args[ARGS_MAX];
     int n = 0;
     if (o->has.n > 0)

@@ -131,6 +131,10 @@ char *record_write(const struct worker *w)
     record_counts(w, o);
     record_troubles(w, o);
     size_t len = json_dumpb(o, NULL, 0, JSON_COMPACT) + sizeof(",'runs':[]");
+    size_t names =
+        json_dumpb(json_object_get(o, "functions"), NULL, 0, JSON_COMPACT);
+    if (names > RECORD_BYTES_MAX / 2) /* else no run would ever be shown */
+        len -= names - RECORD_BYTES_MAX / 2;
     json_object_set_new(
         o, "runs",
         record_runs(w, len < RECORD_BYTES_MAX ? RECORD_BYTES_MAX - len : 0));

@@ -39,6 +39,18 @@ int config_add_group(struct config *c, const char *name, struct stint_err *err)
     return 0;
 }
 
+int config_fits_keys(const struct config *c, size_t n_keys,
+                     struct stint_err *err)
+{
+    int most = FUNCTION_NAMES_MAX / (1 + (int)n_keys);
+    if (c->n_types <= most)
+        return 0;
+    return err_set(err, STINT_INVALID,
+                   "tasks: a worker with %zu encryption key%s serves at most "
+                   "%d functions, and this one has %d",
+                   n_keys, n_keys == 1 ? "" : "s", most, c->n_types);
+}
+
 const struct task_type *config_find(const struct config *c, const char *name,
                                     size_t len)
 {
@@ -71,7 +83,8 @@ static struct task_type *config_add_type(struct config *c, const char *name,
         return NULL;
     }
     if (c->n_types == FUNCTIONS_MAX) {
-        err_set(err, STINT_INVALID, "tasks: more than %d", FUNCTIONS_MAX);
+        err_set(err, STINT_INVALID,
+                "tasks: a worker serves at most %d functions", FUNCTIONS_MAX);
         return NULL;
     }
     if (c->types == NULL)

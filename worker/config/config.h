@@ -69,6 +69,10 @@ int config_add_group(struct config *c, const char *name, struct stint_err *err);
 int config_add_function(struct config *c, const char *name, stint_handler_fn fn,
                         void *arg, const struct stint_function_options *o,
                         struct stint_err *err);
+/* Checks that a worker with so many encryption keys can name all the functions
+ * in one call to Redis. Errors: INVALID. */
+int config_fits_keys(const struct config *c, size_t n_keys,
+                     struct stint_err *err);
 /* The function of that name; NULL: there is none. */
 const struct task_type *config_find(const struct config *c, const char *name,
                                     size_t len);

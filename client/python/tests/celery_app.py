@@ -26,6 +26,16 @@ app.conf.update(eval(os.environ.get("SETTINGS", "{}")))
 notes = redis.Redis.from_url(URL)
 
 
+def _define(n):
+    @app.task(name="shop.department.tasks.number_%d" % n, shared=False)
+    def number():
+        return n
+
+
+for _n in range(int(os.environ.get("MORE_TASKS", "0"))):
+    _define(_n)
+
+
 def note(key, value=1):
     return notes.rpush("note:%s" % key, json.dumps(value))
 

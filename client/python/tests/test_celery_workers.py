@@ -110,6 +110,13 @@ class Workers(Case):
             self.assertEqual(worker.process.wait(WAIT_S), status)
             self.assertIn(text, worker.log())
 
+    def test_2000_tasks(self):
+        self.start("--concurrency", "1", MORE_TASKS="2000")
+        for n in 0, 1999:
+            self.assertEqual(self.get(shop.app.send_task(
+                "shop.department.tasks.number_%d" % n)), n)
+        self.assertGreater(client.workers()[0]["functions"].count(","), 2000)
+
     def test_django_sentry_and_opentelemetry(self):
         self.start("--concurrency", "1", app="celery_django",
                    DATABASE=str(FOLDER / "db"))
