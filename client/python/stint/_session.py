@@ -49,6 +49,7 @@ from ._threads import Threads
 NAG_S = 0.1     # repeats the signal: one just before a system call is missed
 GRACE_S = 5.0   # unless the worker names its own
 SETTLE_S = 1.0  # for what a failed run has left to end by itself
+_SAVED = b'{"type":"saved","run":"%s",'  # as the worker writes it
 
 
 class Lost(Exception):
@@ -92,6 +93,7 @@ class Session:
         self._receiving = threading.Lock()  # by the thread that takes frames
         self._watch: select.epoll  # what the reader waits for
         self._is_watched = True
+        self._server = 0  # the ident of the serving thread
         self._poll = select.poll()  # what the serving thread waits for
         self._quits = False  # Ctrl-C was pressed
         self._prepare_hello()
@@ -157,7 +159,30 @@ class Session:
                 return
         if "text" in o:
             o["text"] = _outcome.clean(o["text"], _outcome.TEXT_BYTES_MAX)
-        self._send(o, run)
+        if o["type"] == "save" and self._may_read_here() and (
+                threading.get_ident() == self._server and not run._overlaps):
+            self._save_here(run, o)
+        else:
+            self._send(o, run)
+
+    def _save_here(self, run: Run, o: Frame) -> None:
+        """Sends a state, and takes the answer without waking the reader. Any
+        other frame stays in the socket, for the reader."""
+        with self._receiving:
+            try:
+                self._set_watched(False)
+                self._send(o, run)
+                if run.is_cancelled() or run._is_over or self._frames.rest:
+                    return
+                with contextlib.suppress(OSError):  # the reader will tell
+                    data = self._sock.recv(1024, socket.MSG_PEEK)
+                    size = 4 + int.from_bytes(data[:4], "big")
+                    if len(data) >= size and data.startswith(
+                            _SAVED % run.run_id.encode(), 4):
+                        self._sock.recv(size)
+                        run._saved.put(True)
+            finally:
+                self._set_watched(True)
 
     def _answer(self, active: _Active, o: Frame) -> None:
         run = active.run
@@ -440,6 +465,7 @@ class Session:
         """Runs tasks until the worker says exit or is gone."""
         undo = []
         registry.is_served = True
+        self._server = threading.get_ident()
         try:
             if self._overlapping or self.is_guest:
                 undo = _output.divert(copies=self.is_guest)

@@ -12,7 +12,7 @@ import textwrap
 import time
 import unittest
 
-from stint._frames import BrokenFrame, Frames
+from stint._frames import BrokenFrame, Frames, frame
 from test_vectors import load
 
 TASKS = '''
@@ -412,6 +412,48 @@ class Running(ChildCase):
         self.assert_done(self.d.get(), result=[
             "t", "t@9", 9, 2, 1795464170.123, "main",
             {"p": {"status": "COMPLETED"}}, [1], True, False])
+
+    def test_frames_that_come_while_a_run_waits_for_its_save(self):
+        # Without an event loop, the run's own thread waits at the socket.
+        self.d = self.start(files={"tasks.py": textwrap.dedent("""
+            from stint import task, current_run
+
+            @task
+            def saves():
+                return [current_run().save(n) for n in range(3)]
+            """)})
+
+        def send(*frames):  # in one piece, and without blanks, as a worker does
+            self.d.sock.sendall(b"".join(
+                frame(json.dumps(o, separators=(",", ":"))) for o in frames))
+
+        def saves(n):
+            self.assertEqual(self.d.get(),
+                             {"type": "save", "run": "t@9", "state": n})
+
+        run = {"type": "run", "run": "t@9", "steps": True, "task": {
+            "id": "t", "function": "saves", "args": [], "vars": {}}}
+        saved, ping = {"type": "saved", "run": "t@9", "n": 1}, {"type": "ping",
+                                                                "n": 1}
+        send(run)
+        saves(0)
+        send(saved)
+        saves(1)
+        send(dict(saved, run="old@1"), ping)
+        self.assertEqual(self.d.get(), {"type": "pong", "n": 1})
+        send(saved)
+        saves(2)
+        send(saved, {"type": "unknown"})
+        self.assert_done(self.d.get(), result=[True] * 3)
+
+        send(run)
+        saves(0)
+        send({"type": "cancel", "run": "t@9", "reason": "stopped"})
+        while (got := self.d.get())["type"] == "save":
+            pass
+        self.assertNotIn(True, got.get("result", []))
+        send(ping)
+        self.assertEqual(self.d.get(), {"type": "pong", "n": 1})
 
     def test_no_progress_after_the_end(self):
         self.assert_done(self.d.ask("late"))
