@@ -55,6 +55,18 @@ equal "each quick run has run once, and is reported" "2000 2000" \
     "$(count_notes "run q") $(grep -oP 'event=drain runs=\K[0-9]+' quick.log)"
 equal "with its result" "$(last_note "run q2000")" "$(result q2000)"
 
+# The runs of one assign do not fit into the socket. The rest follows when there is room.
+"$STINT" group main --pause >/dev/null
+serve full --python x --processes 1 --concurrency 100
+until_true 10 "it serves" logged full functions=1
+kill -STOP "$(last_note load)"
+queue_many 100 f shared "[\"pid\"],\"vars\":{\"a\":\"$(printf '%08000d' 0)\"}"
+"$STINT" group main --resume >/dev/null
+until_true 20 "it takes them" has_status RUNNING f1
+kill -CONT "$(last_note load)"
+until_true 30 "all reach the process" noted "run f" 100
+leave
+
 # Forks are there before the work, if no run can share one.
 echo '{"concurrent": []}' >hello.json
 serve forks --python x --concurrency 6 --preload

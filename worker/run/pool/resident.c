@@ -208,7 +208,8 @@ static int unsent_write(struct resident *r)
     memmove(r->unsent.data, r->unsent.data + n, r->unsent.len);
     if (r->unsent.len == 0 && r->unsent.cap > 2 * BATCH_BYTES)
         buf_close(&r->unsent);
-    if (r->unsent.len > 0 && !r->is_behind)
+    /* Each time: libevent does not add an event while it is active. */
+    if (r->unsent.len > 0)
         watch_add(&r->on_room);
     r->is_behind |= r->unsent.len > 0;
     return r->unsent.len == 0;
