@@ -15,6 +15,7 @@ import {Outcomes} from './outcomes.js';
 import {flushed, outputFlushed, outputTap, outputUntap, outputWatch} from './output.js';
 import {programsEnd, programsGone, programsMark} from './programs.js';
 import {registry} from './registry.cjs';
+import {Roster} from './roster.js';
 import {Run} from './run.js';
 
 const {writeSync} = fs; // before output.js watches it
@@ -80,8 +81,8 @@ export class Child {
     #socket;
     #host;
     #reader = new FrameReader();
-    /** @type {Map<string, Going>} by runId */
-    #runs = new Map();
+    /** @type {Roster<string, Going>} by runId */
+    #runs = new Roster();
     #outcomes = new Outcomes();
     /** @type {Set<string>} functions that were logged for blocking */
     #blockers = new Set();
@@ -190,7 +191,7 @@ export class Child {
             this.#cancel(frame.run, String(frame.reason));
             break;
         case 'saved':
-            if (this.#runs.has(frame.run))
+            if (this.#runs.get(frame.run) !== undefined)
                 Run.saved(this.#runs.get(frame.run).run, frame.n, true);
             break;
         case 'ping':
@@ -249,10 +250,19 @@ export class Child {
         else
             outputTap(run, isGuest);
         this.#nTaken++;
-        // Frames that came with this one are read first. Each handler begins in a callback
-        // of its own, so that its answer has left before the next one can block or crash.
-        setImmediate(() => current.storage.run(run, () => this.#perform(going)));
-        this.#outcomes.releaseNext();
+        this.#performSoon(going); // frames that came with this one are read first
+    }
+
+    /** Each handler begins in a callback of its own, and not while the socket is full. So
+     * the answers before it have left, should it block or crash.
+     * @param {Going} going */
+    #performSoon(going) {
+        setImmediate(() => {
+            if (this.#socket.writableLength > 0 && this.#socket.writable && !this.#isOver)
+                this.flushed().then(() => this.#performSoon(going));
+            else
+                current.storage.run(going.run, () => this.#perform(going));
+        });
     }
 
     /** @param {Going} going */

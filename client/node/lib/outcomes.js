@@ -1,36 +1,43 @@
 // SPDX-License-Identifier: MIT
 // Holds the outcome of a handler until Node.js has reported the rejections that the
-// handler left unhandled. It does that between two callbacks of the event loop.
-// Handlers that block must not hold back earlier outcomes: if the worker kills the
-// process, those tasks run again.
+// handler left unhandled. It does that when no tick or microtask is left. The outcome must
+// leave before the next callback of the event loop: if that one blocks or crashes, the
+// task would run again.
 
 const HOLD_MS = 10;
+// Runs ticks and microtasks, and reports rejections. Node.js has no public way to come
+// after these and before the next callback.
+const drain = /** @type {any} */ (process)._tickCallback;
 
 export class Outcomes {
     /** @type {(() => void)[]} */
     #held = [];
     #sinceMs = 0;
-    #nReleases = 0; // that are to come
 
     /** @param {() => void} release */
     hold(release) {
         const nowMs = performance.now();
         if (nowMs - this.#sinceMs > HOLD_MS)
             this.#release();
-        if (this.#held.push(release) === 1) {
-            this.#sinceMs = nowMs;
-            if (this.#nReleases === 0)
-                this.releaseNext();
-        }
+        if (this.#held.push(release) > 1)
+            return;
+        this.#sinceMs = nowMs;
+        if (drain === undefined)
+            setImmediate(() => this.#release());
+        else
+            process.nextTick(() => this.#drain());
     }
 
-    // Releases all that are held once the immediates so far have run.
-    releaseNext() {
-        this.#nReleases++;
-        setImmediate(() => {
-            this.#nReleases--;
-            this.#release();
-        });
+    #drain() {
+        let hasThrown = true; // a catch would change where the error seems to come from
+        try {
+            drain();
+            hasThrown = false;
+        } finally {
+            if (hasThrown)
+                setImmediate(() => this.#release());
+        }
+        this.#release();
     }
 
     #release() {

@@ -7,12 +7,13 @@ import {syncBuiltinESMExports} from 'node:module';
 import {StringDecoder} from 'node:string_decoder';
 
 import {current} from './current.cjs';
+import {Roster} from './roster.js';
 
 /** @typedef {import('./run.js').Run} Run */
 /** @typedef {{run: Run, isCopy: boolean, decoders: StringDecoder[]}} Tap */
 
-/** @type {Map<Run, Tap>} a WeakMap would keep each run until a full collection */
-const taps = new Map();
+/** @type {Roster<Run, Tap>} a WeakMap would keep each run until a full collection */
+const taps = new Roster();
 let isWatching = false;
 
 /** @returns {Tap | undefined} */

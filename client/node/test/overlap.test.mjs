@@ -277,6 +277,36 @@ for (const hook of ['', 'around((run, next) => next());'])
         }
     });
 
+test('a handler that crashes takes no answer along that waits for the socket', async () => {
+    const d = new Driver(`
+    import {serve, task} from 'stint';
+    task('f', (run, i) => i < 20 ? 'x'.repeat(250000) : process.kill(process.pid, 'SIGKILL'));
+    serve();`);
+    await d.next();
+    d.socket.write(Buffer.concat(Array.from({length: 21}, (_, i) => frame(
+        {type: 'run', run: `${i}`, concurrent: true, task: {function: 'f', args: [i]}}))));
+    for (let i = 0; i < 20; i++)
+        assert.equal((await d.next())?.run, `${i}`);
+    assert.equal(await d.exit, 'SIGKILL');
+});
+
+test('a callback that crashes takes no answer of the callback before it along', async () => {
+    const d = new Driver(`
+    import {serve, task} from 'stint';
+    const first = {};
+    task('ends', () => new Promise((resolve) => { first.end = resolve; }));
+    task('crashes', () => new Promise(() => {
+        setImmediate(first.end);
+        setImmediate(() => process.kill(process.pid, 'SIGKILL'));
+    }));
+    serve();`, {concurrent: true});
+    await d.next();
+    const run = d.run('ends');
+    d.run('crashes');
+    assert.deepEqual(await d.next(), {type: 'done', run});
+    assert.equal(await d.exit, 'SIGKILL');
+});
+
 test('a pong tells that the runs before its ping have begun', async () => {
     const d = await started();
     d.socket.write(Buffer.concat([
