@@ -9,12 +9,15 @@ from typing import Optional
 import stint
 
 WHAT = os.environ.get("STINT_BENCH_WORD")
+NOTES = os.environ.get("STINT_BENCH_NOTES", "")
 has_begun = False
 
 
 def note(line: str) -> None:
-    with open(os.environ["STINT_BENCH_NOTES"], "a", encoding="ascii") as file:
-        file.write(line + "\n")
+    """A file object would cost each fork the import of a codec."""
+    fd = os.open(NOTES, os.O_WRONLY | os.O_APPEND)
+    os.write(fd, line.encode() + b"\n")
+    os.close(fd)
 
 
 @stint.task(name="noop", group="bench", retry_failed=3)

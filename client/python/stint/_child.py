@@ -118,7 +118,7 @@ def _serve() -> None:
     except Exception as e:
         tell(e)
         sys.exit(1)
-    child.serve()
+    child.serve(options.get("threads") or 0)
     # Neither a stop hook nor threads that tasks left may keep the process.
     _end_after(max(GRACE_S, grace))
     child.stop()

@@ -42,6 +42,7 @@ from ._gate import Gate
 from ._generated import JSON_DEPTH_MAX
 from ._loop import SIGNAL_S, Loop
 from ._outcome import Frame
+from ._outlet import Outlet
 from ._registry import Handler, handlers, registry
 from ._run import Run
 from ._threads import Threads
@@ -77,7 +78,7 @@ class Session:
         self._sock, self._loop, self._grace = sock, loop, grace
         self._sock.setblocking(True)
         self._pid = os.getpid()
-        self._id = self._identity()
+        self._outlet = Outlet(sock, threads=threads)
         self._threads = Threads() if threads else None
         self._context = contextvars.copy_context()  # each run gets a copy
         # For the runs, and to send a frame. A finalizer may print meanwhile.
@@ -115,23 +116,13 @@ class Session:
 
     # ---- Frames out ---------------------------------------------------------
 
-    def _identity(self) -> tuple[int, int]:
-        s = os.fstat(self._sock.fileno())
-        return s.st_dev, s.st_ino
-
-    def _check_socket(self) -> None:
-        """A task may have closed it, and its number may belong to another
-        file."""
-        if self._identity() != self._id:
-            raise OSError("the task has closed it")
-
     def _write(self, data: bytes, *, is_last: bool = False) -> None:
         """Needs the lock. is_last: it ends a run that was alone."""
         try:
-            self._check_socket()
             if is_last and self._may_read_here():
+                self._outlet.check()
                 self._set_watched(False)  # first: the answer brings a run
-            self._sock.sendall(data)
+            self._outlet.write(data)
         except OSError as why:
             self._lost("the connection to the worker is lost: %s" % why)
 
@@ -257,7 +248,7 @@ class Session:
     def _read_some(self) -> bool:
         while not self._watch.poll(NAG_S if self._is_nagging() else None, 1):
             pass
-        self._check_socket()
+        self._outlet.check()
         with self._receiving:
             return self._receive()
 
@@ -456,19 +447,24 @@ class Session:
     def start(self) -> None:
         """Calls the start hooks, and raises what they raise. The process may
         have forked, and the socket's number may have got another socket."""
-        self._pid, self._id = os.getpid(), self._identity()
+        self._pid = os.getpid()
+        self._outlet.adopt()
         _perform.start(self._loop, self._context)
         if self._told != (len(handlers), registry.names):
             self._prepare_hello()
 
-    def serve(self) -> None:
-        """Runs tasks until the worker says exit or is gone."""
+    def serve(self, n_threads: int = 0) -> None:
+        """Runs tasks until the worker says exit or is gone. n_threads: how
+        many to start before there is work."""
         undo = []
         registry.is_served = True
         self._server = threading.get_ident()
         try:
             if self._overlapping or self.is_guest:
                 undo = _output.divert(copies=self.is_guest)
+            if self._threads is not None and not all(
+                    h.is_async or h.collects for h in handlers.values()):
+                self._threads.prepare(n_threads)
             _output.flush()
             self._write(self._hello)
             self._watch = select.epoll()

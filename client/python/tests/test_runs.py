@@ -3,11 +3,15 @@
 The tests take the worker's side, and repeat each case in all of its modes."""
 import binascii
 import os
+import socket
 import sys
 import textwrap
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 from test_child import Driver
+
+from stint._outlet import Outlet
 
 TASKS = '''
 import asyncio, contextlib, contextvars, functools, logging, os, subprocess
@@ -239,6 +243,10 @@ def meets():
     meeting.wait(30)
     return threading.active_count()
 
+@task
+def counts():
+    return sum(t.name.startswith("stint-") for t in threading.enumerate())
+
 @task(collect={"tasks": 100, "wait": 0.2}, max_rss="512M", max_tasks=50,
       grace=20)
 def many(runs):
@@ -422,7 +430,40 @@ class DefOnThreads(WithDef, Case):
             for id in "abcdefgh":
                 self.begin("meets", id=id)
             self.assertEqual([self.d.get()["result"] for _ in range(8)],
-                             [10] * 8)
+                             [9] * 8)  # with the main thread
+
+    def test_threads_are_there_before_the_work(self):
+        self.d = self.start()
+        self.begin("counts")
+        self.assertEqual(self.d.get()["result"], 8)
+
+
+class Outlets(unittest.TestCase):
+    def pair(self):
+        pair = socket.socketpair()
+        for one in pair:
+            self.addCleanup(one.close)
+        return pair
+
+    def test_all_arrives_in_order_through_a_full_socket(self):
+        ours, theirs = self.pair()
+        ours.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, 1)
+        outlet = Outlet(ours, threads=True)
+        pieces = [os.urandom(n) for n in range(1, 9000, 37)]
+        with ThreadPoolExecutor(1) as pool, theirs.makefile("rb") as file:
+            read = pool.submit(file.read)
+            for piece in pieces:
+                outlet.write(piece)
+            ours.shutdown(socket.SHUT_WR)
+            self.assertEqual(read.result(), b"".join(pieces))
+
+    def test_nothing_goes_to_a_socket_that_has_got_its_number(self):
+        for threads in (False, True):
+            (ours, _), (other, _) = self.pair(), self.pair()
+            outlet = Outlet(ours, threads=threads)
+            os.dup2(other.fileno(), ours.fileno())
+            with self.assertRaisesRegex(OSError, "the task has closed it"):
+                outlet.write(b"x")
 
 
 class AsyncAlone(WithAsync, Case):
