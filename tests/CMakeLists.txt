@@ -708,6 +708,7 @@ set(python_tests
   test_schedules
   test_seal
   test_serve
+  test_status_fields
   test_vectors)
 foreach(name IN LISTS python_tests)
   if(PYTHON_PROGRAM)
@@ -734,6 +735,14 @@ if(PYTHON_PROGRAM)
       LABELS "python;plain" COST 100 SKIP_RETURN_CODE 77 ENVIRONMENT "${python_env}")
   endforeach()
   set_property(TEST python/celery_5.3.0 APPEND PROPERTY LABELS long)
+  foreach(version 5.2 6.0 6.1) # of Django
+    add_test(NAME python/django_${version} COMMAND ${guard} sh with_django
+             ${PYTHON_PROGRAM} ${PROJECT_BINARY_DIR}/python-django-${version} ${version}
+             WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}/client/python/tests)
+    set_tests_properties(python/django_${version} PROPERTIES
+      LABELS "python;plain" COST 50 SKIP_RETURN_CODE 77 ENVIRONMENT "${python_env}")
+  endforeach()
+  set_property(TEST python/django_6.0 APPEND PROPERTY LABELS long)
 endif()
 
 # ---- testing() of both packages -----------------------------------------------

@@ -62,7 +62,7 @@ function progressOf(task) {
 const APART = new Set(['id', 'function', 'status', 'args', 'vars', 'result', 'output',
     'state', 'error', 'runs', 'progress', 'group_name', 'task_name', 'start_time', 'stop_time',
     'next_run_time', 'last_run_time', 'times_run', 'times_failed', 'worker', 'reason',
-    'tags', 'cut', 'locked']);
+    'tags', 'cut', 'locked', 'queued_time', 'error_class']);
 
 const SECONDS = new Set([
     // begin generated: seconds
@@ -90,6 +90,7 @@ function allFacts(task) {
         ['Label', task.task_name !== task.function && text(task.task_name)],
         ['Tags', task.tags?.length > 0 && task.tags.map((tag) => [h('a', {class: 'chip',
             href: `#/tasks?tag=${seg(tag)}`}, text(tag, 60)), ' '])],
+        ['Queued', moment(task.queued_time)],
         ['Not before', moment(task.start_time)],
         ['Not after', task.stop_time && moment(task.stop_time)],
         ['Next run', waits(task) && moment(task.next_run_time)],
@@ -97,6 +98,7 @@ function allFacts(task) {
         ['Runs', `${count(task.times_run)} successful, ${count(task.times_failed)} `
             + 'failed since'],
         ['Worker', task.worker && text(task.worker)],
+        ['Exception', task.error_class && text(task.error_class, 300)],
         ['Encrypted', task.locked && text(task.locked, 300)],
         ['Reason', task.reason && !task.error?.includes(task.reason)
             && text(task.reason, 600)],

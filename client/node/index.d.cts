@@ -505,8 +505,8 @@ export interface RunStatus {
     output: string | null;
     /** Why the run failed, or null. */
     error: string | null;
-    /** What the worker saw of a program that failed: any of `exit_status`, `signal`,
-     * `max_rss_kb`, `stderr` and `worker_end`. Otherwise it is null. */
+    /** What the worker saw of a run that failed: any of `error_class`, `exit_status`,
+     * `signal`, `max_rss_kb`, `stderr` and `worker_end`. Otherwise it is null. */
     evidence: Record<string, any> | null;
     // end generated: run
 }
@@ -533,6 +533,10 @@ export interface TaskStatus {
     /** Says why the arguments, or what the runs have left, cannot be decrypted. Those
      * fields are null then. It is there only if something cannot be decrypted. */
     locked?: string;
+    /** When the task was first queued. If Stint has made the id, this is usually by the
+     * clock of the host that queued the task. For a task that an older release has queued
+     * with an id of your own, it is the `start_time`. */
+    queued_time: string | null;
     /** The time before which the task does not start. */
     start_time: string | null;
     /** The time after which the task does not start, or null if there is none. */
@@ -566,6 +570,10 @@ export interface TaskStatus {
     /** Why the last run failed, or why the task ended without one. Otherwise it is null.
      * It is there only if you ask for the output. */
     error?: string | null;
+    /** The full name of the class of the exception that failed the last run, such as
+     * `json.decoder.JSONDecodeError`. It is null if no exception did. It is there only if
+     * you ask for the output. */
+    error_class?: string | null;
     /** The runs that Redis still has, newest first. It is there only if you ask for the
      * runs. */
     runs?: RunStatus[];

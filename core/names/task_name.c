@@ -77,9 +77,22 @@ static void random_fill(void *data, size_t len)
     }
 }
 
+static const char digits[] = "0123456789abcdefghjkmnpqrstvwxyz";
+
+int64_t task_id_time(const char *id)
+{
+    int64_t ms = 0;
+    /* Characters 10 and 13 hold the version and the variant of the UUID. */
+    if (strspn(id, digits) != 26 || id[26] != '\0' || id[0] != '0' ||
+        strchr("ef", id[10]) == NULL || strchr("89abrstv", id[13]) == NULL)
+        return 0;
+    for (int i = 0; i < 10; i++)
+        ms = ms * 32 + (strchr(digits, id[i]) - digits);
+    return ms;
+}
+
 void task_id_make(char id[static STINT_ID_LEN + 1])
 {
-    static const char digits[] = "0123456789abcdefghjkmnpqrstvwxyz";
     uint64_t r, us = (uint64_t)clock_wall_us();
     random_fill(&r, sizeof(r));
     /* 12 bits of the millisecond (RFC 9562, 6.2, method 3): tasks that a

@@ -20,6 +20,9 @@ int task_ref_is_valid(const char *ref, size_t len); /* ID or GROUP/ID */
  * character counts. */
 void task_id_make(char id[static STINT_ID_LEN + 1]);
 
+/* Returns the ms at which task_id_make has made the id, or 0 for other ids. */
+int64_t task_id_time(const char *id);
+
 /* 1 to BATCH_NAME_LEN of the characters of an id. */
 enum { BATCH_NAME_LEN = 64 };
 int task_batch_is_valid(const char *name, size_t len);

@@ -164,6 +164,7 @@ json_t *task_json(const struct stint_status *t, const struct task_json *how)
     json_put(o, "group_name", json_of_text(t->group_name));
     json_put(o, "status", json_of_text(t->status));
     payload_put(how, o, t);
+    json_put(o, "queued_time", json_of_time(t->queued_time_ms));
     json_put(o, "start_time", json_of_time(t->start_time_ms));
     json_put(o, "stop_time", json_of_time(t->stop_time_ms));
     json_put(o, "next_run_time", json_of_time(t->next_run_time_ms));
@@ -178,6 +179,7 @@ json_t *task_json(const struct stint_status *t, const struct task_json *how)
     if (how->flags & STINT_WITH_OUTPUT) {
         value_put(how, o, "result", t->result);
         text_put(how, o, "output", t->output);
+        text_put(how, o, "error_class", t->error_class);
         if (t->state)
             value_put(how, o, "state", t->state);
     }

@@ -91,6 +91,7 @@ static const struct state_field state_fields[] = {
     /* begin generated: fields */
     STATE_FIELD("begin", NUMBER, begin_ms),
     STATE_FIELD("expire", NUMBER, expire_ms),
+    STATE_FIELD("queued", NUMBER, queued_ms),
     STATE_FIELD("repeats", NUMBER, repeats),
     STATE_FIELD("period", NUMBER, period_ms),
     STATE_FIELD("drift", FLAG, prevent_drift),

@@ -40,6 +40,10 @@ struct task_state {
     int64_t begin_ms;
     /* The option `stop_time`, in ms since the epoch. */
     int64_t expire_ms;
+    /* When the task was queued, in ms since the epoch. It is absent if that is
+     * the task's start time, or may be if the id tells it: an id that Stint
+     * makes begins with the time. */
+    int64_t queued_ms;
     /* The option `repeats`. */
     int64_t repeats;
     /* The option `period`, in ms. */

@@ -6,26 +6,26 @@ local fields = {}
 
 -- The keys, in the order in which a record holds them.
 fields.KEYS = {
-    'begin', 'expire', 'repeats', 'period', 'drift', 'retry', 'delay', 'backoff', 'cap',
-    'level', 'disabled', 'ttl', 'missed', 'planned', 'trial', 'from', 'till', 'off',
-    'moved', 'edited', 'redo', 'meaning', 'prior', 'outdated', 'origin', 'doomed',
-    'lenient', 'apart', 'asked', 'turn', 'many', 'discard', 'crashes', 'cron', 'anyway',
-    'cast', 'seal', 'run', 'failed', 'lost', 'away', 'calm', 'parked', 'parents',
-    'wait', 'kids', 'stopping', 'live', 'parts', 'open', 'ran', 'bad', 'saved', 'sent',
-    'heard', 'woken', 'awaits', 'gone', 'blame', 'match', 'of', 'acted', 'sigkey',
-    'again', 'born', 'onward', 'past', 'late', 'limits', 'slot', 'keeps', 'unique',
-    'hold', 'since', 'sought', 'spared', 'under', 'stood', 'dup', 'renew', 'batch',
-    'counted', 'watch', 'zoned', 'recent', 'good', 'owed', 'skip', 'owner', 'arrives',
-    'move', 'leaves'
+    'begin', 'expire', 'queued', 'repeats', 'period', 'drift', 'retry', 'delay',
+    'backoff', 'cap', 'level', 'disabled', 'ttl', 'missed', 'planned', 'trial', 'from',
+    'till', 'off', 'moved', 'edited', 'redo', 'meaning', 'prior', 'outdated', 'origin',
+    'doomed', 'lenient', 'apart', 'asked', 'turn', 'many', 'discard', 'crashes', 'cron',
+    'anyway', 'cast', 'seal', 'run', 'failed', 'lost', 'away', 'calm', 'parked',
+    'parents', 'wait', 'kids', 'stopping', 'live', 'parts', 'open', 'ran', 'bad',
+    'saved', 'sent', 'heard', 'woken', 'awaits', 'gone', 'blame', 'match', 'of',
+    'acted', 'sigkey', 'again', 'born', 'onward', 'past', 'late', 'limits', 'slot',
+    'keeps', 'unique', 'hold', 'since', 'sought', 'spared', 'under', 'stood', 'dup',
+    'renew', 'batch', 'counted', 'watch', 'zoned', 'recent', 'good', 'owed', 'skip',
+    'owner', 'arrives', 'move', 'leaves'
 }
 
 -- The names, in the same order.
 fields.NAMES = {
-    'start_time', 'stop_time', 'repeats', 'period', 'prevent_drift', 'retry_failed',
-    'retry_delay', 'retry_backoff', 'retry_max_delay', 'priority', 'disabled',
-    'result_ttl', 'missed', 'planned', 'trial', 'declared_start', 'declared_stop',
-    'declared_disabled', 'moved_due', 'edit_mark', 'restart_at', 'meaning',
-    'prior_declaration', 'has_outdated_state', 'origin', 'doomed_until',
+    'start_time', 'stop_time', 'queued_time', 'repeats', 'period', 'prevent_drift',
+    'retry_failed', 'retry_delay', 'retry_backoff', 'retry_max_delay', 'priority',
+    'disabled', 'result_ttl', 'missed', 'planned', 'trial', 'declared_start',
+    'declared_stop', 'declared_disabled', 'moved_due', 'edit_mark', 'restart_at',
+    'meaning', 'prior_declaration', 'has_outdated_state', 'origin', 'doomed_until',
     'batch_requeue_mark', 'runs_alone', 'key_was_missing', 'turn', 'has_many_parents',
     'discard_results', 'max_crashes', 'has_cronline', 'run_if_parent_failed',
     'broadcast', 'seal', 'times_run', 'times_failed', 'suspect_losses', 'losses',
@@ -42,10 +42,10 @@ fields.NAMES = {
 
 -- The keys of the fields that the shortcuts in fast/ can handle.
 fields.SIMPLE = {
-    begin = true, expire = true, retry = true, delay = true, backoff = true, cap = true,
-    level = true, ttl = true, discard = true, crashes = true, seal = true,
-    parents = true, kids = true, unique = true, hold = true, since = true, dup = true,
-    batch = true
+    begin = true, expire = true, queued = true, retry = true, delay = true,
+    backoff = true, cap = true, level = true, ttl = true, discard = true,
+    crashes = true, seal = true, parents = true, kids = true, unique = true,
+    hold = true, since = true, dup = true, batch = true
 }
 
 -- The name of each field that a client may pass to queue_task, by its key.

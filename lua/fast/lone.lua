@@ -14,6 +14,7 @@ local memo = require 'base.memo'
 local DAY = require('base.numbers').DAY
 local num = require('base.numbers').num
 local read_time = require('base.numbers').read_time
+local queued = require 'base.queued'
 local records = require 'base.records'
 local turns = require 'base.turns'
 local request = require 'task.request'
@@ -206,6 +207,9 @@ function lone.queue(base, argv, now, now_us, waiter)
         return nil
     end
     local fence, tail = format('%d', now_us), parsed.text
+    if due ~= now and (argv[8] ~= '' or stop or due < now or not queued.is_in_id(id)) then
+        tail = ' queued=' .. num(now) .. tail
+    end
     if argv[8] ~= '' or stop then
         tail = ' begin=' .. num(due) .. (stop and ' expire=' or '') .. (stop or '') .. tail
     end

@@ -29,6 +29,7 @@ local fields = require 'base.fields'
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
+local queued = require 'base.queued'
 local records = require 'base.records'
 local turns = require 'base.turns'
 local writer = require 'base.writer'
@@ -135,6 +136,9 @@ function declared.take_over(w, id, r, new)
         schedules.drop(w, id)
     end
     declared.copy(r, new, declared.EDITABLE)
+    if new.is_restarted then
+        queued.keep(id, r)
+    end
     r.start_time = new.is_restarted and new.start_time or r.start_time
     r.limits, r.disabled, r.meaning = new.limits, new.disabled, new.meaning
     declared.store_task(w, id, r, new.task)

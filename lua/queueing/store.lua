@@ -8,12 +8,13 @@
 -- The tasks of a call that enter the same set with the same start time form a *row*. They have to
 -- run in the order of the call, so each gets a turn, which is a fraction in its score
 -- (base/turns.lua). A row is a table with the id, the turn and the score of the last task that
--- has joined it. A plain task whose turn is above 0 does need a record, and row.record has the
--- text for it.
+-- has joined it. A plain task does need a record if its turn is above 0, or to say when it was
+-- queued. row.record has the text for it.
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
+local queued_time = require 'base.queued'
 local records = require 'base.records'
 local turns = require 'base.turns'
 local writer = require 'base.writer'
@@ -30,6 +31,22 @@ local time_of = request.time_of
 local FUNCTION, START, STOP, RULES = request.FUNCTION, request.START, request.STOP, request.RULES
 
 local store = {}
+
+-- Returns true if plain tasks of this call that are due at `due` need a record to say when they
+-- were queued (base/queued.lua).
+local function needs_queued_time(q, due)
+    if due <= q.now then
+        return due < q.now
+    end
+    if q.has_own_ids == nil then
+        local i = 1
+        while i <= q.n and queued_time.is_in_id(q.ids[i]) do
+            i = i + 1
+        end
+        q.has_own_ids = i <= q.n
+    end
+    return q.has_own_ids
+end
 
 -- Adds the task `id` to its row in the set `key`, and returns the row.
 local function join_row(q, out, key, start, id)
@@ -74,6 +91,10 @@ local function store_plain(w, q, out, i)
         row = join_row(q, out, queued.key, start, id)
         out.last_row, out.last_start = row, start
         out.first_due = math.min(out.first_due or 2 ^ 52, time_of(q, start))
+        if start ~= '+0' and needs_queued_time(q, time_of(q, start) + 0) then
+            row.record = string.format('QUEUED 0 - - %s 0 0 queued=%s', time_of(q, start),
+                                       num(q.now))
+        end
     end
     local n = #queued
     queued[n + 1], queued[n + 2] = row.score, id
@@ -143,6 +164,9 @@ end
 local function store_with_record(w, q, out, i)
     local id, due, stop = q.ids[i], time_of(q, q.argv[6 * i + START]), q.argv[6 * i + STOP]
     local r = records.of_rules(q.rules[i], due)
+    if r.start_time + 0 ~= q.now then
+        r.queued_time = num(q.now)
+    end
     if stop ~= '' then -- A worker has to wake up at the stop time, to let the task expire.
         r.stop_time = time_of(q, stop)
         writer.wake(w, tonumber(r.stop_time) + 1)

@@ -41,7 +41,8 @@ exits "status as JSON" 0 "$STINT" task-status "$id" --json
 contains "args as they were" '"args":["ab",1]' "$(tr -d ' \n' <"$tmp/out")"
 contains "vars as they were" '"vars":{"k":null}' "$(tr -d ' \n' <"$tmp/out")"
 for key in id function task_name group_name status args vars start_time \
-    stop_time next_run_time last_run_time times_run times_failed worker reason
+    stop_time next_run_time last_run_time times_run times_failed worker reason \
+    queued_time
 do
     contains "task-status has $key" "\"$key\":" "$out"
 done

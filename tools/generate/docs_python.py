@@ -22,12 +22,13 @@ This page has every public class and function of the package `stint`.
 FURTHER = [('Settings of @task', '_settings', 'Settings'),
            ('stint.aio.Client', 'aio', 'Client'),
            ('stint.sentry.StintIntegration', 'sentry', 'StintIntegration'),
+           ('stint.django.Backend', '_django_backend', 'Backend'),
            ('stint.celery.Transport', 'celery/_transport', 'Transport'),
            ('stint.celery.Worker', 'celery/_embedded', 'Worker')]
 # Classes whose members have a page of their own, or are not for users.
 WITHOUT_MEMBERS = {'Options', 'StintIntegration', 'Transport'}
 # Classes that users get from Stint, and never make themselves.
-WITHOUT_CONSTRUCTOR = {'Run', 'Testing', 'Transport'}
+WITHOUT_CONSTRUCTOR = {'Backend', 'Run', 'Testing', 'Transport'}
 
 Function = ast.FunctionDef | ast.AsyncFunctionDef
 

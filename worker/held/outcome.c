@@ -202,6 +202,8 @@ static char *payload_write(const struct held *h, const struct run_result *r)
                             json_stringn(r->output, r->output_len));
     if (r->error != NULL)
         json_object_set_new(o, "error", payload_error(h, r));
+    if (r->outcome == RUN_FAILED && r->error_class != NULL)
+        json_object_set_new(o, "error_class", json_string(r->error_class));
     if (r->outcome != RUN_COMPLETED)
         payload_add_exit(o, r);
     char *text = json_write(o, JSON_COMPACT);

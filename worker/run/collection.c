@@ -85,6 +85,7 @@ void collection_free(struct collection *c)
         free(m->id);
         free(m->result);
         free(m->error);
+        free(m->error_class);
     }
     json_decref(c->run.task);
     pthread_mutex_destroy(&c->lock);
@@ -142,6 +143,8 @@ static int member_settle(struct member *m, enum member_state state,
         m->end = *end;
         m->end.result = m->result = text_copy(end->result, end->result_len);
         m->end.error = m->error = text_copy(end->error, ERROR_BYTES_MAX);
+        m->end.error_class = m->error_class =
+            text_copy(end->error_class, ERROR_BYTES_MAX);
     }
     pthread_mutex_unlock(&m->collection->lock);
     return was_open;

@@ -26,9 +26,9 @@ struct member {
     size_t line_at;               /* where its task is in `lines` */
     /* Under the lock: */
     enum member_state state;
-    struct run_result end; /* unless it is open; texts in the next two */
-    char *result, *error;  /* owned, or NULL */
-    struct capture log;    /* its own output */
+    struct run_result end; /* unless it is open; texts in the next three */
+    char *result, *error, *error_class; /* owned, or NULL */
+    struct capture log;                 /* its own output */
 };
 
 struct collection {

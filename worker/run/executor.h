@@ -59,6 +59,7 @@ struct run_result {
     const char *output; /* UTF-8 (invalid bytes replaced), NULL: none */
     size_t output_len;
     const char *error;       /* why it did not complete; NULL: none */
+    const char *error_class; /* of the exception that failed it; NULL: none */
     enum retry_advice retry; /* of RUN_FAILED */
     int64_t retry_ms;        /* RETRY_AFTER: >= 0, from its end */
     int overstays;           /* 1: its function goes on, and uses the run until

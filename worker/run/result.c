@@ -72,6 +72,9 @@ struct run_result result_of_failed(const struct json_t *frame,
     memcpy(error, text, len);
     error[len] = '\0';
     last_line_keep(error, ERROR_BYTES_MAX, text);
+    const json_t *class = json_object_get(frame, "error_class");
+    if (json_string_length(class) <= ERROR_BYTES_MAX)
+        result.error_class = json_string_value(class);
     retry_read(json_object_get(frame, "retry"), &result);
     result.is_unrun = json_is_true(json_object_get(frame, "unrun"));
     double number = json_number_value(json_object_get(frame, "signal"));

@@ -41,5 +41,6 @@ target_sources(stint-cli PRIVATE
   schedules_sync.c
   stats_functions.c
   unused.c
+  worker_application.c
   worker_celery.c
   worker_child.c)

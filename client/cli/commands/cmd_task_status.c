@@ -79,6 +79,8 @@ static void evidence_print(const struct common *common, const char *evidence)
         snprintf(memory, sizeof memory, "%s%.0f MB", *how ? ", " : "",
                  (double)json_integer_value(rss) / 1024);
     snprintf(text, sizeof text, "%s%s", how, memory);
+    field_print("exception",
+                json_string_value(json_object_get(o, "error_class")));
     field_print("evidence", text);
     const json_t *end = json_object_get(o, "worker_end");
     char *dump = end ? json_dumps(end, JSON_ENCODE_ANY) : NULL;
@@ -139,6 +141,7 @@ static void status_print(const struct common *common,
     field_print("timezone", t->timezone);
     if (t->cronline || t->repeats != 1)
         field_print("on_failure", t->on_failure);
+    time_field("queued_time", t->queued_time_ms);
     time_field("start_time", t->start_time_ms);
     time_field("stop_time", t->stop_time_ms);
     if (!strcmp(t->status, "QUEUED") || !strcmp(t->status, "ASSIGNED"))
@@ -153,6 +156,7 @@ static void status_print(const struct common *common,
         field_print("result", t->result);
         written_print(common, "output", t->output);
         written_print(common, "error", t->error);
+        field_print("exception", t->error_class);
     }
     if (flags & STINT_WITH_RUNS)
         runs_print(common, t);

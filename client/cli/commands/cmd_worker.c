@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <jansson.h>
 #include <limits.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -15,6 +16,7 @@
 #include "input/empty_url.h"
 #include "launcher.h"
 #include "output/log_print.h"
+#include "worker_application.h"
 #include "worker_celery.h"
 #include "worker_child.h"
 
@@ -31,7 +33,8 @@ const char cmd_worker_usage[] =
     "  --node FILE       Serve the functions of one JavaScript module, and\n"
     "                    of the modules that it imports.\n"
     "  --django          Serve the functions of the Django project in this\n"
-    "                    directory.\n"
+    "                    directory. Its setting TASKS may name the Redis and\n"
+    "                    the groups.\n"
     "  --celery APP      Serve the tasks and schedules of a Celery\n"
     "                    application. Its settings name the Redis and the\n"
     "                    groups.\n"
@@ -315,8 +318,9 @@ int cmd_worker_run(const struct command *c, int argc, char **argv)
         {"log", OPTION_TEXT, &g.log},
         {"log-level", OPTION_TEXT, &g.child.level},
     };
-    struct words groups = {0}, celery_groups = {0};
+    struct words groups = {0}, asked_groups = {0};
     struct celery celery = {0};
+    json_t *django = NULL;
     char *tasks = NULL, dir[PATH_MAX], directory[PATH_MAX];
     signal(SIGHUP, SIG_IGN);
     closed_streams_fill();
@@ -340,7 +344,11 @@ int cmd_worker_run(const struct command *c, int argc, char **argv)
     o.groups = g.groups.n ? groups.at : NULL;
     o.concurrency = g.concurrency > 0 ? (int)g.concurrency : 0;
     if (status < 0 && g.child.celery != NULL)
-        status = celery_ask(&celery, &g.child, &o, &celery_groups);
+        status = celery_ask(&celery, &g.child, &o, &asked_groups);
+    if (status < 0 && g.child.django && !child_flags_set_user(&g.child)) {
+        django = application_ask(child_flags_django(&g.child));
+        application_apply(django, &o, &asked_groups);
+    }
     if (status < 0)
         empty_url_warn(o.url);
     if (status < 0 && child_flags_are_given(&g.child)) {
@@ -366,8 +374,9 @@ int cmd_worker_run(const struct command *c, int argc, char **argv)
         status = g.supervise ? worker_supervise(&o) : worker_serve(&o);
     }
     words_free_copies(&groups);
-    words_free(&celery_groups);
+    words_free(&asked_groups);
     celery_close(&celery);
+    json_decref(django);
     words_free(&g.groups);
     words_free(&g.child.python);
     words_free(&nodes);

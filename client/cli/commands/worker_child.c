@@ -51,6 +51,21 @@ json_t *child_flags_celery(const struct child_flags *f, const char *job)
     return NULL;
 }
 
+int child_flags_set_user(const struct child_flags *f)
+{
+    for (size_t i = 0; i < f->set.n; i++)
+        if (strncmp(f->set.at[i], "user=", strlen("user=")) == 0)
+            return 1;
+    return 0;
+}
+
+json_t *child_flags_django(const struct child_flags *f)
+{
+    return json_pack("[o,s,s,s*]", python_find(), f->reload ? "-Bm" : "-m",
+                     "stint._django_settings",
+                     f->queues->n > 0 ? "--no-groups" : NULL);
+}
+
 static json_t *python_child(const struct child_flags *f)
 {
     if (f->celery != NULL)

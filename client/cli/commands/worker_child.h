@@ -31,6 +31,13 @@ struct child_flags {
 int child_flags_are_given(const struct child_flags *f);
 /* Returns -1 if they go together, else the exit status of the usage error. */
 int child_flags_check(const struct command *c, const struct child_flags *f);
+/* Returns 1 if the application's code has to run as another user. */
+int child_flags_set_user(const struct child_flags *f);
+
+/* Returns the command that prints what Django's settings say about the worker,
+ * as an array. */
+struct json_t *child_flags_django(const struct child_flags *f);
+
 /* Returns the command of `python -m stint.celery JOB` as an array. NULL: a name
  * is not UTF-8. */
 struct json_t *child_flags_celery(const struct child_flags *f, const char *job);

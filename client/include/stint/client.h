@@ -366,7 +366,8 @@ struct stint_run_status {
     /* The error, or NULL. */
     const char *error;
     /* What is known of how the run ended, or NULL. It is a JSON object with
-     * some of exit_status, signal, max_rss_kb, stderr and worker_end. */
+     * some of error_class, exit_status, signal, max_rss_kb, stderr and
+     * worker_end. */
     const char *evidence;
 };
 
@@ -439,6 +440,11 @@ struct stint_status {
     const char *locked;
     /* With STINT_WITH_OUTPUT, the saved state as JSON, or NULL. */
     const char *state;
+    /* When the task was first queued. */
+    int64_t queued_time_ms;
+    /* With STINT_WITH_OUTPUT, the full name of the class of the exception that
+     * failed the last run, or NULL. */
+    const char *error_class;
 };
 
 /* The flags of stint_task_status. */

@@ -13,6 +13,7 @@
 #include "bounds.h"
 #include "err.h"
 #include "handle/parts.h"
+#include "names/task_name.h"
 #include "redis/part.h"
 #include "task/seal.h"
 #include "text/json_text.h"
@@ -118,8 +119,9 @@ void stint_status_free(struct stint_status *t)
 /* The evidence of how a run ended: an object with these keys, or NULL. */
 static const char *outcome_evidence(struct status_box *b, const json_t *o)
 {
-    static const char *const keys[] = {"exit_status", "signal", "max_rss_kb",
-                                       "stderr", "worker_end"};
+    static const char *const keys[] = {"error_class", "exit_status",
+                                       "signal",      "max_rss_kb",
+                                       "stderr",      "worker_end"};
     json_t *e = json_object();
     for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++) {
         json_t *v = json_object_get(o, keys[i]);
@@ -411,6 +413,11 @@ const char *status_reason(struct status_box *b, const struct task_state *st,
 static void status_times(struct stint_status *p, const struct task_state *st)
 {
     p->start_time_ms = st->begin_ms != 0 ? st->begin_ms : st->next_ms;
+    int64_t made_ms = p->id != NULL ? task_id_time(p->id) : 0;
+    p->queued_time_ms = st->queued_ms != 0 ? st->queued_ms
+                        : made_ms != 0 && made_ms < p->start_time_ms
+                            ? made_ms
+                            : p->start_time_ms;
     p->stop_time_ms = st->expire_ms;
     p->last_run_time_ms = st->start_ms;
     p->next_run_time_ms = st->next_ms;
@@ -526,6 +533,11 @@ static void status_outcome(struct status_box *b, const struct task_state *st,
     p->result = last.result;
     p->output = last.output;
     p->error = last.error;
+    json_t *seen = last.evidence != NULL
+                       ? box_load(b, last.evidence, strlen(last.evidence))
+                       : NULL;
+    p->error_class = box_string(b, json_object_get(seen, "error_class"));
+    json_decref(seen);
     if (own && of_record && len > 0 && b->runs[0].result == NULL &&
         b->runs[0].output == NULL && b->runs[0].error == NULL) {
         b->runs[0].result = last.result;

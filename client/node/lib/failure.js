@@ -73,10 +73,13 @@ export function failureFrame(thrown) {
     const frame = {type: 'failed'};
     try {
         frame.error = cut(errorText(thrown), ERROR_BYTES_MAX);
-        if (thrown?.[ADVICE] !== undefined)
+        if (thrown?.[ADVICE] !== undefined) {
             frame.retry = thrown[ADVICE];
-        else if (isError(thrown))
+        } else if (isError(thrown)) {
             frame.traceback = cut(traceback(thrown), OUTPUT_BYTES_MAX);
+            frame.error_class = cut(String(thrown.constructor?.name || thrown.name),
+                                    ERROR_BYTES_MAX);
+        }
     } catch (err) { // a getter of the error threw
         frame.error = `an error that cannot be shown: ${err?.name}`;
     }

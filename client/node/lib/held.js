@@ -108,7 +108,8 @@ export class Held {
             frame = {type: 'failed', error: 'again: after must be a number of seconds'};
         const {type, result, error, retry, after, signal, state} = frame;
         this.#call('END', this.#name, STATUSES[type],
-                   this.#encode({result, error, output: this.#output || null}),
+                   this.#encode({result, error, output: this.#output || null,
+                                 ...frame.error_class && {error_class: frame.error_class}}),
                    error ?? '', retry ?? after ?? '', signal ? 'signal' : '',
                    state === undefined ? '' : this.#encode({state}));
     }

@@ -31,3 +31,12 @@ export function idMake() {
     digitsWrite(randoms[nUsed++], 20, 26);
     return id.toString('latin1');
 }
+
+const MADE_ID = new RegExp(`^0[${DIGITS}]{9}[ef][${DIGITS}]{2}[89abrstv][${DIGITS}]{12}$`);
+
+/** Returns the ms at which Stint has made the id, or 0 for other ids.
+ * @param {string} id */
+export function idTime(id) {
+    return MADE_ID.test(id)
+        ? [...id.slice(0, 10)].reduce((ms, digit) => ms * 32 + DIGITS.indexOf(digit), 0) : 0;
+}

@@ -3,6 +3,7 @@
 // (docs/keys.md). Redis keeps records short and a script may take 5 ms, so each
 // client writes them out: client/lib/look/status.c is the same in C.
 import {COUNTS, FIELDS, SHOWN} from './generated.js';
+import {idTime} from './id.js';
 import {jsonRead} from './json.js';
 import {groupOfPart} from './parts.js';
 import {unseal} from './seal.js';
@@ -10,7 +11,7 @@ import {span, timeWrite} from './time.js';
 
 export const ENDED = ['COMPLETED', 'FAILED', 'TIMEOUT', 'STOPPED', 'EXPIRED'];
 export const STATUSES = ['QUEUED', 'ASSIGNED', 'RUNNING', ...ENDED];
-const EVIDENCE = ['exit_status', 'signal', 'max_rss_kb', 'stderr',
+const EVIDENCE = ['error_class', 'exit_status', 'signal', 'max_rss_kb', 'stderr',
                   'worker_end'];
 export const AWAITS_SIGNAL = 2; // as in lua/features/steps.lua
 const CAST_MAX = 1000; // parts of a broadcast, as in lua/base/bounds.lua
@@ -186,12 +187,14 @@ export function statusMake(id, part, st, text, error, nowMs) {
     const task = blank > 0 ? objectRead(text.slice(blank + 1), fn) : {};
     const next = !hasEnded(st.status) || st.rules.begin ? st.next
         : st.start && st.start + 60000;
+    const begin = st.rules.begin || st.next;
     /** @type {Record<string, any>} */
     const status = {
         id, function: fn, task_name: stringOr(task.task_name, fn),
         group_name: groupOfPart(part), status: st.status,
         args: task.args ?? [], vars: task.vars ?? {},
-        start_time: time(st.rules.begin || st.next),
+        queued_time: time(st.rules.queued || Math.min(idTime(id) || begin, begin)),
+        start_time: time(begin),
         stop_time: time(st.rules.expire), next_run_time: time(next),
         last_run_time: time(st.start),
         ...Object.fromEntries(COUNTS.map(([name, key]) => [name, st.rules[key] ?? 0])),
@@ -235,7 +238,8 @@ export function statusFull(id, part, st, reply, parts, options, nowMs) {
         status.progress = progress;
     if (options.output)
         Object.assign(status, {result: last.result, output: last.output,
-                               error: last.error});
+                               error: last.error,
+                               error_class: last.evidence?.error_class ?? null});
     if (options.output && state !== undefined)
         for (const [key, value] of Object.entries(objectRead(state)))
             if (key === 'state' || key === 'locked')

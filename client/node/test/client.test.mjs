@@ -108,7 +108,7 @@ test(`with ${name}`, async (t) => {
             '"task_name":"a näme","timeout":2.5,"sync_output":1.0}\n');
         const record = await server.cli('HGET', '{stint:main}:state', 'all');
         assert.match(record, new RegExp('^QUEUED 0 - - \\d+ 0 0 begin=\\d+ ' +
-            'expire=\\d+ repeats=3 period=7000 retry=2 backoff=1.5 level=-4.5 ' +
+            'expire=\\d+ queued=\\d+ repeats=3 period=7000 retry=2 backoff=1.5 level=-4.5 ' +
             'disabled=1 ttl=60000 crashes=1'));
         await client.deleteTask('all');
     });

@@ -57,14 +57,16 @@ class WaitTimeout(Error, TimeoutError):
 
 class TaskFailed(Error):
     """A task has ended with another `status` than COMPLETED. `error` says why.
-    `traceback` is that of its last run, or None. `task` is what `task_status`
-    returns for it."""
+    `traceback` is that of its last run, and `error_class` the full name of the
+    exception's class; both may be None. `task` is what `task_status` returns
+    for it."""
 
     def __init__(self, task: dict[str, Any]) -> None:
         self.task = task
         self.id: str = task["id"]
         self.status: str = task["status"]
         self.error: str = task["error"] or task["reason"]
+        self.error_class: str | None = task.get("error_class")
         _, head, rest = (task["output"] or "").partition(
             "Traceback (most recent call last):")
         self.traceback: str | None = head + rest or None

@@ -107,10 +107,11 @@ class Held:
         if reason is not None:
             frame = {"type": reason, "error": reason if reason == "stopped"
                      else "timeout after %.12g s" % self.run.task["timeout"]}
+        evidence = {key: frame[key] for key in frame.keys() & {"error_class"}}
         self._server.call(
             "END", self._name, _STATUSES[frame["type"]],
             self._encode(result=frame.get("result"), error=frame.get("error"),
-                         output=self._output or None),
+                         output=self._output or None, **evidence),
             frame.get("error", ""), frame.get("retry", frame.get("after", "")),
             "signal" if frame.get("signal") else "",
             self._encode(state=frame["state"]) if "state" in frame else "")

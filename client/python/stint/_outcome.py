@@ -64,8 +64,10 @@ def _is_one_of(e: BaseException, kinds: Errors) -> bool:
 
 
 def failed(e: BaseException, retry_on: Errors | None = None) -> Frame:
+    path = "%s.%s" % (type(e).__module__, type(e).__qualname__)
     out: Frame = {"type": "failed",
-                  "error": clean(_error_of(e), ERROR_BYTES_MAX)}
+                  "error": clean(_error_of(e), ERROR_BYTES_MAX),
+                  "error_class": clean(path, ERROR_BYTES_MAX)}
     tb = _own_traceback(e.__traceback__)
     if isinstance(e, Retry):
         out["retry"] = e.after or "now"
@@ -102,7 +104,9 @@ def raised(e: BaseException, run: Run, handler: Handler) -> Frame:
         return e.frame if run._has_steps else {"type": "failed",
                                                "error": NO_STEPS}
     if isinstance(e, SystemExit):
-        return _exited(e)
+        out = _exited(e)
+        return out if out["type"] == "done" else dict(
+            out, error_class="builtins.SystemExit")
     if isinstance(e, KeyboardInterrupt):
         return dict(failed(e), signal=int(signal.SIGINT))
     return failed(e, handler.retry_on)

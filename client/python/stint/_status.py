@@ -12,12 +12,13 @@ from typing import Any
 from ._generated import COUNTS, FIELDS, SHOWN
 from ._seal import unseal
 from ._task import FUNCTION
-from ._text import release_of, span, time_write
+from ._text import id_time, release_of, span, time_write
 
 ENDED = ("COMPLETED", "FAILED", "TIMEOUT", "STOPPED", "EXPIRED")
 CAST_MAX = 1000  # parts of a broadcast, as in lua/base/bounds.lua
 _AWAITS_SIGNAL = 2  # as in lua/features/steps.lua
-_EVIDENCE = ("exit_status", "signal", "max_rss_kb", "stderr", "worker_end")
+_EVIDENCE = ("error_class", "exit_status", "signal", "max_rss_kb", "stderr",
+             "worker_end")
 
 
 class State:
@@ -194,7 +195,8 @@ def status_dict(id: str, part: str, st: State, text: str, now_ms: int,
     if not FUNCTION.fullmatch(function) or not rest:  # it was pruned
         function = rest = ""
     task = _object(rest, function)
-    after_ms = st.next_ms
+    after_ms, begin_ms = st.next_ms, st.rule("begin") or st.next_ms
+    queued_ms = st.rule("queued") or min(id_time(id) or begin_ms, begin_ms)
     if st.has_ended() and not st.rule("begin"):
         after_ms = st.start_ms + 60000 if st.start_ms else 0
     status = {
@@ -202,7 +204,7 @@ def status_dict(id: str, part: str, st: State, text: str, now_ms: int,
         "task_name": task.get("task_name", function),
         "group_name": part.partition("~")[0], "status": st.status,
         "args": task.get("args", []), "vars": task.get("vars", {}),
-        "start_time": _time(st.rule("begin") or st.next_ms),
+        "queued_time": _time(queued_ms), "start_time": _time(begin_ms),
         "stop_time": _time(st.rule("expire")),
         "next_run_time": _time(after_ms), "last_run_time": _time(st.start_ms),
         **{name: st.rule(key) for name, key in COUNTS.items()},
@@ -241,6 +243,7 @@ def status_full(id: str, part: str, reply: list[Any],
         status["progress"] = progress
     if output:
         status.update((key, last[key]) for key in ("result", "output", "error"))
+        status["error_class"] = (last["evidence"] or {}).get("error_class")
     if output and len(reply) > 6:
         status.update(item for item in _object(reply[6]).items()
                       if item[0] in ("state", "locked"))

@@ -91,6 +91,8 @@ def time_write(ms: int) -> str:
 
 _DIGITS = "0123456789abcdefghjkmnpqrstvwxyz"
 _PAIRS = [first + second for first in _DIGITS for second in _DIGITS]
+_MADE_ID = re.compile("0[%s]{9}[ef][%s]{2}[89abrstv][%s]{12}"
+                      % ((_DIGITS,) * 3))
 _DIGIT_OF_BYTE = _DIGITS.encode() * 8
 
 
@@ -104,6 +106,15 @@ def id_make() -> str:
         _PAIRS[ms >> 40], _PAIRS[ms >> 30 & 1023], _PAIRS[ms >> 20 & 1023],
         _PAIRS[ms >> 10 & 1023], _PAIRS[ms & 1023], _PAIRS[n >> 10],
         _PAIRS[n & 1023], chance[:12].translate(_DIGIT_OF_BYTE).decode()))
+
+
+def id_time(id: str) -> int | None:
+    """Returns the ms at which `id_make` has made the id, or None for other
+    ids."""
+    if not _MADE_ID.fullmatch(id):
+        return None
+    return sum(_DIGITS.index(digit) << 5 * i
+               for i, digit in enumerate(reversed(id[:10])))
 
 
 def part_slot(id: str) -> int:

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """The app for Django's INSTALLED_APPS. It names tasks by their modules, and
-treats the database connections of a run as Django treats those of a request."""
+treats the database connections of a run as Django treats those of a request.
+`Backend` is the backend for the setting TASKS."""
 from __future__ import annotations
 
 import contextlib
@@ -22,6 +23,14 @@ class StintConfig(AppConfig):  # type: ignore[misc]
 
     name = "stint.django"
     label = "stint"
+
+
+def __getattr__(name: str) -> Any:
+    """Loads the backend at its first use, because Django 5 has no tasks."""
+    if name != "Backend":
+        raise AttributeError("module %r has no attribute %r" % (__name__, name))
+    from ._django_backend import Backend
+    return Backend
 
 
 def _open() -> list[Any]:

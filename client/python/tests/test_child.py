@@ -313,6 +313,7 @@ class ChildCase(unittest.TestCase):
 
     def assert_failed(self, got, error, **more):
         got.pop("traceback", None)
+        got.pop("error_class", None)
         self.assertEqual(
             got, dict({"type": "failed", "run": "t@9", "error": error}, **more))
 

@@ -143,7 +143,8 @@ class Queueing(WithServer):
         task = self.server.redis.hget(key + ":task", id)
         words = state.decode().split(" ") if state else []
         return task, words[:4] + [w for w in words[7:]
-                                  if not w.startswith(("begin=", "expire="))]
+                                  if not w.startswith(("begin=", "expire=",
+                                                       "queued="))]
 
     def test_the_program_keeps_the_same(self):
         for options in (OPTIONS, {"id": "all"}, {"id": "all", "disabled": True},

@@ -48,6 +48,7 @@
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local protocol = require 'base.protocol'
+local queued = require 'base.queued'
 local reads = require 'base.reads'
 local records = require 'base.records'
 local ENDED = require('base.records').ENDED
@@ -227,6 +228,9 @@ return function(KEYS, ARGV)
     local failed_parent = (ARGV[FIRST_PARENT] or batch)
         and wait_for_parents(w, id, r, ARGV, batch, rule == 'all' and 'all' or mark, now, now_us)
     local note = batch and ask_batch(w, id, r, batch, hold, now)
+    if not r.start_time then -- Then r.next stands for it, and is about to change.
+        queued.keep(id, r)
+    end
     moves.requeue(w, id, r, r.awaits and math.max(r.next, now) or now, task, now_us % 1000)
 
     refusal = r.has_children and dependencies.end_life(w, id, old_status, now, now_us)

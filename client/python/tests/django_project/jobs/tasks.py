@@ -1,0 +1,77 @@
+# SPDX-License-Identifier: MIT
+"""The tasks of test_django.py. Receivers note the signals in Redis."""
+import asyncio
+import importlib
+import json
+import os
+import sys
+import time
+
+import redis
+from django.conf import settings
+
+import stint
+
+task = importlib.import_module(settings.PACKAGE).task
+signals = importlib.import_module(settings.PACKAGE + ".signals")
+notes = redis.Redis.from_url(os.environ["JOBS_URL"])
+
+
+def note(signal, sender, task_result, **_):
+    r = task_result
+    notes.rpush("signals:" + r.id, json.dumps([
+        sender.__name__, r.backend, r.status, r.attempts,
+        [error.exception_class_path for error in r.errors],
+        r.return_value if r.status == "SUCCESSFUL" else None,
+        signal is signals.task_finished and bool(r.finished_at)]))
+
+
+for one in signals.task_enqueued, signals.task_started, signals.task_finished:
+    one.connect(note)
+
+
+@task
+def echo(*args, **kwargs):
+    return args, kwargs
+
+
+@task
+def fails(how):
+    if how == "exit":
+        sys.exit(0)
+    if how == "chain":
+        print("Traceback (most recent call last): of something else")
+        try:
+            json.loads("{")
+        except ValueError as why:
+            raise OSError("outer") from why
+    if how == "crash":
+        os._exit(3)
+    return {"set"} if how == "result" else json.loads("{")
+
+
+@task
+async def later(how):
+    await asyncio.sleep(0)
+    return {"fine": 1}[how]
+
+
+@task(takes_context=True)
+def third_time(context):
+    r = context.task_result
+    if context.attempt < 3:
+        raise KeyError(context.attempt)
+    return [r.id, r.status, r.task.priority, r.enqueued_at.isoformat(),
+            r.worker_ids, len(r.errors)]
+
+
+@task
+def sleeps():
+    notes.rpush("sleeping", "yes")
+    while True:
+        time.sleep(0.02)
+
+
+@task
+def time_left():
+    return stint.current_run().time_left()

@@ -1,0 +1,241 @@
+# SPDX-License-Identifier: MIT
+"""stint.django.Backend with a real worker, on the project in django_project
+and the files of docs/guides/django.md. with_django runs it."""
+import asyncio
+import atexit
+import importlib
+import json
+import os
+import pathlib
+import pickle
+import re
+import shutil
+import subprocess
+import sys
+import unittest
+from datetime import datetime, timedelta
+
+import django
+from django.core import checks
+from django.test import override_settings
+from django.utils import timezone
+from test_client import PROGRAM, Server
+
+import stint
+
+HERE = pathlib.Path(__file__).resolve().parent
+PACKAGE = "django.tasks" if django.VERSION >= (6,) else "django_tasks"
+WAIT_S = 100
+
+server = Server()
+atexit.register(server.close)
+client = stint.Client(server.url)
+stint.set_default_client(client)
+FOLDER = pathlib.Path(server.dir.name) / "project"
+shutil.copytree(HERE / "django_project", FOLDER)
+for name, text in re.findall(
+        r"<!-- file: (\S+) -->\n```python\n(.*?)```",
+        (HERE / "../../../docs/guides/django.md").read_text(), re.S):
+    if django.VERSION[:2] == (6, 0):  # it passes no options on
+        text = re.sub(r", timeout=30.*\)", ")", text)
+    (FOLDER / name).parent.mkdir(exist_ok=True)
+    (FOLDER / name).write_text(text.replace("django.tasks", PACKAGE))
+sys.path.insert(0, str(FOLDER))
+os.environ.update(DJANGO_SETTINGS_MODULE="all_settings", JOBS_URL=server.url)
+django.setup()
+
+api = importlib.import_module(PACKAGE)
+errors = importlib.import_module(PACKAGE + ".exceptions")
+InvalidTask = getattr(errors, "InvalidTask", None) or errors.InvalidTaskError
+jobs = importlib.import_module("jobs.tasks")
+backend = api.task_backends["default"]
+
+
+def setUpModule():
+    """The worker takes its Redis and its groups from the settings."""
+    worker = subprocess.Popen(
+        [PROGRAM, "worker", "--django", "--concurrency", "1", "--log-level",
+         "error"], cwd=FOLDER, env=dict(
+             os.environ, STINT_PYTHON=sys.executable, STINT_EMBEDDED="no"))
+    unittest.addModuleCleanup(worker.wait)
+    unittest.addModuleCleanup(worker.terminate)
+
+
+def ended(result):
+    client.wait(result.id, WAIT_S)
+    result.refresh()
+    return result
+
+
+def signals_of(result):
+    """Returns them by the attempt, since two processes note them."""
+    noted = server.redis.lrange("signals:" + result.id, 0, -1)
+    return sorted(map(json.loads, noted), key=lambda one: one[3])
+
+
+def of_a_module():
+    pass
+
+
+class Running(unittest.TestCase):
+    def test_the_guide(self):
+        importlib.import_module("example")
+        (receipt,) = client.list(group="mail")
+        self.assertEqual((receipt["priority"], receipt["limits"]),
+                         (5, ["mail/acme"]))
+        self.assertEqual(ended(backend.get_result(receipt["id"])).return_value,
+                         "sent 7")
+
+    def test_a_success(self):
+        before = timezone.now() - timedelta(milliseconds=1)
+        result = jobs.echo.enqueue((1, b"a"), key={2: None})
+        self.assertEqual(
+            (result.status, result.attempts, result.started_at, result.args),
+            ("READY", 0, None, [[1, "a"]]))
+        self.assertLess(before, result.enqueued_at)
+        ended(result)
+        value = [[[1, "a"]], {"key": {"2": None}}]
+        self.assertEqual((result.return_value, result.errors, result.attempts),
+                         (value, [], 1))
+        times = [before, result.enqueued_at, result.started_at,
+                 result.last_attempted_at, result.finished_at]
+        self.assertEqual(times, sorted(times))
+        self.assertEqual(jobs.echo.get_result(result.id), result)
+        self.assertEqual(signals_of(result), [
+            ["Backend", "default", "READY", 0, [], None, False],
+            ["Backend", "default", "RUNNING", 1, [], None, False],
+            ["Backend", "default", "SUCCESSFUL", 1, [], value, True]])
+
+    def test_failures(self):
+        for how, kind, text in (
+                ("raise", json.JSONDecodeError, r"\ATraceback.*\n.* in fails"),
+                ("chain", OSError, r"(?s)\ATraceback[^\n]*:\n.*JSONDecodeError"
+                                   r".*OSError: outer\n\Z"),
+                ("result", TypeError, "Unsupported type"),
+                ("exit", SystemExit, "sys.exit"),
+                ("crash", stint.Error, "exit status 3")):
+            result = ended(jobs.fails.enqueue(how))
+            (error,) = result.errors
+            self.assertEqual((result.status, error.exception_class),
+                             ("FAILED", kind))
+            self.assertRegex(error.traceback, text)
+            self.assertLessEqual(result.started_at, result.finished_at)
+            if how != "crash":
+                self.assertEqual(signals_of(result)[-1][2:5], [
+                    "FAILED", 1, [error.exception_class_path]])
+
+    def test_async_tasks_and_calls(self):
+        result = ended(asyncio.run(jobs.later.aenqueue("fine")))
+        self.assertEqual(
+            asyncio.run(jobs.later.aget_result(result.id)).return_value, 1)
+        result = ended(jobs.later.enqueue("wrong"))
+        self.assertIs(result.errors[0].exception_class, KeyError)
+        self.assertEqual([one[2] for one in signals_of(result)],
+                         ["READY", "RUNNING", "FAILED"])
+
+    def test_retries_and_the_context(self):
+        result = ended(jobs.third_time.using(
+            priority=7, retry_failed=2, retry_delay=0).enqueue())
+        self.assertEqual(result.return_value, [
+            result.id, "RUNNING", 7, result.enqueued_at.isoformat(),
+            result.worker_ids, 2])
+        self.assertEqual(result.attempts, 3)
+        self.assertEqual([e.traceback.split()[-1] for e in result.errors],
+                         ["1", "2"])
+
+    def test_another_backend_has_its_own_options(self):
+        result = ended(jobs.fails.using(backend="patient",
+                                        queue_name="slow").enqueue("raise"))
+        self.assertEqual((result.attempts, result.backend), (2, "patient"))
+        self.assertEqual({one[1] for one in signals_of(result)}, {"patient"})
+        self.assertRaises(errors.TaskResultDoesNotExist, backend.get_result,
+                          result.id)
+
+    def test_a_task_of_another_backend_outside_tasks_py(self):
+        elsewhere = importlib.import_module("jobs.urls").elsewhere
+        result = ended(elsewhere.using(backend="default").enqueue())
+        self.assertEqual(result.return_value, "found")
+
+    def test_a_task_that_is_queued_by_its_name(self):
+        id = client.queue_task("shop.tasks.total", [[1, 2]], group="default")
+        self.assertEqual(ended(backend.get_result(id)).return_value, 3)
+
+    def test_timeouts_and_stops(self):
+        self.assertGreater(ended(jobs.time_left.enqueue()).return_value, 1e8)
+        result = jobs.sleeps.enqueue()
+        server.redis.blpop("sleeping", WAIT_S)
+        client.stop_task(result.id)
+        self.assertEqual([e.exception_class for e in ended(result).errors],
+                         [stint.Cancelled])
+        result = ended(jobs.sleeps.using(timeout=0.1).enqueue())
+        self.assertEqual([e.exception_class for e in result.errors],
+                         [TimeoutError])
+
+
+class Waiting(unittest.TestCase):
+    def test_a_deferred_task(self):
+        at = (timezone.now() + timedelta(days=1)).replace(microsecond=5000)
+        deferred = jobs.echo.using(run_after=at, priority=-3, queue_name="mail")
+        result = backend.get_result(deferred.enqueue().id)
+        self.addCleanup(client.delete_task, result.id)
+        self.assertEqual((result.status, result.task), ("READY", deferred))
+        self.assertLessEqual(result.enqueued_at, timezone.now())
+        client.stop_task(result.id)
+        result.refresh()
+        self.assertEqual((result.status, result.attempts,
+                          result.errors[0].exception_class),
+                         ("FAILED", 0, stint.Cancelled))
+
+    @override_settings(USE_TZ=False)
+    def test_times_without_zones(self):
+        at = datetime(2100, 1, 1, 12)
+        result = jobs.echo.using(run_after=at).enqueue()
+        self.assertEqual(client.task_status(result.id)["start_time"][:19],
+                         "2100-01-01T11:00:00")
+        result = backend.get_result(result.id)
+        self.assertEqual(result.task.run_after, at)
+        self.assertLessEqual(result.enqueued_at, datetime.now())
+
+    def test_a_unique_task(self):
+        once = jobs.echo.using(unique="once", disabled=True)
+        first, second = once.enqueue(1), once.enqueue(2)
+        self.assertEqual((second.id, second.args), (first.id, [1]))
+        self.assertEqual(len(signals_of(first)), 1)
+
+    def test_results_that_are_not_there(self):
+        foreign = client.queue_task("os.getcwd", group="default", disabled=True)
+        for id in "nothing", "", "a b", "x" * 999, 7, foreign:
+            self.assertRaises(errors.TaskResultDoesNotExist,
+                              backend.get_result, id)
+        self.assertRaises(errors.TaskResultMismatch, jobs.fails.get_result,
+                          jobs.echo.enqueue().id)
+
+
+class Declaring(unittest.TestCase):
+    def test_what_is_refused(self):
+        for wrong in ({"timeout": -1}, {"timeuot": 1}, {"group": "mail"},
+                      {"retry_on": KeyError}, {"queue_name": "unknown"},
+                      {"backend": "any", "queue_name": "a b"}):
+            self.assertRaises(InvalidTask, jobs.echo.using, **wrong)
+        self.assertRaises(TypeError, jobs.echo.enqueue, object())
+
+    @unittest.skipIf(django.VERSION[:2] == (6, 0), "it passes no options on")
+    def test_options_of_the_decorator(self):
+        self.assertRaises(InvalidTask, api.task(grace="x"), of_a_module)
+        made = api.task(retry_on=KeyError, retry_failed=4)(of_a_module)
+        status = client.task_status(made.using(disabled=True).enqueue().id)
+        self.assertEqual((status["retry_failed"], status["function"]),
+                         (4, "test_django.of_a_module"))
+
+    @unittest.skipIf(django.VERSION < (6, 1), "its tasks cannot be pickled")
+    def test_options_survive_pickle(self):
+        copy = pickle.loads(pickle.dumps(jobs.echo.using(timeout=3)))
+        self.assertEqual(copy.stint_options, {"timeout": 3})
+
+    def test_system_checks(self):
+        self.assertEqual(checks.run_checks(), [])
+        with override_settings(TASKS={"default": {
+                "BACKEND": "stint.django.Backend", "QUEUES": ["a b"],
+                "OPTIONS": {"url": "ftp://x", "timeout": "soon"}}}):
+            self.assertEqual(sorted(one.id for one in checks.run_checks()),
+                             ["stint.E001", "stint.E002", "stint.E003"])
