@@ -68,10 +68,11 @@ class Plain(unittest.TestCase):
         self.assertEqual(set(stint.Options.__annotations__) ^ set(FIELDS),
                          {"function", "args", "vars", "group"})
 
+    @mock.patch.dict(os.environ, STINT_URL="")
     @mock.patch("stint._default.Client")
     @mock.patch("stint._default._embedded_url", return_value="unix:///embedded")
     def test_an_empty_url_is_warned_of(self, _, client):
-        with mock.patch.dict(os.environ, STINT_URL=""), self.assertLogs("stint") as said:
+        with self.assertLogs("stint") as said:
             stint._default._own.__wrapped__()
         self.assertIn("STINT_URL is empty", said.output[0])
         client.assert_called_once_with("unix:///embedded")
