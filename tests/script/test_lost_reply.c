@@ -20,12 +20,13 @@
 
 enum { MANY = 1200, TASKS_MAX = MANY };
 
-/* Of calls of queue_task that are to come. */
+/* Of calls of queue_task or fleet_command that are to come. */
 struct losses {
     int replies;  /* so many are carried out, and not answered */
     int requests; /* then so many get lost */
     int refusals; /* then so many are answered: Redis is loading its data */
     int runs;     /* the task has run and is pruned before the next call */
+    int goes;     /* the lease of worker a ends before the next call */
 };
 
 static struct server server;
@@ -92,6 +93,15 @@ static void run_task(void)
     redisFree(c);
 }
 
+static void end_lease(void)
+{
+    char path[128];
+    snprintf(path, sizeof(path), "%s/redis.sock", server.dir);
+    redisContext *c = redisConnectUnix(path);
+    freeReplyObject(redisCommand(c, "ZADD {stint}:leases 1 a"));
+    redisFree(c);
+}
+
 /* Until one side goes, or a call is lost. */
 static void serve(int guest, int home)
 {
@@ -108,10 +118,13 @@ static void serve(int guest, int home)
             losses->replies--;
             if (losses->runs)
                 run_task();
+            if (losses->goes)
+                end_lease();
             return;
         }
         if (from == 0 &&
-            memmem(bytes, (size_t)n, "stint_queue_task", 16) != NULL) {
+            (memmem(bytes, (size_t)n, "stint_queue_task", 16) != NULL ||
+             memmem(bytes, (size_t)n, "stint_fleet_command", 19) != NULL)) {
             eats = losses->replies > 0;
             if (!eats && losses->requests > 0) {
                 losses->requests--;
@@ -305,6 +318,37 @@ TEST(test_it_has_run_since)
                      1);
     assert_int_equal(stint_queue_task(s, &t, NULL, NULL, &err), -1);
     assert_int_equal(err.code, STINT_EXISTS); /* it is another call */
+    redisFree(c);
+    stint_close(s);
+}
+
+/* The worker will obey when it comes back, so the client must not say that there
+ * was none, nor tell another in its place. */
+TEST(test_a_command_for_a_worker_that_goes)
+{
+    struct stint_options o = STINT_OPTIONS_INIT;
+    struct stint_command_options one = STINT_COMMAND_OPTIONS_INIT;
+    struct stint_err err = {0};
+    char path[128];
+    o.url = url;
+    o.timeout_s = 20;
+    one.limit = 1;
+    stint *s = stint_open(&o, &err);
+    assert_non_null(s);
+    snprintf(path, sizeof(path), "%s/redis.sock", server.dir);
+    redisContext *c = redisConnectUnix(path);
+    freeReplyObject(redisCommand(c, "HSET {stint}:workers a {} b {}"));
+    freeReplyObject(
+        redisCommand(c, "ZADD {stint}:leases 9000000000000 a 9000000000001 b"));
+    *losses = (struct losses){0};
+    assert_int_equal(stint_command(s, "resume", &one, NULL, NULL, NULL, &err),
+                     0);
+    *losses = (struct losses){.replies = 1, .goes = 1};
+    assert_int_equal(stint_command(s, "disable", &one, NULL, NULL, NULL, &err),
+                     -1);
+    assert_int_equal(err.code, STINT_UNKNOWN);
+    assert_int_equal(there(c, "ZCARD {stint}:commands:a", NULL), 2);
+    assert_int_equal(there(c, "ZCARD {stint}:commands:b", NULL), 0);
     redisFree(c);
     stint_close(s);
 }

@@ -244,7 +244,8 @@ struct commanding {
     struct workers workers;
     size_t at; /* row to go on with */
     size_t told;
-    int deaf; /* fn wants no more */
+    size_t perhaps; /* gone now, but an earlier try may have reached them */
+    int deaf;       /* fn wants no more */
 };
 
 static int worker_fits(const struct worker_row *row,
@@ -268,10 +269,10 @@ static int worker_fits(const struct worker_row *row,
 static int command_pick(struct commanding *c, size_t *rows,
                         struct stint_err *err)
 {
-    size_t most = BATCH_TASKS_MAX;
+    size_t most = BATCH_TASKS_MAX, left = c->o->limit - c->told - c->perhaps;
     int n = 0;
-    if (c->o->limit != 0 && c->o->limit - c->told < most)
-        most = c->o->limit - c->told;
+    if (c->o->limit != 0 && left < most)
+        most = left;
     for (; (size_t)n < most && c->at < c->workers.n; c->at++) {
         struct worker_row row;
         if (worker_read(&row, &c->workers.rows[c->at], err))
@@ -315,9 +316,12 @@ static int command_step(struct commanding *c, struct stint_err *err)
     args_close(&a);
     if (r == NULL)
         return -1;
+    int is_repeated = c->s->tries > 1;
     for (int i = 0; i < n; i++) {
-        if (strcmp(reply_str(r, (size_t)i + 1, &len), "OK") != 0)
+        if (strcmp(reply_str(r, (size_t)i + 1, &len), "OK") != 0) {
+            c->perhaps += is_repeated;
             continue; /* it has gone since we looked */
+        }
         c->told++;
         if (rc > 0 && command_tell(c, rows[i], err))
             rc = -1;
@@ -346,11 +350,15 @@ int stint_command(stint *s, const char *verb,
                 verb != NULL ? verb : "");
     else
         rc = workers_read(s, &c.workers, err) ? -1 : 1;
-    while (rc > 0 && (full.limit == 0 || c.told < full.limit))
+    while (rc > 0)
         rc = command_step(&c, err);
     workers_close(&c.workers);
     if (n != NULL)
         *n = c.told;
+    if (rc >= 0 && c.perhaps > 0)
+        return err_set(err, STINT_UNKNOWN,
+                       "a worker has gone while Redis did not answer, and may "
+                       "have got the command");
     if (rc >= 0 && c.told == 0)
         return err_set(err, STINT_NOT_FOUND, "there is no such live worker");
     return rc < 0 ? -1 : 0;

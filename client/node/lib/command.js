@@ -23,11 +23,19 @@ export async function commandSend(caller, workers, verb, options) {
         [undefined, w.name, w.shown].includes(worker) &&
         [undefined, ...w.groups.split(',')].includes(group));
     const told = [], most = limit || Infinity;
-    while (left.length > 0 && told.length < most) {
-        const some = left.splice(0, Math.min(BATCH_TASKS_MAX, most - told.length));
+    let perhaps = 0; // gone now, but an earlier try may have reached them
+    while (left.length > 0 && told.length + perhaps < most) {
+        const some = left.splice(0, Math.min(BATCH_TASKS_MAX, most - told.length - perhaps));
+        const seen = {};
         const reply = await caller.call('fleet_command', null,
-                                        [verb, ...some.map((w) => w.name)]);
-        told.push(...some.filter((_, i) => reply[i + 1] === 'OK'));
+                                        [verb, ...some.map((w) => w.name)], seen);
+        const reached = some.filter((_, i) => reply[i + 1] === 'OK');
+        told.push(...reached);
+        perhaps += seen.isRepeated ? some.length - reached.length : 0;
+    }
+    if (perhaps > 0) {
+        throw new StintError('UNKNOWN',
+            'a worker has gone while Redis did not answer, and may have got the command');
     }
     if (told.length === 0)
         throw new StintError('NOTFOUND', 'there is no such live worker');

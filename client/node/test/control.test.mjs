@@ -7,6 +7,7 @@ import test from 'node:test';
 
 import required from '../index.cjs';
 import {Client} from '../index.js';
+import {commandSend} from '../lib/command.js';
 import {Server, libraries} from './server.mjs';
 
 const server = await new Server().start();
@@ -78,6 +79,18 @@ test('groups, workers and why', {skip}, async () => {
     await same(await client.command('disable', {all: true}), ['disable', '--all']);
     await client.command('kill', {worker: 'w'});
     await gone;
+});
+
+test('a repeated command may have reached a worker that is gone', async () => {
+    const workers = ['a', 'b'].map((name) => ({name, status: 'ACTIVE', groups: 'main'}));
+    let calls = 0;
+    const caller = {call(verb, group, args, seen) {
+        seen.isRepeated = ++calls === 1;
+        return ['0', 'GONE'];
+    }};
+    await assert.rejects(commandSend(caller, workers, 'disable', {limit: 1}), {code: 'UNKNOWN'});
+    assert.equal(calls, 1);
+    await assert.rejects(commandSend(caller, workers, 'disable', {limit: 1}), {code: 'NOTFOUND'});
 });
 
 test('search', {skip}, async () => {

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from typing import Any
 
-from ._errors import Error, NotFound
+from ._errors import Error, NotFound, Unreachable
 from ._link import Link
 from ._text import part_name, release_of, time_write
 from ._verbs import StatsReply as At
@@ -68,13 +68,21 @@ def command(link: Link, verb: str, worker: str | None, group: str | None,
     if verb not in ("disable", "resume", "terminate", "kill"):
         raise Error("no such command: %.60s" % verb, "INVALID")
     told: Rows = []
+    perhaps = 0  # gone now, but an earlier try may have reached them
     for w in workers(link):
-        if limit and len(told) >= limit:
+        if limit and len(told) + perhaps >= limit:
             break
-        if worker in (None, w["name"], w["shown"] or None) and \
-                group in (None, *w["groups"].split(",")) and \
-                link.call("fleet_command", None, verb, w["name"])[1] == "OK":
+        if w["status"] == "DEAD" or \
+                worker not in (None, w["name"], w["shown"] or None) or \
+                group not in (None, *w["groups"].split(",")):
+            continue
+        if link.call("fleet_command", None, verb, w["name"])[1] == "OK":
             told.append({k: w[k] for k in ("name", "host", "pid", "groups")})
+        elif link.deadline.tries > 1:
+            perhaps += 1
+    if perhaps:
+        raise Unreachable("a worker has gone while Redis did not answer, and "
+                          "may have got the command", "UNKNOWN")
     if not told:
         raise NotFound("there is no such live worker")
     return told

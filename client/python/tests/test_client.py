@@ -702,6 +702,23 @@ class Faults(WithServer):
             c = self.client_on(LosesReplies(self.server.redis, verb))
             getattr(c, verb)("a", *args)
 
+    def test_a_lost_reply_of_a_command_for_a_worker_that_goes(self):
+        own = self.server.redis
+        own.hset("{stint}:workers", mapping={"a": "{}", "b": "{}"})
+        own.zadd("{stint}:leases", {"a": 9 * 10**12, "b": 9 * 10**12 + 1})
+        self.assertEqual(len(self.client.command("resume", all=True)), 2)
+
+        class Goes(LosesReplies):
+            def execute_command(self, *args):
+                if self.n == 1:
+                    own.zadd("{stint}:leases", {"a": 1})
+                return super().execute_command(*args)
+
+        target = Goes(own, "fleet_command")
+        with self.assertRaisesRegex(stint.Unreachable, "may have got"):
+            self.client_on(target).command("disable", limit=1)
+        self.assertEqual(target.n, 2)  # The other worker is not told.
+
     def test_redis_comes_back(self):
         server = Server("--appendonly", "yes", "--appendfsync",
                         "always")
