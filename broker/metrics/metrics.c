@@ -143,6 +143,26 @@ static void runs_ended_show(struct metric_writer *e, const struct snapshot *s)
     }
 }
 
+static void schedule_runs_show(struct metric_writer *e,
+                               const struct snapshot *s)
+{
+    static const char *const words[] = {"COMPLETED", "FAILED", "TIMEOUT"};
+    metric_family(e, "stint_schedule_runs", METRIC_COUNTER,
+                  "Runs after which a schedule went on, without retried ones.");
+    for (size_t k = 0; k < s->n_functions; k++) {
+        const struct snapshot_measure *m = &s->functions[k];
+        if (m->of_schedules[0] + m->of_schedules[1] + m->of_schedules[2] == 0)
+            continue;
+        for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
+            const struct metric_label labels[] = {
+                {"group", s->groups[m->group].name},
+                {"function", m->function},
+                {"status", words[i]}};
+            metric_count(e, labels, 3, m->of_schedules[i]);
+        }
+    }
+}
+
 static void breakers_show(struct metric_writer *e, const struct snapshot *s)
 {
     static const struct {
@@ -309,6 +329,7 @@ int metrics_get(stint *s, struct http_call *c, struct stint_err *err)
         ended_show(&e, &snap);
         rates_show(&e, &snap);
         runs_ended_show(&e, &snap);
+        schedule_runs_show(&e, &snap);
         breakers_show(&e, &snap);
         times_show(&e, &snap, 0);
         times_show(&e, &snap, 1);

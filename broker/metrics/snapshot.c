@@ -69,6 +69,9 @@ static void measure_copy(struct snapshot_measure *to,
     to->ended[2] = m->timeout;
     to->ended[3] = m->stopped;
     to->ended[4] = m->lost;
+    to->of_schedules[0] = m->schedule_completed;
+    to->of_schedules[1] = m->schedule_failed;
+    to->of_schedules[2] = m->schedule_timeout;
     to->queue_sum_s = m->queue_time.sum_s;
     to->run_sum_s = m->run_time.sum_s;
     memcpy(to->queue, m->queue_buckets, n * sizeof(*to->queue));

@@ -297,7 +297,8 @@ static void schedules_check(struct look *l)
     const struct schedule_alerts a = {l->c,
                                       json_object_get(l->notes, "schedules"),
                                       l->failed_runs, schedule_send, l};
-    if (l->c->alerts.schedules || l->c->alerts.new_error)
+    if (l->c->alerts.schedules || l->c->alerts.new_error ||
+        l->c->alerts.failure_rate > 0)
         schedule_alerts_check(&a, l->s);
 }
 
@@ -328,7 +329,8 @@ static int group_check(struct look *l, const char *group, json_t *counts,
     const struct alert_config *a = &l->c->alerts;
     const json_t *before = json_object_get(counts, group);
     json_t *now = json_object_get(l->groups, group);
-    bool has_failed = number_of(now, "failed") != number_of(before, "failed");
+    bool has_failed = number_of(now, "failed") != number_of(before, "failed") ||
+        number_of(now, "failed_runs") != number_of(before, "failed_runs");
     json_put(now, "failed_at",
              json_of_number(has_failed ? l->now_ms
                                        : number_of(before, "failed_at")));
@@ -337,8 +339,6 @@ static int group_check(struct look *l, const char *group, json_t *counts,
         return -1;
     if (a->failure_rate > 0 && rate_check(l, group, now, err))
         return -1;
-    has_failed |=
-        number_of(now, "failed_runs") != number_of(before, "failed_runs");
     if (a->new_error && has_failed && errors_check(l, group, before, now, err))
         return -1;
     if (!l->is_behind)

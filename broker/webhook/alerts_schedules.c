@@ -86,13 +86,14 @@ static int schedule_meet(const struct stint_schedule *c, void *arg)
     const struct schedule_alerts *a = x->a;
     const struct stint_status *t = c->task;
     char key[KEY_CAP];
-    if (!webhook_list_has(a->c->groups, t->group_name) ||
-        !webhook_list_has(a->c->functions, t->function))
+    if (!webhook_list_has(a->c->groups, t->group_name))
         return 0;
     json_int_t failures =
         json_integer_value(json_object_get(a->failures, t->group_name));
     json_put(a->failures, t->group_name,
              json_of_number(failures + t->times_failed));
+    if (!webhook_list_has(a->c->functions, t->function))
+        return 0;
     snprintf(key, sizeof(key), "%s/%s", t->group_name, t->id);
     json_put(x->seen, key, json_true());
     const char *fired = json_string_value(json_object_get(a->firing, key));

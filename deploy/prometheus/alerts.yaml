@@ -96,14 +96,18 @@ groups:
           description: The 95th percentile is {{ $value | humanizeDuration }}.
 
       # ---- Tasks fail --------------------------------------------------------
+      # A run after which a schedule goes on counts as a task that has ended.
       - alert: StintFailures
         expr: >-
-          sum by (group) (max by (group, status)
-          (rate(stint_tasks_ended_total{job="stint",status=~"FAILED|TIMEOUT"}[10m])))
-          / sum by (group) (max by (group, status)
-          (rate(stint_tasks_ended_total{job="stint"}[10m]))) > 0.1
-          and sum by (group) (max by (group, status)
-          (increase(stint_tasks_ended_total{job="stint",status=~"FAILED|TIMEOUT"}[10m])))
+          sum by (group) (max by (group, function, status)
+          (rate(stint_tasks_ended_total{job="stint",status=~"FAILED|TIMEOUT"}[10m])
+          or rate(stint_schedule_runs_total{job="stint",status=~"FAILED|TIMEOUT"}[10m])))
+          / sum by (group) (max by (group, function, status)
+          (rate(stint_tasks_ended_total{job="stint"}[10m])
+          or rate(stint_schedule_runs_total{job="stint"}[10m]))) > 0.1
+          and sum by (group) (max by (group, function, status)
+          (increase(stint_tasks_ended_total{job="stint",status=~"FAILED|TIMEOUT"}[10m])
+          or increase(stint_schedule_runs_total{job="stint",status=~"FAILED|TIMEOUT"}[10m])))
           > 5
         for: 10m
         labels: {severity: ticket}

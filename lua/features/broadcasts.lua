@@ -28,6 +28,7 @@ local moves = require 'task.moves'
 local recent = require 'task.recent'
 local series = require 'task.series'
 local events = require 'features.events'
+local measures = require 'features.measures'
 
 local match = string.match
 
@@ -129,7 +130,7 @@ end
 -- Adds the copies that have ended in this call, as gather() has counted them in `ended`, to
 -- the record of their broadcast. After its last copy, the broadcast ends or is queued again.
 function broadcasts.copies_ended(w, id, ended, now)
-    local r = reads.look_up(w.base, id)
+    local r, task = reads.look_up(w.base, id)
     if not r or r.status ~= 'RUNNING' or not r.broadcast then
         return
     end
@@ -159,6 +160,7 @@ function broadcasts.copies_ended(w, id, ended, now)
         if is_tried then
             events.tell_failed(w, id, r, 'FAILED')
         end
+        measures.tally_schedule(w, r, payloads.function_of(task))
         r.stop = now
         moves.requeue(w, id, r, due)
     end

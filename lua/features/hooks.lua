@@ -286,7 +286,7 @@ end
 -- Writes the measures, the wake-ups for waiting clients, and the events. These writes come last
 -- because they only inform. If one of them fails, no task suffers.
 function hooks.after_flush(w, now)
-    if w.tallies or w.lost then
+    if w.tallies or w.untimed then
         measures.count_runs(w, now)
     end
     if w.watched then

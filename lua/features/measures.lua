@@ -8,6 +8,8 @@
 --   HI           completed runs that were handed over (features/offers.lua). Each counts as
 --                both q1 and CI, which saves a command
 --   L            runs that were lost with their worker, and have no known duration
+--   gC gF gT     runs of schedules that were COMPLETED, FAILED or TIMEOUT, and after which the
+--                schedule went on to its next run. No count of ended tasks has these
 --   qs, rs       the sums of all waits and of all durations, in ms
 --
 -- The hash has three more kinds of fields:
@@ -86,10 +88,24 @@ function measures.tally_again(t, n)
     t.n = t.n + n
 end
 
+-- Counts a run under a kind that has no buckets.
+local function tally_untimed(w, kind, fn)
+    local field = kind .. ' ' .. fn
+    w.untimed = w.untimed or {}
+    w.untimed[field] = (w.untimed[field] or 0) + 1
+end
+
 -- Counts a run that was lost with its worker.
 function measures.tally_lost(w, fn)
-    w.lost = w.lost or {}
-    w.lost[fn] = (w.lost[fn] or 0) + 1
+    tally_untimed(w, 'L', fn)
+end
+
+-- Counts the run of a schedule that is queued again, unless that run is retried or was stopped.
+-- series.judge must have judged the run.
+function measures.tally_schedule(w, r, fn)
+    if r.settled_as and r.settled_as ~= 'STOPPED' then
+        tally_untimed(w, 'g' .. measures.ENDS[r.settled_as], fn)
+    end
 end
 
 -- Adds n to a field. Returns 1 if the field is new, 0 if it is not, and nil if Redis fails.
@@ -138,7 +154,7 @@ function measures.count_run(base, kind, fn, ms)
     end
 end
 
--- Writes the tallies and the lost runs of a call. The flush calls this.
+-- Writes the tallies and the untimed runs of a call. The flush calls this.
 function measures.count_runs(w, now)
     local key, total = w.base .. keys.MEASURES, {}
     local function add(kind, fn, n)
@@ -157,8 +173,9 @@ function measures.count_runs(w, now)
             add(t.kind == 'q' and 'qs' or 'rs', fn, t.sum)
         end
     end
-    for fn, n in pairs(w.lost or {}) do
-        add('L', fn, n)
+    for field, n in pairs(w.untimed or {}) do
+        local kind, fn = match(field, '^(%S+) (.*)$')
+        add(kind, fn, n)
     end
     for kind, n in pairs(total) do
         count(key, kind, n)

@@ -150,8 +150,9 @@ function series.judge(r, status, now, next_match, advice)
     local ended, due = judge_run(r, status, now, next_match, advice)
     if (r.repeats or r.has_cronline) and recent.is_schedule(r) then
         local has_failed = status == 'FAILED' or status == 'TIMEOUT'
-        recent.note(r, status, now,
-                    has_failed and not ended and r.times_failed ~= r.earlier_failures)
+        local is_retried = has_failed and not ended and r.times_failed ~= r.earlier_failures
+        recent.note(r, status, now, is_retried)
+        r.settled_as = not is_retried and status -- see measures.tally_schedule
     end
     return ended, due
 end

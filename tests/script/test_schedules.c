@@ -92,6 +92,21 @@ TEST(test_endless_retries_make_a_schedule_overdue)
     assert_non_null(strstr(health("1"), "overdue"));
 }
 
+TEST(test_runs_count_like_ended_tasks_unless_they_are_retried)
+{
+    rules_queue("a", "repeats=0 period=100 onward=1 retry=1 delay=1");
+    run(1, "FAILED", "{1}");
+    run(1, "TIMEOUT", "{2}");
+    run(1, "FAILED", "{3}");
+    run(1, "COMPLETED", "");
+    run(1, "FAILED", "{4}");
+    run(1, "FAILED", "{5}");
+    REDIS("1 1 1", "HMGET {stint:main}:measures gC gF gT");
+    /* One task was queued, and one run each has completed, failed and timed out. */
+    assert_non_null(strstr(ASK("history", "hour", "0"), " 1 1 1 1 0 0 "));
+    REDIS("0", "HEXISTS {stint:main}:ended FAILED");
+}
+
 /* Workers of an older version refuse a record with a longer field. */
 TEST(test_twenty_runs_are_noted_in_few_bytes)
 {

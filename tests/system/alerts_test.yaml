@@ -72,6 +72,23 @@ tests:
                 Search by the error's text on the dashboard; when it is mended,
                 queue all that match again.
 
+  - name: the runs of schedules count as tasks, also the successful ones
+    interval: 1m
+    input_series:
+      - {series: 'stint_tasks_ended_total{job="stint",group="bad",status="FAILED"}', values: '0+1x40'}
+      - {series: 'stint_schedule_runs_total{job="stint",group="bad",function="f",status="FAILED"}', values: '0+1x40'}
+      - {series: 'stint_schedule_runs_total{job="stint",group="bad",function="g",status="COMPLETED"}', values: '0+2x40'}
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: StintFailures
+        exp_alerts:
+          - exp_labels: {severity: ticket, group: bad}
+            exp_annotations:
+              summary: "bad: 50% of tasks fail"
+              description: >-
+                Search by the error's text on the dashboard; when it is mended,
+                queue all that match again.
+
   - name: Redis is away for one broker of two, then for both
     interval: 30s
     input_series:

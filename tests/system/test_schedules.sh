@@ -22,7 +22,9 @@ to=http://127.0.0.1:$(cat hook/port)
 cat >broker.json <<END
 {"webhooks": [{"name": "ends", "url": "$to/ends", "groups": ["main"], "statuses": ["FAILED"]},
               {"name": "deaf", "url": "$to/deaf", "groups": ["quiet"]},
-              {"name": "ops", "url": "$to/ops", "alerts": {"new_error": true, "every_s": 1}}]}
+              {"name": "ops", "url": "$to/ops", "alerts": {"new_error": true, "every_s": 1}},
+              {"name": "rate", "url": "$to/rate", "groups": ["often"],
+               "alerts": {"failure_rate": 0.5, "min_failures": 1, "schedules": false, "every_s": 1}}]}
 END
 received() { grep -qE "$1" hook/received; }
 has_field() { [ "$(field "$1" "$2")" = "$3" ]; }
@@ -64,6 +66,9 @@ metrics=$(curl -s "${url%/}/metrics")
 labels='{group="main",id="nightly",function="backup"}'
 contains "a metric" "stint_schedule_failing$labels 1" "$metrics"
 contains "of the last success" "stint_schedule_last_success_timestamp_seconds$labels 0" "$metrics"
+for name in stint_schedule_runs_total:1 stint_runs_ended_total:2; do
+    contains "$name" "${name%:*}{group=\"main\",function=\"backup\",status=\"FAILED\"} ${name#*:}" "$metrics"
+done
 
 touch mended
 exits "run it again" 0 "$STINT" run-now nightly

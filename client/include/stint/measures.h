@@ -48,6 +48,9 @@ struct stint_measure {
     const int64_t *queue_buckets, *run_buckets;
     /* The runs that were lost with their worker. */
     int64_t lost;
+    /* The runs of schedules that were not retried, and after which the schedule
+     * went on. The counts of ended tasks do not have these. */
+    int64_t schedule_completed, schedule_failed, schedule_timeout;
 };
 
 /* Receives the measures of one function or group. Return non-zero to stop. */
@@ -73,7 +76,8 @@ struct stint_point {
     int64_t oldest_due_ms;
     /* The tasks that were queued since the previous point. */
     int64_t queued_total;
-    /* The tasks that have ended since the previous point. */
+    /* The tasks that have ended since the previous point. A run after which a
+     * schedule went on counts as such a task. */
     int64_t completed, failed, timeout, stopped, expired;
     /* The times of the runs since the previous point. */
     struct stint_quantiles queue_time, run_time;

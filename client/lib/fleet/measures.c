@@ -103,7 +103,7 @@ enum end_kind { END_COMPLETED, END_FAILED, END_TIMEOUT, END_STOPPED, END_N };
 struct function_measure {
     char name[STINT_NAME_LEN + 1]; /* "": the group's */
     struct durations queue, run;
-    int64_t ended[END_N], lost;
+    int64_t ended[END_N], went_on[END_N], lost;
 };
 
 struct measures {
@@ -155,6 +155,10 @@ static void row_add(struct function_measure *f, const char *kind, size_t len,
     int i = measure_index(kind + 1, len - 1);
     if (len == 1 && kind[0] == 'L') {
         f->lost += n;
+    } else if (len == 2 && kind[0] == 'g') {
+        end = memchr(ends, kind[1], END_N);
+        if (end != NULL)
+            f->went_on[end - ends] += n;
     } else if (len == 2 && kind[1] == 's') {
         if (kind[0] == 'q')
             f->queue.sum_ms += n;
@@ -305,6 +309,9 @@ static int measures_tell(const struct measures *m, const char *group,
                                     .lost = f->lost,
                                     .queue_buckets = f->queue.bucket,
                                     .run_buckets = f->run.bucket};
+        one.schedule_completed = f->went_on[END_COMPLETED];
+        one.schedule_failed = f->went_on[END_FAILED];
+        one.schedule_timeout = f->went_on[END_TIMEOUT];
         durations_tell(&f->queue, &one.queue_time);
         durations_tell(&f->run, &one.run_time);
         one.started = one.queue_time.count;

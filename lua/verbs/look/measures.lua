@@ -72,7 +72,7 @@ return function(KEYS, ARGV)
         local kind, rest = match(page[i], '^(%S*)(.*)$')
         if call.terms[kind] then
             add_sum(call, kind, rest)
-        elseif find(kind, '^[qrCFTSL][%ds]*$') then
+        elseif find(kind, '^[qrCFTSL][%ds]*$') or find(kind, '^g%u$') then
             reply[#reply + 1] = page[i]
             reply[#reply + 1] = page[i + 1]
         elseif find(kind, '^H%d') then
