@@ -133,6 +133,7 @@ static const struct state_field state_fields[] = {
     STATE_FIELD("batch", TEXT, is_member),
     STATE_FIELD("zoned", FLAG, zoned),
     STATE_FIELD("good", NUMBER, succeeded_ms),
+    STATE_FIELD("dropped", NUMBER, dropped_ms),
     /* end generated: fields */
 };
 
@@ -211,6 +212,11 @@ int64_t task_scheduled_ms(const struct task_state *st)
     if (st->planned_ms != 0)
         return st->planned_ms;
     return st->cron || st->repeats != 1 ? st->next_ms : 0;
+}
+
+int task_run_is_dropped(const struct task_state *st)
+{
+    return st->dropped_ms != 0 && st->dropped_ms == st->next_ms;
 }
 
 static int scheduled_time_add(json_t *o, const struct task_state *st)

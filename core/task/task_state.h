@@ -146,6 +146,10 @@ struct task_state {
     int zoned;
     /* When the last successful run of a schedule ended. */
     int64_t succeeded_ms;
+    /* The run that is due at this time was stopped, and lost with its worker.
+     * The next worker does not run it, but only reports the next match of the
+     * cronline. */
+    int64_t dropped_ms;
     /* end generated: fields */
     /* clang-format on */
 };
@@ -172,5 +176,8 @@ json_t *task_run_json(const char *id, const char *group, const char *task,
 /* Returns the time that the current run of a schedule stands for, or 0 if the
  * task is no schedule. */
 int64_t task_scheduled_ms(const struct task_state *st);
+
+/* Returns 1 if the run that is due was stopped, so that a worker must skip it. */
+int task_run_is_dropped(const struct task_state *st);
 
 #endif

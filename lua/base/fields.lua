@@ -16,7 +16,7 @@ fields.KEYS = {
     'acted', 'sigkey', 'again', 'born', 'onward', 'past', 'late', 'limits', 'slot',
     'keeps', 'unique', 'hold', 'since', 'sought', 'spared', 'under', 'stood', 'dup',
     'renew', 'batch', 'counted', 'watch', 'zoned', 'recent', 'good', 'owed', 'skip',
-    'owner', 'arrives', 'move', 'leaves'
+    'dropped', 'owner', 'arrives', 'move', 'leaves'
 }
 
 -- The names, in the same order.
@@ -37,7 +37,8 @@ fields.NAMES = {
     'slot', 'keeps_place', 'unique', 'unique_for', 'unique_since', 'sought_by',
     'free_failures', 'passed_under', 'turn_in_line', 'on_duplicate', 'renew_at',
     'batch', 'counted', 'watch', 'zone_was_missing', 'recent_runs', 'succeeded_at',
-    'owed_since', 'stops_run', 'owner', 'arrives_from', 'move_generation', 'leaves_for'
+    'owed_since', 'stops_run', 'dropped_due', 'owner', 'arrives_from',
+    'move_generation', 'leaves_for'
 }
 
 -- The keys of the fields that the shortcuts in fast/ can handle.

@@ -172,8 +172,8 @@ function hooks.before_end(w, id, r, status)
         steps.restart(w, id, r)
         r.renew_at, r.has_outdated_state = nil, nil
     end
-    if r.moved_due or r.prior_declaration then
-        r.moved_due, r.prior_declaration = nil, nil
+    if r.moved_due or r.prior_declaration or r.dropped_due then
+        r.moved_due, r.prior_declaration, r.dropped_due = nil, nil, nil
     end
     if r.arrives_from then -- The schedule was disabled only for its move.
         r.arrives_from, r.disabled = nil, r.declared_disabled

@@ -134,6 +134,7 @@ local function judge_run(r, status, now, next_match, advice)
         return judge_success(r, now, next_match)
     elseif advice == '!missed' and not r.stopping then
         r.next, r.planned = series.next_run(r, now, next_match), false
+        r.times_failed, r.free_failures = r.earlier_failures, nil
         return r.next > tonumber(r.stop_time or r.next) and 'EXPIRED' or nil, r.next
     elseif status == 'STOPPED' or r.stopping then
         return 'STOPPED'
@@ -145,7 +146,8 @@ end
 -- time when the task runs again. `advice` comes from the worker, and may be:
 --   !MS      retry after so many ms, if a retry is left
 --   !never   do not retry this run
---   !missed  with STOPPED: the worker has skipped a run of a cronline that was too late
+--   !missed  with STOPPED: the worker has skipped a run of a cronline that was too late, or
+--            that has dropped_due (features/stopping.lua)
 function series.judge(r, status, now, next_match, advice)
     local ended, due = judge_run(r, status, now, next_match, advice)
     if (r.repeats or r.has_cronline) and recent.is_schedule(r) then
@@ -153,6 +155,7 @@ function series.judge(r, status, now, next_match, advice)
         local is_retried = has_failed and not ended and r.times_failed ~= r.earlier_failures
         recent.note(r, status, now, is_retried)
         r.settled_as = not is_retried and status -- see measures.tally_schedule
+        r.dropped_due = nil
     end
     return ended, due
 end

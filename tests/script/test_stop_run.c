@@ -46,6 +46,40 @@ TEST(test_a_lost_worker_does_not_end_the_schedule)
     assert_string_equal(rules_status("a"), "QUEUED");
 }
 
+static void lose_stopped_cron_run(void)
+{
+    run_and_stop("repeats=0 cron=1");
+    rules_now += 7;
+    EXPECT("1 0", "recover", "9", "0", "w1", "");
+    assert_int_equal(rules_number("a", "next"), RULES_START + 7);
+    assert_int_equal(rules_number("a", "dropped"), RULES_START + 7);
+}
+
+TEST(test_the_next_worker_skips_the_lost_run_of_a_cronline)
+{
+    lose_stopped_cron_run();
+    assert_int_equal(rules_number("a", "planned"), RULES_START);
+    assert_string_equal(rules_assign("w2", 1, 0, "f"), "a");
+    EXPECT("OK", "report", "w2", "a", rules_ticket("a"),
+           "STOPPED 1000000000500 !missed", "");
+    assert_string_equal(rules_status("a"), "QUEUED");
+    assert_int_equal(rules_number("a", "next"), RULES_START + 500);
+    assert_string_equal(rules_field("a", "dropped"), "");
+    assert_string_equal(rules_field("a", "planned"), "");
+}
+
+TEST(test_run_now_and_stop_task_win_over_a_dropped_run)
+{
+    lose_stopped_cron_run();
+    EXPECT("QUEUED", "run_now", "a");
+    assert_string_equal(rules_field("a", "dropped"), "");
+    rules_clean(NULL);
+    lose_stopped_cron_run();
+    EXPECT("STOPPED", "stop_task", "a");
+    assert_string_equal(rules_status("a"), "STOPPED");
+    assert_string_equal(rules_field("a", "dropped"), "");
+}
+
 TEST(test_a_stop_of_the_task_wins_in_either_order)
 {
     run_and_stop("repeats=0");

@@ -144,6 +144,7 @@ static struct verdict judge(const struct sim *s, struct sim_task *t,
         return v;
     }
     if (t->is_missed && !is_stopping) {
+        t->n_failed = t->n_past;
         judge_series(s, t, before, "EXPIRED", &v);
         return v;
     }

@@ -474,7 +474,7 @@ static void check_judged(struct sim *s, const struct sim_call_view *c,
 
 /* The schedule goes on after a run that was stopped, and the failures of that run
  * count no more. But only a report knows the next match of a cronline, and without
- * that the run is repeated. */
+ * that the next worker skips the run. */
 static void follow_stopped_run(const struct sim_call_view *c,
                                struct sim_task *t)
 {

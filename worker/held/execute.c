@@ -79,6 +79,11 @@ void held_run(struct worker *w, struct held *h)
         held_end(w, h, RUN_STOPPED, "stopped");
         return;
     }
+    if (task_run_is_dropped(&h->record)) {
+        h->is_missed = 1;
+        held_end(w, h, RUN_STOPPED, "stopped before its worker was lost");
+        return;
+    }
     h->is_missed = h->record.missed == MISSED_NONE &&
                    h->record.planned_ms == 0 &&
                    worker_redis_ms(w) - h->record.next_ms > MISSED_MS;

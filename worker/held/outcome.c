@@ -44,7 +44,8 @@ static int next_find(struct worker *w, const struct held *h, int64_t *next_ms,
     if (!h->record.cron)
         return 0;
     int64_t after_ms = worker_redis_ms(w);
-    if (after_ms < h->record.next_ms)
+    /* A match that has passed since a run was dropped still has to run. */
+    if (after_ms < h->record.next_ms || task_run_is_dropped(&h->record))
         after_ms = h->record.next_ms;
     if (h->record.missed == MISSED_ALL)
         after_ms =

@@ -54,7 +54,8 @@ return function(KEYS, ARGV)
         r.start_time, r.slot = num(start_time), r.slot and num(now)
         put(w, 'ZREM', (placement.set_of(base, r, task)), id)
         moves.requeue(w, id, r, now, task, now_us % 1000)
-    elseif mark then
+    elseif mark or r.dropped_due then
+        r.dropped_due = nil -- Otherwise the run would be skipped (features/stopping.lua).
         moves.save(w, id, r)
     end
     writer.flush(w, now)
