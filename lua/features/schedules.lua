@@ -22,6 +22,7 @@ local NEVER = 2 ^ 52
 local SLACK_MIN = 300000 -- no schedule is overdue sooner than so many ms after a run began
 local USUAL_TIMES = 3    -- nor sooner than after so many times its usual duration
 local SCAN_STEP = 50     -- records
+local SCAN_STEPS = 8     -- in one call, unless it meets many schedules
 local LINE_COST = 1024   -- reading a line of a history counts as at least so many bytes
 
 local schedules = {}
@@ -120,25 +121,41 @@ function schedules.on_save(w, id, r)
     put(w, 'ZADD', w.base .. keys.SCHEDULES, schedules.score_of(r), id)
 end
 
--- Scans some records for schedules that an older version has stored, and adds them to the index.
--- If that takes several calls, the field `indexed` of :ended has the cursor, and then 0.
-function schedules.complete_index(base)
-    local cursor = redis.call('HGET', base .. keys.ENDED, 'indexed')
-    if cursor == '0' then
-        return
-    end
-    local found = redis.call('HSCAN', base .. keys.STATE, cursor or '0', 'COUNT', num(SCAN_STEP))
+-- Indexes the schedules among the next records. Returns the next cursor, and how many of the
+-- records may be schedules.
+local function index_some(base, cursor)
+    local found = redis.call('HSCAN', base .. keys.STATE, cursor, 'COUNT', num(SCAN_STEP))
+    local n = 0
     for i = 1, #found[2], 2 do
         local id, text = found[2][i], found[2][i + 1]
-        local r = (string.find(text, ' cron=1', 1, true) or string.find(text, ' repeats=', 1, true))
-            and not redis.call('ZSCORE', base .. keys.SCHEDULES, id) and records.decode(text)
-        if r and recent.is_schedule(r) then
-            redis.call('ZADD', base .. keys.SCHEDULES, schedules.score_of(r), id)
+        if string.find(text, ' cron=1', 1, true) or string.find(text, ' repeats=', 1, true) then
+            n = n + 1
+            local r = not redis.call('ZSCORE', base .. keys.SCHEDULES, id) and records.decode(text)
+            if r and recent.is_schedule(r) then
+                redis.call('ZADD', base .. keys.SCHEDULES, schedules.score_of(r), id)
+            end
         end
     end
-    if cursor or found[1] ~= '0' then
-        redis.call('HSET', base .. keys.ENDED, 'indexed', found[1])
+    return found[1], n
+end
+
+-- Scans some records for schedules that an older version has stored, and adds them to the index.
+-- If that takes several steps, the field `indexed` of :ended has the cursor, and then 0.
+-- Returns true if records are left.
+function schedules.complete_index(base)
+    local stored = redis.call('HGET', base .. keys.ENDED, 'indexed')
+    if stored == '0' then
+        return false
     end
+    local cursor, steps, met = stored or '0', 0, 0
+    repeat
+        local after, n = index_some(base, cursor)
+        cursor, steps, met = after, steps + 1, met + n
+    until cursor == '0' or steps == SCAN_STEPS or met >= SCAN_STEP / 2
+    if stored or steps > 1 or cursor ~= '0' then
+        redis.call('HSET', base .. keys.ENDED, 'indexed', cursor)
+    end
+    return cursor ~= '0'
 end
 
 -- Takes a task out of the index. Saving a schedule in the same call puts it back.

@@ -129,8 +129,10 @@ TEST(test_a_schedule_of_an_older_version_is_found_with_its_runs)
     REDIS("1", "ZADD {stint:main}:queued 1000000000000 a");
     REDIS("2", "RPUSH {stint:main}:run:a %s %s", "FAILED 2 w1 30 35 {1}",
           "COMPLETED 1 w1 10 18 ");
-    for (int i = 0; i < 40; i++)
-        ASK("sample");
+    int calls = 1;
+    while (strstr(ASK("sample"), " 1") != NULL)
+        assert_in_range(++calls, 2, 4);
+    assert_int_not_equal(calls, 1);
     REDIS("0", "HGET {stint:main}:ended indexed");
     assert_string_equal(health("1"), "8 {1} failing FAILED:5:0 COMPLETED:8:0");
     run(4, "FAILED", "{2}");

@@ -10,6 +10,7 @@ cat >worker.json <<END
 {"tasks": {
  "backup": {"exec": ["sh", "-c", "test -e $tmp/mended || { echo disk full >&2; exit 3; }"]},
  "hang": {"exec": ["sleep", "600"]},
+ "once": {"exec": ["sh", "-c", "echo >>$tmp/once; exec sleep 600"]},
  "day": {"exec": ["sh", "-c", "echo \$STINT_SCHEDULED_TIME >>$tmp/days; test \$STINT_ATTEMPT = 2"]}}}
 END
 mkdir hook
@@ -40,7 +41,8 @@ broker b --config broker.json
 until_true 30 "a hook without events says so" logs b "group quiet, because no events are kept"
 until_true 30 "the hooks have begun" have_begun
 logs b "group main" && fail "a hook with events is warned of"
-worker w1
+worker w1 --group main --group often
+w1=$worker_pid
 
 # ---- Failing and late -------------------------------------------------------
 exits "a backup" 0 "$STINT" queue-task backup --id nightly --cronline '0 3 29 2 *' \
@@ -105,5 +107,22 @@ exits "two days" 0 "$STINT" queue-task day --id days --cronline @daily --missed 
 exits "are made up for" 0 "$STINT" wait days --timeout 60
 equal "each run and its retry know their day" "2 2020-02-28T00:00:00.000Z 2 2020-02-29T00:00:00.000Z" \
     "$(uniq -c days | xargs)"
+
+# ---- The rate of failures ---------------------------------------------------
+exits "only a schedule fails in a group" 0 "$STINT" queue-task backup --id often --group often \
+    --repeats 0 --period 2 --on-failure next
+until_true 60 "that raises the rate" received '/rate .*"alert":"failure_rate","state":"firing"'
+
+# ---- A stopped run is lost with its worker ----------------------------------
+exits "a cronline" 0 "$STINT" queue-task once --id lost --cronline '0 3 29 2 *'
+exits "is run" 0 "$STINT" run-now lost
+until_true 30 "its run has begun" test -s once
+kill_hard "$broker_pid" # Nobody recovers the run before it is stopped.
+kill_hard "$w1"
+exits "stop the run" 0 "$STINT" stop-run lost
+worker w2
+is_skipped() { [[ $(row lost) == *" STOPPED "*-02-29* ]]; }
+until_true 30 "the next run is planned" is_skipped
+equal "and the stopped one was not repeated" 1 "$(wc -l <once)"
 fsck_clean
 passed

@@ -11,8 +11,8 @@
 -- Arguments: none
 -- Reply: <now_us> <written> [<more>]
 --   written  To how many of the three histories the call has written.
---   more     1 if the count of the limits' keys needs more steps, so that the caller should call
---            again soon.
+--   more     1 if the count of the limits' keys or the index of schedules needs more steps, so
+--            that the caller should call again soon.
 -- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
@@ -48,6 +48,6 @@ return function(KEYS, ARGV)
             end
         end
     end
-    schedules.complete_index(base)
-    return {num(now_us), num(n), limit_totals.advance(base, now) and '1' or nil}
+    local is_indexing = schedules.complete_index(base)
+    return {num(now_us), num(n), (limit_totals.advance(base, now) or is_indexing) and '1' or nil}
 end
