@@ -367,7 +367,7 @@ for role in $roles; do
 done
 as stint-client FCALL stint_set_limit 1 '{stint:late}' 1 0 door running 1 >/dev/null
 for id in a b; do
-    as stint-client FCALL stint_queue_task 1 '{stint:late}' 1 0 0 "$id" f +0 '' limit=door/key '{}' >/dev/null
+    exits "a task with a limit" 0 "$STINT" queue-task f --group late --id "$id" --limit door/key
 done
 contains "a monitor sees the backlog" door/key "$(as stint-monitor FCALL stint_backlog 1 '{stint:late}' 1 0)"
 contains "a monitor does not see tasks" NOPERM \
