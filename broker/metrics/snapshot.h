@@ -13,7 +13,7 @@
 struct snapshot_measure {
     char function[STINT_NAME_LEN + 1]; /* "": the group in all */
     size_t group;                      /* its index */
-    int64_t ended[5]; /* completed, failed, timeout, stopped, lost */
+    int64_t ended[5];        /* completed, failed, timeout, stopped, lost */
     int64_t of_schedules[3]; /* completed, failed, timeout */
     double queue_sum_s, run_sum_s;
     int64_t queue[SNAPSHOT_BUCKETS], run[SNAPSHOT_BUCKETS];

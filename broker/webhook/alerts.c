@@ -329,7 +329,8 @@ static int group_check(struct look *l, const char *group, json_t *counts,
     const struct alert_config *a = &l->c->alerts;
     const json_t *before = json_object_get(counts, group);
     json_t *now = json_object_get(l->groups, group);
-    bool has_failed = number_of(now, "failed") != number_of(before, "failed") ||
+    bool has_failed =
+        number_of(now, "failed") != number_of(before, "failed") ||
         number_of(now, "failed_runs") != number_of(before, "failed_runs");
     json_put(now, "failed_at",
              json_of_number(has_failed ? l->now_ms

@@ -39,9 +39,11 @@ static void report_note(struct sim *s, struct sim_task *t,
     t->is_missed = strstr(status, " !missed") != NULL;
     t->is_final = strstr(status, " !never") != NULL;
     if (t->is_missed && r->start_ms != 0)
-        sim_fail(s, "%s has begun a run of %s that it leaves out", worker, t->id);
-    if (t->is_missed && !task_run_is_dropped(&t->rec) && (r->missed != MISSED_NONE || t->n_failed > t->n_past ||
-                         sim_redis_ms(s) + s->back_ms - t->rec.next_ms < 59000))
+        sim_fail(s, "%s has begun a run of %s that it leaves out", worker,
+                 t->id);
+    if (t->is_missed && !task_run_is_dropped(&t->rec) &&
+        (r->missed != MISSED_NONE || t->n_failed > t->n_past ||
+         sim_redis_ms(s) + s->back_ms - t->rec.next_ms < 59000))
         sim_fail(s, "%s leaves out a run of %s: %s", worker, t->id, t->text);
     /* Redis may have forgotten who wanted it. */
     if (is_stopped && !t->is_missed && strstr(t->text, " stopping=") == NULL &&
