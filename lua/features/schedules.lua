@@ -22,7 +22,7 @@ local NEVER = 2 ^ 52
 local SLACK_MIN = 300000 -- no schedule is overdue sooner than so many ms after a run began
 local USUAL_TIMES = 3    -- nor sooner than after so many times its usual duration
 local SCAN_STEP = 50     -- records
-local SCAN_STEPS = 8     -- in one call, unless it meets many schedules
+local SCAN_STEPS = 4     -- in one call, unless it meets many schedules
 local LINE_COST = 1024   -- reading a line of a history counts as at least so many bytes
 
 local schedules = {}
@@ -141,8 +141,8 @@ end
 
 -- Scans some records for schedules that an older version has stored, and adds them to the index.
 -- If that takes several steps, the field `indexed` of :ended has the cursor, and then 0.
--- Returns true if records are left.
-function schedules.complete_index(base)
+-- With `is_busy`, it takes only one step. Returns true if records are left.
+function schedules.complete_index(base, is_busy)
     local stored = redis.call('HGET', base .. keys.ENDED, 'indexed')
     if stored == '0' then
         return false
@@ -151,7 +151,7 @@ function schedules.complete_index(base)
     repeat
         local after, n = index_some(base, cursor)
         cursor, steps, met = after, steps + 1, met + n
-    until cursor == '0' or steps == SCAN_STEPS or met >= SCAN_STEP / 2
+    until cursor == '0' or is_busy or steps == SCAN_STEPS or met >= SCAN_STEP / 2
     if stored or steps > 1 or cursor ~= '0' then
         redis.call('HSET', base .. keys.ENDED, 'indexed', cursor)
     end

@@ -131,7 +131,7 @@ TEST(test_a_schedule_of_an_older_version_is_found_with_its_runs)
           "COMPLETED 1 w1 10 18 ");
     int calls = 1;
     while (strstr(ASK("sample"), " 1") != NULL)
-        assert_in_range(++calls, 2, 4);
+        assert_in_range(++calls, 2, 8);
     assert_int_not_equal(calls, 1);
     REDIS("0", "HGET {stint:main}:ended indexed");
     assert_string_equal(health("1"), "8 {1} failing FAILED:5:0 COMPLETED:8:0");

@@ -48,6 +48,7 @@ return function(KEYS, ARGV)
             end
         end
     end
-    local is_indexing = schedules.complete_index(base)
-    return {num(now_us), num(n), (limit_totals.advance(base, now) or is_indexing) and '1' or nil}
+    local is_counting = limit_totals.advance(base, now)
+    local is_indexing = schedules.complete_index(base, sample or is_counting)
+    return {num(now_us), num(n), (is_counting or is_indexing) and '1' or nil}
 end
