@@ -216,6 +216,8 @@ function hooks.on_save(w, id, r)
     end
     if (r.repeats or r.has_cronline) and recent.is_schedule(r) then
         schedules.on_save(w, id, r)
+    end
+    if r.owner then
         owners.on_save(w, id, r)
     end
 end

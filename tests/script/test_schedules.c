@@ -127,8 +127,8 @@ TEST(test_a_schedule_of_an_older_version_is_found_with_its_runs)
     REDIS("1", "HSET {stint:main}:state a %s",
           "QUEUED 2 - - 1000000000000 30 35 " HOURLY " run=1 failed=1 past=1");
     REDIS("1", "ZADD {stint:main}:queued 1000000000000 a");
-    REDIS("2", "RPUSH {stint:main}:run:a %s %s", "FAILED 2 w1 30 35 {1}",
-          "COMPLETED 1 w1 10 18 ");
+    REDIS("2", "LPUSH {stint:main}:run:a %s %s", "COMPLETED 1 w1 10 18 ",
+          "FAILED 2 w1 30 35 {1}");
     int calls = 1;
     while (strstr(ASK("sample"), " 1") != NULL)
         assert_in_range(++calls, 2, 8);
