@@ -81,11 +81,11 @@ sleep 2 # longer than it stays for what nobody runs
 touch "$tmp/late"
 exits "it runs there" 0 "$STINT" wait drained --timeout 30
 
-queue need --batch u --unique=u --id lost --group-name idle
+queue need --batch u --unique=u --id member --group-name idle
 counts u --close >/dev/null
 echo '{"tasks": {"need": {"exec": ["false"]}}, "groups": ["idle"]}' >"$tmp/worker.json"
 worker w4 --drain
-exits "the member fails" 1 "$STINT" wait lost --timeout 30
+exits "the member fails" 1 "$STINT" wait member --timeout 30
 queue nobody --unique=u --group-name idle
 exits "a member cannot be requeued" 1 "$STINT" batch u --requeue --json
 contains "the counts are shown" '"failed":1' "$out"

@@ -59,9 +59,9 @@ printf '%s\n' '61 * * * * a' '* * *' '@daily good' 'CRON_TZ=Nowhere/Atall' '@dai
 exits "wrong lines" 1 "$STINT" schedules import wrong --json --timezone UTC
 equal "are named, and the rest is printed" "[1, 2, 5] ['good']" \
     "$(pick "[n['line'] for n in j['notes']], [s['id'] for s in j['schedules']]")"
-seq 257 | sed 's/^/@daily job/' >long
+seq 1001 | sed 's/^/@daily job/' >long
 exits "too many jobs" 1 "$STINT" schedules import long --config long.json --timezone UTC
-contains "the first that does not fit" "long:257: left out" "$errout"
+contains "the first that does not fit" "long:1001: left out" "$errout"
 exits "no job" 1 "$STINT" schedules import /dev/null --timezone UTC
 exits "a file without an end" 2 "$STINT" schedules import /dev/zero --timezone UTC
 exits "an unknown zone" 2 "$STINT" schedules import crontab --timezone Nowhere/Atall

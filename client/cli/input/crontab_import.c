@@ -13,6 +13,8 @@
 #include "text/utf8.h"
 #include "time/cron.h"
 
+_Static_assert(STINT_SYNC_MAX <= FUNCTIONS_MAX, "each job is a function");
+
 enum { SLUG_BYTES = 48, ID_BYTES = 80, VARIABLES_MAX = 256, NOTES_MAX = 1000 };
 
 /* As cron does, these start in the home directory, and pass no task on stdin. */
@@ -173,8 +175,8 @@ static void job_take(struct crontab_import *c)
     else if (cron_parse(&cron, l->when, &err) ||
              !(zone = zone_open(name, &err)))
         line_refuse(c, err.text);
-    else if (json_object_size(c->tasks) == FUNCTIONS_MAX)
-        line_refuse(c, "a worker has no room for more functions: split the "
+    else if (json_object_size(c->tasks) == STINT_SYNC_MAX)
+        line_refuse(c, "an owner can have no more schedules: split the "
                        "crontab");
     else
         job_add(c, name);
