@@ -238,8 +238,8 @@ export function statusFull(id, part, st, reply, parts, options, nowMs) {
         status.progress = progress;
     if (options.output)
         Object.assign(status, {result: last.result, output: last.output,
-                               error: last.error,
-                               error_class: last.evidence?.error_class ?? null});
+                               error_class: last.evidence?.error_class ?? null,
+                               error: last.error});
     if (options.output && state !== undefined)
         for (const [key, value] of Object.entries(objectRead(state)))
             if (key === 'state' || key === 'locked')

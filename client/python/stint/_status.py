@@ -242,8 +242,9 @@ def status_full(id: str, part: str, reply: list[Any],
     if st.status == "RUNNING" and st.rule("live") and not is_cast and progress:
         status["progress"] = progress
     if output:
-        status.update((key, last[key]) for key in ("result", "output", "error"))
+        status.update((key, last[key]) for key in ("result", "output"))
         status["error_class"] = (last["evidence"] or {}).get("error_class")
+        status["error"] = last["error"]
     if output and len(reply) > 6:
         status.update(item for item in _object(reply[6]).items()
                       if item[0] in ("state", "locked"))
