@@ -73,7 +73,7 @@ static void check_born(struct sim *s, const struct sim_call_view *c,
     t->exists = 1;
     t->acked = t->deleted && s->from_dead; /* nobody will hear of it */
     t->deleted = t->pruned = t->is_to_stop = t->is_requeued = 0;
-    t->is_early = t->is_late = 0;
+    t->is_early = t->is_late = t->is_missed = t->is_final = 0;
     t->redo_ms = t->is_outdated = 0;
     t->declared = 0;
     t->ended = NULL;

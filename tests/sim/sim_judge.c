@@ -79,7 +79,8 @@ static struct verdict judge_retry(const struct sim *s, const struct sim_task *t)
     double factor = o->retry_backoff;
     double first =
         1000 * (o->retry_delay_s < 0 ? o->period_s : o->retry_delay_s);
-    double delay = first * pow(factor, (double)(t->n_failed - t->n_past - 1));
+    double growth = pow(factor, (double)(t->n_failed - t->n_past - 1));
+    double delay = first > 0 ? first * growth : 0; /* growth may be infinite */
     double least = factor > 1 ? delay * 0.75 : delay;
     double most = factor > 1 ? delay * 1.25 : delay;
     double cap = fmax(first, o->retry_max_delay_s * 1000);

@@ -23,6 +23,7 @@ struct removal_task {
 struct sim_removal {
     struct sim_removal *next; /* of those under way */
     const struct stint_act_options *o;
+    int64_t mark; /* of its last call of requeue_task, or 0 */
     struct removal_task tasks[SIM_TASKS_MAX];
 };
 
@@ -40,8 +41,9 @@ static int is_due(const struct sim_removal *r, const struct sim_task *t)
     if (is_action(r, "delete"))
         return !sim_is_held(&t->rec) &&
                (is_live || r->o->filter->status == NULL);
+    /* A task that was requeued may fail with its parent in the same call. */
     if (is_action(r, "requeue"))
-        return !is_live;
+        return !is_live && (r->mark == 0 || t->rec.again != r->mark);
     return is_live &&
            ((is_action(r, "stop") && !t->rec.stopping) ||
             (is_action(r, "disable") && !t->rec.disabled) ||
@@ -115,7 +117,9 @@ void sim_removal_taken(struct sim *s, const struct sim_task *t)
 void sim_removal_sends(struct sim *s, struct sim_removal *r, int argc,
                        const char *const *argv, const size_t *len)
 {
-    enum { VERB = 1, ID = 6 };
+    enum { VERB = 1, ID = 6, MARK = 8 };
+    if (argc > MARK && strcmp(argv[VERB], "stint_requeue_task") == 0)
+        r->mark = strtoll(argv[MARK], NULL, 10);
     if (argc <= ID || (strcmp(argv[VERB], "stint_stop_task") != 0 &&
                        strcmp(argv[VERB], "stint_delete_task") != 0))
         return;
