@@ -29,7 +29,7 @@ fi
 cleanup() {
     local status=$? pid log
     trap - EXIT INT TERM
-    for pid in "${pids[@]}"; do
+    for pid in "${pids[@]}" $(jobs -pr); do
         kill -CONT "$pid" 2>/dev/null
         kill -KILL "$pid" 2>/dev/null
     done

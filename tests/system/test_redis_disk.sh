@@ -105,7 +105,12 @@ done
 tries=$(grep -c error= "$tmp/w1.log")
 [ "$tries" -lt 60 ] || fail "29: a storm of $tries messages"
 rm "$STINT_EIO"
-redis_answers || { forget "$redis"; redis_up --appendfsync always; }
+if ! redis_answers; then # It has ended, or is still starting.
+    kill -KILL "$redis" 2>/dev/null
+    wait "$redis" 2>/dev/null
+    forget "$redis"
+    redis_up --appendfsync always
+fi
 redis_wait
 exits "29: and goes on" 0 "$STINT" queue-task note --id v1
 until_true 30 "29: the worker, too" has_status COMPLETED v1
