@@ -164,8 +164,9 @@ void sim_steps_changed(struct sim *s, struct sim_task *t)
     if ((t->is_renewed || t->is_outdated) && !sim_is_held(&t->rec))
         sim_steps_restart(t);
     t->is_outdated = t->is_outdated && sim_is_held(&t->rec);
-    /* A new start_time, declared during the run, comes first. */
+    /* A new start_time, declared during the run, comes first. And stop-run
+     * ends the run that has got the signal, so the next one is due as planned. */
     if (t->rec.heard > t->before.heard && t->rec.next_ms > sim_redis_ms(s) &&
-        t->rec.next_ms != t->moved_ms)
+        t->rec.next_ms != t->moved_ms && !t->was_stopping_run)
         sim_fail(s, "%s has its signal, but is not due: %s", t->id, t->text);
 }
