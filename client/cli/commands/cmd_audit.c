@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* stint audit: who has changed what, with old and new values. */
+/* stint audit prints who has changed what, with old and new values. */
 #include <stdlib.h>
 #include <string.h>
 
