@@ -111,6 +111,12 @@ class Run:
     def do_linger(self):
         return {"type": "failed", "error": "a thread is left", "lingers": True}
 
+    def do_draft(self, result, gate):
+        send(type="done", run=self.name, result=result, draft=True)
+        note("draft", self.id)
+        self.do_deaf(gate)
+        return {"result": "final"}
+
     def do_unrun(self, gate):
         if os.path.exists(gate):
             return {}

@@ -91,6 +91,16 @@ ends COMPLETED retires
 until_true 10 "a process that retires is told to exit" \
     noted "exit $(last_note "run retires")"
 
+queue replaced shared '["draft", "early", "."]' --timeout 900
+queue drafted shared '["draft", "early", "never"]' --timeout 900
+ends COMPLETED replaced
+until_true 10 "a run has sent a draft" noted "draft drafted"
+kill -KILL "$(last_note "run drafted")"
+ends COMPLETED drafted
+equal "a draft counts only if the process ends without the answer" \
+    '"final" "early" 1' \
+    "$(result replaced) $(result drafted) $(count_notes "run drafted")"
+
 queue large alone '["large"]' --retry-failed 2 --retry-delay 0.01
 ends FAILED large
 equal "a child's result that is too large fails once" 1 \

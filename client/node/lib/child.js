@@ -28,6 +28,8 @@ const FAULT_MS = 1000;
 // process, where its next try would run beside it, so it has this long.
 const GUEST_REJECTION_MS = 30000;
 const BLOCK_MS = 1000; // a handler that keeps other runs waiting so long is logged
+const ROOM_MS = 0.2; // between two tries to write to a full socket
+const NEVER_SET = new Int32Array(new SharedArrayBuffer(4)); // to sleep on
 
 /** @typedef {object} Host
  * @property {boolean} isGuest the process is an application's, and nobody replaces it
@@ -41,6 +43,7 @@ const BLOCK_MS = 1000; // a handler that keeps other runs waiting so long is log
 /** @typedef {object} Going a run that has not been answered
  * @property {Run} run
  * @property {boolean} isSole
+ * @property {boolean} hasDrafts the worker takes a draft of its answer
  * @property {string} [early] its last frame, by its own answer()
  * @property {number} [number] how many handlers had begun here, with its own
  * @property {{error: unknown, isSure: boolean}} [fault] what it threw where nobody
@@ -135,18 +138,25 @@ export class Child {
             this.#socket.write(bytes.subarray(n));
     }
 
-    /** Passes by the stream, which costs as much as an empty run. Returns how many bytes
-     * have gone. The stream waits for room, and reports errors.
+    /** Passes by the stream, which costs as much as an empty run. It blocks while the socket
+     * is full, because a crash would lose what waits in the stream. Returns how many bytes
+     * have gone. The stream reports errors.
      * @param {Buffer} bytes */
     #writeAtOnce(bytes) {
         const {fd} = this.#host;
         if (fd === undefined || this.#socket.writableLength > 0 || !this.#socket.writable)
             return 0;
-        try {
-            return writeSync(fd, bytes);
-        } catch {
-            return 0;
+        let n = 0;
+        while (n < bytes.length) {
+            try {
+                n += writeSync(fd, bytes, n);
+            } catch (err) {
+                if (err.code !== 'EAGAIN')
+                    break;
+                Atomics.wait(NEVER_SET, 0, 0, ROOM_MS);
+            }
         }
+        return n;
     }
 
     flushed() {
@@ -243,7 +253,8 @@ export class Child {
             frame, (one, more) => this.send(
                 typeof more === 'string' ? more : {...more, run: one.runId}),
             (one, value) => this.#answer(one, value));
-        const going = {run, isSole, number: 0, giveUp: undefined};
+        const going = {run, isSole, hasDrafts: frame.drafts === true && !isGuest,
+                       number: 0, giveUp: undefined};
         this.#runs.set(run.runId, going);
         if (isSole)
             current.sole = run;
@@ -267,6 +278,7 @@ export class Child {
 
     /** @param {Going} going */
     #perform(going) {
+        this.#outcomes.release();
         const {run} = going, startMs = performance.now();
         going.number = ++this.#nBegun;
         const bare = invokeBare(run);
@@ -275,11 +287,21 @@ export class Child {
                 this.#watch(going, working, resolve, reject)))
                 .then((frame) => this.#settle(going, frame));
         } else {
-            this.#watch(going, bare,
-                (value) => this.#settle(going, current.storage.run(run, bareFrame, run, value)),
-                (err) => this.#settle(going, failedFrame(run, err)));
+            this.#watch(going, bare, (frame) => this.#settle(going, frame),
+                        (err) => this.#settle(going, failedFrame(run, err)),
+                        (value) => this.#draft(going, bareFrame(run, value)));
         }
         this.#blockingLog(run.function, performance.now() - startMs);
+    }
+
+    /** While the answer is held, another handler may go on, and crash or block. So the
+     * worker gets a draft of the answer at once. Returns the frame.
+     * @param {Going} going @param {string} frame */
+    #draft(going, frame) {
+        const nUnderWay = this.#runs.size - (this.#nTaken - this.#nBegun);
+        if (nUnderWay > 1 && going.hasDrafts && !going.fault && this.has(going.run))
+            this.#sendLast(going.run, `{"draft":true,${(going.early ?? frame).slice(1)}`);
+        return frame;
     }
 
     /** Finishes a run when its output has left, and its programs have ended.
@@ -322,9 +344,11 @@ export class Child {
 
     /** Passes on the outcome of a handler, or rejects with what nobody caught meanwhile.
      * @param {Going} going @param {Promise<unknown>} working
-     * @param {(value: unknown) => void} resolve @param {(error: unknown) => void} reject */
-    #watch(going, working, resolve, reject) {
-        const settle = (how) => (outcome) => this.#outcomes.hold(() => {
+     * @param {(value: any) => void} resolve @param {(error: unknown) => void} reject
+     * @param {(value: unknown) => unknown} [prepare] gets the handler's value at once, and
+     *     returns that for resolve */
+    #watch(going, working, resolve, reject, prepare) {
+        const settle = (how, outcome) => this.#outcomes.hold(() => {
             going.giveUp = undefined;
             if (going.fault && how === resolve) // its work must not be done again
                 going.fault.isSure = true;
@@ -334,7 +358,8 @@ export class Child {
                 how(outcome);
         });
         going.giveUp = reject;
-        working.then(settle(resolve), settle(reject));
+        working.then((value) => settle(resolve, prepare ? prepare(value) : value),
+                     (err) => settle(reject, err));
     }
 
     /** Notes an error that nobody caught, whether or not it fails a run. */

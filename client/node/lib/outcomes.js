@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: MIT
 // Holds the outcome of a handler until Node.js has reported the rejections that the
-// handler left unhandled. It does that when no tick or microtask is left. The outcome must
-// leave before the next callback of the event loop: if that one blocks or crashes, the
-// task would run again.
+// handler left unhandled. It does that when no tick or microtask is left. The outcome should
+// leave before the next callback of the event loop, which may block. If the process ends
+// before the outcome has left, the worker uses its draft (child.js).
 
 const HOLD_MS = 10;
 // Runs ticks and microtasks, and reports rejections. Node.js has no public way to come
-// after these and before the next callback.
+// after these and before the next callback. Without this function, outcomes wait until the
+// next handler begins or the loop has turned.
 const drain = /** @type {any} */ (process)._tickCallback;
 
 export class Outcomes {
@@ -18,12 +19,12 @@ export class Outcomes {
     hold(release) {
         const nowMs = performance.now();
         if (nowMs - this.#sinceMs > HOLD_MS)
-            this.#release();
+            this.release();
         if (this.#held.push(release) > 1)
             return;
         this.#sinceMs = nowMs;
         if (drain === undefined)
-            setImmediate(() => this.#release());
+            setImmediate(() => this.release());
         else
             process.nextTick(() => this.#drain());
     }
@@ -35,12 +36,15 @@ export class Outcomes {
             hasThrown = false;
         } finally {
             if (hasThrown)
-                setImmediate(() => this.#release());
+                setImmediate(() => this.release());
         }
-        this.#release();
+        this.release();
     }
 
-    #release() {
+    // Call it only when no rejection waits to be reported, or when outcomes have waited long.
+    release() {
+        if (this.#held.length === 0)
+            return;
         for (const release of this.#held.splice(0))
             release();
     }

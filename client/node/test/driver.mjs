@@ -30,8 +30,9 @@ export class Driver {
     // program of the shell that its output goes through, by a real pipe; the
     // pipes of Node are sockets. `files` are written beside it, and then
     // prepare(folder) is called. `concurrent`: its runs overlap.
+    // `isInFolder`: that folder is its working directory.
     constructor(source, {through = null, env = {}, files = {}, prepare = () => {},
-                         concurrent = false} = {}) {
+                         concurrent = false, isInFolder = false} = {}) {
         this.concurrent = concurrent;
         this.folder = mkdtempSync(path.join(tmpdir(), 'stint-node.'));
         const file = path.join(this.folder, 'tasks.mjs');
@@ -47,7 +48,7 @@ export class Driver {
             : ['sh', '-c', `"$0" "$1" | { exec 3>&-; ${through}; }`,
                process.execPath, file];
         this.process = spawn(command[0], command.slice(1), {
-            stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
+            stdio: ['ignore', 'pipe', 'pipe', 'pipe'], cwd: isInFolder ? this.folder : undefined,
             env: {...process.env, STINT_CHILD_FD: '3', ...env}});
         this.socket = this.process.stdio[3];
         this.socket.on('data', (chunk) => this.#hear(chunk));

@@ -307,6 +307,49 @@ test('a callback that crashes takes no answer of the callback before it along', 
     assert.equal(await d.exit, 'SIGKILL');
 });
 
+test('a handler that is under way and crashes takes no large answer along', async () => {
+    const d = new Driver(`
+    import {serve, task} from 'stint';
+    const first = {};
+    task('ends', () => new Promise((resolve) => { first.end = resolve; }));
+    task('crashes', () => new Promise(() => {
+        setImmediate(() => first.end('x'.repeat(250000)));
+        setImmediate(() => process.kill(process.pid, 'SIGKILL'));
+    }));
+    task('fills', (run) => run.log('y'.repeat(2000000)));
+    serve();`, {concurrent: true});
+    await d.next();
+    d.socket.cork();
+    const run = d.run('ends');
+    d.run('crashes');
+    d.run('fills');
+    d.socket.uncork();
+    assert.equal(await d.exit, 'SIGKILL');
+    assert.equal(d.frames.find((one) => one.run === run)?.result.length, 250000);
+});
+
+for (const NODE_OPTIONS of ['', '--require ./public.cjs'])
+test(`a draft leaves before a handler crashes that woke with it ${NODE_OPTIONS}`, async () => {
+    const d = new Driver(`
+    import {serve, task} from 'stint';
+    const shared = {};
+    const woken = new Promise((resolve) => { shared.wake = resolve; });
+    task('alone', () => 1);
+    task('hasty', () => void Promise.reject(new Error('hasty')));
+    task('ends', async () => { await woken; return 2; });
+    task('crashes', async () => { setImmediate(shared.wake); await woken; await null;
+                                  process.kill(process.pid, 'SIGKILL'); });
+    serve();`, {files: {'public.cjs': 'delete process._tickCallback;'},
+                env: {NODE_OPTIONS}, isInFolder: true});
+    await d.next();
+    d.socket.write(Buffer.concat(['alone', 'hasty', 'ends', 'crashes'].map((run) => frame(
+        {type: 'run', run, concurrent: true, drafts: true, task: {function: run}}))));
+    assert.equal(await d.exit, 'SIGKILL');
+    assert.deepEqual(d.frames.map(({run, draft, result, error}) => [run, draft, result ?? error]),
+                     [['alone', undefined, 1], ['hasty', undefined, 'Error: hasty'],
+                      ['ends', true, 2]]);
+});
+
 test('a pong tells that the runs before its ping have begun', async () => {
     const d = await started();
     d.socket.write(Buffer.concat([

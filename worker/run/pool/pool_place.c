@@ -123,6 +123,8 @@ static void place_let_go(struct place *p, struct pool_run *e)
         p->resident.is_hushed = 1; /* a logger may write its lines later */
     }
     p->resident.n_unechoed -= !e->run->is_echoed;
+    free(e->draft);
+    e->draft = NULL;
     p->n_held--;
     p->pool->n_held--;
 }
@@ -309,11 +311,24 @@ static int run_is_untouched(const struct place *p)
            p->resident.fault[0] == '\0';
 }
 
+/* A run with a draft has finished in time, even if a neighbour has then blocked
+ * the process beyond the run's timeout. */
+static void draft_excuse(struct pool_run *e)
+{
+    if (e->draft != NULL && e->ending == RUN_TIMEOUT)
+        e->ending = RUN_COMPLETED;
+}
+
 void place_lose_runs(struct place *p)
 {
     struct pool_run *e, *next;
     for (e = p->run; e != NULL; e = next) {
         next = e->next;
+        if (e->answer == NULL) {
+            draft_excuse(e);
+            e->answer = e->draft;
+            e->draft = NULL;
+        }
         if (e->answer != NULL) {
             place_hear_kept(p, e);
         } else if (e->is_given_up) {
@@ -547,6 +562,15 @@ static struct pool_run *place_find(const struct place *p, const char *name,
     return e;
 }
 
+static void draft_keep(struct pool_run *e, const char *json, size_t len)
+{
+    if (e->ending != RUN_COMPLETED || !e->is_concurrent)
+        return;
+    free(e->draft);
+    e->draft = strndup(json, len);
+    check(e->draft != NULL);
+}
+
 /* Takes the usual frame: a plain "done" of a run that nobody has cancelled. */
 int place_on_text(struct resident *r, const char *json, size_t len)
 {
@@ -564,7 +588,11 @@ int place_on_text(struct resident *r, const char *json, size_t len)
     struct pool_run *e = place_find(p, run->value + 1, run->value_len - 2);
     if (e == NULL || e->answer != NULL || e->ending != RUN_COMPLETED)
         return 0;
-    place_hear_answer(p, e, heard_find("done"), NULL, json);
+    const struct json_member *draft = json_member_find(&all, "draft");
+    if (draft != NULL && draft->value[0] == 't')
+        draft_keep(e, json, len);
+    else
+        place_hear_answer(p, e, heard_find("done"), NULL, json);
     return 1;
 }
 
@@ -585,6 +613,12 @@ static void place_hear(struct place *p, const struct heard *h,
         return;
     }
     e->is_heard = 1;
+    if (h->is_answer && json_is_true(json_object_get(frame, "draft"))) {
+        draft_keep(e, json, p->resident.frame_len);
+        return;
+    }
+    if (h->is_answer)
+        draft_excuse(e);
     if (e->is_given_up) {
         if (h->is_answer && m == NULL)
             place_hear_answer(p, e, h, frame, json);

@@ -41,7 +41,7 @@ struct pool_run *pool_run_new(struct pool *pool, struct run *run,
     e->is_heard = e->is_concurrent = e->had_company = e->is_displaced = 0;
     e->is_unrun = e->lingers = e->has_programs = e->is_given_up = 0;
     e->cancel_ping = e->n_looks = e->is_exposed = 0;
-    e->answer = NULL;
+    e->answer = e->draft = NULL;
     e->line = (struct echo_line){0};
     capture_init(&e->output);
     e->progress = (struct run_progress){0};
@@ -153,10 +153,11 @@ static int run_write(const struct pool_run *e, struct buf *frame)
         return -1;
     int rc = run->collection != NULL ? members_write(frame, run->collection)
                                      : buf_add(frame, run->json, run->json_len);
-    const char *end = run->collection != NULL ? "}"
-                      : e->is_concurrent
-                          ? ",\"steps\":true,\"concurrent\":true}"
-                          : ",\"steps\":true}";
+    const char *end =
+        run->collection != NULL ? "}"
+        : e->is_concurrent
+            ? ",\"steps\":true,\"drafts\":true,\"concurrent\":true}"
+            : ",\"steps\":true}";
     return rc < 0 || buf_add_str(frame, end) < 0 ? -1 : frame_end(frame);
 }
 

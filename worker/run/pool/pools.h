@@ -49,6 +49,7 @@ struct pool_run {
     int n_looks;         /* for whether these are gone */
     int is_given_up; /* it was reported, but goes on in an attached process */
     char *answer;    /* its last frame, which has to wait; owned, or NULL */
+    char *draft;     /* its answer if its process ends first; owned, or NULL */
     struct capture output; /* if it is concurrent */
     struct echo_line line; /* of its frames */
     struct run_progress progress;
