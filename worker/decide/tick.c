@@ -278,16 +278,16 @@ static int64_t lull_end_ms(struct worker *w, int64_t now_ms)
 /* What needs Redis. */
 static int64_t tick_connected(struct worker *w, int64_t now_ms)
 {
-    int64_t next = lull_end_ms(w, now_ms);
-    if (next > 0)
-        return next;
-    next = groups_look(w, now_ms);
+    int64_t next = tick_saves(w, now_ms); /* runs wait for them: no lull */
+    int64_t lull_ms = lull_end_ms(w, now_ms);
+    if (lull_ms > 0)
+        return sooner(next, lull_ms);
+    next = sooner(next, groups_look(w, now_ms));
     next = sooner(next, unwoken_tick(w, now_ms));
     rooms_look(w);
     offers_tick_close(w, now_ms); /* before a heartbeat lists what we hold */
     next = sooner(next, tick_heartbeats(w, now_ms));
     tick_reports(w);
-    next = sooner(next, tick_saves(w, now_ms));
     next = sooner(next, tick_parents(w, now_ms));
     next = sooner(next, tick_live_output(w, now_ms));
     if (w->stop.phase == WORKER_ACTIVE && w->stop.n_asked == 0 &&
