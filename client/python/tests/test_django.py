@@ -143,6 +143,14 @@ class Running(unittest.TestCase):
         self.assertEqual([e.traceback.split()[-1] for e in result.errors],
                          ["1", "2"])
 
+    def test_a_higher_priority_goes_first(self):
+        client.pause_group("default")
+        results = {n: jobs.lines_up.using(priority=n).enqueue()
+                   for n in (0, -100, 100, -1, 7)}
+        client.resume_group("default")
+        self.assertEqual([ended(results[n]).return_value
+                          for n in (100, 7, 0, -1, -100)], [1, 2, 3, 4, 5])
+
     def test_another_backend_has_its_own_options(self):
         result = ended(jobs.fails.using(backend="patient",
                                         queue_name="slow").enqueue("raise"))

@@ -66,6 +66,11 @@ def third_time(context):
 
 
 @task
+def lines_up():
+    return notes.incr("line")
+
+
+@task
 def sleeps():
     notes.rpush("sleeping", "yes")
     while True:
