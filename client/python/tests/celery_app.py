@@ -160,6 +160,13 @@ def deaf(self):
     time.sleep(999)
 
 
+@app.task(name="stubborn", bind=True, track_started=True)
+def stubborn(self):
+    signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGUSR1, signal.SIGURG])
+    note("runs." + self.request.id)
+    time.sleep(999)
+
+
 @app.task(name="crashes", bind=True)
 def crashes(self):
     note("runs." + self.request.id)

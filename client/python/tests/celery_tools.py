@@ -14,6 +14,7 @@ import time
 import unittest
 
 import redis
+from celery.exceptions import TaskRevokedError
 from celery.result import AsyncResult
 
 import stint
@@ -105,6 +106,12 @@ class Case(unittest.TestCase):
     def get(self, result):
         self.until(result.ready)
         return result.get(WAIT_S)
+
+    def assert_revoked(self, result, status="STOPPED"):
+        self.assertRaises(TaskRevokedError, self.get, result)
+        self.ends(result.id, status)
+        self.until(lambda: "task_revoked" in shop.noted(result.id))
+        self.assertEqual(shop.noted(result.id).count("task_revoked"), 1)
 
     def runs(self, result):
         """Returns how often the function has begun."""

@@ -250,24 +250,89 @@ class Failures(Case):
             self.assertEqual(shop.noted(result.id).count("task_prerun"), 1)
 
 
-class Control(Case):
-    def assert_revoked(self, result):
-        self.assertRaises(exceptions.TaskRevokedError, self.get, result)
-        self.ends(result.id, "STOPPED")
-        self.until(lambda: "task_revoked" in shop.noted(result.id))
-        self.assertEqual(shop.noted(result.id).count("task_revoked"), 1)
+class Endings(Case):
+    """Celery is told of each way in which Stint ends a task."""
 
+    def assert_chord_fails(self, result):
+        self.until(result.ready)
+        self.assertIsInstance(result.result, exceptions.ChordError)
+
+    def test_stop_what_waits(self):
+        first, retried = (shop.add.apply_async([1], countdown=3600),
+                          shop.retries.delay(1, countdown=3600))
+        self.until(lambda: self.task(retried.id)["times_failed"])
+        for result in first, retried:
+            client.stop_task(result.id)
+        for result in first, retried:
+            self.assert_revoked(result)
+
+    def test_stop_a_run_that_has_to_be_killed(self):
+        result = shop.stubborn.delay()
+        self.until(lambda: self.runs(result))
+        client.stop_task(result.id)
+        self.assert_revoked(result)
+
+    def test_stop_a_part_of_a_chord(self):
+        result = celery.chord([shop.add.s(1), shop.add.s(2).set(
+            countdown=3600, task_id="part")])(shop.total.s())
+        client.stop_task("part")
+        self.assert_chord_fails(result)
+
+    def edited(self, signature, **options):
+        """Sends a task, and gives it other options as an operator could."""
+        with Paused():
+            result = signature.delay()
+            task = self.task(result.id)
+            client.delete_task(result.id)
+            client.queue_task(task["function"], task["args"], task["vars"],
+                              id=result.id, group="celery", **options)
+        return result
+
+    def test_a_stop_time(self):
+        result = self.edited(shop.add.s(1), stop_time="+0.5s", disabled=True)
+        self.assert_revoked(result, "EXPIRED")
+
+    def test_a_crash_and_a_timeout_without_a_next_run(self):
+        crashed = self.edited(shop.crashes.s().on_error(shop.marks.si("late")))
+        timed_out = self.edited(shop.holds.s(), timeout=0.5)
+        self.assertRaisesRegex(RuntimeError, "signal|KILL", self.get, crashed)
+        self.until(lambda: shop.noted("late") == [1])
+        self.assertRaises(exceptions.TimeLimitExceeded, self.get, timed_out)
+
+    def test_a_failure_is_told_once(self):
+        failed = shop.fails.apply_async(ignore_result=True,
+                                        link_error=shop.marks.si("only-errback"))
+        self.ends(failed.id, "FAILED")
+        self.until(lambda: any(failed.id.encode() in one for one in
+                               shop.notes.zrange("stint-celery:seen:celery", 0,
+                                                 -1)))
+        self.assertEqual(shop.noted("only-errback"), [1])
+
+    def test_calls_that_a_unique_key_drops(self):
+        def call(n, how):
+            return shop.add.s(n).set(stint={"unique": "k", "on_duplicate": how})
+
+        with Paused():
+            first = call(1, "replace").delay()
+            replaced = celery.chord([call(2, "replace"), shop.add.s(1)])(
+                shop.total.s())
+            last = call(3, "replace").delay()
+            dropped = celery.chord([call(4, "keep"), shop.add.s(1)])(
+                shop.total.s())
+        self.assertEqual(self.get(last), 3)
+        with self.assertRaisesRegex(exceptions.TaskRevokedError, last.id):
+            self.get(first)
+        self.assert_chord_fails(replaced)
+        self.assert_chord_fails(dropped)
+        self.assertEqual(shop.notes.keys("stint-celery:calls:*"), [])
+
+
+class Control(Case):
     def test_revoke_what_waits(self):
         result = shop.add.apply_async([1], countdown=3600)
         result.revoke()
         self.assertEqual(self.task(result.id)["status"], "STOPPED")
         self.assert_revoked(result)
-
-    def test_revoke_tells_of_what_an_operator_has_stopped(self):
-        result = shop.add.apply_async([1], countdown=3600)
-        client.stop_task(result.id)
-        result.revoke()
-        self.assertRaises(exceptions.TaskRevokedError, self.get, result)
 
     def test_revoke_lets_a_run_finish_and_drops_what_follows(self):
         last = (shop.holds.s("revoked") | shop.add.s(1)).delay()

@@ -27,11 +27,13 @@ class Workers(Case):
         first = self.start("--concurrency", "2", "--heartbeat", "1")
         early, late = shop.holds.delay("go"), shop.holds_late.delay("go")
         self.until(lambda: self.runs(early) and self.runs(late))
-        waiting = shop.add.delay(1)
+        waiting, stopped = shop.add.delay(1), shop.add.delay(2)
         first.process.kill()
+        client.stop_task(stopped.id)  # no worker is up to tell Celery
         self.start("--concurrency", "2", "--group", "celery")
         self.assertRaises(exceptions.WorkerLostError, self.get, early)
         self.assertIn("WorkerLostError", self.ends(early.id, "FAILED")["error"])
+        self.assert_revoked(stopped)
         shop.note("go")
         self.assertEqual([self.runs(early), self.get(late), self.get(waiting)],
                          [1, 2, 1])

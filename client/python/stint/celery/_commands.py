@@ -15,9 +15,8 @@ from celery.utils.functional import maybe_list
 from celery.worker import control
 from celery.worker import state as worker_state
 
-from .. import NotFound
 from . import _message, _revoking, _sending
-from ._request import request_of, tell_revoked
+from ._request import request_of
 
 if TYPE_CHECKING:
     from ._node import Node
@@ -89,19 +88,6 @@ def active_queues(state: Any, **_: Any) -> list[Any]:
             for queue in state.consumer.queues]
 
 
-def tell_stopped(node: Node) -> None:
-    """Tells Celery of the tasks that `revoke` has stopped."""
-    for group in node.groups:
-        for id, signal in _revoking.take_untold(node.broker, group):
-            with contextlib.suppress(NotFound):
-                task = node.broker.client.task_status(id, group=group)
-                if task["function"] in node.names:
-                    tell_revoked(_request(node, task), signal)
-                else:
-                    node.app.backend.mark_as_revoked(
-                        _message.message_of(task)["headers"]["id"], "revoked")
-
-
 def revoke(state: Any, task_id: Any, **how: Any) -> Any:
     """The sender has done the work, unless it lacks our transport."""
     node, ids = state.consumer, set(maybe_list(task_id) or ())
@@ -109,13 +95,9 @@ def revoke(state: Any, task_id: Any, **how: Any) -> Any:
     new = [id for id in ids if not _revoking.is_revoked(node.broker, id)]
     if new:
         _revoking.revoke(node.broker, new, **how)
-    tell_stopped(node)
-    # A message may never come, or an operator may have stopped its task. `get`
-    # must not wait for either.
-    for id in ids:
-        if all(task["status"] == "STOPPED" and not _revoking.is_told_elsewhere(
-                node.broker, task["group_name"], task["id"])
-               for task in _revoking.tasks_of(node.broker, id)):
+    node.may_have_endings.set()
+    for id in ids:  # a message may never come, and `get` must not wait for it
+        if not any(_revoking.tasks_of(node.broker, id)):
             with contextlib.suppress(Exception):  # there may be no backend
                 if node.app.backend.get_state(id) in (states.PENDING,
                                                       states.RETRY):
@@ -131,7 +113,7 @@ def revoke_by_stamped_headers(state: Any, headers: Any, terminate: bool = False,
                               **how: Any) -> Any:
     _revoking.revoke_by_stamped_headers(state.consumer.broker, headers,
                                         terminate, **how)
-    tell_stopped(state.consumer)
+    state.consumer.may_have_endings.set()
     return control.ok("headers %s %s" % (headers, "revoked" if terminate else
                                          "flagged as revoked, but not "
                                          "terminated"))

@@ -1,12 +1,14 @@
 # SPDX-License-Identifier: MIT
 """What Celery's main process does besides handing out tasks: it answers
-commands. Here it also moves messages from Celery's lists, and declares limits
-and schedules again if Redis has lost its data."""
+commands. Here it also moves messages from Celery's lists, tells Celery of
+stopped tasks, and declares limits and schedules again if Redis has lost its
+data."""
 from __future__ import annotations
 
 import contextlib
 import logging
 import socket
+import threading
 import time
 import uuid
 from collections.abc import Callable
@@ -15,7 +17,7 @@ from typing import Any
 from celery import signals
 from celery.utils.collections import AttributeDict
 
-from . import _commands, _moving, _names
+from . import _commands, _endings, _moving, _names
 from ._node import Node, connect
 
 TICK_S = 1.0
@@ -52,7 +54,6 @@ class Listener:
     def _tick(self, channel: Any) -> bool:
         """Returns True if there is more to do at once."""
         self.declare()
-        _commands.tell_stopped(self._node)
         if not self._node.is_switched:
             return False
         if time.monotonic() >= self._restore_at:
@@ -88,8 +89,28 @@ class Listener:
                 except Exception as why:
                     _log.error("%s tries again: %r", node, why)
 
+    def _tell_endings(self, goes_on: Callable[[], bool]) -> None:
+        """Has a thread of its own, because commands must not wait for it."""
+        node = self._node
+        while goes_on():
+            node.may_have_endings.clear()
+            _endings.tell(node)
+            node.may_have_endings.wait(TICK_S)
+
     def run(self, goes_on: Callable[[], bool]) -> None:
         """Returns when `goes_on` returns False."""
+        ends = threading.Event()
+        thread = threading.Thread(target=self._tell_endings, daemon=True,
+                                  args=(lambda: not ends.is_set(),))
+        thread.start()
+        try:
+            self._stay_connected(goes_on)
+        finally:
+            ends.set()
+            self._node.may_have_endings.set()
+            thread.join(TICK_S)
+
+    def _stay_connected(self, goes_on: Callable[[], bool]) -> None:
         while goes_on():
             connection = connect(self._node.app)
             try:

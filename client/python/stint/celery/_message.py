@@ -16,6 +16,7 @@ from typing import Any
 
 from kombu.utils import json as kombu_json
 
+from celery.app.task import Context
 from celery.utils.time import maybe_iso8601, maybe_make_aware
 
 Message = dict[str, Any]
@@ -102,6 +103,15 @@ def opaque(message: Message) -> Arguments:
     return [], {ENVELOPE: _envelope(
         message, body=base64.b64encode(data).decode(),
         content={key: message[key] for key in _JSON})}
+
+
+def context_of(message: Message) -> Any:
+    """Returns what a result backend needs to know of a task that does not run.
+    Only plain JSON is decoded, so with another body its chord is missing."""
+    canvas = json.loads(message["body"])[2] if readable(message) else None
+    return Context({**message["headers"], **(canvas or {}),
+                    "reply_to": message["properties"].get("reply_to"),
+                    "correlation_id": message["headers"]["id"]})
 
 
 def _made_up(task: dict[str, Any], name: str) -> dict[str, Any]:

@@ -84,6 +84,8 @@ class Node:
         self.queues = queues_of(app, queues)
         self.began = time.monotonic()
         self.is_revoked = _revoking.Check()
+        #: Set it to have the listener look for ended tasks at once.
+        self.may_have_endings = threading.Event()
         #: Celery's name of each function.
         self.names: dict[str, str] = {}
         #: Newer releases of Celery do all for a hard time limit in on_timeout.
@@ -137,13 +139,13 @@ class Node:
 
     @property
     def broker(self) -> Broker:
-        if self._broker is None or self._broker[0] != os.getpid():
-            with self._lock:
+        with self._lock:
+            if self._broker is None or self._broker[0] != os.getpid():
                 connection = connect(self.app)
                 connection.ensure_connection(max_retries=0)
                 self._broker = (os.getpid(), connection,
                                 connection.default_channel.broker)
-        return self._broker[2]
+            return self._broker[2]
 
     def disconnect(self) -> None:
         if self._broker is not None:

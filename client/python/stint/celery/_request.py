@@ -4,13 +4,12 @@ the signals of whatever happens to a task outside its function."""
 from __future__ import annotations
 
 import functools
+import signal
 from typing import TYPE_CHECKING, Any
 
 from billiard.einfo import ExceptionInfo
 from kombu.message import Message as KombuMessage
 from kombu.utils.imports import symbol_by_name
-
-from celery.platforms import signals
 
 from ._message import Message
 
@@ -33,8 +32,15 @@ def request_of(node: Node, message: Message, **callbacks: Any) -> Any:
         **callbacks)
 
 
-def tell_failure(request: Any, error: BaseException) -> None:
-    """Does what Celery's worker does when its pool reports an error."""
+def tell_failure(request: Any, error: BaseException, *,
+                 is_final: bool = False) -> None:
+    """Does what Celery's worker does when its pool reports an error. With
+    `is_final`, no setting of Celery requeues or retries the task."""
+    if is_final:
+        request.task.backend.mark_as_failure(
+            request.id, error, request=request._context,
+            store_result=request.store_errors)
+        return
     try:
         raise error
     except BaseException:
@@ -42,8 +48,8 @@ def tell_failure(request: Any, error: BaseException) -> None:
     request.on_failure(info)
 
 
-def tell_revoked(request: Any, signal: object = None) -> None:
-    """`signal` is that of `terminate`, if the task was running."""
-    request._announce_revoked("terminated" if signal else "revoked",
-                              bool(signal), signal and signals.signum(signal),
-                              False)
+def tell_revoked(request: Any, *, was_running: bool = False,
+                 is_expired: bool = False) -> None:
+    request._announce_revoked(
+        "expired" if is_expired else "terminated" if was_running else "revoked",
+        was_running, signal.SIGTERM if was_running else None, is_expired)

@@ -1,14 +1,13 @@
 # SPDX-License-Identifier: MIT
 """Revokes tasks. The caller of `revoke` does it, so it needs no worker.
 
-- A task that waits in Stint is stopped. Its id goes into a list, from which a
-  worker takes it to tell the result backend and the signal task_revoked.
+- A task that waits in Stint is stopped. A worker then tells the result backend
+  and the signal task_revoked: see _endings.py.
 - A message may come later, as the next step of a chain does. So a key remembers
   the id or the stamp, and each run looks for such keys before it starts."""
 from __future__ import annotations
 
 import contextlib
-import json
 import time
 from collections.abc import Iterator, Mapping
 from typing import Any
@@ -21,7 +20,6 @@ from ._broker import Broker
 
 REMEMBER_S = 3 * 3600  # as long as Celery's workers remember
 TRUST_S = 0.1          # for which runs rely on "nothing at all is revoked"
-UNTOLD_MAX, UNTOLD_S = 100_000, 14 * 86400
 
 
 def _stamp_keys(broker: Broker, stamps: Mapping[str, Any]) -> list[str]:
@@ -72,39 +70,18 @@ def tasks_of(broker: Broker, celery_id: str) -> Iterator[dict[str, Any]]:
                 yield broker.client.task_status(id, group=row["group"])
 
 
-def stop(broker: Broker, task: dict[str, Any], signal: object = None) -> None:
-    """Stops a task that waits. With a signal, it also stops one that runs."""
+def stop(broker: Broker, task: dict[str, Any], terminate: bool) -> None:
+    """Stops a task that waits. With `terminate`, it stops a run, too."""
     client, id, group = broker.client, task["id"], task["group_name"]
     if task["status"] not in ("QUEUED", "ASSIGNED", "RUNNING"):
         return
     with contextlib.suppress(NotFound, StateError):
-        if signal is None:
+        if not terminate:
             client.disable_task(id, group=group)  # it cannot start any more
             if client.task_status(id, group=group)["status"] == "RUNNING":
                 client.enable_task(id, group=group)
                 return
-        if not broker.redis.set(broker.key("stopping", "%s/%s" % (group, id)),
-                                1, nx=True, ex=60):
-            return  # another process does it
-        was_running = client.stop_task(id, group=group) == "STOPPING"
-        key = broker.key("untold", group)
-        broker.redis.pipeline().rpush(
-            key, json.dumps([id, signal if was_running else None])).ltrim(
-            key, -UNTOLD_MAX, -1).expire(key, UNTOLD_S).execute()
-
-
-def is_told_elsewhere(broker: Broker, group: str, id: str) -> bool:
-    """Tells if `stop` has stopped the task, and not an operator."""
-    return bool(broker.redis.exists(
-        broker.key("stopping", "%s/%s" % (group, id))))
-
-
-def take_untold(broker: Broker, group: str) -> Iterator[tuple[str, Any]]:
-    """Yields the ids of stopped tasks, each with the signal if it was running.
-    Of all workers, only one gets an id."""
-    while entry := broker.redis.lpop(broker.key("untold", group)):
-        id, signal = json.loads(entry)
-        yield id, signal
+        client.stop_task(id, group=group)
 
 
 def _running(broker: Broker) -> Iterator[tuple[dict[str, Any], dict[str, Any]]]:
@@ -115,22 +92,20 @@ def _running(broker: Broker) -> Iterator[tuple[dict[str, Any], dict[str, Any]]]:
 
 
 def revoke(broker: Broker, task_id: Any, terminate: bool = False,
-           signal: object = None, **_: Any) -> None:
+           **_: Any) -> None:
     """Takes the arguments of Celery's command of this name."""
     ids = {str(one) for one in maybe_list(task_id) or () if one}
-    signal = (signal or "SIGTERM") if terminate else None
     _remember(broker, [broker.key("revoked", id) for id in ids])
     for id in ids:
         for task in tasks_of(broker, id):
-            stop(broker, task, signal)
+            stop(broker, task, terminate)
     for task, headers in _running(broker) if terminate else ():
         if headers["id"] in ids:
-            stop(broker, task, signal)
+            stop(broker, task, terminate)
 
 
 def revoke_by_stamped_headers(broker: Broker, headers: Any,
-                              terminate: bool = False, signal: object = None,
-                              **_: Any) -> None:
+                              terminate: bool = False, **_: Any) -> None:
     """Takes the arguments of Celery's command of this name."""
     if isinstance(headers, list):  # from Celery's command line
         headers = dict(one.split("=", 1) for one in headers)
@@ -138,12 +113,12 @@ def revoke_by_stamped_headers(broker: Broker, headers: Any,
     _remember(broker, keys)
     for task, found in _running(broker) if terminate else ():
         if set(keys) & set(_stamp_keys(broker, found.get("stamps") or {})):
-            stop(broker, task, signal or "SIGTERM")
+            stop(broker, task, terminate)
 
 
-def terminate(broker: Broker, signal: object, task_id: Any, **_: Any) -> None:
+def terminate(broker: Broker, task_id: Any, **_: Any) -> None:
     """Takes the arguments of Celery's command of this name."""
-    revoke(broker, task_id, True, signal)
+    revoke(broker, task_id, True)
 
 
 COMMANDS = {"revoke": revoke, "terminate": terminate,

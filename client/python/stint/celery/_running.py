@@ -12,6 +12,9 @@ The saved state has these keys, all optional:
     retry     the message that Task.retry has sent, in place of the task's own
     again     the message is delivered again, as after Reject(requeue=True)
     failed    the task has failed with this error, which a breaker has counted
+    ended     the id of the run that has made the task FAILED
+    error     the error of that run
+    told      the run that has ended the task has told Celery how
 """
 from __future__ import annotations
 
@@ -29,7 +32,7 @@ from celery.exceptions import TimeLimitExceeded
 from celery.worker import state as worker_state
 
 from .. import Cancelled, NoRetry, Retry, Run
-from . import _message, _names, _revoking, _sending, _time_limits
+from . import _duplicates, _message, _names, _revoking, _sending, _time_limits
 from ._message import ENVELOPE, Message
 from ._request import request_of, tell_failure, tell_revoked
 
@@ -68,6 +71,7 @@ class Delivery:
                               and "@" not in run.id)
         self.retry: Message | None = None
         self.is_requeued = False
+        self.is_told = False  # Celery knows how the task has ended
         self.request: Any = None
 
     # ---- The saved state ----------------------------------------------------
@@ -103,8 +107,9 @@ class Delivery:
         self.is_requeued = requeue
 
     def _fail(self, error: str) -> NoReturn:
-        """Drops the state, so that a task that is requeued begins afresh."""
-        self._save()
+        """If Celery has not been told, _endings.py does that later."""
+        self._save(error=error[:10_000], ended=self.run.run_id,
+                   told=self.is_told)
         raise NoRetry(error)
 
     def _end_failed(self, error: str) -> NoReturn:
@@ -120,12 +125,13 @@ class Delivery:
                        lost=self.state.get("lost"))
             raise Retry(error)
         if self.has_more_runs and self.node.has_breaker(self.run.group):
-            self._save(failed=error)  # a breaker counts no final error
+            # A breaker counts no final error.
+            self._save(failed=error[:10_000], told=self.is_told)
             raise Retry(error)
         self._fail(error)
 
     def _end_stopped(self, why: str) -> NoReturn:
-        self._save()
+        self._save(told=True)
         self.node.broker.client.stop_task(self.run.id, group=self.run.group)
         raise NoRetry(why)
 
@@ -135,17 +141,14 @@ class Delivery:
         self.request.on_timeout(False, limit)
         if not self.node.fails_at_timeout:
             tell_failure(self.request, error)
+        self.is_told = True
         self._end_failed(_text_of(error))
 
     def _end_lost(self, why: str) -> NoReturn:
         error = WorkerLostError("Worker exited prematurely: %s." % why)
-        if self.state.get("lost", 0) >= LOST_MAX:
-            self.request.acknowledge()  # Celery's settings cannot requeue it
-            self.task.backend.mark_as_failure(
-                self.request.id, error, request=self.request._context,
-                store_result=self.request.store_errors)
-        else:
-            tell_failure(self.request, error)
+        tell_failure(self.request, error,
+                     is_final=self.state.get("lost", 0) >= LOST_MAX)
+        self.is_told = True
         self._end_failed(_text_of(error))
 
     # ---- After a run that did not end by itself -----------------------------
@@ -156,14 +159,21 @@ class Delivery:
                         == states.SUCCESS)
         return False
 
-    def _is_settled(self, mark: str) -> bool:
-        """Returns False if the function has to be called, and True if it has
-        succeeded before. Otherwise it ends the run."""
+    def _end_of(self, run_id: str) -> tuple[str, str]:
+        """Returns the status and the error of an earlier run. A run that its
+        worker has released counts as LOST."""
         runs = self.node.broker.client.task_status(
             self.run.id, group=self.run.group, runs=True)["runs"]
         status, why = next(((one["status"], one["error"] or "") for one in runs
-                            if one["run_id"] == mark), ("LOST", ""))
-        if status == "STOPPED" and not why.startswith("released"):
+                            if one["run_id"] == run_id), ("LOST", ""))
+        is_released = status == "STOPPED" and why.startswith("released")
+        return "LOST" if is_released else status, why
+
+    def _is_settled(self, mark: str) -> bool:
+        """Returns False if the function has to be called, and True if it has
+        succeeded before. Otherwise it ends the run."""
+        status, why = self._end_of(mark)
+        if status == "STOPPED":
             return False  # someone has stopped the task, and requeued it
         if self._has_succeeded():
             return True
@@ -183,8 +193,10 @@ class Delivery:
                                       on_reject=self._on_reject)
         except Exception as e:
             with contextlib.suppress(Exception):
-                self.task.backend.mark_as_failure(
-                    self.message["headers"]["id"], e)
+                context = _message.context_of(self.message)
+                self.task.backend.mark_as_failure(context.id, e,
+                                                  request=context)
+                self.is_told = True
             self._fail(_text_of(e))
 
     def _drop_if_revoked(self) -> None:
@@ -232,14 +244,10 @@ class Delivery:
                 raise
             self._save(**{**self.state, "lost": self.state.get("lost", 0) + 1})
             self._end_lost(_text_of(e))
-        except Cancelled as why:
-            if why.reason == "stopped" and not _revoking.is_told_elsewhere(
-                    self.node.broker, self.run.group, self.run.id):
-                tell_revoked(self.request, "SIGTERM")
-            raise
         except Exception as e:  # the result backend may be away
             with contextlib.suppress(Exception):
                 tell_failure(self.request, e)
+                self.is_told = True
             self._end_failed(_text_of(e))
         finally:
             worker_state.task_ready(self.request)
@@ -248,6 +256,7 @@ class Delivery:
         if self.retry is None and (info is None or info.state in (
                 states.IGNORED, states.RETRY)):  # another task goes on
             return None if self.request.ignore_result else _shown(shown)
+        self.is_told = True
         if info is None:
             self._end_failed("it has asked for a retry")
         self._end_failed(_text_of(
@@ -255,8 +264,12 @@ class Delivery:
 
     def _perform(self) -> str | None:
         state, run = self.state, self.run
-        if "failed" in state:
-            self._fail(state["failed"])
+        if "failed" in state or "ended" in state and self._end_of(
+                state["ended"])[0] == "LOST":
+            self.is_told = "told" in state
+            self._fail(state.get("failed") or state["error"])
+        if "ended" in state or "told" in state:  # somebody has requeued it
+            state = self.state = {}
         self.message = _message.message_of(
             {"vars": {ENVELOPE: state["retry"]}} if "retry" in state
             else run.task, self.task.name)
@@ -278,6 +291,8 @@ class Delivery:
             if self._is_settled(state["started"]):
                 return None
             self._save(**{**self.state, "started": run.run_id})
+        _duplicates.tell_replaced(self.node.broker, self.task.backend,
+                                  self.message)
         self._drop_if_revoked()
         return self._call()
 

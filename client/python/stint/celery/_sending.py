@@ -17,7 +17,7 @@ from kombu.exceptions import EncodeError
 from celery import _state, current_app
 
 from .. import NotFound, Refused
-from . import _message, _names
+from . import _duplicates, _message, _names
 from ._broker import Broker
 from ._message import Message
 
@@ -177,6 +177,8 @@ def send(broker: Broker, message: Message, group: str, *,
     id = _names.id_of(celery_id)
     options = {**_options(message, task, is_broadcast), "id": id,
                "group": group}
+    if options.get("on_duplicate") == "replace" and options.get("unique"):
+        _duplicates.join(broker, message, group, options["unique"])
     try:
         kept = _queue(broker, message, options)
     except Refused as why:
@@ -185,6 +187,5 @@ def send(broker: Broker, message: Message, group: str, *,
         if _is_queued(broker, message, group, id):
             return
         kept = _queue_later_one(broker, message, options)
-    if kept and not message["headers"].get("ignore_result"):
-        (task or current_app).backend.mark_as_revoked(  # else `get` would hang
-            celery_id, "a duplicate of %s" % kept[0])
+    if kept:
+        _duplicates.tell_kept((task or current_app).backend, message, kept[0])

@@ -1,0 +1,83 @@
+# SPDX-License-Identifier: MIT
+"""A broker behind TLS, and one behind a sentinel. Results and notes stay
+in the plain Redis of the other tests."""
+import socket
+import subprocess
+
+import celery
+from celery_tools import FOLDER, URL, WAIT_S, Case, flush
+
+import stint
+
+
+def free_port():
+    with socket.create_server(("127.0.0.1", 0)) as free:
+        return free.getsockname()[1]
+
+
+class Servers(Case):
+    def serve(self, port, settings, *words):
+        file = FOLDER / ("%d.conf" % port)
+        file.write_text("bind 127.0.0.1\n" + settings)
+        server = subprocess.Popen(["redis-server", file, *words], cwd=FOLDER,
+                                  stdout=subprocess.DEVNULL)
+        self.addCleanup(server.wait)
+        self.addCleanup(server.kill)
+
+        def listens():
+            self.assertIsNone(server.poll())
+            with socket.socket() as probe:
+                return probe.connect_ex(("127.0.0.1", port)) == 0
+
+        self.until(listens)
+
+    def use(self, stint_url, **settings):
+        """Sends a task in each way, and commands."""
+        flush()
+        app, old = (celery.Celery(backend=URL, set_as_current=False)
+                    for _ in range(2))
+        old.conf.update(settings)
+        app.conf.update(settings, broker_transport="stint.celery:Transport")
+        for one in app, old:
+            self.addCleanup(one.close)
+        moved, sent = old.send_task("add", [1]), app.send_task("flaky", [1])
+        later = app.send_task("add", [3], countdown=3600)
+        self.start("--concurrency", "1", settings=repr(settings))
+        self.assertEqual([self.get(moved), self.get(sent)], [1, 1])
+        self.assertTrue(self.until(lambda: app.control.ping(limit=1)))
+        later.revoke()
+        self.assertRaises(celery.exceptions.TaskRevokedError, self.get, later)
+        with stint.Client(stint_url) as client:
+            self.assertEqual(
+                client.wait([moved.id, sent.id, later.id], WAIT_S),
+                {moved.id: "COMPLETED", sent.id: "COMPLETED",
+                 later.id: "STOPPED"})
+
+    def test_tls(self):
+        port, key, certificate = free_port(), FOLDER / "key", FOLDER / "crt"
+        subprocess.run(
+            ["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes",
+             "-keyout", key, "-out", certificate, "-subj", "/CN=redis",
+             "-addext", "subjectAltName=IP:127.0.0.1"],
+            check=True, capture_output=True)
+        self.serve(port, f"port 0\ntls-port {port}\nrequirepass p@ss\n"
+                   f"tls-cert-file {certificate}\ntls-key-file {key}\n"
+                   f"tls-ca-cert-file {certificate}\n")
+        server = f"rediss://:p%40ss@127.0.0.1:{port}/2"
+        self.use(f"{server}?tls_ca={certificate}&tls_cert={certificate}"
+                 f"&tls_key={key}",
+                 broker_url=f"{server}?ssl_cert_reqs=required&ssl_ca_certs="
+                 f"{certificate}&ssl_certfile={certificate}&ssl_keyfile={key}")
+
+    def test_sentinel(self):
+        port = free_port()
+        self.serve(port, f"port {port}\nrequirepass one\n")
+        own = free_port()
+        self.serve(own, f"port {own}\nrequirepass two\n"
+                   f"sentinel monitor m 127.0.0.1 {port} 1\n"
+                   "sentinel auth-pass m one\n", "--sentinel")
+        self.use(f"redis://:one@127.0.0.1:{port}/2?namespace=shop_stint",
+                 broker_url=f"sentinel://:one@127.0.0.1:{own}/2",
+                 broker_transport_options={
+                     "master_name": "m", "global_keyprefix": "shop:",
+                     "sentinel_kwargs": {"password": "two"}})
