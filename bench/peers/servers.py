@@ -95,7 +95,7 @@ class Redis(Server):
             time.sleep(0.02)
 
     def call(self, *words):
-        """One command; replies are text, numbers or None."""
+        """One command; replies are text, numbers, lists or None."""
         if self.stream is None:
             self.stream = self.connect().makefile("rwb")
         self.stream.write(b"*%d\r\n" % len(words))
@@ -103,11 +103,16 @@ class Redis(Server):
             data = str(word).encode()
             self.stream.write(b"$%d\r\n%s\r\n" % (len(data), data))
         self.stream.flush()
+        return self._reply()
+
+    def _reply(self):
         line = self.stream.readline().rstrip()
         if line == b"$-1":
             return None
         if line[:1] == b"$":
             return self.stream.read(int(line[1:]) + 2)[:-2].decode()
+        if line[:1] == b"*":
+            return [self._reply() for _ in range(int(line[1:]))]
         if line[:1] == b":":
             return int(line[1:])
         if line[:1] == b"+":

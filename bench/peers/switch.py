@@ -7,6 +7,7 @@ drain    A worker drains a queue of empty tasks. Then the memory of all its
 sigkill  Two workers run 1,000 tasks of 50 ms. Three times, one of them is
          killed with all its processes, and another starts in its place."""
 
+import base64
 import contextlib
 import json
 import os
@@ -30,8 +31,9 @@ VERSION = "5.7.0"
 ROWS = ("drain", "sigkill")
 SIDES = {"Celery": {}, "Stint": {"broker_transport": "stint.celery:Transport"}}
 PROCESSES = 4
+DRAIN_TASKS = 4000
 KILL_TASKS, KILL_AT = 1000, (200, 450, 700)
-PATIENCE_S = 30  # without progress; then the rest counts as not done
+PATIENCE_S = 20  # without progress; then the rest counts as not done
 LIMIT_S = 600
 
 
@@ -93,17 +95,23 @@ class Side:
     def count(self, key: str) -> int:
         return int(self.server.call("GET", key) or 0)
 
-    def done(self) -> int:
-        return self.server.call("SCARD", "done")
+    def done(self) -> set[int]:
+        """Returns the numbers of those tasks, as the next two methods do."""
+        return set(map(int, self.server.call("SMEMBERS", "done")))
 
-    def failed(self) -> int:
-        """Returns how many tasks show as FAILED. Celery keeps no such list."""
+    def failed(self) -> set[int]:
+        """Celery keeps no list of the tasks that have failed."""
         if self.name != "Stint":
-            return 0
-        return len(subprocess.run(
+            return set()
+        return {json.loads(line)["args"][0] for line in subprocess.run(
             [self.stint, "list", "--url", self.url, "--status", "FAILED",
              "--limit", "0", "--json"],
-            capture_output=True, check=True).stdout.splitlines())
+            capture_output=True, check=True).stdout.splitlines()}
+
+    def held(self) -> set[int]:
+        """Celery's dead workers hold these until the visibility timeout."""
+        return {json.loads(base64.b64decode(json.loads(one)[0]["body"]))[0][0]
+                for one in self.server.call("HVALS", "unacked")}
 
     def drain(self, count: int) -> dict[str, float]:
         self.queue("empty", count)
@@ -123,25 +131,24 @@ class Side:
         self.queue("short", KILL_TASKS)
         workers = [self.worker(), self.worker()]
         for at in KILL_AT:
-            self.until(lambda at=at: self.done() >= at, workers[0])
+            self.until(lambda at=at: len(self.done()) >= at, workers[0])
             for pid in family(workers[0].pid):
                 with contextlib.suppress(ProcessLookupError):
                     os.kill(pid, signal.SIGKILL)
             killed_s = time.monotonic()
             self.children.end(workers.pop(0))
             workers.append(self.worker())
-        done, last_s = 0, killed_s
-        while done < KILL_TASKS and time.monotonic() < last_s + PATIENCE_S:
+        ended, last_s = 0, killed_s
+        while ended < KILL_TASKS and time.monotonic() < last_s + PATIENCE_S:
             time.sleep(0.25)
-            if (now := self.done() + self.failed()) > done:
-                done, last_s = now, time.monotonic()
-        done, failed = self.done(), self.failed()
-        held = self.server.call("HLEN", "unacked")
+            if (now := len(self.done() | self.failed())) > ended:
+                ended, last_s = now, time.monotonic()
+        done, failed, held = self.done(), self.failed(), self.held()
         for worker in workers:
             self.children.end(worker)
-        return {"done": done, "failed": failed, "held": held,
-                "lost": max(0, KILL_TASKS - done - failed - held),
-                "again": self.count("ended") - done,
+        return {"done": len(done), "failed": len(failed), "held": len(held),
+                "lost": KILL_TASKS - len(done | failed | held),
+                "again": self.count("ended") - len(done),
                 "seconds": None if held else last_s - killed_s}
 
 
@@ -166,7 +173,7 @@ def measure(children: Children, server: RedisOnTcp,
                 "results in Redis",
                 {"result_backend": f"redis://{server.address}/1"})):
             install.say(f"a Celery application, {case}")
-            rounds = [[side.drain(500 if args.quick else 10_000)
+            rounds = [[side.drain(500 if args.quick else DRAIN_TASKS)
                        for side in sides(**settings)]
                       for _ in range(args.rounds)]
             results["drain"][case] = dict(
@@ -185,9 +192,10 @@ def figures(results: dict[str, Any]) -> str:
     lines = []
     if "drain" in results:
         lines += [f"| {PROCESSES} processes, empty tasks | worker | tasks a "
-                  "second | CPU for a task, with Redis's | memory |",
-                  "|---|---|--:|--:|--:|"]
+                  "second | times Celery's | CPU for a task, with Redis's | "
+                  "memory |", "|---|---|--:|--:|--:|--:|"]
         lines += [f"| {case} | {side} | {v['rate']:,.0f} | "
+                  f"{v['rate'] / sides['Celery']['rate']:.1f} | "
                   f"{v['cpu_us']:,.0f} µs | {v['memory_mb']:.0f} MiB |"
                   for case, sides in results["drain"].items()
                   for side, v in sides.items()] + [""]
