@@ -60,6 +60,18 @@
                                              a function in a child process */
 #define SYNC_MS_MIN         100           /* `sync_output`, at least */
 
+/* ---- Manual: a workflow --------------------------------------------------- */
+
+#define JOURNAL_STEPS_MAX   10000         /* steps, of which a `map` takes one
+                                             more for each 250 children: every
+                                             run replays them */
+#define STEP_NAME_BYTES_MAX 100           /* name of a step or a signal */
+#define STEP_VALUE_BYTES_MAX (512 * 1024) /* what one step stores, after
+                                             encryption */
+#define JOURNAL_BYTES_MAX   (16 * 1024 * 1024) /* what all steps store: every
+                                             run loads it */
+#define MAP_CHILDREN_MAX    50000         /* children of one `map` */
+
 /* ---- Manual: a worker ----------------------------------------------------- */
 
 #define CONFIG_BYTES_MAX    (16 * 1024 * 1024) /* configuration */
@@ -101,6 +113,7 @@
 #define SEAL_BYTES_MAX      (4 * 1024 * 1024) /* decompressed: more than any
                                              task or run has */
 #define PARTS_SUFFIX_MAX    4             /* "~255" behind a group's name */
+#define STEP_CHILDREN_MAX   250           /* children that one step names */
 #define HELD_MAX            5000          /* tasks a worker holds, all told */
 #define RUN_FILES           5             /* open files of a program that runs:
                                              four pipes and a pidfd */

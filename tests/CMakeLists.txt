@@ -279,6 +279,14 @@ endif()
 set(both_tests
   test_alike
   test_assign
+  test_await_children
+  test_await_signal
+  test_complete_step
+  test_fail_step
+  test_load_steps
+  test_open_call
+  test_sleep_step
+  test_store_part
   test_batches
   test_broadcast
   test_close_breaker

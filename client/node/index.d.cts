@@ -466,6 +466,11 @@ export interface TaskOptions extends OfGroup {
      * task, `refuse` fails, and `replace` gives that task the new arguments, options and
      * times. Default: `keep`. */
     on_duplicate?: 'keep' | 'refuse' | 'replace';
+    /** The workflow of which the task is a child. The task is stopped with that workflow,
+     * and is kept for as long as the workflow needs its result. */
+    caller?: string;
+    /** The task goes on if the workflow that has called it is stopped. */
+    detached?: boolean;
     // end generated: options
 }
 
@@ -667,6 +672,11 @@ export interface TaskStatus {
      * task, `refuse` fails, and `replace` gives that task the new arguments, options and
      * times. Default: `keep`. */
     on_duplicate: 'keep' | 'refuse' | 'replace';
+    /** The workflow of which the task is a child. The task is stopped with that workflow,
+     * and is kept for as long as the workflow needs its result. */
+    caller: string | null;
+    /** The task goes on if the workflow that has called it is stopped. */
+    detached: boolean;
     // end generated: status
 }
 

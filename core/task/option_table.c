@@ -424,6 +424,24 @@ const struct field option_table[FIELDS_N] = {
      .rule = "dup",
      .is_shown = true,
      .is_copied = true},
+    {.name = "caller",
+     PLACES(caller, caller),
+     .flag = "caller",
+     .kind = FIELD_CALLER,
+     .form = FORM_TEXT,
+     .text = "must be PART/ID@LIFE, as the step of a workflow has returned it",
+     .announce = "caller",
+     .is_shown = true},
+    {.name = "detached",
+     PLACES(detached, detached),
+     .flag = "detached",
+     .kind = FIELD_FLAG,
+     .form = FORM_FLAG,
+     .text = "must be true or false",
+     .usual = "false",
+     .rule = "detached",
+     .is_shown = true,
+     .is_copied = true},
 };
 
 const struct field *const task_rule_order[] = {
@@ -445,6 +463,8 @@ const struct field *const task_rule_order[] = {
     &option_table[26], /* broadcast */
     &seal_field, /* seal */
     &option_table[34], /* on_failure */
+    &option_table[39], /* caller */
+    &option_table[40], /* detached */
     &option_table[35], /* limits */
     &option_table[36], /* unique */
     &option_table[37], /* unique_for */
@@ -464,6 +484,7 @@ const struct field *const task_json_order[] = {
     &option_table[30], /* traceparent */
     &option_table[28], /* durability */
     &option_table[27], /* sync_output */
+    &option_table[39], /* caller */
     &option_table[33], /* after_batch */
     &option_table[32], /* batch */
     NULL};
@@ -485,6 +506,7 @@ const struct task_fields task_defaults = {
     .broadcast = 0,
     .sync_output_ms = 0,
     .unique_for_ms = 0,
+    .detached = 0,
     .durability = {1, 0}};
 
 void task_cronline_defaults_set(struct task_fields *f, const json_t *given)
@@ -535,6 +557,8 @@ _Static_assert(PUBLIC_IS(limits, const char *), "limits must be const char *");
 _Static_assert(PUBLIC_IS(unique, const char *), "unique must be const char *");
 _Static_assert(PUBLIC_IS(unique_for_s, double), "unique_for_s must be double");
 _Static_assert(PUBLIC_IS(on_duplicate, const char *), "on_duplicate must be const char *");
+_Static_assert(PUBLIC_IS(caller, const char *), "caller must be const char *");
+_Static_assert(PUBLIC_IS(detached, int), "detached must be int");
 
 /* schema/limits.toml must agree with core/bounds.h. */
 _Static_assert((int64_t)WORD_BYTES_MAX == 128, "WORD_BYTES_MAX");
@@ -565,3 +589,9 @@ _Static_assert((int64_t)CALL_DEADLINE_MS == 5000, "CALL_DEADLINE_MS");
 _Static_assert((int64_t)TEN_YEARS_S == 315576000, "TEN_YEARS_S");
 _Static_assert((int64_t)LONG_S == 10000000000, "LONG_S");
 _Static_assert((int64_t)COUNT_MAX == 1000000000000000, "COUNT_MAX");
+_Static_assert((int64_t)JOURNAL_STEPS_MAX == 10000, "JOURNAL_STEPS_MAX");
+_Static_assert((int64_t)STEP_NAME_BYTES_MAX == 100, "STEP_NAME_BYTES_MAX");
+_Static_assert((int64_t)STEP_VALUE_BYTES_MAX == 524288, "STEP_VALUE_BYTES_MAX");
+_Static_assert((int64_t)STEP_CHILDREN_MAX == 250, "STEP_CHILDREN_MAX");
+_Static_assert((int64_t)JOURNAL_BYTES_MAX == 16777216, "JOURNAL_BYTES_MAX");
+_Static_assert((int64_t)MAP_CHILDREN_MAX == 50000, "MAP_CHILDREN_MAX");

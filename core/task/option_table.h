@@ -32,9 +32,10 @@ enum field_kind {
     FIELD_LIMITS,
     FIELD_TRACE,
     FIELD_BATCH,
+    FIELD_CALLER,
     FIELD_UNIQUE,
 };
-enum { FIELDS_N = 39 };
+enum { FIELDS_N = 41 };
 /* end generated: kinds */
 
 /* How a C program, the command line and a CSV file give a value. */

@@ -44,6 +44,29 @@ static int text_is_trace(const char *s, size_t len)
     return strspn(s + 3, "0") < 32 && strspn(s + 36, "0") < 16;
 }
 
+/* PART/ID@LIFE. A part is a group, or GROUP~NUMBER. */
+static int text_is_caller(const char *s, size_t len)
+{
+    static const char digits[] = "0123456789";
+    size_t group = strcspn(s, "~/");
+    const char *id = s + group;
+    if (*id == '~') {
+        size_t n = strspn(id + 1, digits);
+        if (n < 1 || n > 3)
+            return 0;
+        id += 1 + n;
+    }
+    if (*id++ != '/')
+        return 0;
+    size_t id_len = strcspn(id, "@");
+    if (id[id_len] != '@')
+        return 0;
+    const char *life = id + id_len + 1;
+    size_t life_len = strspn(life, digits);
+    return task_group_is_valid(s, group) && task_id_is_valid(id, id_len) &&
+           life_len >= 1 && life_len <= 16 && life + life_len == s + len;
+}
+
 static int text_read(const json_t *v, enum field_kind kind, const char **out)
 {
     if (!json_is_string(v))
@@ -54,6 +77,7 @@ static int text_read(const json_t *v, enum field_kind kind, const char **out)
              : kind == FIELD_ID     ? task_id_is_valid(s, len)
              : kind == FIELD_GROUP  ? task_group_is_valid(s, len)
              : kind == FIELD_BATCH  ? task_batch_is_valid(s, len)
+             : kind == FIELD_CALLER ? text_is_caller(s, len)
              : kind == FIELD_TRACE  ? text_is_trace(s, len)
                                     : text_is_label(s, len);
     if (!ok)
@@ -253,6 +277,7 @@ static int field_read(struct task_fields *f, const struct field *d, json_t *v,
     case FIELD_ID:
     case FIELD_LABEL:
     case FIELD_BATCH:
+    case FIELD_CALLER:
     case FIELD_TRACE:
     case FIELD_GROUP: return text_read(v, d->kind, at);
     case FIELD_ARRAY:

@@ -63,6 +63,8 @@ struct task_fields {
     const char *unique;
     int64_t unique_for_ms;
     const char *on_duplicate;
+    const char *caller;
+    int64_t detached;
     /* end generated: options */
 };
 

@@ -118,6 +118,17 @@ struct task_state {
     /* What the task waits for between two steps: 1 means a time, and 2 a
      * signal. */
     int64_t awaits;
+    /* How many steps the workflow's journal has. */
+    int64_t steps;
+    /* How often the journal has been dropped or cut. It is a part of each
+     * step's key. */
+    int64_t generation;
+    /* The id of the oldest key that encrypts a step. */
+    int64_t step_key;
+    /* The tasks that the workflow waits for are those that it has called. */
+    int joins;
+    /* How many of these signals no step has taken yet. */
+    int64_t named_kept;
     /* The mark of the call that last requeued the task. A repeated call with
      * the same mark changes nothing. */
     int64_t again;

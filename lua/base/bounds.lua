@@ -22,4 +22,7 @@ bounds.COPIES_MAX = 1000
 -- How many copies of broadcasts a worker takes in one call.
 bounds.COPIES_STEP = 50
 
+-- How many steps a workflow can have, and how many bytes they can store together.
+bounds.STEPS_MAX, bounds.JOURNAL_MAX = 10000, 16777216
+
 return bounds

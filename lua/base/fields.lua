@@ -12,11 +12,13 @@ fields.KEYS = {
     'doomed', 'lenient', 'apart', 'asked', 'turn', 'many', 'discard', 'crashes', 'cron',
     'anyway', 'cast', 'seal', 'run', 'failed', 'lost', 'away', 'calm', 'parked',
     'parents', 'wait', 'kids', 'stopping', 'live', 'parts', 'open', 'ran', 'bad',
-    'saved', 'sent', 'heard', 'woken', 'awaits', 'gone', 'blame', 'match', 'of',
-    'acted', 'sigkey', 'again', 'born', 'onward', 'past', 'late', 'limits', 'slot',
-    'keeps', 'unique', 'hold', 'since', 'sought', 'spared', 'under', 'stood', 'dup',
-    'renew', 'batch', 'counted', 'watch', 'zoned', 'recent', 'good', 'owed', 'skip',
-    'dropped', 'owner', 'arrives', 'move', 'leaves'
+    'saved', 'sent', 'heard', 'woken', 'awaits', 'steps', 'gen', 'bytes', 'stepkey',
+    'at', 'until', 'broke', 'redone', 'joins', 'life', 'named', 'kept', 'caller',
+    'detached', 'called', 'freed', 'gone', 'blame', 'match', 'of', 'acted', 'sigkey',
+    'again', 'born', 'onward', 'past', 'late', 'limits', 'slot', 'keeps', 'unique',
+    'hold', 'since', 'sought', 'spared', 'under', 'stood', 'dup', 'renew', 'batch',
+    'counted', 'watch', 'zoned', 'recent', 'good', 'owed', 'skip', 'dropped', 'owner',
+    'arrives', 'move', 'leaves'
 }
 
 -- The names, in the same order.
@@ -31,22 +33,24 @@ fields.NAMES = {
     'broadcast', 'seal', 'times_run', 'times_failed', 'suspect_losses', 'losses',
     'blameless_losses', 'parked', 'parents', 'open_parents', 'has_children', 'stopping',
     'has_live_output', 'copies', 'open_copies', 'copies_run', 'copies_failed',
-    'has_state', 'signals_sent', 'signals_heard', 'woken', 'awaits', 'copies_lost',
-    'blame', 'next_match', 'copy_of', 'action_mark', 'signal_key', 'requeue_mark',
-    'waiting_since', 'continue_after_failure', 'earlier_failures', 'late', 'limits',
-    'slot', 'keeps_place', 'unique', 'unique_for', 'unique_since', 'sought_by',
-    'free_failures', 'passed_under', 'turn_in_line', 'on_duplicate', 'renew_at',
-    'batch', 'counted', 'watch', 'zone_was_missing', 'recent_runs', 'succeeded_at',
-    'owed_since', 'stops_run', 'dropped_due', 'owner', 'arrives_from',
-    'move_generation', 'leaves_for'
+    'has_state', 'signals_sent', 'signals_heard', 'woken', 'awaits', 'step_count',
+    'generation', 'journal_bytes', 'journal_key', 'waits_at', 'wait_until',
+    'failed_step', 'requeues', 'joins', 'life', 'named_sent', 'named_kept', 'caller',
+    'detached', 'called_at', 'is_released', 'copies_lost', 'blame', 'next_match',
+    'copy_of', 'action_mark', 'signal_key', 'requeue_mark', 'waiting_since',
+    'continue_after_failure', 'earlier_failures', 'late', 'limits', 'slot',
+    'keeps_place', 'unique', 'unique_for', 'unique_since', 'sought_by', 'free_failures',
+    'passed_under', 'turn_in_line', 'on_duplicate', 'renew_at', 'batch', 'counted',
+    'watch', 'zone_was_missing', 'recent_runs', 'succeeded_at', 'owed_since',
+    'stops_run', 'dropped_due', 'owner', 'arrives_from', 'move_generation', 'leaves_for'
 }
 
 -- The keys of the fields that the shortcuts in fast/ can handle.
 fields.SIMPLE = {
     begin = true, expire = true, queued = true, retry = true, delay = true,
     backoff = true, cap = true, level = true, ttl = true, discard = true,
-    crashes = true, seal = true, parents = true, kids = true, unique = true,
-    hold = true, since = true, dup = true, batch = true
+    crashes = true, seal = true, parents = true, kids = true, caller = true,
+    detached = true, unique = true, hold = true, since = true, dup = true, batch = true
 }
 
 -- The name of each field that a client may pass to queue_task, by its key.
@@ -57,7 +61,8 @@ fields.RULES = {
     disabled = 'disabled', ttl = 'result_ttl', missed = 'missed',
     discard = 'discard_results', crashes = 'max_crashes', cron = 'has_cronline',
     anyway = 'run_if_parent_failed', cast = 'broadcast', seal = 'seal',
-    onward = 'continue_after_failure', hold = 'unique_for', dup = 'on_duplicate'
+    detached = 'detached', onward = 'continue_after_failure', hold = 'unique_for',
+    dup = 'on_duplicate'
 }
 
 -- The keys of the rules that do not affect whether and where the first run begins.

@@ -21,6 +21,8 @@ keys.RUN = ':run'                   -- hash: id -> the result or error of the ta
 keys.RUN_OF = ':run:'               -- ID, list: the earlier runs of a task
 keys.EXPIRY = ':expiry'             -- zset: id -> stop_time, of tasks that have not started
 keys.STEP_OF = ':step:'             -- ID, hash: the state and the signals of a task
+keys.JOURNAL_OF = ':journal:'       -- ID, hash: the steps of a workflow (features/journal.lua)
+keys.CALLED_OF = ':called:'         -- ID@LIFE, zset: the tasks that a workflow has called
 keys.UNIQUE = ':unique'             -- hash: unique key -> the id of the task that has it
 keys.SCHEDULES = ':schedules'       -- zset: the tasks that repeat (features/schedules.lua)
 

@@ -33,7 +33,7 @@ end
 function declarations.obstacle(r, new)
     if r.status == 'BROKEN' then
         return 'id', 'has a broken record: run stint fsck --repair'
-    elseif r.parents or r.open_parents or r.unique or r.batch then
+    elseif r.parents or r.open_parents and not r.joins or r.unique or r.batch then
         return 'id', 'belongs to a task with parents, a batch or a unique key, which cannot be '
             .. 'declared'
     elseif new.owner and r.owner and r.owner ~= new.owner then

@@ -119,7 +119,7 @@ end
 -- payload is not encrypted, a saved state or a signal may still need the old key.
 function declared.store_task(w, id, r, task)
     r.seal = payloads.seal_of(task, #payloads.function_of(task) + 2)
-        or (r.has_state or r.signals_sent) and r.seal or nil
+        or (steps.has_hash(r) or r.step_count) and r.seal or nil
     put(w, 'HSET', w.base .. keys.TASK, id, task)
     if #task > bounds.LARGE then
         put(w, 'SET', w.base .. keys.LARGE, '1')
@@ -150,13 +150,13 @@ end
 -- Changes a QUEUED or ASSIGNED task, which is QUEUED afterwards. `task` is its old payload.
 function declared.change_waiting(w, id, r, task, new, now)
     local old_due = new.has_other_work and r.awaits and math.min(r.next, now) or r.next
+    local old_name = payloads.asked_as(r, task)
+    local turn = r.status == 'QUEUED' and turns.turn_in(placement.set_of(w.base, r, task), id)
+    moves.leave(w, id, r, task)
     if new.has_other_work then
         steps.restart(w, id, r)
     end
     local due = declared.next_due(r, task, new, now) or old_due
-    local old_name = payloads.asked_as(r, task)
-    local turn = r.status == 'QUEUED' and turns.turn_in(placement.set_of(w.base, r, task), id)
-    moves.leave(w, id, r, task)
     if r.limits and (r.limits ~= new.limits or (r.slot or r.keeps_place) and due ~= r.next) then
         limits.free_slots(w, id, r)
     end

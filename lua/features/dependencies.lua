@@ -15,7 +15,9 @@
 --   :messages      the messages to other groups and parts: see post()
 --
 -- Fields of a record: has_children in a parent, and open_parents, waiting_since and
--- has_many_parents in a child.
+-- has_many_parents in a child. A workflow waits for the tasks that it has called as a child waits
+-- for its parents, but begins to do so while it runs. It has the field `joins` then, and goes on
+-- however they end.
 --
 -- A task begins a new *life* when it is requeued, or when its id is deleted and queued again.
 -- Messages about the old life may still be under way then.
@@ -103,6 +105,16 @@ function dependencies.link(w, now, id, r, ref)
     end
 end
 
+-- Notes at a parent in this part that `child` waits for it. `record` is the parent's record as
+-- text. There may be hundreds of parents, so the function does not decode the record. It appends
+-- the field has_children as text, which is kids=1.
+function dependencies.add_child(w, parent, record, child, waiting_since)
+    put(w, 'ZADD', w.base .. keys.CHILDREN_OF .. parent, dependencies.untold(waiting_since), child)
+    if not find(record, ' kids=1', 1, true) then
+        put(w, 'HSET', w.base .. keys.STATE, parent, record .. ' kids=1')
+    end
+end
+
 -- Returns the message that links a requeued task to the batch for which it waits.
 -- requeue_task delays this message while it requeues further tasks, which may be members of
 -- that batch.
@@ -152,7 +164,7 @@ function dependencies.parent_ended(w, id, from, word, now, cache)
     local status, requeue, mark = match(word, '^([^@~]*)(~?%d*)@?(.*)$')
     local key = w.base .. keys.PARENTS_OF .. id
     r.heard_from = r.heard_from or {}
-    if r.status ~= 'QUEUED' or not r.open_parents or r.heard_from[from]
+    if r.status ~= 'QUEUED' and not r.joins or not r.open_parents or r.heard_from[from]
         -- pcall ignores a key of the wrong type, which fsck reports.
         or redis.pcall('SISMEMBER', key, from) ~= 1 then
         return
@@ -175,7 +187,7 @@ function dependencies.parent_ended(w, id, from, word, now, cache)
         -- requeued. The user has requeued the task knowing that, so let it run.
         status = 'COMPLETED'
     end
-    if status ~= 'COMPLETED' and not r.run_if_parent_failed then
+    if status ~= 'COMPLETED' and not r.run_if_parent_failed and not r.joins then
         moves.leave(w, id, r)
         -- A client that is about to stop this task has set r.doomed_until
         -- (verbs/change/postpone_task.lua). Until that time, a parent that does not complete
@@ -197,9 +209,9 @@ function dependencies.parent_ended(w, id, from, word, now, cache)
         return
     end
     local old_set, since_us = placement.set_of(w.base, r), tonumber(r.waiting_since or 0)
-    r.open_parents, r.waiting_since, r.batch_requeue_mark = nil, nil, nil
-    if placement.queued_set(w.base, r) == old_set then
-        moves.save(w, id, r) -- The task is disabled, and stays where it is.
+    r.open_parents, r.waiting_since, r.batch_requeue_mark, r.joins = nil, nil, nil, nil
+    if placement.set_of(w.base, r) == old_set then
+        moves.save(w, id, r) -- The task is disabled or still running, and stays where it is.
         return
     end
     put(w, 'ZREM', old_set, id)

@@ -16,6 +16,8 @@ local recent = require 'task.recent'
 local batch_mail = require 'features.batch_mail'
 local batches = require 'features.batches'
 local broadcasts = require 'features.broadcasts'
+local call_stops = require 'features.call_stops'
+local callers = require 'features.callers'
 local declared = require 'features.declared'
 local dependencies = require 'features.dependencies'
 local events = require 'features.events'
@@ -117,6 +119,9 @@ function hooks.on_assign(w, id, r, now)
     if r.awaits then -- The wait between two steps is over.
         r.awaits = nil
     end
+    if r.waits_at then
+        r.waits_at, r.wait_until = nil, nil
+    end
     if r.sought_by then
         limits.end_seeking(w, id, r)
     end
@@ -151,7 +156,7 @@ function hooks.before_end(w, id, r, status)
         batches.drop_held(w, id, r)
     end
     if r.open_parents or r.waiting_since or r.batch_requeue_mark then
-        r.open_parents, r.waiting_since, r.batch_requeue_mark = nil, nil, nil
+        r.open_parents, r.waiting_since, r.batch_requeue_mark, r.joins = nil, nil, nil, nil
     end
     -- r.doomed_until says that a client is about to stop this task
     -- (verbs/change/postpone_task.lua). If the end of a parent has stopped the task first,
@@ -165,6 +170,9 @@ function hooks.before_end(w, id, r, status)
     end
     if r.batch then
         batches.end_member(w, r, status)
+    end
+    if r.life and callers.STOPPING[status] then
+        callers.abandon(w, id, r)
     end
     if r.renew_at or r.has_outdated_state then
         -- The task was replaced or got other arguments during its run, so its saved state is
@@ -256,10 +264,14 @@ function hooks.before_write(w, now)
     end
 end
 
--- Tells broadcasts about their copies that have ended in this call, and children about their
--- parents that have ended. The flush calls this if w.must_settle is set.
+-- Stops the tasks that stopped workflows have called. Tells broadcasts about their copies that have
+-- ended in this call, and children about their parents that have ended. The flush calls this if
+-- w.must_settle is set.
 function hooks.settle(w, now)
     local verb = events.tell_as(w, 'settle')
+    if w.abandoned then
+        call_stops.settle(w, now)
+    end
     for id, copies in pairs(w.ended_copies) do
         broadcasts.copies_ended(w, id, copies, now)
     end

@@ -30,6 +30,7 @@ local list = require('base.writer').list
 local put = require('base.writer').put
 local moves = require 'task.moves'
 local retention = require 'task.retention'
+local callers = require 'features.callers'
 local declared = require 'features.declared'
 local events = require 'features.events'
 
@@ -204,8 +205,9 @@ end
 
 -- Deletes ended tasks whose retention is over. The last `n_ids` of the ids come from :ids,
 -- and the others from :finished. `n_ids` may be nil. Returns how many ids it has dealt with.
--- Four kinds of tasks stay:
+-- Five kinds of tasks stay:
 -- - A schedule that is kept for good (task/retention.lua). It counts as dealt with.
+-- - A task that its caller may still need (features/callers.lua). It counts as dealt with.
 -- - A task whose children have not all been told of its end.
 -- - A failure that is kept longer (task/retention.lua), unless :finished `is_full`. It
 --   counts as dealt with.
@@ -229,6 +231,11 @@ function kept_ids.prune_ids(w, ids, now, n_ids, is_full)
             put(w, 'ZADD', base .. keys.FINISHED, retention.score(r.stop), id)
             stays, n = true, n + 1
         elseif r and ENDED[r.status] and retention.is_for_good(r) and keep_for_good(w, id) then
+            stays, n = true, n + 1
+        elseif r and r.caller and has_ended and not w.keeps_nothing
+            and callers.must_keep(w, id, r, now) then
+            put(w, 'ZADD', base .. keys.FINISHED,
+                retention.held_score(retention.next_question(r, now)), id)
             stays, n = true, n + 1
         end
         if not stays and has_ended and r and now < r.stop + HOUR then

@@ -8,6 +8,7 @@
 --   save     "FENCE TOKEN NUMBER": which run saved the state last, and the number of that save
 --   1, 2...  the data of each signal, under its number
 --   keys     digests of the keys that senders gave the last signals, to recognize a repeated one
+-- features/signals.lua adds fields for the signals that have a name.
 -- Scripts pass states and data on as bytes, and read only which key encrypts them.
 --
 -- Fields of a record:
@@ -25,6 +26,8 @@ local payloads = require 'base.payloads'
 local records = require 'base.records'
 local put = require('base.writer').put
 local moves = require 'task.moves'
+local series = require 'task.series'
+local journal = require 'features.journal'
 
 local match, sub = string.match, string.sub
 
@@ -44,14 +47,27 @@ function steps.key(base, id)
     return base .. keys.STEP_OF .. id
 end
 
--- Deletes the state and all signals, because the task is deleted or starts over.
-function steps.drop(w, id, r)
-    r.awaits = nil
-    if r.has_state or r.signals_sent then
+-- Returns a true value if the task has that hash.
+function steps.has_hash(r)
+    return r.has_state or r.signals_sent or r.named_sent
+end
+
+-- Deletes the state and all signals.
+function steps.drop_hash(w, id, r)
+    r.awaits = r.waits_at and r.awaits or nil
+    if steps.has_hash(r) then
         put(w, 'UNLINK', steps.key(w.base, id))
         r.has_state, r.signals_sent, r.signals_heard, r.woken = nil, nil, nil, nil
-        r.signal_key = nil
+        r.signal_key, r.named_sent, r.named_kept = nil, nil, nil
     end
+end
+
+-- Deletes the state, the signals and the journal, because the task is deleted or starts over.
+function steps.drop(w, id, r)
+    if r.step_count or r.life then
+        journal.drop(w, id, r)
+    end
+    steps.drop_hash(w, id, r)
 end
 
 -- Deletes the data of the signal that began the current step, if one did.
@@ -62,9 +78,8 @@ function steps.forget_signal(w, id, r)
     end
 end
 
--- Makes the next run begin at the first step, without a state. Unheard signals stay.
-function steps.restart(w, id, r)
-    r.awaits = nil
+-- Deletes the saved state. Unheard signals stay.
+function steps.forget_state(w, id, r)
     steps.forget_signal(w, id, r)
     if r.has_state then
         put(w, 'HDEL', steps.key(w.base, id), 'state', 'save')
@@ -72,14 +87,25 @@ function steps.restart(w, id, r)
     end
 end
 
+-- Makes the next run begin at the first step, without a state or a journal. A QUEUED task must
+-- have left its set, because this ends its wait for the tasks that it has called.
+function steps.restart(w, id, r)
+    r.awaits = nil
+    steps.forget_state(w, id, r)
+    if r.step_count or r.life then
+        journal.drop(w, id, r)
+    end
+end
+
 -- Called when a new unique task with the record `r` replaces the task with the record `was`. The
--- new task inherits the signals of the old one. It inherits the saved state only if the old task
--- is RUNNING, because that run may still use the state.
+-- new task inherits the signals of the old one. It inherits the saved state and the journal only
+-- if the old task is RUNNING, because that run may still use them.
 function steps.replace(w, id, r, was)
     r.has_state, r.woken = was.has_state, was.woken
     r.signals_sent, r.signals_heard = was.signals_sent, was.signals_heard
-    r.signal_key = was.signal_key
-    r.seal = r.seal or steps.unheard(r) > 0 and was.seal or nil
+    r.signal_key, r.named_sent, r.named_kept = was.signal_key, was.named_sent, was.named_kept
+    r.seal = r.seal or (steps.unheard(r) > 0 or r.named_kept) and was.seal or nil
+    journal.inherit(w, id, r, was)
     if was.status ~= 'RUNNING' then
         steps.restart(w, id, r)
     end
@@ -94,7 +120,7 @@ end
 -- id.
 function steps.note_signal_key(r, data)
     local key = payloads.seal_of(data)
-    local stored = (r.woken or steps.unheard(r) > 0) and r.signal_key or nil
+    local stored = (r.woken or r.named_kept or steps.unheard(r) > 0) and r.signal_key or nil
     r.signal_key = key and stored and num(math.min(key, stored)) or key or stored
 end
 
@@ -114,21 +140,34 @@ end
 
 -- Parses a worker's result "CONTINUED[ MATCH] !MS" or "CONTINUED[ MATCH] !signalMS". With the
 -- first form, the task goes on after MS. With the second, it waits for a signal, but for at most
--- MS. Returns a result as report uses it, or nil if the text is malformed.
+-- MS. With "!flow0", a workflow pauses for what its steps wait for. Returns a result as report
+-- uses it, or nil if the text is malformed.
 function steps.read_result(text, fn)
     local next_match, what, ms = match(text, '^CONTINUED ?(%d*) !(%l*)(%d+)$')
-    if (what == '' or what == 'signal') and #ms <= MS_DIGITS then
+    if (what == '' or what == 'signal' or what == 'flow') and #ms <= MS_DIGITS then
         return {fn = fn, is_ruled = true, ms = tonumber(ms), next_match = tonumber(next_match),
-                awaits = what == '' and steps.TIME or steps.SIGNAL}
+                awaits = what == 'signal' and steps.SIGNAL or steps.TIME, pauses = what == 'flow'}
     end
+end
+
+-- Begins the wait that a run has asked for in its result. Returns when the task is due.
+local function begin_wait(w, id, r, result, now)
+    steps.forget_signal(w, id, r)
+    r.awaits, r.waits_at = result.awaits, nil
+    if r.awaits == steps.SIGNAL and steps.unheard(r) > 0 then
+        steps.hear(r)
+        return now
+    end
+    return now + result.ms
 end
 
 -- Ends a run that was reported as CONTINUED, and queues the task for its next step. If a
 -- user has asked to stop the task, it ends as STOPPED instead.
 --
 -- `report` is "LENGTH:", then a state of that many bytes, then the outcome of the run. With
--- the length 0, the saved state stays as it is.
-function steps.continue(w, id, r, result, report, now, turn)
+-- the length 0, the saved state stays as it is. For a workflow that pauses, `pause` is the function
+-- that begins its wait (features/workflows.lua).
+function steps.continue(w, id, r, result, report, now, turn, pause)
     local length, from = match(report, '^(%d+):()')
     if not length or from + length - 1 > #report then
         error({err = 'INVALID report: the outcome of a step must begin with the length of its '
@@ -143,21 +182,15 @@ function steps.continue(w, id, r, result, report, now, turn)
             sub(report, from, from + length - 1))
         r.has_state, r.seal = '1', r.seal or payloads.seal_of(report, from)
     end
-    steps.forget_signal(w, id, r)
     r.start_time, r.stop = r.start_time or num(r.next), now
-    r.awaits = not is_replaced and result.awaits or nil
-    if r.awaits == steps.SIGNAL and steps.unheard(r) > 0 then
-        steps.hear(r)
-    end
-    local due = (r.woken or r.has_outdated_state) and now or now + result.ms
+    local due = is_replaced and now or (pause or begin_wait)(w, id, r, result, now)
     if r.stopping then
         r.next = due
         moves.finish(w, id, r, 'STOPPED', now, outcome, result.next_match)
         return
     end
     moves.add_to_history(w, id, r, 'CONTINUED', now, outcome)
-    -- The task has finished a step without killing its worker, so forget its earlier losses.
-    r.suspect_losses, r.losses, r.blameless_losses = nil, nil, nil
+    series.note_progress(r)
     moves.requeue(w, id, r, due, nil, turn)
 end
 

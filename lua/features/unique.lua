@@ -342,6 +342,10 @@ function unique.take_key(w, q, i, r, now)
     end
     r.fence, r.requeue_mark, r.watch = was.fence, was.requeue_mark, was.watch
     steps.replace(w, id, r, was)
+    if was.caller and not r.caller then
+        -- The workflow still needs the result, but must not stop a task that another has queued.
+        r.caller, r.detached = was.caller, '1'
+    end
     r.has_children, r.disabled = was.has_children, r.disabled or was.disabled
     if was.status ~= 'RUNNING' then
         if was.open_parents then

@@ -12,6 +12,7 @@ local damage = require 'features.damage'
 local limit_totals = require 'features.limit_totals'
 local batch_checks = require 'fsck.batch_checks'
 local dependency_checks = require 'fsck.dependency_checks'
+local steps = require 'features.steps'
 local faults = require 'fsck.faults'
 local known_keys = require 'fsck.known_keys'
 local limit_checks = require 'fsck.limit_checks'
@@ -130,7 +131,7 @@ local function check_group_key(f, name, key)
         if kind == 'run' and not r then
             f.to_set_aside[#f.to_set_aside + 1] = {key, key .. ': holds runs, but there is '
                 .. 'no such task'}
-        elseif kind == 'step' and not (r and (r.has_state or r.signals_sent)) then
+        elseif kind == 'step' and not (r and steps.has_hash(r)) then
             f.to_set_aside[#f.to_set_aside + 1] = {key, key .. ': holds a state or signals that '
                 .. 'belong to no task'}
         elseif kind == 'parents' and not (r and r.open_parents) then

@@ -38,6 +38,7 @@ known_keys.KINDS = {
     turns = {type = 'zset'}, claims = {type = 'zset'}, starts = {type = 'zset'},
     parents = {type = 'set'}, children = {type = 'zset'}, ending = {type = 'zset'},
     run = {type = 'list'}, step = {type = 'hash'}, batch = {type = 'hash'},
+    journal = {type = 'hash'}, called = {type = 'zset'},
     inbox = {type = 'zset'}, watchers = {type = 'zset'},
     signal = {type = 'zset'}, wake = {type = 'zset'},
     history = {type = 'list'}, kept = {type = 'zset'},

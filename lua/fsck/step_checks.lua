@@ -33,7 +33,7 @@ function step_checks.check_task(f, id, r)
     end
     faults.report(f, text)
     if f.w then
-        steps.drop(f.w, id, r)
+        steps.drop_hash(f.w, id, r)
         moves.save(f.w, id, r)
     end
 end

@@ -38,7 +38,8 @@ local function check_placement(f, id, r, task)
         faults.report(f, id .. ': is ' .. r.status .. ', but not in ' .. home)
     elseif kind == 'Z' and math.floor(found) ~= score
         and not (retention.is_long(r) and retention.usual(tonumber(found)) == score)
-        and not (ENDED[r.status] and found == retention.FOR_GOOD) then
+        and not (ENDED[r.status] and (found == retention.FOR_GOOD
+                                      or r.caller and retention.is_held(tonumber(found)))) then
         faults.report(f, id .. ': is in ' .. home .. ' at ' .. found .. ' instead of '
                       .. num(score))
         found = false

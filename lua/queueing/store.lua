@@ -21,6 +21,7 @@ local writer = require 'base.writer'
 local moves = require 'task.moves'
 local placement = require 'task.placement'
 local request = require 'task.request'
+local callers = require 'features.callers'
 local events = require 'features.events'
 local hooks = require 'features.hooks'
 local limits = require 'features.limits'
@@ -171,6 +172,7 @@ local function store_with_record(w, q, out, i)
         r.stop_time = time_of(q, stop)
         writer.wake(w, tonumber(r.stop_time) + 1)
     end
+    local last, is_called = i, r.caller -- A task that replaces another may inherit a caller, too.
     local failure = hooks.on_queue(w, q, i, r)
     if r.renew_at then -- The task replaces a running unique task, and starts after that run.
         unique.renew(w, id, r, due, q.argv[6 * i + FUNCTION])
@@ -178,9 +180,12 @@ local function store_with_record(w, q, out, i)
         r.next = tonumber(due)
         moves.finish(w, id, r, 'FAILED', q.now, failure)
     else
-        return queue_with_record(w, q, out, i, r, due)
+        last = queue_with_record(w, q, out, i, r, due)
     end
-    return i
+    if is_called then
+        callers.announce(w, {unpack(q.ids, i, last)}, r, q.now)
+    end
+    return last
 end
 
 function store.all_tasks(w, q)

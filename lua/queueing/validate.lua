@@ -84,6 +84,8 @@ local function read_feature_rules(q, i, rules)
         if q.unique_keys[1] or names_batch or q.parents[1] then
             refuse(q, 1, 'INVALID', 'id', 'is declared, so the task cannot have parents, '
                    .. 'a batch or a unique key')
+        elseif find(rules, 'caller=', 1, true) then
+            refuse(q, 1, 'INVALID', 'id', 'is declared, so the task cannot have a caller')
         elseif q.declaration and not owners.are_valid_rules(q.declaration) then
             refuse(q, 1, 'INVALID', 'owner', 'or its token is malformed')
         end

@@ -1,4 +1,4 @@
--- How long failed tasks are kept.
+-- How long ended tasks are kept beyond their usual time.
 --
 -- The score of a task in keys.FINISHED is the time when the verb prune may delete it, by default
 -- one day after its end. But if the task has failed and has no result_ttl, prune *spares* it
@@ -6,6 +6,10 @@
 -- task's end in seconds, not in ms, so it is lower than every ordinary score. The spared failures
 -- therefore sort first, the oldest at the front. When the set is full, they are the first to be
 -- deleted.
+--
+-- A task that the workflow which has called it still needs is *held* (features/callers.lua). Its
+-- score lies between 0 and 1, and says when prune asks the workflow again. It stays even when the
+-- set is full.
 local DAY = require('base.numbers').DAY
 local recent = require 'task.recent'
 
@@ -32,6 +36,32 @@ retention.FOR_GOOD, retention.FOR_GOOD_MAX = '0', 10000
 function retention.is_for_good(r)
     return r.owner or r.status == 'STOPPED' and r.declared_start and not r.result_ttl
         and recent.is_schedule(r)
+end
+
+-- The scores of held tasks are below this one, and those of spared failures are above it.
+retention.HELD_BORDER = '1'
+
+local HELD_SCALE = 1e13
+local FIRST_HOLD_MS = 60000
+
+-- Returns the score of a held task about which prune asks again at the time `ms`.
+function retention.held_score(ms)
+    return string.format('%.13f', math.min(ms, HELD_SCALE - 1) / HELD_SCALE)
+end
+
+function retention.is_held(score)
+    return score > 0 and score < tonumber(retention.HELD_BORDER)
+end
+
+-- Returns the time that the score of a held task stands for.
+function retention.held_until(score)
+    return math.floor(score * HELD_SCALE + 0.5)
+end
+
+-- Returns when prune is to ask again about a held task. The pauses double up to a day, so that the
+-- tasks of a workflow that sleeps for months cost next to nothing.
+function retention.next_question(r, now)
+    return now + math.min(math.max(now - r.stop, FIRST_HOLD_MS), DAY)
 end
 
 -- Returns the score of a spared task that ended at that time.

@@ -6,23 +6,33 @@ local records = require 'base.records'
 
 local rules = {}
 
+-- Returns the value of the rule caller=PART/ID@LIFE, or a false value for any other rule.
+local function read_caller(rule)
+    local caller, part, id, life = string.match(rule, '^caller=(([%w_.~-]+)/([%w_.:-]+)@(%d+))$')
+    return caller and #part <= 132 and #id <= 128 and #life <= 16 and caller
+end
+
 local function parse(text)
     local parsed = {is_handed = true, is_ordinary = true}
     for rule in string.gmatch(text, '%S+') do
         local key, value = string.match(rule, '^(%l+)=(-?%d[%d.]*)$')
-        if not fields.RULES[key or ''] or not tonumber(value) then
-            return false
+        if fields.RULES[key or ''] and tonumber(value) then
+            parsed[fields.RULES[key]] = value
+            parsed.is_handed = parsed.is_handed and fields.HANDED[key]
+            parsed.is_ordinary = parsed.is_ordinary and (fields.HANDED[key] or fields.SIMPLE[key])
+        else
+            parsed.caller, parsed.is_handed, parsed.is_ordinary = read_caller(rule), false, false
+            if not parsed.caller then
+                return false
+            end
         end
-        parsed[fields.RULES[key]] = value
-        parsed.is_handed = parsed.is_handed and fields.HANDED[key]
-        parsed.is_ordinary = parsed.is_ordinary and (fields.HANDED[key] or fields.SIMPLE[key])
     end
     parsed.text = records.encode_pairs(parsed)
     return parsed
 end
 
--- Returns false unless each rule is a known KEY=NUMBER. Otherwise returns a table that callers
--- must not change. It has each rule under its name in a decoded record, and these fields:
+-- Returns false unless each rule is a known KEY=NUMBER, or names a caller. Otherwise returns a
+-- table that must not be changed. It has each rule under its name in a decoded record, and:
 --   text         the rules as they stand in a record: in order, each with a blank before it
 --   is_handed    true if the task may be handed straight to a worker (features/offers.lua)
 --   is_ordinary  true if the task needs only its record and a place in the queue of its priority

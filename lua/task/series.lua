@@ -65,6 +65,21 @@ function series.reset_failures(r)
     r.planned = false
 end
 
+-- Forgets the failures and losses of the current run of the series, because the task has finished
+-- a step. So each step has all the retries.
+function series.note_progress(r)
+    if r.times_failed or r.free_failures or r.suspect_losses or r.losses then
+        r.times_failed, r.free_failures = r.earlier_failures, nil
+        r.suspect_losses, r.losses, r.blameless_losses = nil, nil, nil
+    end
+end
+
+-- Returns true if the task is tried again when its current run fails.
+function series.has_retry(r)
+    local retry = tonumber(r.retry_failed or 0)
+    return retry == -1 or tonumber(r.times_failed or 0) - tonumber(r.earlier_failures or 0) < retry
+end
+
 -- Prepares an ended task to be queued again, and moves its last run to its history. If the task
 -- has failed or expired without a run, the history gets an entry with the fence 0.
 function series.reopen(w, id, r)
@@ -105,10 +120,10 @@ local function judge_success(r, now, next_match)
 end
 
 local function judge_failure(r, status, now, next_match, advice)
+    local has_retry = series.has_retry(r)
     r.times_failed = num(tonumber(r.times_failed or 0) + 1)
-    local retry = tonumber(r.retry_failed or 0)
     local tries = tonumber(r.times_failed) - tonumber(r.earlier_failures or 0)
-    if (retry == -1 or tries <= retry) and advice ~= '!never' then
+    if has_retry and advice ~= '!never' then
         local wait = tonumber(string.sub(advice or '', 2))
         return nil, wait and now + wait or next_try(r, now, tries)
     end

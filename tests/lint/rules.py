@@ -35,7 +35,8 @@ IN_ERRORS = {'LITERAL', 'num@', 'PROTOCOL', 'r.status', 'key', 'kind', 'is',
 WORKERS_CALL = set('''close_offer offer
     assign awaited expire heartbeat progress prune recover
     release report rewind sample settle start wake load_state
-    save_state'''.split())
+    save_state complete_step fail_step sleep_step await_signal open_call
+    store_part await_children'''.split())
 WHOLE = ('KEYS', 'SMEMBERS', 'LREM', 'FLUSHDB', 'FLUSHALL', 'SORT')
 # HGETALL: of the groups in parts; LRANGE: with a limit.
 

@@ -183,6 +183,11 @@ stint-worker breakers
 stint-broker breakers set_breaker close_breaker
 stint-admin breakers set_breaker close_breaker
 stint-worker save_state load_state signal_task watch edit_task
+stint-worker complete_step fail_step sleep_step await_signal open_call
+stint-worker store_part await_children load_steps
+stint-client load_steps
+stint-broker load_steps
+stint-admin load_steps
 stint-client signal_task watch edit_task
 stint-broker signal_task watch edit_task
 stint-admin signal_task watch edit_task

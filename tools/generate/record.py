@@ -11,6 +11,7 @@ RESERVED = {'status', 'fence', 'token', 'worker', 'next', 'start', 'stop',
 # The heading of each topic in the manual.
 TOPICS = {
     'options': 'Options', 'runs': 'Runs', 'limits': 'Limits',
+    'workflows': 'Workflows',
     'unique': 'Unique tasks', 'dependencies': 'Dependencies and batches',
     'steps': 'Steps', 'declarations': 'Declarations', 'schedules': 'Schedules',
     'broadcasts': 'Broadcasts'}

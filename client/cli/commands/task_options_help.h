@@ -84,6 +84,11 @@
     "  --batch B             The task becomes a member of the batch with this name.\n" \
     "  --after-batch B       The task waits until this batch is closed and all its\n" \
     "                        members have ended.\n" \
+    "  --caller WORD         The workflow of which the task is a child. The task is\n" \
+    "                        stopped with that workflow, and is kept for as long as\n" \
+    "                        the workflow needs its result.\n" \
+    "  --detached            The task goes on if the workflow that has called it is\n" \
+    "                        stopped.\n" \
     "\n" \
     "Duplicates:\n" \
     "  --unique [KEY]        While the task owns this key, no other task with the\n" \

@@ -150,12 +150,17 @@ struct stint_task_options {
     const char *batch;
     /* The batch that the task waits for. */
     const char *after_batch;
+    /* The workflow of which the task is a child, as PART/ID@LIFE. The worker
+     * gives this word to a workflow that opens a call. */
+    const char *caller;
+    /* If it is not 0, the task goes on when its caller is stopped. */
+    int detached;
 };
 /* clang-format off */
 #define STINT_TASK_OPTIONS_INIT                                                \
     {sizeof(struct stint_task_options), 0, 0, 0, 0, 0, 0, 0, 0, 60, -1, 60, 0, \
      0, -1, 1, 3600, 0, 0, 0, 86400, 0, 0, 0, 3, 0, 0, 0, 0, 0, 0, 0, 0, 0, \
-     0, 0, 0, 0, 0, 0}
+     0, 0, 0, 0, 0, 0, 0, 0}
 /* clang-format on */
 
 /* A task whose options are checked, and which is ready to be queued. */

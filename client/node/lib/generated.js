@@ -28,6 +28,12 @@ export const CALL_DEADLINE_MS = 5000;
 export const TEN_YEARS_S = 315576000;
 export const LONG_S = 10000000000;
 export const COUNT_MAX = 1000000000000000;
+export const JOURNAL_STEPS_MAX = 10000;
+export const STEP_NAME_BYTES_MAX = 100;
+export const STEP_VALUE_BYTES_MAX = 524288;
+export const STEP_CHILDREN_MAX = 250;
+export const JOURNAL_BYTES_MAX = 16777216;
+export const MAP_CHILDREN_MAX = 50000;
 export const SCRIPT_LIBRARY = 3;
 
 /** An option of a task.
@@ -81,16 +87,18 @@ export const FIELDS = {
     unique: {kind: "UNIQUE", error: "must be true, or 1 to 128 visible characters of ASCII", least: 0, most: 0, usual: false, choices: [], rule: "unique"},
     unique_for: {kind: "SECONDS", error: "must be a number of seconds >= 0", least: 0, most: 10000000000, usual: 0, choices: [], rule: "hold"},
     on_duplicate: {kind: "CHOICE", error: "must be keep, refuse or replace", least: 0, most: 0, usual: "keep", choices: ["keep", "refuse", "replace"], rule: "dup"},
+    caller: {kind: "CALLER", error: "must be PART/ID@LIFE, as the step of a workflow has returned it", least: 0, most: 0, usual: null, choices: [], rule: ""},
+    detached: {kind: "FLAG", error: "must be true or false", least: 0, most: 0, usual: false, choices: [], rule: "detached"},
 };
 // The defaults that differ for a task with a cronline.
 export const CRONLINE_DEFAULTS = {"repeats": 0, "on_failure": "next"};
 // Options that need one of some others, and the message if all are missing.
 export const NEEDS = [{"name": "timezone", "others": ["cronline"], "error": "has no meaning without a cronline"}, {"name": "on_dependency", "others": ["depends_on", "after_batch"], "error": "has no meaning without depends_on or after_batch"}];
 // The options that the stored JSON has after the arguments, in their order.
-export const STORED = ["task_name", "timeout", "depends_on", "cronline", "timezone", "tags", "limits", "traceparent", "durability", "sync_output", "after_batch", "batch"];
+export const STORED = ["task_name", "timeout", "depends_on", "cronline", "timezone", "tags", "limits", "traceparent", "durability", "sync_output", "caller", "after_batch", "batch"];
 // Those of them that the script queue_task is told, and under which key.
-export const ANNOUNCED = [["cronline", "cron"], ["limits", "limit"], ["after_batch", "behind"], ["batch", "batch"]];
+export const ANNOUNCED = [["cronline", "cron"], ["caller", "caller"], ["limits", "limit"], ["after_batch", "behind"], ["batch", "batch"]];
 // The options that a status shows after its own fields.
-export const SHOWN = ["timeout", "repeats", "period", "prevent_drift", "retry_failed", "retry_delay", "retry_backoff", "retry_max_delay", "immediate", "priority", "disabled", "result_ttl", "discard_results", "cronline", "timezone", "max_crashes", "depends_on", "on_dependency", "broadcast", "sync_output", "durability", "tags", "traceparent", "missed", "batch", "after_batch", "on_failure", "limits", "unique", "unique_for", "on_duplicate"];
+export const SHOWN = ["timeout", "repeats", "period", "prevent_drift", "retry_failed", "retry_delay", "retry_backoff", "retry_max_delay", "immediate", "priority", "disabled", "result_ttl", "discard_results", "cronline", "timezone", "max_crashes", "depends_on", "on_dependency", "broadcast", "sync_output", "durability", "tags", "traceparent", "missed", "batch", "after_batch", "on_failure", "limits", "unique", "unique_for", "on_duplicate", "caller", "detached"];
 // The counts of a status, and their keys in a state record.
 export const COUNTS = [["times_run", "run"], ["times_failed", "failed"]];

@@ -32,6 +32,12 @@ CALL_DEADLINE_MS = 5000
 TEN_YEARS_S = 315576000
 LONG_S = 10000000000
 COUNT_MAX = 1000000000000000
+JOURNAL_STEPS_MAX = 10000
+STEP_NAME_BYTES_MAX = 100
+STEP_VALUE_BYTES_MAX = 524288
+STEP_CHILDREN_MAX = 250
+JOURNAL_BYTES_MAX = 16777216
+MAP_CHILDREN_MAX = 50000
 SCRIPT_LIBRARY = 3
 
 
@@ -87,16 +93,18 @@ FIELDS = {
     'unique': Field('UNIQUE', 'must be true, or 1 to 128 visible characters of ASCII', default=False, rule='unique'),
     'unique_for': Field('SECONDS', 'must be a number of seconds >= 0', most=10000000000, default=0, rule='hold'),
     'on_duplicate': Field('CHOICE', 'must be keep, refuse or replace', default='keep', choices=('keep', 'refuse', 'replace'), rule='dup'),
+    'caller': Field('CALLER', 'must be PART/ID@LIFE, as the step of a workflow has returned it'),
+    'detached': Field('FLAG', 'must be true or false', default=False, rule='detached'),
 }
 # The defaults that differ for a task with a cronline.
 CRONLINE_DEFAULTS = {'repeats': 0, 'on_failure': 'next'}
 # Options that need one of some others, and the message if all are missing.
 NEEDS = {'timezone': (('cronline',), 'has no meaning without a cronline'), 'on_dependency': (('depends_on', 'after_batch'), 'has no meaning without depends_on or after_batch')}
 # The options that the stored JSON has after the arguments, in their order.
-STORED = ('task_name', 'timeout', 'depends_on', 'cronline', 'timezone', 'tags', 'limits', 'traceparent', 'durability', 'sync_output', 'after_batch', 'batch')
+STORED = ('task_name', 'timeout', 'depends_on', 'cronline', 'timezone', 'tags', 'limits', 'traceparent', 'durability', 'sync_output', 'caller', 'after_batch', 'batch')
 # Those of them that the script queue_task is told, and under which key.
-ANNOUNCED = {'cronline': 'cron', 'limits': 'limit', 'after_batch': 'behind', 'batch': 'batch'}
+ANNOUNCED = {'cronline': 'cron', 'caller': 'caller', 'limits': 'limit', 'after_batch': 'behind', 'batch': 'batch'}
 # The options that a status shows after its own fields.
-SHOWN = ('timeout', 'repeats', 'period', 'prevent_drift', 'retry_failed', 'retry_delay', 'retry_backoff', 'retry_max_delay', 'immediate', 'priority', 'disabled', 'result_ttl', 'discard_results', 'cronline', 'timezone', 'max_crashes', 'depends_on', 'on_dependency', 'broadcast', 'sync_output', 'durability', 'tags', 'traceparent', 'missed', 'batch', 'after_batch', 'on_failure', 'limits', 'unique', 'unique_for', 'on_duplicate')
+SHOWN = ('timeout', 'repeats', 'period', 'prevent_drift', 'retry_failed', 'retry_delay', 'retry_backoff', 'retry_max_delay', 'immediate', 'priority', 'disabled', 'result_ttl', 'discard_results', 'cronline', 'timezone', 'max_crashes', 'depends_on', 'on_dependency', 'broadcast', 'sync_output', 'durability', 'tags', 'traceparent', 'missed', 'batch', 'after_batch', 'on_failure', 'limits', 'unique', 'unique_for', 'on_duplicate', 'caller', 'detached')
 # The counts of a status, and their keys in a state record.
 COUNTS = {'times_run': 'run', 'times_failed': 'failed'}

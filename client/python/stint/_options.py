@@ -121,3 +121,8 @@ class Options(TypedDict, total=False):
     """What happens if another task owns the unique key. `keep` returns the id
     of that task, `refuse` fails, and `replace` gives that task the new
     arguments, options and times. Default: `keep`."""
+    caller: str | None
+    """The workflow of which the task is a child. The task is stopped with that
+    workflow, and is kept for as long as the workflow needs its result."""
+    detached: bool | None
+    """The task goes on if the workflow that has called it is stopped."""

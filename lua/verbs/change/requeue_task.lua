@@ -3,7 +3,8 @@
 --
 -- If its stop_time has passed, the task runs once more, with its retries. If the task ended
 -- between two steps, it goes on waiting for the next step. The task also waits again for its
--- parents, and for the batch that its option after_batch names.
+-- parents, and for the batch that its option after_batch names. A workflow goes on from the step
+-- that has failed (features/workflows.lua).
 --
 -- A user often requeues many tasks with one command. The client then passes the same number for
 -- all of them, which is called their *mark*. The mark tells old failures from new ones. Suppose
@@ -13,9 +14,11 @@
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS:
--- Arguments: <id> <reset:0|1> [<mark> [<rule> [<parent>]...]]
+-- Arguments: <id> <reset> [<mark> [<rule> [<parent>]...]]
 --   ARGV[3] id      The id of a task.
---   ARGV[4] reset   With 1, the task's successful runs are counted anew, too.
+--   ARGV[4] reset   `0`, `1` or `=STEP`. With 1, the task's successful runs are counted anew,
+--                   too, and a workflow begins without its steps. With `=` and the name of a
+--                   step, a workflow repeats that step and all later ones.
 --   ARGV[5] mark    A random number, which is the same for all tasks that are requeued together.
 --                   A call that repeats the task's last mark does not requeue the task again,
 --                   whatever has become of the task since.
@@ -58,10 +61,12 @@ local put = require('base.writer').put
 local moves = require 'task.moves'
 local series = require 'task.series'
 local batches = require 'features.batches'
+local callers = require 'features.callers'
 local dependencies = require 'features.dependencies'
 local hooks = require 'features.hooks'
 local steps = require 'features.steps'
 local unique = require 'features.unique'
+local workflows = require 'features.workflows'
 
 local find, format, match, sub = string.find, string.format, string.match, string.sub
 
@@ -121,16 +126,6 @@ local function sort_parents(argv, r, own, id, open)
     return near
 end
 
--- Notes at a parent in this part that `child` waits for it. `record` is the parent's record as
--- text. There may be hundreds of parents, so the function does not decode the record. It appends
--- the field has_children as text, which is kids=1.
-local function add_child(w, parent, record, child, waiting_since)
-    put(w, 'ZADD', w.base .. keys.CHILDREN_OF .. parent, dependencies.untold(waiting_since), child)
-    if not find(record, ' kids=1', 1, true) then
-        put(w, 'HSET', w.base .. keys.STATE, parent, record .. ' kids=1')
-    end
-end
-
 -- Makes the task wait for its batch, and for the parents that have not ended. `counts` says which
 -- parents that have already failed make the task fail again. It is 'all' for all of them.
 -- Otherwise it is a mark, and only parents that were requeued with that mark count. Returns {id,
@@ -158,7 +153,7 @@ local function wait_for_parents(w, id, r, argv, batch, counts, now, now_us)
         if fails or not ENDED[status] then
             failed = failed or fails and {parent, status}
             open[#open + 1] = own .. '/' .. parent
-            add_child(w, parent, record, own .. '/' .. id, r.waiting_since)
+            dependencies.add_child(w, parent, record, own .. '/' .. id, r.waiting_since)
         end
     end
     open[#open + 1] = batch
@@ -168,10 +163,11 @@ local function wait_for_parents(w, id, r, argv, batch, counts, now, now_us)
 end
 
 -- Takes the task out of the ended tasks, and resets its counts. The next run goes on from the
--- task's saved state. That state is dropped only if the task has completed, or if the caller
--- wants the runs counted anew.
-local function reopen(w, id, r, mark, resets_runs, now)
-    local has_completed = r.status == 'COMPLETED'
+-- task's saved state and journal. These are dropped only if the caller wants the runs counted anew,
+-- or if the task has completed and the caller names no step.
+local function reopen(w, id, r, mark, reset, now)
+    local resets_runs, planned = reset == '1', r.planned or num(r.next)
+    local starts_over = resets_runs or r.status == 'COMPLETED' and not find(reset, '^=')
     series.reopen(w, id, r)
     r.requeue_mark, r.doomed_until = mark, nil
     if r.batch then
@@ -180,8 +176,15 @@ local function reopen(w, id, r, mark, resets_runs, now)
     if resets_runs then
         r.times_run = nil
     end
-    if resets_runs or has_completed then
+    if starts_over then
         steps.drop(w, id, r)
+    elseif r.step_count then
+        workflows.reopen(w, id, r)
+        -- The keys of the steps contain the time for which the run was planned.
+        r.planned = (r.has_cronline or r.repeats) and planned
+    end
+    if r.caller then
+        callers.announce_again(w, id, r, now)
     end
     r.late = r.stop_time and tonumber(r.stop_time) < now and '1' or nil
 end
@@ -218,12 +221,13 @@ return function(KEYS, ARGV)
     local refusal = check_arguments(ARGV)
         or not ENDED[r.status] and redis.error_reply('STATE it is ' .. r.status)
         or check_parents_read(ARGV, r)
+        or find(ARGV[4], '^=') and workflows.repeat_from(w, id, r, sub(ARGV[4], 2))
         or r.unique and unique.take_again(w, id, r, now)
     if refusal then
         return refusal
     end
 
-    reopen(w, id, r, mark, ARGV[4] == '1', now)
+    reopen(w, id, r, mark, ARGV[4], now)
     r.batch_requeue_mark = batch and (mark or '0')
     local failed_parent = (ARGV[FIRST_PARENT] or batch)
         and wait_for_parents(w, id, r, ARGV, batch, rule == 'all' and 'all' or mark, now, now_us)
@@ -242,5 +246,5 @@ return function(KEYS, ARGV)
     end
     writer.flush(w, now)
     return {num(now_us), r.late and 'ONCE' or 'OK',
-            note or ARGV[FIRST_PARENT] and w.posted and 'MORE'}
+            note or (ARGV[FIRST_PARENT] or r.caller) and w.posted and 'MORE'}
 end

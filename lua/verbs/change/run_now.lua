@@ -2,7 +2,8 @@
 -- the task is due already.
 --
 -- If the task has a cronline or prevent_drift, this run is an extra one, and the times of the
--- later runs do not move. For any other task, a start_time in the future is changed to now.
+-- later runs do not move. For any other task, a start_time in the future is changed to now. A
+-- workflow ends the sleep or the wait for a signal at which it stands.
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
@@ -25,6 +26,7 @@ local put = require('base.writer').put
 local moves = require 'task.moves'
 local placement = require 'task.placement'
 local hooks = require 'features.hooks'
+local workflows = require 'features.workflows'
 
 return function(KEYS, ARGV)
     local base, id, mark = KEYS[1], ARGV[3], ARGV[4]
@@ -41,12 +43,15 @@ return function(KEYS, ARGV)
         return redis.error_reply('STATE it is ' .. r.status)
     elseif r.disabled then
         return redis.error_reply('STATE it is disabled: enable it first')
+    elseif r.joins then
+        return redis.error_reply('STATE it waits for its children')
     elseif r.open_parents then
         return redis.error_reply('STATE it waits for tasks it depends on')
     end
     local w = hooks.writer(base, 'run_now')
     r.action_mark = mark or r.action_mark
     if r.next > now then
+        workflows.end_wait(w, id, r, now)
         local start_time = tonumber(r.start_time or r.next)
         if start_time > now and not r.prevent_drift and not r.has_cronline then
             start_time = now

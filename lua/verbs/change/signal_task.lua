@@ -1,15 +1,20 @@
 -- signal_task: sends a signal to a task (features/steps.lua). A task that waits for a signal is
--- due now. Any other task that has not ended keeps the signal for its next wait.
+-- due now. Any other task that has not ended keeps the signal for its next wait. A signal with
+-- a name ends only the wait of a workflow's step with that name (features/signals.lua).
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS:
--- Arguments: <id> <key> <json>
+-- Arguments: <id> <key> <json> [<name>]
 --   ARGV[3] id    The id of a task.
 --   ARGV[4] key   A name for this signal. A call with the key of one of the task's last 200
 --                 signals changes nothing.
 --   ARGV[5] json  `{"signal": DATA}`, which may be encrypted.
--- Reply: <now_us> <verdict:WOKEN|KEPT|AGAIN>
+--   ARGV[6] name  The name by which a workflow waits for the signal. Empty means that the signal
+--                 has none.
+-- Reply: <now_us> <verdict:WOKEN|KEPT|AGAIN> [<awaited>]
 --   verdict  AGAIN means that the task has already had a signal with this key.
+--   awaited  With KEPT, the name of the signal that the workflow waits for instead, if there is
+--            one.
 -- Refuses: INVALID, NOTFOUND, STATE
 -- end generated: call
 local bounds = require 'base.bounds'
@@ -24,7 +29,9 @@ local moves = require 'task.moves'
 local placement = require 'task.placement'
 local events = require 'features.events'
 local hooks = require 'features.hooks'
+local signals = require 'features.signals'
 local steps = require 'features.steps'
+local workflows = require 'features.workflows'
 
 local find, sub = string.find, string.sub
 
@@ -40,25 +47,40 @@ local function check_receiver(r, task, data)
     elseif payloads.seal_of(task, #payloads.function_of(task) + 2)
         and not payloads.seal_of(data) then
         return redis.error_reply('STATE it is encrypted: a signal needs STINT_KEY_FILE')
-    elseif steps.unheard(r) >= steps.SIGNALS_MAX then
+    elseif steps.unheard(r) + (r.named_kept or 0) >= steps.SIGNALS_MAX then
         return redis.error_reply('STATE it keeps ' .. num(steps.SIGNALS_MAX) .. ' signals already')
     end
 end
 
+-- Stores a signal without a name. Returns true if it ends the task's wait.
+local function add_unnamed(w, id, r, data)
+    r.signals_sent = num(tonumber(r.signals_sent or 0) + 1)
+    put(w, 'HSET', steps.key(w.base, id), r.signals_sent, data)
+    if r.awaits == steps.SIGNAL and not r.waits_at then
+        steps.hear(r)
+        return true
+    end
+    return false
+end
+
 return function(KEYS, ARGV)
     local base, id, signal_key, data = KEYS[1], ARGV[3], ARGV[4], ARGV[5]
+    local name = ARGV[6] ~= '' and ARGV[6]
     local now, now_us = protocol.enter(ARGV, base)
     if #signal_key == 0 or #signal_key > 128 then
         return redis.error_reply('INVALID key: must be 1 to 128 bytes')
     elseif #data == 0 or #data > bounds.PAYLOAD_MAX / 8 then
         return redis.error_reply('INVALID data: is empty or too large')
+    elseif name and not signals.is_name(name) then
+        return redis.error_reply('INVALID name: must be 1 to 100 bytes without # and control '
+            .. 'characters')
     end
     local r, task = reads.look_up(base, id)
     if not r or r.copy_of then
         return redis.error_reply('NOTFOUND no such task')
     end
     local hash, entry = steps.key(base, id), sub(redis.sha1hex(signal_key), 1, DIGITS) .. ' '
-    local seen = r.signals_sent and redis.call('HGET', hash, 'keys') or ''
+    local seen = steps.has_hash(r) and redis.call('HGET', hash, 'keys') or ''
     if find(seen, entry, 1, true) then
         return {num(now_us), 'AGAIN'}
     end
@@ -67,13 +89,16 @@ return function(KEYS, ARGV)
         return refusal
     end
 
-    local w, wakes = hooks.writer(base, 'signal_task'), r.awaits == steps.SIGNAL
+    local w, awaited = hooks.writer(base, 'signal_task'), workflows.awaited_signal(base, id, r, now)
     steps.note_signal_key(r, data)
-    r.signals_sent = num(tonumber(r.signals_sent or 0) + 1)
-    put(w, 'HSET', hash, r.signals_sent, data)
     put(w, 'HSET', hash, 'keys', sub(entry .. seen, 1, KEYS_KEPT * #entry))
-    if wakes then
-        steps.hear(r)
+    local wakes
+    if name then
+        signals.keep(w, id, r, name, data, now)
+        wakes = name == awaited
+        r.awaits = wakes and steps.TIME or r.awaits
+    else
+        wakes = add_unnamed(w, id, r, data)
     end
     local old_set = placement.set_of(base, r, task)
     -- A record names only one encryption key, in r.seal. If the signal wakes the task, store the
@@ -93,5 +118,5 @@ return function(KEYS, ARGV)
         events.tell(w, id, r, payloads.function_of(task))
     end
     writer.flush(w, now)
-    return {num(now_us), wakes and 'WOKEN' or 'KEPT'}
+    return {num(now_us), wakes and 'WOKEN' or 'KEPT', not wakes and awaited or nil}
 end

@@ -6,10 +6,15 @@
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
--- Arguments: [<kind:link|ended|moved> <id> <from> <word>]...
+-- Arguments: [<kind:link|ended|moved|called|stop|needed|freed> <id> <from> <word>]...
 --   ARGV[3] kind  `link` says that the task `from` waits for the task `id`. `ended` says that the
 --                 task `from` has ended. `moved` says that the schedule `id` has left the group
---                 of `from`, and then `word` says how it goes on.
+--                 of `from`, and then `word` says how it goes on. The other kinds pass between a
+--                 workflow and a task that it has called:
+--                 - `called` announces the task `from` to the workflow `id`, and `stop` tells the
+--                   task `id` that its workflow was stopped.
+--                 - `needed` asks the workflow `id` whether it still needs the task `from`, and
+--                   `freed` answers that it does not.
 --   ARGV[4] id    The id of a task of this group, or `@NAME` of a batch.
 --   ARGV[5] from  `GROUP/ID` of the task in the other group.
 --   ARGV[6] word  The content of the message. BORN is the time in us when the child began to
@@ -20,6 +25,9 @@
 --                   fail it.
 --                 - It sends `@BORN@MARK` if a failure counts only after the parent was requeued
 --                   with that mark (see `requeue_task`).
+--                 - For `needed` and `freed`, it is the workflow's LIFE. For `called` and `stop`,
+--                   it is `LIFE@MS`, with the time of the announcement. `@again` follows if a
+--                   requeued task announces itself.
 -- Reply: <now_us> <handled>
 --   handled  How many messages the call has applied.
 -- end generated: call
@@ -33,6 +41,8 @@ local writer = require 'base.writer'
 local put = require('base.writer').put
 local moves = require 'task.moves'
 local batches = require 'features.batches'
+local call_stops = require 'features.call_stops'
+local callers = require 'features.callers'
 local dependencies = require 'features.dependencies'
 local hooks = require 'features.hooks'
 local kept_ids = require 'features.kept_ids'
@@ -91,12 +101,31 @@ local function link(w, own, id, child, word, now, decoded)
     end
 end
 
--- Applies the messages "moved". One schedule may get several, so each is written by itself.
-local function apply_moves(base, argv, now)
+local function note_called(w, id, from, word)
+    local life, at, again = match(word, '^(%d+)@(%d+)(.*)$')
+    if life then
+        callers.note(w, id, life, {from}, at, again == '')
+    end
+end
+
+local function stop_called(w, id, from, word, now)
+    local life, at = match(word, '^(%d+)@(%d+)$')
+    if life then
+        call_stops.stop(w, id, string.format('%s@%s', from, life), at, now)
+    end
+end
+
+-- The functions for the kinds of message that read a record afresh. One task may get several such
+-- messages, so each is written by itself.
+local APPLIED_ALONE = {moved = owners.arrive, called = note_called, stop = stop_called,
+                       needed = callers.answer, freed = callers.release}
+
+local function apply_alone(base, argv, now)
     for i = 3, #argv, 4 do
-        if argv[i] == 'moved' then
+        local apply = APPLIED_ALONE[argv[i]]
+        if apply and (argv[i] == 'moved' or find(argv[i + 2], '^[^/ ]+/[^/ ]+$')) then
             local w = hooks.writer(base, 'deliver')
-            owners.arrive(w, argv[i + 1], argv[i + 2], argv[i + 3], now)
+            apply(w, argv[i + 1], argv[i + 2], argv[i + 3], now)
             writer.flush(w, now)
         end
     end
@@ -105,7 +134,7 @@ end
 return function(KEYS, ARGV)
     local base = KEYS[1]
     local now, now_us = protocol.enter(ARGV, base)
-    apply_moves(base, ARGV, now)
+    apply_alone(base, ARGV, now)
     local own = dependencies.own_group(base)
     local w, decoded, n = hooks.writer(base, 'deliver'), {}, 0
     for i = 3, #ARGV, 4 do

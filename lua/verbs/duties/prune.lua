@@ -30,12 +30,17 @@ local function append(ids, more)
 end
 
 -- Returns up to `limit` tasks whose retention is over. Failures that are kept longer than other
--- tasks have their own range of scores (task/retention.lua).
-local function past_retention(finished, now, limit, lowest)
+-- tasks, and tasks that are held for a workflow, have their own ranges of scores
+-- (task/retention.lua).
+local function past_retention(finished, now, limit, lowest, n_held)
     local ids = redis.call('ZRANGEBYSCORE', finished, retention.BORDER, num(now), 'LIMIT', 0, limit)
     local ended_by = math.min(now - retention.FAILURES, retention.BORDER * 1000 - 1)
     append(ids, redis.call('ZRANGEBYSCORE', finished, lowest, retention.score(ended_by),
                            'LIMIT', 0, limit - #ids))
+    if n_held > 0 then
+        append(ids, redis.call('ZRANGEBYSCORE', finished, '(' .. retention.FOR_GOOD,
+                               retention.held_score(now), 'LIMIT', 0, limit - #ids))
+    end
     return ids
 end
 
@@ -44,10 +49,12 @@ return function(KEYS, ARGV)
     local now, now_us = protocol.enter(ARGV)
     local limit, most_kept = tonumber(ARGV[3]), tonumber(ARGV[4])
     local finished = base .. keys.FINISHED
-    -- Schedules that are kept for good go only if the group is to keep nothing.
-    local lowest = most_kept > 0 and '(' .. retention.FOR_GOOD or '-inf'
-    local ids = past_retention(finished, now, limit, lowest)
-    local excess = redis.call('ZCARD', finished) - most_kept
+    -- Held tasks, and schedules that are kept for good, go only if the group is to keep nothing.
+    local lowest = most_kept > 0 and retention.HELD_BORDER or '-inf'
+    local n_held = most_kept > 0
+        and redis.call('ZCOUNT', finished, '(' .. retention.FOR_GOOD, '(' .. retention.HELD_BORDER) or 0
+    local ids = past_retention(finished, now, limit, lowest, n_held)
+    local excess = redis.call('ZCARD', finished) - n_held - most_kept
     local has_more, is_full = #ids == limit, #ids == 0 and excess > 0
     if is_full then
         ids = redis.call('ZRANGEBYSCORE', finished, lowest, '+inf', 'LIMIT', 0,

@@ -1,5 +1,6 @@
 -- settle: tells children that their parent has ended. The call that ends a parent tells only some
 -- of the children. If there are more, that call notes the parent in keys.ENDINGS for this verb.
+-- The verb also goes on stopping the tasks that a workflow has called (features/call_stops.lua).
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
@@ -17,6 +18,7 @@ local records = require 'base.records'
 local ENDED = require('base.records').ENDED
 local writer = require 'base.writer'
 local put = require('base.writer').put
+local callers = require 'features.callers'
 local hooks = require 'features.hooks'
 
 local match = string.match
@@ -33,7 +35,9 @@ return function(KEYS, ARGV)
     for i, entry in ipairs(entries) do
         local r = states[i] and records.decode(states[i])
         local parent, status = match(entry, '^(%S+) (%u+~?%d*) %d')
-        if parent then
+        if status == 'CALLED' then
+            callers.go_on_stopping(w, parent, match(entry, '%d+$'))
+        elseif parent then
             w.ended[#w.ended + 1] = {parent, status, entry}
             w.demands[base .. keys.ENDING_OF .. entry] = 'zset'
             w.must_settle = true

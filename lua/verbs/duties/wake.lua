@@ -27,7 +27,6 @@
 -- end generated: call
 local keys = require 'base.keys'
 local num = require('base.numbers').num
-local whole = require('base.numbers').whole
 local protocol = require 'base.protocol'
 local ranges = require 'base.ranges'
 local reads = require 'base.reads'
@@ -41,19 +40,30 @@ local settings = require 'features.settings'
 
 local format = string.format
 
+-- Returns the lowest score in :finished from `from` on, or nil.
+local function first_finished(base, from)
+    local found = redis.call('ZRANGE', base .. keys.FINISHED, from, '+inf', 'BYSCORE',
+                             'LIMIT', '0', '1', 'WITHSCORES')
+    return found[2] and tonumber(found[2])
+end
+
 -- Returns the time when prune will next delete or spare an ended task, or nil. To spare a failed
 -- task means to keep it longer than other tasks (task/retention.lua).
 local function next_end_of_retention(base)
-    local first = whole(redis.call('ZRANGE', base .. keys.FINISHED, '(' .. retention.FOR_GOOD,
-                                   '+inf', 'BYSCORE', 'LIMIT', '0', '1', 'WITHSCORES')[2])
-    if not first or tonumber(first) >= tonumber(retention.BORDER) then
-        return first
+    local first = first_finished(base, '(' .. retention.FOR_GOOD)
+    if not first or first >= tonumber(retention.BORDER) then
+        return first and num(math.floor(first))
     end
-    -- The first task is a spared failure, and its score is its end in seconds (task/retention.lua).
-    local first_usual = redis.call('ZRANGE', base .. keys.FINISHED, retention.BORDER, '+inf',
-                                   'BYSCORE', 'LIMIT', '0', '1', 'WITHSCORES')[2]
-    return num(math.min((first + 1) * 1000 + retention.FAILURES,
-                        tonumber(first_usual or math.huge)))
+    local at = first_finished(base, retention.BORDER) or math.huge
+    if first < tonumber(retention.HELD_BORDER) then
+        at = math.min(at, retention.held_until(first))
+        first = first_finished(base, retention.HELD_BORDER)
+    end
+    if first and first < tonumber(retention.BORDER) then
+        -- That task is a spared failure, and its score is its end in seconds.
+        at = math.min(at, (math.floor(first) + 1) * 1000 + retention.FAILURES)
+    end
+    return num(at)
 end
 
 -- Returns the time when prune next has old tasks, ids of deleted tasks or batches to handle, or

@@ -117,7 +117,10 @@ return function(KEYS, ARGV)
     if not r or r.status ~= 'QUEUED' or not r.open_parents or r.copy_of then
         return {num(now_us), 'OK'}
     end
-    local found, refusal = look_at_parents(base, r, ARGV, now)
+    local found, refusal = {open = {}}, nil
+    if not r.joins then -- A workflow is released, and finds out in its next run what to wait for.
+        found, refusal = look_at_parents(base, r, ARGV, now)
+    end
     if refusal then
         return refusal
     end
@@ -132,7 +135,7 @@ return function(KEYS, ARGV)
         verdict = 'RELEASED'
         local task = redis.call('HGET', base .. keys.TASK, id)
         put(w, 'ZREM', (placement.set_of(base, r, task)), id)
-        r.open_parents, r.waiting_since = nil, nil
+        r.open_parents, r.waiting_since, r.joins = nil, nil, nil
         moves.requeue(w, id, r, r.next, task)
     else
         wait_again(w, id, r, found, now)

@@ -23,6 +23,7 @@
 --                     - `behind=NAME` names a batch for whose end the task waits.
 --                     - `limit=NAME` or `limit=NAME/KEY` names a limit. A task may have three.
 --                     - `unique=KEY` is the task's unique key.
+--                     - `caller=PART/ID@LIFE` names the workflow that calls the task.
 --                     - `watch=NAME` says that the client NAME waits for the task, as with the
 --                       verb `watch`. It must be the last rule of the call's only task, and only
 --                       fields of a record may stand before it. If the script cannot register the

@@ -16,7 +16,8 @@
 --                    - ADVICE says when to run the task again. After a failure it is MS until the
 --                      retry, or `never`. With STOPPED it may be `missed`, for a run of a
 --                      cronline that was skipped as too late. With CONTINUED it is MS until the
---                      next step, or `signalMS` to wait at most so long for a signal.
+--                      next step, or `signalMS` to wait at most so long for a signal, or `flow0`
+--                      if a workflow pauses for what its steps wait for.
 --                    - LATE is how many ms after its recorded start the run really began.
 --                    - DIGEST is a digest of the error, by which the circuit breaker tells errors
 --                      apart.
@@ -46,6 +47,7 @@ local limits = require 'features.limits'
 local measures = require 'features.measures'
 local offers = require 'features.offers'
 local steps = require 'features.steps'
+local workflows = require 'features.workflows'
 local alike = require 'fast.alike'
 local lone = require 'fast.lone'
 
@@ -130,17 +132,17 @@ local function end_run(c, id, r, result, outcome)
     if (result.is_watched or r.trial) and breaker.note_run(w, id, r, result, now, outcome) then
         return false -- The breaker has queued the task again.
     elseif result.awaits then
-        steps.continue(w, id, r, result, outcome, now, c.turn)
+        steps.continue(w, id, r, result, outcome, now, c.turn, result.pauses and workflows.pause)
         return false
     end
     local ended, due = series.judge(r, status, now, result.next_match, result.advice)
     r.start = math.max(r.start, math.min(r.start + (result.late or 0), now))
     measures.tally(result, r.start, now)
-    if (r.has_state or r.woken)
+    if (r.has_state or r.woken or r.step_count)
         and (status == 'COMPLETED' or not ended and r.earlier_failures == r.times_failed) then
         -- This run of the series is over, so the next one begins at the first step, without the
         -- saved state.
-        steps.restart(w, id, r)
+        workflows.end_run(w, id, r, status, ended)
     end
     if not ended then
         run_again(c, id, r, result, outcome, due)

@@ -1,0 +1,173 @@
+-- Links a workflow, the *caller*, with the tasks that it has called. The manual calls these its
+-- children. features/call_stops.lua stops them.
+--
+-- A called task has the field `caller`, PART/ID@LIFE. LIFE is the caller's field `life`, which the
+-- caller loses with its journal. The link serves two rules:
+-- - A called task is stopped with its caller, unless it is detached. For that it *announces* itself
+--   whenever it is queued, and the caller adds it to the set :called:ID@LIFE. The score is the time
+--   of the announcement.
+-- - A called task is not pruned while its caller may still need its result. prune asks the caller.
+--
+-- A caller in another part is reached by the messages "called" and "needed", and answers with
+-- "stop" and "freed": see verbs/duties/deliver.lua.
+local keys = require 'base.keys'
+local num = require('base.numbers').num
+local records = require 'base.records'
+local put = require('base.writer').put
+local moves = require 'task.moves'
+local placement = require 'task.placement'
+local dependencies = require 'features.dependencies'
+
+local format, match = string.format, string.match
+
+local callers = {}
+
+-- A workflow that ends in one of these states stops its called tasks. After a failure they go on,
+-- so that a requeue finds their results.
+callers.STOPPING = {STOPPED = true, EXPIRED = true}
+
+-- Returns the option `caller` for the tasks that the workflow calls, or '' if it has no call yet.
+function callers.word(base, id, r)
+    return r.life and format('%s/%s@%s', dependencies.own_group(base), id, r.life) or ''
+end
+
+function callers.key(base, id, life)
+    return base .. keys.CALLED_OF .. format('%s@%s', id, life)
+end
+
+-- Returns the entry of :endings that stands for the called tasks of one life.
+function callers.entry(id, life)
+    return format('%s CALLED %s', id, life)
+end
+
+-- Returns the record of the workflow `id` if it is in that life, or else a false value.
+function callers.find(base, id, life)
+    local text = redis.call('HGET', base .. keys.STATE, id)
+    local r = text and records.decode(text)
+    return r and r.life == life and r
+end
+
+-- Returns PART/ID of the task's caller, its life, and its id if it is in this part.
+local function caller_of(base, r)
+    local ref, part, id, life = match(r.caller, '^(([^/]+)/(.+))@(%d+)$')
+    return ref, life, part == dependencies.own_group(base) and id
+end
+
+local function ref_of(base, id)
+    return format('%s/%s', dependencies.own_group(base), id)
+end
+
+-- ---- Stopping ---------------------------------------------------------------------
+
+-- Has the flush stop the called tasks of one life. The verb settle stops those for which this call
+-- has no time.
+local function stop_all(w, id, life)
+    put(w, 'ZADD', w.base .. keys.ENDINGS, '0', callers.entry(id, life))
+    callers.go_on_stopping(w, id, life)
+end
+
+-- Does the same for a life that has its entry in :endings already.
+function callers.go_on_stopping(w, id, life)
+    w.abandoned = w.abandoned or {}
+    w.abandoned[#w.abandoned + 1] = {id, life}
+    w.demands[callers.key(w.base, id, life)], w.must_settle = 'zset', true
+end
+
+-- Called when a workflow is stopped, is deleted or starts over.
+function callers.abandon(w, id, r)
+    if r.life and r.status ~= 'COMPLETED' then
+        stop_all(w, id, r.life)
+    end
+end
+
+-- Called when a run of the workflow has completed. Nothing stops its called tasks afterwards.
+function callers.forget(w, id, r)
+    if r.life then
+        put(w, 'UNLINK', callers.key(w.base, id, r.life))
+    end
+end
+
+-- Notes that the tasks in `refs` have announced themselves to the workflow `id` at the time `at`.
+-- If the workflow has been stopped or is gone, new tasks are stopped at once. A task that was
+-- requeued since then is left alone, because a user wants it to run by itself.
+function callers.note(w, id, life, refs, at, is_new)
+    local r = callers.find(w.base, id, life)
+    local is_over = not r or callers.STOPPING[r.status]
+    if r and r.status == 'COMPLETED' or is_over and not is_new and not (r and r.stop > at + 0) then
+        return
+    end
+    for _, ref in ipairs(refs) do
+        put(w, 'ZADD', callers.key(w.base, id, life), at, ref)
+    end
+    if is_over then
+        stop_all(w, id, life)
+    end
+end
+
+-- Announces the tasks with these ids to their caller. They all have the options of the record `r`.
+function callers.announce(w, ids, r, now)
+    if r.detached then
+        return
+    end
+    local ref, life, near = caller_of(w.base, r)
+    local at, refs = r.called_at or num(now), {}
+    local word = format('%s@%s%s', life, at, r.called_at and '@again' or '')
+    for i, id in ipairs(ids) do
+        refs[i] = ref_of(w.base, id)
+        if not near then
+            dependencies.post(w, now, 'called', ref, refs[i], word)
+        end
+    end
+    if near then
+        callers.note(w, near, life, refs, at, not r.called_at)
+    end
+end
+
+-- Announces a called task that is being requeued, with a later time than ever before.
+function callers.announce_again(w, id, r, now)
+    r.called_at, r.is_released = num(math.max(now, r.called_at or 0) + 1), nil
+    callers.announce(w, {id}, r, now)
+end
+
+-- ---- Keeping ----------------------------------------------------------------------
+
+local function needs_results(base, id, life)
+    local r = callers.find(base, id, life)
+    return r and r.status ~= 'COMPLETED'
+end
+
+-- Returns true if the ended task has to stay for its caller. A caller in another part is asked, and
+-- the task stays until the answer is there.
+function callers.must_keep(w, id, r, now)
+    local ref, life, near = caller_of(w.base, r)
+    if r.is_released or not ref then
+        return false
+    elseif not near then
+        dependencies.post(w, now, 'needed', ref, ref_of(w.base, id), life)
+        return true
+    end
+    w.needing = w.needing or {} -- caller -> whether it needs its called tasks
+    if w.needing[r.caller] == nil then
+        w.needing[r.caller] = needs_results(w.base, near, life) or false
+    end
+    return w.needing[r.caller]
+end
+
+-- Applies the message "needed", by which the task `from` asks the workflow `id`.
+function callers.answer(w, id, from, life, now)
+    if not needs_results(w.base, id, life) then
+        dependencies.post(w, now, 'freed', from, ref_of(w.base, id), life)
+    end
+end
+
+-- Applies the message "freed", and lets prune delete the task.
+function callers.release(w, id, from, life)
+    local r = records.decode(redis.call('HGET', w.base .. keys.STATE, id) or '')
+    if records.ENDED[r.status] and r.caller == format('%s@%s', from, life) then
+        r.is_released = '1'
+        moves.save(w, id, r)
+        put(w, 'ZADD', w.base .. keys.FINISHED, num(placement.score_of(r)), id)
+    end
+end
+
+return callers

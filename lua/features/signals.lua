@@ -1,0 +1,74 @@
+-- Keeps the signals that have a name until a workflow's step with that name takes them.
+--
+-- They are in the hash :step:ID (features/steps.lua), in these fields:
+--   named    a line "NUMBER TIME NAME" for each kept signal, the oldest first
+--   nNUMBER  the data of a signal
+--
+-- Fields of a record: named_sent gives each signal its number, and named_kept counts the lines.
+local num = require('base.numbers').num
+local put = require('base.writer').put
+local steps = require 'features.steps'
+
+local find, format, sub = string.find, string.format, string.sub
+
+local NAME_MAX = 100
+
+local signals = {}
+
+-- Returns true if `name` may be the name of a signal. Users choose the names of steps by the same
+-- rule.
+function signals.is_name(name)
+    return #name > 0 and #name <= NAME_MAX and not find(name, '[%c#]')
+end
+
+-- Returns the name of the signal for which a step waits: the step's name without its count.
+function signals.name_for(step)
+    return string.match(step.name, '^[^#]*')
+end
+
+local function read_lines(base, id, r)
+    local lines = r.named_kept and redis.pcall('HGET', steps.key(base, id), 'named')
+    return type(lines) == 'string' and lines or ''
+end
+
+-- Returns the kept signals, the oldest first. Each is a table with its name, its time, the field
+-- that has its data, and the positions at which its line begins and ends.
+function signals.kept(base, id, r)
+    local all, lines = {}, read_lines(base, id, r)
+    for from, number, time, name, after in string.gmatch(lines, '()(%d+) (%d+) ([^\n]+)\n()') do
+        all[#all + 1] = {name = name, time = time + 0, field = format('n%s', number),
+                         from = from, after = after}
+    end
+    return all, lines
+end
+
+function signals.keep(w, id, r, name, data, now)
+    local key, lines = steps.key(w.base, id), read_lines(w.base, id, r)
+    r.named_sent, r.named_kept = num((r.named_sent or 0) + 1), num((r.named_kept or 0) + 1)
+    put(w, 'HSET', key, 'named', format('%s%s %s %s\n', lines, r.named_sent, num(now), name))
+    put(w, 'HSET', key, format('n%s', r.named_sent), data)
+end
+
+-- Returns true if a signal with the step's name is kept. It does not decode the lines, so that
+-- report stays quick.
+function signals.has(base, id, r, step)
+    local name = string.gsub(signals.name_for(step), '%p', '%%%0')
+    return find(format('\n%s', read_lines(base, id, r)), format('\n%%d+ %%d+ %s\n', name)) ~= nil
+end
+
+-- Removes the oldest signal that has the step's name and came by the step's deadline. Returns its
+-- data, or nil if there is no such signal.
+function signals.take(w, id, r, step)
+    local key, name = steps.key(w.base, id), signals.name_for(step)
+    local all, lines = signals.kept(w.base, id, r)
+    for _, signal in ipairs(all) do
+        if signal.name == name and (step.deadline == 0 or signal.time <= step.deadline) then
+            put(w, 'HDEL', key, signal.field)
+            put(w, 'HSET', key, 'named', sub(lines, 1, signal.from - 1) .. sub(lines, signal.after))
+            r.named_kept = #all > 1 and num(#all - 1) or nil
+            return redis.call('HGET', key, signal.field) or nil
+        end
+    end
+end
+
+return signals

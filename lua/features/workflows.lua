@@ -1,0 +1,105 @@
+-- The life of a workflow, which is a task whose function uses named steps. The verbs in
+-- verbs/workflows/ store the steps in its journal (features/journal.lua). Every run replays them.
+--
+-- A step that has to wait tells the run WAITING, and notes its wait in the record. The run then
+-- *pauses*: it ends as CONTINUED, and the task is QUEUED like any task between two steps
+-- (features/steps.lua). A workflow that is woken too early loses nothing, because its step tells
+-- it WAITING again.
+--
+-- Fields of a record:
+--   waits_at     the index of the step that waits. If several do, a wait for a signal counts
+--                first, and otherwise the wait that ends first
+--   wait_until   during a run: the earliest time at which one of those waits ends
+--   failed_step  the index of the step that has failed last, unless a step was added since
+local num = require('base.numbers').num
+local callers = require 'features.callers'
+local journal = require 'features.journal'
+local signals = require 'features.signals'
+local steps = require 'features.steps'
+
+local workflows = {}
+
+-- A workflow whose wait has no deadline is due after so many ms, which are ten years.
+workflows.NO_DEADLINE_MS = 315576000000
+
+-- Notes that the current run has to wait at `step` until the time `due`.
+function workflows.note_wait(w, id, r, step, due)
+    local is_first = due < tonumber(r.wait_until or math.huge)
+    local other = journal.at(w.base, id, r, r.waits_at)
+    if not other or other.kind ~= 'signal' and (is_first or step.kind == 'signal') then
+        r.waits_at = step.index
+    end
+    r.wait_until = is_first and num(due) or r.wait_until
+end
+
+-- Begins the wait of a workflow whose run has paused. Returns when the workflow is due.
+function workflows.pause(w, id, r, _, now)
+    local step, due = journal.at(w.base, id, r, r.waits_at), tonumber(r.wait_until or now)
+    r.awaits, r.wait_until = steps.TIME, nil
+    if not step or step.kind ~= 'signal' then
+        return math.max(due, now)
+    elseif journal.ENDED[step.status] or signals.has(w.base, id, r, step) then
+        return now
+    end
+    r.awaits = steps.SIGNAL
+    -- The wait began a moment before the pause. Clients recognize a wait without a deadline by its
+    -- length, which they count from the pause.
+    local is_endless = step.deadline == 0 and due > now + steps.DORMANT_MS
+    return is_endless and now + workflows.NO_DEADLINE_MS or math.max(due, now)
+end
+
+-- Returns the name of the signal that would wake the workflow now, or a false value.
+function workflows.awaited_signal(base, id, r, now)
+    local step = r.awaits == steps.SIGNAL and journal.at(base, id, r, r.waits_at)
+    return step and (step.deadline == 0 or now <= step.deadline) and signals.name_for(step)
+end
+
+-- Ends the sleep or the wait for a signal at which a QUEUED workflow stands.
+function workflows.end_wait(w, id, r, now)
+    local step = r.awaits and journal.at(w.base, id, r, r.waits_at)
+    if step and step.kind ~= 'call' and step.status == 'WAITING'
+        and (step.deadline == 0 or step.deadline > now) then
+        step.deadline = now
+        journal.save(w, id, step)
+    end
+end
+
+-- Called when a task with a state or a journal has done with one run of its series, which ended
+-- with `status`. `ended` is the task's end state, or nil if the series goes on. The journal of a
+-- COMPLETED task stays, for people to look at.
+function workflows.end_run(w, id, r, status, ended)
+    if status == 'COMPLETED' then
+        callers.forget(w, id, r)
+    end
+    if ended == 'COMPLETED' and not r.discard_results then
+        steps.forget_state(w, id, r)
+        r.failed_step = nil
+    else
+        steps.restart(w, id, r)
+    end
+end
+
+-- Deletes the step with this name, and all later ones. Returns an error reply or nil.
+function workflows.repeat_from(w, id, r, name)
+    local step = journal.find(w.base, id, r, name)
+    if not step or step.kind == 'part' then
+        return redis.error_reply('INVALID from_step: the task has no step with this name')
+    elseif not journal.cut(w, id, r, step) then
+        return redis.error_reply('INVALID from_step: an earlier call was under way when this step '
+            .. 'was stored, so name that call')
+    end
+end
+
+-- Prepares an ended workflow to go on. Its open calls become REQUEUED. The step that has failed is
+-- opened again, unless steps were added after its failure: these may have undone the work.
+function workflows.reopen(w, id, r)
+    local step = journal.at(w.base, id, r, r.failed_step)
+    if step and step.status == 'FAILED' then
+        step.status = step.kind == 'call' and 'WAITING' or 'RETRYING'
+        step.stop, step.mark = 0, step.kind == 'call' and r.requeues or nil
+        journal.save(w, id, step)
+    end
+    r.requeues = num((r.requeues or 0) + 1)
+end
+
+return workflows

@@ -1,0 +1,101 @@
+-- await_children: makes a running workflow wait for tasks that it has called. It is linked to them
+-- as a child is to its parents (features/dependencies.lua). The links are made here, so that the
+-- report of the pause has little to do.
+--
+-- begin generated: call
+-- FLAGS: allow-oom
+-- Arguments: <id> <ticket> <name> <detail> <value> [<child>]...
+--   ARGV[3] id      The id of a task.
+--   ARGV[4] ticket  `FENCE TOKEN`, with which the worker proves that the run is its own. Both are
+--                   in the record that the worker was given.
+--   ARGV[5] name    The name of a call.
+--   ARGV[6] detail  Empty.
+--   ARGV[7] value   Empty.
+--   ARGV[8] child   `PART/ID` of a task. A call may name up to 250.
+-- Reply: <now_us> OK <head> <stored> <children> <caller>
+--    or: <now_us> STALE
+--   head      A step, as `INDEX KIND STATUS ATTEMPTS START STOP UNTIL NAME`. KIND is `step`,
+--             `sleep`, `signal`, `call` or `part`. STATUS is WAITING, RETRYING, REQUEUED,
+--             COMPLETED or FAILED. The times are in ms since the epoch, or 0.
+--   stored    The value of the step. It is empty if there is none, or if it is the one that the
+--             call has sent.
+--   children  The children that the step names, with blanks between them.
+--   caller    The option `caller` for the tasks that the workflow calls. It is empty until the
+--             workflow has opened a call.
+-- Refuses: INVALID, TOOBIG
+-- end generated: call
+local keys = require 'base.keys'
+local num = require('base.numbers').num
+local protocol = require 'base.protocol'
+local reads = require 'base.reads'
+local records = require 'base.records'
+local put = require('base.writer').put
+local dependencies = require 'features.dependencies'
+local step_verbs = require 'features.step_verbs'
+local workflows = require 'features.workflows'
+
+local find = string.find
+
+-- A workflow waits for at most so many tasks at a time. It asks for the others when it next runs.
+local AWAITED_MAX = 1000
+
+local verb = {name = 'await_children', kind = 'call', read = step_verbs.no_detail}
+
+-- Returns the children for which the workflow does not wait yet: the ids of those in this part, and
+-- PART/ID of the others.
+local function new_children(c)
+    local own, key = dependencies.own_group(c.w.base) .. '/', c.w.base .. keys.PARENTS_OF .. c.id
+    local near, far, seen = {}, {}, {[own .. c.id] = true}
+    for _, ref in ipairs(c.children) do
+        if not seen[ref] and #near + #far + (c.r.open_parents or 0) < AWAITED_MAX
+            and not (c.r.open_parents and redis.call('SISMEMBER', key, ref) == 1) then
+            if find(ref, own, 1, true) == 1 then
+                near[#near + 1] = string.sub(ref, #own + 1)
+            else
+                far[#far + 1] = ref
+            end
+        end
+        seen[ref] = true
+    end
+    return near, far
+end
+
+-- Links the workflow to those tasks in this part that have not ended, and appends them to `open`.
+local function link_near(c, ids, open)
+    local base, own = c.w.base, dependencies.own_group(c.w.base)
+    for i, record in ipairs(reads.fetch(base .. keys.STATE, ids)) do
+        record = record or redis.call('ZSCORE', base .. keys.QUEUED, ids[i])
+            and records.encode(reads.read_record(base, ids[i]))
+        if record and not records.ENDED[string.match(record, '^%u+')] then
+            dependencies.add_child(c.w, ids[i], record, own .. '/' .. c.id, c.r.waiting_since)
+            open[#open + 1] = own .. '/' .. ids[i]
+        end
+    end
+end
+
+function verb.apply(c)
+    local w, r = c.w, c.r
+    if not c.step or not c.children[1] then
+        return redis.error_reply('INVALID a workflow waits for 1 to 250 children of an open call')
+    end
+    local near, open = new_children(c)
+    r.waiting_since = r.waiting_since or num(math.max(c.now_us, tonumber(r.fence)))
+    if open[1] then
+        dependencies.link_later(w, c.now, c.id, open, '@' .. r.waiting_since)
+    end
+    link_near(c, near, open)
+    for _, ref in ipairs(open) do
+        put(w, 'SADD', w.base .. keys.PARENTS_OF .. c.id, ref)
+    end
+    if open[1] then
+        r.open_parents, r.joins = num((r.open_parents or 0) + #open), '1'
+        r.has_many_parents = nil
+    end
+    r.waiting_since = r.open_parents and r.waiting_since
+    workflows.note_wait(w, c.id, r, c.step, c.now)
+end
+
+return function(KEYS, ARGV)
+    local now, now_us = protocol.enter(ARGV)
+    return step_verbs.run(verb, KEYS[1], ARGV, now, now_us)
+end

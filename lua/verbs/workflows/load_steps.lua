@@ -1,0 +1,49 @@
+-- load_steps: returns a page of a workflow's steps (features/journal.lua), for a run that replays
+-- them or for a client that shows them.
+--
+-- begin generated: call
+-- FLAGS: no-writes
+-- Arguments: <id> <ticket> <from>
+--   ARGV[3] id      The id of a task.
+--   ARGV[4] ticket  The ticket of the run, or `-` if the caller only looks.
+--   ARGV[5] from    The index of the first step to return. Empty means 0.
+-- Reply: <now_us> OK <next> [<head> <value> <children>]...
+--    or: <now_us> STALE
+--   next      The `from` of the next call. It is empty at the end.
+--   head      A step, as `INDEX KIND STATUS ATTEMPTS START STOP UNTIL NAME`. KIND is `step`,
+--             `sleep`, `signal`, `call` or `part`. STATUS is WAITING, RETRYING, REQUEUED,
+--             COMPLETED or FAILED. The times are in ms since the epoch, or 0.
+--   value     The value of the step, which may be empty.
+--   children  The children that the step names, with blanks between them.
+-- Refuses: INVALID, NOTFOUND, STATE
+-- end generated: call
+local keys = require 'base.keys'
+local num = require('base.numbers').num
+local protocol = require 'base.protocol'
+local reads = require 'base.reads'
+local journal = require 'features.journal'
+local steps = require 'features.steps'
+
+return function(KEYS, ARGV)
+    local base, id, ticket, from = KEYS[1], ARGV[3], ARGV[4], ARGV[5] or ''
+    local _, now_us = protocol.enter(ARGV, base)
+    if #from > 9 or not string.find(from, '^%d*$') then
+        return redis.error_reply('INVALID from: must be the index of a step')
+    elseif ticket == '-' and redis.call('HSTRLEN', base .. keys.TASK, id) <= 1 then
+        return redis.error_reply('NOTFOUND no such task')
+    end
+    local r = ticket == '-' and reads.read_record(base, id) or steps.held_with(base, id, ticket)
+    if not r then
+        return {num(now_us), 'STALE'}
+    end
+    local page, after = journal.page(base, id, r, tonumber(from) or 0)
+    if not page then
+        return redis.error_reply('STATE Redis has lost steps of it: run stint fsck --repair')
+    end
+    local reply = {num(now_us), 'OK', after < tonumber(r.step_count or 0) and num(after) or ''}
+    for i, step in ipairs(page) do
+        reply[3 * i + 1], reply[3 * i + 2] = journal.head(step), step.value or ''
+        reply[3 * i + 3] = step.children or ''
+    end
+    return reply
+end

@@ -1,0 +1,54 @@
+-- store_part: stores some of the ids or results of a workflow's call. One step has no room for
+-- those of thousands of tasks.
+--
+-- begin generated: call
+-- FLAGS: allow-oom
+-- Arguments: <id> <ticket> <name> <detail> <value> [<child>]...
+--   ARGV[3] id      The id of a task.
+--   ARGV[4] ticket  `FENCE TOKEN`, with which the worker proves that the run is its own. Both are
+--                   in the record that the worker was given.
+--   ARGV[5] name    The name of the call, `#`, and a word that begins with a letter.
+--   ARGV[6] detail  Empty.
+--   ARGV[7] value   The value of the part, which may be empty.
+--   ARGV[8] child   `GROUP/ID` of a task. A part may name up to 250.
+-- Reply: <now_us> OK <head> <stored> <children> <caller>
+--    or: <now_us> STALE
+--   head      A step, as `INDEX KIND STATUS ATTEMPTS START STOP UNTIL NAME`. KIND is `step`,
+--             `sleep`, `signal`, `call` or `part`. STATUS is WAITING, RETRYING, REQUEUED,
+--             COMPLETED or FAILED. The times are in ms since the epoch, or 0.
+--   stored    The value of the step. It is empty if there is none, or if it is the one that the
+--             call has sent.
+--   children  The children that the step names, with blanks between them.
+--   caller    The option `caller` for the tasks that the workflow calls. It is empty until the
+--             workflow has opened a call.
+-- Refuses: INVALID, TOOBIG
+-- end generated: call
+local protocol = require 'base.protocol'
+local journal = require 'features.journal'
+local step_verbs = require 'features.step_verbs'
+
+local verb = {name = 'store_part', kind = 'part', read = step_verbs.no_detail}
+
+function verb.apply(c)
+    local call = journal.find(c.w.base, c.id, c.r, string.match(c.name, '^(.*)#'))
+    if not call or call.kind ~= 'call' or journal.ENDED[call.status] and not c.step then
+        return redis.error_reply('INVALID a part needs an open call')
+    elseif journal.ENDED[call.status] then
+        return
+    end
+    local is_new, step = not c.step, step_verbs.step_of(c, 'part', c.now)
+    journal.set_children(c.w, c.id, c.r, step, table.concat(c.children, ' '))
+    if not is_new then
+        journal.set_value(c.w, c.id, c.r, step, c.value)
+        return
+    elseif not c.children[1] then
+        journal.note_span(c.w, c.id, call, step)
+    end
+    step.attempts = 1
+    step_verbs.finish(c, 'COMPLETED', c.value)
+end
+
+return function(KEYS, ARGV)
+    local now, now_us = protocol.enter(ARGV)
+    return step_verbs.run(verb, KEYS[1], ARGV, now, now_us)
+end

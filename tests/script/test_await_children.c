@@ -1,0 +1,129 @@
+/* SPDX-License-Identifier: MIT */
+/* await_children: a workflow waits for the tasks that it has called. */
+#include "flow.h"
+
+#define JOINS(...) STEP_OK("await_children", "c", "", "", __VA_ARGS__)
+
+static void begin(const char *rules)
+{
+    flow_start(rules);
+    const char *rule = flow_call("c");
+    flow_queue("main", "near", rule);
+    flow_queue("other", "far", rule);
+}
+
+TEST(test_it_goes_on_when_all_have_ended_in_any_way)
+{
+    begin("");
+    JOINS("main/near", "other/far", "main/near", "main/gone", "other/gone");
+    ASSERT_NO_WRITE(JOINS("main/near", "other/far", "main/a"));
+    PAUSES();
+    flow_deliver_all();
+    FIELD_IS("wait", "2");
+    EXPECT_START("-STATE it waits for its children", "run_now", "a");
+    flow_run("main", "near", "FAILED");
+    TAKES("");
+    rules_group = "other";
+    EXPECT("OK", "delete_task", "far");
+    flow_deliver_all();
+    FIELD_IS("joins", "");
+    TAKES("a");
+}
+
+TEST(test_they_may_end_before_the_pause)
+{
+    begin("");
+    JOINS("main/near", "other/far");
+    flow_run("main", "near", "COMPLETED");
+    flow_run("other", "far", "COMPLETED");
+    flow_deliver_all();
+    STATUS_IS("a", "RUNNING");
+    JOINS("main/near");
+    PAUSES();
+    TAKES("a");
+}
+
+TEST(test_a_child_may_end_in_the_report_of_the_pause)
+{
+    begin("");
+    assert_string_equal(rules_assign("w1", 1, 0, "g"), "near");
+    JOINS("main/near");
+    EXPECT("OK OK", "report", "w1", "near", rules_ticket("near"), "COMPLETED", "",
+           "a", rules_ticket("a"), "CONTINUED !flow0", "0:");
+    TAKES("a");
+}
+
+TEST(test_a_task_without_a_record)
+{
+    flow_start("");
+    flow_call("c");
+    flow_queue("main", "k", "");
+    JOINS("main/k");
+    PAUSES();
+    TAKES("");
+    flow_run("main", "k", "COMPLETED");
+    TAKES("a");
+}
+
+TEST(test_a_lost_run_leaves_it_waiting)
+{
+    begin("");
+    JOINS("main/near");
+    EXPECT("OK", "release", "w1", "a", rules_ticket("a"));
+    TAKES("");
+    flow_run("main", "near", "COMPLETED");
+    TAKES("a");
+}
+
+TEST(test_its_end_ends_the_wait)
+{
+    begin("");
+    JOINS("main/near", "other/far");
+    ENDS("FAILED");
+    REDIS("0", "EXISTS {stint:main}:parents:a");
+    EXPECT("OK", "requeue_task", "a", "0");
+    rules_now++;
+    TAKES("a");
+    JOINS("other/far");
+    PAUSES();
+    flow_run("main", "near", "COMPLETED");
+    flow_deliver_all();
+    TAKES("");
+    flow_run("other", "far", "COMPLETED");
+    flow_deliver_all();
+    TAKES("a");
+}
+
+TEST(test_it_gives_its_limit_to_its_children)
+{
+    ASK("set_limit", "one", "running", "1");
+    flow_start("limit=one");
+    flow_queue("main", "k", rules_text("%s limit=one", flow_call("c")));
+    assert_string_equal(rules_assign("w1", 1, 0, "g"), "");
+    JOINS("main/k");
+    PAUSES();
+    flow_run("main", "k", "COMPLETED");
+    TAKES("a");
+}
+
+TEST(test_disabled_while_it_waits)
+{
+    begin("");
+    JOINS("main/near");
+    PAUSES();
+    EXPECT("OK", "disable_task", "a");
+    flow_run("main", "near", "STOPPED");
+    TAKES("");
+    EXPECT("OK", "enable_task", "a");
+    TAKES("a");
+}
+
+TEST(test_it_needs_a_call_and_children)
+{
+    flow_start("");
+    STEP_REFUSED("-INVALID", "await_children", "c", "", "", "main/k");
+    flow_call("c");
+    STEP_REFUSED("-INVALID", "await_children", "c", "", "");
+}
+
+RULES_MAIN()

@@ -1,0 +1,133 @@
+/* SPDX-License-Identifier: MIT */
+/* await_signal, and signal_task with a name. */
+#include "flow.h"
+
+#define SENDS(verdict, name, data)                                             \
+    EXPECT(verdict, "signal_task", "a", data, data, name)
+
+TEST(test_a_signal_wakes_the_wait_with_its_name)
+{
+    flow_start("");
+    STEP_IS("0 signal WAITING 1 +0 0 0 go", "await_signal", "go", "", "");
+    rules_now += 3;
+    PAUSES();
+    DUE_IN(INT64_C(315576000000));
+    SENDS("KEPT go", "og", "misspelt");
+    SENDS("KEPT go", "", "unnamed");
+    TAKES("");
+    SENDS("WOKEN", "go", "one");
+    ASSERT_NO_WRITE(SENDS("AGAIN", "go", "one"));
+    SENDS("KEPT", "go", "two");
+    TAKES("a");
+    FIELD_IS("woken", "");
+    STEP_IS("0 signal COMPLETED 1 +0 +3 0 go one", "await_signal", "go", "", "");
+    ASSERT_NO_WRITE(STEP_IS("0 signal COMPLETED 1 +0 +3 0 go one",
+                            "await_signal", "go", "", ""));
+    STEP_IS("1 signal COMPLETED 1 +3 +3 0 go#2 two", "await_signal", "go#2", "",
+            "");
+    STEP_IS("2 signal WAITING 1 +3 0 0 go#3", "await_signal", "go#3", "", "");
+    FIELD_IS("kept", "1");
+}
+
+TEST(test_a_signal_before_the_first_run_is_kept)
+{
+    rules_queue("a", "");
+    SENDS("KEPT", "let go", "other");
+    SENDS("KEPT", "go", "early");
+    TAKES("a");
+    STEP_IS("0 signal COMPLETED 1 +0 +0 +0 go early", "await_signal", "go", "+0",
+            "");
+}
+
+TEST(test_a_signal_between_the_step_and_the_pause_is_not_missed)
+{
+    flow_start("");
+    STEP_OK("await_signal", "go", "+500", "");
+    SENDS("KEPT", "go", "data");
+    PAUSES();
+    TAKES("a");
+}
+
+TEST(test_a_similar_name_does_not_wake_it)
+{
+    flow_start("");
+    SENDS("KEPT", "let go", "data");
+    STEP_OK("await_signal", "go", "+500", "");
+    PAUSES();
+    DUE_IN(500);
+}
+
+TEST(test_the_deadline_decides_and_not_the_next_run)
+{
+    flow_start("");
+    STEP_OK("await_signal", "x", "+500", "");
+    STEP_OK("await_signal", "y", "+500", "");
+    PAUSES();
+    rules_now += 500;
+    SENDS("WOKEN", "x", "in time");
+    rules_now++;
+    SENDS("KEPT", "y", "late");
+    TAKES("a");
+    STEP_IS("0 signal COMPLETED 1 +0 +501 +500 x in time", "await_signal", "x",
+            "+500", "");
+    STEP_IS("1 signal COMPLETED 1 +0 +501 +500 y", "await_signal", "y", "+500",
+            "");
+    STEP_IS("2 signal COMPLETED 1 +501 +501 0 y#2 late", "await_signal", "y#2",
+            "", "");
+}
+
+TEST(test_a_wait_beside_a_sleep_is_woken_by_both)
+{
+    flow_start("");
+    STEP_OK("sleep_step", "nap", "+100", "");
+    STEP_OK("await_signal", "go", "", "");
+    PAUSES();
+    DUE_IN(100);
+    SENDS("WOKEN", "go", "data");
+    DUE_IN(0);
+}
+
+TEST(test_run_now_ends_the_wait_without_a_signal)
+{
+    flow_start("");
+    STEP_OK("await_signal", "go", "", "");
+    PAUSES();
+    EXPECT("QUEUED", "run_now", "a");
+    TAKES("a");
+    STEP_IS("0 signal COMPLETED 1 +0 +0 +0 go", "await_signal", "go", "", "");
+}
+
+TEST(test_a_signal_without_a_name_stays_with_a_workflow_that_pauses)
+{
+    flow_start("");
+    STEP_OK("await_signal", "go", "+0", "");
+    EXPECT("OK", "report", "w1", "a", rules_ticket("a"), "CONTINUED !signal900",
+           "0:");
+    SENDS("KEPT", "go", "named");
+    SENDS("WOKEN", "", "plain");
+    TAKES("a");
+    STEP_OK("sleep_step", "nap", "+5", "");
+    PAUSES();
+    DUE_IN(5);
+    rules_now += 5;
+    TAKES("a");
+    EXPECT("OK  plain", "load_state", "a", rules_ticket("a"));
+}
+
+TEST(test_names_and_the_number_of_kept_signals)
+{
+    rules_queue("a", "");
+    EXPECT_START("-INVALID name", "signal_task", "a", "k", "{}", "a#2");
+    EXPECT_START("-INVALID name", "signal_task", "a", "k", "{}", "a\n");
+    rules_is_quick = 1;
+    for (int i = 0; i < 100; i++)
+        EXPECT("KEPT", "signal_task", "a", rules_text("%d", i), "{}",
+               i % 2 ? "go" : "");
+    rules_is_quick = 0;
+    EXPECT_START("-STATE it keeps 100", "signal_task", "a", "k", "{}", "go");
+    EXPECT_START("-STATE it keeps 100", "signal_task", "a", "k", "{}");
+    EXPECT("OK", "delete_task", "a");
+    REDIS("0", "EXISTS {stint:main}:step:a");
+}
+
+RULES_MAIN()

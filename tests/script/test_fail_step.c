@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: MIT */
+/* fail_step: each step has the task's retries, and its last error is stored. */
+#include "flow.h"
+
+static void fail_and_retry(const char *name)
+{
+    assert_non_null(strstr(STEP("fail_step", name, "0", "e"), " RETRYING "));
+    ENDS("FAILED");
+    TAKES("a");
+}
+
+TEST(test_it_is_retried_as_often_as_the_task)
+{
+    flow_start("retry=2 delay=0");
+    STEP_IS("0 step RETRYING 1 -3 +0 0 x", "fail_step", "x", "3", "e1");
+    ASSERT_NO_WRITE(
+        STEP_IS("0 step RETRYING 1 -3 +0 0 x", "fail_step", "x", "3", "e1"));
+    ENDS("FAILED");
+    rules_now += 10;
+    TAKES("a");
+    fail_and_retry("x");
+    STEP_IS("0 step FAILED 3 -3 +10 0 x", "fail_step", "x", "3", "e3");
+    ASSERT_NO_WRITE(STEP_IS("0 step FAILED 3 -3 +10 0 x e3", "complete_step",
+                            "x", "3", "value"));
+
+    /* The step that undoes the work has all the retries, too. */
+    fail_and_retry("undo");
+    fail_and_retry("undo");
+    STEP_IS("1 step COMPLETED 3 +10 +10 0 undo", "complete_step", "undo", "0",
+            "v");
+    JOURNAL_IS("  0 step FAILED 3 -3 +10 0 x e3  "
+               "1 step COMPLETED 3 +10 +10 0 undo v");
+}
+
+TEST(test_a_timeout_uses_up_a_retry_of_the_step)
+{
+    flow_start("retry=1 delay=0");
+    ENDS("TIMEOUT");
+    TAKES("a");
+    STEP_IS("0 step FAILED 1 +0 +0 0 x", "fail_step", "x", "0", "e");
+}
+
+TEST(test_never_and_without_end)
+{
+    flow_start("retry=-1 delay=0");
+    fail_and_retry("x");
+    STEP_IS("0 step FAILED 2 +0 +0 0 x", "fail_step", "x", "0 never", "e");
+    STEP_REFUSED("-INVALID", "fail_step", "y", "0 always", "e");
+}
+
+TEST(test_a_call_fails_at_once)
+{
+    flow_start("retry=5");
+    flow_call("c");
+    STEP_IS("0 call FAILED 1 +0 +0 0 c", "fail_step", "c", "0", "e");
+}
+
+TEST(test_an_error_during_a_stop_is_not_final)
+{
+    flow_start("");
+    EXPECT("STOPPING", "stop_task", "a");
+    STEP_IS("0 step RETRYING 1 +0 +0 0 x", "fail_step", "x", "0", "e");
+}
+
+TEST(test_earlier_runs_of_a_series_use_up_no_retry)
+{
+    flow_start("repeats=0 period=0 retry=1 delay=0 onward=1");
+    fail_and_retry("x");
+    STEP_IS("0 step FAILED 2 +0 +0 0 x", "fail_step", "x", "0", "e");
+    ENDS("FAILED !never");
+    JOURNAL_IS("");
+    TAKES("a");
+    DONE("first");
+    fail_and_retry("x");
+    JOURNAL_IS("  0 step COMPLETED 1 +0 +0 0 first {}  "
+               "1 step RETRYING 1 +0 +0 0 x e");
+}
+
+RULES_MAIN()

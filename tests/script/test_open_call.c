@@ -1,0 +1,302 @@
+/* SPDX-License-Identifier: MIT */
+/* open_call, and what the option caller does: the tasks that a workflow has called
+ * are stopped with it, and are kept for it. */
+#include "flow.h"
+
+static const char *const groups[] = {"main", "other"};
+#define IN_EACH_GROUP(group)                                                   \
+    for (const char *const *at = groups, *group;                               \
+         at < groups + 2 && (group = *at, rules_clean(NULL), 1); at++)
+
+#define CHILD_IS(group, id, status)                                            \
+    assert_string_equal(flow_status(group, id), status)
+
+static void sleep_long(void)
+{
+    STEP_OK("sleep_step", "nap", "+8640000000", "");
+    PAUSES();
+}
+
+static void prune_in(const char *group, const char *keep)
+{
+    rules_group = group;
+    ASK("prune", "100", keep);
+    rules_group = "main";
+    flow_deliver_all();
+}
+
+static int is_there(const char *group, const char *id)
+{
+    return *rules_redis("HEXISTS {stint:%s}:task %s", group, id) == '1';
+}
+
+TEST(test_the_first_call_stores_the_value)
+{
+    flow_start("");
+    DONE("x");
+    STEP_IS("1 call WAITING 1 +0 0 0 c", "open_call", "c", "", "one");
+    const char *life = rules_field("a", "life");
+    rules_now += 9;
+    ASSERT_NO_WRITE(
+        STEP_IS("1 call WAITING 1 +0 0 0 c one", "open_call", "c", "", "two"));
+    assert_string_equal(flow_call("d"), rules_text("caller=main/a@%s", life));
+    STEP_IS("1 call COMPLETED 1 +0 +9 0 c", "complete_step", "c", "0", "v");
+    STEP_IS("1 call COMPLETED 1 +0 +9 0 c v", "open_call", "c", "", "one");
+    PAUSES(); /* A call by itself is no wait. */
+    DUE_IN(0);
+}
+
+TEST(test_malformed_callers)
+{
+    static const char *const rules[] = {"caller=a@1", "caller=main/a",
+                                        "caller=main/a@12345678901234567",
+                                        "caller=main/a@1 declare=+0"};
+    for (size_t i = 0; i < sizeof(rules) / sizeof(*rules); i++)
+        ASSERT_NO_WRITE(EXPECT_START("0 INVALID", "queue_task", "0", "k", "f",
+                                     "+0", "", rules[i], "{}"));
+}
+
+static void by_stop(void)
+{
+    sleep_long();
+    EXPECT("STOPPED", "stop_task", "a");
+}
+
+static void by_stop_of_its_run(void)
+{
+    EXPECT("STOPPING", "stop_task", "a");
+    PAUSES();
+}
+
+static void by_expiry(void)
+{
+    sleep_long();
+    rules_now += 5001;
+    EXPECT("1 0", "expire", "9");
+}
+
+static void by_deletion(void)
+{
+    sleep_long();
+    EXPECT("OK", "delete_task", "a");
+}
+
+static void by_reset(void)
+{
+    ENDS("FAILED");
+    EXPECT("OK", "requeue_task", "a", "1");
+}
+
+static void by_pruning(void)
+{
+    ENDS("FAILED");
+    rules_now += 15 * DAY;
+    ASK("prune", "9", "100");
+}
+
+static void replace(void)
+{
+    EXPECT("0 REPLACED id a", "queue_task", "0", "b", "f", "+0", "",
+           "unique=k dup=2", "{}");
+}
+
+static void by_replacement(void)
+{
+    sleep_long();
+    replace();
+}
+
+static void by_replacement_of_its_run(void)
+{
+    replace();
+    PAUSES();
+}
+
+TEST(test_they_are_stopped_with_their_caller)
+{
+    static void (*const ways[])(void) = {
+        by_stop,  by_stop_of_its_run, by_expiry,      by_deletion,
+        by_reset, by_pruning,         by_replacement, by_replacement_of_its_run};
+    for (size_t i = 0; i < sizeof(ways) / sizeof(*ways); i++)
+        IN_EACH_GROUP(group)
+        {
+            rules_queue_at("a", "f", "+0", "+5000", "unique=k");
+            TAKES("a");
+            const char *rule = flow_call("c");
+            flow_queue(group, "k", rule);
+            flow_queue(group, "free", rules_text("%s detached=1", rule));
+            flow_deliver_all();
+            ways[i]();
+            flow_queue(group, "late", rule);
+            flow_deliver_all();
+            CHILD_IS(group, "k", "STOPPED");
+            CHILD_IS(group, "late", "STOPPED");
+            CHILD_IS(group, "free", "QUEUED");
+            REDIS("0", "EXISTS {stint:main}:endings {stint:main}:called:%s",
+                  strchr(rule, '/') + 1);
+        }
+}
+
+TEST(test_they_go_on_after_a_failure_or_a_success_of_their_caller)
+{
+    for (int i = 0; i < 2; i++) {
+        rules_clean(NULL);
+        flow_start("");
+        flow_queue("main", "k", flow_call("c"));
+        ENDS(i ? "COMPLETED" : "FAILED");
+        STATUS_IS("k", "QUEUED");
+    }
+    EXPECT("OK", "delete_task", "a");
+    STATUS_IS("k", "QUEUED");
+}
+
+TEST(test_a_running_one_is_stopped_and_then_its_own)
+{
+    flow_start("");
+    flow_queue("main", "k", flow_call("c"));
+    sleep_long();
+    assert_string_equal(rules_assign("w1", 1, 0, "g"), "k");
+    const char *word =
+        strrchr(ASK("open_call", "k", rules_ticket("k"), "c", "", ""), ' ') + 1;
+    flow_queue("main", "grandchild", rules_text("caller=%s limit=one", word));
+    EXPECT("STOPPED", "stop_task", "a");
+    assert_string_equal(rules_field("k", "stopping"), "1");
+    STATUS_IS("grandchild", "QUEUED");
+    EXPECT("OK", "report", "w1", "k", rules_ticket("k"), "STOPPED", "");
+    STATUS_IS("grandchild", "STOPPED");
+}
+
+static void queue_many(const char *rule)
+{
+    enum { N = 150 };
+    static char ids[N][8];
+    const char *args[1 + 6 * N] = {"0"};
+    for (int i = 0; i < N; i++) {
+        snprintf(ids[i], sizeof(ids[i]), "k%03d", i);
+        const char *task[] = {ids[i], "g", "+0", "", rule, "g {}"};
+        memcpy(args + 1 + 6 * i, task, sizeof(task));
+    }
+    assert_string_equal(rules_call("queue_task", 1 + 6 * N, args), "");
+}
+
+TEST(test_many_are_stopped_in_steps)
+{
+    flow_start("");
+    queue_many(flow_call("c"));
+    by_stop();
+    REDIS("90", "ZCARD {stint:main}:queued");
+    EXPECT("1 1", "settle", "9");
+    EXPECT("1 0", "settle", "9");
+    REDIS("151", "HGET {stint:main}:ended STOPPED");
+}
+
+TEST(test_a_requeue_spares_those_that_are_not_stopped_yet)
+{
+    flow_start("");
+    queue_many(flow_call("c"));
+    by_stop();
+    EXPECT("OK", "requeue_task", "a", "0");
+    EXPECT("1 0", "settle", "9");
+    REDIS("91", "ZCARD {stint:main}:queued");
+    EXPECT("STOPPED", "stop_task", "a");
+    EXPECT("1 0", "settle", "9");
+    REDIS("0", "ZCARD {stint:main}:queued");
+}
+
+TEST(test_a_requeued_one_belongs_to_its_caller_again)
+{
+    IN_EACH_GROUP(group)
+    {
+        flow_start("");
+        flow_queue(group, "k", flow_call("c"));
+        by_stop();
+        flow_deliver_all();
+        for (int with_caller = 0; with_caller < 2; with_caller++) {
+            if (with_caller)
+                EXPECT("OK", "requeue_task", "a", "0");
+            rules_group = group;
+            if (with_caller)
+                EXPECT("STOPPED", "stop_task", "k");
+            EXPECT_START("OK", "requeue_task", "k", "0");
+            flow_deliver_all();
+            CHILD_IS(group, "k", "QUEUED");
+        }
+        EXPECT("STOPPED", "stop_task", "a");
+        flow_deliver_all();
+        CHILD_IS(group, "k", "STOPPED");
+    }
+}
+
+TEST(test_late_messages)
+{
+    flow_start("");
+    flow_queue("other", "k", flow_call("c"));
+    flow_deliver_all();
+    by_stop();
+    EXPECT("OK", "requeue_task", "a", "0");
+    rules_group = "other";
+    EXPECT("STOPPED", "stop_task", "k");
+    EXPECT("OK MORE", "requeue_task", "k", "0");
+    flow_deliver("main"); /* This stop is meant for the time before. */
+    CHILD_IS("other", "k", "QUEUED");
+    rules_now += 5;
+    EXPECT("STOPPED", "stop_task", "a");
+    flow_deliver_all(); /* The announcement dates from before this stop. */
+    CHILD_IS("other", "k", "STOPPED");
+}
+
+TEST(test_they_are_kept_until_their_caller_has_completed)
+{
+    IN_EACH_GROUP(group)
+    {
+        flow_start("");
+        flow_queue(group, "k", rules_text("%s ttl=0", flow_call("c")));
+        sleep_long();
+        flow_run(group, "k", "COMPLETED");
+        for (int day = 0; day < 3; day++) {
+            prune_in(group, "1");
+            assert_true(is_there(group, "k"));
+            rules_group = group;
+            EXPECT("0 0", "prune", "1", "1"); /* It is not asked for again. */
+            rules_now += DAY;
+        }
+        rules_group = "main";
+        flow_wait(100 * DAY);
+        TAKES("a");
+        ENDS("COMPLETED");
+        prune_in(group, "100");
+        prune_in(group, "100");
+        assert_false(is_there(group, "k"));
+    }
+}
+
+TEST(test_kept_ones_crowd_out_nothing_and_go_with_their_group)
+{
+    flow_start("");
+    flow_queue("main", "k", flow_call("c"));
+    sleep_long();
+    flow_run("main", "k", "COMPLETED");
+    rules_now++;
+    flow_queue("main", "plain", "");
+    flow_run("main", "plain", "COMPLETED");
+    prune_in("main", "1");
+    prune_in("main", "1");
+    assert_true(is_there("main", "k") && is_there("main", "plain"));
+    prune_in("main", "0");
+    prune_in("main", "0");
+    assert_false(is_there("main", "k"));
+}
+
+TEST(test_a_replaced_one_is_kept_but_not_stopped)
+{
+    flow_start("");
+    const char *rule = flow_call("c");
+    flow_queue("main", "k", rules_text("%s unique=u", rule));
+    EXPECT("0 REPLACED id k", "queue_task", "0", "b", "g", "+0", "",
+           "unique=u dup=2", "{}");
+    by_stop();
+    STATUS_IS("k", "QUEUED");
+    assert_string_equal(rules_field("k", "caller"), strchr(rule, '=') + 1);
+}
+
+RULES_MAIN()
