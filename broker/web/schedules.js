@@ -160,8 +160,9 @@ export function page(ctx) {
             if (opened.has(d.dataset.id) && !d.open) d.open = true;
         age.textContent = ageNote(madeAt(told)) && `Read${ageNote(madeAt(told))}`;
         more.hidden = !told.more || limit === ROWS_MAX;
-        note.hidden = told.schedules.length > 0 && !told.missing;
-        note.textContent = told.missing ?? 'There are no schedules.';
+        note.hidden = told.schedules.length > 0 && !told.missing && !told.more;
+        note.textContent = told.missing
+            ?? (told.more ? 'The list is not complete.' : 'There are no schedules.');
     };
     const rows = new Table('Schedules', [
         {label: 'Task', head: true, cell: (t) => [text(t.function, 60),

@@ -74,12 +74,13 @@ function ofRelease(release, errors) {
 export function troubles() {
     let backlog = [];
     let schedules = [];
+    let more = false; /* there may be more schedules in trouble */
     let release = null;
     let errors = [];
     let counted = ''; /* the release and the failures when `errors` was asked for */
     return {
         async look(told, signal) {
-            ({schedules} = await get('/schedules', {trouble: true}, signal));
+            ({schedules, more} = await get('/schedules', {trouble: true}, signal));
             backlog = told.groups.some((g) => g.oldest_due_s >= LATE_S)
                 ? (await get('/backlog', null, signal)).backlog : [];
             [release] = (await get('/releases', null, signal)).releases;
@@ -94,6 +95,8 @@ export function troubles() {
         notices(told) {
             return [
                 ...ofSchedules(schedules),
+                more && notice(false, 'schedules', '#/schedules',
+                    'are not all checked here, so more of them may be in trouble.'),
                 ...told.groups.flatMap(ofGroup),
                 ...ofBacklog(backlog, told.groups),
                 ofRelease(release, errors),

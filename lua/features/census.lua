@@ -14,9 +14,10 @@ local find, match = string.find, string.match
 
 local census = {}
 
--- A call counts the tasks of at most this many workers, this many queues, and this many lines
--- (features/limits.lua).
+-- A call counts the tasks of at most this many workers, and this many queues.
 local SETS_COUNTED = 1000
+-- With more lines (features/limits.lua) than this, their tasks are those that are nowhere else.
+local LINES_COUNTED = 200
 local BROADCASTS_COUNTED = 20
 local PARKED_TIMED = 200 -- how many queues of parked tasks longest_hold searches
 local DORMANT_LINES = 200 -- how many lines of limits count_dormant searches
@@ -34,7 +35,7 @@ function census.count_copies(base)
 end
 
 -- Returns how many of the group's tasks are missing from the counts in `c`. Tasks are missing if
--- the group has more than SETS_COUNTED sets of one kind.
+-- the group has more sets of one kind than a call counts.
 local function uncounted(base, c)
     local n = redis.call('HLEN', base .. keys.TASK) - census.count_copies(base) - c.queued
         - c.parked - c.assigned - c.running - c.limited
@@ -156,8 +157,9 @@ function census.count_tasks(base, now, wants_dormant)
             + redis.call('SCARD', base .. keys.RUNNING_OF .. worker)
     end
     local n_held = c.limited
-    local lines = redis.call('ZRANGE', base .. keys.LINES, '0', num(SETS_COUNTED - 1))
-    for _, line in ipairs(lines) do
+    local lines = redis.call('ZRANGE', base .. keys.LINES, '0', num(LINES_COUNTED))
+    local has_many_lines = #lines > LINES_COUNTED
+    for _, line in ipairs(has_many_lines and {} or lines) do
         c.limited = c.limited + redis.call('ZCARD', base .. keys.LINE_OF .. line)
     end
     local held_for = longest_hold(base, now, parked, lines)
@@ -165,9 +167,9 @@ function census.count_tasks(base, now, wants_dormant)
         c.oldest = math.min(c.oldest or now, now - held_for)
     end
     c.live = redis.call('ZCOUNT', workers, now_text, '+inf')
-    -- If there were more than SETS_COUNTED sets of one kind, assume that the tasks that were
-    -- not counted are in sets of that kind.
-    if redis.call('ZCARD', base .. keys.LINES) > SETS_COUNTED then
+    -- If there were too many sets of one kind, assume that the tasks that were not counted are in
+    -- sets of that kind.
+    if has_many_lines then
         c.limited = c.limited + uncounted(base, c)
     elseif redis.call('ZCARD', base .. keys.LEVELS) > SETS_COUNTED then
         c.parked = c.parked + uncounted(base, c)

@@ -6,12 +6,12 @@
 --   NEVER  it is disabled, or has ended without a failure
 --   else   when its next run is due, or since when it has been trying to succeed
 -- The set is only an index. Readers judge by the record, and skip ids that are no schedules.
+-- features/old_schedules.lua finds the schedules that the index lacks.
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local DAY = require('base.numbers').DAY
 local HOUR = require('base.numbers').HOUR
 local num = require('base.numbers').num
-local records = require 'base.records'
 local ENDED = require('base.records').ENDED
 local put = require('base.writer').put
 local recent = require 'task.recent'
@@ -21,8 +21,6 @@ local max, min = math.max, math.min
 local NEVER = 2 ^ 52
 local SLACK_MIN = 300000 -- no schedule is overdue sooner than so many ms after a run began
 local USUAL_TIMES = 3    -- nor sooner than after so many times its usual duration
-local SCAN_STEP = 50     -- records
-local SCAN_STEPS = 4     -- in one call, unless it meets many schedules
 local LINE_COST = 1024   -- reading a line of a history counts as at least so many bytes
 
 local schedules = {}
@@ -119,43 +117,6 @@ function schedules.on_save(w, id, r)
         schedules.add_history(w, id, r)
     end
     put(w, 'ZADD', w.base .. keys.SCHEDULES, schedules.score_of(r), id)
-end
-
--- Indexes the schedules among the next records. Returns the next cursor, and how many of the
--- records may be schedules.
-local function index_some(base, cursor)
-    local found = redis.call('HSCAN', base .. keys.STATE, cursor, 'COUNT', num(SCAN_STEP))
-    local n = 0
-    for i = 1, #found[2], 2 do
-        local id, text = found[2][i], found[2][i + 1]
-        if string.find(text, ' cron=1', 1, true) or string.find(text, ' repeats=', 1, true) then
-            n = n + 1
-            local r = not redis.call('ZSCORE', base .. keys.SCHEDULES, id) and records.decode(text)
-            if r and recent.is_schedule(r) then
-                redis.call('ZADD', base .. keys.SCHEDULES, schedules.score_of(r), id)
-            end
-        end
-    end
-    return found[1], n
-end
-
--- Scans some records for schedules that an older version has stored, and adds them to the index.
--- If that takes several steps, the field `indexed` of :ended has the cursor, and then 0.
--- With `is_busy`, it takes only one step. Returns true if records are left.
-function schedules.complete_index(base, is_busy)
-    local stored = redis.call('HGET', base .. keys.ENDED, 'indexed')
-    if stored == '0' then
-        return false
-    end
-    local cursor, steps, met = stored or '0', 0, 0
-    repeat
-        local after, n = index_some(base, cursor)
-        cursor, steps, met = after, steps + 1, met + n
-    until cursor == '0' or is_busy or steps == SCAN_STEPS or met >= SCAN_STEP / 2
-    if stored or steps > 1 or cursor ~= '0' then
-        redis.call('HSET', base .. keys.ENDED, 'indexed', cursor)
-    end
-    return cursor ~= '0'
 end
 
 -- Takes a task out of the index. Saving a schedule in the same call puts it back.

@@ -150,7 +150,7 @@ static int schedules_list_run(const struct command *c,
     if (failed)
         return error_print(&err);
     if (!complete)
-        message("there may be more schedules: choose a --group, or ask again");
+        message("the list is not complete: choose a --group, or ask again");
     return o->only_trouble && l.n_troubled ? EXIT_FAILED : EXIT_DONE;
 }
 

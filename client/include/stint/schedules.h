@@ -54,8 +54,10 @@ enum {
     /* Only the schedules that are in trouble. */
     STINT_ONLY_TROUBLE = 1,
     /* Read only about STINT_FEW_MAX schedules, and as many that are in trouble.
-     * This is for callers that ask often. */
-    STINT_FEW_SCHEDULES = 2
+     * This is for callers that ask often, and includes STINT_SHORT_SEARCH. */
+    STINT_FEW_SCHEDULES = 2,
+    /* Search only 20,000 tasks for schedules that an older version has stored. */
+    STINT_SHORT_SEARCH = 4
 };
 
 /* The bound of STINT_FEW_SCHEDULES. */
@@ -65,7 +67,9 @@ enum {
  * NULL. Those in trouble come first, and the ended ones last.
  *
  * It reads at most 10,000 schedules and 64 MiB, and as much again for those in
- * trouble. It sets *complete to 0 if it may have left some out.
+ * trouble. Until the reaper has found the schedules that an older version has
+ * stored, it searches up to five million tasks for them. It sets *complete to 0
+ * if it may have left some out.
  *
  * Errors: INVALID (the name of the group). If some groups of a cluster are away,
  * `fn` still gets the schedules of the others. */

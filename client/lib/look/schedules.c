@@ -14,6 +14,9 @@
 #include "status.h"
 
 enum { ROWS_MAX = 10000, BYTES_MAX = 64 << 20, RUNS_MAX = 20, FIRST_ROW = 2 };
+/* How many calls may search for schedules that an older version has stored. One
+ * call reads up to 500 records. */
+enum { SEARCHES_MAX = 10000, SEARCHES_FEW = 40 };
 /* The elements of one schedule in a reply. */
 enum { ID, RECORD, TASK, USUAL, OUTCOME, TROUBLE, RUNS, OWNER, MOVE, ROW_LEN };
 
@@ -29,7 +32,8 @@ struct listing {
     size_t n, room;
     int only_trouble;
     size_t rows_max, rows_left, bytes_left;
-    int is_cut;
+    size_t searches_left;
+    int is_cut, is_search_cut;
 };
 
 static const char *row_text(const struct row *r, int element)
@@ -61,29 +65,47 @@ static int page_keep(struct listing *l, const char *group,
     return 0;
 }
 
+/* Returns a copy of the cursor with which to go on after a page. It leaves the
+ * search for old schedules when that has had all its calls. NULL: out of memory. */
+static char *cursor_next(struct listing *l, const struct redisReply *page)
+{
+    size_t len;
+    const char *cursor = reply_str(page, 1, &len);
+    if (*cursor != 'S' || strchr(cursor, ' ') != NULL)
+        return strdup(cursor);
+    if (l->searches_left == 0) {
+        l->is_search_cut = 1;
+        return strdup("I");
+    }
+    l->searches_left--;
+    return strdup(cursor);
+}
+
 static int pages_read(stint *s, struct listing *l, const char *group,
                       const char *part, struct stint_err *err)
 {
-    char cursor[STINT_ID_LEN + 24] = "";
+    char *cursor = NULL;
+    int rc = 0;
     do {
         struct args a;
-        size_t len;
         l->is_cut |= l->rows_left == 0 || l->bytes_left == 0;
         if (l->is_cut)
-            return 0;
+            break;
         args_init(&a);
-        args_add_str(&a, cursor);
+        args_add_str(&a, cursor != NULL ? cursor : "");
         args_add_i64(&a, l->only_trouble);
         struct redisReply *page =
             client_call(s, SCRIPT_SCHEDULES, part, &a, err);
         args_close(&a);
+        free(cursor);
         if (page == NULL)
             return -1;
-        snprintf(cursor, sizeof(cursor), "%s", reply_str(page, 1, &len));
-        if (page_keep(l, group, page))
-            return err_set(err, STINT_NOMEM, "out of memory");
-    } while (*cursor != '\0');
-    return 0;
+        cursor = cursor_next(l, page);
+        if (page_keep(l, group, page) || cursor == NULL)
+            rc = err_set(err, STINT_NOMEM, "out of memory");
+    } while (rc == 0 && cursor != NULL && *cursor != '\0');
+    free(cursor);
+    return rc;
 }
 
 static int group_read(stint *s, const char *group, void *arg,
@@ -230,6 +252,9 @@ int stint_schedules(stint *s, const char *group, unsigned flags,
     struct listing l = {.only_trouble = (flags & STINT_ONLY_TROUBLE) != 0,
                         .rows_max = flags & STINT_FEW_SCHEDULES ? STINT_FEW_MAX
                                                                 : ROWS_MAX};
+    l.searches_left = flags & (STINT_FEW_SCHEDULES | STINT_SHORT_SEARCH)
+                          ? SEARCHES_FEW
+                          : SEARCHES_MAX;
     int rc = groups_read(s, &l, group, err), is_cut = l.is_cut, shown = 0;
     if (rc == 0 && is_cut &&
         !l.only_trouble) { /* the bound must hide no trouble */
@@ -245,6 +270,6 @@ int stint_schedules(stint *s, const char *group, unsigned flags,
     if (shown < 0 && rc == 0)
         rc = err_set(err, STINT_NOMEM, "out of memory");
     if (complete != NULL)
-        *complete = rc == 0 && !is_cut;
+        *complete = rc == 0 && !is_cut && !l.is_search_cut;
     return rc;
 }

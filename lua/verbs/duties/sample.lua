@@ -4,7 +4,7 @@
 -- nothing.
 --
 -- Each call also takes one step of counting the keys of limits (features/limit_totals.lua),
--- and one of indexing the schedules that an older version has stored (features/schedules.lua).
+-- and one of indexing the schedules that an older version has stored (features/old_schedules.lua).
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: allow-oom
@@ -19,8 +19,8 @@ local num = require('base.numbers').num
 local protocol = require 'base.protocol'
 local writer = require 'base.writer'
 local limit_totals = require 'features.limit_totals'
+local old_schedules = require 'features.old_schedules'
 local samples = require 'features.samples'
-local schedules = require 'features.schedules'
 
 local floor, match = math.floor, string.match
 
@@ -49,6 +49,6 @@ return function(KEYS, ARGV)
         end
     end
     local is_counting = limit_totals.advance(base, now)
-    local is_indexing = schedules.complete_index(base, sample or is_counting)
+    local is_indexing = old_schedules.index_some(base, now, sample or is_counting)
     return {num(now_us), num(n), (is_counting or is_indexing) and '1' or nil}
 end

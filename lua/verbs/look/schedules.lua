@@ -2,10 +2,19 @@
 -- Those that may be in trouble come first (features/schedules.lua). A schedule that runs between
 -- two calls may come twice, and one that fails between them may be missed.
 --
+-- While the index may lack schedules (features/old_schedules.lua), the first pages search for them.
+-- The index is read last, so that it has what the reaper adds meanwhile. A cursor is one of these:
+--   S<cursor of :state> <id>...  the search goes on, after the ids that it has found
+--   I                            the index begins
+--   <score> <id>                 the index goes on after this entry
+--
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
 -- FLAGS: no-writes
 -- Arguments: <cursor> <only_trouble:0|1>
 --   ARGV[3] cursor        Where to go on. It is empty in the first call, and after the last page.
+--                         While it begins with `S`, the verb searches for schedules that an older
+--                         version has stored, and pages may be empty. Pass `I` to skip the rest
+--                         of that search.
 --   ARGV[4] only_trouble  With 1, only the schedules that are in trouble.
 -- Reply: <now_us> <cursor> [<id> <record> <task> <usual> <outcome> <trouble> <runs> <owner>
 --        <move>]...
@@ -31,6 +40,7 @@ local ranges = require 'base.ranges'
 local reads = require 'base.reads'
 local records = require 'base.records'
 local recent = require 'task.recent'
+local old_schedules = require 'features.old_schedules'
 local schedules = require 'features.schedules'
 
 local find, match = string.find, string.match
@@ -94,28 +104,66 @@ local function add_schedule(call, id)
     end
 end
 
-return function(KEYS, ARGV)
-    local base, cursor = KEYS[1], ARGV[3]
-    local now, now_us = protocol.enter(ARGV, base)
-    local key, rank = base .. keys.SCHEDULES, 0
+local function is_full(call, n)
+    return n == PAGE or call.bytes + call.history_bytes >= bounds.ROOM / 2
+end
+
+-- Adds a page of the index, and returns the next cursor.
+local function read_index(call, cursor)
+    local key, rank = call.base .. keys.SCHEDULES, 0
     local after_score, after_id = match(cursor, '^(%d+) (%S+)$')
     if after_id then
         local before, is_there = ranges.rank_of(key, after_score, after_id)
         rank = before + (is_there and 1 or 0)
     end
-    local call = {base = base, now = now, only_trouble = ARGV[4] == '1', bytes = 0,
-                  history_bytes = 0, reply = {num(now_us), ''}}
     local found = redis.call('ZRANGE', key, num(rank), num(rank + PAGE - 1), 'WITHSCORES')
-    for i = 1, #found, 2 do
-        local id, score = found[i], tonumber(found[i + 1])
-        if call.only_trouble and score >= now - schedules.LATE_MS then
+    for i = 1, #found / 2 do
+        local id, score = found[2 * i - 1], tonumber(found[2 * i])
+        if call.only_trouble and score >= call.now - schedules.LATE_MS then
             break
         end
         add_schedule(call, id)
-        if i + 1 == 2 * PAGE or call.bytes + call.history_bytes >= bounds.ROOM / 2 then
-            call.reply[2] = num(score) .. ' ' .. id
-            break
+        if is_full(call, i) then
+            return num(score) .. ' ' .. id
         end
     end
+    return ''
+end
+
+-- Adds a page of the schedules that the search has found, and returns the next cursor. `ids` has a
+-- blank before each id.
+local function read_found(call, from, ids)
+    local n = 0
+    for id, after in string.gmatch(ids, ' (%S+)()') do
+        add_schedule(call, id)
+        n = n + 1
+        if is_full(call, n) and after <= #ids then
+            return 'S' .. from .. string.sub(ids, after)
+        end
+    end
+    return from == '0' and 'I' or 'S' .. from
+end
+
+-- Searches some records, and returns the next cursor. A small group needs no second call.
+local function search(call, from)
+    local after, ids, was_short = old_schedules.find_some(call.base, from)
+    if after == '0' and not ids[1] then
+        return was_short and read_index(call, 'I') or 'I'
+    end
+    table.insert(ids, 1, 'S' .. after)
+    return table.concat(ids, ' ')
+end
+
+return function(KEYS, ARGV)
+    local base, cursor = KEYS[1], ARGV[3]
+    local now, now_us = protocol.enter(ARGV, base)
+    local call = {base = base, now = now, only_trouble = ARGV[4] == '1', bytes = 0,
+                  history_bytes = 0, reply = {num(now_us), ''}}
+    local from, ids = match(cursor, '^S(%d+)(.*)$')
+    if cursor == '' then
+        from, ids = old_schedules.unsearched(base), ''
+    end
+    call.reply[2] = not from and read_index(call, cursor)
+        or ids == '' and search(call, from) or read_found(call, from, ids)
     return call.reply
 end
