@@ -273,6 +273,7 @@ add_executable(stint-cli
   core/time/calendar.c
   core/time/clock.c
   core/time/cron.c
+  core/time/sheet_time.c
   core/time/zone.c
   core/time/zone_rule.c)
 target_link_libraries(stint-cli PRIVATE

@@ -109,7 +109,7 @@ stint_test(unit test_top ${top_parts})
 target_include_directories(test_top PRIVATE ${PROJECT_SOURCE_DIR}/client/cli)
 # What reads files of tasks.
 set(entries_parts input/csv input/csv_task input/empty_url input/entries
-  input/entry_options input/options input/sheet_time
+  input/entry_options input/options
   input/source output/print output/safe_text)
 list(TRANSFORM entries_parts REPLACE "(.+)"
      "${PROJECT_SOURCE_DIR}/client/cli/\\1.c")

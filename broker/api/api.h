@@ -40,7 +40,8 @@ bool member_number(struct http_call *c, const json_t *o, const char *name,
 bool member_flag(struct http_call *c, const json_t *o, const char *name,
                  int *on);
 /* Checks a time that a person may have typed, see stint_time_check. */
-bool input_time(struct http_call *c, const char *name, const char *text);
+bool input_time(struct http_call *c, const char *name, const char *text,
+                bool has_zone);
 /* The same for a time of the query, which may be 0. */
 bool query_time(struct http_call *c, const char *name);
 /* 400 with one wrong field; always false. */

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "api_json.h"
+#include "text/time_text.h"
 
 /* Refuses at most so many names at once. */
 enum { WRONG_MAX = 32 };
@@ -85,16 +86,17 @@ bool input_refuse(struct http_call *c, const char *name, const char *format,
     return false;
 }
 
-bool input_time(struct http_call *c, const char *name, const char *text)
+bool input_time(struct http_call *c, const char *name, const char *text, bool has_zone)
 {
     struct stint_err err = {0};
-    return !text || !stint_time_check(text, &err) ||
+    int64_t ms;
+    return !text || (has_zone && !time_text_read_local(text, &ms)) || !stint_time_check(text, &err) ||
            input_refuse(c, name, "%s", err.text);
 }
 
 bool query_time(struct http_call *c, const char *name)
 {
-    return input_time(c, name, call_query(c, name));
+    return input_time(c, name, call_query(c, name), call_query(c, "timezone") != NULL);
 }
 
 /* ---- The query ------------------------------------------------------------ */

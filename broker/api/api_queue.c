@@ -147,10 +147,11 @@ static int task_queue(stint *s, struct http_call *c, stint_task *task,
 /* The texts may come from a form. */
 static bool times_check(struct http_call *c, const json_t *o)
 {
+    bool has_zone = json_is_string(json_object_get(o, "timezone"));
     return input_time(c, "start_time",
-                      json_string_value(json_object_get(o, "start_time"))) &&
+                      json_string_value(json_object_get(o, "start_time")), has_zone) &&
            input_time(c, "stop_time",
-                      json_string_value(json_object_get(o, "stop_time")));
+                      json_string_value(json_object_get(o, "stop_time")), has_zone);
 }
 
 int api_queue_object(stint *s, struct http_call *c, const json_t *o,

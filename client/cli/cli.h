@@ -111,7 +111,7 @@ enum option_kind {
     OPTION_TEXT,   /* const char * */
     OPTION_NUMBER, /* double, finite */
     OPTION_COUNT,  /* int64_t */
-    OPTION_TIME,   /* const char *, checked by stint_time_check */
+    OPTION_TIME,   /* const char *; gives the command --timezone */
     OPTION_WORDS,  /* struct words: may be given again */
     OPTION_LIST,   /* const char *: all values, with commas; one a command */
     OPTION_MAYBE   /* const char *: the value, or "" without one */
@@ -132,6 +132,8 @@ struct common {
     const char *color; /* NULL, auto, always, never */
     const char *spool; /* of the commands that have one; NULL: none */
     int64_t spool_max;
+    const char *timezone; /* of a command with an OPTION_TIME; NULL: none */
+    char times[2][TIME_TEXT_LEN]; /* those that were read in that zone */
     char list[256];     /* of an OPTION_LIST */
     struct words words; /* what is no option */
 };

@@ -416,8 +416,8 @@ export interface TaskOptions extends OfGroup {
     /** The task runs whenever this cron expression matches, instead of once every period.
      * See `stint cron --help`. */
     cronline?: string;
-    /** The time zone in which the cronline is read, such as `Europe/Rome`. Default:
-     * UTC. */
+    /** The time zone of the cronline and of times without an offset, such as
+     * `Europe/Rome`. Default: UTC. */
     timezone?: string;
     /** The task becomes FAILED when this many of its runs in a row are lost with their
      * worker. With -1, it is always run again. Default: 3. */
@@ -622,8 +622,8 @@ export interface TaskStatus {
     /** The task runs whenever this cron expression matches, instead of once every period.
      * See `stint cron --help`. */
     cronline: string | null;
-    /** The time zone in which the cronline is read, such as `Europe/Rome`. Default:
-     * UTC. */
+    /** The time zone of the cronline and of times without an offset, such as
+     * `Europe/Rome`. Default: UTC. */
     timezone: string | null;
     /** The task becomes FAILED when this many of its runs in a row are lost with their
      * worker. With -1, it is always run again. Default: 3. */

@@ -13,6 +13,7 @@
 #include "text/json_text.h"
 #include "text/time_text.h"
 #include "time/cron.h"
+#include "time/sheet_time.h"
 #include "time/zone.h"
 
 #define TIME_RANGE "must be a time in the years 1970 to 9999"
@@ -385,12 +386,40 @@ static int field_take(struct task_fields *f, const json_t *object,
     return 0;
 }
 
+/* Rewrites the times without an offset as they are meant in the task's timezone.
+ * A task without a cronline then loses that zone. -1: out of memory. */
+static int times_localize(json_t *object)
+{
+    static const char *const names[] = {"start_time", "stop_time"};
+    const char *zone = json_string_value(json_object_get(object, "timezone"));
+    int has_served = 0;
+    for (size_t i = 0; zone != NULL && i < 2; i++) {
+        char text[TIME_TEXT_LEN];
+        struct stint_err why = {0};
+        const json_t *v = json_object_get(object, names[i]);
+        const char *given = json_string_value(v);
+        if (given != NULL && strlen(given) == json_string_length(v) &&
+            sheet_time_read(given, zone, text, &why) == SHEET_TIME_LOCAL) {
+            if (json_object_set_new(object, names[i], json_string(text)))
+                return -1;
+            has_served = 1;
+        }
+        if (why.code == STINT_NOMEM)
+            return -1;
+    }
+    if (has_served && json_object_get(object, "cronline") == NULL)
+        json_object_del(object, "timezone");
+    return 0;
+}
+
 int task_fields_read(struct task_fields *f, json_t *object,
                      struct stint_errors *errors)
 {
     const char *key;
     json_t *v;
     *f = task_defaults;
+    if (times_localize(object))
+        return -1;
     if (json_object_get(object, "function") == NULL)
         errors_add(errors, "function", "is required");
     json_object_foreach (object, key, v) {

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <time.h>
 
 #define TIME_MS_MAX INT64_C(253402300799999) /* 9999-12-31T23:59:59.999Z */
@@ -95,25 +96,6 @@ static int epoch_read(const char *text, int64_t *ms)
     return end && !*end ? decimal_scale(&d, 1000, ms) : -1;
 }
 
-/* Follows a pattern: 'D' takes a digit, any other character itself. NULL:
- * does not fit. Numbers (runs of D) go to out, one after the other. */
-static const char *pattern_read(const char *at, const char *pattern, int *out)
-{
-    for (; *pattern; pattern++, at++) {
-        if (*pattern != 'D') {
-            if (*at != *pattern)
-                return NULL;
-            out++;
-            *out = 0;
-        } else {
-            if (!is_digit(*at))
-                return NULL;
-            *out = *out * 10 + (*at - '0');
-        }
-    }
-    return at;
-}
-
 static int month_days(int year, int month)
 {
     static const char days[] = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
@@ -122,52 +104,104 @@ static int month_days(int year, int month)
     return days[month - 1] + (month == 2 && leap);
 }
 
-/* Z or +hh:mm, up to the end of the text. */
-static int zone_read(const char *at, int64_t *offset_s)
-{
-    int hm[2] = {0, 0};
+/* A date and a time of day, as they were written. */
+struct date {
+    int year, month, day, hour, minute, second;
+    int64_t nano;
+    int has_offset;
+    int64_t offset_s;
+};
 
-    *offset_s = 0;
-    if (*at == 'Z' || *at == 'z')
-        return at[1] ? -1 : 0;
-    if (*at != '+' && *at != '-')
-        return -1;
-    const char *end = pattern_read(at + 1, "DD:DD", hm);
-    if (!end || *end || hm[0] > 23 || hm[1] > 59)
-        return -1;
-    *offset_s = (hm[0] * 60 + hm[1]) * (*at == '-' ? -60 : 60);
-    return 0;
+/* These readers move *at past what they have read, and return 1 if it fits. */
+static int number_take(const char **at, int least, int most, int *number)
+{
+    int n = 0;
+    for (*number = 0; n < most && is_digit(**at); n++)
+        *number = *number * 10 + *(*at)++ - '0';
+    return n >= least;
 }
 
-static int fields_are_valid(const int day[3], const int hms[3])
+static int word_take(const char **at, const char *word)
 {
-    return day[0] >= 1 && day[1] >= 1 && day[1] <= 12 && day[2] >= 1 &&
-           day[2] <= month_days(day[0], day[1]) && hms[0] <= 23 &&
-           hms[1] <= 59 && (hms[2] <= 59 || (hms[2] == 60 && hms[1] == 59));
+    int is_there = !strncasecmp(*at, word, strlen(word));
+    *at += is_there ? strlen(word) : 0;
+    return is_there;
 }
 
-static int rfc3339_read(const char *text, int64_t *ms)
+static int day_take(const char **at, struct date *d)
 {
-    int day[3] = {0, 0, 0}, hms[3] = {0, 0, 0};
-    int64_t nano, offset_s;
-    const char *at = pattern_read(text, "DDDD-DD-DD", day);
+    if (!number_take(at, 4, 4, &d->year))
+        return 0;
+    const char *between = **at == '/' ? "/" : "-";
+    return word_take(at, between) && number_take(at, 1, 2, &d->month) &&
+           word_take(at, between) && number_take(at, 1, 2, &d->day);
+}
 
-    if (!at || (*at != 'T' && *at != 't' && *at != ' '))
+static int clock_take(const char **at, struct date *d)
+{
+    if (!number_take(at, 1, 2, &d->hour) || !word_take(at, ":") ||
+        !number_take(at, 2, 2, &d->minute))
+        return 0;
+    if (word_take(at, ":") && (!number_take(at, 2, 2, &d->second) ||
+                               (*at = fraction_read(*at, &d->nano)) == NULL))
+        return 0;
+    *at += strspn(*at, " ");
+    int is_pm = word_take(at, "pm");
+    if (!is_pm && !word_take(at, "am"))
+        return 1;
+    if (d->hour < 1 || d->hour > 12)
+        return 0;
+    d->hour = d->hour % 12 + (is_pm ? 12 : 0);
+    *at += strspn(*at, " ");
+    return 1;
+}
+
+/* Takes nothing, Z, UTC, +01, +0100 or +01:00. */
+static int offset_take(const char **at, struct date *d)
+{
+    int hours = 0, minutes = 0;
+    d->has_offset = **at != '\0';
+    if (!d->has_offset || word_take(at, "z") || word_take(at, "utc"))
+        return 1;
+    int is_west = word_take(at, "-");
+    if ((!is_west && !word_take(at, "+")) || !number_take(at, 2, 2, &hours) ||
+        ((word_take(at, ":") || **at) && !number_take(at, 2, 2, &minutes)))
+        return 0;
+    d->offset_s = (int64_t)(hours * 60 + minutes) * (is_west ? -60 : 60);
+    return hours <= 23 && minutes <= 59;
+}
+
+static int date_is_valid(const struct date *d)
+{
+    return d->year >= 1 && d->month >= 1 && d->month <= 12 && d->day >= 1 &&
+           d->day <= month_days(d->year, d->month) && d->hour <= 23 &&
+           d->minute <= 59 &&
+           (d->second <= 59 || (d->second == 60 && d->minute == 59));
+}
+
+/* Reads a date that has an offset, or one that has none. */
+static int date_read(const char *at, int has_offset, int64_t *ms)
+{
+    struct date d = {0};
+
+    if (!day_take(&at, &d) ||
+        (*at && !((word_take(&at, "t") || word_take(&at, " ")) &&
+                  clock_take(&at, &d) && offset_take(&at, &d))) ||
+        *at || d.has_offset != has_offset || !date_is_valid(&d))
         return -1;
-    at = pattern_read(at + 1, "DD:DD:DD", hms);
-    if (!at || !fields_are_valid(day, hms))
-        return -1;
-    at = fraction_read(at, &nano);
-    if (!at || zone_read(at, &offset_s))
-        return -1;
-    struct tm tm = {.tm_year = day[0] - 1900,
-                    .tm_mon = day[1] - 1,
-                    .tm_mday = day[2],
-                    .tm_hour = hms[0],
-                    .tm_min = hms[1],
-                    .tm_sec = hms[2]};
-    *ms = ((int64_t)timegm(&tm) - offset_s) * 1000 + nano / 1000000;
+    struct tm tm = {.tm_year = d.year - 1900,
+                    .tm_mon = d.month - 1,
+                    .tm_mday = d.day,
+                    .tm_hour = d.hour,
+                    .tm_min = d.minute,
+                    .tm_sec = d.second};
+    *ms = ((int64_t)timegm(&tm) - d.offset_s) * 1000 + d.nano / 1000000;
     return *ms < 0 || *ms > TIME_MS_MAX ? -1 : 0;
+}
+
+int time_text_read_local(const char *text, int64_t *ms)
+{
+    return date_read(text, 0, ms);
 }
 
 int time_text_read(const char *text, int64_t *ms, int *relative)
@@ -176,8 +210,8 @@ int time_text_read(const char *text, int64_t *ms, int *relative)
     *relative = *text == '+' || *text == '-' || !strcmp(text, "now");
     if (*relative)
         return *text == 'n' ? 0 : relative_read(text, ms);
-    if (strspn(text, "0123456789") == 4 && text[4] == '-')
-        return rfc3339_read(text, ms);
+    if (strspn(text, "0123456789") == 4 && (text[4] == '-' || text[4] == '/'))
+        return date_read(text, 1, ms);
     return epoch_read(text, ms);
 }
 

@@ -9,10 +9,14 @@
 #define TIME_TEXT_LEN 40
 
 /* Reads "now", "+45s", "-60s", "+2h" (units ms s m h d w, fraction allowed,
- * no unit: seconds), RFC 3339 with zone, or seconds since the epoch with
- * fraction. *relative = 1: *ms is an offset to Redis's clock; 0: *ms is since
- * the epoch. Range: years 1970 to 9999. -1: not a time. */
+ * no unit: seconds), a date with its offset, or seconds since the epoch with
+ * fraction. A date is in RFC 3339, or as spreadsheets and databases save it, such
+ * as 2027/3/4 9:30 PM +0000. *relative = 1: *ms is an offset to Redis's clock;
+ * 0: *ms is since the epoch. Range: years 1970 to 9999. -1: not a time. */
 int time_text_read(const char *text, int64_t *ms, int *relative);
+/* Reads such a date without an offset, as if it were in UTC. A day alone means
+ * midnight. -1: the text is anything else. */
+int time_text_read_local(const char *text, int64_t *ms);
 /* Was that refused because of its year, or is it a number far beyond? */
 int time_text_is_out(const char *text);
 /* Has this time ten digits as seconds since the epoch? That is 2001 to 2286. */

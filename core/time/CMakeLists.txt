@@ -5,5 +5,6 @@ target_sources(stintcore PRIVATE
   clock.c
   cron.c
   heartbeat.c
+  sheet_time.c
   zone.c
   zone_rule.c)

@@ -52,6 +52,11 @@ contains "it asks for one" "times.csv:2: start_time: 2027-03-04 09:30 has no zon
 exits "a time as an option" 0 "$STINT" queue-task say --id later \
     --start-time '2097-03-04 09:30' --timezone Europe/Rome
 equal "is read, too" 2097-03-04T08:30:00.000Z "$(field next_run_time later)"
+equal "in a filter" later "$("$STINT" list --from '2097-03-04 09:30' --until '2097/3/4 9:30 AM' \
+    --timezone Europe/Rome | cut -d ' ' -f 1)"
+equal "with an offset" later "$("$STINT" list --from '2097-03-04 08:30 +0000' | cut -d ' ' -f 1)"
+equal "for a cronline" 2027-03-04T10:00:00+01:00 \
+    "$("$STINT" cron next @hourly --from '2027-03-04 09:30' --timezone Europe/Rome --count 1)"
 exits "a date with its year last" 2 "$STINT" queue-task say --start-time 04/03/2027 --timezone UTC
 contains "is not guessed" "is ambiguous" "$errout"
 exits "a day that does not exist" 2 "$STINT" queue-task say --start-time '2027-02-30 09:30' --timezone UTC

@@ -17,8 +17,8 @@ const char cmd_cron_usage[] =
     "  --timezone Z      An IANA time zone, such as Europe/Rome. Default:\n"
     "                    UTC.\n"
     "  --from T          Begin after this time. Write now, +45s, -60s, +2h,\n"
-    "                    an RFC 3339 date, or seconds since the epoch.\n"
-    "                    Default: now.\n"
+    "                    a date such as 2027-03-04 09:30, or seconds since\n"
+    "                    the epoch. Default: now.\n"
     "  --count N         Print N times, from 1 to 1000. Default: 5.\n"
     "\n"
     "The fields are minute (0-59), hour (0-23), day of month (1-31, or L\n"
@@ -116,7 +116,6 @@ int cmd_cron_run(const struct command *c, int argc, char **argv)
     struct cron_next next = {.o = STINT_CRON_OPTIONS_INIT,
                              .count = COUNT_DEFAULT};
     const struct option_row rows[] = {
-        {"timezone", OPTION_TEXT, &next.o.time_zone},
         {"from", OPTION_TIME, &next.o.from},
         {"count", OPTION_COUNT, &next.count},
     };
@@ -125,6 +124,7 @@ int cmd_cron_run(const struct command *c, int argc, char **argv)
     if (status < 0)
         status = next_check(c, &next, &common.words);
     next.json = common.json;
+    next.o.time_zone = common.timezone;
     if (status < 0)
         status = next_show(&next);
     words_free(&common.words);

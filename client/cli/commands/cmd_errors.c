@@ -17,6 +17,7 @@ const char cmd_errors_usage[] =
     "  --from T          Only tasks that ended at this time or later. Write\n"
     "                    it as for queue-task.\n"
     "  --until T         Only tasks that ended at this time or earlier.\n"
+    "  --timezone Z      The zone of such a time that has no offset.\n"
     "\n"
     "To list, requeue or delete the tasks of a line, pass its function and\n"
     "digest as filters to list, requeue-task or delete-task.\n";

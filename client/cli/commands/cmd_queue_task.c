@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #include "input/entry_options.h"
-#include "input/sheet_time.h"
+#include "time/sheet_time.h"
 #include "task/option_table.h"
 #include "task_options_help.h"
 

@@ -47,8 +47,8 @@
     "                        --start-time, even if an earlier run was late.\n" \
     "  --cronline EXPR       The task runs whenever this cron expression matches,\n" \
     "                        instead of once every period. See stint cron --help.\n" \
-    "  --timezone Z          The time zone in which the cronline is read, such as\n" \
-    "                        Europe/Rome. Default: UTC.\n" \
+    "  --timezone Z          The time zone of the cronline and of times without an\n" \
+    "                        offset, such as Europe/Rome. Default: UTC.\n" \
     "  --missed one|all|none\n" \
     "                        How many runs make up for the matches of a cronline\n" \
     "                        that passed while no worker was free. Default: one.\n" \

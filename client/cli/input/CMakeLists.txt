@@ -11,5 +11,4 @@ target_sources(stint-cli PRIVATE
   filter.c
   lines.c
   options.c
-  sheet_time.c
   source.c)

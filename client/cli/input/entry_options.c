@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "cli.h"
-#include "sheet_time.h"
+#include "time/sheet_time.h"
 #include "text/buf.h"
 
 /* ---- Members ------------------------------------------------------------ */
@@ -131,8 +131,19 @@ static void vars_add(json_t *task, const json_t *options)
     json_decref(more);
 }
 
-/* The library takes a timezone only with a cronline. So a task without one loses
- * a timezone that was meant for its times, or for all tasks of the file. */
+/* Writes a date with an offset in UTC, so that --dry-run shows how it is read.
+ * Returns false if the value is anything else. */
+static bool date_rewrite(const json_t *v, char out[static TIME_TEXT_LEN])
+{
+    const char *text = json_string_value(v);
+    int64_t ms;
+    int is_relative;
+    return text && strchr(text, ':') &&
+           !time_text_read(text, &ms, &is_relative) && time_text_write(ms, out);
+}
+
+/* A task without a cronline loses a timezone that was meant for its times, or for
+ * all tasks of the file, because the library would refuse it. */
 static void times_rewrite(json_t *task, bool has_own_zone,
                           struct stint_errors *errors)
 {
@@ -150,7 +161,7 @@ static void times_rewrite(json_t *task, bool has_own_zone,
                 : SHEET_TIME_OTHER;
         if (kind == SHEET_TIME_WRONG)
             fault_set(errors, names[i], err.text);
-        else if (kind != SHEET_TIME_OTHER)
+        else if (kind == SHEET_TIME_LOCAL || date_rewrite(time, text))
             member_set(task, names[i], json_string(text));
         keeps_zone &= kind != SHEET_TIME_LOCAL;
         json_decref(time);

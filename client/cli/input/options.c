@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "empty_url.h"
+#include "time/sheet_time.h"
 
 void words_add(struct words *w, const char *word)
 {
@@ -144,10 +145,6 @@ static int option_take(const struct command *c, const struct option_row *row,
         (*used_next || strchr(word, '=')))
         message("--%s: the value is empty, which counts as no value",
                 row->name);
-    struct stint_err err = {0};
-    if (row->kind == OPTION_TIME && strcmp(value, "0") != 0 &&
-        stint_time_check(value, &err))
-        return usage_fail(c, "--%s: %s", row->name, err.text);
     if (!option_store(row, value))
         return usage_fail(c, "--%s: not a %snumber: %s", row->name,
                           row->kind == OPTION_COUNT ? "whole " : "", value);
@@ -203,6 +200,34 @@ static bool list_join(struct common *common, const char **value)
     return (size_t)n < room;
 }
 
+static bool has_times(const struct option_row *rows, size_t n)
+{
+    while (n > 0 && rows[n - 1].kind != OPTION_TIME)
+        n--;
+    return n > 0;
+}
+
+/* Checks the times among the options, and reads those without an offset in the
+ * zone of --timezone. Returns as options_parse does. */
+static int times_read(const struct command *c, const struct option_row *rows,
+                      size_t n_rows, struct common *common)
+{
+    size_t n = 0, room = sizeof common->times / sizeof *common->times;
+    for (size_t i = 0; i < n_rows && n < room; i++) {
+        const char **text = rows[i].to;
+        struct stint_err err = {0};
+        if (rows[i].kind != OPTION_TIME || !*text)
+            continue;
+        char *out = common->times[n++];
+        enum sheet_time kind = sheet_time_read(*text, common->timezone, out, &err);
+        if (kind == SHEET_TIME_LOCAL)
+            *text = out;
+        if (kind == SHEET_TIME_WRONG || stint_time_check(*text, &err))
+            return usage_fail(c, "--%s: %s", rows[i].name, err.text);
+    }
+    return -1;
+}
+
 int options_parse(const struct command *c, const struct option_row *rows,
                   size_t n_rows, struct common *common, int argc, char **argv)
 {
@@ -211,10 +236,12 @@ int options_parse(const struct command *c, const struct option_row *rows,
         {"namespace", OPTION_TEXT, &common->name_space},
         {"json", OPTION_FLAG, &common->json},
         {"color", OPTION_TEXT, &common->color},
+        {"timezone", OPTION_TEXT, &common->timezone},
     };
+    size_t n_all = sizeof all / sizeof *all - !has_times(rows, n_rows);
     if (c->visit) {
         options_tell(c->visit, rows, n_rows);
-        options_tell(c->visit, all, sizeof all / sizeof *all);
+        options_tell(c->visit, all, n_all);
         options_tell(c->visit, &(struct option_row){"help", OPTION_FLAG, NULL},
                      1);
         return EXIT_DONE;
@@ -241,7 +268,7 @@ int options_parse(const struct command *c, const struct option_row *rows,
         if (!row)
             row = option_synonym(rows, n_rows, word + 2, len);
         if (!row)
-            row = option_find(all, sizeof all / sizeof *all, word + 2, len);
+            row = option_find(all, n_all, word + 2, len);
         if (!row)
             return usage_fail(c, "unknown option %.*s", (int)len + 2, word);
         int used_next = 0;
@@ -263,7 +290,7 @@ int options_parse(const struct command *c, const struct option_row *rows,
     if (color && strcmp(color, "auto") && strcmp(color, "always") &&
         strcmp(color, "never"))
         return usage_fail(c, "--color: must be auto, always or never");
-    return -1;
+    return times_read(c, rows, n_rows, common);
 }
 
 void common_spool(struct common *common)

@@ -7,12 +7,21 @@
 #include "text/time_text.h"
 #include "time/clock.h"
 #include "time/cron.h"
+#include "time/sheet_time.h"
 #include "time/zone.h"
 
-static int from_read(const char *text, int64_t *ms, struct stint_err *err)
+static int from_read(const char *text, const char *zone, int64_t *ms,
+                     struct stint_err *err)
 {
+    char local[TIME_TEXT_LEN];
     int relative;
 
+    if (text != NULL && zone != NULL) {
+        enum sheet_time kind = sheet_time_read(text, zone, local, err);
+        if (kind == SHEET_TIME_WRONG)
+            return -1;
+        text = kind == SHEET_TIME_LOCAL ? local : text;
+    }
     if (time_text_read(text != NULL ? text : "now", ms, &relative))
         return err_set(err, STINT_INVALID,
                        "\"%.60s\" is not a time: now, +45s, RFC 3339 or "
@@ -44,7 +53,7 @@ int stint_cron_next(const struct stint_cron_options *o,
         err_wrap(err, "cron expression");
         goto out;
     }
-    if (from_read(full.from, &at_ms, err))
+    if (from_read(full.from, full.time_zone, &at_ms, err))
         goto out;
     zone = zone_open(full.time_zone != NULL ? full.time_zone : "UTC", err);
     if (zone == NULL)

@@ -5,8 +5,8 @@ import {CronError, cronParse} from './cron.js';
 import {DEPENDS_MAX, FIELDS, NEEDS, TAGS_MAX, TASK_LIMITS_MAX,
         WORD_BYTES_MAX} from './generated.js';
 import {JsonError, jsonWrite} from './json.js';
-import {timeIsOut, timeRead} from './time.js';
-import {zoneIsKnown} from './zone.js';
+import {dateRead, timeIsOut, timeRead, timeWrite} from './time.js';
+import {firstS, zoneIsKnown} from './zone.js';
 
 const TIME_RANGE = 'must be a time in the years 1970 to 9999';
 const TIME_DIGITS = 'as a number it needs all ten digits of seconds since the epoch; ' +
@@ -200,10 +200,28 @@ export function valueRead(key, value, f, errors) {
     }
 }
 
+/** Returns the options with the times that have no offset read in their timezone. A task
+ * without a cronline then loses that zone.
+ * @param {Record<string, any>} given */
+function timesLocalized(given) {
+    if (READERS.ZONE(given.timezone) === undefined)
+        return given;
+    const options = {...given};
+    for (const name of ['start_time', 'stop_time']) {
+        const ms = typeof given[name] === 'string' ? dateRead(given[name], false) : null;
+        if (ms === null)
+            continue;
+        options[name] = timeWrite(firstS(given.timezone, Math.floor(ms / 1000)) * 1000 + ms % 1000);
+        if (given.cronline === undefined)
+            delete options.timezone;
+    }
+    return options;
+}
+
 // The same as optionsRead for some of a task's options: it checks each by itself.
 export function valuesRead(given, errors = {}) {
     const f = {};
-    for (const [key, value] of Object.entries(given))
+    for (const [key, value] of Object.entries(timesLocalized(given)))
         valueRead(key, value, f, errors);
     if (given.group !== undefined && (given.group_name ?? given.group) !== given.group)
         errors.group_name = 'differs from group: pass only group';

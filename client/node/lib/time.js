@@ -6,9 +6,11 @@ const UNITS = {'': 1000, s: 1000, ms: 1, m: 60000, h: 3600000, d: 86400000,
                w: 604800000};
 const RELATIVE = /^([+-])(\d+)(?:\.(\d+))?([a-z]*)$/;
 const EPOCH = /^(\d+)(?:\.(\d+))?$/;
-const RFC3339 = new RegExp(
-    /^(\d{4})-(\d\d)-(\d\d)[Tt ](\d\d):(\d\d):(\d\d)(?:\.(\d+))?/.source +
-    /(?:[Zz]|([+-])(\d\d):(\d\d))$/.source);
+const DATE = new RegExp(
+    /^(?<year>\d{4})(?<between>[-/])(?<month>\d\d?)\k<between>(?<day>\d\d?)/.source +
+    String.raw`(?:[t ](?<hour>\d\d?):(?<minute>\d\d)(?::(?<second>\d\d)(?:\.(?<fraction>\d+))?)?` +
+    String.raw` *(?:(?<half>[ap])m *)?` +
+    String.raw`(?<offset>z|utc|(?<sign>[+-])(?<hours>\d\d)(?::?(?<minutes>\d\d))?)?)?$`, 'i');
 
 // Returns a decimal number of units in ms, or null after the year 9999.
 function scale(whole, fraction, unitMs) {
@@ -24,17 +26,25 @@ export function daysInMonth(year, month) {
         month - 1];
 }
 
-function rfc3339Read(m) {
-    const [year, month, day, hour, minute, second] = m.slice(1, 7).map(Number);
-    const [zoneHour, zoneMinute] = [Number(m[9] ?? 0), Number(m[10] ?? 0)];
-    if (year < 1969 || month < 1 || month > 12 || day < 1 ||
-        day > daysInMonth(year, month) || hour > 23 || minute > 59 ||
-        second > (minute === 59 ? 60 : 59) || zoneHour > 23 || zoneMinute > 59)
+/** Reads a date in RFC 3339, or as spreadsheets save it. One without an offset is read as
+ * if it were in UTC. Returns ms, or null.
+ * @param {string} text @param {boolean} hasOffset */
+export function dateRead(text, hasOffset) {
+    const m = DATE.exec(text)?.groups;
+    if (m === undefined || (m.offset !== undefined) !== hasOffset)
         return null;
-    const offset = (zoneHour * 60 + zoneMinute) * (m[8] === '-' ? -60 : 60);
+    const [year, month, day, shown, minute, second, hours, minutes] =
+        [m.year, m.month, m.day, m.hour, m.minute, m.second, m.hours, m.minutes]
+            .map((digits) => Number(digits ?? 0));
+    if (year < 1969 || month < 1 || month > 12 || day < 1 || day > daysInMonth(year, month) ||
+        (m.half ? shown < 1 || shown > 12 : shown > 23) || minute > 59 ||
+        second > (minute === 59 ? 60 : 59) || hours > 23 || minutes > 59)
+        return null;
+    const hour = m.half ? shown % 12 + ('pP'.includes(m.half) ? 12 : 0) : shown;
+    const offset = (hours * 60 + minutes) * (m.sign === '-' ? -60 : 60);
     const ms = Date.UTC(year, month - 1, day, hour, minute, second) -
-        offset * 1000 + Number((m[7] ?? '').slice(0, 3).padEnd(3, '0'));
-    return ms >= 0 && ms <= TIME_MS_MAX ? {ms, relative: false} : null;
+        offset * 1000 + Number((m.fraction ?? '').slice(0, 3).padEnd(3, '0'));
+    return ms >= 0 && ms <= TIME_MS_MAX ? ms : null;
 }
 
 // Is the text a time before 1970 or after 9999?
@@ -53,11 +63,8 @@ export function timeRead(text) {
         return ms === null ? null
             : {ms: m[1] === '-' && ms !== 0 ? -ms : ms, relative: true};
     }
-    m = RFC3339.exec(text);
-    if (m !== null)
-        return rfc3339Read(m);
     m = EPOCH.exec(text);
-    const ms = m !== null ? scale(m[1], m[2], 1000) : null;
+    const ms = m !== null ? scale(m[1], m[2], 1000) : dateRead(text, true);
     return ms !== null ? {ms, relative: false} : null;
 }
 

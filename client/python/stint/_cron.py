@@ -269,3 +269,13 @@ def _spans(zone: tzinfo, from_s: int, until_s: int) -> list[list[int]]:
             spans[-1][1] = high
             spans.append([high, until_s, offset_s])
     return spans
+
+
+def first_s(zone: tzinfo, local_s: int) -> int:
+    """Returns the first instant at which clocks show that local time or a later
+    one."""
+    for from_s, until_s, offset_s in _spans(zone, local_s - 86400,
+                                            local_s + 86400):
+        if local_s - offset_s < until_s:
+            return max(local_s - offset_s, from_s)
+    return local_s

@@ -68,8 +68,8 @@ class Options(TypedDict, total=False):
     """The task runs whenever this cron expression matches, instead of once
     every period. See `stint cron --help`."""
     timezone: str | None
-    """The time zone in which the cronline is read, such as `Europe/Rome`.
-    Default: UTC."""
+    """The time zone of the cronline and of times without an offset, such as
+    `Europe/Rome`. Default: UTC."""
     max_crashes: int | None
     """The task becomes FAILED when this many of its runs in a row are lost with
     their worker. With -1, it is always run again. Default: 3."""

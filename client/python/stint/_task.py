@@ -28,6 +28,7 @@ from ._generated import (
     WORD_BYTES_MAX,
     Field,
 )
+from ._local_times import times_localized
 from ._seal import Keys
 
 FUNCTION = re.compile(r"[A-Za-z0-9_.:/-]{1,128}")
@@ -267,7 +268,7 @@ def _field(name: str) -> str:
 
 def _each_read(given: Mapping[str, Any], errors: dict[str, str]) -> Options:
     f: Options = {}
-    for name, value in given.items():
+    for name, value in times_localized(given).items():
         if name not in _CHECKS:
             errors[str(name)] = "unknown option"
             continue

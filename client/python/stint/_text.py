@@ -19,10 +19,12 @@ _UNITS_MS = {
 _DECIMAL = r"([0-9]+)(?:\.([0-9]+))?"
 _RELATIVE = re.compile(r"([+-])%s(|s|ms|m|h|d|w)" % _DECIMAL)
 _EPOCH = re.compile(_DECIMAL)
-_RFC3339 = re.compile(
-    r"([0-9]{4})-([0-9]{2})-([0-9]{2})[Tt ]([0-9]{2}):([0-9]{2}):([0-9]{2})"
-    r"(?:\.([0-9]+))?(?:[Zz]|([+-])([0-9]{2}):([0-9]{2}))"
-)
+_DATE = re.compile(
+    r"(?P<year>\d{4})(?P<between>[-/])(?P<month>\d\d?)(?P=between)"
+    r"(?P<day>\d\d?)(?:[t ](?P<hour>\d\d?):(?P<minute>\d\d)"
+    r"(?::(?P<second>\d\d)(?:\.(?P<fraction>\d+))?)? *(?:(?P<half>[ap])m *)?"
+    r"(?P<offset>z|utc|(?P<sign>[+-])(?P<hours>\d\d)"
+    r"(?::?(?P<minutes>\d\d))?)?)?", re.ASCII | re.IGNORECASE)
 
 
 def cut(text: str, n: int) -> str:
@@ -38,22 +40,28 @@ def _scale(whole: str, fraction: str | None, unit_ms: int) -> int | None:
     return ms if ms <= TIME_MS_MAX else None
 
 
-def _rfc3339_read(m: re.Match[str]) -> int | None:
-    year, month, day, hour, minute, second = map(int, m.groups()[:6])
+def date_read(text: str, has_offset: bool) -> int | None:
+    """Reads a date in RFC 3339, or as spreadsheets save it. One without an
+    offset is read as if it were in UTC."""
+    m = _DATE.fullmatch(text)
+    if not m or bool(m["offset"]) != has_offset:
+        return None
+    year, month, day, hour, minute, second, hours, minutes = (
+        int(m[name] or 0) for name in ("year", "month", "day", "hour", "minute",
+                                       "second", "hours", "minutes"))
     if not (
         year >= 1 and 1 <= month <= 12
         and 1 <= day <= calendar.monthrange(year, month)[1]
-        and hour <= 23 and minute <= 59
+        and (1 <= hour <= 12 if m["half"] else hour <= 23) and minute <= 59
         and (second <= 59 or (second == 60 and minute == 59))
+        and hours <= 23 and minutes <= 59
     ):
         return None
-    offset_s = 0
-    if m[8]:
-        if int(m[9]) > 23 or int(m[10]) > 59:
-            return None
-        offset_s = (int(m[9]) * 60 + int(m[10])) * (-60 if m[8] == "-" else 60)
+    if m["half"]:
+        hour = hour % 12 + (12 if m["half"] in "pP" else 0)
     seconds = calendar.timegm((year, month, day, hour, minute, second))
-    ms = (seconds - offset_s) * 1000 + int((m[7] or "0")[:3].ljust(3, "0"))
+    seconds -= (hours * 60 + minutes) * (-60 if m["sign"] == "-" else 60)
+    ms = seconds * 1000 + int((m["fraction"] or "0")[:3].ljust(3, "0"))
     return ms if 0 <= ms <= TIME_MS_MAX else None
 
 
@@ -74,12 +82,7 @@ def time_read(text: str) -> tuple[int, bool] | None:
         ms = _scale(m[2], m[3], _UNITS_MS[m[4]])
         return None if ms is None else (-ms if m[1] == "-" else ms, True)
     m = _EPOCH.fullmatch(text)
-    if m:
-        ms = _scale(m[1], m[2], 1000)
-    else:
-        m = _RFC3339.fullmatch(text)
-        if m:
-            ms = _rfc3339_read(m)
+    ms = _scale(m[1], m[2], 1000) if m else date_read(text, True)
     return None if ms is None else (ms, False)
 
 
