@@ -256,6 +256,7 @@ pkg_check_modules(ncursesw IMPORTED_TARGET ncursesw)
 add_executable(stint-cli
   core/err.c
   core/system_trust.c
+  core/task/audit_entry.c
   core/task/changes.c
   core/task/keyed_digest.c
   core/task/keyring.c

@@ -9,6 +9,7 @@
 #include "api_filter.h"
 #include "api_json.h"
 #include "task/changes.h"
+#include "task/settings_json.h"
 
 enum {
     IDS_MAX = 10000,  /* of a request */
@@ -19,6 +20,7 @@ enum {
 
 /* A step, and the reason of its last failure. */
 struct step {
+    json_t *noted; /* old values for the audit log, or NULL */
     struct stint_search_options filter;
     struct stint_act_options o;
     char why[STINT_ERROR_LEN + STINT_ID_LEN];
@@ -38,6 +40,12 @@ static void task_hear(const char *group, const char *id,
     if (why)
         snprintf(st->why, sizeof st->why, "%s: %s", id,
                  why->text[0] ? why->text : stint_code_text(why->code));
+}
+
+static void task_note(const struct stint_status *t, void *arg)
+{
+    const struct step *st = arg;
+    settings_bulk_note(st->noted, &st->o, t);
 }
 
 static void step_answer(struct http_call *c, const struct step *st,
@@ -62,6 +70,8 @@ static int step_run(stint *s, struct http_call *c, struct step *st,
     st->o.filter = &st->filter;
     st->o.limit = st->o.dry_run ? 0 : STEP_TASKS;
     st->o.on_task = task_hear;
+    st->noted = call_bulk_changes(c);
+    st->o.on_found = st->noted ? task_note : NULL;
     st->o.arg = st;
     if (stint_act(s, &st->o, &acted, &cursor, err))
         return -1;

@@ -86,17 +86,20 @@ bool input_refuse(struct http_call *c, const char *name, const char *format,
     return false;
 }
 
-bool input_time(struct http_call *c, const char *name, const char *text, bool has_zone)
+bool input_time(struct http_call *c, const char *name, const char *text,
+                bool has_zone)
 {
     struct stint_err err = {0};
     int64_t ms;
-    return !text || (has_zone && !time_text_read_local(text, &ms)) || !stint_time_check(text, &err) ||
+    return !text || (has_zone && !time_text_read_local(text, &ms)) ||
+           !stint_time_check(text, &err) ||
            input_refuse(c, name, "%s", err.text);
 }
 
 bool query_time(struct http_call *c, const char *name)
 {
-    return input_time(c, name, call_query(c, name), call_query(c, "timezone") != NULL);
+    return input_time(c, name, call_query(c, name),
+                      call_query(c, "timezone") != NULL);
 }
 
 /* ---- The query ------------------------------------------------------------ */

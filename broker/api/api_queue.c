@@ -97,8 +97,8 @@ static int task_repeat(stint *s, stint_task *task, const char *json,
 
 /* ---- One task -------------------------------------------------------------- */
 
-static void queued_answer(struct http_call *c, int status,
-                          const stint_task *task)
+static void queued_answer(stint *s, struct http_call *c, int status,
+                          stint_task *task)
 {
     const char *duplicate = stint_task_duplicate(task);
     char at[2 * STINT_NAME_LEN + STINT_ID_LEN + 200];
@@ -116,6 +116,8 @@ static void queued_answer(struct http_call *c, int status,
         if (stint_task_is_stopped(task))
             json_put(o, "stopped", json_boolean(true));
         status = strcmp(declared, "created") ? 200 : 201;
+        if (status == 201)
+            api_namesakes_put(s, o, &task, 1);
     }
     call_json(c, duplicate ? 200 : status, o);
 }
@@ -124,14 +126,14 @@ static int task_queue(stint *s, struct http_call *c, stint_task *task,
                       const char *json, struct stint_err *err)
 {
     if (!stint_queue_tasks(s, &task, 1, NULL, NULL, NULL, NULL, err)) {
-        queued_answer(c, 201, task);
+        queued_answer(s, c, 201, task);
         return 0;
     }
     /* Perhaps by the same request before. */
     if (err->code == STINT_EXISTS && !stint_task_declared(task)) {
         *err = (struct stint_err){0};
         if (!task_repeat(s, task, json, err)) {
-            queued_answer(c, 200, task);
+            queued_answer(s, c, 200, task);
             return 0;
         }
     }
@@ -149,9 +151,11 @@ static bool times_check(struct http_call *c, const json_t *o)
 {
     bool has_zone = json_is_string(json_object_get(o, "timezone"));
     return input_time(c, "start_time",
-                      json_string_value(json_object_get(o, "start_time")), has_zone) &&
+                      json_string_value(json_object_get(o, "start_time")),
+                      has_zone) &&
            input_time(c, "stop_time",
-                      json_string_value(json_object_get(o, "stop_time")), has_zone);
+                      json_string_value(json_object_get(o, "stop_time")),
+                      has_zone);
 }
 
 int api_queue_object(stint *s, struct http_call *c, const json_t *o,

@@ -89,6 +89,9 @@ void call_problem(struct http_call *c, int status, const char *type,
                   const char *detail, json_t *errors);
 /* ROUTE_SHARED: Redis has looked at so many more tasks for this answer. */
 void call_cost(struct http_call *c, int64_t n_tasks);
+/* Returns the object for settings_bulk_note, or NULL if the audit log does not
+ * record the call. */
+json_t *call_bulk_changes(const struct http_call *c);
 /* A header of the answer; before it. */
 void call_header(struct http_call *c, const char *name, const char *value);
 

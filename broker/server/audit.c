@@ -9,6 +9,7 @@
 #include "handle.h"
 #include "http/answer.h"
 #include "http_call.h"
+#include "task/audit_entry.h"
 #include "task/public_json.h"
 #include "task/settings_json.h"
 #include "text/time_text.h"
@@ -87,42 +88,80 @@ static json_t *details_of(const struct http_call *c)
     return details;
 }
 
-/* Returns the settings of all schedules in a list, each as ID/NAME. */
-static json_t *schedules_read(stint *s, const json_t *schedules)
+struct owned {
+    stint *s;
+    const char *owner;
+    json_t *all; /* the settings of its schedules, each as ID/NAME */
+    bool has_failed;
+};
+
+static void owned_add(struct owned *o, const char *group, const char *id)
 {
-    json_t *all = json_object(), *one, *value;
-    const char *name;
-    size_t i;
-    json_array_foreach (schedules, i, one) {
-        const char *id = json_string_value(json_object_get(one, "id"));
-        const char *group =
-            json_string_value(json_object_get(one, "group_name"));
-        json_t *own =
-            i < STINT_SYNC_MAX
-                ? settings_read(s, "tasks", group ? group : "main", id)
-                : NULL;
-        if (own == NULL) {
-            json_decref(all);
-            return NULL;
-        }
-        json_object_foreach (own, name, value) {
-            char key[STINT_ID_LEN + 64];
-            snprintf(key, sizeof(key), "%s/%s", id, name);
-            json_object_set(all, key, value);
-        }
-        json_decref(own);
-    }
-    return all;
+    json_t *own = settings_read(o->s, "tasks", group, id);
+    o->has_failed |= own == NULL;
+    if (json_object_size(own) > 0)
+        json_object_set_new(own, "group_name", json_string(group));
+    settings_merge(o->all, id, own);
 }
 
-/* Returns the settings of the task, limit, group or schedules that the request is
+/* Adds a schedule of the owner that the request moves or removes. */
+static int owned_meet(const struct stint_schedule *c, void *arg)
+{
+    struct owned *o = arg;
+    char key[STINT_ID_LEN + 64];
+    snprintf(key, sizeof(key), "%s/group_name", c->task->id);
+    if (c->owner != NULL && strcmp(c->owner, o->owner) == 0 &&
+        c->move == NULL && json_object_get(o->all, key) == NULL)
+        owned_add(o, c->task->group_name, c->task->id);
+    return o->has_failed;
+}
+
+/* Returns the settings of the schedules in a list and of the owner's other
+ * ones, each as ID/NAME. */
+static json_t *schedules_read(stint *s, const char *owner,
+                              const json_t *schedules)
+{
+    if (!json_is_array(schedules) ||
+        json_array_size(schedules) > STINT_SYNC_MAX)
+        return NULL;
+    struct owned o = {s, owner, json_object(), false};
+    for (size_t i = 0; i < json_array_size(schedules) && !o.has_failed; i++) {
+        const json_t *one = json_array_get(schedules, i);
+        const char *group =
+            json_string_value(json_object_get(one, "group_name"));
+        owned_add(&o, group ? group : "main",
+                  json_string_value(json_object_get(one, "id")));
+    }
+    if (!o.has_failed &&
+        stint_schedules(s, NULL, STINT_SHORT_SEARCH, owned_meet, &o, NULL,
+                        NULL) == 0 &&
+        !o.has_failed)
+        return o.all;
+    json_decref(o.all);
+    return NULL;
+}
+
+static json_t *named_read(stint *s, const json_t *named)
+{
+    const char *ids[SETTINGS_MANY_MAX];
+    size_t n = 0;
+    while (n < SETTINGS_MANY_MAX &&
+           (ids[n] = json_string_value(json_array_get(named, n))) != NULL)
+        n++;
+    return settings_read_many(s, NULL, ids, n);
+}
+
+/* Returns the settings of the tasks, limit, group or schedules that the request is
  * about, or NULL. */
 static json_t *settings_of(stint *s, const struct http_call *c)
 {
     const char *id = call_segment(c, "id"), *group = call_segment(c, "group");
     handler_fn run = c->route->run;
     if (call_segment(c, "owner") != NULL)
-        return schedules_read(s, json_object_get(c->body, "schedules"));
+        return schedules_read(s, call_segment(c, "owner"),
+                              json_object_get(c->body, "schedules"));
+    if (json_is_array(json_object_get(c->body, "ids")))
+        return named_read(s, json_object_get(c->body, "ids"));
     if (run == api_limit_set || run == api_limit_delete)
         return settings_read(
             s, "limits", group,
@@ -166,7 +205,9 @@ static void change_record(stint *s, const struct change *change)
             change->tasks < 0 ? json_null() : json_integer(change->tasks),
             "continues", json_is_string(json_object_get(c->body, "cursor")));
     json_t *now = change->old != NULL ? settings_of(s, c) : NULL;
-    settings_changes_put(entry, change->old, now, name_is_hidden, c);
+    if (json_object_size(c->bulk_changes) > 0)
+        json_object_set(entry, "changes", c->bulk_changes);
+    audit_entry_put_changes(entry, change->old, now, name_is_hidden, c);
     json_decref(now);
     char *text = json_dumps(entry, JSON_COMPACT);
     if (text == NULL || stint_add_audit(s, text, &why) < 0)
@@ -206,7 +247,10 @@ static int change_run(stint *s, struct http_call *c, json_t *old,
 int audit_run(stint *s, struct http_call *c, struct stint_err *err)
 {
     json_t *old = settings_of(s, c);
+    c->bulk_changes = json_object();
     int rc = change_run(s, c, old, err);
+    json_decref(c->bulk_changes);
+    c->bulk_changes = NULL;
     json_decref(old);
     return rc;
 }

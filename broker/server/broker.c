@@ -301,6 +301,7 @@ static int server_open(struct server *s, struct stint_err *err)
     to.url = s->o->url;
     to.name_space = s->o->name_space;
     to.timeout_s = HTTP_CALL_S;
+    to.audit_as = ""; /* audit.c records declarations with their users */
     s->base = event_base_new();
     if (s->base == NULL)
         return err_set(err, STINT_NOMEM, "out of memory");

@@ -313,6 +313,11 @@ void call_cost(struct http_call *c, int64_t n_tasks)
     c->cost += n_tasks;
 }
 
+json_t *call_bulk_changes(const struct http_call *c)
+{
+    return c->bulk_changes;
+}
+
 void call_header(struct http_call *c, const char *name, const char *value)
 {
     if (c->req != NULL)

@@ -35,6 +35,7 @@ struct http_call {
     json_t *body;                    /* ROUTE_BODY */
     struct evbuffer *lines;          /* ROUTE_LINES */
     char *line;                      /* the last one given out */
+    json_t *bulk_changes;            /* borrowed from audit_run, or NULL */
     /* The answer: */
     int status; /* 0: there is none yet */
     struct evbuffer *answer;

@@ -113,8 +113,8 @@ void schedule_alerts_check(const struct schedule_alerts *a, stint *s)
     json_t *trouble;
     void *next;
     int complete = 0;
-    if (stint_schedules(s, NULL, STINT_ONLY_TROUBLE | STINT_SHORT_SEARCH, schedule_meet, &x,
-                        &complete, NULL) == 0 &&
+    if (stint_schedules(s, NULL, STINT_ONLY_TROUBLE | STINT_SHORT_SEARCH,
+                        schedule_meet, &x, &complete, NULL) == 0 &&
         complete)
         json_object_foreach_safe (a->firing, next, key, trouble)
             if (json_object_get(x.seen, key) == NULL)

@@ -134,8 +134,8 @@ struct common {
     int64_t spool_max;
     const char *timezone; /* of a command with an OPTION_TIME; NULL: none */
     char times[2][TIME_TEXT_LEN]; /* those that were read in that zone */
-    char list[256];     /* of an OPTION_LIST */
-    struct words words; /* what is no option */
+    char list[256];               /* of an OPTION_LIST */
+    struct words words;           /* what is no option */
 };
 
 /* Parses argv[0..argc). Returns -1 to go on, otherwise the exit status: 0 after

@@ -5,6 +5,7 @@
 #include <stint/testing.h>
 
 #include <hiredis/hiredis.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -38,6 +39,12 @@ static int settings_read(struct client_settings *to,
     to->deadline_ms =
         to->timeout_ms < CALL_DEADLINE_MS ? to->timeout_ms : CALL_DEADLINE_MS;
     return 0;
+}
+
+void learnt_set_audit(struct learnt *l, const char *audit_as)
+{
+    snprintf(l->audit_as, sizeof(l->audit_as), "%s",
+             audit_as != NULL ? audit_as : "C");
 }
 
 struct url_facts url_facts_of(const struct conf *c)
@@ -94,6 +101,7 @@ static int client_connect(struct stint *s, const struct stint_options *o,
         settings_read(&to, &full, err))
         return -1;
     s->timeout_ms = to.timeout_ms;
+    learnt_set_audit(s->learnt, full.audit_as);
     s->is_run = conf_is_of_run();
     if (spool_of_options(&s->own_spool, &full, err))
         return -1;

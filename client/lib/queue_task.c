@@ -6,16 +6,16 @@
 #include <stdio.h>
 
 #include "err.h"
-#include "queue/queue.h"
+#include "queue/queue_audit.h"
 #include "spool/spool.h"
 
 /* A declaration that came late from a spool would undo newer ones. */
 static int queue_or_spool(struct queueing *q, struct stint_err *err)
 {
-    int may_spool = q->s->spool != NULL;
-    for (size_t i = 0; may_spool && i < q->n; i++)
-        may_spool = !q->tasks[i]->is_declared;
-    return may_spool ? spool_queue(q, err) : queue_tasks(q, err);
+    for (size_t i = 0; i < q->n; i++)
+        if (q->tasks[i]->is_declared)
+            return queue_audited(q, err);
+    return q->s->spool != NULL ? spool_queue(q, err) : queue_tasks(q, err);
 }
 
 int queue_task(struct stint *s, stint_task *t, struct stint_errors *errors,

@@ -9,7 +9,7 @@
 #include "err.h"
 #include "handle/parts.h"
 #include "links/parents.h"
-#include "queue/queue.h"
+#include "queue/queue_audit.h"
 #include "sized.h"
 #include "text/buf.h"
 #include "text/json_text.h"
@@ -287,6 +287,27 @@ static int schedule_retire(struct sync *y, const char *group, const char *to,
     return rc;
 }
 
+/* Reads the options that a schedule has before its change, for the audit log. */
+static int old_read(const struct sync *y, const char *group, const char *id,
+                    json_t **old, struct stint_err *err)
+{
+    json_decref(*old);
+    *old = NULL;
+    return y->o.dry_run ? 0 : queue_audit_read(y->s, group, id, old, err);
+}
+
+static void change_record(const struct sync *y,
+                          const struct stint_sync_change *c, json_t *old)
+{
+    int is_gone = strcmp(c->change, "removed") == 0;
+    const char *action = is_gone                 ? "sync-remove"
+                         : c->from_group != NULL ? "sync-move"
+                                                 : "sync";
+    if (strcmp(c->change, "unchanged") != 0 &&
+        strcmp(c->change, "stopped") != 0)
+        queue_audit_record(y->s, action, c->group_name, c->id, old, is_gone);
+}
+
 /* Reports a change whose steps have returned `rc`. A refusal concerns only this
  * schedule, so the synchronization goes on after it. */
 static int change_report(struct sync *y, struct stint_sync_change *c, int rc,
@@ -314,15 +335,23 @@ static int schedule_apply(struct sync *y, const stint_task *t,
     struct stint_sync_change c = {.id = t->id, .group_name = t->group};
     struct stint_err why = {0};
     group_name part;
-    int rc = schedule_declare(y, t, &c, &why);
+    json_t *old = NULL;
+    int rc = old_read(y, t->group, t->id, &old, &why)
+                 ? -1
+                 : schedule_declare(y, t, &c, &why);
     parts_route(y->s, t->group, t->id, part);
     for (size_t i = FIRST_PLACE; i < reply_n(y->begun) && rc == 0; i++) {
         const char *group = old_group(y, i, t->id);
-        if (group != NULL)
+        if (group != NULL && c.from_group == NULL)
+            rc = old_read(y, group, t->id, &old, &why);
+        if (group != NULL && rc == 0)
             rc = schedule_retire(y, group, part, &c, &why);
     }
     if (c.from_group != NULL)
         c.change = "moved";
+    if (rc == 0)
+        change_record(y, &c, old);
+    json_decref(old);
     return change_report(y, &c, rc, &why, err);
 }
 
@@ -340,7 +369,13 @@ static int place_remove(struct sync *y, const char *place,
     struct stint_sync_change c = {
         .id = probe.id, .group_name = place + n + 1, .change = "removed"};
     struct stint_err why = {0};
-    int rc = schedule_retire(y, c.group_name, "", &c, &why);
+    json_t *old = NULL;
+    int rc = old_read(y, c.group_name, c.id, &old, &why)
+                 ? -1
+                 : schedule_retire(y, c.group_name, "", &c, &why);
+    if (rc == 0 && c.from_group != NULL)
+        change_record(y, &c, old);
+    json_decref(old);
     if (rc == 0 && c.from_group == NULL)
         return 0;
     c.from_group = NULL;

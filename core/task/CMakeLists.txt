@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 # The forms of a task: its options, its record, its JSON and its encryption.
 target_sources(stintcore PRIVATE
+  audit_entry.c
   changes.c
   durability.c
   keyed_digest.c

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 #include "settings_json.h"
 
+#include <stdio.h>
 #include <string.h>
 
+#include "changes.h"
 #include "public_json.h"
 #include "text/json_build.h"
-
-enum { ENTRY_MAX = 2048, VALUE_MAX = 200 }; /* bytes of JSON */
 
 /* ---- Reading ------------------------------------------------------------- */
 
@@ -96,56 +96,73 @@ json_t *settings_read(stint *s, const char *kind, const char *group,
     return NULL;
 }
 
-/* ---- Comparing ----------------------------------------------------------- */
-
-/* A thing that is created or deleted shows only the settings that say
- * something. */
-static bool says_nothing(const json_t *v)
+json_t *settings_read_many(stint *s, const char *group, const char *const *ids,
+                           size_t n)
 {
-    return v == NULL || json_is_null(v) || json_is_false(v) ||
-           (json_is_number(v) && json_number_value(v) == 0) ||
-           (json_is_array(v) && json_array_size(v) == 0) ||
-           (json_is_object(v) && json_object_size(v) == 0);
+    json_t *all = json_new_object();
+    for (size_t i = 0; i < n && i < SETTINGS_MANY_MAX; i++) {
+        char own_group[STINT_NAME_LEN + 1];
+        const char *slash = strchr(ids[i], '/');
+        snprintf(own_group, sizeof(own_group), "%.*s",
+                 (int)strcspn(ids[i], "/"), ids[i]);
+        json_t *own = slash ? task_read(s, own_group, slash + 1)
+                            : task_read(s, group, ids[i]);
+        if (own == NULL) {
+            json_decref(all);
+            return NULL;
+        }
+        settings_merge(all, ids[i], own);
+    }
+    return all;
 }
 
-static json_t *value_shown(json_t *v, bool is_hidden)
-{
-    if (v == NULL)
-        return json_null();
-    if (is_hidden)
-        return json_of_text(JSON_HIDDEN);
-    return json_dumpb(v, NULL, 0, JSON_COMPACT | JSON_ENCODE_ANY) > VALUE_MAX
-               ? json_of_text("(too long)")
-               : json_incref(v);
-}
-
-void settings_changes_put(json_t *entry, json_t *old, json_t *now,
-                          bool (*hides)(const void *arg, const char *name),
-                          const void *arg)
+void settings_merge(json_t *all, const char *id, json_t *own)
 {
     const char *name;
-    json_t *any;
-    if (entry == NULL || old == NULL || now == NULL)
-        return;
-    json_t *changes = json_new_object(), *names = json_new_object();
-    json_put(entry, "changes", changes);
-    json_object_update(names, now);
-    json_object_update(names, old);
-    json_object_foreach (names, name, any) {
-        json_t *a = json_object_get(old, name), *b = json_object_get(now, name);
-        if (a && b ? json_equal(a, b) : says_nothing(any))
-            continue;
-        const char *own = strchr(name, '/') ? strchr(name, '/') + 1 : name;
-        bool is_hidden = !strcmp(own, "args") || !strcmp(own, "vars") ||
-                         (hides != NULL && hides(arg, own));
-        json_t *change = json_new_object();
-        json_put(change, "old", value_shown(a, is_hidden));
-        json_put(change, "new", value_shown(b, is_hidden));
-        json_put(changes, name, change);
-        if (json_dumpb(entry, NULL, 0, JSON_COMPACT) > ENTRY_MAX)
-            json_object_del(changes, name);
+    json_t *value;
+    json_object_foreach (own, name, value) {
+        char key[STINT_NAME_LEN + STINT_ID_LEN + 64];
+        snprintf(key, sizeof(key), "%s/%s", id, name);
+        json_put(all, key, json_incref(value));
     }
-    if (json_object_size(changes) == 0)
-        json_object_del(entry, "changes");
-    json_decref(names);
+    json_decref(own);
+}
+
+/* ---- A change of all tasks that fit a filter ----------------------------- */
+
+/* Adds `old` to the different old values of a setting. Takes both values over. */
+static void bulk_add(json_t *noted, const char *name, json_t *old, json_t *now)
+{
+    if (json_object_get(noted, name) == NULL)
+        json_put(noted, name, json_pack("{s:[], s:O}", "old", "new", now));
+    json_t *change = json_object_get(noted, name);
+    json_t *values = json_object_get(change, "old");
+    size_t i = 0, n = json_array_size(values);
+    while (i < n && !json_equal(json_array_get(values, i), old))
+        i++;
+    if (i == SETTINGS_MANY_MAX)
+        json_put(change, "old", json_of_text("(too long)"));
+    else if (i == n && json_is_array(values))
+        json_add(values, json_incref(old));
+    json_decref(old);
+    json_decref(now);
+}
+
+void settings_bulk_note(json_t *noted, const struct stint_act_options *o,
+                        const struct stint_status *t)
+{
+    const struct change *change = change_find(o->action);
+    enum change_id id = change->id;
+    if (id == CHANGE_PRIORITY)
+        bulk_add(noted, "priority", json_of_number(t->priority),
+                 json_of_number(o->priority));
+    else if (id == CHANGE_ENABLE || id == CHANGE_DISABLE)
+        bulk_add(noted, "disabled", json_boolean(t->disabled),
+                 json_boolean(id == CHANGE_DISABLE));
+    else if (id == CHANGE_RUN_NOW)
+        bulk_add(noted, "next_run_time", json_of_time(t->next_run_time_ms),
+                 json_of_text("now"));
+    else
+        bulk_add(noted, "status", json_of_text(t->status),
+                 json_of_text(change->word));
 }

@@ -16,12 +16,18 @@
 json_t *settings_read(stint *s, const char *kind, const char *group,
                       const char *name);
 
-/* Adds "changes": {NAME: {"old": …, "new": …}} to an entry, if settings differ.
- * The entry stays small enough for stint_add_audit. It does not show the values
- * of args and vars, nor those that `hides` names. `hides` may be NULL. The
- * settings of several tasks have names of the form ID/NAME. */
-void settings_changes_put(json_t *entry, json_t *old, json_t *now,
-                          bool (*hides)(const void *arg, const char *name),
-                          const void *arg);
+/* Returns the settings of the first SETTINGS_MANY_MAX tasks, each as ID/NAME, or
+ * NULL. An id may be GROUP/ID, and `group` may be NULL. */
+enum { SETTINGS_MANY_MAX = 20 };
+json_t *settings_read_many(stint *s, const char *group, const char *const *ids,
+                           size_t n);
+
+/* Adds the settings `own` of one task to `all` in that form, and frees them. */
+void settings_merge(json_t *all, const char *id, json_t *own);
+
+/* Notes a task that stint_act is about to change. `noted` becomes the member
+ * "changes" of an entry, whose "old" lists the different old values. */
+void settings_bulk_note(json_t *noted, const struct stint_act_options *o,
+                        const struct stint_status *t);
 
 #endif

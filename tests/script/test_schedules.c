@@ -136,7 +136,8 @@ static int listed(const char *only_trouble, int is_reaping)
     do {
         const char *page = ASK("schedules", cursor, only_trouble);
         const char *end = NULL; /* of the cursor */
-        for (const char *at = page; (at = strstr(at, " QUEUED ")) != NULL; at++) {
+        for (const char *at = page; (at = strstr(at, " QUEUED ")) != NULL;
+             at++) {
             const char *id = at;
             while (*id != 's')
                 id--;
@@ -144,7 +145,8 @@ static int listed(const char *only_trouble, int is_reaping)
             n += !is_seen[strtol(id + 1, NULL, 10)]++;
         }
         snprintf(cursor, sizeof(cursor), "%.*s",
-                 (int)(end != NULL ? (size_t)(end - page) : strlen(page)), page);
+                 (int)(end != NULL ? (size_t)(end - page) : strlen(page)),
+                 page);
         if (is_reaping)
             ASK("sample");
     } while (*cursor != '\0');

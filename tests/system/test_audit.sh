@@ -87,7 +87,28 @@ synchronize '{"id":"s","function":"f","cronline":"0 9 * * *"}' --dry-run
 contains "schedules sync" 'cronline: "0 1 * * *" -> "0 2 * * *"' "$(changes)"
 http PUT owners/shop/schedules '{"schedules":[{"id":"s","function":"f","cronline":"0 5 * * *","args":["private"]}]}'
 contains "the same over HTTP" 's/cronline: "0 2 * * *" -> "0 5 * * *"' "$(changes)"
+http PUT owners/shop/schedules '{"schedules":[{"id":"s","function":"f","cronline":"0 6 * * *","group_name":"far"}]}'
+contains "a move over HTTP" 's/group_name: "main" -> "far"' "$(changes)"
+contains "has the old values" 's/cronline: "0 5 * * *" -> "0 6 * * *"' "$(changes)"
+synchronize '{"id":"s","function":"f","cronline":"0 7 * * *"}'
+contains "a move by the command" 'group_name: "far" -> "main"' "$(changes)"
+contains "has them, too" 'cronline: "0 6 * * *" -> "0 7 * * *"' "$(changes)"
+contains "a declaration over HTTP names its namesakes" '"namesakes":[{"id":"s","group_name":"main"}]' \
+    "$(curl -s -X PUT "$url/api/v1/tasks/s?group_name=far" -H 'Content-Type: application/json' \
+        -d '{"function":"f","start_time":"2997-03-04 09:30","timezone":"Europe/Rome"}')"
+contains "and has one entry" 'start_time: null -> "2997-03-04T08:30:00.000Z"' "$(changes)"
+queue 3 m noop ',"tags":["bulk"]'
+"$STINT" set-priority m1 m2 4
+equal "several named tasks" "m1/priority: 0 -> 4
+m2/priority: 0 -> 4" "$(changes)"
+"$STINT" set-priority --matching --tag bulk --yes 7
+contains "all that fit a filter" "priority: [4,0] -> 7" "$(changes)"
+http POST tasks/actions '{"action":"stop","ids":["main/m1"]}'
+contains "named tasks over HTTP" 'main/m1/status: "QUEUED" -> "STOPPED"' "$(changes)"
+http POST tasks/actions '{"action":"requeue","filter":{"tag":"bulk"}}'
+equal "a filter over HTTP" 'status: ["STOPPED"] -> "QUEUED"' "$(changes)"
 synchronize ''
+contains "the old values of a removed schedule" 'cronline: "0 7 * * *" -> null' "$(changes)"
 contains "a schedule that it removes" "sync-remove  /tasks/s" "$("$STINT" audit --limit 1)"
 equal "no secret is in the log" 0 \
     "$(R ZRANGE '{stint}:audit' 0 -1 | grep -c 'classified\|confidential\|private')"

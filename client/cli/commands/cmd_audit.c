@@ -9,8 +9,8 @@ const char cmd_audit_usage[] =
     "usage: stint audit [options]\n"
     "\n"
     "Shows the changes that were made with the command line, the dashboard\n"
-    "or HTTP, the newest first. A change of one task, group or limit comes\n"
-    "with its old and new values. Arguments of tasks are never shown.\n"
+    "or HTTP, and the declarations of programs, the newest first. They come\n"
+    "with their old and new values. Arguments of tasks are never shown.\n"
     "\n"
     "  --limit N         Show at most N entries, or all with 0. Default:\n"
     "                    20.\n";

@@ -72,13 +72,13 @@ static void dependent_count(const struct stint_requeued *t, void *arg)
     r->n_dependents += t->is_dependent != 0;
 }
 
-/* Only a change of one task is recorded with old and new values. */
 static struct record ids_record(stint *s, const struct words *ids,
                                 const struct plan *p)
 {
     return record_begin(s, (struct record){p->m.change->name, "tasks",
                                            ids->n == 1 ? ids->at[0] : NULL,
-                                           .group = p->group});
+                                           .group = p->group,
+                                           .ids = ids->n > 1 ? ids : NULL});
 }
 
 /* In one call, so that children wait for parents. */

@@ -2,7 +2,6 @@
 /* stint queue-task: one task from options. queue_file.c does the files. */
 #include "follow.h"
 #include "queue_file.h"
-#include "record.h"
 #include "schedules.h"
 #include "unused.h"
 
@@ -14,9 +13,9 @@
 #include <unistd.h>
 
 #include "input/entry_options.h"
-#include "time/sheet_time.h"
 #include "task/option_table.h"
 #include "task_options_help.h"
+#include "time/sheet_time.h"
 
 const char cmd_queue_task_usage[] =
     "usage: stint queue-task FUNCTION [options]\n"
@@ -333,7 +332,7 @@ static int task_queue(const struct common *common, const stint_task *task,
     struct stint_errors errors = {0};
     stint_task *const one[] = {(stint_task *)(uintptr_t)task};
     size_t done = 0, bad = 0;
-    int rc = record_queue_tasks(s, one, 1, &done, &bad, NULL, &err);
+    int rc = stint_queue_tasks(s, one, 1, &done, &bad, NULL, NULL, &err);
     if (rc >= 0) {
         if (stint_task_duplicate(task) && !common->json)
             message("task %s has the unique key, and was %s",

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "record.h"
+#include "task/settings_json.h"
 #include "unused.h"
 
 enum { FAILURES_SHOWN = 10 };
@@ -14,6 +15,8 @@ enum { FAILURES_SHOWN = 10 };
 struct going {
     struct progress bar;
     size_t failed, done;
+    const struct matching *m;
+    json_t *old_values; /* for the audit log; NULL in a dry run */
 };
 
 int matching_check(const struct command *c, const struct matching *m)
@@ -40,12 +43,19 @@ static void on_task(const char *group, const char *id,
     g->failed++;
 }
 
-/* Changes or counts all tasks that fit, step by step, and adds to *sum. total:
- * how many there are; 0: unknown. */
-static int all_steps(stint *s, struct matching *m, bool dry, uint64_t total,
-                     struct stint_acted *sum, struct stint_err *err)
+static void on_found(const struct stint_status *t, void *arg)
 {
-    struct going g = {.failed = 0};
+    const struct going *g = arg;
+    settings_bulk_note(g->old_values, &g->m->act, t);
+}
+
+/* Changes all tasks that fit, step by step, and adds to *sum and old_values.
+ * Without old_values, it only counts. total: how many there are; 0: unknown. */
+static int all_steps(stint *s, struct matching *m, json_t *old_values,
+                     uint64_t total, struct stint_acted *sum,
+                     struct stint_err *err)
+{
+    struct going g = {.m = m, .old_values = old_values};
     char *cursor = NULL, *next = NULL;
     int rc;
     progress_start(&g.bar, (size_t)total);
@@ -53,7 +63,8 @@ static int all_steps(stint *s, struct matching *m, bool dry, uint64_t total,
         struct stint_acted step = STINT_ACTED_INIT;
         m->act.action = m->change->name;
         m->act.filter = &m->filter;
-        m->act.dry_run = dry;
+        m->act.dry_run = !old_values;
+        m->act.on_found = old_values ? on_found : NULL;
         m->act.cursor = cursor;
         m->act.on_task = on_task;
         m->act.arg = &g;
@@ -115,7 +126,7 @@ int matching_run(const struct common *common, struct matching *m)
     struct stint_acted sum = STINT_ACTED_INIT;
     struct stint_err err = {0};
     bool counts = m->dry_run || !m->yes;
-    int rc = counts ? all_steps(s, m, true, 0, &sum, &err) : 0;
+    int rc = counts ? all_steps(s, m, NULL, 0, &sum, &err) : 0;
     if (!rc && !m->dry_run) {
         if (counts && sum.matched && !is_agreed(m, sum.matched)) {
             message("nothing was changed");
@@ -124,11 +135,14 @@ int matching_run(const struct common *common, struct matching *m)
         }
         uint64_t total = sum.matched;
         sum = (struct stint_acted)STINT_ACTED_INIT;
-        rc = all_steps(s, m, false, total, &sum, &err);
+        json_t *old_values = json_new_object();
+        rc = all_steps(s, m, old_values, total, &sum, &err);
         if (sum.done)
             record_change(s, (struct record){m->change->name, "tasks",
                                              .n_tasks = (int64_t)sum.done,
-                                             .filter = &m->filter});
+                                             .filter = &m->filter,
+                                             .bulk_changes = old_values});
+        json_decref(old_values);
     }
     if (!rc && !sum.matched && m->filter.group)
         unused_group_warn(s, m->filter.group, 0);

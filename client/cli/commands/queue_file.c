@@ -14,7 +14,6 @@
 #include <jansson.h>
 
 #include "input/entries.h"
-#include "record.h"
 #include "schedules.h"
 #include "unused.h"
 
@@ -442,8 +441,8 @@ static int chunk_queue(struct bulk *b, stint_task *const *tasks,
 {
     struct stint_err err = {0};
     size_t done = 0, bad = n;
-    int rc =
-        record_queue_tasks(b->s, tasks, n, &done, &bad, &b->progress, &err);
+    int rc = stint_queue_tasks(b->s, tasks, n, &done, &bad, progress_update,
+                               &b->progress, &err);
     if (rc >= 0)
         done = n;
     if (rc > 0)

@@ -14,20 +14,16 @@ struct record {
     struct stint_search_options *filter; /* NULL: none */
     const char *group;                   /* of the task or limit; NULL: any */
     json_t *old;                         /* see record_begin */
+    const struct words *ids;             /* of several tasks, or NULL */
+    json_t *bulk_changes; /* see settings_bulk_note; borrowed, or NULL */
 };
 
-/* Call it before a change of one task, group or limit. It returns `r` with the
+/* Call it before a change of named tasks, a group or a limit. It returns `r` with the
  * present settings, so that the entry can show old and new values. Pass the
  * result to record_end. */
 struct record record_begin(stint *s, struct record r);
 /* Records the change if it is done, and frees what record_begin has read. */
 void record_end(stint *s, struct record r, bool is_done);
-
-/* Calls stint_queue_tasks, and records each declaration that has created or
- * changed its task. */
-int record_queue_tasks(stint *s, stint_task *const *tasks, size_t n,
-                       size_t *done, size_t *bad, struct progress *progress,
-                       struct stint_err *err);
 
 /* Never fails: the change is done, and not every user of Redis may write the
  * audit log. */

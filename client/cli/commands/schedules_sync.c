@@ -87,58 +87,6 @@ static void change_print(const struct stint_sync_change *c, void *arg)
     fflush(stdout); /* the line must not be lost if the command is killed */
 }
 
-struct syncing {
-    stint *s;
-    const struct schedules_options *o;
-    struct record records[STINT_SYNC_MAX]; /* of the wanted schedules */
-    size_t n_records;
-};
-
-/* Prints a change, and records it in the audit log. A schedule that is removed
- * or has moved gets no old values, because the file does not name its place. */
-static void change_note(const struct stint_sync_change *c, void *arg)
-{
-    static const char *const idle[] = {"unchanged", "stopped", "refused"};
-    const struct syncing *y = arg;
-    struct record r = {"sync", "tasks", c->id, .n_tasks = 1,
-                       .group = c->group_name};
-    bool has_changed = !y->o->dry_run;
-    change_print(c, (void *)&y->o->common);
-    for (size_t i = 0; i < sizeof idle / sizeof *idle; i++)
-        has_changed &= strcmp(c->change, idle[i]) != 0;
-    for (size_t i = 0; i < y->n_records; i++)
-        if (!strcmp(y->records[i].name, c->id) &&
-            !strcmp(y->records[i].group, c->group_name))
-            r.old = y->records[i].old;
-    r.action = !strcmp(c->change, "removed") ? "sync-remove"
-               : !strcmp(c->change, "moved") ? "sync-move"
-                                             : "sync";
-    if (has_changed)
-        record_change(y->s, r);
-}
-
-static int wanted_sync(stint *s, const struct wanted *w,
-                       const struct schedules_options *o,
-                       const struct stint_sync_options *how,
-                       struct stint_err *err)
-{
-    struct syncing *y = memory_new(1, sizeof *y);
-    y->s = s;
-    y->o = o;
-    /* If Redis is away, one failed read is enough. */
-    for (size_t i = 0;
-         i < w->n && !o->dry_run && (i == 0 || y->records[i - 1].old); i++)
-        y->records[y->n_records++] = record_begin(
-            s, (struct record){"sync", "tasks", stint_task_id(w->tasks[i]),
-                               .group = stint_task_group(w->tasks[i])});
-    int rc = stint_sync_schedules(s, o->owner, w->tasks, w->n, how, change_note,
-                                  y, err);
-    while (y->n_records > 0)
-        record_end(s, y->records[--y->n_records], false);
-    free(y);
-    return rc;
-}
-
 static int wanted_apply(stint *s, const struct wanted *w,
                         const struct schedules_options *o)
 {
@@ -148,7 +96,8 @@ static int wanted_apply(stint *s, const struct wanted *w,
     how.rollback = !o->keeps_newer;
     how.allow_empty = o->yes;
     how.dry_run = o->dry_run;
-    int rc = wanted_sync(s, w, o, &how, &err);
+    int rc = stint_sync_schedules(s, o->owner, w->tasks, w->n, &how,
+                                  change_print, (void *)&o->common, &err);
     if (rc < 0 && err.code == STINT_INVALID) {
         message("%s: %s%s", w->name, err.text,
                 strstr(err.text, "remove all") ? "; add --yes to do that" : "");
@@ -166,18 +115,6 @@ static int wanted_apply(stint *s, const struct wanted *w,
     return EXIT_DONE;
 }
 
-/* A schedule that moves has a namesake until its run ends, which is no fault. */
-static int move_find(const struct stint_schedule *c, void *arg)
-{
-    struct wanted *w = arg;
-    for (size_t i = 0; c->move && i < w->n; i++)
-        if (!strcmp(stint_task_id(w->tasks[i]), c->task->id)) {
-            stint_task_free(w->tasks[i]);
-            w->tasks[i] = w->tasks[--w->n];
-        }
-    return 0;
-}
-
 int schedules_sync_run(const struct command *c,
                        const struct schedules_options *o)
 {
@@ -189,8 +126,7 @@ int schedules_sync_run(const struct command *c,
     stint *s = status ? NULL : common_open(&o->common, &status);
     if (s)
         status = wanted_apply(s, &w, o);
-    if (s && status == EXIT_DONE && !o->dry_run &&
-        stint_schedules(s, NULL, 0, move_find, &w, NULL, NULL) == 0)
+    if (s && status == EXIT_DONE && !o->dry_run)
         namesakes_warn(s, w.tasks, w.n);
     stint_close(s);
     while (w.n > 0)

@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "cli.h"
-#include "time/sheet_time.h"
 #include "text/buf.h"
+#include "time/sheet_time.h"
 
 /* ---- Members ------------------------------------------------------------ */
 

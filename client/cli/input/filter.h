@@ -42,7 +42,7 @@ bool filter_is_given(const struct stint_search_options *o);
     "  --from T          Only tasks that are due, began to run or ended at\n"  \
     "                    this time or later. Write it as for queue-task.\n"    \
     "  --until T         Only those at this time or earlier.\n"                \
-    "  --timezone Z      The zone of such a time that has no offset.\n" \
+    "  --timezone Z      The zone of such a time that has no offset.\n"        \
     "  --scheduled       Only tasks with a cronline, or repeats other than\n"  \
     "                    1.\n"
 

@@ -219,7 +219,8 @@ static int times_read(const struct command *c, const struct option_row *rows,
         if (rows[i].kind != OPTION_TIME || !*text)
             continue;
         char *out = common->times[n++];
-        enum sheet_time kind = sheet_time_read(*text, common->timezone, out, &err);
+        enum sheet_time kind =
+            sheet_time_read(*text, common->timezone, out, &err);
         if (kind == SHEET_TIME_LOCAL)
             *text = out;
         if (kind == SHEET_TIME_WRONG || stint_time_check(*text, &err))
@@ -306,6 +307,7 @@ int common_options(const struct common *common, struct stint_options *o)
     empty_url_warn(common->url);
     o->url = common->url;
     o->name_space = common->name_space;
+    o->audit_as = "CLI";
     o->spool = common->spool;
     o->spool_max_bytes = common->spool_max;
     if (url && !strcmp(url, "memory:")) { /* it would end with us */

@@ -30,8 +30,11 @@ struct stint_options {
     const char *spool;
     /* The most that the files of the spool may take. 0 means 64 MiB. */
     int64_t spool_max_bytes;
+    /* The `method` with which declarations stand in the audit log, up to 15
+     * bytes. NULL means "C". With "", the library records none. */
+    const char *audit_as;
 };
-#define STINT_OPTIONS_INIT {sizeof(struct stint_options), 0, 0, 0, 0, 0}
+#define STINT_OPTIONS_INIT {sizeof(struct stint_options), 0, 0, 0, 0, 0, 0}
 
 /* Connects to Redis, and returns a handle that you close with stint_close. `o`
  * may be NULL. With a spool, the call succeeds even if Redis is away.
@@ -801,9 +804,12 @@ struct stint_act_options {
      * these. One call then does everything. If over 10,000 tasks fit or depend
      * on them, it fails with TOO_BIG and changes nothing. */
     int64_t dependents;
+    /* It gets each task as it is before the change, and `arg`. It may be NULL.
+     * A task may come twice, and its change may still fail. */
+    void (*on_found)(const struct stint_status *t, void *arg);
 };
 #define STINT_ACT_OPTIONS_INIT                                                 \
-    {sizeof(struct stint_act_options), 0, 0, 0, 0, 0, 0, 0, 0, 0, 0}
+    {sizeof(struct stint_act_options), 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0}
 
 /* The counts of one call of stint_act. Initialize it with STINT_ACTED_INIT. */
 struct stint_acted {

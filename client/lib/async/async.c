@@ -239,6 +239,7 @@ static int async_connect(struct stint_async *a, const struct stint_options *o,
         return -1;
     a->timeout_ms = to.timeout_ms;
     a->conf = to.conf;
+    learnt_set_audit(&a->learnt, full.audit_as);
     a->learnt.url = url_facts_of(&to.conf);
     a->is_cluster = to.conf.n_nodes > 0;
     err_set(&a->why, STINT_UNREACHABLE,

@@ -163,6 +163,9 @@ static int act_collect(const struct stint_status *t, void *arg)
     a->lacks_memory = ARRAY_RESERVE(&a->tasks, &a->room, a->n + 1) != 0;
     if (a->lacks_memory)
         return 1;
+    if (a->o.on_found != NULL && a->phase != PHASE_FIRST &&
+        !(is_marked && act_is(a, CHANGE_REQUEUE)))
+        a->o.on_found(t, a->o.arg);
     struct act_task *to = &a->tasks[a->n++];
     *to = (struct act_task){0};
     snprintf(to->group, sizeof(to->group), "%s", t->group_name);

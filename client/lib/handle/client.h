@@ -33,6 +33,7 @@ struct url_facts url_facts_of(const struct conf *c);
  * while one waits, others change it. */
 struct learnt {
     struct url_facts url;
+    char audit_as[16];          /* see stint_options */
     struct group_known **known; /* see parts.h; a row stays where it is */
     size_t n_known, known_cap;
     struct name_map by_name;  /* of the same rows */
@@ -44,6 +45,7 @@ struct learnt {
     int may_not_watch;     /* Redis has refused it to this user */
     group_name away;       /* ""; else only this group of a cluster was away */
 };
+void learnt_set_audit(struct learnt *l, const char *audit_as);
 void learnt_close(struct learnt *l);
 
 struct stint {

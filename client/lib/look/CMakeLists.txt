@@ -10,6 +10,7 @@ target_sources(stintcore PRIVATE
   ids_exist.c
   listing.c
   locate.c
+  namesakes.c
   schedules.c
   search.c
   search_ended.c

@@ -2,6 +2,7 @@
 # Checks, orders and sends new tasks.
 target_sources(stintcore PRIVATE
   queue.c
+  queue_audit.c
   queue_check.c
   queue_confirm.c
   queue_cycle.c

@@ -62,6 +62,10 @@ int queue_tasks(struct queueing *q, struct stint_err *err);
 int queue_check(struct queueing *q, struct stint_err *err);
 struct durability queue_durability(stint_task *const *tasks, size_t n);
 
+/* Returns the reply of task_status about one task, or NULL and err. */
+struct redisReply *queue_stored_read(stint *s, const char *group,
+                                     const char *id, struct stint_err *err);
+
 /* Errors: NOMEM, or of the call. */
 int queue_declared_compare(struct queueing *q, struct stint_err *err);
 

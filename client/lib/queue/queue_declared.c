@@ -17,16 +17,14 @@
 #include "handle/parts.h"
 #include "look/status.h"
 
-/* Returns the reply of task_status. NULL: err. */
-static struct redisReply *stored_read(stint *s, const stint_task *t,
-                                      struct stint_err *err)
+struct redisReply *queue_stored_read(stint *s, const char *group,
+                                     const char *id, struct stint_err *err)
 {
     group_name part;
     struct stint_err why = {0};
-    const char *id = t->id;
     struct redisReply *r = NULL;
-    if (parts_refresh(s, t->group, &why) >= 0) {
-        parts_route(s, t->group, id, part);
+    if (parts_refresh(s, group, &why) >= 0) {
+        parts_route(s, group, id, part);
         r = status_call(s, part, "1", &id, 1, &why);
     }
     if (r == NULL) /* UNKNOWN would mean that the task may be queued */
@@ -40,7 +38,7 @@ static int declared_compare(stint *s, stint_task *t, struct stint_err *err)
     struct task_state st = {0};
     struct task_comparison c;
     size_t len, record_len;
-    struct redisReply *r = stored_read(s, t, err);
+    struct redisReply *r = queue_stored_read(s, t->group, t->id, err);
     if (r == NULL)
         return -1;
     const char *record = reply_str(r, 1, &record_len);
@@ -69,7 +67,7 @@ int queue_adopt_stored(struct queueing *q, struct stint_err *err)
         size_t len;
         if (t->is_declared || strstr(t->rules, "seal=") == NULL)
             continue;
-        struct redisReply *r = stored_read(q->s, t, err);
+        struct redisReply *r = queue_stored_read(q->s, t->group, t->id, err);
         if (r == NULL)
             return -1;
         const char *text = reply_str(r, 2, &len);

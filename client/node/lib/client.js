@@ -9,10 +9,11 @@ import {backlogRead} from './backlog.js';
 import {Batch} from './batches.js';
 import {breakersRead} from './breaker.js';
 import {Caller, replyMs} from './caller.js';
+import {auditRecord, optionsNow} from './audit.js';
 import {commandSend} from './command.js';
 import {Connection} from './connection.js';
 import {cycleCheck} from './cycle.js';
-import {declaration, declared, meaningCompare} from './declare.js';
+import {declaration, declared, meaningCompare, namesakesWarn} from './declare.js';
 import {durabilityCheck, durabilityMost, durabilityWait} from './durability.js';
 import {StintError} from './errors.js';
 import {eventsRead} from './events.js';
@@ -221,9 +222,14 @@ export class Client {
     // It keeps its history. options: those of a task, with args.
     async schedule(id, fn, options = {}) {
         const keys = keysLoad(), task = declaration(id, fn, options, keys);
+        const groups = this.#groups.timed(), old = await optionsNow(groups, task.group, id);
         // Without the caller's trace: it would differ at each deployment.
-        await this.#send(this.#groups.timed(), [task], keys, {});
-        return declared(task);
+        await this.#send(groups, [task], keys, {});
+        const word = declared(task);
+        if (word !== 'unchanged')
+            await auditRecord(groups, 'declare', task.group, id, old);
+        await namesakesWarn(groups, word === 'created' ? [task] : []);
+        return word;
     }
 
     // See index.d.cts.

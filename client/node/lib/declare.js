@@ -5,7 +5,7 @@ import {isDeepStrictEqual} from 'node:util';
 
 import {Refused} from './errors.js';
 import {keysLoad, sealReady} from './seal.js';
-import {isThere, objectRead, stateRead} from './status.js';
+import {hasEnded, isThere, objectRead, stateRead} from './status.js';
 import {taskMake, valueDigest} from './task.js';
 
 const TIES = ['depends_on', 'batch', 'after_batch', 'unique', 'unique_for'];
@@ -75,4 +75,22 @@ export function declared(task) {
         process.emitWarning(`the schedule ${task.id} is stopped, and stays so; to start it: ` +
             `stint requeue-task ${task.id} --group ${task.group}`, 'StintWarning');
     return task.duplicate.word === 'KEPT' ? 'unchanged' : 'changed';
+}
+
+/** Warns of each task of another group that has the id of one of these and will run.
+ * @param {import('./groups.js').Groups} groups @param {{id: string, group: string}[]} tasks */
+export async function namesakesWarn(groups, tasks) {
+    try {
+        for (const group of tasks.length > 0 ? await groups.all() : []) {
+            const ids = tasks.filter((task) => task.group !== group).map((task) => task.id);
+            for (const [id, [record, mark]] of await groups.look(group, ids))
+                if (mark === '+' && !hasEnded(stateRead(record).status) &&
+                    !record.includes(' leaves='))
+                    process.emitWarning(`${id} is also a task of the group ${group}, and both ` +
+                        `will run; to remove that one: stint delete-task ${id} --group ${group}`,
+                    'StintWarning');
+        }
+    } catch {
+        // The declarations are done, and this is only a warning.
+    }
 }

@@ -3,7 +3,8 @@
 // lua/verbs/fleet/fleet_owner.lua lists the steps that this module takes.
 import {createHash} from 'node:crypto';
 
-import {declaration, declared, meaningCompare, meaningDigest} from './declare.js';
+import {auditRecord, optionsNow} from './audit.js';
+import {declaration, declared, meaningCompare, meaningDigest, namesakesWarn} from './declare.js';
 import {Refused, StintError} from './errors.js';
 import {namesCheck} from './names.cjs';
 import {deliver} from './parents.js';
@@ -97,12 +98,13 @@ class Sync {
         }
         for (const [id, names] of unwanted)
             for (const group of names)
-                await this.#attempt(changeMake(id, group), async (groups, change) => {
-                    if (await this.#retire(groups, change, group, ''))
-                        change.change = 'removed';
-                });
-        if (!this.#isDry)
-            await this.#step('end', token, this.#gone.join(' '));
+                await this.#attempt(changeMake(id, group),
+                                    (groups, change) => this.#remove(groups, change));
+        if (this.#isDry)
+            return;
+        await this.#step('end', token, this.#gone.join(' '));
+        await namesakesWarn(this.#groups.timed(), this.changes.filter(
+            (c) => c.change === 'created').map((c) => ({id: c.id, group: c.group_name})));
     }
 
     /** @param {string} step @param {...string} args @returns {Promise<string[]>} */
@@ -135,14 +137,37 @@ class Sync {
         task.rules += ` owner=${this.#owner} sync=${this.#token}`;
         if (oldGroups.length > 0)
             task.rules += ` arrives=${oldGroups.join(',')}`;
+        let old = await this.#optionsNow(groups, task.group, task.id);
         await (this.#isDry ? declarationTry : this.#queue)(groups, task, keys);
         if (task.duplicate?.note === 'superseded')
             throw new Superseded();
         const word = declared(task);
         change.change = task.duplicate?.note === 'stopped' ? 'stopped' : word;
-        for (const group of oldGroups)
-            if (await this.#retire(groups, change, group, groups.route(task.group, task.id)))
+        for (const group of oldGroups) {
+            const there = await this.#optionsNow(groups, group, task.id);
+            if (await this.#retire(groups, change, group, groups.route(task.group, task.id))) {
                 Object.assign(change, {change: 'moved', from_group: group});
+                old = there;
+            }
+        }
+        if (!this.#isDry && !['unchanged', 'stopped'].includes(change.change))
+            await auditRecord(groups, change.from_group ? 'sync-move' : 'sync', task.group,
+                              task.id, old);
+    }
+
+    /** @param {Groups} groups @param {Change} change */
+    async #remove(groups, change) {
+        const old = await this.#optionsNow(groups, change.group_name, change.id);
+        if (!await this.#retire(groups, change, change.group_name, ''))
+            return;
+        change.change = 'removed';
+        if (!this.#isDry)
+            await auditRecord(groups, 'sync-remove', change.group_name, change.id, old);
+    }
+
+    /** @param {Groups} groups @param {string} group @param {string} id */
+    async #optionsNow(groups, group, id) {
+        return this.#isDry ? {} : optionsNow(groups, group, id);
     }
 
     /** Takes the schedule out of the group, and returns whether it was there.

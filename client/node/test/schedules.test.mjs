@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: MIT
 // Schedules are listed and synchronized.
 import assert from 'node:assert/strict';
+import {execFileSync} from 'node:child_process';
+import {once} from 'node:events';
 import {writeFileSync} from 'node:fs';
 import path from 'node:path';
 import test from 'node:test';
 import {setTimeout as sleep} from 'node:timers/promises';
 
 import {Client, setDefaultClient, syncSchedules, task} from '../index.js';
-import {Server, libraries} from './server.mjs';
+import {STINT, Server, libraries} from './server.mjs';
 
 const INDEX = new URL('../index.js', import.meta.url);
 const LEAP = '0 3 29 2 *';
@@ -41,6 +43,32 @@ test('an old worker undoes nothing, but a rollback does', {skip}, async (t) => {
     await client.forgetOwner('shop');
     assert.equal(changes(await sync(young)), 'a:moved b:removed');
     assert.equal(changes(await sync({}, {allowEmpty: true})), 'a:removed');
+});
+
+test('declarations are in the audit log', {skip}, async (t) => {
+    const client = new Client(server.url, {namespace: 'audit'});
+    t.after(() => client.close());
+    const one = (id, group) => ({id, function: 'f', cronline: LEAP, group});
+    await client.schedule('d', 'f', {cronline: LEAP, args: ['secret']});
+    for (let i = 0; i < 2; i++)
+        await client.schedule('d', 'f', {cronline: '0 4 29 2 *', args: ['private']});
+    await client.syncSchedules('shop', [one('a', 'main'), one('b', 'main')]);
+    await client.syncSchedules('shop', [one('a', 'far')], {dryRun: true});
+    await client.syncSchedules('shop', [one('a', 'other')]);
+    const log = execFileSync(STINT, ['audit', '--json', '--url', server.url, '--namespace', 'audit'],
+                             {encoding: 'utf8'});
+    const entries = log.trim().split('\n').reverse().map((line) => JSON.parse(line));
+    assert.deepEqual(entries.map((e) => e.details.action),
+                     ['declare', 'declare', 'sync', 'sync', 'sync-move', 'sync-remove']);
+    assert.deepEqual(entries[1].changes.cronline, {old: LEAP, new: '0 4 29 2 *'});
+    assert.equal(entries[1].changes.args.old, '(hidden)');
+    assert.deepEqual(entries[4].changes.group_name, {old: 'main', new: 'other'});
+    assert.deepEqual(entries[5].changes.cronline, {old: LEAP, new: null});
+    assert.doesNotMatch(log, /secret|private/);
+
+    const warned = once(process, 'warning');
+    await client.schedule('d', 'f', {cronline: LEAP, group: 'other'});
+    assert.match((await warned)[0].message, /^d is also a task of the group main/);
 });
 
 test('functions declare schedules', {skip}, async (t) => {

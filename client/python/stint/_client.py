@@ -9,13 +9,14 @@ from functools import partial
 from itertools import islice
 from typing import TYPE_CHECKING, Any
 
-from . import (_batches, _fleet, _matching, _memory, _schedules, _search,
-               _status, _sync, _trace)
+from . import (_audit, _batches, _fleet, _matching, _memory, _schedules,
+               _search, _status, _sync, _trace)
 from ._actions import ACTIONS
 from ._backlog import backlog_read
 from ._breaker import breakers_read, call_parts
 from ._cycle import cycle_check
-from ._declare import Declared, declaration, declared, meaning_compare
+from ._declare import (Declared, declaration, declared, meaning_compare,
+                       namesakes_warn)
 from ._durability import durability_check, durability_wait
 from ._errors import Error, NotFound, Refused, WaitTimeout
 from ._events import Events
@@ -201,9 +202,14 @@ class Client:
         The options are those of `queue_task`."""
         task = declaration(id, _task_options(function, args, vars, options))
         with self._link.deadline.call():
+            old = _audit.options_now(self._link, task.group, id)
             meaning_compare(self._link, task)
             self._queue([task], None)
-        return declared(task)
+            word = declared(task)
+            if word != "unchanged":
+                _audit.record(self._link, "declare", task.group, id, old)
+        namesakes_warn(self._link, [task] if word == "created" else [])
+        return word
 
     def sync_schedules(self, owner: str,
                        schedules: Iterable[Mapping[str, Any]], *,

@@ -3,13 +3,15 @@
 or changes it if it differs."""
 from __future__ import annotations
 
+import contextlib
 import json
 import logging
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any, Literal
 
-from ._errors import Refused
+from ._errors import Error, Refused
 from ._link import Link
+from ._script import Failed
 from ._seal import keys_load, unseal
 from ._status import State
 from ._task import Task, unique_key
@@ -101,3 +103,18 @@ def declared(task: Task) -> Declared:
                     "stint requeue-task %s --group %s", task.id, task.id,
                     task.group)
     return "unchanged" if task.duplicate[0] == "KEPT" else "changed"
+
+
+def namesakes_warn(link: Link, tasks: Sequence[Task]) -> None:
+    """Logs a warning for each task of another group that has the id of one of
+    these and will run. Raises nothing."""
+    with contextlib.suppress(Error, Failed), link.deadline.call():
+        for group in link.groups_wanted(None) if tasks else ():
+            ids = [task.id for task in tasks if task.group != group]
+            for id, (record, mark) in link.look(group, ids).items():
+                if mark == "+" and not State(record).has_ended() \
+                        and " leaves=" not in record:
+                    log.warning("%s is also a task of the group %s, and both "
+                                "will run; to remove that one: stint "
+                                "delete-task %s --group %s", id, group, id,
+                                group)

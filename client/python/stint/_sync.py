@@ -10,8 +10,9 @@ import re
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
+from . import _audit
 from ._declare import (declaration, declared, log, meaning_compare,
-                       meaning_digest)
+                       meaning_digest, namesakes_warn)
 from ._errors import Error, Refused, StateError
 from ._link import Link
 from ._parents import deliver
@@ -133,6 +134,8 @@ class Sync:
                 self._attempt(self._remove, _change(id, group, ""))
         if not self._is_dry:
             self._step("end", self._token, " ".join(self._gone))
+            namesakes_warn(self._link, [tasks[c["id"]] for c in self._changes
+                                        if c["change"] == "created"])
 
     def _attempt(self, act: Callable[..., None], change: Change,
                  *args: Any) -> None:
@@ -152,6 +155,7 @@ class Sync:
         t.rules += " owner=%s sync=%s" % (self._owner, self._token)
         if old_groups:
             t.rules += " arrives=" + ",".join(old_groups)
+        old = self._options_now(t.group, t.id)
         meaning_compare(self._link, t)
         (self._try if self._is_dry else self._queue)(t)
         if t.note == "superseded":
@@ -159,8 +163,20 @@ class Sync:
         word = declared(t)
         change["change"] = "stopped" if t.note == "stopped" else word
         for group in old_groups:
+            old = self._options_now(group, t.id) or old
             if self._retire(change, group, self._link.route(t.group, t.id)):
                 change.update(change="moved", from_group=group)
+        self._record(change, old)
+
+    def _options_now(self, group: str, id: str) -> _audit.Options:
+        return {} if self._is_dry else _audit.options_now(self._link, group, id)
+
+    def _record(self, change: Change, old: _audit.Options) -> None:
+        word = change["change"]
+        if not self._is_dry and word not in ("unchanged", "stopped"):
+            action = {"moved": "sync-move", "removed": "sync-remove"}
+            _audit.record(self._link, action.get(word, "sync"),
+                          change["group_name"], change["id"], old)
 
     def _try(self, t: Task) -> None:
         """Asks what the declaration would do. The usual way of queueing would
@@ -176,8 +192,10 @@ class Sync:
             t.duplicate, t.note = (reply[1], reply[3]), reply[2]
 
     def _remove(self, change: Change) -> None:
+        old = self._options_now(change["group_name"], change["id"])
         if self._retire(change, change["group_name"], ""):
             change["change"] = "removed"
+            self._record(change, old)
 
     def _retire(self, change: Change, group: str, to: str) -> bool:
         """Takes the schedule out of the group, and returns whether it was

@@ -43,6 +43,36 @@ class Schedules(unittest.TestCase):
         return {s["id"]: s["group_name"] for s in self.client.schedules()
                 if not s["disabled"]}
 
+    def test_declarations_are_in_the_audit_log(self):
+        self.client.schedule("d", "f", ["secret"], cronline=LEAP)
+        for _ in range(2):
+            self.client.schedule("d", "f", ["private"], cronline="0 4 29 2 *")
+        self.sync({"a": "main", "b": "main"})
+        self.sync({"a": "far"}, dry_run=True)
+        self.sync({"a": "other"})
+        log = subprocess.run(
+            [PROGRAM, "audit", "--json", "--url", self.server.url],
+            check=True, capture_output=True, text=True).stdout
+        entries = [json.loads(line) for line in reversed(log.splitlines())]
+        self.assertEqual([e["details"]["action"] for e in entries], [
+            "declare", "declare", "sync", "sync", "sync-move", "sync-remove"])
+        self.assertEqual(entries[1]["changes"]["cronline"],
+                         {"old": LEAP, "new": "0 4 29 2 *"})
+        self.assertEqual(entries[1]["changes"]["args"]["old"], "(hidden)")
+        self.assertEqual(entries[4]["changes"]["group_name"],
+                         {"old": "main", "new": "other"})
+        self.assertEqual(entries[5]["changes"]["cronline"],
+                         {"old": LEAP, "new": None})
+        self.assertNotRegex(log, "secret|private")
+
+    def test_an_id_in_another_group_gets_a_warning(self):
+        self.client.schedule("a", "f", cronline=LEAP)
+        with self.assertLogs("stint", "WARNING") as logs:
+            self.client.schedule("a", "f", cronline=LEAP, group="other")
+            self.sync({"a": "far"})
+        self.assertEqual(sorted(r.args[1] for r in logs.records),
+                         ["main", "main", "other"])
+
     def test_an_old_worker_undoes_nothing_but_a_rollback_does(self):
         old, new = {"a": "main", "b": "main"}, {"a": "other"}
         self.assertEqual(changes(self.sync(old)), "a:created b:created")
