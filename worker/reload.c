@@ -198,6 +198,10 @@ static void config_replace(stint_worker *sw, struct config *c)
     log_info(&sw->log, log_event("reload"), log_text("config", sw->config_path),
              log_n("groups", c->n_groups), log_n("concurrency", c->concurrency),
              log_n("functions", c->n_types));
+    if (strchr(w->name, '+') != NULL)
+        log_warn(&sw->log, log_event("release"),
+                 log_text("text", "runs and errors still count for the old "
+                                  "release; restart the worker to change it"));
 }
 
 static void next_drop(stint_worker *sw)

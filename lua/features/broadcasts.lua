@@ -99,7 +99,11 @@ end
 local function judge_broadcast(r, now)
     if r.zone_was_missing and r.copies_run == '0' and not r.stopping then
         -- No worker had the task's time zone. Try again later, without using up an attempt.
+        r.dropped_due = r.dropped_due and num(now + ZONE_PAUSE)
         return nil, now + ZONE_PAUSE
+    elseif r.dropped_due and r.next_match and not r.stopping then
+        -- The workers have skipped a run that was stopped (features/stopping.lua).
+        return series.judge(r, 'STOPPED', now, tonumber(r.next_match), '!missed')
     end
     local status, outcome = sum_up(r)
     -- series.judge decides about the next run or a retry. Each failed copy has had its own
@@ -157,7 +161,7 @@ function broadcasts.copies_ended(w, id, ended, now)
     if status then
         moves.finish(w, id, r, status, now, outcome, next_match)
     else
-        if is_tried then
+        if is_tried and r.settled_as ~= 'STOPPED' then
             events.tell_failed(w, id, r, 'FAILED')
         end
         measures.tally_schedule(w, r, payloads.function_of(task))
@@ -190,7 +194,8 @@ end
 local function make_copies(w, id, r, task, workers, now)
     local base, fn = w.base, payloads.function_of(task)
     local copy = {status = 'QUEUED', fence = '0', token = '-', worker = '-',
-                  next = now, start = 0, stop = 0, copy_of = id,
+                  next = r.dropped_due and r.next or now, start = 0, stop = 0, copy_of = id,
+                  dropped_due = r.dropped_due,
                   retry_failed = r.retry_failed, retry_delay = r.retry_delay,
                   retry_backoff = r.retry_backoff, retry_max_delay = r.retry_max_delay,
                   period = r.period, has_cronline = r.has_cronline,
@@ -215,7 +220,7 @@ local function make_copies(w, id, r, task, workers, now)
         states[#states + 1] = head .. worker .. tail
         tasks[#tasks + 1] = name
         tasks[#tasks + 1] = task
-        put(w, 'ZADD', base .. keys.CAST_OF .. worker, num(now), name)
+        put(w, 'ZADD', base .. keys.CAST_OF .. worker, num(copy.next), name)
         writer.signal(w, worker)
         local event = w.events ~= false and events.id_list(w, 'QUEUED', worker, '0', fn)
         if event then
@@ -254,6 +259,7 @@ function broadcasts.fire_due(w, now, now_us, limit)
                 r.fence, r.worker = records.next_fence(r, now_us), '*'
                 r.status, r.start, r.stop, r.token = 'RUNNING', now, 0, 'cast'
                 r.copies, r.open_copies = num(#workers), num(#workers)
+                r.dropped_due = r.dropped_due == num(r.next) and r.dropped_due or nil
                 moves.save(w, id, r)
                 events.tell(w, id, r, payloads.function_of(task))
                 put(w, 'ZADD', base .. keys.CASTING, r.fence, id)

@@ -61,7 +61,7 @@ end
 
 -- Queues a task with stops_run for its next run. Only a worker knows when a cronline matches next.
 -- If none has reported that, as when the worker was lost, the task is due at once with dropped_due,
--- and the worker that gets it skips the run. A broadcast repeats its run instead.
+-- and the worker that gets it skips the run. The copies of a broadcast are all skipped.
 -- Returns false if the task ends with another `status` than STOPPED, as after its last run.
 function stopping.go_on(w, id, r, status, now, outcome, next_match)
     r.stops_run = nil
@@ -70,12 +70,12 @@ function stopping.go_on(w, id, r, status, now, outcome, next_match)
     elseif not r.is_in_history and not r.broadcast then
         moves.add_to_history(w, id, r, 'STOPPED', now, outcome)
     end
-    local due = math.min(r.next, now)
+    local due = now
     if next_match or r.moved_due or not r.has_cronline then
         due = series.next_run(r, now, next_match)
         r.times_failed, r.planned, r.free_failures = r.earlier_failures, false, nil
-    elseif not r.broadcast then
-        due, r.dropped_due = now, num(now)
+    else
+        r.dropped_due = num(now)
     end
     steps.restart(w, id, r)
     if r.limits then

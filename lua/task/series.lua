@@ -147,7 +147,7 @@ local function judge_run(r, status, now, next_match, advice)
         return nil, now
     elseif status == 'COMPLETED' then
         return judge_success(r, now, next_match)
-    elseif advice == '!missed' and not r.stopping then
+    elseif advice == '!missed' and not r.stopping and not r.copy_of then
         r.next, r.planned = series.next_run(r, now, next_match), false
         r.times_failed, r.free_failures = r.earlier_failures, nil
         return r.next > tonumber(r.stop_time or r.next) and 'EXPIRED' or nil, r.next

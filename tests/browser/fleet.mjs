@@ -100,12 +100,15 @@ export async function charts() {
 }
 
 export async function breaker() {
-    const page = await open('#/groups/main');
+    let page = await open('#/groups/main');
     await use(page.getByRole('button', {name: 'Breaker'}));
     await dialog(page).getByLabel('After so many failures').fill('1');
     await use(dialog(page).getByRole('button', {name: 'Set'}));
     await toast(page, 'The breaker is set.');
     await api('POST', '/tasks', {function: 'wrong'});
+    page = await open('#/');
+    await use(page.getByLabel('What needs a hand').getByRole('listitem')
+        .filter({hasText: 'a breaker is open'}).getByRole('link', {name: 'main'}));
     const table = page.getByRole('table', {name: 'Held by the circuit breaker'});
     await table.getByText('open', {exact: true}).waitFor();
     await check(page, 'breaker');

@@ -105,6 +105,31 @@ TEST(test_a_broadcast_goes_on)
     assert_int_equal(rules_number("a", "next"), RULES_START + 100);
 }
 
+TEST(test_the_workers_skip_the_stopped_run_of_a_broadcast_with_a_cronline)
+{
+    static const char *const workers[] = {"w1", "w2"};
+    rules_queue("a", "cast=1 repeats=0 cron=1 onward=1");
+    ASK("fire", "1");
+    rules_now += 7;
+    EXPECT("OK", "stop_run", "a"); /* no worker has told the next match */
+    rules_now += 7;
+    ASK("fire", "1");
+    for (int i = 0; i < 2; i++) {
+        const char *copy = rules_assign(workers[i], 1, 0, "f");
+        assert_int_equal(rules_number(copy, "dropped"), RULES_START + 7);
+        assert_int_equal(rules_number(copy, "next"), RULES_START + 7);
+        EXPECT_START("OK", "report", workers[i], copy, rules_ticket(copy),
+                     "STOPPED 1000000000500 !missed", "");
+    }
+    assert_string_equal(rules_status("a"), "QUEUED");
+    assert_int_equal(rules_number("a", "next"), RULES_START + 500);
+    assert_string_equal(rules_field("a", "dropped"), "");
+    assert_string_equal(rules_field("a", "failed"), "");
+    rules_now = RULES_START + 500;
+    ASK("fire", "1");
+    assert_string_equal(rules_field("a@1", "dropped"), "");
+}
+
 TEST(test_only_a_run_that_is_under_way_is_stopped)
 {
     rules_queue("a", "repeats=0");

@@ -104,6 +104,29 @@ until_true 10 "it runs" has_status RUNNING long
 "$STINT" stop-task long >/dev/null || fail "stop-task"
 until_true 3 "a running task is stopped" has_status STOPPED long
 
+# synchronize ID:NODE...: makes these the schedules of an owner
+synchronize() {
+    local one
+    for one; do
+        printf '{"id":"%s","function":"nap","args":[60],"period":3600,"start_time":"+1h","group_name":"%s"}\n' \
+            "${one%:*}" "${groups[${one#*:}]}"
+    done | "$STINT" schedules sync - --owner shop --yes | cut -d ' ' -f 1,2 | xargs
+}
+has_schedules() {
+    [ "$("$STINT" schedules | awk 'NR > 1 {print $1, $2, $3}' | sort | xargs)" = "$1" ]
+}
+equal "a schedule at each node" "s1 created s2 created s3 created" "$(synchronize s1:0 s2:1 s3:2)"
+due=$(field next_run_time s2)
+"$STINT" run-now s1 >/dev/null || fail "run-now"
+until_true 10 "one of them runs" has_status RUNNING s1
+equal "they move to other nodes, or go" "s1 moved s2 moved s3 removed" "$(synchronize s1:1 s2:2)"
+contains "the running one has not left yet" '"move":"leaving"' "$("$STINT" schedules --group "${groups[0]}" --json)"
+"$STINT" stop-run s1 --group "${groups[0]}" >/dev/null || fail "stop-run"
+until_true 30 "it moves when its run ends" has_schedules "s1 ${groups[1]} ok s2 ${groups[2]} ok"
+equal "a move keeps the next run" "$due" "$(field next_run_time s2)"
+equal "all are removed" "s1 removed s2 removed" "$(synchronize)"
+has_schedules "" || fail "a schedule is left"
+
 for i in 0 1 2; do
     "$STINT" queue-task sleep_ms --id "later$i" --args '[1]' \
         --group-name "${groups[$i]}" --start-time "+$((i + 1))s" >/dev/null ||

@@ -36,6 +36,8 @@ fails_with oldest ancient
 retire
 STINT_RELEASE=v1 worker one
 fails_with old chronic
+kill -HUP "$worker_pid"
+until_true 10 "a reload warns that the release stays" grep -q "still count for the old release" "$tmp/one.log"
 retire
 STINT_RELEASE=ignored worker two --release v2.0+build.7
 fails_with again chronic
