@@ -16,8 +16,9 @@ local census = {}
 
 -- A call counts the tasks of at most this many workers, and this many queues.
 local SETS_COUNTED = 1000
--- With more lines (features/limits.lua) than this, their tasks are those that are nowhere else.
-local LINES_COUNTED = 200
+-- With more lines (features/limits.lua) than this, a call counts their tasks as those that are
+-- nowhere else. If the lines are few, it can do the same for the queues of parked tasks.
+local FEW = 200
 local BROADCASTS_COUNTED = 20
 local PARKED_TIMED = 200 -- how many queues of parked tasks longest_hold searches
 local DORMANT_LINES = 200 -- how many lines of limits count_dormant searches
@@ -118,7 +119,7 @@ function census.count_tasks(base, now, wants_dormant)
             sets[#sets + 1] = base .. keys.QUEUED_OF .. levels[i]
         end
     end
-    local breakers, served, parked = nil, nil, {}
+    local breakers, served, parked, unserved = nil, nil, {}, {}
     for _, level in ipairs(redis.call('ZRANGE', base .. keys.LEVELS, '0',
                                   num(SETS_COUNTED - 1))) do
         local fn = match(level, ':([^@]+)')
@@ -134,8 +135,14 @@ function census.count_tasks(base, now, wants_dormant)
             -- would not help them, just as with a limit.
             c.limited = c.limited + redis.call('ZCARD', base .. keys.QUEUED_OF .. level)
         elseif fn then
-            c.parked = c.parked + redis.call('ZCARD', base .. keys.QUEUED_OF .. level)
+            unserved[#unserved + 1] = level
         end
+    end
+    local lines = redis.call('ZRANGE', base .. keys.LINES, '0', num(FEW))
+    local has_many_lines = #lines > FEW
+    local has_many_parked = #unserved > FEW and not has_many_lines
+    for _, level in ipairs(has_many_parked and {} or unserved) do
+        c.parked = c.parked + redis.call('ZCARD', base .. keys.QUEUED_OF .. level)
     end
     for _, key in ipairs(sets) do
         c.queued = c.queued + redis.call('ZCARD', key)
@@ -157,8 +164,6 @@ function census.count_tasks(base, now, wants_dormant)
             + redis.call('SCARD', base .. keys.RUNNING_OF .. worker)
     end
     local n_held = c.limited
-    local lines = redis.call('ZRANGE', base .. keys.LINES, '0', num(LINES_COUNTED))
-    local has_many_lines = #lines > LINES_COUNTED
     for _, line in ipairs(has_many_lines and {} or lines) do
         c.limited = c.limited + redis.call('ZCARD', base .. keys.LINE_OF .. line)
     end
@@ -171,7 +176,7 @@ function census.count_tasks(base, now, wants_dormant)
     -- sets of that kind.
     if has_many_lines then
         c.limited = c.limited + uncounted(base, c)
-    elseif redis.call('ZCARD', base .. keys.LEVELS) > SETS_COUNTED then
+    elseif has_many_parked or redis.call('ZCARD', base .. keys.LEVELS) > SETS_COUNTED then
         c.parked = c.parked + uncounted(base, c)
     elseif redis.call('ZCARD', workers) > SETS_COUNTED then
         c.running = c.running + uncounted(base, c)

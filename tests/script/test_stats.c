@@ -103,4 +103,26 @@ TEST(test_settings)
     assert_stat(EVENTS, "7");
 }
 
+/* A call does not visit so many sets, but knows their tasks as those that are left. */
+TEST(test_many_parked_functions_and_many_lines_are_counted_exactly)
+{
+    rules_is_quick = 1;
+    rules_bring("running", "RUNNING", "");
+    rules_bring("ended", "COMPLETED", "");
+    for (int i = 0; i < 210; i++) {
+        rules_queue_at(rules_text("p%d", i), rules_text("g%d", i), "+0", "",
+                       "");
+        rules_assign("w1", 1, 0, "f");
+    }
+    rules_queue_at("later", "f", "+60000", "", "");
+    assert_string_equal(stat(PARKED), "210");
+    assert_string_equal(stat(QUEUED), "1");
+    ASK("set_limit", "c", "running", "1");
+    for (int i = 0; i < 2 * 205; i++)
+        rules_queue(rules_text("l%d", i), rules_text("limit=c/k%d", i / 2));
+    REDIS("205", "ZCARD {stint:main}:lines");
+    assert_string_equal(stat(PARKED), "210");
+    assert_string_equal(stat(QUEUED), "411");
+}
+
 RULES_MAIN()
