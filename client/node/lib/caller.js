@@ -48,6 +48,12 @@ function errorFromReply(text, cause, isCluster) {
         ? text.slice(word.length + 1) : text, {cause});
 }
 
+function replyChecked(reply) {
+    if (!Array.isArray(reply) || reply.length === 0)
+        throw new StintError('PROTOCOL', 'a reply that makes no sense');
+    return reply;
+}
+
 // ---- The library ------------------------------------------------------------
 
 // The text of the functions; null: the package came without it.
@@ -216,16 +222,7 @@ export class Caller {
         return this.#root.#loading.get(name);
     }
 
-    async #send(verb, key, args) {
-        if (this.#root.#scripts === null || memory.active) {
-            try {
-                return await this.command(
-                    key, ['FCALL', `stint_${verb}`, '1', key, PROTOCOL, '0'].concat(args));
-            } catch (err) {
-                if (!this.#lacksFunctions(err))
-                    throw err;
-            }
-        }
+    async #evalsha(verb, key, args) {
         const argv = ['EVALSHA', this.#root.#scripts.sha1(verb), '1', key, PROTOCOL, '0', ...args];
         try {
             return await this.command(key, argv);
@@ -240,10 +237,17 @@ export class Caller {
     }
 
     async #fcall(verb, group, args) {
-        const reply = await this.#send(verb, this.base(group), args);
-        if (!Array.isArray(reply) || reply.length === 0)
-            throw new StintError('PROTOCOL', 'a reply that makes no sense');
-        return reply;
+        const key = this.base(group);
+        if (this.#root.#scripts === null || memory.active) {
+            try {
+                return replyChecked(await this.command(
+                    key, ['FCALL', `stint_${verb}`, '1', key, PROTOCOL, '0'].concat(args)));
+            } catch (err) {
+                if (!this.#lacksFunctions(err))
+                    throw err;
+            }
+        }
+        return replyChecked(await this.#evalsha(verb, key, args));
     }
 
     // Loads the functions unless the group's node has them, or newer ones.

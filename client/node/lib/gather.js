@@ -9,7 +9,6 @@ import {mayRetry} from './caller.js';
 import {StintError} from './errors.js';
 import {batchWords, bytesOf} from './flight.js';
 import {BATCH_BYTES_MAX, BATCH_TASKS_MAX} from './generated.js';
-import {groupOfPart} from './parts.js';
 
 /** @typedef {import('./groups.js').Groups} Groups */
 /** @typedef {object} Call
@@ -42,7 +41,7 @@ export class Gatherer {
         let call = this.#open.get(part);
         if (call === undefined || call.tasks.length === call.most ||
             call.bytes + bytes > BATCH_BYTES_MAX)
-            call = this.#start(groups, part);
+            call = this.#start(groups, part, task.group);
         call.tasks.push(task);
         call.bytes += bytes;
         return call.outcome;
@@ -50,12 +49,12 @@ export class Gatherer {
 
     /** A busy client also waits for the other events of this turn of the loop. The call
      * behind a full one waits until that is written, so Redis can begin.
-     * @param {Groups} groups @param {string} part */
-    #start(groups, part) {
+     * @param {Groups} groups @param {string} part @param {string} group */
+    #start(groups, part, group) {
         const isBehind = this.#open.has(part), isIdle = !isBehind && this.#nFlying === 0;
         const soon = isIdle ? nextTick : isBehind ? afterWrites : setImmediate;
         /** @type {Call} */
-        const call = {tasks: [], bytes: 0, parts: groups.partsOf(groupOfPart(part)),
+        const call = {tasks: [], bytes: 0, parts: groups.partsOf(group),
                       most: isIdle ? FIRST_MAX : BATCH_TASKS_MAX, outcome: undefined};
         call.outcome = new Promise((resolve) => {
             soon(() => this.#fly(groups, part, call).then(resolve));

@@ -212,7 +212,7 @@ export function statusMake(id, part, st, text, error, nowMs) {
  * @param {string} record @param {string} payload */
 export function completedRead(record, payload) {
     return record.startsWith('COMPLETED ') && !payload.includes('"sealed"')
-        ? {status: 'COMPLETED', result: outcomeRead(payload).result} : undefined;
+        ? {status: 'COMPLETED', result: objectRead(payload).result ?? null} : undefined;
 }
 
 // All of it, out of the elements of task_status's reply.

@@ -21,52 +21,74 @@ const LISTENERS_MAX = 64;
 class Listener {
     name = String(randomBytes(8).readBigUInt64BE()).padStart(20, '0');
     #sleepers = new Map(); // the function that wakes it -> its ids
+    #nSleeps = 0; // calls of sleep() that have not returned
     #connection;
+    #key; // of the inbox
     #onClose;
     #idle;
     #late;
+    #isListening = false;
     #isClosed = false;
 
     constructor(connection, base, onClose) {
         this.#connection = connection;
         this.#onClose = onClose;
-        this.#listen(`${base}:inbox:${this.name}`)
-            .catch((err) => this.close(err));
-    }
-
-    async #listen(key) {
-        const connection = this.#connection;
-        this.#late = setTimeout(() => this.close(), RENEW_MS + CALL_DEADLINE_MS);
+        this.#key = `${base}:inbox:${this.name}`;
+        this.#late = setTimeout(() => this.#isListening && this.close(),
+                                RENEW_MS + CALL_DEADLINE_MS);
         connection.onLoss = () => this.close();
-        while (!this.#isClosed) {
-            this.#late.refresh();
-            const reply = await connection.command(
-                key, ['BZPOPMIN', key, String(RENEW_MS / 1000)]);
-            const [id, record, ...lines] = String(reply?.[1] ?? '').split('\n');
-            for (const [wake, ids] of this.#sleepers)
-                if (ids.includes(id))
-                    wake({record, outcome: lines.join('\n'),
-                          wakesOthers: Number(reply[2]) === 1});
-        }
     }
 
-    // Listens, then calls begin(). If that returns true, returns the wake-up;
+    // The inbox keeps its wake-ups, so this blocks only while somebody sleeps. To block again
+    // at once would delay the last sleeper's result, and its next task.
+    async #listen() {
+        const key = this.#key;
+        this.#isListening = true;
+        try {
+            while (!this.#isClosed && this.#sleepers.size > 0) {
+                this.#late.refresh();
+                this.#hear(await this.#connection.command(
+                    key, ['BZPOPMIN', key, String(RENEW_MS / 1000)]));
+            }
+        } catch (err) {
+            this.close(err);
+        }
+        this.#isListening = false;
+    }
+
+    #hear(reply) {
+        const lines = String(reply?.[1] ?? '').split('\n');
+        this.#sleepers.forEach((ids, wake) => {
+            if (!ids.includes(lines[0]))
+                return;
+            this.#sleepers.delete(wake);
+            wake({record: lines[1], outcome: lines.slice(2).join('\n'),
+                  wakesOthers: Number(reply[2]) === 1});
+        });
+    }
+
+    // Calls begin(). If that returns true, returns the wake-up;
     // {} after ms. null: it has not slept, or the connection failed.
     async sleep(ids, ms, begin, signal) {
         let wake, timer;
-        const woken = new Promise((resolve) => {
-            wake = resolve;
-            timer = setTimeout(resolve, Math.max(0, Math.min(ms, RENEW_MS)), {});
-        });
-        clearTimeout(this.#idle);
+        const until = performance.now() + Math.min(ms, RENEW_MS);
+        const woken = new Promise((resolve) => { wake = resolve; });
         this.#sleepers.set(wake, ids);
+        this.#nSleeps++;
         try {
-            return await begin() ? await abortable(signal, () => woken) : null;
+            if (!await begin())
+                return null;
+            if (!this.#isListening)
+                this.#listen();
+            timer = setTimeout(wake, Math.max(0, Math.ceil(until - performance.now())), {});
+            return await (signal === undefined ? woken : abortable(signal, () => woken));
         } finally {
             clearTimeout(timer);
             this.#sleepers.delete(wake);
-            if (this.#sleepers.size === 0)
-                this.#idle = setTimeout(() => this.close(), IDLE_MS).unref();
+            if (--this.#nSleeps === 0) {
+                this.#idle ??= setTimeout(() => this.#nSleeps > 0 || this.close(), IDLE_MS).unref();
+                this.#idle.refresh();
+            }
         }
     }
 
