@@ -17,9 +17,10 @@ import time
 from servers import Redis
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-POLL_S = 0.004
+POLL_S = 0.05
 FORKS_S = 1.0  # the worker names its functions when the first fork is ready
 LONE_POLL_S = 0.25  # more looks would disturb the times of lone tasks
+KEPT_MS = 86400000  # a completed task, by default
 
 stint, *options, address, what, count = sys.argv[1:]
 tasks = int(count)
@@ -28,6 +29,15 @@ redis = Redis(None, os.path.dirname(address))
 
 def completed() -> int:
     return int(redis.call("HGET", "{stint:bench}:ended", "COMPLETED") or 0)
+
+
+def last_end_ns() -> int:
+    """Returns when Redis counted the last task, by the monotonic clock. Redis
+    has whole ms, so this rounds up."""
+    _, until_ms = redis.call("ZRANGE", "{stint:bench}:finished", -1, -1,
+                             "WITHSCORES")
+    ago_ns = time.time_ns() - (int(until_ms) - KEPT_MS + 1) * 1000000
+    return time.monotonic_ns() - ago_ns
 
 
 def noted(path: str, kind: str) -> list[int]:
@@ -64,7 +74,7 @@ def main(notes: str) -> None:
         if worker.poll() is not None:
             sys.exit(1)  # its last words are in the log
         time.sleep(LONE_POLL_S if is_lone else POLL_S)
-    seconds = (time.monotonic_ns() - min(noted(notes, "start"))) / 1e9
+    seconds = (last_end_ns() - min(noted(notes, "start"))) / 1e9
     print(json.dumps({"tasks": tasks, "seconds": seconds, "late_ms": [
         ns / 1e6 for ns in noted(notes, "late")]}), flush=True)
     worker.wait()  # the turn ends both

@@ -66,9 +66,13 @@ def timely(kind: Any, deadline: Deadline, most_s: float = REPLY_S) -> Any:
     from redis.exceptions import ConnectionError, ResponseError, TimeoutError
 
     class Timely(kind):  # type: ignore[misc]
+        _left = 0.0  # what redis-py was told last
+
         def _hurry(self, more_s: float = 0) -> None:
             left = max(0.01, min(most_s, deadline.left()))
-            self.socket_timeout = self.socket_connect_timeout = left
+            if left != self._left:
+                self._left = left
+                self.socket_timeout = self.socket_connect_timeout = left
             if self._sock is not None and \
                     self._sock.gettimeout() != left + more_s:
                 self._sock.settimeout(left + more_s)

@@ -6,6 +6,8 @@ from __future__ import annotations
 import json
 import math
 import re
+from collections.abc import Callable
+from json.encoder import encode_basestring
 from typing import Any
 
 from ._generated import JSON_DEPTH_MAX
@@ -14,6 +16,8 @@ from ._generated import JSON_DEPTH_MAX
 _DIFFERENT = ("e+", "e-", "\\u")
 _TOKEN = re.compile(r'("(?:[^"\\]|\\.)*")|e[+-][0-9]+')
 _encode = json.JSONEncoder(ensure_ascii=False, separators=(",", ":")).encode
+_SCALARS: dict[type, Callable[[Any], str]] = {str: encode_basestring, int: repr}
+_SHORT = 8  # items of a list
 _ESCAPE = re.compile(r"\\(?:u(....)|.)")
 
 
@@ -72,11 +76,28 @@ def sort(v: Any) -> Any:
     return v
 
 
+def _write(v: Any) -> str:
+    """For each call, json builds an encoder, which takes longer than most
+    arguments and results do."""
+    kind = type(v)
+    if kind in _SCALARS:
+        return _SCALARS[kind](v)
+    if kind is list and len(v) <= _SHORT:
+        texts = []
+        for one in v:
+            if type(one) not in _SCALARS:
+                break
+            texts.append(_SCALARS[type(one)](one))
+        else:
+            return "[%s]" % ",".join(texts)
+    return _encode(v)
+
+
 def dumps(v: Any, depth: int = JSON_DEPTH_MAX) -> str:
     """Returns the JSON. depth: of arrays and objects within each other. Raises
     Unfit."""
     _check(v, depth)
-    text = _encode(v)
+    text = _write(v)
     for part in _DIFFERENT:
         if part in text:
             return _TOKEN.sub(_token, text)

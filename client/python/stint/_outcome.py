@@ -25,6 +25,12 @@ _HERE = os.path.dirname(os.path.abspath(__file__)) + os.sep
 _FINAL = "_stint_is_final"  # an attribute of exceptions
 
 
+class _Done(Frame):
+    """A frame with a result, whose JSON is kept in `text`."""
+
+    text: str
+
+
 def clean(text: str, most: int, end: bool = False) -> str:
     """Returns at most so many bytes of the text, without NUL."""
     data = text.replace("\0", "\ufffd").encode("utf-8", "replace")
@@ -124,17 +130,23 @@ def done(value: Any, codec: Codec) -> Frame:
         return {"type": "done"}
     try:
         data = value if codec.is_plain else codec.encode_result(value)
-        size = len(_json.dumps(data).encode("utf-8"))
+        text = _json.dumps(data)
     except _json.Unfit as why:
         raise _final(TypeError("the result %s" % why)) from None
+    size = len(text.encode("utf-8"))
     if size > RESULT_BYTES_MAX:
         raise _final(ValueError("the result has %d bytes of JSON, more than %d"
                                 % (size, RESULT_BYTES_MAX)))
-    return {"type": "done", "result": data}
+    out = _Done(type="done", result=data)
+    out.text = text
+    return out
 
 
 def text_of(o: Frame, run: Run) -> str:
     """Returns the JSON of a run's frame."""
+    if type(o) is _Done and len(o) == 2:
+        return '{"type":"done","result":%s,"run":%s}' % (
+            o.text, encode_basestring(run.run_id))
     if o == {"type": "done"}:
         return '{"type":"done","run":%s}' % encode_basestring(run.run_id)
     return _json.dumps(dict(o, run=run.run_id), JSON_DEPTH_MAX + 1)

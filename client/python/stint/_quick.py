@@ -12,6 +12,7 @@ from collections.abc import Sequence
 from typing import Any
 
 _VERBS = ("stint_queue_task", "stint_watch", "stint_task_status")
+_HEAD_WORDS = 6  # of FCALL, which are the same for all calls of a verb and part
 
 
 def is_frequent(command: Sequence[Any]) -> bool:
@@ -19,14 +20,23 @@ def is_frequent(command: Sequence[Any]) -> bool:
                 (command[0] == "FCALL" and command[1] in _VERBS))
 
 
-def pack(command: Sequence[Any]) -> bytes:
-    """Writes a command in Redis's protocol."""
-    parts = [b"*%d\r\n" % len(command)]
-    for word in command:
+def _pack_words(words: Sequence[Any]) -> bytes:
+    parts = []
+    for word in words:
         if type(word) is not bytes:
             word = str(word).encode()
         parts.append(b"$%d\r\n%b\r\n" % (len(word), word))
     return b"".join(parts)
+
+
+_pack_head = functools.lru_cache(256)(_pack_words)
+
+
+def pack(command: Sequence[Any]) -> bytes:
+    """Writes a command in Redis's protocol."""
+    n = _HEAD_WORDS if command[0] == "FCALL" else 0
+    return b"*%d\r\n%b%b" % (len(command), _pack_head(tuple(command[:n])),
+                             _pack_words(command[n:]))
 
 
 def _has_news(connection: Any) -> bool:

@@ -83,11 +83,11 @@ def completed_read(function: str, record: str,
                    payload: str) -> dict[str, Any] | None:
     """Returns status, function and result of a task, out of a wake-up. Returns
     None unless it is COMPLETED with a result that can be read."""
-    outcome = _outcome(payload)
-    if not record.startswith("COMPLETED ") or outcome["locked"]:
+    outcome = _object(payload)
+    if not record.startswith("COMPLETED ") or outcome.get("locked"):
         return None
     return {"status": "COMPLETED", "function": function,
-            "result": outcome["result"]}
+            "result": outcome.get("result")}
 
 
 def _run(id: str, fence: str, status: str, worker: str, start_ms: int,
