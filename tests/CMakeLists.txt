@@ -337,7 +337,8 @@ set(both_tests
   test_stats
   test_stop_task
   test_unique
-  test_why)
+  test_why
+  test_workflows)
 set(both_options)
 foreach(f redisConnectUnix redisFree redisAppendCommandArgv redisGetReply
         redisvCommand)

@@ -5,16 +5,20 @@
 --   t        the task, from facts.of_task()
 --   r, fn    its record and its function
 --   fleet    what the client has counted of the workers: see the verb why
+--   step     the step at which a workflow has paused, if the task is one
 --   reasons  the reasons so far
 local num = require('base.numbers').num
 local payloads = require 'base.payloads'
 local records = require 'base.records'
+local journal = require 'features.journal'
+local signals = require 'features.signals'
 local steps = require 'features.steps'
 local facts = require 'explaining.facts'
 
 local PARKED_FOR_WORKER = '1' -- the field `parked` of a task that no worker could run
 local NO_DEADLINE_MS = 315576000000 -- Clients send ten years for a wait without a deadline.
 local PARENTS_NAMED = 5
+local SIGNALS_NAMED = 2
 local PARENTS_BYTES = 400 -- The C client has room for only 600 bytes of sentences.
 
 local reasons = {}
@@ -35,6 +39,12 @@ local function say(e, name, values)
     e.reasons[#e.reasons + 1] = reason
 end
 
+-- Adds a reason that names e.step.
+local function say_step(e, name, values)
+    values.step, e.has_named_step = e.step.name, true
+    say(e, name, values)
+end
+
 -- Returns a field of the record as a number.
 local function count(field)
     return tonumber(field or 0)
@@ -43,7 +53,8 @@ end
 -- ---- What keeps a QUEUED task from being due ---------------------------------------------
 
 local function explain_parents(e)
-    local named, bytes = {}, 0
+    local step = e.r.joins and e.step and e.step.kind == 'call' and e.step.name
+    local named, bytes = {}, step and #step or 0
     for _, ref in ipairs(facts.parents(e.t, PARENTS_NAMED)) do
         -- Leave room for what the client adds to each name: a task's status or a batch's counts.
         bytes = bytes + #ref + (string.find(ref, '/@', 1, true) and 64 or 12)
@@ -54,6 +65,9 @@ local function explain_parents(e)
     local parents, more = table.concat(named, ' '), count(e.r.open_parents) - #named
     if #named == 0 then
         say(e, 'waits_for_unnamed_parents', {count = more})
+    elseif step then
+        say_step(e, more > 0 and 'waits_for_more_children' or 'waits_for_children',
+                 {parents = parents})
     elseif more > 0 then
         say(e, 'waits_for_more_parents', {parents = parents, more = more})
     else
@@ -64,7 +78,15 @@ end
 local function explain_due_time(e)
     local r, left = e.r, e.r.next - e.t.now
     local retry = count(r.times_failed) - count(r.earlier_failures)
-    if r.awaits == steps.SIGNAL and r.next - r.stop >= NO_DEADLINE_MS then
+    local kind = e.step and e.step.status == 'WAITING' and e.step.kind
+    if kind == 'signal' and e.step.deadline == 0 then
+        say_step(e, 'waits_for_named_signal', {signal = signals.name_for(e.step)})
+    elseif kind == 'signal' then
+        say_step(e, 'waits_for_named_signal_until',
+                 {signal = signals.name_for(e.step), left = math.max(e.step.deadline - e.t.now, 0)})
+    elseif kind == 'sleep' then
+        say_step(e, 'sleeps_at_step', {left = left})
+    elseif r.awaits == steps.SIGNAL and r.next - r.stop >= NO_DEADLINE_MS then
         say(e, 'waits_for_signal')
     elseif r.awaits == steps.SIGNAL then
         say(e, 'waits_for_signal_until', {left = left})
@@ -245,6 +267,37 @@ local function explain_ended(e)
     end
 end
 
+-- ---- Workflows ---------------------------------------------------------------------------
+
+-- Says where a workflow stands, unless an earlier reason has done so.
+local function explain_step(e)
+    local base, id, r = e.t.base, e.t.id, e.r
+    if e.has_named_step or r.status == 'COMPLETED' then
+        return
+    end
+    local failed = journal.at(base, id, r, r.failed_step)
+    local last = journal.at(base, id, r, num(r.step_count - 1))
+    if e.step and r.status == 'QUEUED' then
+        say_step(e, 'goes_on_at_step', {})
+    elseif failed then
+        say(e, 'step_has_failed', {step = failed.name, attempts = failed.attempts})
+    elseif last then
+        say(e, 'last_step',
+            {step = last.kind == 'part' and string.match(last.name, '^(.*)#') or last.name})
+    end
+end
+
+-- Names some of the kept signals, because their sender may have misspelt a name.
+local function explain_named_signals(e)
+    local awaited, seen, n = e.step and signals.name_for(e.step), {}, 0
+    for _, signal in ipairs((signals.kept(e.t.base, e.t.id, e.r))) do
+        if signal.name ~= awaited and not seen[signal.name] and n < SIGNALS_NAMED then
+            seen[signal.name], n = true, n + 1
+            say(e, 'keeps_named_signal', {signal = signal.name})
+        end
+    end
+end
+
 -- Explains the task `t`. `fleet` may be nil if the task has ended. Returns a table with:
 --   status, reasons
 --   ahead  how many tasks come before this one, if it is due
@@ -252,6 +305,7 @@ end
 function reasons.choose(t, fleet)
     local r = t.r or records.fresh(t.due or 0)
     local e = {t = t, r = r, fn = payloads.function_of(t.task), fleet = fleet, reasons = {}}
+    e.step = r.awaits and journal.at(t.base, t.id, r, r.waits_at)
     if r.status == 'QUEUED' then
         explain_queued(e)
     elseif r.status == 'ASSIGNED' or r.status == 'RUNNING' then
@@ -260,6 +314,12 @@ function reasons.choose(t, fleet)
         explain_ended(e)
     else
         say(e, 'broken')
+    end
+    if r.step_count then
+        explain_step(e)
+    end
+    if r.named_kept and not records.ENDED[r.status] then
+        explain_named_signals(e)
     end
     local unset = facts.unset_limit(t)
     if unset then

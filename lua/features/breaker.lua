@@ -237,13 +237,18 @@ local function count_failure(w, fn, digest, now)
     return true
 end
 
--- Counts a failure that happened while the breaker was open. Returns true if it costs the
--- task no attempt.
+-- Returns true if a failure while the breaker is open costs the task no attempt.
 local function is_spared(w, r, now)
     local n = tonumber(r.free_failures or 0)
-    r.free_failures = num(n + 1)
     return n < (r.times_failed ~= r.earlier_failures and SPARED_FAILING or SPARED_AHEAD)
         or n < SPARED_MAX and not limits.holds_up(w, r, now)
+end
+
+-- Returns true if a failure of the RUNNING task would cost no attempt now.
+function breaker.would_spare(w, id, r, now)
+    local task = breaker.is_set(w) and redis.call('HGET', w.base .. keys.TASK, id)
+    local b = task and breakers_of(w, now)[match(task, '^%S*')]
+    return b and b.is_open and not r.renew_at and is_spared(w, r, now)
 end
 
 -- Tells the breaker how a run has ended. report calls this for each trial, and for each
@@ -276,7 +281,12 @@ function breaker.note_run(w, id, r, result, now, outcome)
             all[result.fn] = {digest = result.digest, id = id, sets = {}}
             switch_breaker(w, result.fn, all[result.fn], true, now)
         end
-    elseif not r.stopping and not r.renew_at and is_spared(w, r, now) then
+    elseif not r.stopping and not r.renew_at then
+        local costs_attempt = not is_spared(w, r, now)
+        r.free_failures = num((r.free_failures or 0) + 1)
+        if costs_attempt then
+            return false
+        end
         measures.tally(result, r.start, now)
         moves.add_to_history(w, id, r, result.status, now, outcome)
         r.stop = now

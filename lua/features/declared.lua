@@ -165,7 +165,8 @@ function declared.change_waiting(w, id, r, task, new, now)
         r.token = '-'
     end
     if due ~= r.next then
-        r.parked, r.planned, r.renew_at = nil, nil, r.renew_at and num(due)
+        r.parked, r.renew_at = nil, r.renew_at and num(due)
+        r.planned = r.step_count and r.planned -- The keys of a workflow's steps contain it.
     elseif r.zone_was_missing or old_name ~= payloads.asked_as(r, new.task) then
         r.parked = nil
     end

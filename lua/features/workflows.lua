@@ -64,6 +64,15 @@ function workflows.end_wait(w, id, r, now)
     end
 end
 
+-- Moves the wait at which a QUEUED workflow stands, because Redis's clock has gone back by `jump`.
+function workflows.rewind(w, id, r, jump)
+    local step = r.awaits and journal.at(w.base, id, r, r.waits_at)
+    if step and step.status == 'WAITING' and step.deadline > 0 then
+        step.start, step.deadline = math.max(step.start - jump, 0), math.max(step.deadline - jump, 1)
+        journal.save(w, id, step)
+    end
+end
+
 -- Called when a task with a state or a journal has done with one run of its series, which ended
 -- with `status`. `ended` is the task's end state, or nil if the series goes on. The journal of a
 -- COMPLETED task stays, for people to look at.

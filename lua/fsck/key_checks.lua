@@ -10,12 +10,13 @@ local moves = require 'task.moves'
 local breaker = require 'features.breaker'
 local damage = require 'features.damage'
 local limit_totals = require 'features.limit_totals'
+local steps = require 'features.steps'
 local batch_checks = require 'fsck.batch_checks'
 local dependency_checks = require 'fsck.dependency_checks'
-local steps = require 'features.steps'
 local faults = require 'fsck.faults'
 local known_keys = require 'fsck.known_keys'
 local limit_checks = require 'fsck.limit_checks'
+local workflow_checks = require 'fsck.workflow_checks'
 
 local find, match, sub = string.find, string.match, string.sub
 
@@ -126,6 +127,8 @@ local function check_group_key(f, name, key)
         batch_checks.check_batch_key(f, key, match(rest, '^@?(.*)'))
     elseif kind == 'ending' then
         dependency_checks.check_ending(f, key, rest)
+    elseif kind == 'called' then
+        workflow_checks.check_called(f, key, rest)
     else
         local r = record_of(f, rest)
         if kind == 'run' and not r then
@@ -134,6 +137,9 @@ local function check_group_key(f, name, key)
         elseif kind == 'step' and not (r and steps.has_hash(r)) then
             f.to_set_aside[#f.to_set_aside + 1] = {key, key .. ': holds a state or signals that '
                 .. 'belong to no task'}
+        elseif kind == 'journal' and not (r and r.step_count) then
+            f.to_set_aside[#f.to_set_aside + 1] = {key, key .. ': holds steps that belong to no '
+                .. 'task'}
         elseif kind == 'parents' and not (r and r.open_parents) then
             faults.orphan(f, key, 'belongs to a task that waits for no parents')
         elseif kind == 'children' and not r then

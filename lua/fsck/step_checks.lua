@@ -3,6 +3,7 @@
 -- state and without signals.
 local num = require('base.numbers').num
 local moves = require 'task.moves'
+local signals = require 'features.signals'
 local steps = require 'features.steps'
 local faults = require 'fsck.faults'
 
@@ -22,6 +23,12 @@ function step_checks.check_task(f, id, r)
     for n = first, math.min(last, first + steps.SIGNALS_MAX) do
         f.effort = f.effort + faults.TASK_COST / 16
         is_whole = is_whole and redis.call('HSTRLEN', key, num(n)) > 0
+    end
+    local named = signals.kept(f.base, id, r)
+    is_whole = is_whole and #named == tonumber(r.named_kept or 0)
+    for _, signal in ipairs(named) do
+        f.effort = f.effort + faults.TASK_COST / 16
+        is_whole = is_whole and redis.call('HSTRLEN', key, signal.field) > 0
     end
     if is_whole then
         return

@@ -13,6 +13,7 @@ local moves = require 'task.moves'
 local placement = require 'task.placement'
 local retention = require 'task.retention'
 local damage = require 'features.damage'
+local steps = require 'features.steps'
 local unique = require 'features.unique'
 local batch_checks = require 'fsck.batch_checks'
 local dependency_checks = require 'fsck.dependency_checks'
@@ -21,6 +22,7 @@ local known_keys = require 'fsck.known_keys'
 local limit_checks = require 'fsck.limit_checks'
 local step_checks = require 'fsck.step_checks'
 local unique_checks = require 'fsck.unique_checks'
+local workflow_checks = require 'fsck.workflow_checks'
 
 local find, match = string.find, string.match
 
@@ -106,6 +108,9 @@ local function check_task(f, id, text, r, task)
         faults.lose_task(f, id, nil, task, 'its state record is gone')
         return
     end
+    if r.step_count and workflow_checks.check_journal(f, id, r, task) then
+        return
+    end
     if text then
         check_placement(f, id, r, task)
     end
@@ -122,7 +127,7 @@ local function check_task(f, id, text, r, task)
     if r.limits then
         limit_checks.check_task(f, id, r)
     end
-    if r.has_state or r.signals_sent then
+    if steps.has_hash(r) then
         step_checks.check_task(f, id, r)
     end
     local batch = not text and payloads.batch_of(task) or r.batch

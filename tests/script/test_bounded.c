@@ -66,6 +66,57 @@ static void told_endings(void)
          NULL, NULL);
 }
 
+#define WORKFLOW "_steps=9990_bytes=999999_life=7"
+
+/* Workflow r1 with 9,990 steps. The first is the open call c, and 250 have
+ * values of 1 KiB. It keeps 100 signals with long names. */
+static void long_journal(void)
+{
+    make((struct some){"r", 1, RUNNING WORKFLOW "_named=100_kept=100",
+                       ":running:w1", LARGEST, 0});
+    eval("local j, lines = '" G ":journal:r1', '' for i = 0, 9989 do"
+         "    local name = i == 0 and 'c' or 's' .. i"
+         "    redis.call('HSET', j, i, '0 ' .. name, '=' .. name, i .. (i == 0"
+         "        and ' call WAITING 1 1 0 0' or ' step COMPLETED 1 1 1 0'),"
+         "        'v' .. i, string.rep('x', i < 250 and 1024 or 10)) "
+         "end for i = 1, 100 do"
+         "    lines = lines .. i .. ' 1 ' .. string.rep('n', 97) .. i .. '\\n'"
+         "    redis.call('HSET', '" G ":step:r1', 'n' .. i, '{}', 'named', lines)"
+         "end",
+         NULL, NULL);
+}
+
+static void stopped_journal(void)
+{
+    long_journal();
+    make((struct some){"r", 1, "STOPPED_5_t_w1_NOW_NOW_NOW" WORKFLOW,
+                       ":finished", 10, 0});
+}
+
+/* Workflow q1, and 1,000 tasks that it has called. */
+static void called(const char *record, int n_large)
+{
+    make((struct some){"q", 1, "QUEUED_0_-_-_NOW_0_0_life=7", ":queued", 10, 0});
+    make((struct some){"k", 1000, record, ":queued", 100, 0});
+    make((struct some){"k", n_large, record, ":queued", LARGEST, 0});
+    eval("for i = 1, 1000 do"
+         "    redis.call('ZADD', '" G ":called:q1@7', -i + 1000, 'main/k' .. i) "
+         "end redis.call('HSET', '" G ":settings', 'events', 1000)",
+         NULL, NULL);
+}
+
+#define CALLED "QUEUED_0_-_-_NOW_0_0_caller=main/q1@7"
+
+static void many_called(void)
+{
+    called(CALLED, 0);
+}
+
+static void large_called(void)
+{
+    called(CALLED "_parked=1", 20);
+}
+
 /* Ended tasks of every kind of weight, past their retention. */
 static void old_tasks(void)
 {
@@ -543,6 +594,31 @@ static const struct one ones[] = {
     {"save_state", "64 KiB",
      .has = {"r", 1, RUNNING, ":running:w1", LARGEST, 0},
      .args = {"r1", "5 t", "1", kib64}},
+    {"complete_step", "256 KiB as step 9,991", .prepare = long_journal,
+     .args = {"r1", "5 t", "x", "1", kib256}},
+    {"fail_step", "step 9,991", .prepare = long_journal,
+     .args = {"r1", "5 t", "x", "1", kib64}},
+    {"sleep_step", "step 9,991", .prepare = long_journal,
+     .args = {"r1", "5 t", "x", "+5", ""}},
+    {"await_signal", "100 others are kept", .prepare = long_journal,
+     .args = {"r1", "5 t", "x", "", ""}},
+    {"open_call", "step 9,991", .prepare = long_journal,
+     .args = {"r1", "5 t", "x", "", kib64}},
+    {"store_part", "250 children", .prepare = long_journal,
+     .args = {"r1", "5 t", "c#ids0", "", kib256}, .id = "main/q", .n = 250},
+    {"await_children", "250 without records",
+     .has = {"q", 250, "-", ":queued", 100, 0}, .prepare = long_journal,
+     .args = {"r1", "5 t", "c", "", ""}, .id = "main/q", .n = 250},
+    {"await_children", "250 of another group", .prepare = long_journal,
+     .args = {"r1", "5 t", "c", "", ""}, .id = "other/q", .n = 250},
+    {"load_steps", "250 of 1 KiB", .prepare = long_journal,
+     .args = {"r1", "5 t", "0"}},
+    {"requeue_task", "from step 2 of 9,990", .prepare = stopped_journal,
+     .args = {"r1", "=s2"}},
+    {"stop_task", "with 1,000 called tasks", .prepare = many_called,
+     .args = {"q1"}},
+    {"stop_task", "with parked called tasks of 1 MiB", .prepare = large_called,
+     .args = {"q1"}},
     {"load_state", "of a task of 1 MiB",
      .has = {"r", 1, RUNNING, ":running:w1", LARGEST, 0},
      .args = {"r1", "5 t"}},

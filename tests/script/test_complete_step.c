@@ -54,7 +54,7 @@ TEST(test_progress_resets_failures_and_losses)
     TAKES("a");
     ASK("heartbeat", "w1", "1000", "0");
     rules_now += 1001;
-    ASK("recover", "100");
+    EXPECT("1 0", "recover", "9", "0");
     flow_wait(0);
     TAKES("a");
     FIELD_IS("away", "1");

@@ -43,7 +43,8 @@ local function may_postpone(r, how)
     if is_in_line(r) then
         return true
     end
-    return r.open_parents and how ~= 'line' and (not r.disabled or how == 'doom')
+    return r.status == 'QUEUED' and r.open_parents
+        and how ~= 'line' and (not r.disabled or how == 'doom')
 end
 
 return function(KEYS, ARGV)

@@ -31,6 +31,7 @@ local put = require('base.writer').put
 local moves = require 'task.moves'
 local hooks = require 'features.hooks'
 local limits = require 'features.limits'
+local workflows = require 'features.workflows'
 
 local find, format, match, max = string.find, string.format, string.match, math.max
 
@@ -113,6 +114,7 @@ local function correct_task(w, call, id, r, task)
     if waits_by_old_clock(r, now) then
         r.start, r.stop = max(0, r.start - jump), max(0, r.stop - jump)
         r.slot = r.slot and num(max(0, tonumber(r.slot) - jump))
+        workflows.rewind(w, id, r, jump)
         moves.requeue(w, id, r, max(0, r.next - jump), task)
         return true
     elseif r.slot and r.next <= now then

@@ -314,10 +314,10 @@ end
 
 -- Returns true if neither the task with this score nor any task after it in the search can fit the
 -- filter's range of times. The score of an ended task is the time until which it is kept, so the
--- task has ended before that time.
+-- task has ended before that time. The lowest scores say nothing about it (task/retention.lua).
 local function is_past_times(filter, s, score)
     return filter.till and is_by_due_time(s) and score > filter.till
-        or filter.from and s.is_reversed and retention.usual(score) < filter.from
+        or filter.from and s.is_reversed and score > 0 and retention.usual(score) < filter.from
 end
 
 -- Searches a sorted set. Returns the next cursor, or nil if the set is done.
@@ -325,10 +325,10 @@ local function search_sorted_set(call, s, at, id)
     local rank = first_rank(call.filter, s, at, id)
     local found = redis.call(s.is_reversed and 'ZREVRANGE' or 'ZRANGE', s.key,
                              num(rank), num(rank + call.left - 1), 'WITHSCORES')
-    local ids, scores, is_all = {}, {}, #found < 2 * call.left
+    local ids, scores, is_all, has_skipped = {}, {}, #found < 2 * call.left, false
     for i = 1, #found, 2 do
         if is_past_times(call.filter, s, tonumber(numbers.whole(found[i + 1]))) then
-            is_all = true
+            is_all, has_skipped = true, s.is_reversed
             break
         end
         ids[#ids + 1], scores[#scores + 1] = found[i], found[i + 1]
@@ -337,6 +337,8 @@ local function search_sorted_set(call, s, at, id)
     call.left = call.left - n
     if n < #ids or not is_all then
         return s.head .. scores[n] .. ',' .. ids[n]
+    elseif has_skipped and redis.call('ZCOUNT', s.key, '-inf', '(' .. retention.HELD_BORDER) > 0 then
+        return s.head .. retention.HELD_BORDER .. ',' -- Go on with those lowest scores.
     end
 end
 

@@ -26,6 +26,7 @@
 -- end generated: call
 local protocol = require 'base.protocol'
 local series = require 'task.series'
+local breaker = require 'features.breaker'
 local journal = require 'features.journal'
 local step_verbs = require 'features.step_verbs'
 
@@ -39,7 +40,8 @@ end
 
 -- Returns true if a later run is to repeat the step. A stop may itself have caused the error.
 local function is_retried(c)
-    return c.r.stopping or not c.detail.is_final and series.has_retry(c.r)
+    return c.r.stopping or not c.detail.is_final
+        and (series.has_retry(c.r) or breaker.would_spare(c.w, c.id, c.r, c.now))
 end
 
 function verb.apply(c)

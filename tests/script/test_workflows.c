@@ -1,0 +1,502 @@
+/* SPDX-License-Identifier: MIT */
+/* Where a workflow meets the other rules: its end, a requeue, a series, why,
+ * repairs and so on. test_open_call.c has the tasks that it calls. */
+#include "flow.h"
+
+#define REQUEUES(how) EXPECT("OK", "requeue_task", "a", how)
+#define X_DONE        "  0 step COMPLETED 1 +0 +0 0 x {}"
+
+static void fail_for_good(const char *name)
+{
+    STEP_OK("fail_step", name, "0 never", "e");
+}
+
+static void sleep_a_second(void)
+{
+    STEP_OK("sleep_step", "nap", "+1000", "");
+    PAUSES();
+}
+
+/* ---- The end ------------------------------------------------------------ */
+
+TEST(test_the_journal_stays_until_the_task_is_deleted)
+{
+    flow_start("ttl=5");
+    DONE("x");
+    EXPECT("OK", "save_state", "a", rules_ticket("a"), "1", "state");
+    ENDS("COMPLETED @f");
+    JOURNAL_IS(X_DONE);
+    FIELD_IS("saved", "");
+    rules_now += 5;
+    EXPECT("1 0", "prune", "9", "9");
+    REDIS("0", "EXISTS " JOURNAL);
+}
+
+TEST(test_with_discard_results_it_stays_until_the_task_completes)
+{
+    flow_start("discard=1");
+    DONE("x");
+    ENDS("FAILED");
+    REQUEUES("0");
+    TAKES("a");
+    JOURNAL_IS(X_DONE);
+    ENDS("COMPLETED");
+    REDIS("0", "EXISTS " JOURNAL);
+}
+
+TEST(test_any_task_that_continues_gets_its_retries_back)
+{
+    flow_start("retry=1 delay=0");
+    for (int i = 0; i < 2; i++) {
+        ENDS("FAILED");
+        TAKES("a");
+        EXPECT("OK", "report", "w1", "a", rules_ticket("a"), "CONTINUED !0",
+               "0:");
+        FIELD_IS("failed", "");
+        TAKES("a");
+    }
+}
+
+/* ---- Requeueing --------------------------------------------------------- */
+
+TEST(test_requeue_goes_on_from_the_step_that_failed)
+{
+    flow_start("");
+    DONE("x");
+    fail_for_good("y");
+    ENDS("FAILED !never");
+    REQUEUES("0");
+    JOURNAL_IS(X_DONE "  1 step RETRYING 1 +0 0 0 y e");
+    FIELD_IS("gen", "");
+    TAKES("a");
+    STEP_IS("1 step COMPLETED 2 +0 +0 0 y", "complete_step", "y", "0", "v");
+}
+
+TEST(test_a_failure_that_was_undone_stays)
+{
+    flow_start("");
+    fail_for_good("y");
+    DONE("undo");
+    ENDS("FAILED");
+    REQUEUES("0");
+    TAKES("a");
+    STEP_IS("0 step FAILED 1 +0 +0 0 y e", "complete_step", "y", "0", "v");
+}
+
+TEST(test_requeue_opens_calls_again)
+{
+    flow_start("");
+    flow_call("c");
+    flow_call("d");
+    fail_for_good("d");
+    for (int i = 2; i <= 3; i++) {
+        ENDS("FAILED");
+        REQUEUES("0");
+        assert_string_equal(
+            flow_plain(ASK("load_steps", "a", "-", "0")),
+            rules_text("OK  0 call REQUEUED %d +0 0 0 c {}  "
+                       "1 call REQUEUED %d +0 0 0 d e",
+                       i, i));
+        TAKES("a");
+    }
+    STEP_IS("1 call WAITING 3 +0 0 0 d", "open_call", "d", "", "new");
+    STEP_IS("1 call WAITING 3 +0 0 0 d new", "open_call", "d", "", "");
+}
+
+TEST(test_a_stopped_workflow_goes_on_waiting)
+{
+    flow_start("");
+    STEP_OK("await_signal", "go", "+1000", "");
+    PAUSES();
+    EXPECT("STOPPED", "stop_task", "a");
+    rules_now += 10;
+    REQUEUES("0");
+    DUE_IN(990);
+    EXPECT("WOKEN", "signal_task", "a", "k", "{}", "go");
+}
+
+TEST(test_a_reset_and_a_success_start_over)
+{
+    flow_start("");
+    DONE("x");
+    sleep_a_second();
+    EXPECT("STOPPED", "stop_task", "a");
+    REQUEUES("1");
+    JOURNAL_IS("");
+    FIELD_IS("gen", "1");
+    TAKES("a");
+    DONE("x");
+    ENDS("COMPLETED");
+    REQUEUES("0");
+    JOURNAL_IS("");
+    FIELD_IS("gen", "2");
+}
+
+TEST(test_from_a_step)
+{
+    flow_start("");
+    DONE("x");
+    const char *bytes = rules_field("a", "bytes");
+    STEP_OK("complete_step", "y", "0", "old y");
+    STEP_OK("complete_step", "z", "0", "old z");
+    sleep_a_second();
+    EXPECT_START("-STATE", "requeue_task", "a", "=y");
+    EXPECT("STOPPED", "stop_task", "a");
+    ASSERT_NO_WRITE(EXPECT_START("-INVALID from_step", "requeue_task", "a", "="));
+    ASSERT_NO_WRITE(
+        EXPECT_START("-INVALID from_step", "requeue_task", "a", "=nosuch"));
+    EXPECT("OK", "requeue_task", "a", "=y", "7");
+    ASSERT_NO_WRITE(EXPECT("OK", "requeue_task", "a", "=y", "7"));
+    JOURNAL_IS(X_DONE);
+    FIELD_IS("gen", "1");
+    FIELD_IS("bytes", bytes);
+
+    /* The steps may come in another order, and nothing of the old ones shows. */
+    TAKES("a");
+    STEP_IS("1 step COMPLETED 1 +0 +0 0 z", "complete_step", "z", "0", "");
+    STEP_IS("2 step COMPLETED 1 +0 +0 0 y", "complete_step", "y", "0", "new");
+    DONE("w");
+    STEP_IS("4 sleep WAITING 1 +0 0 +5 nap", "sleep_step", "nap", "+5", "");
+    ENDS("COMPLETED");
+    REQUEUES("=w");
+    JOURNAL_IS(X_DONE "  1 step COMPLETED 1 +0 +0 0 z   "
+                      "2 step COMPLETED 1 +0 +0 0 y new");
+    EXPECT("STOPPED", "stop_task", "a");
+    EXPECT_START("-INVALID from_step", "requeue_task", "a", "=nap");
+    REQUEUES("=x");
+    REDIS("0", "EXISTS " JOURNAL);
+    FIELD_IS("gen", "3");
+}
+
+TEST(test_from_a_step_takes_no_results_from_an_earlier_call)
+{
+    flow_start("");
+    flow_call("c");
+    STEP_OK("store_part", "c#results0", "", "{}");
+    DONE("beside");
+    STEP_OK("store_part", "c#results1", "", "{}");
+    DONE("c");
+    DONE("after");
+    ENDS("COMPLETED");
+    ASSERT_NO_WRITE(EXPECT_START("-INVALID from_step: an earlier call",
+                                 "requeue_task", "a", "=beside"));
+    EXPECT_START("-INVALID from_step", "requeue_task", "a", "=c#results0");
+    REQUEUES("=after");
+    FIELD_IS("steps", "4");
+}
+
+/* ---- What the keys of the steps are made of ----------------------------- */
+
+/* The queued time, the scheduled time and the generation, as a run sees them. */
+static const char *key_parts(void)
+{
+    const char *queued = rules_field("a", "queued");
+    const char *begin = rules_field("a", "begin");
+    const char *planned = rules_field("a", "planned");
+    const char *next = rules_field("a", "next");
+    return rules_text("%s %s %s", *queued ? queued : *begin ? begin : next,
+                      *rules_field("a", "repeats") == '\0' ? ""
+                      : *planned                           ? planned
+                                                           : next,
+                      rules_field("a", "gen"));
+}
+
+TEST(test_the_keys_stay_the_same)
+{
+    static const char *const rules[] = {"", "retry=1 delay=50",
+                                        "repeats=0 retry=1 delay=50"};
+    for (size_t i = 0; i < sizeof(rules) / sizeof(*rules); i++) {
+        char first[100];
+        rules_clean(NULL);
+        flow_start(rules[i]);
+        snprintf(first, sizeof(first), "%s", key_parts());
+        for (int way = 0; way < 5; way++) {
+            rules_now += 7;
+            DONE(rules_text("s%d", way));
+            if (way == 0)
+                ENDS("FAILED !never");
+            else if (way == 1)
+                EXPECT("OK", "release", "w1", "a", rules_ticket("a"));
+            else if (way == 2)
+                ENDS("TIMEOUT");
+            else
+                sleep_a_second();
+            if (way == 3)
+                EXPECT("STOPPED", "stop_task", "a");
+            if (strcmp(rules_status("a"), "QUEUED") != 0)
+                REQUEUES("0");
+            EXPECT("QUEUED", "run_now", "a");
+            TAKES("a");
+            assert_string_equal(key_parts(), first);
+        }
+    }
+}
+
+/* ---- Series and declarations -------------------------------------------- */
+
+TEST(test_each_run_of_a_series_has_its_own_journal)
+{
+    flow_start("repeats=3 period=0");
+    DONE("x");
+    EXPECT("KEPT", "signal_task", "a", "k", "{}", "go");
+    ENDS("COMPLETED");
+    JOURNAL_IS("");
+    FIELD_IS("gen", "1");
+    FIELD_IS("kept", "1");
+    TAKES("a");
+    DONE("x");
+    flow_queue("main", "k", flow_call("c"));
+    EXPECT("OK", "stop_run", "a");
+    ENDS("STOPPED");
+    JOURNAL_IS("");
+    STATUS_IS("k", "STOPPED");
+    TAKES("a");
+    DONE("x");
+    EXPECT("STOPPING", "stop_task", "a");
+    ENDS("COMPLETED"); /* This run is done, so a requeue must not replay it. */
+    STATUS_IS("a", "STOPPED");
+    JOURNAL_IS("");
+}
+
+static void declare(const char *verdict, const char *rules, const char *json)
+{
+    EXPECT(verdict, "queue_task", "0", "a", "f", "+0", "",
+           rules_text("repeats=0 %sdeclare=+0", rules), json);
+}
+
+TEST(test_it_is_declared_again_while_it_waits_for_children)
+{
+    declare("", "", "{}");
+    TAKES("a");
+    flow_queue("main", "k", flow_call("c"));
+    STEP_OK("await_children", "c", "", "", "main/k");
+    PAUSES();
+    declare("0 KEPT id a", "", "{}");
+    declare("0 REPLACED id a", "retry=1 ", "{}");
+    FIELD_IS("wait", "1");
+    FIELD_IS("steps", "1");
+    declare("0 REPLACED id a", "anew=1 ", "{\"args\":[1]}");
+    JOURNAL_IS("");
+    STATUS_IS("k", "STOPPED");
+    TAKES("a");
+}
+
+TEST(test_it_gets_other_arguments_while_it_runs)
+{
+    declare("", "", "{}");
+    TAKES("a");
+    DONE("x");
+    declare("0 REPLACED id a", "anew=1 ", "{\"args\":[1]}");
+    JOURNAL_IS(X_DONE);
+    flow_queue("main", "k", flow_call("c"));
+    STEP_OK("await_children", "c", "", "", "main/k");
+    sleep_a_second();
+    JOURNAL_IS("");
+    TAKES("a");
+}
+
+TEST(test_it_is_replaced_while_it_waits_for_children)
+{
+    for (int pauses = 0; pauses < 2; pauses++) {
+        rules_clean(NULL);
+        flow_start("unique=u");
+        flow_queue("main", "k", rules_text("%s detached=1", flow_call("c")));
+        STEP_OK("await_children", "c", "", "", "main/k");
+        EXPECT("KEPT", "signal_task", "a", "key", "{}", "go");
+        if (pauses)
+            PAUSES();
+        EXPECT("0 REPLACED id a", "queue_task", "0", "b", "f", "+0", "",
+               "unique=u dup=2", "{}");
+        if (!pauses)
+            PAUSES();
+        JOURNAL_IS("");
+        FIELD_IS("gen", "1");
+        FIELD_IS("kept", "1");
+        TAKES("a");
+    }
+}
+
+/* ---- Other features ----------------------------------------------------- */
+
+TEST(test_tasks_that_depend_on_it_wait_through_its_pauses)
+{
+    flow_start("");
+    flow_queue("main", "next", "after=a");
+    sleep_a_second();
+    assert_string_equal(rules_assign("w1", 1, 0, "g"), "");
+    rules_now += 1000;
+    TAKES("a");
+    ENDS("COMPLETED");
+    flow_run("main", "next", "COMPLETED");
+}
+
+TEST(test_a_bulk_change_leaves_a_running_workflow_alone)
+{
+    flow_start("");
+    flow_queue("main", "k", flow_call("c"));
+    STEP_OK("await_children", "c", "", "", "main/k");
+    const char *later = rules_text("%lld", (long long)(rules_now + HOUR));
+    ASSERT_NO_WRITE(EXPECT_START("-STATE", "postpone_task", "a", later, "doom"));
+    PAUSES();
+    EXPECT("OK", "postpone_task", "a", later, "doom");
+    EXPECT("STOPPED", "stop_task", "k");
+    TAKES(""); /* It does not get to react to the stop of its child. */
+    EXPECT("STOPPED", "stop_task", "a");
+}
+
+TEST(test_an_open_breaker_spares_the_step)
+{
+    ASK("set_breaker", "1", "60000");
+    flow_start("");
+    rules_queue("b", "");
+    TAKES("b");
+    EXPECT("OK", "report", "w1", "b", rules_ticket("b"), "FAILED #ab @f", "");
+    STEP_IS("0 step RETRYING 1 +0 +0 0 x", "fail_step", "x", "0", "e");
+    ENDS("FAILED #ab @f");
+    STATUS_IS("a", "QUEUED");
+}
+
+TEST(test_a_clock_that_goes_back_does_not_prolong_a_sleep)
+{
+    flow_start("");
+    sleep_a_second();
+    rules_now -= HOUR;
+    ASK("rewind", "100", "3600000", "1", "0");
+    rules_now += 1000;
+    TAKES("a");
+    STEP_IS("0 sleep COMPLETED 1 -3600000 -3599000 -3599000 nap", "sleep_step",
+            "nap", "+1000", "");
+}
+
+TEST(test_a_broadcast_has_no_steps)
+{
+    rules_queue("b", "cast=1");
+    ASK("fire", "9");
+    const char *copy = rules_assign("w1", 1, 0, "f");
+    EXPECT_START("-INVALID a broadcast", "complete_step", copy,
+                 rules_ticket(copy), "x", "0", "{}");
+}
+
+TEST(test_a_search_by_time_finds_a_task_that_is_kept_for_it)
+{
+    rules_bring("old", "FAILED", "");
+    flow_wait(2 * DAY);
+    const char *from = rules_text("%lld", (long long)rules_now);
+    flow_start("");
+    flow_queue("main", "kept", rules_text("%s ttl=0", flow_call("c")));
+    flow_run("main", "kept", "COMPLETED");
+    ASK("prune", "9", "9");
+    const char *all =
+        ASK("search", "9", "", "COMPLETED", "", "", from, "", "", "", "");
+    const char *cursor = rules_text("%.*s", (int)strcspn(all, " "), all);
+    all = ASK("search", "9", cursor, "COMPLETED", "", "", from, "", "", "", "");
+    assert_non_null(strstr(all, " kept COMPLETED"));
+}
+
+/* ---- why ---------------------------------------------------------------- */
+
+static void assert_why(const char *reason)
+{
+    const char *all = ASK_ALL("why", "a", "reasons", "1", "1", "9", "0", "0", "");
+    if (strstr(all, reason) == NULL)
+        fail_msg("%s lacks %s", all, reason);
+}
+
+TEST(test_why_names_the_step_and_what_it_waits_for)
+{
+    flow_start("retry=1 delay=5");
+    DONE("x");
+    assert_why("last_step,step,x");
+    STEP_OK("fail_step", "y", "0", "e");
+    ENDS("FAILED");
+    assert_why("step_has_failed,attempts,1,step,y");
+    rules_now += 5;
+    TAKES("a");
+    sleep_a_second();
+    assert_why("sleeps_at_step,left,1000,step,nap");
+    rules_now += 1000;
+    assert_why("goes_on_at_step,step,nap");
+    TAKES("a");
+    STEP_OK("await_signal", "go#2", "", "");
+    PAUSES();
+    ASK("signal_task", "a", "k", "{}", "og");
+    assert_why("waits_for_named_signal,signal,go,step,go#2");
+    assert_why("keeps_named_signal,signal,og");
+    EXPECT("QUEUED", "run_now", "a");
+    TAKES("a");
+    STEP_OK("await_signal", "soon", "+70", "");
+    PAUSES();
+    assert_why("waits_for_named_signal_until,left,70,signal,soon,step,soon");
+    rules_now += 70;
+    TAKES("a");
+    flow_queue("main", "k", flow_call("c"));
+    STEP_OK("store_part", "c#ids0", "", "", "main/k");
+    STEP_OK("await_children", "c", "", "", "main/k");
+    PAUSES();
+    assert_why("waits_for_children,parents,main/k,step,c");
+    EXPECT("STOPPED", "stop_task", "a");
+    assert_why("last_step,step,c");
+}
+
+/* ---- Repairs ------------------------------------------------------------ */
+
+static const char *raw(const char *verb, const char *key)
+{
+    const char *args[] = {"1", "0", "500"};
+    return key ? rules_raw(verb, 1, &key) : rules_raw(verb, 3, args);
+}
+
+TEST(test_a_workflow_that_has_lost_steps_fails)
+{
+    static const char *const harms[] = {"DEL " JOURNAL, "HDEL " JOURNAL " =x",
+                                        "SET " JOURNAL " text"};
+    for (size_t i = 0; i < sizeof(harms) / sizeof(*harms); i++) {
+        rules_clean(NULL);
+        flow_start("");
+        DONE("x");
+        if (i > 0)
+            sleep_a_second();
+        rules_redis(harms[i]);
+        assert_non_null(strstr(raw("fsck", NULL), JOURNAL));
+        raw("repair", NULL);
+        raw("repair", NULL);
+        STATUS_IS("a", "FAILED");
+        REQUEUES("0");
+        FIELD_IS("gen", "");
+        TAKES("a");
+    }
+}
+
+TEST(test_a_lost_signal_and_a_lost_wait)
+{
+    flow_start("");
+    flow_queue("main", "k", flow_call("c"));
+    STEP_OK("await_children", "c", "", "", "main/k");
+    PAUSES();
+    EXPECT("KEPT", "signal_task", "a", "key", "{}", "go");
+    rules_redis("HDEL {stint:main}:step:a n1");
+    rules_redis("DEL {stint:main}:parents:a");
+    assert_non_null(strstr(raw("fsck", NULL), "a signal is not in"));
+    raw("repair", NULL);
+    assert_non_null(strstr(raw("repair", NULL), "PARENTS"));
+    EXPECT("RELEASED", "repair_parents", "a");
+    FIELD_IS("kept", "");
+    FIELD_IS("steps", "1");
+    TAKES("a");
+}
+
+TEST(test_keys_that_belong_to_no_workflow)
+{
+    flow_queue("main", "k", "caller=other/a@1 detached=1");
+    rules_redis("HSET " JOURNAL " 0 x");
+    rules_redis("ZADD {stint:main}:called:a@7 1 main/k");
+    assert_non_null(strstr(raw("fsck_keys", ":journal:a"), "belong to no task"));
+    assert_non_null(strstr(raw("fsck_keys", ":called:a@7"), "never be stopped"));
+    raw("repair_keys", ":journal:a");
+    raw("repair_keys", ":called:a@7");
+    EXPECT("1 0", "settle", "9");
+    REDIS("0", "EXISTS " JOURNAL " {stint:main}:called:a@7");
+    STATUS_IS("k", "QUEUED");
+}
+
+RULES_MAIN()
