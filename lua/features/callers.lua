@@ -125,7 +125,7 @@ end
 
 -- Announces a called task that is being requeued, with a later time than ever before.
 function callers.announce_again(w, id, r, now)
-    r.called_at, r.is_released = num(math.max(now, r.called_at or 0) + 1), nil
+    r.called_at, r.is_released = num(math.max(now, tonumber(r.called_at or 0)) + 1), nil
     callers.announce(w, {id}, r, now)
 end
 

@@ -178,7 +178,8 @@ function journal.set_value(w, id, r, step, value)
     step.value = value
     local key = payloads.seal_of(value)
     if key then
-        r.seal, r.journal_key = r.seal or key, num(math.min(key, r.journal_key or key))
+        r.seal = r.seal or key
+        r.journal_key = num(math.min(tonumber(key), tonumber(r.journal_key or key)))
     end
 end
 
