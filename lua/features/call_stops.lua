@@ -40,12 +40,13 @@ end
 local function stop_some(w, id, life, now, budget)
     local key, own = callers.key(w.base, id, life), dependencies.own_group(w.base)
     local from = format('%s/%s', own, id)
+    local caller = format('%s@%s', from, life)
     local found = redis.call('ZREVRANGE', key, '0', num(budget - 1), 'WITHSCORES')
     for i = 1, #found, 2 do
         local part, task = match(found[i], '^([^/ ]+)/([^/ ]+)$')
         put(w, 'ZREM', key, found[i])
         if part == own then
-            budget = budget - call_stops.stop(w, task, format('%s@%s', from, life), found[i + 1], now)
+            budget = budget - call_stops.stop(w, task, caller, found[i + 1], now)
         else
             budget = budget - 1
             if part then
@@ -66,8 +67,7 @@ function call_stops.settle(w, now)
     local budget, i = BUDGET, 1
     while w.abandoned[i] and budget > 0 do
         local id, life = unpack(w.abandoned[i])
-        local r = callers.find(w.base, id, life)
-        if not r or callers.STOPPING[r.status] then
+        if callers.is_over(callers.find(w.base, id, life)) then
             budget = stop_some(w, id, life, now, budget)
         end
         if budget > 0 then

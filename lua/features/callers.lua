@@ -47,6 +47,11 @@ function callers.find(base, id, life)
     return r and r.life == life and r
 end
 
+-- Takes what find() has returned. Returns true if that workflow wants no called task to run.
+function callers.is_over(r)
+    return not r or r.status == 'COMPLETED' or callers.STOPPING[r.status]
+end
+
 -- Returns PART/ID of the task's caller, its life, and its id if it is in this part.
 local function caller_of(base, r)
     local ref, part, id, life = match(r.caller, '^(([^/]+)/(.+))@(%d+)$')
@@ -80,20 +85,30 @@ function callers.abandon(w, id, r)
     end
 end
 
--- Called when a run of the workflow has completed. Nothing stops its called tasks afterwards.
+-- Called when a run of the workflow has completed. The tasks that it has called go on.
 function callers.forget(w, id, r)
     if r.life then
         put(w, 'UNLINK', callers.key(w.base, id, r.life))
     end
 end
 
+-- Takes what find() has returned for a workflow that is over. Returns true if that workflow stops a
+-- task that has announced itself at the time `at`.
+local function stops_latecomer(r, at, is_new)
+    if r and r.status == 'COMPLETED' then
+        -- Only a worker that has lost the workflow queues a task after its end.
+        return is_new and at > r.stop
+    end
+    -- A task that was requeued after the end is left alone: a user wants it to run by itself.
+    return is_new or r and at < r.stop
+end
+
 -- Notes that the tasks in `refs` have announced themselves to the workflow `id` at the time `at`.
--- If the workflow has been stopped or is gone, new tasks are stopped at once. A task that was
--- requeued since then is left alone, because a user wants it to run by itself.
+-- `is_new` is false for a task that was requeued.
 function callers.note(w, id, life, refs, at, is_new)
     local r = callers.find(w.base, id, life)
-    local is_over = not r or callers.STOPPING[r.status]
-    if r and r.status == 'COMPLETED' or is_over and not is_new and not (r and r.stop > at + 0) then
+    local is_over = callers.is_over(r)
+    if is_over and not stops_latecomer(r, tonumber(at), is_new) then
         return
     end
     for _, ref in ipairs(refs) do
@@ -106,10 +121,10 @@ end
 
 -- Announces the tasks with these ids to their caller. They all have the options of the record `r`.
 function callers.announce(w, ids, r, now)
-    if r.detached then
+    local ref, life, near = caller_of(w.base, r)
+    if r.detached or not ref then
         return
     end
-    local ref, life, near = caller_of(w.base, r)
     local at, refs = r.called_at or num(now), {}
     local word = format('%s@%s%s', life, at, r.called_at and '@again' or '')
     for i, id in ipairs(ids) do

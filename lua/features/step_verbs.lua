@@ -116,7 +116,8 @@ local function change(base, c, verb)
     -- Clients take r.next for a missing start_time, and make the keys of steps from it.
     r.start_time = r.start_time or num(r.next)
     moves.save(w, c.id, r)
-    w.checked[base .. keys.STATE], w.checked[journal.key(base, c.id)] = true, true -- Both were read.
+    -- The call has read these two keys, so their types are right.
+    w.checked[base .. keys.STATE], w.checked[journal.key(base, c.id)] = true, true
     writer.flush(w, c.now)
 end
 

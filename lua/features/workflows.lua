@@ -68,7 +68,8 @@ end
 function workflows.rewind(w, id, r, jump)
     local step = r.awaits and journal.at(w.base, id, r, r.waits_at)
     if step and step.status == 'WAITING' and step.deadline > 0 then
-        step.start, step.deadline = math.max(step.start - jump, 0), math.max(step.deadline - jump, 1)
+        step.start = math.max(step.start - jump, 0)
+        step.deadline = math.max(step.deadline - jump, 1)
         journal.save(w, id, step)
     end
 end

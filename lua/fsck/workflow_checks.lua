@@ -59,9 +59,9 @@ function workflow_checks.check_called(f, key, rest)
     local id, life = string.match(rest, '^([^ ]+)@(%d+)$')
     local r = id and faults.check_type(f, f.base .. keys.STATE, 'hash')
         and callers.find(f.base, id, life)
-    if not id or r and r.status == 'COMPLETED' then
-        faults.orphan(f, key, 'belongs to no workflow that is under way')
-    elseif (not r or callers.STOPPING[r.status])
+    if not id then
+        faults.orphan(f, key, 'belongs to no workflow')
+    elseif callers.is_over(r)
         and not faults.score_in(f, f.base .. keys.ENDINGS, callers.entry(id, life)) then
         faults.report(f, key .. ': holds tasks that would never be stopped with their workflow')
         if f.w then

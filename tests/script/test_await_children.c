@@ -48,8 +48,8 @@ TEST(test_a_child_may_end_in_the_report_of_the_pause)
     begin("");
     assert_string_equal(rules_assign("w1", 1, 0, "g"), "near");
     JOINS("main/near");
-    EXPECT("OK OK", "report", "w1", "near", rules_ticket("near"), "COMPLETED", "",
-           "a", rules_ticket("a"), "CONTINUED !flow0", "0:");
+    EXPECT("OK OK", "report", "w1", "near", rules_ticket("near"), "COMPLETED",
+           "", "a", rules_ticket("a"), "CONTINUED !flow0", "0:");
     TAKES("a");
 }
 

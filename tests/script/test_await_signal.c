@@ -20,7 +20,8 @@ TEST(test_a_signal_wakes_the_wait_with_its_name)
     SENDS("KEPT", "go", "two");
     TAKES("a");
     FIELD_IS("woken", "");
-    STEP_IS("0 signal COMPLETED 1 +0 +3 0 go one", "await_signal", "go", "", "");
+    STEP_IS("0 signal COMPLETED 1 +0 +3 0 go one", "await_signal", "go", "",
+            "");
     ASSERT_NO_WRITE(STEP_IS("0 signal COMPLETED 1 +0 +3 0 go one",
                             "await_signal", "go", "", ""));
     STEP_IS("1 signal COMPLETED 1 +3 +3 0 go#2 two", "await_signal", "go#2", "",
@@ -35,8 +36,8 @@ TEST(test_a_signal_before_the_first_run_is_kept)
     SENDS("KEPT", "let go", "other");
     SENDS("KEPT", "go", "early");
     TAKES("a");
-    STEP_IS("0 signal COMPLETED 1 +0 +0 +0 go early", "await_signal", "go", "+0",
-            "");
+    STEP_IS("0 signal COMPLETED 1 +0 +0 +0 go early", "await_signal", "go",
+            "+0", "");
 }
 
 TEST(test_a_signal_between_the_step_and_the_pause_is_not_missed)

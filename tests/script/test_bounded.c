@@ -81,7 +81,8 @@ static void long_journal(void)
          "        'v' .. i, string.rep('x', i < 250 and 1024 or 10)) "
          "end for i = 1, 100 do"
          "    lines = lines .. i .. ' 1 ' .. string.rep('n', 97) .. i .. '\\n'"
-         "    redis.call('HSET', '" G ":step:r1', 'n' .. i, '{}', 'named', lines)"
+         "    redis.call('HSET', '" G
+         ":step:r1', 'n' .. i, '{}', 'named', lines)"
          "end",
          NULL, NULL);
 }
@@ -96,11 +97,13 @@ static void stopped_journal(void)
 /* Workflow q1, and 1,000 tasks that it has called. */
 static void called(const char *record, int n_large)
 {
-    make((struct some){"q", 1, "QUEUED_0_-_-_NOW_0_0_life=7", ":queued", 10, 0});
+    make(
+        (struct some){"q", 1, "QUEUED_0_-_-_NOW_0_0_life=7", ":queued", 10, 0});
     make((struct some){"k", 1000, record, ":queued", 100, 0});
     make((struct some){"k", n_large, record, ":queued", LARGEST, 0});
     eval("for i = 1, 1000 do"
-         "    redis.call('ZADD', '" G ":called:q1@7', -i + 1000, 'main/k' .. i) "
+         "    redis.call('ZADD', '" G
+         ":called:q1@7', -i + 1000, 'main/k' .. i) "
          "end redis.call('HSET', '" G ":settings', 'events', 1000)",
          NULL, NULL);
 }

@@ -2,9 +2,9 @@
 /* complete_step, and what all verbs that store a step have in common. */
 #include "flow.h"
 
-static const char *const verbs[] = {
-    "complete_step", "fail_step",  "sleep_step",    "await_signal",
-    "open_call",     "store_part", "await_children"};
+static const char *const verbs[] = {"complete_step", "fail_step", "sleep_step",
+                                    "await_signal",  "open_call", "store_part",
+                                    "await_children"};
 
 TEST(test_a_stored_value_never_changes)
 {
@@ -76,8 +76,8 @@ TEST(test_a_name_keeps_its_kind)
 
 TEST(test_malformed_arguments)
 {
-    const char *const names[] = {"",    "a\nb",   "#2",  "a#",
-                                 "a#b", "a#2#3", rules_text("%0101d", 0)};
+    const char *const names[] = {
+        "", "a\nb", "#2", "a#", "a#b", "a#2#3", rules_text("%0101d", 0)};
     flow_start("");
     for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
         STEP_REFUSED("-INVALID the name", "complete_step", names[i], "0", "{}");

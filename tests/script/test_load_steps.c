@@ -12,8 +12,9 @@ TEST(test_for_a_run_and_for_a_client)
     DONE("x");
     flow_call("c");
     STEP_OK("store_part", "c#ids0", "", "", "g/k");
-    JOURNAL_IS("  0 step COMPLETED 1 +0 +0 0 x {}  1 call WAITING 1 +0 0 0 c {}  "
-               "2 part COMPLETED 1 +0 +0 0 c#ids0  g/k");
+    JOURNAL_IS(
+        "  0 step COMPLETED 1 +0 +0 0 x {}  1 call WAITING 1 +0 0 0 c {}  "
+        "2 part COMPLETED 1 +0 +0 0 c#ids0  g/k");
     ASSERT_NO_WRITE(
         STEP_IS(" 2 part COMPLETED 1 +0 +0 0 c#ids0  g/k", "load_steps", "2"));
     EXPECT("OK ", "load_steps", "a", ticket, "999");

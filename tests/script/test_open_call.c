@@ -115,8 +115,10 @@ static void by_replacement_of_its_run(void)
 TEST(test_they_are_stopped_with_their_caller)
 {
     static void (*const ways[])(void) = {
-        by_stop,  by_stop_of_its_run, by_expiry,      by_deletion,
-        by_reset, by_pruning,         by_replacement, by_replacement_of_its_run};
+        by_stop,        by_stop_of_its_run,
+        by_expiry,      by_deletion,
+        by_reset,       by_pruning,
+        by_replacement, by_replacement_of_its_run};
     for (size_t i = 0; i < sizeof(ways) / sizeof(*ways); i++)
         IN_EACH_GROUP(group)
         {
@@ -148,6 +150,22 @@ TEST(test_they_go_on_after_a_failure_or_a_success_of_their_caller)
     }
     EXPECT("OK", "delete_task", "a");
     STATUS_IS("k", "QUEUED");
+}
+
+TEST(test_one_that_is_queued_after_the_success_does_not_run)
+{
+    IN_EACH_GROUP(group)
+    {
+        flow_start("");
+        const char *rule = flow_call("c");
+        flow_queue(group, "before", rule);
+        ENDS("COMPLETED");
+        rules_now++;
+        flow_queue(group, "after", rule);
+        flow_deliver_all();
+        CHILD_IS(group, "before", "QUEUED");
+        CHILD_IS(group, "after", "STOPPED");
+    }
 }
 
 TEST(test_a_running_one_is_stopped_and_then_its_own)

@@ -61,7 +61,8 @@ TEST(test_run_now_ends_the_sleep)
     rules_now += 7;
     EXPECT("QUEUED", "run_now", "a");
     TAKES("a");
-    STEP_IS("0 sleep COMPLETED 1 +0 +7 +7 nap", "sleep_step", "nap", "+500", "");
+    STEP_IS("0 sleep COMPLETED 1 +0 +7 +7 nap", "sleep_step", "nap", "+500",
+            "");
 }
 
 TEST(test_run_now_of_a_retry_leaves_the_sleep_alone)

@@ -29,7 +29,8 @@ TEST(test_a_part_needs_its_call)
     STEP_REFUSED("-INVALID the name", "store_part", "c", "", "");
     STEP_REFUSED("-INVALID the name", "store_part", "c#2", "", "");
     STEP_REFUSED("-INVALID each child", "store_part", "c#ids0", "", "", "k");
-    STEP_REFUSED("-INVALID each child", "store_part", "c#ids0", "", "", "g/k 2");
+    STEP_REFUSED("-INVALID each child", "store_part", "c#ids0", "", "",
+                 "g/k 2");
 }
 
 TEST(test_up_to_250_children)

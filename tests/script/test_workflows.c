@@ -92,11 +92,10 @@ TEST(test_requeue_opens_calls_again)
     for (int i = 2; i <= 3; i++) {
         ENDS("FAILED");
         REQUEUES("0");
-        assert_string_equal(
-            flow_plain(ASK("load_steps", "a", "-", "0")),
-            rules_text("OK  0 call REQUEUED %d +0 0 0 c {}  "
-                       "1 call REQUEUED %d +0 0 0 d e",
-                       i, i));
+        assert_string_equal(flow_plain(ASK("load_steps", "a", "-", "0")),
+                            rules_text("OK  0 call REQUEUED %d +0 0 0 c {}  "
+                                       "1 call REQUEUED %d +0 0 0 d e",
+                                       i, i));
         TAKES("a");
     }
     STEP_IS("1 call WAITING 3 +0 0 0 d", "open_call", "d", "", "new");
@@ -142,7 +141,8 @@ TEST(test_from_a_step)
     sleep_a_second();
     EXPECT_START("-STATE", "requeue_task", "a", "=y");
     EXPECT("STOPPED", "stop_task", "a");
-    ASSERT_NO_WRITE(EXPECT_START("-INVALID from_step", "requeue_task", "a", "="));
+    ASSERT_NO_WRITE(
+        EXPECT_START("-INVALID from_step", "requeue_task", "a", "="));
     ASSERT_NO_WRITE(
         EXPECT_START("-INVALID from_step", "requeue_task", "a", "=nosuch"));
     EXPECT("OK", "requeue_task", "a", "=y", "7");
@@ -194,7 +194,10 @@ static const char *key_parts(void)
     const char *begin = rules_field("a", "begin");
     const char *planned = rules_field("a", "planned");
     const char *next = rules_field("a", "next");
-    return rules_text("%s %s %s", *queued ? queued : *begin ? begin : next,
+    return rules_text("%s %s %s",
+                      *queued  ? queued
+                      : *begin ? begin
+                               : next,
                       *rules_field("a", "repeats") == '\0' ? ""
                       : *planned                           ? planned
                                                            : next,
@@ -336,7 +339,8 @@ TEST(test_a_bulk_change_leaves_a_running_workflow_alone)
     flow_queue("main", "k", flow_call("c"));
     STEP_OK("await_children", "c", "", "", "main/k");
     const char *later = rules_text("%lld", (long long)(rules_now + HOUR));
-    ASSERT_NO_WRITE(EXPECT_START("-STATE", "postpone_task", "a", later, "doom"));
+    ASSERT_NO_WRITE(
+        EXPECT_START("-STATE", "postpone_task", "a", later, "doom"));
     PAUSES();
     EXPECT("OK", "postpone_task", "a", later, "doom");
     EXPECT("STOPPED", "stop_task", "k");
@@ -397,7 +401,8 @@ TEST(test_a_search_by_time_finds_a_task_that_is_kept_for_it)
 
 static void assert_why(const char *reason)
 {
-    const char *all = ASK_ALL("why", "a", "reasons", "1", "1", "9", "0", "0", "");
+    const char *all =
+        ASK_ALL("why", "a", "reasons", "1", "1", "9", "0", "0", "");
     if (strstr(all, reason) == NULL)
         fail_msg("%s lacks %s", all, reason);
 }
@@ -490,8 +495,10 @@ TEST(test_keys_that_belong_to_no_workflow)
     flow_queue("main", "k", "caller=other/a@1 detached=1");
     rules_redis("HSET " JOURNAL " 0 x");
     rules_redis("ZADD {stint:main}:called:a@7 1 main/k");
-    assert_non_null(strstr(raw("fsck_keys", ":journal:a"), "belong to no task"));
-    assert_non_null(strstr(raw("fsck_keys", ":called:a@7"), "never be stopped"));
+    assert_non_null(
+        strstr(raw("fsck_keys", ":journal:a"), "belong to no task"));
+    assert_non_null(
+        strstr(raw("fsck_keys", ":called:a@7"), "never be stopped"));
     raw("repair_keys", ":journal:a");
     raw("repair_keys", ":called:a@7");
     EXPECT("1 0", "settle", "9");

@@ -51,8 +51,8 @@ return function(KEYS, ARGV)
     local finished = base .. keys.FINISHED
     -- Held tasks, and schedules that are kept for good, go only if the group is to keep nothing.
     local lowest = most_kept > 0 and retention.HELD_BORDER or '-inf'
-    local n_held = most_kept > 0
-        and redis.call('ZCOUNT', finished, '(' .. retention.FOR_GOOD, '(' .. retention.HELD_BORDER) or 0
+    local n_held = most_kept > 0 and redis.call('ZCOUNT', finished, '(' .. retention.FOR_GOOD,
+                                                '(' .. retention.HELD_BORDER) or 0
     local ids = past_retention(finished, now, limit, lowest, n_held)
     local excess = redis.call('ZCARD', finished) - n_held - most_kept
     local has_more, is_full = #ids == limit, #ids == 0 and excess > 0

@@ -337,7 +337,8 @@ local function search_sorted_set(call, s, at, id)
     call.left = call.left - n
     if n < #ids or not is_all then
         return s.head .. scores[n] .. ',' .. ids[n]
-    elseif has_skipped and redis.call('ZCOUNT', s.key, '-inf', '(' .. retention.HELD_BORDER) > 0 then
+    elseif has_skipped
+        and redis.call('ZCOUNT', s.key, '-inf', '(' .. retention.HELD_BORDER) > 0 then
         return s.head .. retention.HELD_BORDER .. ',' -- Go on with those lowest scores.
     end
 end
