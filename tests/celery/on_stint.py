@@ -11,6 +11,7 @@ from celery.contrib import pytest as fixtures
 from celery.contrib.testing import worker as testing_worker
 
 WAY = os.environ["WAY"]
+IS_STINT = not WAY.startswith("control")
 
 
 @contextlib.contextmanager
@@ -24,9 +25,11 @@ def embedded(app, **_):
 @contextlib.contextmanager
 def program(app, **_):
     testing_worker.setup_app_for_worker(app, "error", None)
-    with subprocess.Popen([os.environ["STINT"], "worker", "--celery",
-                           "session_app", "--concurrency", "1",
-                           "--shutdown", "1"]) as worker:
+    name = "gen%d" % os.getpid()  # the tests expect that of their own worker
+    words = ([os.environ["STINT"], "worker", "--celery", "session_app",
+              "--name", name, "--shutdown", "1"] if IS_STINT else
+             ["celery", "-A", "session_app", "worker", "-n", name + "@%h"])
+    with subprocess.Popen([*words, "--concurrency", "1"]) as worker:
         try:
             while not app.control.ping():
                 assert worker.poll() is None
@@ -37,13 +40,15 @@ def program(app, **_):
 
 def start_worker(app, plain=testing_worker.start_worker, **options):
     """A few tests make an application of their own, with a broker in memory."""
-    on_stint = {"embedded": embedded, "program": program}[WAY]
-    return (on_stint if app.conf.broker_transport else plain)(app, **options)
+    if app.conf.broker_url != os.environ["TEST_BROKER"]:
+        return plain(app, **options)
+    return (embedded if WAY == "embedded" else program)(app, **options)
 
 
-if WAY != "control":
+if IS_STINT:
     fixtures._create_app = functools.partial(
         fixtures._create_app, broker_transport="stint.celery:Transport")
+if WAY != "control":
     testing_worker.start_worker = start_worker
 
 

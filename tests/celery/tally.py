@@ -17,23 +17,26 @@ def results(folder, way):
     return passed
 
 
-def main():
-    folder, status = pathlib.Path(sys.argv[1]), 0
-    control = results(folder, "control")
+def compare(folder, control_way, way):
+    """Prints the figures, and returns the share of the tests that pass."""
+    control, got = results(folder, control_way), results(folder, way)
     wanted = sorted(name for name, passed in control.items() if passed)
-    print("control: %d of %d pass" % (len(wanted), len(control)))
-    for way in "embedded", "program":
-        got = results(folder, way)
-        if not got or not wanted:
-            continue
-        failed = [name for name in wanted if not got.get(name)]
-        share = 100 - 100 * len(failed) / len(wanted)
-        print("%s: %d of those pass (%.1f %%)"
-              % (way, len(wanted) - len(failed), share))
-        print("".join("    %s\n" % name for name in failed), end="")
-        if way == "embedded" and share < 97:
-            status = 1
-    return status
+    print("%s: %d of %d pass" % (control_way, len(wanted), len(control)))
+    if not got or not wanted:
+        return None
+    failed = [name for name in wanted if not got.get(name)]
+    share = 100 - 100 * len(failed) / len(wanted)
+    print("%s: %d of those pass (%.1f %%)"
+          % (way, len(wanted) - len(failed), share))
+    print("".join("    %s\n" % name for name in failed), end="")
+    return share
+
+
+def main():
+    folder = pathlib.Path(sys.argv[1])
+    shares = [compare(folder, "control", "embedded"),
+              compare(folder, "control-program", "program")]
+    return any(share is not None and share < 97 for share in shares)
 
 
 sys.exit(main())

@@ -84,6 +84,21 @@ class Workers(Case):
         self.start("--concurrency", "1", settings=BEAT % "")
         self.until(lambda: list(schedules()) == [night])
         self.assertEqual(often, "beat.shop:often")
+        self.until(lambda: often + " is removed" in self.worker.log())
+
+    def test_two_applications_with_one_name(self):
+        for queue in "celery", "feeds":
+            self.start("--concurrency", "1", "--group", queue, settings=repr({
+                "task_routes": {"mark*": {"queue": queue}},
+                "beat_schedule": {"tick": {"task": "marks", "args": [queue],
+                                           "schedule": 3600}}}))
+            self.until(lambda: "worker_ready" in dict(shop.noted("signals")))
+            shop.notes.delete("note:signals")
+        self.assertEqual(sorted(schedules()),
+                         ["beat.shop.to.feeds:tick", "beat.shop:tick"])
+        for id in schedules():
+            client.run_now(id)
+        self.until(lambda: shop.noted("celery") and shop.noted("feeds"))
 
     def test_going_back(self):
         declared = [{"id": "s", "function": "add", "group_name": "beat.shop",

@@ -4,23 +4,33 @@
 A schedule does what `celery beat` does: it sends the entry's task. So each run
 has its own Celery id, routes and options, and a slow task delays no later one.
 Each entry is a function of its own, so a worker of another release takes only
-the entries that it knows."""
+the entries that it knows.
+
+Two applications on one Redis may have the same name, but they differ in their
+queues. So the entries of each queue have an owner of their own, and a worker
+leaves those alone whose queue it neither serves nor has an entry for."""
 from __future__ import annotations
 
 import copy
+import logging
+import os
 import uuid
+from collections.abc import Mapping
 from datetime import datetime
 from typing import Any
 
 from celery import beat, schedules
+from celery.app.routes import MapRoute
 from celery.exceptions import ImproperlyConfigured
 
-from .. import Run
+from .. import Client, Run
 from . import _names
 
 _DEFAULT_SCHEDULERS = ("celery.beat:PersistentScheduler",
                        "celery.beat.PersistentScheduler",
                        "celery.beat:Scheduler", "celery.beat.Scheduler")
+
+_log = logging.getLogger("stint.celery")
 
 
 class _Scheduler(beat.Scheduler):  # type: ignore[misc]
@@ -49,8 +59,25 @@ def entries_of(app: Any) -> list[Any]:
     return sorted(scheduler.schedule.values(), key=lambda entry: entry.name)
 
 
-def function_of(entry: Any) -> str:
-    return _names.function_of("beat:" + entry.name)
+def _owner_for(app: Any, queue: Any) -> str:
+    name = str(getattr(queue, "name", queue))
+    return _names.owner_of(app, _names.group_of(name))
+
+
+def owner_of(app: Any, entry: Any) -> str:
+    """Asks no router that is a function, because all workers have to agree."""
+    routes = (router(entry.task) or {} for router in app.amqp.routes
+              if isinstance(router, MapRoute))
+    queue = (entry.options.get("queue")
+             or getattr(app.tasks.get(entry.task), "queue", None)
+             or next(filter(None, routes), {}).get("queue")
+             or app.conf.task_default_queue)
+    return _owner_for(app, queue)
+
+
+def function_of(app: Any, entry: Any) -> str:
+    to = owner_of(app, entry).removeprefix(_names.beat_of(app))
+    return _names.function_of("beat%s:%s" % (to, entry.name))
 
 
 def _refusal(entry: Any, why: str) -> ImproperlyConfigured:
@@ -95,10 +122,50 @@ def _times(entry: Any) -> dict[str, Any]:
 
 def declaration_of(app: Any, entry: Any) -> dict[str, Any]:
     """Raises ImproperlyConfigured."""
-    owner = _names.beat_of(app)
-    return {"id": _names.id_of("%s:%s" % (owner, entry.name)),
-            "function": function_of(entry), "group_name": owner,
+    return {"id": _names.id_of("%s:%s" % (owner_of(app, entry), entry.name)),
+            "function": function_of(app, entry),
+            "group_name": _names.beat_of(app),
             "retry_failed": 3, "retry_delay": 1, **_times(entry)}
+
+
+def _named_owners(app: Any) -> set[str]:
+    """Returns the owners for the queues that the application's code names."""
+    routes = [route for router in app.amqp.routes
+              if isinstance(router, MapRoute)
+              for route in (*router.map.values(), *router.patterns.values())]
+    queues = [app.conf.task_default_queue, *(app.conf.task_queues or ()),
+              *(getattr(task, "queue", None) for task in app.tasks.values()),
+              *(one.get("queue") if isinstance(one, Mapping) else one
+                for one in routes)]
+    return {_owner_for(app, queue) for queue in queues if queue}
+
+
+def declare(app: Any, client: Client,
+            schedules: dict[str, list[dict[str, Any]]]) -> None:
+    """Takes the declarations by their owners. A change of one entry makes those
+    of all owners count as new, as if they were one set.
+
+    Redis remembers even an empty set, so that an old worker cannot bring it
+    back. But a queue that only --group names may be new for each host, and
+    would use up the owners that Redis allows."""
+    named = _named_owners(app)
+    release = _names.digest(repr((os.environ.get("STINT_RELEASE"), [
+        own for _, own in sorted(schedules.items()) if own])))
+    for owner, own in schedules.items():
+        if not (own or owner in named or client.sync_schedules(
+                owner, [], release=release, allow_empty=True,
+                dry_run=True)["changes"]):
+            continue
+        for change in client.sync_schedules(owner, own, release=release,
+                                            allow_empty=True)["changes"]:
+            if change["change"] == "removed":
+                _log.warning("The schedule %s is removed, because it is not in "
+                             "this worker's beat_schedule.", change["id"])
+
+
+def withdraw(client: Client, owner: str) -> None:
+    client.sync_schedules(owner, [], allow_empty=True, rollback=True)
+    client.forget_owner(owner)  # the same schedules may come back later
 
 
 def send(app: Any, entry: Any, run: Run) -> str | None:

@@ -48,9 +48,15 @@ def limit_of(task_name: str) -> str:
     return _fitted("rate." + task_name, _NOT_OF_GROUPS, 80)
 
 
+def owner_of(app: Any, group: str) -> str:
+    """Returns the owner of the schedules that send tasks to that group."""
+    if group == group_of(app.conf.task_default_queue):
+        return beat_of(app)
+    return _fitted("%s.to.%s" % (beat_of(app), group), _NOT_OF_GROUPS, 64)
+
+
 def beat_of(app: Any) -> str:
-    """Returns the owner of the application's schedules, which is also the name
-    of their group. Applications that share a Redis differ in their queues."""
+    """Returns the group of the application's schedules."""
     queue = app.conf.task_default_queue
     return _fitted("beat.%s%s" % (app.main or "celery",
                                   "" if queue == "celery" else "." + queue),

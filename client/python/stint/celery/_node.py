@@ -91,7 +91,7 @@ class Node:
         #: Newer releases of Celery do all for a hard time limit in on_timeout.
         self.fails_at_timeout = "task_failure" in inspect.unwrap(
             Request.on_timeout).__code__.co_names
-        self._schedules: list[dict[str, Any]] = []
+        self._schedules: dict[str, list[dict[str, Any]]] = {}  # by owner
         self._broker: tuple[int, Any, Broker] | None = None
         self._lock = threading.Lock()
 
@@ -112,9 +112,10 @@ class Node:
             self.is_switched = isinstance(own.transport, Transport)
         for name, one in app.tasks.items():
             self._register_task(name, one)
-        if self.is_switched and _beat.is_wanted(app):
-            for entry in _beat.entries_of(app):
-                self._register_entry(entry)
+        for group in self.groups[:-1]:
+            self._schedules[_names.owner_of(app, group)] = []
+        for entry in _beat.entries_of(app) if _beat.is_wanted(app) else ():
+            self._register_entry(entry)
 
     def _register_task(self, name: str, one: Any) -> None:
         function = _names.function_of(name)
@@ -125,9 +126,11 @@ class Node:
                lambda: Delivery(self, one, current_run()).perform())
 
     def _register_entry(self, entry: Any) -> None:
-        self._schedules.append(_beat.declaration_of(self.app, entry))
-        _serve(_beat.function_of(entry), "celery.beat", 60,
-               lambda: _beat.send(self.app, entry, current_run()))
+        own = self._schedules.setdefault(_beat.owner_of(self.app, entry), [])
+        if self.is_switched:
+            own.append(_beat.declaration_of(self.app, entry))
+            _serve(_beat.function_of(self.app, entry), "celery.beat", 60,
+                   lambda: _beat.send(self.app, entry, current_run()))
 
     def build_tracers(self) -> None:
         """Sentry replaces build_tracer, so it is looked up only now."""
@@ -189,11 +192,11 @@ class Node:
         for name, one in self.app.tasks.items():
             if _sending.rate_limit_of(one):
                 self.set_rate(name, one.rate_limit)
-        client, owner = self.broker.client, _names.beat_of(self.app)
-        client.sync_schedules(owner, self._schedules, allow_empty=True,
-                              rollback=not self.is_switched)
-        if not self.is_switched:  # the same schedules may come back later
-            client.forget_owner(owner)
+        if self.is_switched:
+            _beat.declare(self.app, self.broker.client, self._schedules)
+            return
+        for owner in self._schedules:
+            _beat.withdraw(self.broker.client, owner)
 
     def warn(self) -> None:
         """Logs what the application may expect, and does not get."""
