@@ -68,6 +68,9 @@ static void status_send(const stint_worker *sw)
 int64_t announce_tick(stint_worker *sw, int64_t now_ms)
 {
     int64_t next_ms = INT64_MAX;
+    struct executor *children = sw->config->executors[EXECUTOR_CHILDREN];
+    if (sw->w.stop.n_asked > 0 && children != NULL)
+        children_executor_terminating(children);
     if (!sw->announces)
         return next_ms;
     if (sw->w.stop.n_asked > 0 && !sw->says_stopping) {

@@ -280,6 +280,8 @@ struct child_news {
 int children_executor_news(struct executor *e, struct child_news *news);
 /* Tells an attached process, once, that the worker serves. */
 void children_executor_ready(struct executor *e);
+/* Tells the templates, once, that the worker takes no more tasks. */
+void children_executor_terminating(struct executor *e);
 /* Has an attached process closed its socket unasked? Its runs never end. */
 int children_executor_is_deserted(const struct executor *e);
 /* Are all its processes gone? Then close does not wait. */

@@ -11,6 +11,7 @@ import sys
 import threading
 import time
 import traceback
+from collections.abc import Callable
 from typing import NoReturn
 
 from . import _hooks, _output, _preload
@@ -99,7 +100,7 @@ def _rehearse() -> None:
             child.hang_up()
 
 
-def _serve() -> None:
+def _serve(on_terminating: Callable[[], object] | None) -> None:
     sock = _socket()
     options = json.loads(os.environ.pop("STINT_CHILD_OPTIONS", "{}"))
     if options.get("preload"):
@@ -109,7 +110,7 @@ def _serve() -> None:
     child = Child(sock, loop, grace=grace,
                   threads=bool(options.get("threads")))
     if options.get("preload"):
-        _preload.fork_children(sock)
+        _preload.fork_children(sock, on_terminating)
     elif any(handler.is_async for handler in handlers.values()):
         loop.open()  # only this thread finds a loop that the import has used
     os.register_at_fork(after_in_child=sock.close)
@@ -124,14 +125,17 @@ def _serve() -> None:
     child.stop()
 
 
-def run() -> None:
+def run(*, on_terminating: Callable[[], object] | None = None) -> None:
     """Runs the @task functions for the worker that has started this process,
     until the worker tells it to exit. Call it in a program that is the `child`
-    of a worker's configuration."""
+    of a worker's configuration.
+
+    With `preload`, the process that has loaded the tasks calls `on_terminating`
+    when the worker begins to shut down. Runs may still go on then."""
     if threading.current_thread() is not threading.main_thread():
         raise RuntimeError("call stint.run() in the main thread")
     flush_lines()
     try:
-        _serve()
+        _serve(on_terminating)
     except KeyboardInterrupt:
         sys.exit(130)

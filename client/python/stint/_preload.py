@@ -79,7 +79,8 @@ def _prepare() -> None:
     gc.freeze()  # a collection would copy every page that holds objects
 
 
-def fork_children(sock: socket.socket) -> None:
+def fork_children(sock: socket.socket,
+                  on_terminating: Callable[[], object] | None) -> None:
     """Forks children for the worker. It returns only in those, where `sock` has
     become their own socket. Each object that they touch costs them a page, so
     prepare all that can be prepared before."""
@@ -99,6 +100,8 @@ def fork_children(sock: socket.socket) -> None:
         for o in frames.feed(data):
             if o["type"] == "exit":
                 sys.exit(0)
+            if o["type"] == "terminating" and on_terminating is not None:
+                on_terminating()
             if o["type"] != "fork":
                 continue
             answer: dict[str, Any]

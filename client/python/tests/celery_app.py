@@ -6,6 +6,7 @@ import os
 import signal
 import time
 
+import billiard
 import redis
 from celery import Celery, signals
 from celery.exceptions import Ignore, Reject, SoftTimeLimitExceeded
@@ -54,6 +55,8 @@ def _listen(name):
 
 for _name in ("celeryd_init celeryd_after_setup worker_init worker_ready "
               "worker_process_init worker_process_shutdown worker_shutdown "
+              "worker_before_create_process worker_shutting_down "
+              "heartbeat_sent "
               "task_received task_prerun task_postrun task_failure task_retry "
               "task_revoked").split():
     _listen(_name)
@@ -189,6 +192,11 @@ def rated():
 @app.task(name="once", stint={"unique": True})
 def once(key):
     return key
+
+
+@app.task(name="process")
+def process():
+    return billiard.current_process().index, billiard.current_process().name
 
 
 @app.task(name="time_left")

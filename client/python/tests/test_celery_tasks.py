@@ -158,7 +158,9 @@ class Options(Case):
             self.assertIn("task_failure", shop.noted(result.id))
 
     def test_a_task_without_a_time_limit_has_none(self):
-        self.assertGreater(self.get(shop.time_left.delay()), 365 * 86400)
+        for limit in None, 10**12:
+            self.assertGreater(self.get(shop.time_left.apply_async(
+                time_limit=limit)), 365 * 86400)
 
     def test_rate_limit(self):
         self.assertEqual(self.get(shop.rated.delay()), "ran")
@@ -224,6 +226,9 @@ class Failures(Case):
         result = shop.retries.apply_async(
             [1], {"countdown": 0, "queue": "mail:eu"}, stint={"unique": "k"})
         self.assertEqual(self.get(result), "mail:eu")
+        later, = ids_with(result.id) - {result.id}
+        self.assertIn("goes on as the task " + later,
+                      self.ends(result.id)["result"])
 
     def test_ignore_and_reject(self):
         self.ends(shop.ignores.delay().id)
@@ -333,6 +338,8 @@ class Control(Case):
         result.revoke()
         self.assertEqual(self.task(result.id)["status"], "STOPPED")
         self.assert_revoked(result)
+        client.requeue_task(result.id)  # that outranks the revocation
+        self.assertEqual(self.ends(result.id)["result"], "1")
 
     def test_revoke_lets_a_run_finish_and_drops_what_follows(self):
         last = (shop.holds.s("revoked") | shop.add.s(1)).delay()
@@ -344,10 +351,13 @@ class Control(Case):
         self.assert_revoked(last)
 
     def test_terminate_and_requeue(self):
-        result = shop.holds.delay()
+        result = shop.holds.delay("terminated")
         self.until(lambda: self.runs(result))
         result.revoke(terminate=True)
         self.assert_revoked(result)
+        shop.note("terminated")
+        client.requeue_task(result.id)
+        self.assertEqual(self.ends(result.id)["result"], "2")
 
         result = shop.holds.delay("stopped")
         self.until(lambda: self.runs(result))

@@ -1,6 +1,10 @@
 # SPDX-License-Identifier: MIT
 """The life of `stint worker --celery`: its start and end, its death, the switch
 from Celery, beat_schedule, and other libraries in its processes."""
+import contextlib
+import os
+import signal
+
 import celery
 from celery import exceptions
 from celery_tools import FOLDER, STINT, URL, WAIT_S, Case, client, flush, shop
@@ -56,10 +60,14 @@ class Workers(Case):
         after = shop.app.AsyncResult(old.send_task("crashes").id)
         self.assertRaises(exceptions.WorkerLostError, self.get, after)
         self.assertEqual(self.runs(after), 5)
+        self.assertEqual(self.get(shop.process.delay()),
+                         [0, "ForkPoolWorker-1"])
 
         last = shop.holds.delay("ending")
         self.until(lambda: self.runs(last))
         worker.process.terminate()
+        self.until(lambda: "worker_shutting_down" in dict(
+            shop.noted("signals")))
         shop.note("ending")
         self.assertEqual(worker.process.wait(WAIT_S), 0)
         self.assertEqual(self.get(last), 1)
@@ -67,8 +75,24 @@ class Workers(Case):
         self.assertEqual(names[:3], ["celeryd_init", "worker_init",
                                      "celeryd_after_setup"])
         self.assertEqual(sorted(names[3:]), [
+            "heartbeat_sent", "worker_before_create_process",
             "worker_process_init", "worker_process_shutdown", "worker_ready",
-            "worker_shutdown"])
+            "worker_shutdown", "worker_shutting_down"])
+        self.assertEqual([name for name, _ in shop.noted("signals")].count(
+            "worker_shutting_down"), 1)
+
+    def test_sigterm_for_all_processes(self):
+        shop.notes.lpush("stint-celery:refused:celery", "no message")
+        worker = self.start("--concurrency", "1")
+        self.get(shop.add.delay(1))
+        self.until(lambda: "could not take: 1" in worker.log())
+        for pid in (worker.process.pid,
+                    *{pid for _, pid in shop.noted("signals")}):
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(pid, signal.SIGTERM)
+        self.assertEqual(worker.process.wait(WAIT_S), 0)
+        self.assertLessEqual({"worker_shutting_down", "worker_shutdown"},
+                             set(dict(shop.noted("signals"))))
 
     def test_beat_schedule(self):
         first = self.start("--concurrency", "1", settings=BEAT % OFTEN)

@@ -257,6 +257,17 @@ void children_executor_ready(struct executor *e)
     ps->is_ready = 1;
 }
 
+void children_executor_terminating(struct executor *e)
+{
+    struct pools *ps = (struct pools *)e;
+    for (int i = 0; i < ps->n_pools && !ps->is_terminating; i++) {
+        struct place *template = ps->pools[i].template;
+        if (template != NULL && template->state == PLACE_TEMPLATE)
+            place_tell(template, "terminating", 0);
+    }
+    ps->is_terminating = 1;
+}
+
 int children_executor_is_deserted(const struct executor *e)
 {
     return ((const struct pools *)e)->is_deserted;

@@ -144,6 +144,7 @@ struct pools {
     int64_t next_ms;        /* nothing is due before */
     int is_retiring;        /* idle processes exit, and none is started */
     int is_ready;           /* an attached process was told so */
+    int is_terminating;     /* the templates were told so */
     int is_deserted;        /* it has closed its socket */
     struct pool_run *over;  /* on_done comes from the timer */
     struct pool_run *spare; /* for the next runs */
@@ -184,7 +185,7 @@ void place_vacate(struct place *p);
 /* Tells the process to exit. */
 void place_dismiss(struct place *p);
 void place_kill(struct place *p);
-/* "exit", "ready", or "ping" with a number. */
+/* "exit", "ready", "terminating", or "ping" with a number. */
 void place_tell(struct place *p, const char *type, int64_t n);
 /* Ends a run with the answer that it has kept. */
 void place_hear_kept(struct place *p, struct pool_run *e);

@@ -21,7 +21,9 @@ from . import _commands, _endings, _moving, _names
 from ._node import Node, connect
 
 TICK_S = 1.0
-RESTORE_S = 10.0  # between looks for messages that Celery's dead workers held
+RESTORE_S = 10.0   # between looks for messages that Celery's dead workers held
+HEARTBEAT_S = 2.0  # between two signals heartbeat_sent, as in Celery
+REMIND_S = 600.0   # between warnings about messages that were refused
 
 _log = logging.getLogger("stint.celery")
 
@@ -30,7 +32,7 @@ class Listener:
     def __init__(self, node: Node) -> None:
         self._node = node
         self._epoch: bytes | None = None  # of the Redis that knows our limits
-        self._restore_at = 0.0
+        self._due: dict[float, float] = {}  # by the interval
         self._is_ready = False
 
     def declare(self) -> None:
@@ -51,15 +53,26 @@ class Listener:
         return [queue for queue in self._node.queues
                 if _names.group_of_queue(queue) == _names.group_of(queue.name)]
 
+    def _is_due(self, interval_s: float) -> bool:
+        now = time.monotonic()
+        if now < self._due.get(interval_s, now):
+            return False
+        self._due[interval_s] = now + interval_s
+        return True
+
     def _tick(self, channel: Any) -> bool:
         """Returns True if there is more to do at once."""
         self.declare()
+        if self._is_due(HEARTBEAT_S):
+            signals.heartbeat_sent.send(sender=self._node)
         if not self._node.is_switched:
             return False
-        if time.monotonic() >= self._restore_at:
-            self._restore_at = time.monotonic() + RESTORE_S
+        queues = [queue.name for queue in self._listed()]
+        if self._is_due(REMIND_S):
+            _moving.remind(channel, queues)
+        if self._is_due(RESTORE_S):
             channel.qos.restore_visible(num=1000, interval=1)
-        return _moving.move(channel, [queue.name for queue in self._listed()])
+        return _moving.move(channel, queues)
 
     def _serve(self, connection: Any, goes_on: Callable[[], bool]) -> None:
         node, channel = self._node, connection.default_channel

@@ -60,6 +60,14 @@ def _step(channel: Any, queue: str) -> int:
     return len(texts)
 
 
+def remind(channel: Any, queues: list[str]) -> None:
+    """Logs the lists of refused messages that are not empty."""
+    for key in (channel.broker.key("refused", queue) for queue in queues):
+        if length := channel.broker.redis.llen(key):
+            _log.warning("The list %s has messages that Stint could not take: "
+                         "%d", key, length)
+
+
 def move(channel: Any, queues: list[str]) -> bool:
     """Moves messages for a while. Returns True if more may be left."""
     until = time.monotonic() + TURN_S

@@ -24,8 +24,6 @@ from ._broker import Broker
 from ._running import Delivery
 from ._transport import Transport
 
-NO_TIMEOUT_S = 3650 * 86400  # the most that a worker takes
-
 _log = logging.getLogger("stint.celery")
 # What each function does. Stint's registry lasts as long as the process, in
 # which a test may start several workers in turn.
@@ -121,8 +119,7 @@ class Node:
         function = _names.function_of(name)
         self.names[function] = name
         _serve(function, type(one).__module__,
-               one.time_limit + _sending.BACKSTOP_S if one.time_limit
-               else NO_TIMEOUT_S,
+               _sending.timeout_of(one.time_limit) or _sending.NO_TIMEOUT_S,
                lambda: Delivery(self, one, current_run()).perform())
 
     def _register_entry(self, entry: Any) -> None:

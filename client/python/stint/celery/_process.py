@@ -7,16 +7,20 @@ process that forks must have no threads."""
 from __future__ import annotations
 
 import contextlib
+import fcntl
 import gc
+import itertools
 import logging
 import multiprocessing.util
 import os
 import signal
 import sys
+import threading
 import time
 from collections.abc import Sequence
 from typing import Any, NoReturn
 
+import billiard
 from kombu.exceptions import OperationalError
 from redis import RedisError
 
@@ -63,10 +67,35 @@ def _load(app: Any, name: str | None, level: str,
     return node
 
 
+def _take_index(file: int) -> None:
+    """Numbers this process as Celery's pool does. It locks the first byte of
+    the file that is free, and the kernel frees that when the process ends."""
+    for index in itertools.count():
+        with contextlib.suppress(BlockingIOError, PermissionError):
+            fcntl.lockf(file, fcntl.LOCK_EX | fcntl.LOCK_NB, 1, index)
+            break
+    for module in billiard, multiprocessing:
+        process: Any = module.current_process()
+        process.index, process.name = index, "ForkPoolWorker-%d" % (index + 1)
+
+
 def _add_hooks(node: Node) -> None:
+    """Call this after the listener is forked."""
+    template, indexes = os.getpid(), os.memfd_create("indexes")
+    # If all processes get SIGTERM, this one has to stay for the listener.
+    on_sigterm = signal.signal(signal.SIGTERM, lambda *_: None)
+
+    def before_fork() -> None:
+        if os.getpid() == template:
+            signals.worker_before_create_process.send(sender=node)
+
+    os.register_at_fork(before=before_fork)
+
     @on_start
     def start() -> None:
+        signal.signal(signal.SIGTERM, on_sigterm)
         _after_fork()
+        _take_index(indexes)
         _state._set_task_join_will_block(True)
         node.app.loader.init_worker_process()
         node.build_tracers()
@@ -78,19 +107,28 @@ def _add_hooks(node: Node) -> None:
                                              pid=os.getpid(), exitcode=0)
 
 
-def _listen(node: Node, listener: Listener, parent: int) -> NoReturn:
+def _listen(node: Node, listener: Listener, parent: int,
+            terminating: tuple[int, int]) -> NoReturn:
+    """A byte in the pipe `terminating` says that the worker shuts down."""
     def end(*_: object) -> None:
         signal.signal(signal.SIGTERM, signal.SIG_IGN)
         raise SystemExit
 
+    def tell_shutting_down() -> None:
+        os.read(terminating[0], 1)
+        signals.worker_shutting_down.send(sender=node.hostname, sig="SIGTERM",
+                                          how="Warm", exitcode=0)
+
     try:
         os.close(int(os.environ["STINT_CHILD_FD"]))
         _after_fork()
+        teller = threading.Thread(target=tell_shutting_down, daemon=True)
+        teller.start()
         with contextlib.suppress(SystemExit):
             signal.signal(signal.SIGTERM, end)
             listener.run(lambda: os.getppid() == parent)
-        signals.worker_shutting_down.send(sender=node.hostname, sig="SIGTERM",
-                                          how="Warm", exitcode=0)
+        os.write(terminating[1], b".")
+        teller.join()
         node.app.loader.shutdown_worker()
         signals.worker_shutdown.send(sender=node)
         logging.shutdown()
@@ -116,16 +154,17 @@ def serve(app: Any, name: str | None, level: str,
     with contextlib.suppress(OperationalError, RedisError, Unreachable):
         listener.declare()
     node.disconnect()
-    _add_hooks(node)
     for stream in (sys.__stdout__, sys.__stderr__):
         if stream is not None:
             stream.flush()
     gc.freeze()  # a collection in the listener would copy most pages
+    terminating = os.pipe()
     pid = os.fork()
     if pid == 0:
-        _listen(node, listener, parent)
+        _listen(node, listener, parent, terminating)
     try:
-        run()
+        _add_hooks(node)
+        run(on_terminating=lambda: os.write(terminating[1], b"."))
     finally:
         if os.getpid() == parent:
             _end(pid)

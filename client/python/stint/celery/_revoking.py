@@ -29,10 +29,13 @@ def _stamp_keys(broker: Broker, stamps: Mapping[str, Any]) -> list[str]:
 
 
 def _remember(broker: Broker, keys: list[str]) -> None:
+    """When this returns, each run that starts finds the keys."""
     with broker.redis.pipeline() as pipe:
+        pipe.exists(broker.key("revoked"))
         for key in (*keys, broker.key("revoked")):
             pipe.set(key, 1, ex=REMEMBER_S)
-        pipe.execute()
+        if not pipe.execute()[0]:
+            time.sleep(TRUST_S)
 
 
 def is_revoked(broker: Broker, celery_id: str) -> bool:
@@ -70,18 +73,30 @@ def tasks_of(broker: Broker, celery_id: str) -> Iterator[dict[str, Any]]:
                 yield broker.client.task_status(id, group=row["group"])
 
 
+def _stopped_key(broker: Broker, group: str, id: str) -> str:
+    return broker.key("stopped", "%s/%s" % (group, id))
+
+
+def was_stopped(broker: Broker, group: str, id: str) -> bool:
+    """If a task runs after a revocation has stopped it, somebody has requeued
+    it, and wants it to run."""
+    return bool(broker.redis.exists(_stopped_key(broker, group, id)))
+
+
+def stop_now(broker: Broker, group: str, id: str) -> None:
+    broker.client.stop_task(id, group=group)
+    broker.redis.set(_stopped_key(broker, group, id), 1, ex=REMEMBER_S)
+
+
 def stop(broker: Broker, task: dict[str, Any], terminate: bool) -> None:
-    """Stops a task that waits. With `terminate`, it stops a run, too."""
-    client, id, group = broker.client, task["id"], task["group_name"]
-    if task["status"] not in ("QUEUED", "ASSIGNED", "RUNNING"):
-        return
-    with contextlib.suppress(NotFound, StateError):
-        if not terminate:
-            client.disable_task(id, group=group)  # it cannot start any more
-            if client.task_status(id, group=group)["status"] == "RUNNING":
-                client.enable_task(id, group=group)
-                return
-        client.stop_task(id, group=group)
+    """Stops a task that waits. With `terminate`, it stops a run, too. If the
+    task has started since it was read, that run finds the revocation."""
+    id, group = task["id"], task["group_name"]
+    if task["status"] == "RUNNING" and not terminate:  # its retry must not run
+        broker.redis.delete(_stopped_key(broker, group, id))
+    elif task["status"] in ("QUEUED", "ASSIGNED", "RUNNING"):
+        with contextlib.suppress(NotFound, StateError):
+            stop_now(broker, group, id)
 
 
 def _running(broker: Broker) -> Iterator[tuple[dict[str, Any], dict[str, Any]]]:

@@ -70,6 +70,7 @@ class Delivery:
                               and not run.task.get("broadcast")
                               and "@" not in run.id)
         self.retry: Message | None = None
+        self.successor: str | None = None
         self.is_requeued = False
         self.is_told = False  # Celery knows how the task has ended
         self.request: Any = None
@@ -81,7 +82,13 @@ class Delivery:
         if self.has_more_runs and not self.run.save(self.state):
             raise Cancelled(self.run.cancel_reason or "shutdown")
 
-    def _take_retry(self, message: Message, group: str) -> bool:
+    def has_id(self, celery_id: str) -> bool:
+        return bool(self.message["headers"]["id"] == celery_id)
+
+    def note_successor(self, id: str, group: str) -> None:
+        self.successor = "goes on as the task %s of the group %s" % (id, group)
+
+    def take_retry(self, message: Message, group: str) -> bool:
         """Makes a retry the next run of this task, if it needs no other
         options. The task then keeps its history, key and place at a limit."""
         old, new = self.message["headers"], message["headers"]
@@ -116,8 +123,9 @@ class Delivery:
         """Ends a run whose function has not succeeded."""
         if self.retry is not None:
             eta = _message.eta_of(self.retry, self.node.app)
-            if eta is None or _revoking.is_revoked(self.node.broker,
-                                                   self.request.id):
+            if eta is None or (
+                    _revoking.is_revoked(self.node.broker, self.request.id)
+                    and not self._is_pardoned()):
                 raise Retry(error)
             raise Retry(error, after=max(0, eta.timestamp() - time.time()))
         if self.is_requeued and self.has_more_runs:
@@ -132,7 +140,7 @@ class Delivery:
 
     def _end_stopped(self, why: str) -> NoReturn:
         self._save(told=True)
-        self.node.broker.client.stop_task(self.run.id, group=self.run.group)
+        _revoking.stop_now(self.node.broker, self.run.group, self.run.id)
         raise NoRetry(why)
 
     def _end_timed_out(self) -> NoReturn:
@@ -199,9 +207,14 @@ class Delivery:
                 self.is_told = True
             self._fail(_text_of(e))
 
+    def _is_pardoned(self) -> bool:
+        return _revoking.was_stopped(self.node.broker, self.run.group,
+                                     self.run.id)
+
     def _drop_if_revoked(self) -> None:
         request = self.request
-        if self.node.is_revoked(self.node.broker, request):
+        if (self.node.is_revoked(self.node.broker, request)
+                and not self._is_pardoned()):
             tell_revoked(request)
             self._end_stopped("revoked")
         if request.expires and request.maybe_expire():
@@ -255,7 +268,8 @@ class Delivery:
                                 else (0, shown, seconds))
         if self.retry is None and (info is None or info.state in (
                 states.IGNORED, states.RETRY)):  # another task goes on
-            return None if self.request.ignore_result else _shown(shown)
+            return self.successor or (
+                None if self.request.ignore_result else _shown(shown))
         self.is_told = True
         if info is None:
             self._end_failed("it has asked for a retry")
@@ -298,7 +312,7 @@ class Delivery:
 
     def perform(self) -> str | None:
         """Returns the result for Stint, or raises Retry or NoRetry."""
-        token = _sending.take_retry.set(self._take_retry)
+        token = _sending.running.set(self)
         before = self.state
         try:
             return self._perform()
@@ -314,7 +328,7 @@ class Delivery:
             self._save(**before)  # the function has not been called
             raise Retry(_text_of(e), after=PAUSE_S * self.run.attempt) from None
         finally:
-            _sending.take_retry.reset(token)
+            _sending.running.reset(token)
 
 
 def _retries(request: Any) -> int:

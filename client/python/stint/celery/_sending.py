@@ -7,10 +7,9 @@ that its running task can take over."""
 from __future__ import annotations
 
 import json
-from collections.abc import Callable
 from contextvars import ContextVar
 from datetime import timedelta
-from typing import Any
+from typing import Any, Protocol
 
 from kombu.exceptions import EncodeError
 
@@ -25,6 +24,7 @@ from ._message import Message
 #: the exception of _time_limits.py has not ended. A timeout of exactly 60 s
 #: would count as none, hence the millisecond.
 BACKSTOP_S = 2.001
+NO_TIMEOUT_S = 3650 * 86400  # the most that a worker takes
 _OWN_OPTIONS = ("unique", "unique_for", "on_duplicate", "limits", "tags",
                 "task_name", "result_ttl", "sync_output", "durability")
 _UNIQUE = _OWN_OPTIONS[:3]
@@ -32,10 +32,20 @@ _UNIQUE = _OWN_OPTIONS[:3]
 # That run decides what follows: see _running.py.
 _ALWAYS_AGAIN = {"retry_failed": -1, "retry_delay": 0, "max_crashes": -1}
 
-#: Set during a run. It gets each message and its group, and returns True if the
-#: running task takes the message over as its own retry.
-take_retry: ContextVar[Callable[[Message, str], bool] | None] = ContextVar(
-    "stint.celery.take_retry", default=None)
+
+class Running(Protocol):
+    """The run that sends a message."""
+
+    def has_id(self, celery_id: str) -> bool: ...
+
+    def take_retry(self, message: Message, group: str) -> bool:
+        """Returns True if the message becomes the next run of this task."""
+
+    def note_successor(self, id: str, group: str) -> None:
+        """Is told of a new task with the same id of Celery."""
+
+
+running: ContextVar[Running | None] = ContextVar("stint.celery", default=None)
 
 
 def definition_of(name: str) -> Any:
@@ -53,6 +63,10 @@ def rate_limit_of(task: Any) -> Any:
     if task is None or not task.rate_limit:
         return None
     return None if task.app.conf.worker_disable_rate_limits else task.rate_limit
+
+
+def timeout_of(time_limit: float | None) -> float | None:
+    return min(time_limit + BACKSTOP_S, NO_TIMEOUT_S) if time_limit else None
 
 
 def _own_options(message: Message, task: Any) -> dict[str, Any]:
@@ -79,17 +93,15 @@ def _unique_key(message: Message) -> str:
 
 def _options(message: Message, task: Any, is_broadcast: bool) -> dict[str, Any]:
     headers, options = message["headers"], _own_options(message, task)
-    running = _state.get_current_worker_task()
-    if headers.get("retries") or (running
-                                  and running.request.id == headers["id"]):
+    run = running.get()
+    if headers.get("retries") or (run and run.has_id(headers["id"])):
         for name in _UNIQUE:  # it would be a duplicate of itself
             options.pop(name, None)
     if options.get("unique", bool(options.get("unique_for"))) is True:
         options["unique"] = _unique_key(message)
     options["start_time"] = _message.eta_of(
         message, current_app if task is None else task.app)
-    hard = (headers.get("timelimit") or [None])[0]
-    options["timeout"] = hard + BACKSTOP_S if hard else None
+    options["timeout"] = timeout_of((headers.get("timelimit") or [None])[0])
     options["priority"] = -priority_of(message) or None
     if is_broadcast:
         return {**options, "broadcast": True}
@@ -149,11 +161,14 @@ def _is_queued(broker: Broker, message: Message, group: str, id: str) -> bool:
         == message["properties"]["delivery_tag"])
 
 
+def _later_id(message: Message) -> str:
+    return "%s.%s" % (_names.id_of(message["headers"]["id"]), _names.digest(
+        str(message["properties"]["delivery_tag"]))[:8])
+
+
 def _queue_later_one(broker: Broker, message: Message,
                      options: dict[str, Any]) -> list[str]:
-    first = options["id"]
-    id = "%s.%s" % (first, _names.digest(
-        str(message["properties"]["delivery_tag"]))[:8])
+    first, id = options["id"], _later_id(message)
     if options["start_time"]:  # it may outlast the key that `revoke` leaves
         key = broker.key("later", first)
         broker.redis.pipeline().sadd(key, id).expireat(
@@ -169,16 +184,19 @@ def _queue_later_one(broker: Broker, message: Message,
 def send(broker: Broker, message: Message, group: str, *,
          is_broadcast: bool = False) -> None:
     """Does nothing if the message is queued already."""
-    take = take_retry.get()
-    if take is not None and take(message, group):
+    run, celery_id = running.get(), message["headers"]["id"]
+    if run is not None and run.take_retry(message, group):
         return
-    celery_id = message["headers"]["id"]
     task = definition_of(message["headers"]["task"])
     id = _names.id_of(celery_id)
     options = {**_options(message, task, is_broadcast), "id": id,
                "group": group}
     if options.get("on_duplicate") == "replace" and options.get("unique"):
         _duplicates.join(broker, message, group, options["unique"])
+    if run is not None and run.has_id(celery_id):  # also in another group
+        _queue_later_one(broker, message, options)
+        run.note_successor(_later_id(message), group)
+        return
     try:
         kept = _queue(broker, message, options)
     except Refused as why:

@@ -19,7 +19,7 @@ class HardLimit(BaseException):
 def _watch(limits: list[tuple[float, BaseException]], due: list[BaseException],
            ended: threading.Event, thread: int) -> None:
     for at, error in limits:
-        if ended.wait(at - time.monotonic()):
+        if ended.wait(min(at - time.monotonic(), threading.TIMEOUT_MAX)):
             return
         due.append(error)
         signal.pthread_kill(thread, signal.SIGUSR1)
