@@ -124,6 +124,13 @@ class Workers(Case):
             client.run_now(id)
         self.until(lambda: shop.noted("celery") and shop.noted("feeds"))
 
+    def test_a_rate_that_has_left_the_code(self):
+        client.set_limit("rate.rated", rate=1, per=3600, group="celery")
+        results = [shop.rated.delay() for _ in range(3)]
+        self.start("--concurrency", "1", settings=repr(
+            {"task_annotations": {"rated": {"rate_limit": None}}}))
+        self.assertEqual([self.get(one) for one in results], ["ran"] * 3)
+
     def test_going_back(self):
         declared = [{"id": "s", "function": "add", "group_name": "beat.shop",
                      "cronline": "@yearly"}]

@@ -184,11 +184,18 @@ class Node:
                 self.broker.client.delete_limit(_names.limit_of(name),
                                                 group=group)
 
+    def _declare_rates(self) -> None:
+        """A rate that has left the code must not hold the tasks that wait."""
+        existing = {row["limit"] for group in self.groups[:-1]
+                    for row in self.broker.client.limits(group=group)}
+        for name, one in self.app.tasks.items():
+            rate_limit = _sending.rate_limit_of(one)
+            if rate_limit or _names.limit_of(name) in existing:
+                self.set_rate(name, rate_limit or 0)
+
     def declare(self) -> None:
         """Tells Redis the rate limits and the schedules."""
-        for name, one in self.app.tasks.items():
-            if _sending.rate_limit_of(one):
-                self.set_rate(name, one.rate_limit)
+        self._declare_rates()
         if self.is_switched:
             _beat.declare(self.app, self.broker.client, self._schedules)
             return
