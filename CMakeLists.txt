@@ -201,8 +201,8 @@ set(web_files
   counts.js dialog.js dom.js edit.js errors.js events.js filter.js format.js
   graph.js group.js groups.js history.js icon.svg index.html limits.js live.js
   login.js overview.js parts.css parts.js place.js queue.js scan.js
-  schedules.js signal.js stale.js style.css table.js task.js tasks.js theme.js
-  traceback.js troubles.js workers.js zone.js)
+  schedules.js signal.js stale.js steps.js style.css table.js task.js tasks.js
+  theme.js traceback.js troubles.js workers.js zone.js)
 list(TRANSFORM web_files PREPEND ${PROJECT_SOURCE_DIR}/broker/web/
      OUTPUT_VARIABLE web_paths)
 string(REPLACE ";" "," web_files_arg "${web_files}")

@@ -20,6 +20,7 @@ target_sources(stinthttp PRIVATE
   api_queue.c
   api_schedules.c
   api_service.c
+  api_steps.c
   api_tasks.c
   api_timeline.c
   api_workers.c)

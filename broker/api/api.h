@@ -122,6 +122,8 @@ API_HANDLER(task_run_now);
 /* end generated: actions */
 /* api_timeline.c */
 API_HANDLER(task_timeline);
+/* api_steps.c */
+API_HANDLER(task_steps);
 /* api_copy.c */
 API_HANDLER(task_copy);
 /* api_queue.c. Queues or declares the task `o`, and answers as a handler does. */

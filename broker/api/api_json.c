@@ -26,6 +26,13 @@ json_t *api_status(const struct http_call *c, const struct stint_status *t,
     return task_json(t, &how);
 }
 
+json_t *api_step(const struct http_call *c, const struct stint_step *step)
+{
+    const struct task_json how = {
+        .depth_max = DEPTH_MAX, .hides = field_hides, .arg = c};
+    return step_json(step, &how);
+}
+
 json_t *api_output(const struct http_call *c, const char *name,
                    const char *text)
 {

@@ -12,6 +12,8 @@
 enum { API_IN_LIST = 1 << 16 };
 json_t *api_status(const struct http_call *c, const struct stint_status *t,
                    unsigned flags);
+/* The same for a step of a workflow. */
+json_t *api_step(const struct http_call *c, const struct stint_step *step);
 /* Text of the task's field `name`, unless that is to be hidden. */
 json_t *api_output(const struct http_call *c, const char *name,
                    const char *text);

@@ -207,8 +207,10 @@ int api_task_requeue(stint *s, struct http_call *c, struct stint_err *err)
 {
     int reset, dependents, dry_run;
     struct requeued r = {0};
-    const char *id = call_segment(c, "id");
-    if (!body_allows(c, "group_name dependents dry_run", "reset") ||
+    const char *step, *id = call_segment(c, "id");
+    const char *group = call_query(c, "group_name");
+    if (!body_allows(c, "group_name dependents dry_run", "reset from_step") ||
+        !member_text(c, call_body(c), "from_step", &step) ||
         !member_flag(c, call_body(c), "reset", &reset) ||
         !query_flag(c, "dependents", &dependents) ||
         !query_flag(c, "dry_run", &dry_run))
@@ -216,8 +218,10 @@ int api_task_requeue(stint *s, struct http_call *c, struct stint_err *err)
     unsigned flags = (reset ? STINT_REQUEUE_RESET : 0u) |
                      (dependents ? STINT_REQUEUE_DEPENDENTS : 0u) |
                      (dry_run ? STINT_REQUEUE_DRY_RUN : 0u);
-    if (stint_requeue_tasks(s, call_query(c, "group_name"), &id, 1, flags,
-                            requeued_note, &r, err))
+    if (step ? stint_requeue_from_step(s, group, id, step, flags, requeued_note,
+                                       &r, err)
+             : stint_requeue_tasks(s, group, &id, 1, flags, requeued_note, &r,
+                                   err))
         return -1;
     /* Dependents may follow a task that was requeued before. */
     if (r.why.code && !(r.why.code == STINT_STATE && r.n_dependents)) {
@@ -252,8 +256,10 @@ int api_task_priority(stint *s, struct http_call *c, struct stint_err *err)
 
 int api_task_signal(stint *s, struct http_call *c, struct stint_err *err)
 {
-    const char *key, *id = call_segment(c, "id");
-    if (!body_allows(c, "group_name", "data key") ||
+    const char *key, *name, *id = call_segment(c, "id");
+    char awaited[STINT_STEP_NAME_LEN + 1];
+    if (!body_allows(c, "group_name", "name data key") ||
+        !member_text(c, call_body(c), "name", &name) ||
         !member_text(c, call_body(c), "key", &key))
         return 0;
     const json_t *data = json_object_get(call_body(c), "data");
@@ -263,10 +269,10 @@ int api_task_signal(stint *s, struct http_call *c, struct stint_err *err)
         *err = (struct stint_err){STINT_NOMEM, "out of memory"};
         return -1;
     }
-    int what =
-        stint_signal_task(s, call_query(c, "group_name"), id, text, key, err);
+    int what = stint_signal_named(s, call_query(c, "group_name"), id, name,
+                                  text, key, awaited, err);
     free(text);
     if (what >= 0)
-        call_json(c, 200, signal_json(id, what));
+        call_json(c, 200, signal_json(id, what, awaited));
     return what < 0 ? -1 : 0;
 }

@@ -69,6 +69,7 @@ static const struct route routes[] = {
     {"GET", "/api/v1/tasks/{id}/why", ROLE_READ, 0, api_task_why},
     {"GET", "/api/v1/tasks/{id}/graph", ROLE_READ, 0, api_task_graph},
     {"GET", "/api/v1/tasks/{id}/timeline", ROLE_READ, 0, api_task_timeline},
+    {"GET", "/api/v1/tasks/{id}/steps", ROLE_READ, 0, api_task_steps},
     {"POST", "/api/v1/tasks/{id}/copy", ROLE_QUEUE, ROUTE_BODY, api_task_copy},
     {"POST", "/api/v1/tasks/{id}/signal", ROLE_QUEUE, ROUTE_BODY,
      api_task_signal},

@@ -10,6 +10,7 @@ import {graph} from './graph.js';
 import {ENDED, badge, button, facts, groupLink, moment, text, waits, when}
     from './parts.js';
 import {signalOne} from './signal.js';
+import {Steps, refLink} from './steps.js';
 import {Table} from './table.js';
 import {lastList} from './tasks.js';
 import {apart, lastLine, traceback} from './traceback.js';
@@ -62,7 +63,7 @@ function progressOf(task) {
 const APART = new Set(['id', 'function', 'status', 'args', 'vars', 'result', 'output',
     'state', 'error', 'runs', 'progress', 'group_name', 'task_name', 'start_time', 'stop_time',
     'next_run_time', 'last_run_time', 'times_run', 'times_failed', 'worker', 'reason',
-    'tags', 'cut', 'locked', 'queued_time', 'error_class']);
+    'tags', 'cut', 'locked', 'queued_time', 'error_class', 'caller']);
 
 const SECONDS = new Set([
     // begin generated: seconds
@@ -87,6 +88,7 @@ function allFacts(task) {
     return facts([
         ['Id', [h('span', {class: 'mono'}, task.id), ' ', copyButton(task.id)]],
         ['Group', groupLink(task.group_name)],
+        ['Called by', task.caller && refLink(task.caller)],
         ['Label', task.task_name !== task.function && text(task.task_name)],
         ['Tags', task.tags?.length > 0 && task.tags.map((tag) => [h('a', {class: 'chip',
             href: `#/tasks?tag=${seg(tag)}`}, text(tag, 60)), ' '])],
@@ -178,6 +180,7 @@ class View {
         this.output = h('section', {class: 'card', hidden: true},
             h('h2', null, 'Output'), this.pre);
         this.runs = runsTable();
+        this.steps = new Steps(() => this.look());
         this.heading = ctx.head(short(this.id, 40), this.state, this.tools);
         this.build();
     }
@@ -189,7 +192,7 @@ class View {
             h('h2', null, 'Runs'), this.runs.node);
         this.lineage = card('Dependencies', this.graph);
         this.lineage.hidden = true;
-        this.ctx.root.append(this.progress, this.why, this.error,
+        this.ctx.root.append(this.progress, this.why, this.error, this.steps.node,
             h('div', {class: 'grid two gap'}, card('Task', [this.facts,
                 h('details', null, h('summary', null, 'Options'), this.options)]),
                 card('Timeline', this.time)),
@@ -275,6 +278,7 @@ class View {
         /* It may be long: only when something happened. */
         const runs = (task.runs ?? []).map((r) => r.run_id + r.status);
         const state = JSON.stringify([task.status, task.next_run_time, runs]);
+        await this.steps.look(task, state, `${this.path}/steps`, signal);
         if (state === this.state_told) return;
         const past = await get(`${this.path}/timeline`, this.fields, signal);
         if (this.put('time', [past, task.error], () => timeline(past, task.error)))

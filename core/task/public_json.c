@@ -78,11 +78,40 @@ const char *signal_word(int what)
     return words[what];
 }
 
-json_t *signal_json(const char *id, int what)
+json_t *signal_json(const char *id, int what, const char *awaited)
 {
     json_t *o = json_new_object();
     json_put(o, "id", json_of_text(id));
     json_put(o, "signal", json_of_text(signal_word(what)));
+    if (*awaited)
+        json_put(o, "waits_for", json_of_text(awaited));
+    return o;
+}
+
+/* ---- The steps of a workflow --------------------------------------------- */
+
+json_t *step_json(const struct stint_step *t, const struct task_json *how)
+{
+    json_t *o = json_new_object(), *children = json_new_array();
+    for (size_t i = 0; i < t->n_children; i++)
+        json_add(children, json_of_text(t->children[i]));
+    json_put(o, "name", json_of_text(t->name));
+    json_put(o, "kind", json_of_text(t->kind));
+    json_put(o, "status", json_of_text(t->status));
+    json_put(o, "attempts", json_of_number(t->attempts));
+    json_put(o, "start_time", json_of_time(t->start_time_ms));
+    json_put(o, "stop_time", json_of_time(t->stop_time_ms));
+    json_put(o, "duration",
+             t->start_time_ms && t->stop_time_ms
+                 ? json_of_seconds(t->stop_time_ms - t->start_time_ms)
+                 : json_null());
+    json_put(o, "until", json_of_time(t->until_ms));
+    json_put(o, "timed_out", json_boolean(t->timed_out));
+    value_put(how, o, "result", t->result);
+    text_put(how, o, "error", t->error);
+    text_put(how, o, "error_class", t->error_class);
+    json_put(o, "locked", json_of_text(t->locked));
+    json_put(o, "children", children);
     return o;
 }
 

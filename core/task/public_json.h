@@ -28,6 +28,7 @@ struct task_json {
     const void *arg;
 };
 json_t *task_json(const struct stint_status *t, const struct task_json *how);
+json_t *step_json(const struct stint_step *t, const struct task_json *how);
 
 /* A sentence for each wrong field, the first one if it has several. */
 json_t *errors_json(const struct stint_errors *errors);
@@ -49,8 +50,9 @@ json_t *limit_json(const struct stint_limit *t);
 /* A finding of stint_doctor, and the word for its state. */
 json_t *finding_json(const struct stint_finding *f);
 const char *finding_word(const struct stint_finding *f);
-/* What stint_signal_task returned: {"id", "signal": WOKEN, KEPT or AGAIN}. */
-json_t *signal_json(const char *id, int what);
+/* What stint_signal_named returned: {"id", "signal": WOKEN, KEPT or AGAIN}, and
+ * "waits_for" unless `awaited` is empty. */
+json_t *signal_json(const char *id, int what, const char *awaited);
 const char *signal_word(int what);
 
 /* With encryption, hides the members of a filter that quote what tasks carry,

@@ -10,7 +10,7 @@
 #include "text/json_plain.h"
 #include "text/time_text.h"
 
-#define ADDED_BYTES 400 /* by keys, numbers and the time */
+#define ADDED_BYTES 550 /* by keys, numbers and times */
 
 /* Can the text stand between quotes as it is? */
 static int needs_no_escape(const char *text)
@@ -23,8 +23,9 @@ static int needs_no_escape(const char *text)
 static int has_key_of_run(const struct json_members *queued)
 {
     static const char *const keys[] = {
-        "function", "id",        "group_name",   "fence",     "attempt",
-        "run_id",   "times_run", "times_failed", "start_time"};
+        "function",   "id",          "group_name", "fence",
+        "attempt",    "run_id",      "times_run",  "times_failed",
+        "start_time", "queued_time", "workflow"};
     for (size_t i = 0; i < sizeof(keys) / sizeof(*keys); i++)
         if (json_member_find(queued, keys[i]) != NULL)
             return 1;
@@ -58,6 +59,20 @@ static char *defaults_add(char *to, const struct json_members *queued,
     return to;
 }
 
+static char *workflow_add(char *to, const char *id, const struct task_state *st)
+{
+    char text[TIME_TEXT_LEN];
+    int64_t ms = task_run_queued_ms(id, st);
+    if (ms != 0)
+        to = stpcpy(stpcpy(stpcpy(to, ",\"queued_time\":\""),
+                           time_text_write(ms, text)),
+                    "\"");
+    if (st->steps == 0 && st->generation == 0)
+        return to;
+    to = number_add(to, ",\"workflow\":{\"generation\":", st->generation);
+    return stpcpy(number_add(to, ",\"steps\":", st->steps), "}");
+}
+
 static char *run_add(char *to, const char *id, const char *group,
                      const struct task_state *st)
 {
@@ -71,7 +86,8 @@ static char *run_add(char *to, const char *id, const char *group,
     to = number_add(to, "@", (int64_t)st->fence);
     to = number_add(to, "\",\"times_run\":", st->times_run);
     to = number_add(to, ",\"times_failed\":", st->times_failed);
-    return stpcpy(stpcpy(stpcpy(to, ",\"start_time\":\""), start), "\"}");
+    to = stpcpy(stpcpy(stpcpy(to, ",\"start_time\":\""), start), "\"");
+    return stpcpy(workflow_add(to, id, st), "}");
 }
 
 char *task_run_text(const char *id, const char *group, const char *task,

@@ -233,6 +233,30 @@ static int scheduled_time_add(json_t *o, const struct task_state *st)
                                json_string(time_text_write(ms, text)));
 }
 
+int64_t task_run_queued_ms(const char *id, const struct task_state *st)
+{
+    if (task_id_time(id) != 0)
+        return 0;
+    return st->queued_ms != 0  ? st->queued_ms
+           : st->begin_ms != 0 ? st->begin_ms
+                               : st->next_ms;
+}
+
+/* Adds what a workflow needs for the keys of its steps, and for its replay. */
+static int workflow_add(json_t *o, const char *id, const struct task_state *st)
+{
+    char text[TIME_TEXT_LEN];
+    int64_t ms = task_run_queued_ms(id, st);
+    if (ms != 0 && json_object_set_new(o, "queued_time",
+                                       json_string(time_text_write(ms, text))))
+        return -1;
+    return (st->steps != 0 || st->generation != 0) &&
+           json_object_set_new(o, "workflow",
+                               json_pack("{s:I, s:I}", "generation",
+                                         (json_int_t)st->generation, "steps",
+                                         (json_int_t)st->steps));
+}
+
 static int run_json_fill(json_t *o, const char *id, const char *group,
                          const struct task_state *st)
 {
@@ -254,7 +278,7 @@ static int run_json_fill(json_t *o, const char *id, const char *group,
            json_object_set_new(o, "times_failed",
                                json_integer(st->times_failed)) ||
            json_object_set_new(o, "start_time", json_string(start)) ||
-           scheduled_time_add(o, st);
+           scheduled_time_add(o, st) || workflow_add(o, id, st);
 }
 
 json_t *task_run_json(const char *id, const char *group, const char *task,

@@ -179,14 +179,18 @@ char *task_options_write(const json_t *task, const struct task_state *st,
 int64_t task_attempt(const struct task_state *st);
 
 /* The whole task as JSON for a run's stdin: what was queued plus id,
- * group_name, fence, attempt, run_id, times_run, times_failed, start_time.
- * New reference, or NULL (not JSON, or out of memory). */
+ * group_name, fence, attempt, run_id, times_run, times_failed, start_time, and
+ * for some tasks scheduled_time, queued_time and workflow. New reference, or NULL (not JSON, or out of memory). */
 json_t *task_run_json(const char *id, const char *group, const char *task,
                       size_t task_len, const struct task_state *st);
 
 /* Returns the time that the current run of a schedule stands for, or 0 if the
  * task is no schedule. */
 int64_t task_scheduled_ms(const struct task_state *st);
+
+/* Returns the queued_time that a run is told, by which it tells its task from an
+ * earlier one with the same id. It is 0 if Stint has made the id. */
+int64_t task_run_queued_ms(const char *id, const struct task_state *st);
 
 /* Returns 1 if the run that is due was stopped, so that a worker must skip it. */
 int task_run_is_dropped(const struct task_state *st);

@@ -15,6 +15,7 @@ set(fuzz_targets
   entries
   frame
   http
+  journal
   record
   reply
   rule

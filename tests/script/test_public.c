@@ -124,6 +124,7 @@ SHOWS(on_point, stint_point)
 SHOWS(on_breaker, stint_breaker)
 SHOWS(on_late, stint_late)
 SHOWS(on_release, stint_release)
+SHOWS(on_step, stint_step)
 SHOWS(on_rate, stint_rate)
 SHOWS(on_batch, stint_batch)
 SHOWS(on_limit, stint_limit)
@@ -401,6 +402,13 @@ static int is_missing(int kind)
                                      N(on_breaker), O(NULL), E))               \
     X(stint_backlog, stint_backlog(N(s), O("g"), N(on_late), O(NULL), E))      \
     X(stint_releases, stint_releases(N(s), N(on_release), O(NULL), E))         \
+    X(stint_task_steps,                                                        \
+      stint_task_steps(N(s), O("g"), N("there"), N(on_step), O(NULL), E))      \
+    X(stint_signal_named, stint_signal_named(N(s), O("g"), N("there"), O("n"), \
+                                             O("1"), O("k"), O(NULL), E))      \
+    X(stint_requeue_from_step,                                                 \
+      stint_requeue_from_step(N(s), O("g"), N("there"), N("a"), 0,             \
+                              N(on_requeued), O(NULL), E))                     \
     X(stint_release_of, -(stint_release_of(O("w")) != NULL))                   \
     X(stint_close_breaker, stint_close_breaker(N(s), N("g"), N("f"), E))       \
     X(stint_set_breaker, stint_set_breaker(N(s), N("g"), 20, 60, E))           \

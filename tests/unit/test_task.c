@@ -196,6 +196,35 @@ TEST(test_state)
     assert_int_equal(task_state_decode(&st, "RUNNING 12", 10), -1);
 }
 
+static void run_ends_with(const char *id, const char *record, const char *end)
+{
+    struct task_state st;
+    assert_int_equal(task_state_decode(&st, record, strlen(record)), 0);
+    json_t *o = task_run_json(id, "main", "f {}", 4, &st);
+    char *text = json_dumps(o, JSON_COMPACT);
+    char *copied = task_run_text(id, "main", "f {}", 4, &st);
+    assert_string_equal(copied, text);
+    assert_string_equal(text + strlen(text) - strlen(end), end);
+    free(copied);
+    free(text);
+    json_decref(o);
+}
+
+TEST(test_run_json_of_a_workflow)
+{
+    char made[STINT_ID_LEN + 1];
+    task_id_make(made);
+    run_ends_with(made, "RUNNING 9 1 w 5 6 0",
+                  "\"start_time\":\"1970-01-01T00:00:00.005Z\"}");
+    run_ends_with("x", "RUNNING 9 1 w 5 6 0",
+                  "\"queued_time\":\"1970-01-01T00:00:00.005Z\"}");
+    run_ends_with("x", "RUNNING 9 1 w 5 6 0 begin=4 queued=3 steps=7",
+                  "\"queued_time\":\"1970-01-01T00:00:00.003Z\","
+                  "\"workflow\":{\"generation\":0,\"steps\":7}}");
+    run_ends_with(made, "RUNNING 9 1 w 5 6 0 gen=2",
+                  "Z\",\"workflow\":{\"generation\":2,\"steps\":0}}");
+}
+
 TEST(test_run_json)
 {
     const char *task = "f {\"vars\":{\"a\":1}}";

@@ -14,5 +14,8 @@ target_sources(stintworker PRIVATE
   parent_results.c
   record.c
   state.c
+  step_answer.c
+  steps.c
+  steps_confirm.c
   unwoken.c
   wakeups.c)

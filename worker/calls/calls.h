@@ -57,6 +57,21 @@ void call_load_state(struct worker *w, struct held *h);
 /* Sends h->step.unsaved. */
 void call_save_state(struct worker *w, struct held *h);
 
+/* ---- The steps of workflows ---------------------------------------------- */
+
+/* steps.c. Sends the calls that are due. Returns the next deadline. */
+int64_t steps_tick(struct worker *w, int64_t now_ms);
+/* May another call be sent before a reply has come? */
+int steps_have_room(const struct worker *w);
+/* Sends a call that is needed, and in no list. */
+void call_step(struct worker *w, struct step_call *call);
+/* steps_confirm.c. As steps_tick, for the calls that need replicas. */
+int64_t steps_confirm_tick(struct worker *w, int64_t now_ms);
+/* step_answer.c. Returns the answer for the run, a JSON object; free it. Notes
+ * in the task a key that the worker lacks. */
+char *step_answer_write(const struct worker *w, struct held *h, enum step_op op,
+                        const struct redisReply *reply);
+
 /* ---- offer.c ------------------------------------------------------------- */
 
 /* An offer costs no call if it goes with a report: wait so long for one. */

@@ -279,6 +279,7 @@ static int64_t lull_end_ms(struct worker *w, int64_t now_ms)
 static int64_t tick_connected(struct worker *w, int64_t now_ms)
 {
     int64_t next = tick_saves(w, now_ms); /* runs wait for them: no lull */
+    next = sooner(next, steps_tick(w, now_ms));
     int64_t lull_ms = lull_end_ms(w, now_ms);
     if (lull_ms > 0)
         return sooner(next, lull_ms);

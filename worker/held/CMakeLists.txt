@@ -8,4 +8,5 @@ target_sources(stintworker PRIVATE
   outcome.c
   sealed.c
   step.c
+  step_calls.c
   zones.c)

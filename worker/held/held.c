@@ -252,6 +252,8 @@ void held_free(struct worker *w, struct held *h)
     json_decref(h->run.parents);
     json_decref(h->step.given);
     held_forget_unsaved(w, h);
+    if (h->step.caller != NULL)
+        held_forget_steps(h);
     free(h->json);
     free(h->locked);
     free(h->payload);
@@ -279,6 +281,8 @@ struct held *held_overstay(struct held_tasks *tasks, struct held *h)
     twin->run.parents = NULL;
     twin->json = NULL;
     h->step = (struct held_step){0};
+    if (twin->step.caller != NULL)
+        twin->step.caller->held = twin;
     held_unlink(tasks, h);
     held_link(tasks, h, HELD_OVERSTAYED);
     held_link(tasks, twin, HELD_RUNNING);
@@ -306,5 +310,6 @@ void held_close(struct worker *w)
     for (int s = 0; s < HELD_N; s++)
         while (w->held.in[s].first != NULL)
             held_free(w, w->held.in[s].first);
+    held_close_steps(w);
     held_close_spare(&w->held);
 }

@@ -106,6 +106,29 @@ void held_forget_unsaved(struct worker *w, struct held *h);
 void held_add_state(const struct worker *w, struct held *h,
                     const struct run_again *again);
 
+/* ---- step_calls.c: the steps of workflows -------------------------------- */
+
+/* For executors; arg is the worker. */
+void held_on_step(struct run *run, const struct step_ask *ask, void *arg);
+/* Must its report wait until Redis has its steps? */
+static inline int held_has_step_calls(const struct held *h)
+{
+    return h->step.caller != NULL && h->step.caller->n_calls > 0;
+}
+/* The task is freed: its calls are not needed any more. */
+void held_forget_steps(struct held *h);
+/* Frees all calls that wait in a list. */
+void held_close_steps(struct worker *w);
+/* Does its run still wait for the answer? */
+int step_call_is_awaited(const struct step_call *call);
+/* Is it still worth sending? */
+int step_call_is_needed(const struct step_call *call);
+/* Gives the run call->answer, if there is one, and frees the call. */
+void step_call_end(struct step_call *call);
+void step_list_add(struct step_list *list, struct step_call *call);
+/* Returns NULL if the list is empty. */
+struct step_call *step_list_take(struct step_list *list);
+
 /* ---- zones.c: time zones that the host lacks ----------------------------- */
 
 /* Returns whether the task's cronline needs such a zone. If so, the worker has

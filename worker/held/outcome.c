@@ -120,7 +120,9 @@ static void status_write(struct held *h, const struct run_result *r)
         len += (size_t)snprintf(h->status + len, cap - len, " !missed");
     else if (r->outcome == RUN_CONTINUED)
         len += (size_t)snprintf(h->status + len, cap - len, " !%s%" PRId64,
-                                r->again.for_signal ? "signal" : "",
+                                r->again.is_pause     ? "flow"
+                                : r->again.for_signal ? "signal"
+                                                      : "",
                                 r->again.after_ms);
     if (h->run.late_ms >= LATE_MS)
         snprintf(h->status + len, cap - len, " ~%" PRId64, h->run.late_ms);

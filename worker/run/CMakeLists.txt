@@ -9,6 +9,7 @@ target_sources(stintworker PRIVATE
   frame.c
   result.c
   run_progress.c
+  step_ask.c
   stint_run.c
   thread.c)
 

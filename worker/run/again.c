@@ -28,6 +28,10 @@ int again_of_frame(struct run_again *again, const json_t *frame,
     double after_s = json_is_true(signal) ? STINT_NO_DEADLINE : 0;
     size_t len = 0;
     const char *state = frame_value(json, "state", &len);
+    if (json_is_true(json_object_get(frame, "workflow"))) {
+        *again = (struct run_again){.is_pause = 1};
+        return 0;
+    }
     if (signal != NULL && !json_is_boolean(signal))
         return err_set(err, STINT_INVALID,
                        "again: signal must be true or false");

@@ -21,6 +21,7 @@ struct log;
 struct event_base;
 struct executor;
 struct run;
+struct step_ask;
 struct json_t;
 
 enum executor_kind {
@@ -49,6 +50,7 @@ struct run_again {
     int for_signal;    /* a signal ends the wait sooner */
     const char *state; /* checked JSON text; NULL: it stays */
     size_t state_len;
+    int is_pause; /* of a workflow: its journal says what it waits for */
 };
 
 /* How a run ended. Borrowed during on_done. */
@@ -80,6 +82,9 @@ typedef void (*executor_done_fn)(struct run *run,
 typedef void (*executor_run_fn)(struct run *run, void *arg);
 /* The run saves a state: checked JSON text, borrowed. */
 typedef void (*executor_save_fn)(struct run *run, const char *state, size_t len,
+                                 void *arg);
+/* The run of a workflow stores a step, or loads its journal. ask is borrowed. */
+typedef void (*executor_step_fn)(struct run *run, const struct step_ask *ask,
                                  void *arg);
 
 /* Output and progress of a run that goes on. */
@@ -169,6 +174,10 @@ struct executor_ops {
     void (*saved)(struct executor *e, struct run *run, int64_t n);
     /* NULL: it can start as many runs as the worker has slots. */
     void (*room)(struct executor *e, struct room_query *q);
+    /* Answers the run's step_ask with this n. answer is a JSON object with what
+     * the frame "stepped" says. NULL: it never calls on_step. */
+    void (*stepped)(struct executor *e, struct run *run, int64_t n,
+                    const char *answer);
 };
 
 /* The first member of each implementation. */
@@ -183,6 +192,7 @@ struct executor_options {
     struct children *children; /* not for threads */
     executor_done_fn on_done;
     executor_save_fn on_save;
+    executor_step_fn on_step;
     executor_run_fn on_progress; /* the run has progress; may come often */
     executor_run_fn on_return;   /* a function that overstayed has returned: the
                                     run is the worker's again */

@@ -641,7 +641,7 @@ struct executor *thread_executor_new(const struct executor_options *o,
 {
     static const struct executor_ops ops = {"thread",   pool_start, pool_stop,
                                             pool_tick,  pool_close, pool_news,
-                                            pool_saved, NULL};
+                                            pool_saved, NULL,       NULL};
     struct thread_pool *p = calloc(1, sizeof(*p));
     int rc = 0;
 

@@ -18,6 +18,7 @@
 #include "reaper.h"
 #include "redis/script.h"
 #include "run/executor.h"
+#include "step_calls.h"
 #include "task/task.h"
 #include "text/buf.h"
 #include "text/log.h"
@@ -73,6 +74,7 @@ struct held_step {
     int64_t n_saves; /* by this run */
     int continues;   /* the run is CONTINUED */
     int is_saving;   /* a call is under way */
+    struct step_caller *caller; /* of a workflow's steps; NULL: none so far */
 };
 
 /* A task in this worker's hands, from the reply of assign until Redis has its
@@ -438,6 +440,7 @@ struct worker {
     struct worker_record record;
     struct troubles troubles;
     struct held_tasks held;
+    struct step_calls steps;
     struct missing_zone missing_zone;
     struct worker_slots slots;
     struct worker_rooms rooms;

@@ -40,6 +40,7 @@ target_sources(stint-cli PRIVATE
   schedules_import.c
   schedules_sync.c
   stats_functions.c
+  steps_print.c
   unused.c
   worker_application.c
   worker_celery.c

@@ -13,6 +13,7 @@ struct plan {
     struct matching m; /* its change, priority and --reset are for IDs, too */
     const char *group; /* NULL: look it up */
     int dependents;
+    const char *from_step; /* NULL: none */
 };
 
 static void result_print(bool json, const char *id, const char *word,
@@ -92,8 +93,11 @@ static int requeue_all(stint *s, const struct common *common,
     unsigned flags = (p->m.act.reset ? STINT_REQUEUE_RESET : 0u) |
                      (p->dependents ? STINT_REQUEUE_DEPENDENTS : 0u);
     struct record record = ids_record(s, &common->words, p);
-    int rc = stint_requeue_tasks(s, p->group, ids, n, flags, requeued_print, &r,
-                                 &err);
+    int rc = p->from_step
+                 ? stint_requeue_from_step(s, p->group, ids[0], p->from_step,
+                                           flags, requeued_print, &r, &err)
+                 : stint_requeue_tasks(s, p->group, ids, n, flags,
+                                       requeued_print, &r, &err);
     record.n_tasks = r.n_done;
     record_end(s, record, r.n_done > 0);
     if (rc)
@@ -210,7 +214,7 @@ int cmd_change_run(const struct command *c, int argc, char **argv)
                            .act = STINT_ACT_OPTIONS_INIT,
                            .filter = STINT_SEARCH_OPTIONS_INIT}};
     int matches = 0;
-    struct option_row rows[6 + FILTER_ROWS] = {
+    struct option_row rows[7 + FILTER_ROWS] = {
         {"group-name", OPTION_TEXT, &p.group},
         {"matching", OPTION_FLAG, &matches},
         {"dry-run", OPTION_FLAG, &p.m.dry_run},
@@ -221,11 +225,14 @@ int cmd_change_run(const struct command *c, int argc, char **argv)
         rows[n++] =
             (struct option_row){"dependents", OPTION_FLAG, &p.dependents};
         rows[n++] = (struct option_row){"reset", OPTION_FLAG, &p.m.act.reset};
+        rows[n++] = (struct option_row){"from-step", OPTION_TEXT, &p.from_step};
     }
     n += filter_rows(rows + n, &p.m.filter);
     int status = options_parse(c, rows, n, &common, argc, argv);
     if (status < 0 && matches && common.url && !*common.url)
         status = usage_fail(c, "--url has no value");
+    if (status < 0 && p.from_step && (matches || common.words.n != 1))
+        status = usage_fail(c, "--from-step needs one ID");
     if (status < 0)
         status = priority_take(c, &p, &common.words);
     if (status < 0)

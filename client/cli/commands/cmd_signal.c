@@ -5,8 +5,9 @@
 const char cmd_signal_usage[] =
     "usage: stint signal ID [options]\n"
     "\n"
-    "Sends a signal to a task that runs in steps.\n"
+    "Sends a signal to a workflow, or to a task that runs in steps.\n"
     "\n"
+    "  --name NAME       The name that the workflow waits for.\n"
     "  --data JSON       The data that its next run gets. Default: true.\n"
     "  --key KEY         Ignore a second signal with this key.\n"
     "  --group-name G    The group of the task. Default: look in all\n"
@@ -14,10 +15,11 @@ const char cmd_signal_usage[] =
     "\n"
     "It prints WOKEN if the task was waiting for a signal, KEPT if the task\n"
     "keeps this one for its next wait, and AGAIN if it has already had this\n"
-    "key. The exit status is 1 if the task has ended or does not exist.\n";
+    "key. The exit status is 1 if the task has ended or does not exist.\n"
+    "It warns if the task waits for a signal with another name.\n";
 
 static int signal_send(const struct common *common, const char *group,
-                       const char *data, const char *key)
+                       const char *name, const char *data, const char *key)
 {
     int status = EXIT_DONE;
     const char *id = common->words.at[0];
@@ -25,7 +27,8 @@ static int signal_send(const struct common *common, const char *group,
     if (!s)
         return status;
     struct stint_err err = {0};
-    int what = stint_signal_task(s, group, id, data, key, &err);
+    char awaited[STINT_STEP_NAME_LEN + 1];
+    int what = stint_signal_named(s, group, id, name, data, key, awaited, &err);
     stint_close(s);
     if (err.code == STINT_NOT_FOUND || err.code == STINT_STATE) {
         message("%s: %s", id,
@@ -34,8 +37,11 @@ static int signal_send(const struct common *common, const char *group,
     }
     if (what < 0)
         return error_print(&err);
+    if (*awaited)
+        message("%s keeps this signal, but waits for one with --name %s", id,
+                awaited);
     if (common->json)
-        json_print(signal_json(id, what));
+        json_print(signal_json(id, what, awaited));
     else
         printf("%s %s\n", id, signal_word(what));
     return EXIT_DONE;
@@ -44,8 +50,9 @@ static int signal_send(const struct common *common, const char *group,
 int cmd_signal_run(const struct command *c, int argc, char **argv)
 {
     struct common common = {0};
-    const char *group = NULL, *data = NULL, *key = NULL;
+    const char *group = NULL, *name = NULL, *data = NULL, *key = NULL;
     const struct option_row rows[] = {
+        {"name", OPTION_TEXT, &name},
         {"data", OPTION_TEXT, &data},
         {"key", OPTION_TEXT, &key},
         {"group-name", OPTION_TEXT, &group},
@@ -55,7 +62,7 @@ int cmd_signal_run(const struct command *c, int argc, char **argv)
     if (status < 0 && common.words.n != 1)
         status = usage_fail(c, "signal needs one ID");
     if (status < 0)
-        status = signal_send(&common, group, data, key);
+        status = signal_send(&common, group, name, data, key);
     words_free(&common.words);
     return status;
 }

@@ -9,15 +9,18 @@
 #include <jansson.h>
 
 #include "output/terminal.h"
+#include "steps_print.h"
 
 const char cmd_task_status_usage[] =
     "usage: stint task-status ID [options]\n"
     "\n"
-    "Shows one task.\n"
+    "Shows one task. The steps of a workflow follow on a time line.\n"
     "\n"
     "  --output          Add the result, output and error of the last run.\n"
     "                    On a terminal, the output looks as it did there at\n"
     "                    its end. Elsewhere, its bytes are unchanged.\n"
+    "                    Also show the whole value and all children of each\n"
+    "                    step.\n"
     "  --runs            Add all runs that are kept, newest first.\n"
     "  --follow          Print each change of status until the task has\n"
     "                    ended. With --output, also print the output as it\n"
@@ -121,6 +124,20 @@ static void progress_print(const struct stint_status *t)
     field_print("progress", text);
 }
 
+static void caller_print(const struct stint_status *t)
+{
+    json_t *options = json_loads(t->options, JSON_ALLOW_NUL, NULL);
+    const char *caller = json_string_value(json_object_get(options, "caller"));
+    const char *slash = caller ? strchr(caller, '/') : NULL;
+    char text[STINT_NAME_LEN + STINT_ID_LEN + 2];
+    if (slash) { /* it is PART/ID@LIFE */
+        snprintf(text, sizeof text, "%.*s%.*s", (int)strcspn(caller, "~/"),
+                 caller, (int)strcspn(slash, "@"), slash);
+        field_print("caller", text);
+    }
+    json_decref(options);
+}
+
 static void status_print(const struct common *common,
                          const struct stint_status *t, unsigned flags)
 {
@@ -130,6 +147,7 @@ static void status_print(const struct common *common,
     field_print("group_name", t->group_name);
     field_print("status", t->status);
     field_print("reason", t->reason);
+    caller_print(t);
     field_print("locked", t->locked);
     field_print("args", t->args);
     field_print("vars", t->vars);
@@ -158,8 +176,40 @@ static void status_print(const struct common *common,
         written_print(common, "error", t->error);
         field_print("exception", t->error_class);
     }
+}
+
+static int text_show(stint *s, const struct common *common,
+                     const struct stint_status *t, unsigned flags,
+                     struct stint_err *err)
+{
+    status_print(common, t, flags);
+    if (t->has_steps &&
+        steps_print(s, common, t, flags & STINT_WITH_OUTPUT, err))
+        return -1;
     if (flags & STINT_WITH_RUNS)
         runs_print(common, t);
+    return 0;
+}
+
+static int step_add(const struct stint_step *step, void *steps)
+{
+    json_add(steps, step_json(step, &(struct task_json){0}));
+    return 0;
+}
+
+static int json_show(stint *s, const struct stint_status *t, unsigned flags,
+                     struct stint_err *err)
+{
+    json_t *o = task_json(t, &(struct task_json){.flags = flags});
+    if (t->has_steps)
+        json_put(o, "steps", json_new_array());
+    if (t->has_steps && stint_task_steps(s, t->group_name, t->id, step_add,
+                                         json_object_get(o, "steps"), err)) {
+        json_decref(o);
+        return -1;
+    }
+    json_print(o);
+    return 0;
 }
 
 static int status_show(const struct common *common, const char *group,
@@ -172,15 +222,15 @@ static int status_show(const struct common *common, const char *group,
         return status;
     struct stint_err err = {0};
     struct stint_status *t = stint_task_status(s, group, id, flags, &err);
-    if (t && common->json)
-        json_print(task_json(t, &(struct task_json){.flags = flags}));
-    else if (t)
-        status_print(common, t, flags);
-    else if (err.code == STINT_NOT_FOUND) {
+    int rc = !t             ? -1
+             : common->json ? json_show(s, t, flags, &err)
+                            : text_show(s, common, t, flags, &err);
+    if (rc && err.code == STINT_NOT_FOUND) {
         message("%s: no such task", id);
         status = EXIT_FAILED;
-    } else
+    } else if (rc) {
         status = error_print(&err);
+    }
     if (t)
         stint_status_free(t);
     stint_close(s);

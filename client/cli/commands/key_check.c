@@ -10,18 +10,29 @@ struct check {
     struct stint_err err; /* why a task could not be read */
 };
 
-static void locked_print(const struct check *c, const struct stint_status *t)
+static void locked_print(const struct check *c, const struct stint_status *t,
+                         const char *why)
 {
     if (!c->json) {
-        printf("%s/%s %s: %s\n", t->group_name, t->id, t->status, t->locked);
+        printf("%s/%s %s: %s\n", t->group_name, t->id, t->status, why);
         return;
     }
     json_t *o = json_new_object();
     json_put(o, "id", json_of_text(t->id));
     json_put(o, "group_name", json_of_text(t->group_name));
     json_put(o, "status", json_of_text(t->status));
-    json_put(o, "locked", json_of_text(t->locked));
+    json_put(o, "locked", json_of_text(why));
     json_print(o);
+}
+
+enum { LOCKED_CAP = STINT_STEP_NAME_LEN + STINT_ERROR_LEN + 8 };
+
+/* A stint_step_fn. It stops at the first locked step, and describes it. */
+static int step_check(const struct stint_step *step, void *text)
+{
+    if (step->locked)
+        snprintf(text, LOCKED_CAP, "%s: %s", step->name, step->locked);
+    return step->locked != NULL;
 }
 
 /* A stint_list_fn. A search reads neither the saved state nor the signals, so this
@@ -32,10 +43,15 @@ static int task_check(const struct stint_status *found, void *arg)
     struct stint_err why = {0};
     struct stint_status *t = stint_task_status(
         c->s, found->group_name, found->id, STINT_WITH_OUTPUT, &why);
-    if (t && t->locked) {
-        locked_print(c, t);
+    char of_step[LOCKED_CAP] = "";
+    int rc = t ? 0 : -1;
+    if (t && t->has_steps && !t->locked)
+        rc = stint_task_steps(c->s, t->group_name, t->id, step_check, of_step,
+                              &why);
+    if (t && (t->locked || *of_step)) {
+        locked_print(c, t, t->locked ? t->locked : of_step);
         c->n_locked++;
-    } else if (!t && why.code != STINT_NOT_FOUND) {
+    } else if (rc && why.code != STINT_NOT_FOUND) {
         c->err = why;
     }
     stint_status_free(t);

@@ -19,6 +19,7 @@ static const struct {
     {"STOPPED", PAINT_WARN},   {"EXPIRED", PAINT_WARN},
     {"DISABLED", PAINT_WARN},  {"TERMINATING", PAINT_WARN},
     {"PAUSED", PAINT_WARN},    {"LOST", PAINT_BAD},
+    {"RETRYING", PAINT_WARN},
 };
 
 enum paint paint_of(const char *word)

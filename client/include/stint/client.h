@@ -453,6 +453,8 @@ struct stint_status {
     /* With STINT_WITH_OUTPUT, the full name of the class of the exception that
      * failed the last run, or NULL. */
     const char *error_class;
+    /* 1 if the task is a workflow with steps: see stint_task_steps. */
+    int has_steps;
 };
 
 /* The flags of stint_task_status. */

@@ -50,5 +50,6 @@
 #include <stint/releases.h>  /* the versions of code that workers run */
 #include <stint/schedules.h> /* watch and synchronize schedules */
 #include <stint/worker.h>    /* run tasks */
+#include <stint/workflows.h> /* see and steer the steps of workflows */
 
 #endif

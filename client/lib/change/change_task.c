@@ -46,7 +46,9 @@ void change_args(const struct change_order *order, const char *id,
     if (order->change->id == CHANGE_PRIORITY)
         args_add_i64(args, order->priority);
     if (order->change->id == CHANGE_REQUEUE) {
-        args_add_str(args, order->reset ? "1" : "0");
+        args_add_str(args, order->from_step ? order->from_step
+                           : order->reset   ? "1"
+                                            : "0");
         args_add_str(args, order->mark);
     }
     if (order->mark[0] != '\0' && (order->change->id == CHANGE_RUN_NOW ||

@@ -18,6 +18,7 @@ struct change_order {
     const struct change *change;
     int priority;               /* CHANGE_PRIORITY */
     int reset;                  /* CHANGE_REQUEUE: count successful runs anew */
+    const char *from_step;      /* CHANGE_REQUEUE: "=NAME" of a step, or NULL */
     char mark[CHANGE_MARK_CAP]; /* see change_mark; "": none */
     int holds; /* CHANGE_REQUEUE: more tasks follow, see requeue_task.lua */
 };

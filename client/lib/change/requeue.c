@@ -195,7 +195,9 @@ static int step_requeue(const struct requeueing *q, const struct step *t,
         .id = requeue_split(t->ref, part, group),
         .group_name = group,
         .is_dependent = json_is_true(json_object_get(q->chosen, t->ref))};
-    change_args(q->order, done.id, &args);
+    struct change_order order = *q->order;
+    order.from_step = done.is_dependent ? NULL : q->from_step;
+    change_args(&order, done.id, &args);
     /* A child must not run because the requeue of its parent was refused. */
     int needs_all = done.is_dependent;
     json_array_foreach (t->parents, i, one)

@@ -23,6 +23,7 @@ struct requeueing {
         *held; /* an array for tasks that the order holds; NULL: not wanted */
     stint_requeued_fn fn;
     void *arg;
+    const char *from_step; /* as in change_order; dependents do not get it */
     int knows_parts;
 };
 

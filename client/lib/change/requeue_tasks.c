@@ -9,7 +9,7 @@
 
 #include "array.h"
 #include "err.h"
-#include "handle/parts.h"
+#include "task/journal.h"
 #include "task/task.h"
 
 static int task_choose(struct requeueing *q, const char *ref, int is_dependent,
@@ -19,21 +19,6 @@ static int task_choose(struct requeueing *q, const char *ref, int is_dependent,
                                        json_boolean(is_dependent))
                ? err_set(err, STINT_NOMEM, "out of memory")
                : 0;
-}
-
-static int task_find(stint *s, const char *group, const char *id,
-                     group_name part, struct stint_err *err)
-{
-    if (status_locate(s, group, id, part, err))
-        return -1;
-    struct redisReply *r = status_call(s, part, "there", &id, 1, err);
-    if (r == NULL)
-        return -1;
-    int is_there = status_is_there(r, 2);
-    client_reply_free(r);
-    return is_there
-               ? 0
-               : err_set(err, STINT_NOT_FOUND, "there is no task %.128s", id);
 }
 
 static int id_choose(struct requeueing *q, const char *group, const char *id,
@@ -48,10 +33,7 @@ static int id_choose(struct requeueing *q, const char *group, const char *id,
         id = requeue_split(id, part, named);
         group = named;
     }
-    int rc = task_find(q->s, group, id, part, &why);
-    if (rc && parts_look_again(q->s, group, &why))
-        rc = task_find(q->s, group, id, part, &why);
-    if (rc == 0) {
+    if (status_find(q->s, group, id, part, &why) == 0) {
         requeue_join(ref, part, id);
         return task_choose(q, ref, 0, err);
     }
@@ -213,24 +195,19 @@ int requeue_chosen(struct requeueing *q, unsigned flags, struct stint_err *err)
     return rc;
 }
 
-int stint_requeue_tasks(stint *s, const char *group, const char *const *ids,
-                        size_t n, unsigned flags, stint_requeued_fn fn,
-                        void *arg, struct stint_err *err)
+/* q has s, fn, arg and from_step. */
+static int ids_requeue(struct requeueing q, const char *group,
+                       const char *const *ids, size_t n, unsigned flags,
+                       struct stint_err *err)
 {
-    ERR_OWN(err);
-    if (s == NULL || ids == NULL || fn == NULL)
-        return err_null(err, "s, ids, fn");
     struct change_order order = {.change = &changes[CHANGE_REQUEUE],
                                  .reset = (flags & STINT_REQUEUE_RESET) != 0,
                                  .holds =
                                      n > 1 || flags & STINT_REQUEUE_DEPENDENTS};
-    struct requeueing q = {.s = s,
-                           .order = &order,
-                           .fn = fn,
-                           .arg = arg,
-                           .chosen = json_object(),
-                           .seen = json_object()};
     int rc = 0;
+    q.order = &order;
+    q.chosen = json_object();
+    q.seen = json_object();
     change_mark(&order);
     for (size_t i = 0; i < n && rc == 0; i++)
         rc = id_choose(&q, group, ids[i], err);
@@ -239,6 +216,39 @@ int stint_requeue_tasks(stint *s, const char *group, const char *const *ids,
     json_decref(q.chosen);
     json_decref(q.seen);
     return rc;
+}
+
+int stint_requeue_tasks(stint *s, const char *group, const char *const *ids,
+                        size_t n, unsigned flags, stint_requeued_fn fn,
+                        void *arg, struct stint_err *err)
+{
+    ERR_OWN(err);
+    if (s == NULL || ids == NULL || fn == NULL)
+        return err_null(err, "s, ids, fn");
+    const struct requeueing q = {.s = s, .fn = fn, .arg = arg};
+    return ids_requeue(q, group, ids, n, flags, err);
+}
+
+int stint_requeue_from_step(stint *s, const char *group, const char *id,
+                            const char *step, unsigned flags,
+                            stint_requeued_fn fn, void *arg,
+                            struct stint_err *err)
+{
+    ERR_OWN(err);
+    if (s == NULL || id == NULL || step == NULL || fn == NULL)
+        return err_null(err, "s, id, step, fn");
+    if (!journal_name_is_valid(step, strlen(step)))
+        return err_set(err, STINT_INVALID,
+                       "from_step: must be the name of a step");
+    if (flags & STINT_REQUEUE_RESET)
+        return err_set(err, STINT_INVALID,
+                       "from_step does not go with reset, which forgets all "
+                       "steps");
+    char word[STINT_STEP_NAME_LEN + 2];
+    snprintf(word, sizeof(word), "=%s", step);
+    const struct requeueing q = {
+        .s = s, .fn = fn, .arg = arg, .from_step = word};
+    return ids_requeue(q, group, &id, 1, flags, err);
 }
 
 struct outcome {

@@ -1,17 +1,21 @@
 /* SPDX-License-Identifier: MIT */
 /* Sends a signal to a task. Each signal has a key, so that a repeated call
  * does not signal twice. */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "bounds.h"
 #include "change_task.h"
 #include "err.h"
 #include "handle/parts.h"
 #include "look/status.h"
+#include "task/journal.h"
 #include "task/step_value.h"
 
 static int signal_send(stint *s, const char *group, const char *id,
-                       const struct args *args, struct stint_err *err)
+                       const struct args *args, char *awaited,
+                       struct stint_err *err)
 {
     group_name in;
     struct stint_err why = {0};
@@ -27,27 +31,47 @@ static int signal_send(stint *s, const char *group, const char *id,
     int what = strcmp(word, "WOKEN") == 0  ? STINT_SIGNAL_WOKEN
                : strcmp(word, "KEPT") == 0 ? STINT_SIGNAL_KEPT
                                            : STINT_SIGNAL_AGAIN;
+    snprintf(awaited, STINT_STEP_NAME_LEN + 1, "%s", reply_str(r, 2, &len));
     client_reply_free(r);
     return what;
 }
 
-int stint_signal_task(stint *s, const char *group, const char *id,
-                      const char *data, const char *key, struct stint_err *err)
+/* Returns the data as Redis keeps it; free it. */
+static char *data_encode(const char *id, const char *data,
+                         struct stint_err *err)
 {
-    ERR_OWN(err);
-    if (s == NULL || id == NULL)
-        return err_null(err, "s, id");
+    struct keyring keys;
     if (data != NULL && step_value_check(STEP_SIGNAL, data, strlen(data), err))
-        return -1;
+        return NULL;
     if (data == NULL || data[strspn(data, " \t\r\n")] == 'n')
         data = "true"; /* to a run, null means that no signal came */
-    struct keyring keys;
     if (task_keys_load(&keys, err))
-        return -1;
+        return NULL;
     char *text = step_value_encode(&keys, STEP_SIGNAL, id, data, strlen(data));
     keyring_close(&keys);
     if (text == NULL)
-        return err_set(err, STINT_NOMEM, "out of memory");
+        err_set(err, STINT_NOMEM, "out of memory");
+    return text;
+}
+
+int stint_signal_named(stint *s, const char *group, const char *id,
+                       const char *name, const char *data, const char *key,
+                       char *awaited, struct stint_err *err)
+{
+    ERR_OWN(err);
+    char other[STINT_STEP_NAME_LEN + 1] = "";
+    if (s == NULL || id == NULL)
+        return err_null(err, "s, id");
+    if (name != NULL &&
+        (!journal_name_is_valid(name, strlen(name)) ||
+         strlen(name) > STEP_NAME_BYTES_MAX || strchr(name, '#')))
+        return err_set(err, STINT_INVALID,
+                       "name: must be 1 to %d bytes without # and control "
+                       "characters",
+                       STEP_NAME_BYTES_MAX);
+    char *text = data_encode(id, data, err);
+    if (text == NULL)
+        return -1;
     struct change_order random;
     struct args args;
     change_mark(&random);
@@ -55,10 +79,21 @@ int stint_signal_task(stint *s, const char *group, const char *id,
     args_add_str(&args, id);
     args_add_str(&args, key != NULL ? key : random.mark);
     args_add_str(&args, text);
-    int rc = signal_send(s, group, id, &args, err);
+    if (name != NULL)
+        args_add_str(&args, name);
+    int rc = signal_send(s, group, id, &args, other, err);
     if (rc < 0 && parts_look_again(s, group, err))
-        rc = signal_send(s, group, id, &args, err);
+        rc = signal_send(s, group, id, &args, other, err);
     args_close(&args);
     free(text);
+    if (awaited != NULL)
+        snprintf(awaited, sizeof(other), "%s",
+                 name == NULL || strcmp(name, other) != 0 ? other : "");
     return rc;
+}
+
+int stint_signal_task(stint *s, const char *group, const char *id,
+                      const char *data, const char *key, struct stint_err *err)
+{
+    return stint_signal_named(s, group, id, NULL, data, key, NULL, err);
 }

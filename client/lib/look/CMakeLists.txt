@@ -17,5 +17,6 @@ target_sources(stintcore PRIVATE
   search_filter.c
   search_waits.c
   status.c
+  task_steps.c
   wait.c
   watch.c)

@@ -148,3 +148,27 @@ int status_locate(struct stint *s, const char *group, const char *id,
     parts_route(s, holders[0], id, found);
     return 0;
 }
+
+static int task_find(stint *s, const char *group, const char *id,
+                     group_name part, struct stint_err *err)
+{
+    if (status_locate(s, group, id, part, err))
+        return -1;
+    struct redisReply *r = status_call(s, part, "there", &id, 1, err);
+    if (r == NULL)
+        return -1;
+    int is_there = status_is_there(r, 2);
+    client_reply_free(r);
+    return is_there
+               ? 0
+               : err_set(err, STINT_NOT_FOUND, "there is no task %.128s", id);
+}
+
+int status_find(struct stint *s, const char *group, const char *id,
+                group_name part, struct stint_err *err)
+{
+    int rc = task_find(s, group, id, part, err);
+    if (rc && parts_look_again(s, group, err))
+        rc = task_find(s, group, id, part, err);
+    return rc;
+}

@@ -427,6 +427,7 @@ static void status_times(struct stint_status *p, const struct task_state *st)
     p->times_run = st->times_run;
     p->times_failed = st->times_failed;
     /* end generated: counts */
+    p->has_steps = st->steps > 0;
     p->priority = st->priority;
     p->immediate = st->immediate;
     p->disabled = st->disabled;
@@ -595,7 +596,7 @@ static void status_signals(struct status_box *b, const struct task_state *st,
     size_t len;
     const char *at = strstr(reply_str(r, 1, &len), field);
     if (at == NULL || b->pub.locked != NULL ||
-        (st->sent == st->heard && !st->woken))
+        (st->sent == st->heard && !st->woken && st->named_kept == 0))
         return;
     int64_t id = strtoll(at + strlen(field), NULL, 10);
     if (keyring_load(&keys, keyring_path(), why)) {

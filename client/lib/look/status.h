@@ -53,6 +53,10 @@ int status_is_there(const struct redisReply *r, size_t i);
 int status_locate(struct stint *s, const char *group, const char *id,
                   group_name found, struct stint_err *err);
 
+/* Finds the part that has the task. Errors: NOT_FOUND, and those above. */
+int status_find(struct stint *s, const char *group, const char *id,
+                group_name part, struct stint_err *err);
+
 /* Returns how many groups have the id, and the first two in `holders`. kept:
  * also count ids that are kept after their task is gone. -1: err. If some
  * groups of a cluster are away but another has the id, that is no error. */

@@ -9,6 +9,7 @@ target_sources(stintworker PRIVATE
   pool_run.c
   pool_sharing.c
   pool_start.c
+  pool_step.c
   pool_width.c
   pools.c
   resident.c

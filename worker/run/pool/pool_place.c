@@ -485,6 +485,7 @@ static const struct heard {
     {"failed", 1, 0, pool_run_on_failed},
     {"again", 1, 1, pool_run_on_again},
     {"save", 0, 1, pool_run_on_save},
+    {"step", 0, 1, pool_run_on_step},
     {"progress", 0, 0, pool_run_on_progress},
     {"output", 0, 0, pool_run_on_output},
 };
@@ -571,25 +572,36 @@ static void draft_keep(struct pool_run *e, const char *json, size_t len)
     check(e->draft != NULL);
 }
 
-/* Takes the usual frame: a plain "done" of a run that nobody has cancelled. */
+static int member_is(const struct json_member *m, const char *text)
+{
+    return m != NULL && m->value_len == strlen(text) &&
+           memcmp(m->value, text, m->value_len) == 0;
+}
+
+/* Takes the usual frames: a plain "done" or "step" of a run that nobody has
+ * cancelled. */
 int place_on_text(struct resident *r, const char *json, size_t len)
 {
-    static const char done[] = "\"done\"";
     struct place *p = (struct place *)r;
     struct json_members all;
     if (!json_plain_object(json, len, &all))
         return 0;
     const struct json_member *type = json_member_find(&all, "type");
     const struct json_member *run = json_member_find(&all, "run");
-    if (type == NULL || type->value_len != strlen(done) ||
-        memcmp(type->value, done, strlen(done)) != 0 || run == NULL ||
+    int is_done = member_is(type, "\"done\"");
+    if ((!is_done && !member_is(type, "\"step\"")) || run == NULL ||
         run->value[0] != '"' || json_member_find(&all, "lingers") != NULL)
         return 0;
     struct pool_run *e = place_find(p, run->value + 1, run->value_len - 2);
     if (e == NULL || e->answer != NULL || e->ending != RUN_COMPLETED)
         return 0;
+    if (!is_done && (e->run->collection != NULL || e->is_given_up))
+        return 0;
     const struct json_member *draft = json_member_find(&all, "draft");
-    if (draft != NULL && draft->value[0] == 't')
+    e->is_heard |= !is_done;
+    if (!is_done)
+        pool_run_on_step(e, NULL, json);
+    else if (draft != NULL && draft->value[0] == 't')
         draft_keep(e, json, len);
     else
         place_hear_answer(p, e, heard_find("done"), NULL, json);

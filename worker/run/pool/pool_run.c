@@ -153,11 +153,11 @@ static int run_write(const struct pool_run *e, struct buf *frame)
         return -1;
     int rc = run->collection != NULL ? members_write(frame, run->collection)
                                      : buf_add(frame, run->json, run->json_len);
-    const char *end =
-        run->collection != NULL ? "}"
-        : e->is_concurrent
-            ? ",\"steps\":true,\"drafts\":true,\"concurrent\":true}"
-            : ",\"steps\":true}";
+    const char *end = run->collection != NULL ? "}"
+                      : e->is_concurrent
+                          ? ",\"steps\":true,\"workflows\":true,\"drafts\":"
+                            "true,\"concurrent\":true}"
+                          : ",\"steps\":true,\"workflows\":true}";
     return rc < 0 || buf_add_str(frame, end) < 0 ? -1 : frame_end(frame);
 }
 

@@ -148,6 +148,13 @@ static void pools_saved(struct executor *e, struct run *run, int64_t n)
     pool_run_saved(run->slot, n);
 }
 
+static void pools_stepped(struct executor *e, struct run *run, int64_t n,
+                          const char *answer)
+{
+    (void)e;
+    pool_run_stepped(run->slot, n, answer);
+}
+
 static void pools_free(struct pools *ps)
 {
     for (int i = 0; i < ps->n_pools; i++) {
@@ -367,8 +374,8 @@ struct executor *children_executor_new(const struct executor_options *o,
                                        struct stint_err *err)
 {
     static const struct executor_ops ops = {
-        "children",  pools_start, pools_stop,  pools_tick,
-        pools_close, pools_news,  pools_saved, pools_room};
+        "children", pools_start, pools_stop, pools_tick,   pools_close,
+        pools_news, pools_saved, pools_room, pools_stepped};
     struct pools *ps = calloc(1, sizeof(*ps));
     if (ps == NULL) {
         err_set(err, STINT_NOMEM, "out of memory");

@@ -9,7 +9,8 @@
  *     pool_sharing.c  which runs share a process
  *     pool_width.c    over how many processes these are spread
  *     pool_room.c     how many more runs a pool can start
- *     pool_run.c      one run: its frames and its result */
+ *     pool_run.c      one run: its frames and its result
+ *     pool_step.c     the frames about the steps of a workflow */
 #ifndef STINT_WORKER_POOLS_H
 #define STINT_WORKER_POOLS_H
 
@@ -331,5 +332,12 @@ void pool_run_is_over(struct pool_run *e, enum run_outcome outcome);
 /* The same at once. */
 void pool_run_end(struct pool_run *e, enum run_outcome outcome);
 int pool_run_news(struct pool_run *e, struct run_news *news);
+
+/* ---- pool_step.c --------------------------------------------------------- */
+
+/* For the frame "step". It reads only the text. */
+pool_run_hear_fn pool_run_on_step;
+/* Sends the frame "stepped"; see executor_ops. */
+void pool_run_stepped(struct pool_run *e, int64_t n, const char *answer);
 
 #endif

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: MIT */
+/* The steps of a workflow. */
+#include <string.h>
+
+#include "api.h"
+#include "api_json.h"
+#include "bounds.h"
+
+struct answer {
+    const struct http_call *call;
+    json_t *steps;
+    size_t bytes; /* of their results, which grow when they are decrypted */
+};
+
+static int step_add(const struct stint_step *step, void *arg)
+{
+    struct answer *a = arg;
+    struct stint_step shown = *step;
+    a->bytes += step->result ? strlen(step->result) : 0;
+    if (step->result && a->bytes > JOURNAL_BYTES_MAX)
+        shown.result = "\"(the results are too large to be shown)\"";
+    json_add(a->steps, api_step(a->call, &shown));
+    return 0;
+}
+
+int api_task_steps(stint *s, struct http_call *c, struct stint_err *err)
+{
+    if (!query_allows(c, "group_name"))
+        return 0;
+    struct answer a = {.call = c, .steps = json_new_array()};
+    int rc = stint_task_steps(s, call_query(c, "group_name"),
+                              call_segment(c, "id"), step_add, &a, err);
+    return api_answer_list(c, rc, "steps", a.steps);
+}

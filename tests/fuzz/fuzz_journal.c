@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: MIT */
+/* The steps of a workflow, both ways. The first line is a child's frame "step".
+ * The next three are the head, the value and the children of a step as Redis
+ * gives it. Whatever these are, the worker's answer is a JSON object. */
+#include <hiredis/hiredis.h>
+#include <jansson.h>
+
+#include "fuzz.h"
+
+#include "calls/calls.h"
+#include "run/frame.h"
+#include "task/journal.h"
+
+static void answer_look(char *answer)
+{
+    json_t *o = json_loads(answer, JSON_REJECT_DUPLICATES, NULL);
+    must(json_is_object(o) && json_object_size(o) > 0);
+    json_decref(o);
+    free(answer);
+}
+
+/* A value that the worker takes can be read again. */
+static void value_look(const struct step_ask *ask)
+{
+    static const struct keyring none;
+    struct stint_err err = {0};
+    int64_t key;
+    json_t *o =
+        journal_value_read(&none, ask->value, ask->value_len, &key, &err);
+    must(o != NULL);
+    json_decref(o);
+}
+
+static void frame_look(const char *text)
+{
+    struct stint_err err = {0};
+    struct step_ask ask;
+    const char *type;
+    json_t *frame = frame_parse(text, strlen(text), &type, &err);
+    if (frame == NULL)
+        return;
+    json_decref(frame);
+    if (step_ask_read(&ask, text, &err) < 0) {
+        answer_look(step_error_write(&err));
+        return;
+    }
+    must(ask.n >= 0 && ask.op < STEP_OP_N);
+    value_look(&ask);
+    free(ask.children);
+}
+
+static void reply_look(enum step_op op, char *const *texts, size_t n)
+{
+    static struct worker w;
+    struct held h = {0};
+    redisReply all[6], *at[6];
+    for (size_t i = 0; i < n; i++) {
+        all[i] = (redisReply){.type = REDIS_REPLY_STRING,
+                              .str = texts[i],
+                              .len = strlen(texts[i])};
+        at[i] = &all[i];
+    }
+    const redisReply reply = {
+        .type = REDIS_REPLY_ARRAY, .elements = n, .element = at};
+    answer_look(step_answer_write(&w, &h, op, &reply));
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    char *frame = line_of(&data, &size), *head = line_of(&data, &size);
+    char *value = line_of(&data, &size), *children = line_of(&data, &size);
+    char *word = text_of(data, size);
+    frame_look(frame);
+    reply_look(STEP_OP_COMPLETE,
+               (char *[]){word, word, head, value, children, word}, 6);
+    reply_look(STEP_OP_LOAD,
+               (char *[]){word, word, word, head, value, children}, 6);
+    free(frame);
+    free(head);
+    free(value);
+    free(children);
+    free(word);
+    return 0;
+}

@@ -1,0 +1,173 @@
+/* SPDX-License-Identifier: MIT */
+/* Sends the calls of workflows' runs, and repeats those that failed. All that
+ * one tick sends travels in one write. Only so much waits for a reply as Redis
+ * does in a few milliseconds, so that heartbeats never queue behind steps. */
+#include "calls/calls.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "err.h"
+#include "redis/part.h"
+#include "task/journal.h"
+
+#define CALL_BYTES (BATCH_BYTES_MAX / 250) /* what any call counts as */
+#define LOAD_BYTES (BATCH_BYTES_MAX / 32)  /* its reply may be large */
+
+static const enum script_id scripts[STEP_OP_N] = {
+    [STEP_OP_COMPLETE] = SCRIPT_COMPLETE_STEP,
+    [STEP_OP_FAIL] = SCRIPT_FAIL_STEP,
+    [STEP_OP_SLEEP] = SCRIPT_SLEEP_STEP,
+    [STEP_OP_SIGNAL] = SCRIPT_AWAIT_SIGNAL,
+    [STEP_OP_CALL] = SCRIPT_OPEN_CALL,
+    [STEP_OP_PART] = SCRIPT_STORE_PART,
+    [STEP_OP_JOIN] = SCRIPT_AWAIT_CHILDREN,
+    [STEP_OP_LOAD] = SCRIPT_LOAD_STEPS};
+
+static size_t step_weight(const struct step_call *call)
+{
+    return call->ask.op == STEP_OP_LOAD ? LOAD_BYTES : CALL_BYTES + call->bytes;
+}
+
+int steps_have_room(const struct worker *w)
+{
+    return w->steps.sent_bytes < BATCH_BYTES_MAX;
+}
+
+/* ---- The reply ----------------------------------------------------------- */
+
+/* Would Redis refuse the same call again? */
+static int is_refusal(enum stint_code code)
+{
+    return code == STINT_INVALID || code == STINT_TOO_BIG ||
+           code == STINT_STATE || code == STINT_NOT_FOUND ||
+           code == STINT_AUTH || code == STINT_REDIS;
+}
+
+static void step_failed(struct worker *w, struct step_call *call,
+                        const struct stint_err *err)
+{
+    struct step_calls *steps = &w->steps;
+    if (err->code != STINT_INVALID && err->code != STINT_TOO_BIG)
+        call_failed(w, NULL, err, "step");
+    if (is_refusal(err->code)) {
+        call->answer = step_error_write(err);
+        step_call_end(call);
+        return;
+    }
+    if (steps->failed.first == NULL)
+        steps->again_mono_ms = w->clock.mono_ms() + BACK_OFF_MS;
+    step_list_add(&steps->failed, call);
+}
+
+static void step_heard(struct worker *w, struct step_call *call,
+                       const struct redisReply *reply)
+{
+    struct held *h = call->caller->held;
+    size_t len;
+    int is_awaited = step_call_is_awaited(call);
+    if (is_awaited && strcmp(reply_str(reply, 1, &len), "STALE") == 0)
+        held_drop(w, h);
+    else if (is_awaited)
+        call->answer = step_answer_write(w, h, call->ask.op, reply);
+    if (call->answer != NULL && call->caller->replicas > 0)
+        step_list_add(&w->steps.durable.answered, call);
+    else
+        step_call_end(call);
+}
+
+static void on_step(const struct redisReply *reply, const struct stint_err *err,
+                    void *arg)
+{
+    struct step_call *call = arg;
+    struct worker *w = call->caller->worker;
+    if (!steps_have_room(w))
+        worker_wake(w);
+    w->steps.sent_bytes -= step_weight(call);
+    if (reply != NULL)
+        step_heard(w, call, reply);
+    else
+        step_failed(w, call, err);
+}
+
+/* ---- The call ------------------------------------------------------------ */
+
+/* Turns each GROUP/ID into PART/ID, so that a child needs to know no parts. If
+ * our number of parts is old, the workflow finds nothing to wait for, and asks
+ * again in its next run. */
+static char *children_place(const struct worker *w, const char *at)
+{
+    struct buf all;
+    const char *child;
+    size_t len;
+    buf_init(&all, FRAME_BYTES_MAX);
+    while ((child = journal_child_next(&at, &len)) != NULL) {
+        char ref[TASK_REF_CAP], part[STINT_NAME_LEN + 1];
+        snprintf(ref, sizeof(ref), "%.*s", (int)len, child);
+        const char *id = ref + strcspn(ref, "/");
+        snprintf(part, sizeof(part), "%.*s", (int)(id - ref), ref);
+        if (*id == '/' && strchr(part, '~') == NULL)
+            part_name(part, part,
+                      part_of_id(id + 1, reaper_parts_of(&w->reaper, part)));
+        check(buf_printf(&all, "%s%s ", part, id) == 0);
+    }
+    return buf_take(&all);
+}
+
+static void args_add_step(struct args *a, const struct step_call *call,
+                          const char *children)
+{
+    const char *at = children != NULL ? children : "", *child;
+    size_t len;
+    args_add_str(a, call->ask.name);
+    args_add_str(a, call->ask.detail);
+    args_add_str(a, call->value != NULL ? call->value : "");
+    while ((child = journal_child_next(&at, &len)) != NULL)
+        args_add(a, child, len);
+}
+
+void call_step(struct worker *w, struct step_call *call)
+{
+    const struct held *h = call->caller->held;
+    char *placed = call->ask.op == STEP_OP_JOIN && call->ask.children != NULL
+                       ? children_place(w, call->ask.children)
+                       : NULL;
+    struct args a;
+    args_init(&a);
+    args_add_str(&a, h->run.id);
+    args_add_str(&a, h->record.ticket);
+    if (call->ask.op == STEP_OP_LOAD)
+        args_add_str(&a, call->ask.detail);
+    else
+        args_add_step(&a, call, placed != NULL ? placed : call->ask.children);
+    w->steps.sent_bytes += step_weight(call);
+    script_call(w->redis.caller, scripts[call->ask.op], h->group->name, &a,
+                on_step, call);
+    args_close(&a);
+    free(placed);
+}
+
+int64_t steps_tick(struct worker *w, int64_t now_ms)
+{
+    struct step_calls *steps = &w->steps;
+    while (steps->failed.first != NULL && now_ms >= steps->again_mono_ms) {
+        struct step_call *call = step_list_take(&steps->failed);
+        step_list_add(call->caller->replicas > 0 ? &steps->durable.unsent
+                                                 : &steps->unsent,
+                      call);
+    }
+    int64_t next = steps->durable.unsent.first != NULL
+                       ? steps_confirm_tick(w, now_ms)
+                       : INT64_MAX;
+    while (steps->unsent.first != NULL && steps_have_room(w)) {
+        struct step_call *call = step_list_take(&steps->unsent);
+        if (step_call_is_needed(call))
+            call_step(w, call);
+        else
+            step_call_end(call);
+    }
+    return steps->failed.first != NULL && steps->again_mono_ms < next
+               ? steps->again_mono_ms
+               : next;
+}

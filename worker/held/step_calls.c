@@ -1,0 +1,163 @@
+/* SPDX-License-Identifier: MIT */
+/* Takes the steps that runs of workflows want to store, and gives the runs their
+ * answers. A step is stored even if its run has ended meanwhile: else its work
+ * would be done again. So the report waits for it. */
+#define _GNU_SOURCE /* memmem */
+#include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "err.h"
+#include "held/held.h"
+
+/* ---- Lists --------------------------------------------------------------- */
+
+void step_list_add(struct step_list *list, struct step_call *call)
+{
+    call->next = NULL;
+    *(list->first != NULL ? &list->last->next : &list->first) = call;
+    list->last = call;
+}
+
+struct step_call *step_list_take(struct step_list *list)
+{
+    struct step_call *call = list->first;
+    if (call != NULL)
+        list->first = call->next;
+    return call;
+}
+
+/* ---- Runs ---------------------------------------------------------------- */
+
+/* Returns how many replicas the task's durability asks for. */
+static int replicas_read(const struct held *h)
+{
+    static const char key[] = "\"durability\":";
+    struct durability d = {0};
+    if (memmem(h->run.json, h->run.json_len, key, strlen(key)) == NULL)
+        return 0;
+    json_t *task = json_loadb(h->run.json, h->run.json_len, 0, NULL);
+    const json_t *given = json_object_get(task, "durability");
+    const char *text =
+        json_integer_value(given) == 3 ? "3" : json_string_value(given);
+    int is_read = text != NULL && durability_parse(&d, text) == 0;
+    json_decref(task);
+    return is_read ? d.replicas : 0;
+}
+
+static struct step_caller *caller_get(struct worker *w, struct held *h)
+{
+    if (h->step.caller != NULL)
+        return h->step.caller;
+    h->step.caller = malloc(sizeof(*h->step.caller));
+    check(h->step.caller != NULL);
+    *h->step.caller = (struct step_caller){
+        .worker = w, .held = h, .replicas = replicas_read(h)};
+    return h->step.caller;
+}
+
+void held_forget_steps(struct held *h)
+{
+    struct step_caller *caller = h->step.caller;
+    if (caller != NULL && caller->n_calls > 0)
+        caller->held = NULL;
+    else
+        free(caller);
+}
+
+static void held_answer(struct held *h, int64_t n, const char *answer)
+{
+    struct executor *e = h->config->executors[h->type->runs_on];
+    e->ops->stepped(e, &h->run, n, answer);
+}
+
+/* ---- Calls --------------------------------------------------------------- */
+
+int step_call_is_awaited(const struct step_call *call)
+{
+    const struct held *h = call->caller->held;
+    return h != NULL && h->state == HELD_RUNNING && !h->is_lost;
+}
+
+int step_call_is_needed(const struct step_call *call)
+{
+    const struct held *h = call->caller->held;
+    return call->ask.op == STEP_OP_LOAD ? step_call_is_awaited(call)
+                                        : h != NULL && !h->is_lost;
+}
+
+static void step_call_free(struct step_call *call)
+{
+    struct step_caller *caller = call->caller;
+    caller->bytes -= call->bytes;
+    if (--caller->n_calls == 0 && caller->held == NULL)
+        free(caller);
+    free(call->ask.children);
+    free(call->value);
+    free(call->answer);
+    free(call);
+}
+
+void step_call_end(struct step_call *call)
+{
+    if (!step_call_is_awaited(call))
+        worker_wake(call->caller->worker); /* its report may wait */
+    else if (call->answer != NULL)
+        held_answer(call->caller->held, call->ask.n, call->answer);
+    step_call_free(call);
+}
+
+static char *text_copy(const char *text, size_t len)
+{
+    char *copy = text != NULL ? strndup(text, len) : NULL;
+    check(copy != NULL || text == NULL);
+    return copy;
+}
+
+static void held_refuse_step(struct held *h, int64_t n)
+{
+    struct stint_err err = {0};
+    err_set(&err, STINT_TOO_BIG,
+            "a run may have at most %d steps, of %d bytes together, that wait "
+            "to be stored",
+            JOURNAL_STEPS_MAX, JOURNAL_BYTES_MAX);
+    char *answer = step_error_write(&err);
+    held_answer(h, n, answer);
+    free(answer);
+}
+
+void held_on_step(struct run *run, const struct step_ask *ask, void *arg)
+{
+    struct worker *w = arg;
+    struct held *h = (struct held *)run;
+    struct step_caller *caller = caller_get(w, h);
+    size_t children_len = ask->children != NULL ? strlen(ask->children) : 0;
+    size_t bytes = ask->value_len + children_len;
+    if (caller->n_calls >= JOURNAL_STEPS_MAX ||
+        caller->bytes + bytes > JOURNAL_BYTES_MAX) {
+        held_refuse_step(h, ask->n);
+        return;
+    }
+    struct step_call *call = malloc(sizeof(*call));
+    check(call != NULL);
+    *call = (struct step_call){.caller = caller, .ask = *ask, .bytes = bytes};
+    call->value = held_seal(w, h, text_copy(ask->value, ask->value_len));
+    call->ask.value = NULL;
+    call->ask.children = text_copy(ask->children, children_len);
+    caller->n_calls++;
+    caller->bytes += bytes;
+    step_list_add(caller->replicas > 0 ? &w->steps.durable.unsent
+                                       : &w->steps.unsent,
+                  call);
+    worker_wake(w);
+}
+
+void held_close_steps(struct worker *w)
+{
+    struct step_list *lists[] = {&w->steps.unsent, &w->steps.failed,
+                                 &w->steps.durable.unsent,
+                                 &w->steps.durable.answered};
+    for (size_t i = 0; i < sizeof(lists) / sizeof(*lists); i++)
+        while (lists[i]->first != NULL)
+            step_call_free(step_list_take(lists[i]));
+}

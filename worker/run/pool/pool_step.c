@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: MIT */
+/* Passes the frames "step" of a workflow's run to the worker, and the worker's
+ * answers back. */
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "err.h"
+#include "pools.h"
+#include "run/step_ask.h"
+
+void pool_run_on_step(struct pool_run *e, const struct json_t *frame,
+                      const char *json)
+{
+    (void)frame;
+    const struct executor_options *o = &e->pool->pools->o;
+    struct stint_err why = {0};
+    struct step_ask ask;
+    if (step_ask_read(&ask, json, &why) == 0) {
+        o->on_step(e->run, &ask, o->arg);
+        free(ask.children);
+    } else if (ask.n < 0) {
+        resident_break(&e->place->resident, why.text);
+    } else {
+        char *answer = step_error_write(&why);
+        pool_run_stepped(e, ask.n, answer);
+        free(answer);
+    }
+}
+
+void pool_run_stepped(struct pool_run *e, int64_t n, const char *answer)
+{
+    struct buf *frame = &e->pool->pools->frame;
+    check(frame_begin(frame) == 0 &&
+          buf_printf(frame,
+                     "{\"type\":\"stepped\",\"run\":\"%s\",\"n\":%" PRId64 ",",
+                     e->name, n) == 0 &&
+          buf_add_str(frame, answer + 1) == 0 && frame_end(frame) == 0);
+    /* Other answers may have come with this one, and share its write. */
+    resident_send_soon(&e->place->resident, frame);
+}

@@ -1,0 +1,167 @@
+/* SPDX-License-Identifier: MIT */
+/* It works on the text of the frame: so a plain frame is never parsed, and a
+ * value is stored as the child wrote it. */
+#include "step_ask.h"
+
+#include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "err.h"
+#include "frame.h"
+#include "task/journal.h"
+#include "text/buf.h"
+#include "text/json_text.h"
+#include "text/utf8.h"
+
+#define N_DIGITS_MAX 16 /* 2^53 has so many */
+
+static const char *const ops[STEP_OP_N] = {
+    [STEP_OP_COMPLETE] = "complete", [STEP_OP_FAIL] = "fail",
+    [STEP_OP_SLEEP] = "sleep",       [STEP_OP_SIGNAL] = "signal",
+    [STEP_OP_CALL] = "call",         [STEP_OP_PART] = "part",
+    [STEP_OP_JOIN] = "join",         [STEP_OP_LOAD] = "load"};
+
+static int64_t n_read(const char *json)
+{
+    size_t len;
+    int64_t n = 0;
+    const char *text = frame_value(json, "n", &len);
+    if (text == NULL || len > N_DIGITS_MAX)
+        return -1;
+    for (size_t i = 0; i < len; i++) {
+        if (text[i] < '0' || text[i] > '9')
+            return -1;
+        n = n * 10 + (text[i] - '0');
+    }
+    return n;
+}
+
+/* Copies a string of the frame; an absent one is empty. Returns -1 if it is
+ * something else, or too long. */
+static int string_read(const char *json, const char *key, char *to, size_t cap)
+{
+    size_t len;
+    const char *text = frame_value(json, key, &len);
+    json_t *parsed = NULL;
+    *to = '\0';
+    if (text == NULL)
+        return 0;
+    if (*text != '"')
+        return -1;
+    if (memchr(text, '\\', len) != NULL) {
+        parsed = json_loadb(text, len, JSON_DECODE_ANY, NULL);
+        text = json_string_value(parsed);
+        len = json_string_length(parsed);
+    } else {
+        text++;
+        len -= 2;
+    }
+    int fits = text != NULL && len < cap;
+    if (fits) {
+        memcpy(to, text, len);
+        to[len] = '\0';
+    }
+    json_decref(parsed);
+    return fits ? 0 : -1;
+}
+
+static int op_read(struct step_ask *ask, const char *json)
+{
+    char op[16];
+    if (string_read(json, "op", op, sizeof(op)) < 0)
+        return -1;
+    for (ask->op = 0; ask->op < STEP_OP_N; ask->op++)
+        if (strcmp(op, ops[ask->op]) == 0)
+            return 0;
+    return -1;
+}
+
+static int children_join(struct buf *to, const json_t *list)
+{
+    const json_t *child;
+    size_t i;
+    if (!json_is_array(list) || json_array_size(list) > STEP_CHILDREN_MAX)
+        return -1;
+    json_array_foreach (list, i, child) {
+        const char *text = json_string_value(child);
+        if (!journal_child_is_valid(text, json_string_length(child)))
+            return -1;
+        check(buf_printf(to, "%s%s", i > 0 ? " " : "", text) == 0);
+    }
+    return 0;
+}
+
+static int children_read(struct step_ask *ask, const char *json,
+                         struct stint_err *err)
+{
+    struct buf all;
+    size_t len;
+    const char *text = frame_value(json, "children", &len);
+    if (text == NULL)
+        return 0;
+    json_t *list = json_loadb(text, len, 0, NULL);
+    buf_init(&all, FRAME_BYTES_MAX);
+    int rc = children_join(&all, list);
+    json_decref(list);
+    if (rc == 0)
+        ask->children = buf_take(&all);
+    else
+        err_set(err, STINT_INVALID,
+                "step: children must be a list of at most %d texts GROUP/ID",
+                STEP_CHILDREN_MAX);
+    buf_close(&all);
+    return rc;
+}
+
+int step_ask_read(struct step_ask *ask, const char *json, struct stint_err *err)
+{
+    ask->children = NULL;
+    ask->n = n_read(json);
+    if (ask->n < 0)
+        return err_set(err, STINT_INVALID, "a step without a whole number n");
+    if (op_read(ask, json) < 0)
+        return err_set(err, STINT_INVALID,
+                       "step: op must be complete, fail, sleep, signal, call, "
+                       "part, join or load");
+    if (string_read(json, "name", ask->name, sizeof(ask->name)) < 0 ||
+        (ask->op != STEP_OP_LOAD &&
+         !journal_name_is_valid(ask->name, strlen(ask->name))))
+        return err_set(err, STINT_INVALID,
+                       "step: name must be a text of 1 to %d bytes without "
+                       "control characters",
+                       STINT_STEP_NAME_LEN);
+    if (string_read(json, "detail", ask->detail, sizeof(ask->detail)) < 0)
+        return err_set(err, STINT_INVALID,
+                       "step: detail must be a text of at most %d bytes",
+                       STEP_DETAIL_LEN);
+    ask->value = frame_value(json, "value", &ask->value_len);
+    if (ask->value == NULL)
+        ask->value_len = 0;
+    else if (journal_value_check(ask->value, ask->value_len, err) < 0)
+        return -1;
+    return children_read(ask, json, err);
+}
+
+char *step_refusal_write(const char *code, const char *text)
+{
+    struct buf clean; /* the text of an error may end within a character */
+    buf_init(&clean, FRAME_BYTES_MAX);
+    check(buf_add(&clean, "", 0) == 0 &&
+          utf8_clean(&clean, text, strlen(text)) == 0);
+    json_t *o = json_pack("{s:s, s:s}", "error", clean.data, "code", code);
+    char *answer = o != NULL ? json_write(o, JSON_COMPACT) : NULL;
+    check(answer != NULL);
+    json_decref(o);
+    buf_close(&clean);
+    return answer;
+}
+
+char *step_error_write(const struct stint_err *err)
+{
+    const char *code = err->code == STINT_INVALID   ? "INVALID"
+                       : err->code == STINT_TOO_BIG ? "TOOBIG"
+                       : err->code == STINT_AUTH    ? "AUTH"
+                                                    : "REDIS";
+    return step_refusal_write(code, err->text);
+}

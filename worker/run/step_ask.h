@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: MIT */
+/* Reads the frame "step", by which the run of a workflow stores a step or loads
+ * its journal. Redis judges what the frame means. */
+#ifndef STINT_WORKER_STEP_ASK_H
+#define STINT_WORKER_STEP_ASK_H
+
+#include <stddef.h>
+#include <stdint.h>
+#include <stint/stint.h>
+
+#define STEP_DETAIL_LEN 40
+
+enum step_op {
+    STEP_OP_COMPLETE,
+    STEP_OP_FAIL,
+    STEP_OP_SLEEP,
+    STEP_OP_SIGNAL,
+    STEP_OP_CALL,
+    STEP_OP_PART,
+    STEP_OP_JOIN,
+    STEP_OP_LOAD,
+    STEP_OP_N
+};
+
+struct step_ask {
+    int64_t n; /* the answer repeats it; -1: the frame has none */
+    enum step_op op;
+    char name[STINT_STEP_NAME_LEN + 1];
+    char detail[STEP_DETAIL_LEN + 1];
+    const char *value; /* a checked JSON object, borrowed; NULL: none */
+    size_t value_len;
+    char *children; /* with blanks between; owned, or NULL */
+};
+
+/* Reads a frame that is a valid JSON object. After success, free ask->children.
+ * ask->n is set after an error, too. Errors: INVALID, TOO_BIG, NOMEM. */
+int step_ask_read(struct step_ask *ask, const char *json,
+                  struct stint_err *err);
+
+/* Returns the answer to a call that was refused, a JSON object; free it. */
+char *step_refusal_write(const char *code, const char *text);
+/* The same with the code and the text of an error. */
+char *step_error_write(const struct stint_err *err);
+
+#endif

@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: MIT */
+/* The calls by which runs of workflows store their steps. held/step_calls.c
+ * takes them from the runs, and calls/steps.c sends them until Redis answers.
+ * A call is always in one list, or waits for its reply. */
+#ifndef STINT_WORKER_STEP_CALLS_H
+#define STINT_WORKER_STEP_CALLS_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+#include "run/step_ask.h"
+
+struct held;
+struct worker;
+
+/* A run that has made such calls. It outlives its task until these end. */
+struct step_caller {
+    struct worker *worker;
+    struct held *held; /* NULL: the worker has dropped the task */
+    int n_calls;       /* that have not ended: the report waits for them */
+    size_t bytes;      /* of these */
+    int replicas;      /* so many must have a step before the run hears of it */
+};
+
+struct step_call {
+    struct step_call *next;
+    struct step_caller *caller;
+    struct step_ask ask; /* its value is in `value` */
+    char *value;         /* as Redis may keep it; owned, or NULL */
+    size_t bytes;        /* of its value and children, as the run sent them */
+    char *answer;        /* that waits for the replicas; owned, or NULL */
+};
+
+/* First in, first out. */
+struct step_list {
+    struct step_call *first, *last;
+};
+
+struct step_calls {
+    struct step_list unsent;
+    struct step_list failed; /* they are sent again at again_mono_ms */
+    int64_t again_mono_ms;
+    size_t sent_bytes; /* what the calls that wait for a reply count as */
+    struct {           /* calls that need replicas: calls/steps_confirm.c */
+        struct step_list unsent, answered;
+        int is_waiting; /* WAIT is under way */
+        int has_marked; /* the write before it has succeeded */
+        int64_t again_mono_ms;
+    } durable;
+};
+
+#endif
