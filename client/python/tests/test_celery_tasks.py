@@ -282,6 +282,17 @@ class Endings(Case):
             countdown=3600, task_id="part")])(shop.total.s())
         client.stop_task("part")
         self.assert_chord_fails(result)
+        chain = shop.add.s(2).set(countdown=3600, task_id="step") | shop.add.s()
+        result = celery.chord([shop.add.s(1), chain])(shop.total.s())
+        client.stop_task("step")
+        self.assert_chord_fails(result)
+
+    def test_duplicates_within_a_chord_and_a_chain(self):
+        with Paused():
+            twice = celery.chord(map(shop.once.s, "eef"))(shop.shows.s())
+            last = (shop.once.s("e") | shop.shows.s()).delay()
+        self.assert_chord_fails(twice)
+        self.assertEqual(last.state, "REVOKED")
 
     def edited(self, signature, **options):
         """Sends a task, and gives it other options as an operator could."""

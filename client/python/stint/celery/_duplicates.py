@@ -10,7 +10,9 @@ from __future__ import annotations
 import json
 from typing import Any
 
+from celery import states
 from celery.app.task import Context
+from celery.exceptions import TaskRevokedError
 
 from . import _message, _names
 from ._broker import Broker
@@ -20,17 +22,22 @@ CALLS_MAX, CALLS_S = 10_000, 14 * 86400  # of such a list
 _LIST = "stint_calls"  # the property of a message that names its list
 
 
-def _is_awaited(message: Message) -> bool:
-    headers = message["headers"]
-    return bool(headers.get("group") or not headers.get("ignore_result"))
+def revoke_with_chain(backend: Any, context: Any, why: str) -> None:
+    """Celery's mark_as_revoked leaves the next steps of a chain PENDING, and so
+    the chord that the chain may be a part of."""
+    backend.mark_as_failure(context.id, TaskRevokedError(why), request=context,
+                            call_errbacks=False, state=states.REVOKED)
+
+
+def _is_awaited(context: Any) -> bool:
+    return bool(context.group or context.chain or not context.ignore_result)
 
 
 def tell_kept(backend: Any, message: Message, owner: str) -> None:
     """The task `owner` was kept in place of this message."""
-    if _is_awaited(message):
-        context = _message.context_of(message)
-        backend.mark_as_revoked(context.id, "a duplicate of %s" % owner,
-                                request=context)
+    context = _message.context_of(message)
+    if _is_awaited(context):
+        revoke_with_chain(backend, context, "a duplicate of %s" % owner)
 
 
 def join(broker: Broker, message: Message, group: str, key: object) -> None:
@@ -38,9 +45,9 @@ def join(broker: Broker, message: Message, group: str, key: object) -> None:
     name = message["properties"][_LIST] = _names.digest("%s/%s" % (group, key))
     context, calls = _message.context_of(message), broker.key("calls", name)
     call = {field: getattr(context, field)
-            for field in ("id", "group", "group_index", "chord")}
+            for field in ("id", "group", "group_index", "chord", "chain")}
     broker.redis.pipeline().rpush(
-        calls, json.dumps([call, _is_awaited(message)])).ltrim(
+        calls, json.dumps([call, _is_awaited(context)])).ltrim(
         calls, -CALLS_MAX, -1).expire(calls, CALLS_S).execute()
 
 
@@ -56,6 +63,5 @@ def tell_replaced(broker: Broker, backend: Any, message: Message) -> None:
                if call["id"] == own), default=0)
     for text, (call, is_awaited) in zip(texts[:end], entries):
         if is_awaited and call["id"] != own:
-            backend.mark_as_revoked(call["id"], "replaced by %s" % own,
-                                    request=Context(call))
+            revoke_with_chain(backend, Context(call), "replaced by %s" % own)
         broker.redis.lrem(calls, 1, text)

@@ -15,6 +15,7 @@ from datetime import datetime, timezone
 from typing import TYPE_CHECKING, Any
 
 from celery import states
+from celery.app.task import Context
 from celery.backends.base import DisabledBackend
 from celery.exceptions import TimeLimitExceeded
 
@@ -48,11 +49,15 @@ def _announce(node: Node, task: dict[str, Any],
     except Exception:  # this worker lacks the task, or its serializer
         context = _message.context_of(message)
         if status in ("STOPPED", "EXPIRED"):
-            backend.mark_as_revoked(context.id, "revoked", request=context)
+            _duplicates.revoke_with_chain(backend, context, "revoked")
         else:
             backend.mark_as_failure(context.id, error, request=context)
         return
     if status in ("STOPPED", "EXPIRED"):
+        if chain := request._context.chain:
+            _duplicates.revoke_with_chain(
+                request.task.backend, Context(id=request.id, chain=chain),
+                "revoked")
         tell_revoked(request, is_expired=status == "EXPIRED",
                      was_running=status == "STOPPED" and bool(task["worker"]))
     else:
