@@ -39,10 +39,10 @@ local function say(e, name, values)
     e.reasons[#e.reasons + 1] = reason
 end
 
--- Adds a reason that names e.step.
-local function say_step(e, name, values)
-    values.step, e.has_named_step = e.step.name, true
-    say(e, name, values)
+-- Returns the name of e.step for a reason, and notes that no further reason has to name it.
+local function name_step(e)
+    e.has_named_step = true
+    return e.step.name
 end
 
 -- Returns a field of the record as a number.
@@ -65,9 +65,10 @@ local function explain_parents(e)
     local parents, more = table.concat(named, ' '), count(e.r.open_parents) - #named
     if #named == 0 then
         say(e, 'waits_for_unnamed_parents', {count = more})
+    elseif step and more > 0 then
+        say(e, 'waits_for_more_children', {step = name_step(e), parents = parents})
     elseif step then
-        say_step(e, more > 0 and 'waits_for_more_children' or 'waits_for_children',
-                 {parents = parents})
+        say(e, 'waits_for_children', {step = name_step(e), parents = parents})
     elseif more > 0 then
         say(e, 'waits_for_more_parents', {parents = parents, more = more})
     else
@@ -80,12 +81,12 @@ local function explain_due_time(e)
     local retry = count(r.times_failed) - count(r.earlier_failures)
     local kind = e.step and e.step.status == 'WAITING' and e.step.kind
     if kind == 'signal' and e.step.deadline == 0 then
-        say_step(e, 'waits_for_named_signal', {signal = signals.name_for(e.step)})
+        say(e, 'waits_for_named_signal', {step = name_step(e), signal = signals.name_for(e.step)})
     elseif kind == 'signal' then
-        say_step(e, 'waits_for_named_signal_until',
-                 {signal = signals.name_for(e.step), left = math.max(e.step.deadline - e.t.now, 0)})
+        say(e, 'waits_for_named_signal_until', {step = name_step(e),
+            signal = signals.name_for(e.step), left = math.max(e.step.deadline - e.t.now, 0)})
     elseif kind == 'sleep' then
-        say_step(e, 'sleeps_at_step', {left = left})
+        say(e, 'sleeps_at_step', {step = name_step(e), left = left})
     elseif r.awaits == steps.SIGNAL and r.next - r.stop >= NO_DEADLINE_MS then
         say(e, 'waits_for_signal')
     elseif r.awaits == steps.SIGNAL then
@@ -278,12 +279,12 @@ local function explain_step(e)
     local failed = journal.at(base, id, r, r.failed_step)
     local last = journal.at(base, id, r, num(r.step_count - 1))
     if e.step and r.status == 'QUEUED' then
-        say_step(e, 'goes_on_at_step', {})
+        say(e, 'goes_on_at_step', {step = name_step(e)})
     elseif failed then
         say(e, 'step_has_failed', {step = failed.name, attempts = failed.attempts})
     elseif last then
-        say(e, 'last_step',
-            {step = last.kind == 'part' and string.match(last.name, '^(.*)#') or last.name})
+        local name = last.kind == 'part' and string.match(last.name, '^(.*)#') or last.name
+        say(e, 'last_step', {step = name})
     end
 end
 
