@@ -28,9 +28,9 @@ WORD=later
 0	0  1 1 *	/bin/cat >/dev/null
 END
 exits "a crontab" 0 env TZ=Asia/Tokyo "$STINT" schedules import crontab --config worker.json
-equal "its schedules" '{"id":"say-it","function":"say-it","cronline":"0 0 1 1 *","timezone":"Asia/Tokyo","group_name":"cron","timeout":315576000,"task_name":"Say it"}
-{"id":"cat","function":"cat","cronline":"@yearly","timezone":"Europe/Rome","group_name":"cron","timeout":315576000}
-{"id":"cat-2","function":"cat-2","cronline":"0 0 1 1 *","timezone":"Europe/Rome","group_name":"cron","timeout":315576000}' "$out"
+equal "its schedules" '{"id":"say-it","function":"say-it","cronline":"0 0 1 1 *","timezone":"Asia/Tokyo","group_name":"cron","timeout":315360000,"task_name":"Say it"}
+{"id":"cat","function":"cat","cronline":"@yearly","timezone":"Europe/Rome","group_name":"cron","timeout":315360000}
+{"id":"cat-2","function":"cat-2","cronline":"0 0 1 1 *","timezone":"Europe/Rome","group_name":"cron","timeout":315360000}' "$out"
 contains "MAILTO is named" "crontab:2: warning: MAILTO is not carried over" "$errout"
 contains "and @reboot" "crontab:11: warning: @reboot is not carried over: use a systemd" "$errout"
 equal "the configuration is private" 600 "$(stat -c %a worker.json)"

@@ -6,7 +6,8 @@
 cd "$tmp" || exit 1
 
 cat >worker.json <<END
-{"tasks": {"f": {"exec": ["sh", "-c", "echo run >>$tmp/runs; until test -e $tmp/go; do sleep 0.05; done"]}}}
+{"tasks": {"f": {"exec": ["sh", "-c", "echo run >>$tmp/runs; until test -e $tmp/go; do sleep 0.05; done"]},
+ "deadline": {"exec": ["sh", "-c", "date -d \$STINT_DEADLINE +%s >&3"]}}}
 END
 cat >v1 <<'END'
 {"id": "a", "function": "f", "period": 3600, "args": ["secret"]}
@@ -81,5 +82,8 @@ equal "again" "main/b wide/a" "$(places)"
 equal "still one run" 1 "$(wc -l <runs)"
 exits "remove all" 0 "${sync[@]}" empty --yes
 equal "none is left" "" "$(places)"
+
+exits "the longest timeout" 0 "$STINT" queue-task deadline --timeout 315576000 --wait
+[ $((${out//\"/} - $(date +%s))) -gt 315000000 ] || fail "does not hold in the worker: $out"
 fsck_clean
 passed

@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "bounds.h"
 #include "config.h"
 #include "err.h"
 #include "run/again.h"
@@ -121,7 +122,7 @@ static int read_isolation(struct entry *e, const json_t *v,
 static int seconds_take(int64_t *ms, const json_t *v, struct stint_err *err)
 {
     double s = json_number_value(v);
-    if (!(s > 0 && s <= 315360000))
+    if (!(s > 0 && s <= TEN_YEARS_S))
         return err_set(err, STINT_INVALID, "must be a number of seconds > 0");
     *ms = (int64_t)(s * 1000);
     return 0;

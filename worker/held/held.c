@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "bounds.h"
 #include "err.h"
 #include "held/gathering.h"
 #include "text/json_plain.h"
@@ -98,7 +99,7 @@ int held_count(const struct held_tasks *tasks, const struct worker_group *g)
 static int64_t seconds_of(const json_t *task, const char *key)
 {
     double s = json_number_value(json_object_get(task, key));
-    return s > 0 && s <= 315360000 ? (int64_t)(s * 1000) : 0;
+    return s > 0 && s <= TEN_YEARS_S ? (int64_t)(s * 1000) : 0;
 }
 
 /* Takes only a form that can do no harm in an environment or a log. */

@@ -13,6 +13,10 @@
 #include "text/utf8.h"
 #include "time/cron.h"
 
+/* 3,650 days. Workers of earlier versions take a longer timeout for none, and
+ * use their default. */
+enum { NO_TIMEOUT_S = 315360000 };
+
 _Static_assert(STINT_SYNC_MAX <= FUNCTIONS_MAX, "each job is a function");
 
 enum { SLUG_BYTES = 48, ID_BYTES = 80, VARIABLES_MAX = 256, NOTES_MAX = 1000 };
@@ -151,7 +155,7 @@ static void job_add(struct crontab_import *c, const char *zone)
     json_t *schedule =
         json_pack("{sssssssssssI}", "id", id, "function", id, "cronline",
                   c->line.when, "timezone", zone, "group_name", c->group,
-                  "timeout", (json_int_t)TEN_YEARS_S);
+                  "timeout", (json_int_t)NO_TIMEOUT_S);
     if (c->title[0])
         json_put(schedule, "task_name", json_string(c->title));
     json_add(c->schedules, schedule);
