@@ -13,6 +13,7 @@ local DAY = require('base.numbers').DAY
 local HOUR = require('base.numbers').HOUR
 local num = require('base.numbers').num
 local ENDED = require('base.records').ENDED
+local payloads = require 'base.payloads'
 local put = require('base.writer').put
 local recent = require 'task.recent'
 
@@ -21,6 +22,8 @@ local max, min = math.max, math.min
 local NEVER = 2 ^ 52
 local SLACK_MIN = 300000 -- no schedule is overdue sooner than so many ms after a run began
 local USUAL_TIMES = 3    -- nor sooner than after so many times its usual duration
+local FIRST_TRIES = 3    -- see is_overdue
+local PERIOD = 60000     -- the default period, in ms
 local LINE_COST = 1024   -- reading a line of a history counts as at least so many bytes
 
 local schedules = {}
@@ -55,19 +58,32 @@ function schedules.usual_duration(r)
     return durations[math.ceil(#durations / 2)]
 end
 
+-- Returns about how long the pause between two runs of a schedule is, in ms. Lua cannot work out
+-- the matches of a cronline, so this looks only at its minute and its hour.
+local function planned_pause(r, task)
+    if not r.has_cronline then
+        return tonumber(r.period or PERIOD)
+    end
+    local cronline = payloads.option(task, 'cronline') or ''
+    local step = string.match(cronline, '^"?%*/?(%d*) +%* ')
+    return step and (tonumber(step) or 1) * 60000
+        or (string.find(cronline, '^%S+ +%* ') or string.find(cronline, '@hourly')) and HOUR or DAY
+end
+
 -- Returns true if the schedule has been trying to succeed for too long. It may take as long as the
--- pause before its first try was, but at most a day, unless its runs usually take longer.
-local function is_overdue(r, now)
+-- pause before its first try was, but at most a day, unless its runs usually take longer. One that
+-- has never succeeded gets no such time after it has failed a few times.
+local function is_overdue(r, task, now)
     local since = tonumber(r.owed_since or r.status == 'RUNNING' and r.start or now)
     local pause = r.succeeded_at and since - tonumber(r.succeeded_at)
-        or r.has_cronline and DAY or max(tonumber(r.period or 0), HOUR)
+        or tonumber(r.times_failed or 0) >= FIRST_TRIES and 0 or planned_pause(r, task)
     local usual = schedules.usual_duration(r) or 0
     return now - since > max(min(pause, DAY), USUAL_TIMES * usual, SLACK_MIN)
 end
 
 -- Returns failing, late or overdue, or nil if all is well. A schedule that somebody has disabled or
 -- stopped is in no trouble.
-function schedules.trouble_of(r, now)
+function schedules.trouble_of(r, task, now)
     if r.disabled and not r.arrives_from then
         return nil
     elseif is_failing(r) then
@@ -77,7 +93,7 @@ function schedules.trouble_of(r, now)
     elseif r.status ~= 'RUNNING' and now - max(r.next, r.stop) > schedules.LATE_MS then
         return 'late'
     end
-    return is_overdue(r, now) and 'overdue' or nil
+    return is_overdue(r, task, now) and 'overdue' or nil
 end
 
 -- Returns line `i` of a task's history, or a false value. It adds the bytes to call.history_bytes,

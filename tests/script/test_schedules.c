@@ -92,6 +92,33 @@ TEST(test_endless_retries_make_a_schedule_overdue)
     assert_non_null(strstr(health("1"), "overdue"));
 }
 
+TEST(test_a_schedule_that_has_never_succeeded_becomes_overdue)
+{
+    static const struct {
+        const char *rules, *json;
+        int failures;
+        int64_t after_ms;
+    } cases[] = {{"period=10000", "{}", 1, 5 * MINUTE},
+                 {"cron=1", "{\"cronline\":\"* * * * *\"}", 1, 5 * MINUTE},
+                 {"cron=1", "{\"cronline\":\"*/20 * * * *\"}", 1, 20 * MINUTE},
+                 {"cron=1", "{\"cronline\":\"7 * * * *\"}", 1, HOUR},
+                 {"cron=1", "{\"cronline\":\"0 3 * * *\"}", 2, DAY},
+                 {"cron=1", "{\"cronline\":\"0 3 * * *\"}", 3, 5 * MINUTE}};
+    for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+        rules_clean(NULL);
+        EXPECT("", "queue_task", "0", "a", "f", "+0", "",
+               rules_text("repeats=0 retry=-1 %s", cases[i].rules),
+               cases[i].json);
+        for (int k = 1; k <= cases[i].failures; k++)
+            run(0, k < cases[i].failures ? "FAILED !0" : "FAILED !999999999",
+                "");
+        rules_now += cases[i].after_ms;
+        assert_null(strstr(ASK("schedules", "", "1"), "overdue"));
+        rules_now += 1;
+        assert_non_null(strstr(ASK("schedules", "", "1"), "overdue"));
+    }
+}
+
 TEST(test_runs_count_like_ended_tasks_unless_they_are_retried)
 {
     rules_queue("a", "repeats=0 period=100 onward=1 retry=1 delay=1");

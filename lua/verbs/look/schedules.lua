@@ -89,7 +89,7 @@ local function add_schedule(call, id)
     if not r or not recent.is_schedule(r) then
         return
     end
-    local trouble = schedules.trouble_of(r, call.now)
+    local trouble = schedules.trouble_of(r, task, call.now)
     if call.only_trouble and not trouble then
         return
     elseif not r.recent_runs then
