@@ -169,6 +169,7 @@ set(script_tests
   test_declared
   test_fleet_owner
   test_moves
+  test_resume_task
   test_retire_schedule
   test_schedules
   test_stop_run
@@ -293,6 +294,7 @@ set(both_tests
   test_close_offer
   test_declared
   test_fleet_owner
+  test_resume_task
   test_retire_schedule
   test_schedules
   test_stop_run

@@ -114,6 +114,7 @@ API_HANDLER(task_signal);
 API_HANDLER(task_stop);
 API_HANDLER(task_stop_run);
 API_HANDLER(task_requeue);
+API_HANDLER(task_resume);
 API_HANDLER(task_delete);
 API_HANDLER(task_enable);
 API_HANDLER(task_disable);

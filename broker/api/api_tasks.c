@@ -164,6 +164,11 @@ int api_task_stop_run(stint *s, struct http_call *c, struct stint_err *err)
     return task_change(s, c, stint_stop_run, err);
 }
 
+int api_task_resume(stint *s, struct http_call *c, struct stint_err *err)
+{
+    return task_change(s, c, stint_resume_task, err);
+}
+
 int api_task_delete(stint *s, struct http_call *c, struct stint_err *err)
 {
     return task_change(s, c, stint_delete_task, err);

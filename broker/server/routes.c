@@ -78,6 +78,7 @@ static const struct route routes[] = {
     {"POST", "/api/v1/tasks/{id}/stop", ROLE_ADMIN, ROUTE_BODY, api_task_stop},
     {"POST", "/api/v1/tasks/{id}/stop-run", ROLE_ADMIN, ROUTE_BODY, api_task_stop_run},
     {"POST", "/api/v1/tasks/{id}/requeue", ROLE_ADMIN, ROUTE_BODY, api_task_requeue},
+    {"POST", "/api/v1/tasks/{id}/resume", ROLE_ADMIN, ROUTE_BODY, api_task_resume},
     {"DELETE", "/api/v1/tasks/{id}", ROLE_ADMIN, 0, api_task_delete},
     {"POST", "/api/v1/tasks/{id}/enable", ROLE_ADMIN, ROUTE_BODY, api_task_enable},
     {"POST", "/api/v1/tasks/{id}/disable", ROLE_ADMIN, ROUTE_BODY, api_task_disable},

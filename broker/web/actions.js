@@ -19,6 +19,13 @@ export const ACTIONS = {
         states: ['RUNNING'],
         skips: {},
     },
+    'resume': {
+        label: 'Resume',
+        past: 'resumed',
+        method: 'POST',
+        states: ['STOPPED'],
+        skips: {},
+    },
     'requeue': {
         label: 'Requeue',
         past: 'requeued',

@@ -108,7 +108,8 @@ function buttons(task, look) {
         toast(told);
         await look();
     }, {class: 'small'});
-    if (ENDED.includes(task.status)) return one('requeue', 'Start again', 'It is due now.');
+    if (task.status === 'STOPPED') return one('resume', 'Resume', 'It goes on as planned.');
+    if (ENDED.includes(task.status)) return one('requeue', 'Run again now', 'It is due now.');
     return h('div', {class: 'row'},
         task.status === 'RUNNING'
             ? one('stop-run', 'Stop this run', 'This run is being stopped. The schedule goes on.')

@@ -46,7 +46,7 @@ function copyButton(id) {
 /* Which actions make sense for it as it is now. */
 function fitting(task) {
     return Object.keys(ACTIONS).filter((name) => fits(name, task.status)
-        && (name !== 'stop-run' || task.cronline || task.repeats !== 1)
+        && (!['stop-run', 'resume'].includes(name) || task.cronline || task.repeats !== 1)
         && !Object.entries(ACTIONS[name].skips).some(([key, value]) => task[key] === value));
 }
 

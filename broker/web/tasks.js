@@ -176,7 +176,7 @@ class List {
         const states = this.filter.status?.toUpperCase().split(',') ?? STATES;
         fill(this.actions, Object.entries(ACTIONS)
             .filter(([action]) => states.some((status) => fits(action, status)))
-            .filter(([action]) => action !== 'stop-run' || this.filter.scheduled)
+            .filter(([action]) => !['stop-run', 'resume'].includes(action) || this.filter.scheduled)
             .map(([action, a]) => button(a.label, 'admin', () => this.act(action),
                 {class: a.warning ? 'small danger' : 'small'})));
     }

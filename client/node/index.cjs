@@ -17,8 +17,8 @@ const imported = import('./index.js');
 const defining = imported.then(() => import('./lib/define.js'));
 
 // begin generated: actions (schema/actions.toml)
-const ACTION_METHODS = ['stopTask', 'stopRun', 'requeueTask', 'deleteTask', 'enableTask',
-                        'disableTask', 'setPriority', 'runNow'];
+const ACTION_METHODS = ['stopTask', 'stopRun', 'requeueTask', 'resumeTask', 'deleteTask',
+                        'enableTask', 'disableTask', 'setPriority', 'runNow'];
 // end generated: actions
 
 class Client {

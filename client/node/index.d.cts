@@ -911,8 +911,8 @@ export interface TaskEvent {
 
 // begin generated: action-names (schema/actions.toml)
 /** What `act` can do to tasks. */
-export type Action = 'stop' | 'stop-run' | 'requeue' | 'delete' | 'enable' | 'disable' |
-    'priority' | 'run-now';
+export type Action = 'stop' | 'stop-run' | 'requeue' | 'resume' | 'delete' | 'enable' |
+    'disable' | 'priority' | 'run-now';
 // end generated: action-names
 
 /** Queues, reads and changes tasks in Redis. `connection` is a URL as in stint(1), or a
@@ -987,6 +987,10 @@ export class Client {
      * processes of the run. The run is not retried, and the next one follows as planned.
      * A task that does not repeat is STOPPED. */
     stopRun(id: string, options?: OfGroup): Promise<void>;
+    /** Lets a stopped schedule go on, without an extra run. A cronline goes on at its
+     * next match, and an interval when its period is over. Runs that were missed while
+     * the schedule was stopped are not made up for. */
+    resumeTask(id: string, options?: OfGroup): Promise<void>;
     /** Deletes a task that is QUEUED or has ended. Its runs are deleted with it, and its
      * id is free again. Tasks that depend on a QUEUED task fail. */
     deleteTask(id: string, options?: OfGroup): Promise<void>;

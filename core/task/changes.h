@@ -14,6 +14,7 @@ enum change_id {
     CHANGE_STOP,
     CHANGE_STOP_RUN,
     CHANGE_REQUEUE,
+    CHANGE_RESUME,
     CHANGE_DELETE,
     CHANGE_ENABLE,
     CHANGE_DISABLE,
@@ -23,7 +24,7 @@ enum change_id {
 };
 
 /* All names, for messages. */
-#define CHANGE_NAMES "stop, stop-run, requeue, delete, enable, disable, priority or run-now"
+#define CHANGE_NAMES "stop, stop-run, requeue, resume, delete, enable, disable, priority or run-now"
 /* clang-format on */
 /* end generated: names */
 

@@ -65,7 +65,7 @@ local function planned_pause(r, task)
         return tonumber(r.period or PERIOD)
     end
     local cronline = payloads.option(task, 'cronline') or ''
-    local step = string.match(cronline, '^"?%*/?(%d*) +%* ')
+    local step = string.match(cronline, '^%*/?(%d*) +%* ')
     return step and (tonumber(step) or 1) * 60000
         or (string.find(cronline, '^%S+ +%* ') or string.find(cronline, '@hourly')) and HOUR or DAY
 end

@@ -7,6 +7,7 @@
 --                 retried has its letter in lower case
 --   succeeded_at  when the last successful run ended
 --   owed_since    when the first run after that success began, if that run did not succeed
+--   first_failure  the digest of the last error, and when and in which release it first came
 --
 -- Workers refuse a record with a field of over 150 bytes. So an entry has at most seven.
 local num = require('base.numbers').num
@@ -57,6 +58,17 @@ function recent.note(r, status, now, is_retried)
         r.succeeded_at, r.owed_since = num(now), nil
     else
         r.owed_since = r.owed_since or num(r.start)
+    end
+end
+
+-- Notes since when a schedule has been failing with the error `digest`, which the history forgets
+-- after 20 runs. Call it before note(). An error that the recent runs lack counts as new.
+function recent.note_error(r, digest, now)
+    local head = string.sub(digest or '', 1, 12) .. ':'
+    if string.sub(r.first_failure or '', 1, #head) ~= head
+        or not string.find(r.recent_runs or '', '[FTft]') then
+        r.first_failure = digest
+            and head .. num(now) .. ':' .. (string.match(r.worker, '%+(.+)$') or '')
     end
 end
 

@@ -316,6 +316,7 @@ static int is_missing(int kind)
     X(stint_schedule_from_json,                                                \
       task_freed(stint_schedule_from_json(N(yearly), sizeof(yearly) - 1,       \
                                           O(&errors), E)))                     \
+    X(stint_resume_task, stint_resume_task(N(s), O("g"), N("there"), E))       \
     X(stint_stop_run, stint_stop_run(N(s), O("g"), N("there"), E))             \
     X(stint_task_is_stopped, stint_task_is_stopped(O(task)))                   \
     X(stint_forget_group, stint_forget_group(N(s), N("old"), O(&many), E))     \

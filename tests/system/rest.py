@@ -380,6 +380,13 @@ def changes():
     c.post(f"{API}/tasks/c/stop-run")
     same("its only run is stopped", "STOPPED", ended("c")["status"])
     c.post(f"{API}/tasks/c/stop", wanted=409)
+    c.post(f"{API}/tasks/c/resume", wanted=409)
+    c.post(f"{API}/tasks", {"id": "leap", "function": "f",
+                            "cronline": "0 3 29 2 *"}, wanted=201)
+    c.post(f"{API}/tasks/leap/stop")
+    c.post(f"{API}/tasks/leap/resume")
+    check("-02-29" in c.get(f"{API}/tasks/leap")["next_run_time"])
+    c.call("DELETE", f"{API}/tasks/leap", wanted=200)
     c.refused("POST", f"{API}/tasks/c/requeue", {"reset": 1}, "reset")
     a = c.post(f"{API}/tasks/c/requeue?group_name=main", {"reset": True})
     same("it has no stop_time", False, a["runs_once"])

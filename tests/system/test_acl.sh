@@ -201,10 +201,10 @@ stint-admin disable_task delete_task task_status list stats why family
 stint-admin fleet_heartbeat fleet_list fleet_command set_parts fsck prune
 stint-admin fsck_keys repair repair_keys repair_parents quarantine wake
 stint-admin measures history
-stint-admin stop_run schedules retire_schedule fleet_owner
-stint-client stop_run schedules retire_schedule fleet_owner
-stint-worker stop_run schedules retire_schedule fleet_owner
-stint-broker stop_run schedules retire_schedule fleet_owner
+stint-admin stop_run resume_task schedules retire_schedule fleet_owner
+stint-client stop_run resume_task schedules retire_schedule fleet_owner
+stint-worker stop_run resume_task schedules retire_schedule fleet_owner
+stint-broker stop_run resume_task schedules retire_schedule fleet_owner
 stint-admin events event_functions keep_events fleet_reader
 stint-admin set_priority run_now search pause_group resume_group postpone_task
 END

@@ -4,7 +4,8 @@
 . "$(dirname "$0")/lib.sh"
 
 cat >"$tmp/worker.json" <<'END'
-{"tasks": {"fine": {"exec": ["true"]}, "fails": {"exec": ["sh", "-c", "echo $0 >&2; exit 1", "{args}"]}}}
+{"tasks": {"fine": {"exec": ["true"]}, "fails": {"exec": ["sh", "-c", "echo $0 >&2; exit 1", "{args}"]},
+ "release": {"exec": ["sh", "-c", "echo \\\"$STINT_RELEASE\\\" >&3"]}}}
 END
 heartbeat=10
 
@@ -75,6 +76,18 @@ equal "a release that comes back keeps its place" "$long 0 v2.0+build.7 0 v1 1" 
     "$("$STINT" releases --json | pick 'o["release"], o["workers"]')"
 exits "stint releases" 0 "$STINT" releases
 contains "lists a new error with its release" fresh "$(grep '^v2.0+build.7 .* fails ' <<<"$out")"
+
+# The history of a schedule has only its last 20 runs.
+"$STINT" queue-task fails --id often --args '["endless"]' --repeats 0 --period 0.02 --on-failure next >/dev/null
+has_failed() { [ "$(field times_failed often)" -ge "$1" ]; }
+until_true 30 "a schedule fails" has_failed 1
+retire
+worker later --release v3
+until_true 60 "and goes on failing" has_failed $(($(field times_failed often) + 21))
+"$STINT" disable-task often >/dev/null
+equal "its error still began in the old release" v1 \
+    "$("$STINT" errors --json | grep endless | pick 'o["first_release"]')"
+equal "programs get the release of their worker" '"v3"' "$("$STINT" queue-task release --wait)"
 
 socket=$STINT_HOME/redis/redis.sock
 for i in $(seq 205); do

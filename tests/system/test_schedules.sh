@@ -124,5 +124,8 @@ worker w2
 is_skipped() { [[ $(row lost) == *" STOPPED "*-02-29* ]]; }
 until_true 30 "the next run is planned" is_skipped
 equal "and the stopped one was not repeated" 1 "$(wc -l <once)"
+exits "stop the schedule" 0 "$STINT" stop-task lost
+exits "resume it" 0 "$STINT" resume-task lost
+contains "it waits for its next match" "-02-29" "$(field next_run_time lost)"
 fsck_clean
 passed

@@ -17,7 +17,7 @@ from source import Source  # noqa: E402
 
 VERBS = {verb.name: verb for verb in verbs.load(Source(ROOT))}
 TASKS = ["queued-1", "child-1", "assigned-1", "running-1", "failed-1",
-         "limited-2", "member-1", "missing-1"]
+         "limited-2", "member-1", "stopped-1", "missing-1"]
 NOW_MS = "1800000000000"  # The clock stands still, so no lease ends.
 # Calls for the forms that the examples do not reach.
 MORE = {
@@ -98,6 +98,8 @@ def prepare(redis):
     redis.call("report", f"w1 failed-1 '{tickets['failed-1']}' "
                "'FAILED #0123456789ab @other' {}")
     queue("queued-1", "+60000")
+    queue("stopped-1", rules="repeats=0")
+    redis.call("stop_task", "stopped-1")
     queue("child-1", rules="after=queued-1")
     queue("limited-1", rules="limit=one")
     queue("limited-2", rules="limit=one limit=unset")

@@ -81,7 +81,7 @@ void held_run(struct worker *w, struct held *h)
     }
     if (task_run_is_dropped(&h->record)) {
         h->is_missed = 1;
-        held_end(w, h, RUN_STOPPED, "stopped before its worker was lost");
+        held_end(w, h, RUN_STOPPED, "skipped, because it was stopped");
         return;
     }
     h->is_missed = h->record.missed == MISSED_NONE &&

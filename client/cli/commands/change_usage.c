@@ -45,6 +45,18 @@ const char cmd_requeue_task_usage[] =
     "it has ended between two steps, it goes on waiting. The exit status is 1 if\n"
     "any task could not be changed; the others are changed all the same.\n";
 
+const char cmd_resume_task_usage[] =
+    "usage: stint resume-task ID... [options]\n"
+    "       stint resume-task --matching [options]\n"
+    "\n"
+    "  --group-name G    The group of the tasks. Default: any.\n"
+    MATCHING_USAGE
+    "\n"
+    "Lets a stopped schedule go on, without an extra run. A cronline goes on at\n"
+    "its next match, and an interval when its period is over. Runs that were\n"
+    "missed while the schedule was stopped are not made up for. The exit status\n"
+    "is 1 if any task could not be changed; the others are changed all the same.\n";
+
 const char cmd_delete_task_usage[] =
     "usage: stint delete-task ID... [options]\n"
     "       stint delete-task --matching [options]\n"

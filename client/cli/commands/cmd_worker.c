@@ -338,6 +338,10 @@ int cmd_worker_run(const struct command *c, int argc, char **argv)
         status = directory_take(c, g.directory, &o, directory);
     if (status < 0)
         status = given_check(c, &common, &g, &o);
+    /* Code that synchronizes schedules in the worker's processes reads it. */
+    if (status < 0 && o.release != NULL &&
+        setenv("STINT_RELEASE", o.release, 1))
+        status = usage_fail(c, "--release: %s", strerror(errno));
     words_split(&g.groups, &groups);
     words_add(&groups, NULL);
     o.url = common.url;

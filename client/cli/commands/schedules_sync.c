@@ -64,9 +64,10 @@ static int file_read(struct wanted *w, const char *path)
 
 void schedule_warn_stopped(const char *group, const char *id)
 {
-    message("warning: the schedule %s is stopped, and stays so; to start it: "
-            "stint requeue-task %s --group %s",
-            id, id, group);
+    message(
+        "warning: the schedule %s is stopped, and stays so; to let it go on: "
+        "stint resume-task %s --group %s",
+        id, id, group);
 }
 
 static void change_print(const struct stint_sync_change *c, void *arg)

@@ -701,6 +701,11 @@ STINT_API STINT_CHECKED int stint_requeue_tasks(stint *s, const char *group,
  * planned. A task that does not repeat is STOPPED. */
 STINT_API STINT_CHECKED int stint_stop_run(stint *s, const char *group, const char *id,
                                            struct stint_err *err);
+/* Lets a stopped schedule go on, without an extra run. A cronline goes on at
+ * its next match, and an interval when its period is over. Runs that were
+ * missed while the schedule was stopped are not made up for. */
+STINT_API STINT_CHECKED int stint_resume_task(stint *s, const char *group, const char *id,
+                                              struct stint_err *err);
 /* Deletes a task that is QUEUED or has ended. Its runs are deleted with it, and
  * its id is free again. Tasks that depend on a QUEUED task fail. */
 STINT_API STINT_CHECKED int stint_delete_task(stint *s, const char *group, const char *id,

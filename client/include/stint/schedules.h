@@ -43,6 +43,10 @@ struct stint_schedule {
     /* "leaving" if the schedule moves or is removed when its run ends,
      * "arriving" if it waits for such a run in its old group, or NULL. */
     const char *move;
+    /* When the error of the last failed run first came, or 0, and the release of
+     * that run, or NULL. */
+    int64_t error_since_ms;
+    const char *error_release;
 };
 
 /* Receives one schedule, which is valid during the call. Return non-zero to

@@ -132,6 +132,12 @@ int stint_stop_run(stint *s, const char *group, const char *id,
     return change_plainly(s, CHANGE_STOP_RUN, group, id, err);
 }
 
+int stint_resume_task(stint *s, const char *group, const char *id,
+                      struct stint_err *err)
+{
+    return change_plainly(s, CHANGE_RESUME, group, id, err);
+}
+
 int stint_delete_task(stint *s, const char *group, const char *id,
                       struct stint_err *err)
 {

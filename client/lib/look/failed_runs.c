@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "failed_runs.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "err.h"
@@ -31,7 +32,7 @@ static size_t failure_next(const struct stint_schedule *c, size_t at)
 
 /* -1: out of memory. */
 static int run_tell(const struct failed_runs *f, const struct stint_status *t,
-                    const struct stint_run_status *run)
+                    const struct stint_run_status *run, int is_first)
 {
     struct stint_status failed = *t;
     struct task_state st = {
@@ -41,7 +42,7 @@ static int run_tell(const struct failed_runs *f, const struct stint_status *t,
     failed.worker = run->worker;
     int fits = search_fits(f->filter, &failed, &st, run->stop_time_ms);
     if (fits == 1)
-        f->fn(&failed, run->stop_time_ms, f->arg);
+        (is_first ? f->on_first : f->fn)(&failed, run->stop_time_ms, f->arg);
     return fits < 0 ? -1 : 0;
 }
 
@@ -60,11 +61,30 @@ static int runs_tell(const struct failed_runs *f,
         }
         at = failure_next(c, at);
         int is_retried = at < c->n_runs && c->runs[at++].is_retried;
-        if (!is_retried && !is_counted && run_tell(f, t, &t->runs[i]))
+        if (!is_retried && !is_counted && run_tell(f, t, &t->runs[i], 0))
             return -1;
         is_counted = 0;
     }
     return 0;
+}
+
+/* The history may have lost the run in which the last error first came. */
+static int first_tell(const struct failed_runs *f,
+                      const struct stint_schedule *c,
+                      const struct stint_status *t)
+{
+    char worker[STINT_RELEASE_LEN + 2] = "";
+    size_t i = 0;
+    while (i < t->n_runs && !is_failure(t->runs[i].status))
+        i++;
+    if (i == t->n_runs || c->error_since_ms == 0)
+        return 0;
+    if (c->error_release != NULL)
+        snprintf(worker, sizeof(worker), "+%s", c->error_release);
+    struct stint_run_status first = t->runs[i];
+    first.worker = worker;
+    first.stop_time_ms = c->error_since_ms;
+    return run_tell(f, t, &first, 1);
 }
 
 static int schedule_look(const struct stint_schedule *c, void *arg)
@@ -82,7 +102,7 @@ static int schedule_look(const struct stint_schedule *c, void *arg)
         x->s, c->task->group_name, c->task->id, STINT_WITH_RUNS, &why);
     if (t == NULL && why.code != STINT_NOT_FOUND)
         x->err = why;
-    if (t != NULL && runs_tell(x->f, c, t))
+    if (t != NULL && (runs_tell(x->f, c, t) || first_tell(x->f, c, t)))
         err_set(&x->err, STINT_NOMEM, "out of memory");
     stint_status_free(t);
     return x->err.code != STINT_OK;

@@ -11,6 +11,9 @@ struct failed_runs {
     /* Receives the schedule with the status and the error of one run, and the
      * time when that run ended. */
     void (*fn)(const struct stint_status *t, int64_t ended_ms, void *arg);
+    /* Receives the same for the last error of a schedule, with the time and the
+     * worker's release at which it first came. This is no further run. */
+    void (*on_first)(const struct stint_status *t, int64_t ended_ms, void *arg);
     void *arg;
     int is_cut; /* set if some runs may have been left out */
 };

@@ -55,12 +55,26 @@ static void row_set_latest(struct row *r, const struct stint_status *t)
     r->pub.locked = t->error == NULL && t->locked != NULL;
 }
 
+static void row_set_first(struct row *r, const struct stint_status *t,
+                          int64_t ms)
+{
+    if (ms < r->pub.first_ms) {
+        r->pub.first_ms = ms;
+        snprintf(r->first_worker, sizeof(r->first_worker), "%s", t->worker);
+    }
+}
+
+static void key_write(char key[static KEY_CAP], const struct stint_status *t)
+{
+    error_digest(t->error, key);
+    snprintf(key + ERROR_DIGEST_LEN, STINT_NAME_LEN + 1, "%s", t->function);
+}
+
 /* Finds or adds the row of a task. NULL: there is no room. */
 static struct row *tally_row(struct tally *y, const struct stint_status *t)
 {
     char key[KEY_CAP] = "";
-    error_digest(t->error, key);
-    snprintf(key + ERROR_DIGEST_LEN, STINT_NAME_LEN + 1, "%s", t->function);
+    key_write(key, t);
     struct row *r = name_map_get(&y->by_key, key);
     if (r != NULL || y->n == ROWS_MAX)
         return r;
@@ -85,10 +99,7 @@ static struct row *tally_count(struct tally *y, const struct stint_status *t,
         r->pub.last_ms = ms;
         row_set_latest(r, t);
     }
-    if (ms < r->pub.first_ms) {
-        r->pub.first_ms = ms;
-        snprintf(r->first_worker, sizeof(r->first_worker), "%s", t->worker);
-    }
+    row_set_first(r, t, ms);
     int64_t hours = ms < y->now_ms ? (y->now_ms - ms) / HOUR_MS : 0;
     if (hours < STINT_FAILURE_HOURS)
         r->pub.hours[STINT_FAILURE_HOURS - 1 - hours]++;
@@ -111,11 +122,22 @@ static void tally_add_run(const struct stint_status *t, int64_t ms, void *arg)
         r->pub.runs++;
 }
 
+static void tally_note_first(const struct stint_status *t, int64_t ms,
+                             void *arg)
+{
+    struct tally *y = arg;
+    char key[KEY_CAP] = "";
+    key_write(key, t);
+    struct row *r = name_map_get(&y->by_key, key);
+    if (r != NULL)
+        row_set_first(r, t, ms);
+}
+
 /* Call it after the search, which has read the filter. */
 static int tally_runs(struct tally *y, stint *s, const char *group,
                       struct stint_err *err)
 {
-    struct failed_runs runs = {&y->q.f, tally_add_run, y, 0};
+    struct failed_runs runs = {&y->q.f, tally_add_run, tally_note_first, y, 0};
     if (failed_runs_find(s, group, &runs, err))
         return -1;
     y->is_cut |= runs.is_cut;

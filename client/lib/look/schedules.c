@@ -214,12 +214,27 @@ static const char *or_null(const char *text)
     return *text != '\0' ? text : NULL;
 }
 
+/* Reads the field began=DIGEST:MS:RELEASE of a record, and returns MS or 0. */
+static int64_t began_read(const char *record,
+                          char release[static STINT_RELEASE_LEN + 1])
+{
+    const char *at = strstr(record, " began=");
+    char *end = NULL;
+    at = at != NULL ? strchr(at, ':') : NULL;
+    int64_t ms = at != NULL ? strtoll(at + 1, &end, 10) : 0;
+    at = end != NULL && *end == ':' ? end + 1 : "";
+    snprintf(release, STINT_RELEASE_LEN + 1, "%.*s", (int)strcspn(at, " "), at);
+    return ms;
+}
+
 /* Returns 1 if fn wants no more, or -1 if memory is short. */
 static int row_show(const struct row *r, stint_schedule_fn fn, void *arg)
 {
     struct status_box b = {0};
     struct task_state st;
     struct runs runs;
+    char release[STINT_RELEASE_LEN + 1];
+    int64_t since_ms = began_read(row_text(r, RECORD), release);
     int rc = status_fill(&b, &st, r->group, row_text(r, ID), r->page,
                          r->at + RECORD);
     if (rc == 0) {
@@ -235,7 +250,9 @@ static int row_show(const struct row *r, stint_schedule_fn fn, void *arg)
             .n_runs = runs_read(&runs, row_text(r, RUNS)),
             .runs = runs.at,
             .owner = or_null(row_text(r, OWNER)),
-            .move = or_null(row_text(r, MOVE))};
+            .move = or_null(row_text(r, MOVE)),
+            .error_since_ms = since_ms,
+            .error_release = or_null(release)};
         rc = b.failed ? -1 : fn(&c, arg) != 0;
     }
     status_box_clear(&b);

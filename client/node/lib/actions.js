@@ -24,6 +24,12 @@ export const ACTIONS = {
         doneIn: ['QUEUED', 'ASSIGNED', 'RUNNING'],
         skips: {},
     },
+    'resume': {
+        verb: 'resume_task',
+        states: ['STOPPED'],
+        doneIn: ['QUEUED', 'ASSIGNED', 'RUNNING'],
+        skips: {},
+    },
     'delete': {
         verb: 'delete_task',
         states: ['QUEUED', 'COMPLETED', 'FAILED', 'TIMEOUT', 'STOPPED', 'EXPIRED'],

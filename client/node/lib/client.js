@@ -802,6 +802,11 @@ export class Client {
         await this.#change('stop_run', id, options, [], ACTIONS['stop-run'].doneIn);
     }
 
+    // Lets a stopped schedule go on, without an extra run.
+    async resumeTask(id, options = {}) {
+        await this.#change('resume_task', id, options, [], ACTIONS['resume'].doneIn);
+    }
+
     // Deletes a task that is QUEUED or has ended.
     async deleteTask(id, options = {}) {
         await this.#change('delete_task', id, options, [], ACTIONS['delete'].doneIn);

@@ -72,8 +72,8 @@ export function declared(task) {
     if (task.duplicate.note === 'restarted')
         return 'restarted';
     if (task.duplicate.note === 'stopped')
-        process.emitWarning(`the schedule ${task.id} is stopped, and stays so; to start it: ` +
-            `stint requeue-task ${task.id} --group ${task.group}`, 'StintWarning');
+        process.emitWarning(`the schedule ${task.id} is stopped, and stays so; to let it go on: ` +
+            `stint resume-task ${task.id} --group ${task.group}`, 'StintWarning');
     return task.duplicate.word === 'KEPT' ? 'unchanged' : 'changed';
 }
 

@@ -7,8 +7,8 @@
  *     'store_part' | 'await_children' | 'load_steps' | 'stop_task' | 'requeue_task' |
  *     'delete_task' | 'enable_task' | 'disable_task' | 'set_priority' | 'run_now' |
  *     'postpone_task' | 'edit_task' | 'signal_task' | 'watch' | 'stop_run' |
- *     'retire_schedule' | 'task_status' | 'list' | 'search' | 'why' | 'family' |
- *     'waiters' | 'stats' | 'backlog' | 'measures' | 'history' | 'events' |
+ *     'resume_task' | 'retire_schedule' | 'task_status' | 'list' | 'search' | 'why' |
+ *     'family' | 'waiters' | 'stats' | 'backlog' | 'measures' | 'history' | 'events' |
  *     'event_functions' | 'schedules' | 'pause_group' | 'resume_group' | 'keep_events'
  *     | 'parts' | 'set_parts' | 'set_limit' | 'limits' | 'set_breaker' |
  *     'close_breaker' | 'breakers' | 'join_batch' | 'change_batch' | 'batches' | 'wake'

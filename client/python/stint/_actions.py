@@ -26,6 +26,9 @@ ACTIONS = {
     'requeue': Action(
         'requeue_task', ('COMPLETED', 'FAILED', 'TIMEOUT', 'STOPPED',
         'EXPIRED'), ('QUEUED', 'ASSIGNED', 'RUNNING'), {}, '', ()),
+    'resume': Action(
+        'resume_task', ('STOPPED',), ('QUEUED', 'ASSIGNED', 'RUNNING'), {}, '',
+        ()),
     'delete': Action(
         'delete_task', ('QUEUED', 'COMPLETED', 'FAILED', 'TIMEOUT', 'STOPPED',
         'EXPIRED'), ('GONE',), {}, 'doom', ('ASSIGNED', 'RUNNING')),

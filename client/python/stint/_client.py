@@ -726,6 +726,13 @@ class Client:
         action = ACTIONS["stop-run"]
         self._change(action.verb, group, id, action.done_in)
 
+    def resume_task(self, id: str, *, group: str | None = None) -> None:
+        """Lets a stopped schedule go on, without an extra run. A cronline goes
+        on at its next match, and an interval when its period is over. Runs that
+        were missed while the schedule was stopped are not made up for."""
+        action = ACTIONS["resume"]
+        self._change(action.verb, group, id, action.done_in)
+
     def delete_task(self, id: str, *, group: str | None = None) -> None:
         """Deletes a task that is QUEUED or has ended. Its runs are deleted with
         it, and its id is free again. Tasks that depend on a QUEUED task

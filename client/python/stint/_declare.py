@@ -99,8 +99,8 @@ def declared(task: Task) -> Declared:
     if task.note == "restarted":
         return "restarted"
     if task.note == "stopped":
-        log.warning("the schedule %s is stopped, and stays so; to start it: "
-                    "stint requeue-task %s --group %s", task.id, task.id,
+        log.warning("the schedule %s is stopped, and stays so; to let it go "
+                    "on: stint resume-task %s --group %s", task.id, task.id,
                     task.group)
     return "unchanged" if task.duplicate[0] == "KEPT" else "changed"
 

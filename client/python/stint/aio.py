@@ -186,6 +186,7 @@ class Client:
     stop_task = _awaited(_Sync.stop_task)
     stop_run = _awaited(_Sync.stop_run)
     requeue_task = _awaited(_Sync.requeue_task)
+    resume_task = _awaited(_Sync.resume_task)
     delete_task = _awaited(_Sync.delete_task)
     enable_task = _awaited(_Sync.enable_task)
     disable_task = _awaited(_Sync.disable_task)

@@ -38,6 +38,7 @@ local records = require 'base.records'
 local writer = require 'base.writer'
 local moves = require 'task.moves'
 local retention = require 'task.retention'
+local recent = require 'task.recent'
 local series = require 'task.series'
 local breaker = require 'features.breaker'
 local events = require 'features.events'
@@ -134,6 +135,9 @@ local function end_run(c, id, r, result, outcome)
     elseif result.awaits then
         steps.continue(w, id, r, result, outcome, now, c.turn, result.pauses and workflows.pause)
         return false
+    end
+    if result.has_failed and recent.is_schedule(r) then
+        recent.note_error(r, result.digest, now)
     end
     local ended, due = series.judge(r, status, now, result.next_match, result.advice)
     r.start = math.max(r.start, math.min(r.start + (result.late or 0), now))
