@@ -22,7 +22,8 @@ struct check {
 
 /* Adds the names and the text to the body, and sends it. */
 static bool alert_send(const struct schedule_alerts *a, const char *key,
-                       const char *trouble, const char *words, json_t *body)
+                       const char *trouble, bool is_firing, const char *words,
+                       json_t *body)
 {
     char alert[32], hash[41], group[KEY_CAP], text[KEY_CAP + LINE_CAP + 100];
     size_t group_len = strcspn(key, "/");
@@ -31,24 +32,38 @@ static bool alert_send(const struct schedule_alerts *a, const char *key,
     snprintf(group, sizeof(group), "%.*s", (int)group_len, key);
     sha1_hex(key, strlen(key), hash);
     hash[HASH_LEN] = '\0';
-    if (words != NULL)
-        snprintf(text, sizeof(text), "Schedule %s of group %s %s", id, group,
-                 words);
-    else
-        snprintf(text, sizeof(text),
-                 "Resolved. Schedule %s of group %s is no longer %s", id, group,
-                 trouble);
+    snprintf(text, sizeof(text), "%sSchedule %s of group %s %s",
+             is_firing ? "" : "Resolved. ", id, group, words);
     json_put(body, "group_name", json_of_text(group));
     json_put(body, "id", json_of_text(id));
     json_put(body, "text", json_of_text(text));
-    return a->send(a->arg, alert, hash, words != NULL, body);
+    return a->send(a->arg, alert, hash, is_firing, body);
 }
 
-static bool alert_resolve(const struct schedule_alerts *a, const char *key)
+/* Returns why a schedule will not run, as the end of a sentence, or "". */
+static const char *idle_reason(stint *s, const char *key)
 {
+    struct stint_err why = {0};
+    struct stint_status *t = stint_task_status(s, NULL, key, 0, &why);
+    const char *reason =
+        why.code == STINT_NOT_FOUND         ? ": it has moved or was removed"
+        : t == NULL                         ? ""
+        : strcmp(t->status, "STOPPED") == 0 ? ": it was stopped"
+        : t->disabled                       ? ": it was disabled"
+                                            : "";
+    stint_status_free(t);
+    return reason;
+}
+
+static bool alert_resolve(const struct schedule_alerts *a, const char *key,
+                          const char *reason)
+{
+    char words[80];
     const char *trouble = json_string_value(json_object_get(a->firing, key));
-    if (trouble != NULL &&
-        !alert_send(a, key, trouble, NULL, json_new_object()))
+    if (trouble == NULL)
+        return true;
+    snprintf(words, sizeof(words), "is no longer %.20s%s", trouble, reason);
+    if (!alert_send(a, key, trouble, false, words, json_new_object()))
         return false;
     json_object_del(a->firing, key);
     return true;
@@ -76,7 +91,7 @@ static void alert_fire(const struct schedule_alerts *a, const char *key,
     json_put(body, "error", json_of_text(error));
     json_put(body, "last_success_time", json_of_time(c->last_success_ms));
     json_put(body, "next_run_time", json_of_time(t->next_run_time_ms));
-    if (alert_send(a, key, c->trouble, words, body))
+    if (alert_send(a, key, c->trouble, true, words, body))
         json_put(a->firing, key, json_of_text(c->trouble));
 }
 
@@ -99,7 +114,7 @@ static int schedule_meet(const struct stint_schedule *c, void *arg)
     const char *fired = json_string_value(json_object_get(a->firing, key));
     if (a->c->alerts.schedules &&
         (fired == NULL || strcmp(fired, c->trouble) != 0) &&
-        alert_resolve(a, key) &&
+        alert_resolve(a, key, "") &&
         json_dumpb(a->firing, NULL, 0, JSON_COMPACT) <
             SCHEDULE_NOTES_MAX - KEY_CAP - 20)
         alert_fire(a, key, c);
@@ -118,6 +133,6 @@ void schedule_alerts_check(const struct schedule_alerts *a, stint *s)
         complete)
         json_object_foreach_safe (a->firing, next, key, trouble)
             if (json_object_get(x.seen, key) == NULL)
-                alert_resolve(a, key);
+                alert_resolve(a, key, idle_reason(s, key));
     json_decref(x.seen);
 }

@@ -101,12 +101,7 @@ json_t *settings_read_many(stint *s, const char *group, const char *const *ids,
 {
     json_t *all = json_new_object();
     for (size_t i = 0; i < n && i < SETTINGS_MANY_MAX; i++) {
-        char own_group[STINT_NAME_LEN + 1];
-        const char *slash = strchr(ids[i], '/');
-        snprintf(own_group, sizeof(own_group), "%.*s",
-                 (int)strcspn(ids[i], "/"), ids[i]);
-        json_t *own = slash ? task_read(s, own_group, slash + 1)
-                            : task_read(s, group, ids[i]);
+        json_t *own = task_read(s, group, ids[i]);
         if (own == NULL) {
             json_decref(all);
             return NULL;

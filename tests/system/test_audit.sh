@@ -72,6 +72,10 @@ entries=$(R ZCARD '{stint}:audit')
 equal "an unchanged one leaves no entry" "$entries" "$(R ZCARD '{stint}:audit')"
 "$STINT" set-priority nightly 9
 equal "an action" "priority: 0 -> 9" "$(changes)"
+"$STINT" set-priority main/nightly 3
+equal "a task that is named with its group" "priority: 9 -> 3" "$(changes)"
+equal "can also be read so" 3 "$(field priority main/nightly)"
+exits "and explained" 0 "$STINT" why main/nightly
 unset STINT_KEY_FILE
 "$STINT" queue-task --replace --file - <<<'{"id":"d","function":"noop","timeout":5,"disabled":true}'
 contains "a declaration in a file" "timeout: null -> 5" "$(changes)"

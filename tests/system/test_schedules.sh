@@ -92,6 +92,9 @@ equal "it stays" "slow unchanged" "$out"
 contains "with a warning" "slow is stopped" "$errout"
 contains "and is listed" "slow main STOPPED" "$(row slow)"
 
+exits "disable the late one" 0 "$STINT" disable-task alone
+until_true 30 "its alert says why it is resolved" received 'no longer late: it was disabled'
+
 rm mended
 hourly=("$STINT" queue-task backup --id hourly --repeats 0 --period 3600 --replace)
 exits "an interval" 0 "${hourly[@]}"

@@ -28,6 +28,7 @@ exits "a key" 0 "$STINT" key add
 exits "parts" 0 "$STINT" group wide --parts 3
 exits "a dry run" 0 "${sync[@]}" v1 --dry-run
 equal "says what it would do" "a created b created c created" "$(xargs <<<"$out")"
+contains "warns of a function that no worker knows" "v1:1: warning: no live worker of the group main" "$errout"
 equal "and does nothing" "" "$(places)"
 equal "one of many creates each" 3 "$(for _ in 1 2 3 4; do "${sync[@]}" v1 & done | grep -c created)"
 equal "a period goes on after a failure" "next 0" "$(field on_failure a) $(field repeats a)"
@@ -66,6 +67,18 @@ has_arrived() { [ "$(field times_run a)" = 1 ]; }
 until_true 30 "the new one goes on from that run" has_arrived
 equal "and is enabled" false "$(field disabled a)"
 equal "there was one run" 1 "$(wc -l <runs)"
+
+echo '{"id": "b", "function": "f", "cronline": "0 3 29 2 *", "group_name": "wide"}' >theirs
+exits "the same id of another owner" 0 "$STINT" schedules sync theirs --owner blog
+equal "is created" "b created" "$out"
+equal "gets no warning" "" "$errout"
+exits "stop schedules by a filter" 0 "$STINT" stop-task --matching --group wide --id b --yes
+contains "names them" "b is a schedule" "$errout"
+exits "remove that one" 0 "$STINT" schedules sync empty --owner blog --yes
+for command in schedules backlog; do
+    exits "$command of a misspelt group" 0 "$STINT" $command --group mian
+    contains "warns" "the nearest one is main" "$errout"
+done
 
 # ---- Old files --------------------------------------------------------------
 exits "a new key" 0 "$STINT" key add

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "backlog.h"
+#include "unused.h"
 
 const char cmd_backlog_usage[] =
     "usage: stint backlog [options]\n"
@@ -121,6 +122,8 @@ static int backlog_show(const struct common *common, const char *group)
     table_free(&g.table);
     if (rc)
         status = error_print(&err);
+    else if (group)
+        unused_group_warn(s, group, 0);
     stint_close(s);
     return status;
 }

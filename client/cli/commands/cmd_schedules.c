@@ -4,6 +4,7 @@
 
 #include "schedules.h"
 #include "text/last_line.h"
+#include "unused.h"
 
 const char cmd_schedules_usage[] =
     "usage: stint schedules [list|sync|forget|import] [FILE] [options]\n"
@@ -146,6 +147,8 @@ static int schedules_list_run(const struct command *c,
     if (l.table.columns > 0)
         table_print(&l.table);
     table_free(&l.table);
+    if (!failed && o->group)
+        unused_group_warn(s, o->group, 0);
     stint_close(s);
     if (failed)
         return error_print(&err);

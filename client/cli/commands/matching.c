@@ -17,6 +17,7 @@ struct going {
     size_t failed, done;
     const struct matching *m;
     json_t *old_values; /* for the audit log; NULL in a dry run */
+    json_t *warned;     /* the schedules that the change ends, or NULL */
 };
 
 int matching_check(const struct command *c, const struct matching *m)
@@ -43,10 +44,29 @@ static void on_task(const char *group, const char *id,
     g->failed++;
 }
 
+static void schedule_warn(struct going *g, const struct stint_status *t)
+{
+    size_t n = json_object_size(g->warned);
+    if (n > FAILURES_SHOWN || json_object_get(g->warned, t->id))
+        return;
+    json_put(g->warned, t->id, json_true());
+    progress_end(&g->bar);
+    if (n == FAILURES_SHOWN)
+        message("warning: and so are more of the tasks");
+    else
+        message(
+            "warning: %s is a schedule, and this ends it; stint resume-task "
+            "lets it go on",
+            t->id);
+}
+
 static void on_found(const struct stint_status *t, void *arg)
 {
-    const struct going *g = arg;
-    settings_bulk_note(g->old_values, &g->m->act, t);
+    struct going *g = arg;
+    if (g->old_values)
+        settings_bulk_note(g->old_values, &g->m->act, t);
+    if (g->warned && (t->cronline || t->repeats != 1))
+        schedule_warn(g, t);
 }
 
 /* Changes all tasks that fit, step by step, and adds to *sum and old_values.
@@ -58,13 +78,15 @@ static int all_steps(stint *s, struct matching *m, json_t *old_values,
     struct going g = {.m = m, .old_values = old_values};
     char *cursor = NULL, *next = NULL;
     int rc;
+    if (m->change->id == CHANGE_STOP && total == 0) /* only in the first pass */
+        g.warned = json_new_object();
     progress_start(&g.bar, (size_t)total);
     do {
         struct stint_acted step = STINT_ACTED_INIT;
         m->act.action = m->change->name;
         m->act.filter = &m->filter;
         m->act.dry_run = !old_values;
-        m->act.on_found = old_values ? on_found : NULL;
+        m->act.on_found = on_found;
         m->act.cursor = cursor;
         m->act.on_task = on_task;
         m->act.arg = &g;
@@ -78,6 +100,7 @@ static int all_steps(stint *s, struct matching *m, json_t *old_values,
         progress_update(g.done, g.done, &g.bar);
     } while (!rc && cursor);
     free(cursor);
+    json_decref(g.warned);
     progress_end(&g.bar);
     if (g.failed > FAILURES_SHOWN)
         message("and %zu more", g.failed - FAILURES_SHOWN);

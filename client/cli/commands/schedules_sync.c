@@ -8,11 +8,13 @@
 #include "input/entries.h"
 #include "record.h"
 #include "schedules.h"
+#include "unused.h"
 
 struct wanted {
     const char *name; /* of the file */
     stint_task *tasks[STINT_SYNC_MAX];
     size_t n;
+    json_t *functions; /* see function_note */
 };
 
 /* ---- The file ----------------------------------------------------------- */
@@ -26,6 +28,13 @@ static bool entry_add(struct wanted *w, const struct entries *in, size_t len)
         errors.n ? NULL
                  : stint_schedule_from_json(in->text, len, &errors, &err);
     if (task) {
+        json_t *o = json_loadb(in->text, len, 0, NULL);
+        const char *function =
+            json_string_value(json_object_get(o, "function"));
+        if (function)
+            function_note(w->functions, stint_task_group(task), function,
+                          in->number);
+        json_decref(o);
         w->tasks[w->n++] = task;
         return true;
     }
@@ -122,13 +131,17 @@ int schedules_sync_run(const struct command *c,
     if (o->common.words.n != 2 || !o->owner)
         return usage_fail(c, "sync needs one FILE and --owner");
     const char *path = o->common.words.at[1];
-    struct wanted w = {.name = strcmp(path, "-") ? path : "stdin"};
+    struct wanted w = {.name = strcmp(path, "-") ? path : "stdin",
+                       .functions = json_new_object()};
     int status = file_read(&w, path);
     stint *s = status ? NULL : common_open(&o->common, &status);
     if (s)
         status = wanted_apply(s, &w, o);
     if (s && status == EXIT_DONE && !o->dry_run)
         namesakes_warn(s, w.tasks, w.n);
+    if (s && status == EXIT_DONE)
+        unknown_functions_warn(s, w.functions, w.name);
+    json_decref(w.functions);
     stint_close(s);
     while (w.n > 0)
         stint_task_free(w.tasks[--w.n]);

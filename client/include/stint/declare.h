@@ -39,7 +39,7 @@ typedef void (*stint_namesake_fn)(const char *group, const char *id, void *arg);
  * group than before leaves the old task behind, and both run. This calls `fn`
  * for each task that has not ended and has the id of one of `tasks`, but
  * another group. It leaves out schedules that a synchronization is moving or
- * removing. It asks every group once.
+ * removing, and pairs in which both have an owner. It asks every group once.
  *
  * Errors: those of the calls. */
 STINT_API STINT_CHECKED int stint_namesakes(stint *s, stint_task *const *tasks,

@@ -339,6 +339,8 @@ int stint_why(stint *s, const char *group, const char *id,
     ERR_OWN(err);
     if (s == NULL || id == NULL || why == NULL)
         return err_null(err, "s, id, why");
+    group_name named;
+    status_split_ref(&group, &id, named);
     int rc = why_look(s, group, id, why, err);
     if (rc && parts_look_again(s, group, err))
         rc = why_look(s, group, id, why, err);

@@ -3,11 +3,13 @@
  * are unique in a group only, and to take any of several tasks would change the
  * wrong one. */
 #include <hiredis/hiredis.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "err.h"
 #include "handle/parts.h"
+#include "names/task_name.h"
 #include "status.h"
 #include "task/task.h"
 #include "time/clock.h"
@@ -171,4 +173,14 @@ int status_find(struct stint *s, const char *group, const char *id,
     if (rc && parts_look_again(s, group, err))
         rc = task_find(s, group, id, part, err);
     return rc;
+}
+
+void status_split_ref(const char **group, const char **id, group_name room)
+{
+    size_t len = strcspn(*id, "/");
+    if ((*id)[len] != '/' || !task_ref_is_valid(*id, strlen(*id)))
+        return;
+    snprintf(room, sizeof(group_name), "%.*s", (int)len, *id);
+    *group = room;
+    *id += len + 1;
 }

@@ -77,15 +77,16 @@ export function declared(task) {
     return task.duplicate.word === 'KEPT' ? 'unchanged' : 'changed';
 }
 
-/** Warns of each task of another group that has the id of one of these and will run.
+/** Warns of each task of another group that has the id of one of these and will run. Two
+ * owners may use one id on purpose.
  * @param {import('./groups.js').Groups} groups @param {{id: string, group: string}[]} tasks */
-export async function namesakesWarn(groups, tasks) {
+export async function namesakesWarn(groups, tasks, areOwned = false) {
     try {
         for (const group of tasks.length > 0 ? await groups.all() : []) {
             const ids = tasks.filter((task) => task.group !== group).map((task) => task.id);
             for (const [id, [record, mark]] of await groups.look(group, ids))
                 if (mark === '+' && !hasEnded(stateRead(record).status) &&
-                    !record.includes(' leaves='))
+                    !record.includes(areOwned ? ' owner=' : ' leaves='))
                     process.emitWarning(`${id} is also a task of the group ${group}, and both ` +
                         `will run; to remove that one: stint delete-task ${id} --group ${group}`,
                     'StintWarning');

@@ -104,7 +104,7 @@ class Sync {
             return;
         await this.#step('end', token, this.#gone.join(' '));
         await namesakesWarn(this.#groups.timed(), this.changes.filter(
-            (c) => c.change === 'created').map((c) => ({id: c.id, group: c.group_name})));
+            (c) => c.change === 'created').map((c) => ({id: c.id, group: c.group_name})), true);
     }
 
     /** @param {string} step @param {...string} args @returns {Promise<string[]>} */

@@ -105,15 +105,17 @@ def declared(task: Task) -> Declared:
     return "unchanged" if task.duplicate[0] == "KEPT" else "changed"
 
 
-def namesakes_warn(link: Link, tasks: Sequence[Task]) -> None:
+def namesakes_warn(link: Link, tasks: Sequence[Task],
+                   are_owned: bool = False) -> None:
     """Logs a warning for each task of another group that has the id of one of
-    these and will run. Raises nothing."""
+    these and will run. Two owners may use one id on purpose. Raises nothing."""
+    excuse = " owner=" if are_owned else " leaves="
     with contextlib.suppress(Error, Failed), link.deadline.call():
         for group in link.groups_wanted(None) if tasks else ():
             ids = [task.id for task in tasks if task.group != group]
             for id, (record, mark) in link.look(group, ids).items():
                 if mark == "+" and not State(record).has_ended() \
-                        and " leaves=" not in record:
+                        and excuse not in record:
                     log.warning("%s is also a task of the group %s, and both "
                                 "will run; to remove that one: stint "
                                 "delete-task %s --group %s", id, group, id,

@@ -135,7 +135,7 @@ class Sync:
         if not self._is_dry:
             self._step("end", self._token, " ".join(self._gone))
             namesakes_warn(self._link, [tasks[c["id"]] for c in self._changes
-                                        if c["change"] == "created"])
+                                        if c["change"] == "created"], True)
 
     def _attempt(self, act: Callable[..., None], change: Change,
                  *args: Any) -> None:
