@@ -44,9 +44,10 @@ function turns.turn_after(turn, last, id)
 end
 
 -- Returns the id and the score of the last task in the sorted set `key` that is due at `due`, in
--- a list. The list is empty if there is no such task. `due` is a time in ms, as text.
-local function last_due_at(key, due)
-    local last = redis.pcall('ZRANGE', key, '(' .. num(due + 1), due, 'BYSCORE',
+-- a list. The list is empty if there is no such task. `due` is a time in ms, as text. With `from`,
+-- tasks that are due between `from` and `due` count too.
+local function last_due_at(key, due, from)
+    local last = redis.pcall('ZRANGE', key, '(' .. num(due + 1), from or due, 'BYSCORE',
                              'REV', 'LIMIT', '0', '1', 'WITHSCORES')
     if last.err then
         writer.check_type(key, 'zset')
@@ -67,15 +68,16 @@ function turns.next_turn(key, due, id)
 end
 
 -- Works like next_turn(), but asks Redis only once in a call for each set and time. So use it
--- only before the writer `w` has written anything.
+-- only before the writer `w` has written anything. The second result is a true value if the set
+-- has a task that will come before the task `id`.
 function turns.stored_turn(w, key, due, id)
     w.last_due = w.last_due or {}
     local last = w.last_due[due .. key]
     if not last then
-        last = last_due_at(key, due)
+        last = last_due_at(key, due, '-inf')
         w.last_due[due .. key], w.checked[key] = last, true
     end
-    return turn_behind(last, id)
+    return last[1] and last[2] + 0 >= due + 0 and turn_behind(last, id) or 0, last[1]
 end
 
 return turns

@@ -194,28 +194,38 @@ local function note_if_unset(w, name, now)
     end
 end
 
+-- A line is *alone* if it has one limit, with running above 1 and no rate, and no other line wants
+-- that limit. Most lines are. Returns how many slots are free for such a line. Returns a false
+-- value if the line is not alone, or if no slot is free.
+local function free_if_alone(w, head)
+    local base, name = w.base, head.line
+    local limit = head.names[1] == name and limits.of(w, name)
+    if limit and not limit.rate and (limit.running or 0) > 1 then
+        head.n_slots = redis.call('ZCARD', base .. keys.SLOTS_OF .. name)
+        local n_free = limit.running - head.n_slots
+        return n_free > 0 and redis.call('EXISTS', base .. keys.NAMING_OF .. name,
+                                         base .. keys.CLAIMS_OF .. name) == 0 and n_free
+    end
+end
+
 -- Call this when nothing stops the first task of a line. Returns the tasks that pass in this
--- look, as a flat list of id and score. `first_two` is such a list of the line's first two tasks.
+-- look, as a flat list of id and score, and the score of the task after them, if there is one.
+-- `first_two` is such a list of the line's first two tasks, and `n_free` comes from
+-- free_if_alone().
 --
 -- Usually only the first task passes, so that lines take turns at their limits. But if the line
--- has one limit without a rate, and no other line wants that limit, the following due tasks pass
--- too, as long as slots are free. Each of them would otherwise need a look of its own.
-local function tasks_to_pass(w, head, first_two, now)
-    local base, name = w.base, head.names[1]
-    local limit = limits.of(w, name)
-    local room = first_two[3] and head.line == name and not limit.rate and limit.running or 0
-    if room > 1 and w.followers_left > 0 then
-        room = math.min(room - redis.call('ZCARD', base .. keys.SLOTS_OF .. name),
-                        FOLLOWERS_MAX + 1, w.followers_left + 1)
-        if room > 1 and redis.call('EXISTS', base .. keys.NAMING_OF .. name,
-                                   base .. keys.CLAIMS_OF .. name) == 0 then
-            local found = redis.call('ZRANGEBYSCORE', base .. keys.LINE_OF .. name, '-inf',
-                                     '(' .. num(now + 1), 'WITHSCORES', 'LIMIT', '0', num(room))
-            w.followers_left = w.followers_left - (#found / 2 - 1)
-            return found
-        end
+-- is alone, the following due tasks pass too, as long as slots are free. Each of them would
+-- otherwise need a look of its own.
+local function tasks_to_pass(w, head, first_two, n_free, now)
+    local most = math.min(n_free or 1, FOLLOWERS_MAX + 1, w.followers_left + 1)
+    local found = most > 1 and first_two[3] and redis.call(
+        'ZRANGE', w.base .. keys.LINE_OF .. head.line, '0', num(most), 'WITHSCORES') or first_two
+    local n = 1
+    while n < most and found[2 * n + 2] and found[2 * n + 2] + 0 < now + 1 do
+        n = n + 1
     end
-    return {first_two[1], first_two[2]}
+    w.followers_left = w.followers_left - (n - 1)
+    return {unpack(found, 1, 2 * n)}, found[2 * n + 2]
 end
 
 -- Returns the score that puts a task at the end of the queue `key`, behind the tasks that have
@@ -225,22 +235,42 @@ local function score_at_end(w, key, id, now)
     local last = w.queue_ends[key]
     local turn = last and turns.turn_after(last.turn, last.id, id)
         or turns.next_turn(key, num(now), id)
-    w.queue_ends[key] = {turn = turn, id = id}
-    return turns.score_of(now, turn)
+    if not last or last.turn ~= turn then
+        last = {turn = turn, id = id, score = turns.score_of(now, turn)}
+        w.queue_ends[key] = last
+    end
+    last.id = id
+    return last.score
 end
 
--- Gives a task its slots in its record `r`, and puts the task at the end of its queue. Returns
--- the new record as text.
-local function enter_queue(w, id, r, now)
-    r.passed_under = limits.settings_of(w, r.limits)
-    r.slot, r.keeps_place = num(now), nil
-    local queue, level = placement.queued_set(w.base, r)
-    redis.call('ZADD', queue, score_at_end(w, queue, id, now), id)
-    if level then
-        redis.call('ZADD', w.base .. keys.LEVELS, r.priority or '0', level)
+-- Gives tasks their slots in their records, and puts each task at the end of its queue. `states`
+-- is a flat list of id and record. This function replaces each record there by its new text.
+local function enter_queues(w, states, now)
+    local settings, at, entries = limits.settings_of(w, states[2].limits), num(now), {}
+    local last_queue
+    for k = 2, #states, 2 do
+        local id, r = states[k - 1], states[k]
+        r.passed_under, r.slot = settings, at
+        if r.keeps_place then
+            r.keeps_place = nil
+        end
+        local queue, level = placement.queued_set(w.base, r)
+        if queue ~= last_queue then
+            if last_queue then
+                redis.call('ZADD', last_queue, unpack(entries))
+                entries = {}
+            end
+            last_queue = queue
+            if level then
+                redis.call('ZADD', w.base .. keys.LEVELS, r.priority or '0', level)
+            end
+            writer.wake(w, now, r.suspect_losses and placement.SUSPECTS)
+        end
+        local n = #entries
+        entries[n + 1], entries[n + 2] = score_at_end(w, queue, id, now), id
+        states[k] = records.encode(r)
     end
-    writer.wake(w, now, r.suspect_losses and placement.SUSPECTS)
-    return records.encode(r)
+    redis.call('ZADD', last_queue, unpack(entries))
 end
 
 -- Lets the first tasks of a line pass: gives them their slots, and moves them to the end of their
@@ -248,8 +278,9 @@ end
 -- in this line, it is only removed from the line.
 --
 -- A client that is about to stop many tasks first sets r.doomed_until on them
--- (verbs/change/postpone_task.lua). Such a task does not pass, and blocks its line. This function
--- then returns r.doomed_until. In all other cases it returns nothing.
+-- (verbs/change/postpone_task.lua). Such a task does not pass, and blocks its line.
+--
+-- Returns how many tasks have passed, and r.doomed_until if a task blocks the line.
 local function let_pass(w, head, found, now)
     local base, names = w.base, head.names
     local key, ids, slots, states = base .. keys.LINE_OF .. head.line, {}, {}, {}
@@ -277,9 +308,7 @@ local function let_pass(w, head, found, now)
             redis.call('ZADD', base .. keys.SLOTS_OF .. name, unpack(slots))
             note_if_unset(w, name, now)
         end
-        for k = 2, n, 2 do
-            states[k] = enter_queue(w, states[k - 1], states[k], now)
-        end
+        enter_queues(w, states, now)
         redis.call('HSET', base .. keys.STATE, unpack(states))
     end
     if n_gone > 0 then
@@ -290,7 +319,7 @@ local function let_pass(w, head, found, now)
             redis.call('ZREM', base .. keys.NAMING_OF .. name, unpack(ids, 1, n_gone))
         end
     end
-    return blocked_until
+    return n / 2, blocked_until
 end
 
 -- Deletes the recorded starts of runs that are too old to count for the limit's rate. If some
@@ -320,12 +349,15 @@ end
 -- name of the limit at which the line waited before. Either may be nil.
 local function look_at_line(w, line, now)
     local first_two = redis.call('ZRANGE', w.base .. keys.LINE_OF .. line, '0', '1', 'WITHSCORES')
-    local id, score, has_second = first_two[1], first_two[2], first_two[3]
+    local id, score = first_two[1], first_two[2]
     local next_look = tonumber(numbers.whole(score) or nil) -- when the first task is due
     local head = obstacles.head_of(w, line, id, score)
     local waited_at = head.names[head.waits_at or 0]
     if next_look and next_look <= now then
-        local i, _, room_at, ahead = obstacles.find(w, head, now)
+        local n_free, i, _, room_at, ahead = free_if_alone(w, head)
+        if not n_free then
+            i, _, room_at, ahead = obstacles.find(w, head, now)
+        end
         if i then
             wait_at(w, head, i, score, now)
             if head.keeps_place then
@@ -338,8 +370,15 @@ local function look_at_line(w, line, now)
             end
             return head.names[i], waited_at
         end
-        next_look = let_pass(w, head, tasks_to_pass(w, head, first_two, now), now)
-            or has_second and now
+        local found, next_score = tasks_to_pass(w, head, first_two, n_free, now)
+        local n_passed, blocked_until = let_pass(w, head, found, now)
+        next_look = blocked_until or next_score and math.max(now, math.floor(next_score))
+        if n_passed == n_free and next_look == now then
+            -- The line has filled its limit, so its next task has to wait. No other line wants
+            -- that limit, so this one may keep its arrival.
+            wait_at(w, head, 1, next_score, now)
+            return line, waited_at
+        end
     end
     if next_look then
         redis.call('ZADD', w.base .. keys.GATES, num(next_look), '=' .. line)

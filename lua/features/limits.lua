@@ -57,6 +57,8 @@ local find, format, match = string.find, string.format, string.match
 
 local NAME_MAX = 128    -- bytes in the name of a limit
 local NAMES_STEP = 40   -- how many limits the tasks of one call may name; each costs up to 80 us
+local SINGLE_READS = 3  -- how many limits a call reads one by one: see stored_values()
+local SMALL_HASH = 32   -- entries of :limits
 local NOT_STARTED = '0' -- the score in :slots of a task whose run has not begun
 -- w.gate_entries has this value for a line, instead of true, once the call has added that line to
 -- :lines. Then line_up() does not add the line again.
@@ -85,6 +87,11 @@ function limits.is_name(name)
     return #name <= NAME_MAX
         and (find(name, '^[%w_.-]+$') or find(name, '^[%w_.-]+/[%w_.:@-]+$'))
 end
+
+-- Returns the NAME of NAME/KEY.
+local plain_name = memo.of(function(name)
+    return match(name, '^[^/]+')
+end)
 
 -- Decodes an entry of :limits into a table of numbers. A missing entry gives an empty table.
 function limits.read_values(text)
@@ -116,6 +123,25 @@ local combined_values = memo.of(function(text)
     return limit
 end)
 
+-- Returns the entries of NAME and of NAME/KEY in :limits, joined by a blank. A call that meets many
+-- keys reads the whole hash instead, if that is small.
+local function stored_values(w, name)
+    local key, plain = w.base .. keys.LIMITS, plain_name(name)
+    w.n_limits_read = (w.n_limits_read or 0) + 1
+    if w.n_limits_read == SINGLE_READS + 1 and redis.call('HLEN', key) <= SMALL_HASH then
+        local all = redis.call('HGETALL', key)
+        w.stored_limits = {}
+        for i = 1, #all, 2 do
+            w.stored_limits[all[i]] = all[i + 1]
+        end
+    end
+    if w.stored_limits then
+        return (w.stored_limits[plain] or '') .. ' ' .. (w.stored_limits[name] or '')
+    end
+    local values = redis.call('HMGET', key, plain, name)
+    return (values[1] or '') .. ' ' .. (values[2] or '')
+end
+
 -- Returns the values that apply to a limit, and caches them for the call:
 --   running    how many tasks may have a slot at once
 --   rate, per  `rate` tasks may start in any `per` ms
@@ -129,9 +155,7 @@ function limits.of(w, name)
     w.limits = w.limits or {}
     local limit = w.limits[name]
     if not limit then
-        local values = redis.call('HMGET', w.base .. keys.LIMITS, match(name, '^[^/]+'), name)
-        local text, rest = values[1] or '', values[2] or ''
-        limit = combined_values(text .. ' ' .. rest)
+        limit = combined_values(stored_values(w, name))
         w.limits[name] = limit
     end
     return limit
@@ -141,10 +165,15 @@ end
 -- RUNNING,RATE,PER,BURST for each limit, joined with "+", such as "5,0,0,0+0,100,60000,0".
 -- Returns nil if none of the limits has `running` or `rate`.
 function limits.settings_of(w, line)
+    local names = limits.names(line)
+    if not names[2] then
+        local limit = limits.of(w, names[1])
+        return (limit.running or limit.rate) and limit.text
+    end
     w.line_settings = w.line_settings or {}
     if w.line_settings[line] == nil then
         local texts, restricts = {}, false
-        for i, name in ipairs(limits.names(line)) do
+        for i, name in ipairs(names) do
             local limit = limits.of(w, name)
             texts[i] = limit.text
             restricts = restricts or limit.running or limit.rate
@@ -283,6 +312,20 @@ function limits.holds_up(w, r, now)
     return false
 end
 
+-- queue_task calls this with the lines of all its tasks, before it writes. Usually none of their
+-- limits has a set :naming. One command finds that out, and saves next_turn() one for each limit.
+function limits.look_at_naming(w, lines)
+    local sets, is_listed = {}, {}
+    for _, line in pairs(lines) do
+        for _, name in ipairs(limits.names(line)) do
+            if not is_listed[name] then
+                sets[#sets + 1], is_listed[name] = w.base .. keys.NAMING_OF .. name, true
+            end
+        end
+    end
+    w.lacks_naming = #sets > 1 and #sets <= 1000 and redis.call('EXISTS', unpack(sets)) == 0
+end
+
 -- Returns the turn (base/turns.lua) for a new task with limits. `due` is the ms in which the task
 -- is due, as text. The turn puts the task after all tasks of that ms that share a limit with it.
 -- If the task is due now, some of those tasks may have just passed their limits and moved to the
@@ -290,7 +333,8 @@ end
 -- task after the tasks in that queue.
 --
 -- The result is a table with the `turn` and the task's `id`. The caller may give further tasks of
--- the same line that turn, and then has to store the last one's id in the table.
+-- the same line that turn, and then has to store the last one's id in the table. The field
+-- is_behind is true if the task is known not to be the first of its line.
 function limits.next_turn(w, id, r, due, now)
     w.last_turns = w.last_turns or {} -- the turns that this call has given, not yet in Redis
     local before = w.last_in_line -- the result for the previous task with limits
@@ -298,21 +342,25 @@ function limits.next_turn(w, id, r, due, now)
         before.turn, before.id = turns.turn_after(before.turn, before.id, id), id
         return before
     end
-    local names, turn = limits.names(r.limits), 0
+    local names, turn, is_behind = limits.names(r.limits), 0, false
     for _, name in ipairs(names) do
         local last = w.last_turns[name .. ' ' .. due]
         if last then
             turn = math.max(turn, turns.turn_after(last.turn, last.id, id))
         else
-            turn = math.max(turn, turns.stored_turn(w, w.base .. keys.LINE_OF .. name, due, id),
-                            turns.stored_turn(w, w.base .. keys.NAMING_OF .. name, due, id))
+            local in_line, ahead = turns.stored_turn(w, w.base .. keys.LINE_OF .. name, due, id)
+            turn, is_behind = math.max(turn, in_line), ahead and name == r.limits
+            if not w.lacks_naming then
+                local naming = w.base .. keys.NAMING_OF .. name
+                turn = math.max(turn, (turns.stored_turn(w, naming, due, id)))
+            end
             if due == num(now) then
                 local queue = placement.queued_set(w.base, {priority = r.priority})
-                turn = math.max(turn, turns.stored_turn(w, queue, due, id))
+                turn = math.max(turn, (turns.stored_turn(w, queue, due, id)))
             end
         end
     end
-    local own = {turn = turn, id = id, line = r.limits, due = due}
+    local own = {turn = turn, id = id, line = r.limits, due = due, is_behind = is_behind}
     w.last_in_line = own
     for _, name in ipairs(names) do
         w.last_turns[name .. ' ' .. due] = own
@@ -416,7 +464,8 @@ end
 
 -- Prepares a task for becoming QUEUED: takes back its slots, and enters it in the order of
 -- its limits with `score`. The caller then adds it to its line. `r` still has its old
--- status, and r.is_new is set if the task has just been created.
+-- status, and r.is_new is set if the task has just been created. Its value is 'behind' if the
+-- task will not be the first of its line. Then that line needs no test.
 --
 -- A task that gives back its slots may keep its place: see keeps_place(). Call free_slots()
 -- first if the task is to lose its place.
@@ -453,8 +502,8 @@ function limits.line_up(w, id, r, score)
             limits.touch(w, '+' .. name)
         end
     end
-    local entry = '=' .. line_name(r)
-    if not r.parked and not (w.gate_entries and w.gate_entries[entry] == LISTED) then
+    local entry = not r.parked and r.is_new ~= 'behind' and '=' .. line_name(r)
+    if entry and not (w.gate_entries and w.gate_entries[entry] == LISTED) then
         put(w, 'ZADD', w.base .. keys.LINES, '0', line_name(r))
         limits.touch(w, entry)
         w.gate_entries[entry] = LISTED

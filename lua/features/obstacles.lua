@@ -43,10 +43,10 @@ end
 -- Tests whether the limit has room for the task, and for `spare` further tasks. Returns nil
 -- if it has. Otherwise returns the value that is used up, 'running' or 'rate'. After 'rate'
 -- comes the time when there will be room, if that is known.
-local function lack_of_room(w, name, id, now, spare)
-    local limit = limits.of(w, name)
+local function lack_of_room(w, name, head, now, spare)
+    local limit, id = limits.of(w, name), head.id
     local slots = w.base .. keys.SLOTS_OF .. name
-    if limit.running and redis.call('ZCARD', slots) + spare >= limit.running
+    if limit.running and (head.n_slots or redis.call('ZCARD', slots)) + spare >= limit.running
         and not redis.call('ZSCORE', slots, id) then
         return 'running'
     end
@@ -92,7 +92,7 @@ end
 -- Otherwise returns the values 2 to 4 that are listed at obstacles.find.
 local function obstacle_at(w, name, head, now)
     local limit, base = limits.of(w, name), w.base
-    local reason, at = lack_of_room(w, name, head.id, now, 0)
+    local reason, at = lack_of_room(w, name, head, now, 0)
     if reason or not (limit.running or limit.rate) then
         return reason, at
     elseif limit.running == 1 then
@@ -102,7 +102,7 @@ local function obstacle_at(w, name, head, now)
         return 'order', nil
     elseif has_earlier_arrival(base .. keys.CLAIMS_OF .. name, head.arrival) then
         -- An earlier line has a claim on this limit, so one slot has to stay free for that line.
-        reason, at = lack_of_room(w, name, head.id, now, 1)
+        reason, at = lack_of_room(w, name, head, now, 1)
     end
     return reason and 'order', at
 end
@@ -114,6 +114,7 @@ end
 --   keeps_place  true if the tasks of this line keep their place
 --   waits_at     the index in `names` of the limit at which the line waits, or nil
 --   arrival      the line's arrival (features/gates.lua), or nil
+--   n_slots      how many tasks have a slot of the line's only limit, if the caller has counted them
 function obstacles.head_of(w, line, id, task_score)
     local head = {line = line, names = limits.names(line), id = id,
                   score = tonumber(task_score or nil), keeps_place = sub(line, -1) == '!'}

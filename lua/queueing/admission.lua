@@ -104,6 +104,7 @@ function admission.check_limits(w, q)
     if not next(q.lines) then
         return
     end
+    limits.look_at_naming(w, q.lines)
     local counts = {}
     for i = 1, q.n do
         local line, replaced = q.lines[i], q.replaced[i]

@@ -131,7 +131,7 @@ local function queue_with_record(w, q, out, i, r, due)
     if r.limits then
         -- A new task cannot have held up other tasks at its limits. With is_new, limits.line_up
         -- skips the work of checking for such tasks.
-        r.is_new = true
+        r.is_new = row.is_behind and 'behind' or true
         r.turn = turn > 0 and num(turn) or nil
     end
     moves.requeue(w, id, r, due + 0, q.tasks[i], turn)
