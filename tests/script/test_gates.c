@@ -511,6 +511,55 @@ TEST(test_scores_without_turns)
     run_in_order("d c b a");
 }
 
+TEST(test_a_line_alone_fills_its_limit_and_goes_on_waiting)
+{
+    limit("a", "3");
+    for (char id[] = "a"; *id <= 'g'; ++*id)
+        rules_queue(id, "limit=a");
+    TAKES("a b c");
+    REDIS("a", "ZRANGE {stint:main}:turns:a 0 -1");
+    REDIS("0", "EXISTS {stint:main}:gates");
+    limit("a", "5");
+    TAKES("d e");
+    REDIS("a", "ZRANGE {stint:main}:turns:a 0 -1");
+    for (char id[] = "a"; *id <= 'e'; ++*id)
+        rules_report(id, "COMPLETED");
+    TAKES("f g");
+    rules_report("f", "COMPLETED");
+    rules_report("g", "COMPLETED");
+    nothing_is_left();
+}
+
+TEST(test_many_keys_keep_their_own_values)
+{
+    limit("k", "1");
+    limit("k/e", "2");
+    for (char id[] = "a1"; *id <= 'f'; ++*id) {
+        char rules[20];
+        snprintf(rules, sizeof(rules), "limit=k/%c", *id);
+        for (id[1] = '1'; id[1] <= '3'; id[1]++)
+            rules_queue(id, rules);
+    }
+    TAKES("a1 b1 c1 d1 e1 e2 f1");
+    limit("k", "3"); /* one call looks at all keys */
+    REDIS("3", "ZCARD {stint:main}:slots:k/d");
+    REDIS("2", "ZCARD {stint:main}:slots:k/e");
+    REDIS("3", "ZCARD {stint:main}:slots:k/f");
+}
+
+TEST(test_a_clock_that_goes_back_frees_the_slots_of_later_tasks)
+{
+    limit("a", "1");
+    rules_queue("dated", "limit=a");
+    rules_now -= 3600000;
+    rules_queue("due", "limit=a");
+    rules_raw("rewind", 4, (const char *[]){"150", "3600000", "1", "0"});
+    run_in_order("due");
+    rules_now += 3600000;
+    run_in_order("dated");
+    nothing_is_left();
+}
+
 /* ---- fsck ----------------------------------------------------------------- */
 
 static void is_found_and_mended(const char *key)

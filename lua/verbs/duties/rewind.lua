@@ -123,6 +123,12 @@ local function correct_task(w, call, id, r, task)
         r.slot = num(now)
         moves.requeue(w, id, r, r.next, task)
         return true
+    elseif r.slot and r.status == 'QUEUED' and not r.parked then
+        -- The task has passed its limits, but has to wait for its date again. Meanwhile its slots
+        -- would hold back tasks that are due, so it goes back to its line.
+        moves.leave(w, id, r, task)
+        moves.requeue(w, id, r, r.next, task, limits.step_back(w, id, r))
+        return true
     end
     return false
 end
