@@ -647,7 +647,8 @@ set(node_tests
   seal
   trace
   vectors
-  worker)
+  worker
+  workflow_worker)
 if(NODE_PROGRAM)
   foreach(name IN LISTS node_tests)
     add_test(NAME node/${name} COMMAND ${guard} ${NODE_PROGRAM} --test
@@ -720,7 +721,8 @@ set(python_tests
   test_seal
   test_serve
   test_status_fields
-  test_vectors)
+  test_vectors
+  test_workflow_worker)
 foreach(name IN LISTS python_tests)
   if(PYTHON_PROGRAM)
     add_test(NAME python/${name} COMMAND ${guard} ${PYTHON_PROGRAM} -W error
@@ -765,7 +767,13 @@ if(PYTHON_PROGRAM AND NODE_PROGRAM)
            WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}/client/python/tests)
   add_test(NAME node/testing COMMAND ${with_lua} node ${NODE_PROGRAM} --test
            ${PROJECT_SOURCE_DIR}/client/node/test/testing.test.mjs)
-  set_tests_properties(python/test_testing node/testing PROPERTIES
+  add_test(NAME python/test_workflows COMMAND ${with_lua} python
+           ${PYTHON_PROGRAM} -B -W error -m unittest test_workflows
+           WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}/client/python/tests)
+  add_test(NAME node/workflows COMMAND ${with_lua} node ${NODE_PROGRAM} --test
+           ${PROJECT_SOURCE_DIR}/client/node/test/workflows.test.mjs)
+  set_tests_properties(python/test_testing node/testing
+                       python/test_workflows node/workflows PROPERTIES
     LABELS plain SKIP_RETURN_CODE 77
     ENVIRONMENT "PYTHONPATH=${PROJECT_SOURCE_DIR}/client/python;NODE_PATH=/usr/share/nodejs;STINT_LIBRARY=${PROJECT_BINARY_DIR}/lua/library.lua")
   foreach(language python node) # the tutorial has a step that uses testing()

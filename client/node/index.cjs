@@ -8,7 +8,7 @@ const {definitionRead} = require('./lib/definition.cjs');
 const errors = require('./lib/errors.cjs');
 const {around, onQueue, onStart: startHookAdd, onStop} = require('./lib/hooks.cjs');
 const {callableMake} = require('./lib/job.cjs');
-const {AWAIT_YOUNG, QUEUE_AWAITED} = require('./lib/names.cjs');
+const {AWAIT_YOUNG, GROUPS, QUEUE_AWAITED} = require('./lib/names.cjs');
 const {callerFile} = require('./lib/origin.cjs');
 const {configure, register} = require('./lib/registry.cjs');
 const {useSentry} = require('./lib/sentry.cjs');
@@ -30,7 +30,7 @@ class Client {
     }
 
     static {
-        for (const name of ['queueTask', 'queueTasks', 'taskStatus', 'wait',
+        for (const name of ['queueTask', 'queueTasks', 'taskStatus', 'taskSteps', 'wait',
                             'queueAndWait', 'batch', 'closeBatch', 'stopBatch',
                             'requeueBatch', 'deleteBatch',
                             'why', 'act', 'command',
@@ -40,7 +40,7 @@ class Client {
                             'setLimit', 'deleteLimit', 'limits',
                             'syncSchedules', 'forgetOwner', 'schedules',
                             'signalTask', 'schedule', 'close', AWAIT_YOUNG,
-                            QUEUE_AWAITED, ...ACTION_METHODS])
+                            GROUPS, QUEUE_AWAITED, ...ACTION_METHODS])
             this.prototype[name] = async function (...args) {
                 return (await this.#client)[name](...args);
             };

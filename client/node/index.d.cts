@@ -52,6 +52,35 @@ export interface Run {
      * many seconds, with `state` as its saved state. With `signal`, it continues as soon
      * as it gets a signal, and `after` is the deadline. */
     again(options?: {after?: number; state?: unknown; signal?: boolean}): void;
+    /** Calls the function, and resolves to its value once Redis has it. Later runs get that
+     * value without a call. The value comes back from JSON, also the first time; pass a
+     * schema as `result` to get a Date, for example. If the function throws, the run fails
+     * and the step is tried again, as retry_failed allows. After the last try it throws
+     * StepFailed. `key` is the same for each try of this step, and differs from that of any
+     * other. Pass it to services that deduplicate. */
+    step<S extends Schema>(name: string,
+        fn: (step: {key: string}) => Input<S> | Promise<Input<S>>,
+        options: {result: S}): Promise<Output<S>>;
+    step<T>(name: string, fn: (step: {key: string}) => T): Promise<Stored<Awaited<T>>>;
+    /** Lets the workflow go on after so many seconds, or at that time. Meanwhile it
+     * occupies no worker. */
+    sleep(name: string, until: number | Date): Promise<void>;
+    /** Waits for a signal with this name, and resolves to its data, or to null after
+     * `timeout` seconds. Meanwhile the workflow occupies no worker. */
+    waitFor<Data = any>(name: string, options?: {timeout?: number}): Promise<Data | null>;
+    /** Queues one task, waits without occupying a worker, and resolves to its result.
+     * Throws ChildFailed if it does not complete. `task` is what task() or its options()
+     * returns, the name of a function, or an object with `function` and options. */
+    call<Args extends unknown[], Result>(name: string, task: Queueable<Args, Result>,
+        ...args: Args): Promise<Result>;
+    call(name: string, task: string | TaskOptions & {function: string},
+        ...args: unknown[]): Promise<any>;
+    /** Does what call() does for each item, all at once. Resolves to the results in the
+     * order of the items. */
+    map<Item, Result>(name: string, task: {delay: (item: Item) => Promise<Job<Result>>},
+        items: Iterable<Item>): Promise<Result[]>;
+    map(name: string, task: string | TaskOptions & {function: string},
+        items: Iterable<unknown>): Promise<any[]>;
     /** Reports how far the run is, for the dashboard and taskStatus(). */
     progress(percent?: number | null, text?: string | null): void;
     /** Adds a text to the output of the run. */
@@ -59,6 +88,37 @@ export interface Run {
     /** Ends one run of a Collector. Pass its result, or an Error to fail it. The first
      * answer counts. */
     answer(value?: unknown): void;
+}
+
+/** A value as it comes back from JSON. */
+type Stored<T> = unknown extends T ? T : T extends {toJSON(): infer Json} ? Json
+    : T extends void ? null
+    : T extends object ? {[K in keyof T]: undefined extends T[K]
+        ? Stored<Exclude<T[K], undefined>> | undefined : Stored<T[K]>} : T;
+
+/** A step of a workflow, as `stint task-status --json` prints it. */
+export interface Step {
+    /** Its name. The second step with one name is NAME#2. */
+    name: string;
+    kind: 'step' | 'sleep' | 'signal' | 'call';
+    status: 'WAITING' | 'RETRYING' | 'REQUEUED' | 'COMPLETED' | 'FAILED';
+    attempts: number;
+    start_time: string | null;
+    stop_time: string | null;
+    /** In seconds. */
+    duration: number | null;
+    /** The end of a sleep, or the deadline of a wait. */
+    until: string | null;
+    /** It is a wait that has ended without a signal. */
+    timed_out: boolean;
+    /** Its value, or the data of its signal. */
+    result: any;
+    error: string | null;
+    error_class: string | null;
+    /** Why its value cannot be decrypted, or null. */
+    locked: string | null;
+    /** GROUP/ID of each task that it has queued. */
+    children: string[];
 }
 
 /** The function that does a task. It gets the run and the task's args, and returns the
@@ -946,6 +1006,9 @@ export class Client {
     taskStatus(id: string, options?: OfGroup & {
         output?: boolean; runs?: boolean;
     }): Promise<TaskStatus>;
+    /** Returns the steps of a workflow in the order in which they began. Other tasks have
+     * none. */
+    taskSteps(id: string, options?: OfGroup): Promise<Step[]>;
     /** Waits until all tasks have ended, and returns their statuses in the same order.
      * After `timeout` seconds it throws the code TIMEOUT. */
     wait(ids: string | Iterable<string>, options?: OfGroup & {
@@ -1057,9 +1120,12 @@ export class Client {
     stopTask(id: string, options?: OfGroup): Promise<boolean>;
     /** Queues an ended task again, due at once. `reset` sets its counters to 0.
      * `dependents` also requeues the tasks that failed because of it. Returns true if its
-     * stop_time has passed, so that it runs once and does not repeat. */
-    requeueTask(id: string,
-                options?: OfGroup & {reset?: boolean; dependents?: boolean}): Promise<boolean>;
+     * stop_time has passed, so that it runs once and does not repeat. A workflow goes on
+     * from the step that has failed. With `fromStep`, it repeats that step and all later
+     * ones, and with `reset` all of them. */
+    requeueTask(id: string, options?: OfGroup & {
+        reset?: boolean; dependents?: boolean; fromStep?: string;
+    }): Promise<boolean>;
     /** Declares a task: creates the task with that id, or changes it if it differs. */
     schedule(id: string, fn: string, options?: TaskOptions & {args?: unknown[]}):
         Promise<'created' | 'changed' | 'unchanged' | 'restarted'>;
@@ -1084,10 +1150,11 @@ export class Client {
     breakers(options?: OfGroup): Promise<{failures: number, window: number, functions: {
         function: string, state: 'open' | 'closing', since: string,
         next_trial: string | null, tasks_held: number, digest: string, task_id: string}[]}>;
-    /** Sends a signal to a task that runs in steps. Returns 'WOKEN' if the task was
+    /** Sends a signal to a task. A workflow takes it with waitFor(name), and a task that
+     * runs in steps takes signals without a `name`. Returns 'WOKEN' if the task was
      * waiting for it, 'KEPT' if the task keeps it for its next wait, or 'AGAIN' if the
      * task has already had a signal with this `key`. */
-    signalTask(id: string, data?: unknown, options?: OfGroup & {key?: string}):
+    signalTask(id: string, data?: unknown, options?: OfGroup & {name?: string; key?: string}):
         Promise<'WOKEN' | 'KEPT' | 'AGAIN'>;
     /** Closes the connection, unless you have passed it in. */
     close(): Promise<void>;
@@ -1109,6 +1176,36 @@ export class TaskFailed extends StintError {
     readonly error: string;
     /** The output of its last run, which ends with the stack. */
     readonly traceback: string;
+}
+
+/** A step of a workflow has failed, and has no retry left. Every later run of the workflow
+ * gets the same error there. If the workflow does not catch it, its task fails without a
+ * retry. The code is FAILED. */
+export class StepFailed extends StintError {
+    constructor(step: string, error: string, errorClass?: string | null,
+                options?: {cause?: unknown});
+    /** The name of the step. */
+    readonly step: string;
+    /** What its function has thrown, as text. */
+    readonly error: string;
+    /** The name of the class of that error, or null. */
+    readonly errorClass: string | null;
+}
+
+/** A task of run.call() or run.map() has not completed. A map throws it when all its tasks
+ * have ended. `id`, `status`, `error` and `errorClass` are those of the first task that has
+ * failed. */
+export class ChildFailed extends StepFailed {
+    constructor(step: string, failures: ChildFailed['failures'], results: unknown[]);
+    /** The id of the task. */
+    readonly id: string;
+    /** How it has ended, or GONE if it has been deleted. */
+    readonly status: Ending;
+    /** A result for each item. It is null where the task has failed. */
+    readonly results: any[];
+    /** The tasks that have failed, with the index of their items. */
+    readonly failures: {index: number; id: string; group: string; status: Ending;
+                        error: string; error_class: string | null}[];
 }
 
 /** A task is wrong and was not queued. */

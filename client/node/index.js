@@ -9,7 +9,7 @@ export {currentRun, logFields} from './lib/current.cjs';
 export {setDefaultClient} from './lib/default_client.cjs';
 export {syncSchedules} from './lib/declared_tasks.js';
 export {defaultClient, onStart, task} from './lib/define.js';
-export {Cancelled, NoRetry, Refused, Retry, StintError,
+export {Cancelled, ChildFailed, NoRetry, Refused, Retry, StepFailed, StintError,
         TaskFailed} from './lib/errors.js';
 export {around, onQueue, onStop} from './lib/hooks.cjs';
 export {configure} from './lib/registry.cjs';

@@ -33,8 +33,8 @@ local globals = setmetatable({bit = {bxor = bxor}, redis = {
 -- Windows. The rules need 53.
 globals.string = setmetatable({format = function(pattern, ...)
     local args, i = {...}, 0
-    pattern = string.gsub(pattern, '%%([%d.]*)(%a)', function(width, kind)
-        i = i + 1
+    pattern = string.gsub(pattern, '%%([%d.]*)([%a%%])', function(width, kind)
+        i = kind == '%' and i or i + 1
         if kind == 'd' then
             local whole = math.modf(args[i])
             args[i] = whole == 0 and 0 or whole -- never -0

@@ -50,11 +50,11 @@ local function ms_of(seconds)
     return digits(math.floor(math.min(seconds, NO_DEADLINE_S) * 1000 + 0.5))
 end
 
--- after: "retry" or "after" of the child's last frame, or ''. signal: 'signal' or ''.
+-- after: "retry" or "after" of the child's last frame, or ''. signal: 'signal', 'flow' or ''.
 function commands.END(name, status, payload, why, after, signal, state)
     local advice = ''
     if status == 'CONTINUED' then
-        advice = ' !' .. signal .. ms_of(tonumber(after) or signal ~= '' and NO_DEADLINE_S or 0)
+        advice = ' !' .. signal .. ms_of(tonumber(after) or signal == 'signal' and NO_DEADLINE_S or 0)
         payload = #state .. ':' .. state .. payload
     elseif status == 'FAILED' and after ~= '' then
         advice = ' !' .. (after == 'never' and after or ms_of(tonumber(after) or 0))
@@ -72,6 +72,21 @@ function commands.SAVE(name, state)
     local run = held[name]
     run.n_saves = run.n_saves + 1
     call('save_state', run.base, run.id, run.record.ticket, digits(run.n_saves), state)
+end
+
+local STEP_VERBS = {complete = 'complete_step', fail = 'fail_step', sleep = 'sleep_step',
+                    signal = 'await_signal', call = 'open_call', part = 'store_part',
+                    join = 'await_children'}
+
+-- Takes the members of a frame "step", with the value as it is stored. Returns the verb's reply.
+function commands.STEP(name, op, step, detail, ...)
+    local run = held[name]
+    if op == 'load' then
+        return call('load_steps', run.base, run.id, run.record.ticket, detail)
+    elseif op == 'complete' or op == 'fail' then -- The step's real duration does not count here.
+        detail = string.gsub(detail, '^%d+', '0')
+    end
+    return call(STEP_VERBS[op], run.base, run.id, run.record.ticket, step, detail, ...)
 end
 
 function commands.PROGRESS(name, payload)

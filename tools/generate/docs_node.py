@@ -52,10 +52,13 @@ def members(owner: str, body: str) -> list[str]:
     rows, methods = [], []
     for about, code in statements(body):
         name = re.split(r'\W', code.removeprefix('readonly '))[0]
-        if code[len(name)] != '(':
+        if code[len(name)] not in '(<':
             rows.append((f'`{code.rstrip(";")}`', about))
         elif name == 'constructor':
             methods.append(f'```ts\nnew {owner}{code[len(name):]}\n```\n')
+        elif not about and methods[-3:-2] == [f'#### {owner}.{name}\n']:
+            # An overload joins the code of the first.
+            methods[-2] = methods[-2].removesuffix('```\n') + f'{code}\n```\n'
         else:
             methods += [f'#### {owner}.{name}\n', *described(name, about, code)]
     return [prose.table(['member', 'meaning'], rows) if rows else '', *methods]

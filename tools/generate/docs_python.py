@@ -28,7 +28,8 @@ FURTHER = [('Settings of @task', '_settings', 'Settings'),
 # Classes whose members have a page of their own, or are not for users.
 WITHOUT_MEMBERS = {'Options', 'StintIntegration', 'Transport'}
 # Classes that users get from Stint, and never make themselves.
-WITHOUT_CONSTRUCTOR = {'Backend', 'Run', 'Testing', 'Transport'}
+WITHOUT_CONSTRUCTOR = {'Backend', 'ChildFailed', 'Run', 'StepFailed',
+                       'Testing', 'Transport'}
 
 Function = ast.FunctionDef | ast.AsyncFunctionDef
 
@@ -98,7 +99,8 @@ def section(source: Source, heading: str, module: str, name: str) -> list[str]:
                if method.name == '__init__' and name not in WITHOUT_CONSTRUCTOR]
     blocks += [about(node), attributes(node, text.splitlines(keepends=True))]
     for method in methods:
-        if not method.name.startswith('_'):
+        is_overload = 'overload' in map(ast.unparse, method.decorator_list)
+        if not method.name.startswith('_') and not is_overload:
             blocks += [f'### {heading.removeprefix("stint.")}.{method.name}\n',
                        signature(method.name, method), about(method)]
     return blocks

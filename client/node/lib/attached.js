@@ -4,8 +4,10 @@
 import {spawn} from 'node:child_process';
 
 import {Child, GRACE_S} from './child.js';
+import {Client} from './client.js';
 import {callerGuess, connectionsUnwatch} from './connections.js';
 import {current} from './current.cjs';
+import {embeddedUrl} from './default_client.cjs';
 import {StintError} from './errors.js';
 import {traceback} from './failure.js';
 import {hooksStart, hooksStop} from './hooks.cjs';
@@ -111,8 +113,13 @@ async function serveAttached(options, onReady) {
     errorsGuard();
     const program = programStart(options), ended = programEnd(program);
     const forget = () => ended.then(() => child.isIdle && children.delete(child));
+    const {url, namespace} = options;
+    /** @type {Client | undefined} the children of workflows belong in this worker's Redis */
+    let client;
+    const clientGet = (url ?? namespace) === undefined ? undefined : () => client ??=
+        new Client(url ?? (process.env.STINT_URL || embeddedUrl()), {namespace, unref: true});
     const child = new Child(/** @type {any} */ (program.stdio[3]), {
-        isGuest: true, graceMs: (Number(options.grace) || GRACE_S) * 1000,
+        isGuest: true, graceMs: (Number(options.grace) || GRACE_S) * 1000, clientGet,
         onReady: () => onReady(program),
         onIdle: () => program.stdio[3].destroyed && forget(),
         onEnd: () => program.stdio[3].destroy()});
@@ -120,6 +127,7 @@ async function serveAttached(options, onReady) {
     const why = await ended;
     child.end();
     await forget();
+    await client?.close();
     if (why !== undefined)
         throw new StintError('ERR', `startWorker: ${why}`);
 }

@@ -13,8 +13,8 @@ import {memory} from './memory.js';
 import {reasonOf} from './reason.js';
 
 const PROTOCOL = '1';
-const RETRIED = ['UNKNOWN', 'UNREACHABLE', 'NOSCRIPT', 'LOADING', 'BUSY',
-                 'READONLY'];
+export const RETRIED = ['UNKNOWN', 'UNREACHABLE', 'NOSCRIPT', 'LOADING', 'BUSY',
+                        'READONLY'];
 const OWN_WORDS = ['INVALID', 'EXISTS', 'NOTFOUND', 'STATE', 'STALE', 'LEASE',
                    'PROTOCOL', 'TOOBIG'];
 const WORDS = [...OWN_WORDS, 'LOADING', 'READONLY', 'OOM', 'MISCONF', 'BUSY',

@@ -36,6 +36,7 @@ const NEVER_SET = new Int32Array(new SharedArrayBuffer(4)); // to sleep on
  * @property {number} graceMs
  * @property {number} [fd] of the socket
  * @property {(fault?: string) => void} onEnd the worker is done, or breaks the protocol
+ * @property {() => import('./client.js').Client} [clientGet] for the children of workflows
  * @property {() => void} [onReady]
  * @property {() => void} [onIdle] the last run has ended
  * @property {() => void} [onUnsure] a run is about to be given up; see suspectAll */
@@ -204,6 +205,10 @@ export class Child {
             if (this.#runs.get(frame.run) !== undefined)
                 Run.saved(this.#runs.get(frame.run).run, frame.n, true);
             break;
+        case 'stepped':
+            if (this.#runs.get(frame.run) !== undefined)
+                Run.stepped(this.#runs.get(frame.run).run, frame);
+            break;
         case 'ping':
             if (this.#nBegun === this.#nTaken)
                 this.send({type: 'pong', n: frame.n});
@@ -252,7 +257,7 @@ export class Child {
         const run = new Run(
             frame, (one, more) => this.send(
                 typeof more === 'string' ? more : {...more, run: one.runId}),
-            (one, value) => this.#answer(one, value));
+            (one, value) => this.#answer(one, value), this.#host.clientGet);
         const going = {run, isSole, hasDrafts: frame.drafts === true && !isGuest,
                        number: 0, giveUp: undefined};
         this.#runs.set(run.runId, going);
@@ -358,8 +363,9 @@ export class Child {
                 how(outcome);
         });
         going.giveUp = reject;
-        working.then((value) => settle(resolve, prepare ? prepare(value) : value),
-                     (err) => settle(reject, err));
+        Run.follow(going.run, working,
+                   (value) => settle(resolve, prepare ? prepare(value) : value),
+                   (err) => settle(reject, err));
     }
 
     /** Notes an error that nobody caught, whether or not it fails a run. */

@@ -27,7 +27,7 @@ import {jsonRead} from './json.js';
 import {limitsList, limitWords} from './limits.js';
 import {BATCH_TASKS_MAX} from './generated.js';
 import {memory} from './memory.js';
-import {AWAIT_YOUNG, groupOf, QUEUE_AWAITED} from './names.cjs';
+import {AWAIT_YOUNG, groupOf, GROUPS, QUEUE_AWAITED} from './names.cjs';
 import {deliver, parentsAreFar, parentsOrder} from './parents.js';
 import {partName} from './parts.js';
 import {regroup} from './regroup.js';
@@ -42,6 +42,7 @@ import {signalEncode} from './step_value.js';
 import {schedulesSync} from './sync.js';
 import {cronStart, taskMake, taskSeal, taskTrace} from './task.js';
 import {timeWrite} from './time.js';
+import {stepsRead} from './timeline.js';
 import {traceQueue} from './trace.js';
 import {STATS_REPLY as AT} from './verbs.js';
 import {Watches} from './watch.js';
@@ -142,6 +143,10 @@ export class Client {
     close() {
         this.#watches.close();
         return this.#connection.close();
+    }
+
+    [GROUPS]() {
+        return this.#groups;
     }
 
     // ---- Queueing -----------------------------------------------------------
@@ -350,6 +355,16 @@ export class Client {
     async taskStatus(id, options = {}) {
         return this.#groups.lookTwice(groupOf(options),
                                       (groups) => this.#look(groups, id, options));
+    }
+
+    // Returns the steps of a workflow, in the order in which they began.
+    async taskSteps(id, options = {}) {
+        return this.#groups.lookTwice(groupOf(options), async (groups) => {
+            const part = await this.#locate(groups, groupOf(options), id);
+            if (!isThere((await groups.caller.call('task_status', part, ['there', id]))[2]))
+                throw notFound(id);
+            return stepsRead(groups.caller, part, id);
+        });
     }
 
     // Waits until all tasks have ended and returns their statuses in the order
@@ -738,7 +753,10 @@ export class Client {
         try {
             const reply = await groups.caller.call(verb, part, [id, ...args, ...parents],
                                                   seen);
-            if (reply[2] === 'MORE')
+            if (verb === 'signal_task' && reply[2])
+                process.emitWarning(`task ${id} keeps this signal for later, and waits for ` +
+                                    `one with the name ${reply[2]}`);
+            else if (reply[2] === 'MORE')
                 await deliver(groups.caller, part);
             return reply[1];
         } catch (err) {
@@ -766,7 +784,12 @@ export class Client {
     // options.dependents: also the tasks that failed because of it.
     async requeueTask(id, options = {}) {
         const args = [options.reset ? '1' : '0', String(randomBytes(6).readUIntBE(0, 6))];
-        const word = await this.#change('requeue_task', id, options, args,
+        const {fromStep} = options;
+        if (fromStep !== undefined && (options.reset || typeof fromStep !== 'string' || !fromStep))
+            throw new StintError('INVALID', 'fromStep: must be the name of a step, and does ' +
+                                 'not go with reset');
+        const word = await this.#change('requeue_task', id, options,
+                                        fromStep ? [`=${fromStep}`, args[1]] : args,
                                         ACTIONS.requeue.doneIn);
         if (options.dependents) {
             const part = await this.#locate(this.#groups, groupOf(options), id);
@@ -782,8 +805,11 @@ export class Client {
     // has had a signal with options.key.
     async signalTask(id, data, options = {}) {
         const key = String(options.key ?? randomBytes(8).toString('hex'));
+        if (options.name === '')
+            throw new StintError('INVALID', 'name: must not be empty');
+        const name = options.name === undefined ? [] : [String(options.name)];
         return this.#change('signal_task', id, options,
-                            [key, await signalEncode(id, data)], []);
+                            [key, await signalEncode(id, data), ...name], []);
     }
 
     async setPriority(id, priority, options = {}) {

@@ -62,4 +62,4 @@ function setDefaultClient(client) {
     return before;
 }
 
-module.exports = {defaultClientOf, setDefaultClient};
+module.exports = {defaultClientOf, embeddedUrl, setDefaultClient};

@@ -92,4 +92,37 @@ class TaskFailed extends StintError {
     }
 }
 
-module.exports = {Cancelled, NoRetry, Refused, Retry, StintError, TaskFailed};
+// A step of a workflow has failed, and has no retry left.
+class StepFailed extends StintError {
+    name = 'StepFailed';
+
+    constructor(step, error, errorClass, options) {
+        super('FAILED', `step ${step} failed: ${error}`, options);
+        this.step = step;
+        this.error = error;
+        this.errorClass = errorClass ?? null;
+    }
+}
+
+// A task of run.call or run.map has not completed.
+class ChildFailed extends StepFailed {
+    name = 'ChildFailed';
+
+    constructor(step, failures, results) {
+        super(step, ChildFailed.summary(failures, results.length), failures[0].error_class);
+        this.id = failures[0].id;
+        this.status = failures[0].status;
+        this.error = failures[0].error;
+        // They may be long, and stay out of a traceback.
+        Object.defineProperties(this, {failures: {value: failures}, results: {value: results}});
+    }
+
+    static summary(failures, n) {
+        const [{id, status, error}] = failures;
+        return `${n > 1 ? `${failures.length} of ${n} tasks did not complete; ` : ''}task ${
+            id} is ${status}: ${error}`;
+    }
+}
+
+module.exports = {Cancelled, ChildFailed, NoRetry, Refused, Retry, StepFailed, StintError,
+                  TaskFailed};

@@ -1,2 +1,3 @@
 // SPDX-License-Identifier: MIT
-export {Cancelled, NoRetry, Refused, Retry, StintError, TaskFailed} from './errors.cjs';
+export {Cancelled, ChildFailed, NoRetry, Refused, Retry, StepFailed, StintError,
+        TaskFailed} from './errors.cjs';

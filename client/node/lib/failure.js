@@ -2,6 +2,7 @@
 // Makes the frame "failed" of what a handler threw.
 import {inspect} from 'node:util';
 
+import {StepFailed} from './errors.js';
 import {OWN_FOLDER} from './files.cjs';
 import {textClean} from './frames.js';
 import {ERROR_BYTES_MAX, OUTPUT_BYTES_MAX} from './generated.js';
@@ -9,7 +10,7 @@ import {ERROR_BYTES_MAX, OUTPUT_BYTES_MAX} from './generated.js';
 const ADVICE = Symbol.for('stint.retry'); // see errors.cjs
 
 // Returns at most so many bytes of UTF-8, without a broken character.
-function cut(text, bytes) {
+export function cut(text, bytes) {
     const all = Buffer.from(textClean(text));
     if (all.length <= bytes)
         return all.toString();
@@ -24,12 +25,19 @@ export function isError(thrown) {
         Object.prototype.toString.call(thrown) === '[object Error]';
 }
 
-const finals = new WeakSet();
+const finals = new WeakSet(), unruns = new WeakSet();
 
 /** Says that another try would end in the same error.
  * @template {Error} E @param {E} err @returns {E} */
 export function markFinal(err) {
     finals.add(err);
+    return err;
+}
+
+/** Says that an error is the worker's, so that the task goes back.
+ * @param {Error} err */
+export function markUnrun(err) {
+    unruns.add(err);
     return err;
 }
 
@@ -44,11 +52,12 @@ export function isFinal(thrown, retryOn) {
             return true;
         }
     };
-    return finals.has(thrown) || (retryOn !== undefined && !retryOn.some(fits));
+    return finals.has(thrown) || thrown instanceof StepFailed || // each replay throws it
+        (retryOn !== undefined && !retryOn.some(fits));
 }
 
 function errorText(thrown) {
-    if (thrown?.[ADVICE] !== undefined)
+    if (thrown?.[ADVICE] !== undefined || thrown instanceof StepFailed)
         return thrown.message;
     if (isError(thrown))
         return thrown.message ? `${thrown.name}: ${thrown.message}`
@@ -77,8 +86,10 @@ export function failureFrame(thrown) {
             frame.retry = thrown[ADVICE];
         } else if (isError(thrown)) {
             frame.traceback = cut(traceback(thrown), OUTPUT_BYTES_MAX);
-            frame.error_class = cut(String(thrown.constructor?.name || thrown.name),
-                                    ERROR_BYTES_MAX);
+            frame.error_class = thrown instanceof StepFailed && thrown.errorClass ||
+                cut(String(thrown.constructor?.name || thrown.name), ERROR_BYTES_MAX);
+            if (unruns.has(thrown))
+                frame.unrun = true;
         }
     } catch (err) { // a getter of the error threw
         frame.error = `an error that cannot be shown: ${err?.name}`;

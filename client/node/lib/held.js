@@ -2,12 +2,14 @@
 // A run in the hands of testing(). It gets the frame that a worker would send,
 // and its frames become commands of testing/lua/worker.lua.
 import {OUTPUT_BYTES_MAX} from './generated.js';
+import {idTime} from './id.js';
 import {answerFrame} from './invoke.js';
 import {jsonRead, jsonWrite} from './json.js';
 import {Run} from './run.js';
 import {keysLoad, seal} from './seal.js';
 import {objectRead, stateRead} from './status.js';
 import {timeWrite} from './time.js';
+import {stepRead} from './timeline.js';
 
 const STATUSES = {done: 'COMPLETED', failed: 'FAILED', again: 'CONTINUED',
                   timeout: 'TIMEOUT', stopped: 'STOPPED'};
@@ -33,12 +35,16 @@ export class Held {
             times_failed: failed, start_time: timeWrite(begin)};
         if (rules.planned || rules.cron || 'repeats' in rules)
             task.scheduled_time = timeWrite(rules.planned ?? next);
+        if (idTime(id) === 0)
+            task.queued_time = timeWrite(rules.queued ?? begin);
+        if (rules.gen || rules.steps)
+            task.workflow = {generation: rules.gen ?? 0, steps: rules.steps ?? 0};
         if (task.depends_on)
             task.parents = this.#parents(task.depends_on);
         if (state || signal)
             task.step = {...objectRead(state), ...objectRead(signal)};
         this.run = new Run(
-            {run: task.run_id, task, steps, timeout: task.timeout,
+            {run: task.run_id, task, steps, workflows: steps, timeout: task.timeout,
              deadline: start + task.timeout * 1000},
             (_, frame) => this.#hear(typeof frame === 'string' ? jsonRead(frame) : frame),
             (run, value) => this.end(jsonRead(answerFrame(run, value))));
@@ -71,8 +77,28 @@ export class Held {
             .subarray(-OUTPUT_BYTES_MAX).toString();
     }
 
-    #hear({type, text = '', percent = null, state}) {
-        if (type === 'output') {
+    /** Returns the members of the frame "stepped".
+     * @param {Record<string, any>} asked */
+    #step({op, name = '', detail, value, children = []}) {
+        let reply;
+        try {
+            reply = this.#call('STEP', this.#name, op, name, detail,
+                               value ? this.#encode(value) : '', ...children);
+        } catch (err) {
+            return {code: err.message.split(' ', 1)[0], error: err.message.replace(/^\S+ /, '')};
+        }
+        const read = (at) => stepRead(reply.slice(at, at + 3));
+        return op !== 'load' ? {step: read(2), caller: reply[5]}
+            : {steps: Array.from({length: reply.length / 3 - 1}, (_, i) => read(3 + 3 * i)),
+               next: reply[2] || undefined};
+    }
+
+    /** @param {Record<string, any>} frame */
+    #hear(frame) {
+        const {type, text = '', percent = null, state} = frame;
+        if (type === 'step') {
+            Run.stepped(this.run, {n: frame.n, ...this.#step(frame)});
+        } else if (type === 'output') {
             this.#log(text);
         } else if (type === 'progress') {
             this.#call('PROGRESS', this.#name, this.#encode({progress: {percent, text}}));
@@ -110,7 +136,8 @@ export class Held {
         this.#call('END', this.#name, STATUSES[type],
                    this.#encode({result, error, output: this.#output || null,
                                  ...frame.error_class && {error_class: frame.error_class}}),
-                   error ?? '', retry ?? after ?? '', signal ? 'signal' : '',
+                   error ?? '', retry ?? after ?? '',
+                   frame.workflow ? 'flow' : signal ? 'signal' : '',
                    state === undefined ? '' : this.#encode({state}));
     }
 }

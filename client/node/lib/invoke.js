@@ -152,7 +152,8 @@ export function bareFrame(run, value) {
  * @param {Run} run
  * @param {(working: Promise<unknown>) => Promise<unknown>} watch may end the
  *     handler's work in another way */
-export async function invoke(run, watch = (working) => working) {
+export async function invoke(run, watch = (working) => new Promise((resolve, reject) =>
+    Run.follow(run, working, resolve, reject))) {
     const lack = lackOf(run);
     if (lack !== undefined)
         return JSON.stringify({type: 'failed', error: lack, unrun: true});

@@ -2,9 +2,10 @@
 // What task() returns, and the job that its delay() returns. It is CommonJS,
 // since require('stint').task() must return before the ES modules are loaded.
 'use strict';
+const {currentRun} = require('./current.cjs');
 const {optionsJoin} = require('./definition.cjs');
 const {Refused, StintError, TaskFailed} = require('./errors.cjs');
-const {AWAIT_YOUNG, namesCheck, QUEUE_AWAITED, UNIQUE_ARGS} = require('./names.cjs');
+const {AWAIT_YOUNG, CALLEE, namesCheck, QUEUE_AWAITED, UNIQUE_ARGS} = require('./names.cjs');
 const {argsRead, argsShorten, argsWrite, Mismatch, valueRead} = require('./schema.cjs');
 
 /** @typedef {import('./definition.cjs').Definition} Definition */
@@ -16,6 +17,19 @@ const YOUNG_MS = 10; // a task that was queued so recently has hardly ended
  * @property {number} atMs
  * @property {{isAwaited: boolean}} habit whether the function's latest job was awaited at once
  * @property {Promise<object | undefined>} [ended] settles within YOUNG_MS */
+
+/** @type {Set<string>} functions that were told not to wait for other tasks */
+const warned = new Set();
+
+function waitingWarn() {
+    const name = currentRun()?.function;
+    if (name === undefined || warned.has(name))
+        return;
+    warned.add(name);
+    process.stderr.write(`stint: ${name} waits for another task with result(), and occupies ` +
+        'a worker meanwhile. If all workers do that, the other task never starts. Use ' +
+        'run.call() instead.\n');
+}
 
 class Job {
     #client;
@@ -55,6 +69,7 @@ class Job {
 
     async result(options = {}) {
         namesCheck(options, ['timeout', 'signal']);
+        waitingWarn();
         const {timeout = Infinity, signal} = options, startMs = performance.now();
         const origin = this.#origin;
         let ended, left = timeout;
@@ -82,7 +97,12 @@ class Job {
 
 // The run of a call without a worker.
 function directRun(name, args, {group = 'main', vars = {}}) {
-    return {
+    let steps;
+    const stepsGet = () => steps ??= import('./direct_steps.js').then(
+        ({DirectSteps}) => new DirectSteps(run));
+    const run = {
+        ...Object.fromEntries(['step', 'sleep', 'waitFor', 'call', 'map'].map((method) =>
+            [method, async (...given) => (await stepsGet())[method](...given)])),
         id: '', runId: '', fence: 0, attempt: 1, function: name, groupName: group,
         args, vars, context: {}, parents: {}, runs: [], timeout: Infinity, deadline: Infinity,
         task: {function: name, args, vars}, state: null, signalData: null, scheduledTime: null,
@@ -91,6 +111,7 @@ function directRun(name, args, {group = 'main', vars = {}}) {
         again() {
             throw new Error('again: a direct call has no next step');
         }};
+    return run;
 }
 
 // As null, a last argument that is undefined would hide its parameter's default.
@@ -111,17 +132,24 @@ function methodsMake(definition, options, clientGet) {
     const {name, handler, collect, schemas, result} = definition;
     const checked = (args) => argsWrite(schemas, argsTrim(args)).catch(refuse);
     const habit = {isAwaited: false};
-    const direct = (args) => handler(directRun(name, args, options), ...args);
+    const callHere = (args) => handler(directRun(name, args, options), ...args);
+    const direct = collect ? undefined : (...args) => schemas
+        ? checked(args).then((json) => argsRead(schemas, json)).then(callHere) : callHere(args);
+    const isShortened = schemas && (options.unique || options.unique_for);
+    const withKey = async (args) =>
+        ({...options, [UNIQUE_ARGS]: argsTrim(await argsShorten(schemas, args))});
     return {
+        [CALLEE]: {options, result, direct, async task(given) {
+            const args = schemas ? await checked(given) : argsTrim(given);
+            return {...isShortened ? await withKey(args) : options, function: name, args};
+        }},
         options: (more) =>
             methodsMake(definition, optionsJoin(options, more), clientGet),
         job: (id) => new Job(clientGet(), id, options.group, result),
         async delay(...given) {
             const client = clientGet();
             const args = schemas ? await checked(given) : argsTrim(given);
-            const all = schemas && (options.unique || options.unique_for)
-                ? {...options, [UNIQUE_ARGS]: argsTrim(await argsShorten(schemas, args))}
-                : options;
+            const all = isShortened ? await withKey(args) : options;
             // A program that has waited for the last job will wait for this one.
             const isAwaited = habit.isAwaited && QUEUE_AWAITED in client;
             habit.isAwaited = false;
@@ -138,9 +166,7 @@ function methodsMake(definition, options, clientGet) {
             const args = schemas ? await checked(given) : argsTrim(given);
             return clientGet().schedule(id, name, {...options, cronline, args});
         },
-        ...!collect && {direct: (...args) => schemas
-            ? checked(args).then((json) => argsRead(schemas, json)).then(direct)
-            : direct(args)}};
+        ...direct && {direct}};
 }
 
 /** Returns the handler with delay() and the others. It is a copy, since a

@@ -8,6 +8,9 @@ const UNIQUE_ARGS = Symbol('unique arguments');
 // Methods of Client that only job.cjs calls.
 const QUEUE_AWAITED = Symbol('queue a task that will be awaited');
 const AWAIT_YOUNG = Symbol('await a young task');
+// A method of Client for workflows, and what they need of a function that task() returned.
+const GROUPS = Symbol('the groups of a client');
+const CALLEE = Symbol('a function as a child');
 
 /** @param {{group?: string, group_name?: string}} options */
 function groupOf({group, group_name: other}) {
@@ -27,4 +30,4 @@ function namesCheck(options, known) {
             throw new StintError('INVALID', `${name}: unknown option`);
 }
 
-module.exports = {AWAIT_YOUNG, QUEUE_AWAITED, UNIQUE_ARGS, groupOf, namesCheck};
+module.exports = {AWAIT_YOUNG, CALLEE, GROUPS, QUEUE_AWAITED, UNIQUE_ARGS, groupOf, namesCheck};

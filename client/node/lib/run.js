@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: MIT
 // The run that a handler gets.
 import {Cancelled} from './errors.js';
-import {markFinal} from './failure.js';
+import {markFinal, markUnrun} from './failure.js';
 import {textClean} from './frames.js';
+import {Journal} from './journal.js';
 import {stateFrame} from './step_value.js';
+import {Steps} from './steps.js';
+import {Workflow} from './workflow.js';
 
 const PROGRESS_MS = 100; // people do not read faster
+const PAUSE = '{"type":"again","workflow":true}';
 const TEXT_CHARS = 256 * 1024; // of a frame: all escaped, 1.5 MiB
 
 /** Like a result, a state that cannot be stored is not worth another try.
@@ -19,7 +23,8 @@ function stateText(frame, state) {
 }
 
 // send(run, frame) sends a frame about a run, or its text; answer(run, value) its
-// end. Nothing is sent once the run is over.
+// end. Nothing is sent once the run is over. clientGet returns the client for the children
+// of a workflow, unless that is the default one.
 export class Run {
     #send;
     #answer;
@@ -32,8 +37,14 @@ export class Run {
     #again = null; // the text of that frame
     #saves = []; // of each that waits: its number, and what answers it
     #nSaves = 0;
+    #hasWorkflows;
+    #clientGet;
+    /** @type {Steps | undefined} from its first step on */
+    #steps;
+    #resolve; // and #reject take the outcome of its handler
+    #reject;
 
-    constructor(frame, send, answer) {
+    constructor(frame, send, answer, clientGet = undefined) {
         const task = frame.task;
         this.#send = (more) => send(this, more);
         this.#answer = answer;
@@ -49,6 +60,8 @@ export class Run {
         this.context = task.context ?? {};
         this.error = undefined; // what its answer() has failed it with
         this.#hasSteps = frame.steps === true;
+        this.#hasWorkflows = frame.workflows === true;
+        this.#clientGet = clientGet;
         this.state = task.step?.state ?? null;
         this.signalData = task.step?.signal ?? null;
         this.parents = task.parents ?? {};
@@ -130,6 +143,67 @@ export class Run {
                                           : stateText(frame, state);
     }
 
+    // ---- Workflows: see index.d.cts -----------------------------------------
+
+    step(name, fn, options) {
+        return this.#stepsGet().step(name, fn, options);
+    }
+
+    sleep(name, until) {
+        return this.#stepsGet().sleep(name, until);
+    }
+
+    waitFor(name, options) {
+        return this.#stepsGet().waitFor(name, options);
+    }
+
+    call(name, task, ...args) {
+        return this.#stepsGet().call(name, task, ...args);
+    }
+
+    map(name, task, items) {
+        return this.#stepsGet().map(name, task, items);
+    }
+
+    #stepsGet() {
+        if (this.#steps !== undefined)
+            return this.#steps;
+        this.#stepsCheck();
+        const journal = new Journal(this.runId, (text) => this.#isOver || this.#send(text));
+        const flow = new Workflow(this, journal, (outcome) => {
+            if (outcome.isPause)
+                this.#again = PAUSE;
+            if ('error' in outcome)
+                this.#reject?.(outcome.error);
+            else
+                this.#resolve?.(outcome.value);
+        });
+        if (this.isCancelled)
+            journal.hangUp(this.signal.reason);
+        if (!this.#hasWorkflows)
+            journal.hangUp(markUnrun(
+                new Error(`${this.function} is a workflow, and needs a newer worker`)));
+        return this.#steps = new Steps(flow, this.#clientGet);
+    }
+
+    /** For this package: passes on the outcome of the handler. A workflow's run may end
+     * before its handler does, or after it.
+     * @param {Run} run @param {Promise<unknown>} working
+     * @param {(value: unknown) => void} resolve @param {(error: unknown) => void} reject */
+    static follow(run, working, resolve, reject) {
+        run.#resolve = resolve;
+        run.#reject = reject;
+        working.then(
+            (value) => run.#steps ? run.#steps.flow.handlerEnded({value}) : resolve(value),
+            (error) => run.#steps ? run.#steps.flow.handlerEnded({error}) : reject(error));
+    }
+
+    /** For this package: takes a frame "stepped".
+     * @param {Run} run @param {Record<string, any>} frame */
+    static stepped(run, frame) {
+        run.#steps?.flow.journal.hear(frame);
+    }
+
     #stepsCheck() {
         if (!this.#hasSteps)
             throw new Error(
@@ -171,6 +245,7 @@ export class Run {
         for (const one of run.runs)
             Run.abort(one, why);
         Run.saved(run, Infinity, false);
+        run.#steps?.flow.journal.hangUp(why);
     }
 
     // For this package: sends no more frames of the run.

@@ -141,7 +141,7 @@ function queuedReason({rules, next}, fn, nowMs) {
                                             : 'waiting for a worker';
 }
 
-function reasonOf(st, fn, error, nowMs) {
+export function reasonOf(st, fn, error, nowMs) {
     const {stopping, cast, parts, open} = st.rules;
     switch (st.status) {
     case 'QUEUED':

@@ -50,6 +50,19 @@ await (await startWorker({concurrency: 10, group: ['a', 'b']})).close();
 declare class Mail { send(run: Run, to: string): Promise<number>; }
 export const sent: number = await (await tasksOf(Mail).send.delay('a')).result();
 
+task('flow', async (run): Promise<[number, string, Date, number, number[], string | null]> => {
+    const {n, at} = await run.step('a', async ({key}) => ({n: key.length, at: new Date()}));
+    await run.sleep('b', new Date());
+    await run.call('c', {function: 'resize', group: 'images'}, 1);
+    // @ts-expect-error
+    await run.call('c', add, 'x', 2);
+    // @ts-expect-error
+    await run.map('c', dated, ['x']);
+    return [n, at, await run.step('d', () => '', {result: day}),
+            await run.call('e', add.options({priority: 1}), 1, 2), await run.map('f', one, ['']),
+            await run.waitFor<string>('g', {timeout: 1})];
+});
+
 // @ts-expect-error
 one.delay(new Date());
 // @ts-expect-error

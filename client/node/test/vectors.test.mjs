@@ -12,6 +12,7 @@ import {idJoin, partName, partOfId, partSlot} from '../lib/parts.js';
 import {cronStart, taskMake} from '../lib/task.js';
 import {timeRead, timeWrite} from '../lib/time.js';
 import {urlRead} from '../lib/url.js';
+import {stepKey} from '../lib/workflow.js';
 
 const folder = new URL('../../../tests/vectors/', import.meta.url);
 
@@ -170,4 +171,9 @@ test('frames', () => {
                 assert.equal(reader.rest.toString('hex'), v.rest ?? '', v.name);
         }
     }
+});
+
+test('steps have their keys', () => {
+    for (const {task, name, text, key} of vectors('step_keys'))
+        assert.equal(stepKey(task, name), key, text);
 });

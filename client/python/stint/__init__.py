@@ -6,8 +6,8 @@ from ._child import run
 from ._client import Client
 from ._declared_tasks import sync_schedules
 from ._default import default_client, set_default_client
-from ._errors import (Error, NotFound, Refused, StateError, TaskFailed,
-                      Unreachable, WaitTimeout)
+from ._errors import (ChildFailed, Error, NotFound, Refused, StateError,
+                      StepFailed, TaskFailed, Unreachable, WaitTimeout)
 from ._hooks import around, on_queue, on_start, on_stop
 from ._job import Job
 from ._options import Options
@@ -22,4 +22,4 @@ __all__ = ["Again", "Cancelled", "Client", "Error", "Job", "NoRetry",
            "TaskFailed", "TaskFunction", "Unreachable", "WaitTimeout",
            "current_run", "default_client", "run", "set_default_client", "task",
            "Testing", "testing", "Worker", "around", "configure", "on_queue",
-           "on_start", "on_stop", "sync_schedules"]
+           "on_start", "on_stop", "sync_schedules", "ChildFailed", "StepFailed"]

@@ -20,6 +20,7 @@ from ._declare import Declared
 from ._default import default_client
 from ._job import Habit, Job, Origin
 from ._options import Options
+from ._plain_steps import PlainSteps, PlainWorkflow
 from ._registry import Handler, registry
 from ._settings import Collect, Settings, retry_on_read, settings_take
 from ._signature import Arguments
@@ -152,18 +153,27 @@ class _Decorator(Protocol):
 class _PlainRun(_run.Run):
     """The run of a plain call. Its progress and log go nowhere."""
 
+    _is_async = False  # its function is
+
+    def _steps_make(self, is_async: bool | None) -> PlainSteps:
+        flow = vars(self).setdefault("_flow",
+                                     PlainWorkflow(self, self._is_async))
+        return PlainSteps(flow, is_async)
+
     def save(self, state: Any) -> bool:
         state_copy(state)  # raises what a worker's run would
         return True
 
 
 @contextlib.contextmanager
-def _plain(call: Call[..., Any], args: Any, vars: Any) -> Iterator[None]:
+def _plain(call: Call[..., Any], args: Any, vars: Any,
+           is_async: bool = False) -> Iterator[None]:
     id = id_make()
     task = {"id": id, "function": call.name, "args": list(args), "vars": vars,
             "group_name": call._group}
-    token = _run.plain.set(
-        _PlainRun({"run": id + "@0", "task": task}, lambda *_: None))
+    run = _PlainRun({"run": id + "@0", "task": task}, lambda *_: None)
+    run._is_async = is_async
+    token = _run.plain.set(run)
     try:
         yield
     finally:
@@ -174,7 +184,7 @@ def _plainly(call: Call[..., Any], fn: Callable[..., Any]) -> Any:
     """Returns a function that gives fn the run of a plain call."""
 
     async def finish(coroutine: Any, args: Any, vars: Any) -> Any:
-        with _plain(call, args, vars):
+        with _plain(call, args, vars, is_async=True):
             return await coroutine
 
     def plain(*args: Any, **vars: Any) -> Any:

@@ -2,6 +2,7 @@
 """The client: queues tasks, looks at them and changes them through Redis."""
 from __future__ import annotations
 
+import logging
 import secrets
 import time
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
@@ -32,6 +33,7 @@ from ._seal import Keys, keys_load
 from ._step_value import signal_encode
 from ._task import GROUP, Task, options_read
 from ._text import part_name
+from ._timeline import steps_read
 from ._verbs import Verb
 from ._watch import Watch
 from ._why import explain
@@ -337,6 +339,19 @@ class Client:
         got: dict[str, Any] = self._looking(group, look)
         return got
 
+    def task_steps(self, id: str, *, group: str | None = None) -> _fleet.Rows:
+        """Returns the steps of a workflow in the order in which they began, as
+        `stint task-status --json` prints them. Other tasks have none."""
+
+        def look() -> _fleet.Rows:
+            part = self._locate(group, id)
+            if self._link.call("task_status", part, "there", id)[2] != "+":
+                raise _not_found(id)
+            return steps_read(self._link, part, id)
+
+        got: _fleet.Rows = self._looking(group, look)
+        return got
+
     def list(self, *, status: str | None = None, group: str | None = None,
              function: str | None = None, limit: int | None = 100
              ) -> Iterator[dict[str, Any]]:
@@ -631,6 +646,10 @@ class Client:
                 reply = self._link.caller.call(verb, part, id, *more, *parents)
                 if parents and "MORE" in reply:
                     deliver(self._link, part)
+                if verb == "signal_task" and len(reply) > 2 and reply[2]:
+                    logging.getLogger("stint").warning(
+                        "task %s keeps this signal for later, and waits for "
+                        "one with the name %s", id, reply[2])
                 return str(reply[1])
             except Failed as why:
                 state = {"NOTFOUND": "GONE", "STATE": why.text.split(" ")[-1]
@@ -651,15 +670,22 @@ class Client:
         return "STOPPING" if word == "STOPPING" else "STOPPED"
 
     def requeue_task(self, id: str, *, reset: bool = False,
-                     dependents: bool = False,
+                     dependents: bool = False, from_step: str | None = None,
                      group: str | None = None) -> bool:
         """Queues an ended task again, due at once. `reset` sets its counters to
         0. `dependents` also requeues the tasks that failed because of it.
         Returns True if its stop_time has passed, so that it runs once and does
-        not repeat."""
+        not repeat.
+
+        A workflow goes on from the step that has failed. With `from_step`, it
+        repeats that step and all later ones, and with `reset` all of them."""
+        if from_step is not None and (reset or not from_step):
+            raise Refused({"from_step": "must be the name of a step, and does "
+                                        "not go with reset"})
         once = self._change(
             "requeue_task", group, id, ACTIONS["requeue"].done_in,
-            "1" if reset else "0", str(secrets.randbits(48))) == "ONCE"
+            "=" + from_step if from_step else "1" if reset else "0",
+            str(secrets.randbits(48))) == "ONCE"
         if dependents:
             ref = "%s/%s" % (self._locate(group, id), id)
             _, more = dependents_find(self._link, [ref])
@@ -668,14 +694,19 @@ class Client:
                     raise why.as_error()
         return once
 
-    def signal_task(self, id: str, data: Any = None, *, key: str | None = None,
-                    group: str | None = None) -> str:
-        """Sends a signal to a task that runs in steps. Returns "WOKEN" if the
-        task was waiting for it, "KEPT" if the task keeps it for its next wait,
-        or "AGAIN" if the task has already had a signal with this `key`."""
+    def signal_task(self, id: str, data: Any = None, *, name: str | None = None,
+                    key: str | None = None, group: str | None = None) -> str:
+        """Sends a signal to a task. A workflow takes it with `wait_for(name)`,
+        and a task that runs in steps takes signals without a `name`. Returns
+        "WOKEN" if the task was waiting for it, "KEPT" if the task keeps it for
+        its next wait, or "AGAIN" if the task has already had a signal with this
+        `key`."""
+        if name == "":
+            raise Refused({"name": "must not be empty"})
         return self._change("signal_task", group, id, (),
                             secrets.token_hex(8) if key is None else key,
-                            signal_encode(id, data))
+                            signal_encode(id, data),
+                            *(() if name is None else (name,)))
 
     def act(self, action: str, *, priority: int | None = None,
             reset: bool = False, dependents: bool = False,

@@ -78,6 +78,56 @@ class TaskFailed(Error):
         return TaskFailed, (self.task,)
 
 
+class StepFailed(Error):
+    """A step of a workflow has failed, and has no retry left. Every later run
+    of the workflow gets the same exception there. If the workflow does not
+    catch it, its task fails without a retry."""
+
+    def __init__(self, step: str, error: str,
+                 error_class: str | None = None) -> None:
+        super().__init__("step %s failed: %s" % (step, error), "FAILED")
+        #: The name of the step.
+        self.step: str = step
+        #: What its function has raised, as text.
+        self.error: str = error
+        #: The full name of the class of that exception, or None.
+        self.error_class: str | None = error_class
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return StepFailed, (self.step, self.error, self.error_class)
+
+
+class ChildFailed(StepFailed):
+    """A task of `run.call` or `run.map` has not completed. A map raises it when
+    all its tasks have ended. `id`, `status`, `error` and `error_class` are
+    those of the first task that has failed."""
+
+    def __init__(self, step: str, failures: dict[int, dict[str, Any]],
+                 results: list[Any]) -> None:
+        first = next(iter(failures.values()))
+        super().__init__(step, self._summary(list(failures.values()),
+                                             len(results)),
+                         first["error_class"])
+        self.error = first["error"]
+        #: The id of the task.
+        self.id: str = first["id"]
+        #: FAILED, TIMEOUT, STOPPED, EXPIRED, or GONE if it has been deleted.
+        self.status: str = first["status"]
+        #: A result for each item. It is None where the task has failed.
+        self.results: list[Any] = results
+        #: By the index of the item: id, group, status, error and error_class.
+        self.failures: dict[int, dict[str, Any]] = failures
+
+    @staticmethod
+    def _summary(failures: list[dict[str, Any]], n: int) -> str:
+        text = "task %(id)s is %(status)s: %(error)s" % failures[0]
+        return text if n == 1 else "%d of %d tasks did not complete; %s" % (
+            len(failures), n, text)
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return ChildFailed, (self.step, self.failures, self.results)
+
+
 def error(code: str, text: str) -> Error:
     """Makes an error of the class for the code."""
     if code in ("NOTFOUND", "STATE"):

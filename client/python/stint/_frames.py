@@ -28,7 +28,7 @@ def frame(text: str) -> bytes:
     return struct.pack(">I", len(data)) + data
 
 
-def _decode(data: bytearray) -> dict[str, Any]:
+def decode(data: bytes | bytearray) -> dict[str, Any]:
     try:
         text = data.decode("utf-8")
         o, end = _scan(text) if text[0] == "{" else (None, 0)
@@ -60,7 +60,7 @@ class Frames:
                     raise BrokenFrame("length", "has %d bytes" % size)
                 if len(self.rest) < 4 + size:
                     break
-                found.append(_decode(self.rest[4:4 + size]))
+                found.append(decode(self.rest[4:4 + size]))
                 del self.rest[:4 + size]
         except BrokenFrame as why:
             why.before = found

@@ -7,16 +7,26 @@ import json
 from typing import Any
 
 from ._generated import OUTPUT_BYTES_MAX
-from ._memory import Server
+from ._memory import ResponseError, Server
 from ._outcome import answered, clean
 from ._registry import handlers
 from ._run import Run
 from ._seal import keys_load
 from ._status import State, _object
-from ._text import time_write
+from ._text import id_time, time_write
 
 _STATUSES = {"done": "COMPLETED", "failed": "FAILED", "again": "CONTINUED",
              "timeout": "TIMEOUT", "stopped": "STOPPED"}
+
+
+def _step_read(head: str, text: str, children: str) -> dict[str, Any]:
+    _, kind, status, attempts, _, stop, _, name = head.split(" ", 7)
+    value = _object(text)
+    if "signal" in value:
+        value["result"] = value.pop("signal")
+    return {**value, "name": name, "kind": kind, "status": status,
+            "attempts": int(attempts), "stop": int(stop),
+            "children": children.split()}
 
 
 class Held:
@@ -37,12 +47,19 @@ class Held:
         if st.rule("planned") or st.rule("cron") or "repeats" in st.rules:
             task["scheduled_time"] = time_write(st.rule("planned")
                                                 or st.next_ms)
+        if id_time(id) is None:
+            task["queued_time"] = time_write(
+                st.rule("queued") or st.rule("begin") or st.next_ms)
+        if st.rule("gen") or st.rule("steps"):
+            task["workflow"] = {"generation": st.rule("gen"),
+                                "steps": st.rule("steps")}
         if "depends_on" in task:
             task["parents"] = self._parents(task["depends_on"])
         if state or signal:
             task["step"] = {**_object(state), **_object(signal)}
         self._deadline_ms: float = st.start_ms + task["timeout"] * 1000
         self.run = Run({"run": task["run_id"], "task": task, "steps": steps,
+                        **({"workflows": True} if steps else {}),
                         "timeout": task["timeout"],
                         "deadline": self._deadline_ms}, self._hear)
         self.run.time_left = self._time_left  # type: ignore[method-assign]
@@ -84,8 +101,28 @@ class Held:
             self._server.call("SAVE", self._name,
                               self._encode(state=frame["state"]))
             run._saved.put(True)
+        elif frame["type"] == "step" and run._flow is not None:
+            asked = json.loads(frame["json"])
+            run._flow.journal.hear({"n": asked["n"], **self._step(asked)})
         else:
             self.end(answered(frame["value"], run, handlers[run.function]))
+
+    def _step(self, asked: dict[str, Any]) -> dict[str, Any]:
+        """Returns the members of the frame "stepped"."""
+        try:
+            reply = self._server.call(
+                "STEP", self._name, asked["op"], asked.get("name", ""),
+                asked["detail"],
+                self._encode(**asked["value"]) if "value" in asked else "",
+                *asked.get("children", ()))
+        except ResponseError as why:
+            code, _, text = str(why).partition(" ")
+            return {"code": code, "error": text}
+        if asked["op"] != "load":
+            return {"step": _step_read(*reply[2:5]), "caller": reply[5]}
+        return {"steps": [_step_read(*reply[i:i + 3])
+                          for i in range(3, len(reply), 3)],
+                **({"next": reply[2]} if reply[2] else {})}
 
     def check(self) -> None:
         """Cancels the run if its time is up, or somebody has stopped it."""
@@ -101,7 +138,7 @@ class Held:
         if self._is_over:
             return
         self._is_over = self.run._is_over = True
-        self.run._saved.put(False)
+        self.run._hang_up()
         self._log(frame.get("traceback", ""))
         reason = self.run.cancel_reason
         if reason is not None:
@@ -113,5 +150,6 @@ class Held:
             self._encode(result=frame.get("result"), error=frame.get("error"),
                          output=self._output or None, **evidence),
             frame.get("error", ""), frame.get("retry", frame.get("after", "")),
-            "signal" if frame.get("signal") else "",
+            "flow" if frame.get("workflow")
+            else "signal" if frame.get("signal") else "",
             self._encode(state=frame["state"]) if "state" in frame else "")

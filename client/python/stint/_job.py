@@ -2,10 +2,12 @@
 """What `delay` returns."""
 from __future__ import annotations
 
+import functools
+import logging
 import time
 from typing import Any, Generic, NamedTuple, TypeVar, cast
 
-from . import aio
+from . import _run, aio
 from ._client import Client
 from ._default import default_client
 from ._errors import Error, TaskFailed
@@ -16,6 +18,14 @@ from ._watch import Watch
 
 R = TypeVar("R", covariant=True)
 YOUNG_S = 0.01  # a task that was queued so recently has hardly ended
+
+
+@functools.cache  # once for each function
+def _warn_of_waiting(function: str) -> None:
+    logging.getLogger("stint").warning(
+        "%s waits for another task with get(), and occupies a worker "
+        "meanwhile. If all workers do that, the other task never starts. Use "
+        "current_run().call() instead.", function)
 
 
 class Habit:
@@ -64,6 +74,9 @@ class Job(Generic[R]):
         return completed_read(origin.function, *told) if told else None
 
     def _get(self, client: Client, timeout: float | None) -> R:
+        run = _run._running()
+        if run is not None and not run._is_over:
+            _warn_of_waiting(run.function)
         task, now = None, time.monotonic()
         origin = vars(self).pop("_origin", None)  # only one thread gets it
         if origin and now - origin.at < YOUNG_S and \

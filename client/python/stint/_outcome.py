@@ -12,6 +12,7 @@ from types import TracebackType
 from typing import Any
 
 from . import _json
+from ._errors import StepFailed
 from ._generated import ERROR_BYTES_MAX, JSON_DEPTH_MAX, RESULT_BYTES_MAX
 from ._registry import Errors, Handler
 from ._run import NO_STEPS, Again, NoRetry, Retry, Run
@@ -23,6 +24,7 @@ TEXT_BYTES_MAX = 256 * 1024  # of output: the worker keeps less
 
 _HERE = os.path.dirname(os.path.abspath(__file__)) + os.sep
 _FINAL = "_stint_is_final"  # an attribute of exceptions
+_UNRUN = "_stint_is_unrun"  # another one
 
 
 class _Done(Frame):
@@ -58,7 +60,7 @@ def _error_of(e: BaseException) -> str:
         text = str(e)
     except Exception:
         text = "(its text cannot be made)"
-    if isinstance(e, (Retry, NoRetry)):
+    if isinstance(e, (Retry, NoRetry, StepFailed)):
         return text
     return "%s: %s" % (name, text) if text else name
 
@@ -75,8 +77,14 @@ def failed(e: BaseException, retry_on: Errors | None = None) -> Frame:
                   "error": clean(_error_of(e), ERROR_BYTES_MAX),
                   "error_class": clean(path, ERROR_BYTES_MAX)}
     tb = _own_traceback(e.__traceback__)
+    if isinstance(e, StepFailed) and e.error_class:
+        out["error_class"] = e.error_class
     if isinstance(e, Retry):
         out["retry"] = e.after or "now"
+    elif _UNRUN in vars(e):
+        out["unrun"] = True
+    elif _is_one_of(e, (StepFailed,)):  # every replay would raise it again
+        out["retry"] = "never"
     elif isinstance(e, NoRetry) or _FINAL in vars(e) or (
             retry_on is not None and isinstance(e, Exception)
             and not _is_one_of(e, retry_on)):
@@ -118,8 +126,15 @@ def raised(e: BaseException, run: Run, handler: Handler) -> Frame:
     return failed(e, handler.retry_on)
 
 
-def _final(e: Exception) -> Exception:
+def final(e: Exception) -> Exception:
+    """Marks an error that another try would only repeat."""
     setattr(e, _FINAL, True)
+    return e
+
+
+def unrun(e: Exception) -> Exception:
+    """Marks an error that is the worker's, so that the task goes back."""
+    setattr(e, _UNRUN, True)
     return e
 
 
@@ -132,11 +147,11 @@ def done(value: Any, codec: Codec) -> Frame:
         data = value if codec.is_plain else codec.encode_result(value)
         text = _json.dumps(data)
     except _json.Unfit as why:
-        raise _final(TypeError("the result %s" % why)) from None
+        raise final(TypeError("the result %s" % why)) from None
     size = len(text.encode("utf-8"))
     if size > RESULT_BYTES_MAX:
-        raise _final(ValueError("the result has %d bytes of JSON, more than %d"
-                                % (size, RESULT_BYTES_MAX)))
+        raise final(ValueError("the result has %d bytes of JSON, more than %d"
+                               % (size, RESULT_BYTES_MAX)))
     out = _Done(type="done", result=data)
     out.text = text
     return out
@@ -171,8 +186,8 @@ def returned(value: Any, run: Run, handler: Handler) -> Frame:
     runs = run.runs or [run]
     if value is not None:
         if not isinstance(value, (list, tuple)) or len(value) != len(runs):
-            raise _final(TypeError("the function must return None or a list of "
-                                   "%d answers" % len(runs)))
+            raise final(TypeError("the function must return None or a list of "
+                                  "%d answers" % len(runs)))
         for one, answer in zip(runs, value):
             one.answer(answer)
     return {"type": "done"}

@@ -14,10 +14,12 @@ from typing import Any
 
 from . import _hooks, _outcome, _run, _trace
 from ._gate import Gate, Way, in_this_task
+from ._journal import AWAITING, BLOCKING, finish
 from ._loop import Loop
 from ._outcome import Frame
 from ._registry import Handler
 from ._run import Run
+from ._workflow import Workflow
 
 
 def _invoke(run: Run, handler: Handler) -> Any:
@@ -33,9 +35,16 @@ async def _call_async(gate: Gate, handler: Handler) -> Frame:
     with _trace.running():
         try:
             run._is_in_function = True
-            value = await _invoke(run, handler)
-            while inspect.iscoroutine(value):  # of a decorator
-                value = await value
+            try:
+                value = await _invoke(run, handler)
+                while inspect.iscoroutine(value):  # of a decorator
+                    value = await value
+            except BaseException as e:
+                if run._flow is not None:
+                    await run._flow.end(AWAITING, e)
+                raise
+            if run._flow is not None:
+                await run._flow.end(AWAITING, None)
         except asyncio.CancelledError as e:
             raise gate.own_error(e) from None
         finally:
@@ -108,6 +117,15 @@ def _enter_async(manager: Any, stack: contextlib.ExitStack, gate: Gate,
         variable.set(value)
 
 
+def _end_workflow(flow: Workflow, raised: BaseException | None, gate: Gate,
+                  loop: Loop) -> None:
+    if flow.is_idle():
+        finish(flow.end(BLOCKING, raised))
+    else:  # its steps may be tasks on the loop
+        _await(flow.end(AWAITING, raised), gate, loop,
+               contextvars.copy_context())
+
+
 def _call(gate: Gate, handler: Handler, loop: Loop) -> Frame:
     """Calls the function itself, inside all hooks."""
     run = gate.run
@@ -117,6 +135,13 @@ def _call(gate: Gate, handler: Handler, loop: Loop) -> Frame:
             value = _invoke(run, handler)
             while hasattr(type(value), "__await__"):
                 value = _await(value, gate, loop, contextvars.copy_context())
+        except BaseException as e:
+            if run._flow is not None:
+                _end_workflow(run._flow, e, gate, loop)
+            raise
+        else:
+            if run._flow is not None:
+                _end_workflow(run._flow, None, gate, loop)
         finally:
             run._is_in_function = False
             gate.close()

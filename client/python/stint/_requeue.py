@@ -73,11 +73,12 @@ def _rule_send(link: Link, part: str, id: str, mark: str, rule: str) -> None:
 
 
 def requeue_all(link: Link, refs: Iterable[str], reset: bool,
-                dependents: Collection[str] = ()) -> list[Failed]:
+                dependents: Collection[str] = (), *,
+                mark: str = "") -> list[Failed]:
     """Requeues each PART/ID, all with one mark. Returns the refusals. Any
     failed parent fails a dependent, and the child of a refused task. A task
     with after_batch is held until the others, perhaps members, are done."""
-    mark, strict = str(secrets.randbits(48)), set(dependents)
+    mark, strict = mark or str(secrets.randbits(48)), set(dependents)
     refusals: dict[str, Failed] = {}
     held: list[list[str]] = []
     stack = [*refs, *dependents][::-1]

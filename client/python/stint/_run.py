@@ -10,13 +10,19 @@ import queue
 import threading
 import time
 import weakref
-from collections.abc import Callable
+from collections.abc import Callable, Iterable, Mapping
 from contextvars import ContextVar
-from datetime import datetime
-from typing import Any
+from datetime import datetime, timedelta
+from typing import TYPE_CHECKING, Any, overload
 
 from ._errors import Error
 from ._step_value import state_copy
+
+if TYPE_CHECKING:
+    from ._client import Client
+    from ._step_types import AwaitedSteps, Child, ChildOfOne, Item, P, T
+    from ._steps import Steps
+    from ._workflow import Workflow
 
 
 class Cancelled(BaseException):
@@ -74,6 +80,10 @@ NO_STEPS = "steps need a newer worker, or a function without collect"
 class Run:
     """One execution of a task. `current_run()` returns it."""
 
+    _flow: Workflow | None = None  # from its first step on
+    # Returns the client for its children, unless that is the default one.
+    _client: Callable[[], Client] | None = None
+
     def __init__(self, frame: dict[str, Any],
                  send: Callable[[Run, dict[str, Any]], None]) -> None:
         #: The whole task, as a program gets it on its standard input.
@@ -109,6 +119,7 @@ class Run:
         #: The data of the signal that began this step, or None.
         self.signal_data: Any = self.task.get("step", {}).get("signal")
         self._has_steps = frame.get("steps") is True
+        self._has_workflows = "workflows" in frame
         self._saving = threading.Lock()
         # True for each state that Redis has; False: no answer will come.
         self._saved: queue.SimpleQueue[bool] = queue.SimpleQueue()
@@ -188,6 +199,84 @@ class Run:
         """Adds a line to the run's output. If the text contains `!clear!`, all
         earlier output is dropped."""
         self._send(self, {"type": "output", "text": "%s\n" % text})
+
+    def _hang_up(self) -> None:
+        """Ends the waits for the worker's answers."""
+        self._saved.put(False)
+        if self._flow is not None:
+            self._flow.hang_up()
+
+    # ---- Workflows ----------------------------------------------------------
+
+    def _steps_make(self, is_async: bool | None) -> Steps:
+        from . import _steps, _workflow  # they import this module
+        if not self._has_steps:
+            raise RuntimeError(NO_STEPS)
+        flow = vars(self).setdefault("_flow", _workflow.Workflow(self))
+        return _steps.Steps(flow, is_async)
+
+    @functools.cached_property
+    def _steps(self) -> Any:
+        return self._steps_make(None)
+
+    @functools.cached_property
+    def aio(self) -> AwaitedSteps:
+        """Has `step`, `sleep`, `wait_for`, `call` and `map` with the types that
+        they have in an `async def`, for type checkers."""
+        return self._steps_make(True)
+
+    @property
+    def step_key(self) -> str:
+        """Within the function of a step: 32 hex digits that are the same for
+        each try of this step, and differ from those of any other. Pass them to
+        services that deduplicate."""
+        key: str = self._steps._flow.key()
+        return key
+
+    def step(self, name: str, fn: Callable[P, T], /, *args: P.args,
+             **vars: P.kwargs) -> T:
+        """Calls the function with the arguments, and returns its value once
+        Redis has it. Later runs get that value without a call. If the function
+        raises, the run fails and the step is tried again, as `retry_failed`
+        allows. After the last try it raises StepFailed. In an `async def`,
+        await this method and the next four."""
+        value: T = self._steps.step(name, fn, *args, **vars)
+        return value
+
+    def sleep(self, name: str, until: float | timedelta | datetime) -> Any:
+        """Lets the workflow go on after so many seconds, or at that time.
+        Meanwhile it occupies no worker."""
+        return self._steps.sleep(name, until)
+
+    def wait_for(self, name: str,
+                 timeout: float | timedelta | None = None) -> Any:
+        """Waits for a signal with this name, and returns its data. Returns None
+        after `timeout` seconds. Meanwhile the workflow occupies no worker."""
+        return self._steps.wait_for(name, timeout)
+
+    @overload
+    def call(self, name: str, task: Child[P, T], /, *args: P.args,
+             **vars: P.kwargs) -> T: ...
+    @overload
+    def call(self, name: str, task: str | Mapping[str, Any], /, *args: Any,
+             **vars: Any) -> Any: ...
+    def call(self, name: str, task: Any, /, *args: Any, **vars: Any) -> Any:
+        """Queues one task, waits without occupying a worker, and returns its
+        result. Raises ChildFailed if it does not complete. `task` is a function
+        under @task, what its `options` returns, the name of a function, or a
+        dict with "function" and options."""
+        return self._steps.call(name, task, *args, **vars)
+
+    @overload
+    def map(self, name: str, task: ChildOfOne[Item, T],
+            items: Iterable[Item]) -> list[T]: ...
+    @overload
+    def map(self, name: str, task: str | Mapping[str, Any],
+            items: Iterable[Any]) -> list[Any]: ...
+    def map(self, name: str, task: Any, items: Iterable[Any]) -> Any:
+        """Does what `call` does for each item, all at once. Returns the results
+        in the order of the items."""
+        return self._steps.map(name, task, items)
 
 
 _current: Run | None = None  # it has the process to itself

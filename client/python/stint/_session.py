@@ -37,7 +37,8 @@ from . import (
     _run,
     _shield,
 )
-from ._frames import BrokenFrame, Frames, frame
+from ._client import Client
+from ._frames import BrokenFrame, Frames, decode, frame
 from ._gate import Gate
 from ._generated import JSON_DEPTH_MAX
 from ._loop import SIGNAL_S, Loop
@@ -51,6 +52,7 @@ NAG_S = 0.1     # repeats the signal: one just before a system call is missed
 GRACE_S = 5.0   # unless the worker names its own
 SETTLE_S = 1.0  # for what a failed run has left to end by itself
 _SAVED = b'{"type":"saved","run":"%s",'  # as the worker writes it
+_STEPPED = b'{"type":"stepped",'
 
 
 class Lost(Exception):
@@ -72,6 +74,8 @@ class Session:
 
     #: The process is an application that has other work, too.
     is_guest = False
+    #: Returns the client for the children of workflows. None: the default one.
+    client: Callable[[], Client] | None = None
 
     def __init__(self, sock: socket.socket, loop: Loop, *, threads: bool,
                  grace: float) -> None:
@@ -130,7 +134,9 @@ class Session:
         """Sends a frame; one of a run only while the run goes on."""
         if run is not None:
             o = dict(o, run=run.run_id)
-        data = frame(_json.dumps(o, JSON_DEPTH_MAX + 1))
+        self._send_data(frame(_json.dumps(o, JSON_DEPTH_MAX + 1)), run)
+
+    def _send_data(self, data: bytes, run: Run | None) -> None:
         _shield.enter()
         try:
             with self._lock:
@@ -142,6 +148,9 @@ class Session:
     def _send_of_run(self, run: Run, o: Frame) -> None:
         if os.getpid() != self._pid:
             raise RuntimeError("a forked process is not part of the run")
+        if o["type"] == "step":
+            self._send_step(run, frame(o["json"]), o["blocks"])
+            return
         if o["type"] == "answer":
             o = _outcome.answered(o["value"], run, handlers[run.function])
             active = self._active.get(run.run_id)
@@ -150,28 +159,40 @@ class Session:
                 return
         if "text" in o:
             o["text"] = _outcome.clean(o["text"], _outcome.TEXT_BYTES_MAX)
-        if o["type"] == "save" and self._may_read_here() and (
-                threading.get_ident() == self._server and not run._overlaps):
-            self._save_here(run, o)
-        else:
+        if o["type"] != "save" or not self._is_served_here(run):
             self._send(o, run)
+        elif self._ask_here(run, partial(self._send, o, run),
+                            _SAVED % run.run_id.encode()):
+            run._saved.put(True)
 
-    def _save_here(self, run: Run, o: Frame) -> None:
-        """Sends a state, and takes the answer without waking the reader. Any
-        other frame stays in the socket, for the reader."""
+    def _send_step(self, run: Run, data: bytes, blocks: bool) -> None:
+        send = partial(self._send_data, data, run)
+        if not blocks or not self._is_served_here(run):
+            send()
+        elif answer := self._ask_here(run, send, _STEPPED):
+            self._on_stepped(decode(answer))
+
+    def _is_served_here(self, run: Run) -> bool:
+        return (self._may_read_here() and not run._overlaps
+                and threading.get_ident() == self._server)
+
+    def _ask_here(self, run: Run, send: Callable[[], None],
+                  head: bytes) -> bytes | None:
+        """Sends a frame, and takes an answer that begins with `head` without
+        waking the reader. Any other frame stays in the socket, for the reader.
+        """
         with self._receiving:
             try:
                 self._set_watched(False)
-                self._send(o, run)
+                send()
                 if run.is_cancelled() or run._is_over or self._frames.rest:
-                    return
+                    return None
                 with contextlib.suppress(OSError):  # the reader will tell
                     data = self._sock.recv(1024, socket.MSG_PEEK)
                     size = 4 + int.from_bytes(data[:4], "big")
-                    if len(data) >= size and data.startswith(
-                            _SAVED % run.run_id.encode(), 4):
-                        self._sock.recv(size)
-                        run._saved.put(True)
+                    if len(data) >= size and data.startswith(head, 4):
+                        return self._sock.recv(size)[4:]
+                return None
             finally:
                 self._set_watched(True)
 
@@ -190,7 +211,7 @@ class Session:
             if was_alone:
                 self._alone, self._members = None, {}
             self._write(data, is_last=was_alone)
-        run._saved.put(False)
+        run._hang_up()
 
     # ---- Cancelling ---------------------------------------------------------
 
@@ -204,8 +225,8 @@ class Session:
     def _cancel(self, active: _Active, reason: str) -> None:
         for one in (active.run, *active.run.runs):
             one.cancel_reason = one.cancel_reason or reason
-        active.run._saved.put(False)
         active.gate.knock()
+        active.run._hang_up()
         _leftovers.kill_awaited(active.run)
 
     def _is_nagging(self) -> bool:
@@ -299,7 +320,7 @@ class Session:
                         "@task(collect=True)" % run.function)
             return
         active = _Active(run, handlers[run.function])
-        run._is_guest = self.is_guest
+        run._is_guest, run._client = self.is_guest, self.client
         run._overlaps = self.is_guest or o.get("concurrent") is True
         if o.get("concurrent") is not True:
             if self._alone is not None:
@@ -334,6 +355,11 @@ class Session:
     def _on_saved(self, o: Frame) -> None:
         if active := self._active.get(o["run"]):
             active.run._saved.put(True)
+
+    def _on_stepped(self, o: Frame) -> None:
+        active = self._active.get(o["run"])
+        if active is not None and active.run._flow is not None:
+            active.run._flow.journal.hear(o)
 
     def _on_end(self) -> None:
         """Ends the runs, since the worker is gone."""
@@ -499,6 +525,7 @@ class Session:
 _FRAMES: dict[str, Callable[[Session, Frame], None]] = {
     "ping": Session._on_ping, "run": Session._on_run,
     "cancel": Session._on_cancel, "saved": Session._on_saved,
+    "stepped": Session._on_stepped,
     "ready": lambda session, _: session._ready(),
     "exit": lambda session, _: session._hand_over(False),
 }

@@ -3,6 +3,7 @@
 its result by their annotations."""
 from __future__ import annotations
 
+import functools
 import inspect
 import types
 import typing
@@ -19,6 +20,7 @@ Arguments = tuple[list[Any], dict[str, Any]]
 _Convert = Callable[[Parameter, Any], Any]
 _MANY = (Parameter.VAR_POSITIONAL, Parameter.VAR_KEYWORD)
 _SHAPES_MAX = 16
+_CODECS_KEPT = 1000
 
 
 class WrongCall(Refused, TypeError):
@@ -174,3 +176,23 @@ class Signature:
             if name not in needed and self._is_default(every[name], data):
                 del bound.arguments[name]
         return list(bound.args), bound.kwargs
+
+
+# By the id of a function's code. The entry keeps that code alive.
+_result_codecs: dict[int, tuple[object, Codec]] = {}
+
+
+def result_codec(fn: Callable[..., Any]) -> Codec:
+    """Returns the codec for what a step's function returns. A lambda is made
+    anew in each run, but its code stays."""
+    while isinstance(fn, functools.partial):
+        fn = fn.func
+    code = getattr(inspect.unwrap(fn), "__code__", None)
+    if code is None:
+        return Signature(fn).result
+    kept = _result_codecs.get(id(code))
+    if kept is None:
+        if len(_result_codecs) >= _CODECS_KEPT:
+            _result_codecs.clear()
+        kept = _result_codecs[id(code)] = code, Signature(fn).result
+    return kept[1]

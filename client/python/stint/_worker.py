@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import functools
 import contextvars
 import os
 import shutil
@@ -17,7 +18,8 @@ from collections.abc import Sequence
 from concurrent.futures import Future
 
 from . import _memory
-from ._default import _PROGRAM
+from ._client import Client
+from ._default import _PROGRAM, _embedded_url
 from ._errors import Error
 from ._loop import SIGNAL_S, Loop
 from ._registry import handlers
@@ -90,6 +92,7 @@ class Worker:
             self._words += ["--log-level", "warn"]
         self._words += options
         self._url, self._grace, self._program = url, grace, program
+        self._namespace = namespace
         self._process: subprocess.Popen[bytes] | None = None
         self._thread: threading.Thread | None = None
         self._closing = threading.Event()
@@ -106,6 +109,10 @@ class Worker:
              str(sock.fileno()), *self._words], env=env, start_new_session=True,
             stdin=subprocess.DEVNULL, pass_fds=[sock.fileno()])
 
+    def _client_make(self) -> Client:
+        return Client(self._url or os.environ.get("STINT_URL")
+                      or _embedded_url(), namespace=self._namespace)
+
     def _serve(self, loop: asyncio.AbstractEventLoop | None,
                started: Future[None]) -> None:
         with contextlib.ExitStack() as stack:
@@ -114,6 +121,8 @@ class Worker:
             own = Loop(loop or asyncio.new_event_loop())
             stack.callback(own.close)
             guest = _Guest(ours, own, self._grace, started)
+            if self._url is not None or self._namespace is not None:
+                guest.client = functools.cache(self._client_make)
             guest.start()
             stack.callback(guest.stop)
             if self._closing.is_set():

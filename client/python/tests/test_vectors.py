@@ -9,6 +9,7 @@ from stint import _cron, _text
 from stint._errors import Error, Refused
 from stint._task import Task
 from stint._url import Url
+from stint._workflow import step_key
 
 VECTORS = os.path.join(
     os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "tests",
@@ -67,6 +68,11 @@ class Vectors(unittest.TestCase):
         for v in load("unique_ids.json"):
             with self.subTest(v["key"]):
                 self.assertEqual(_text.id_join(v["id"], v["key"]), v["made"])
+
+    def test_steps_have_their_keys(self):
+        for v in load("step_keys.json"):
+            with self.subTest(v["text"]):
+                self.assertEqual(step_key(v["task"], v["name"]), v["key"])
 
     def test_times_are_read_and_written(self):
         for v in load("times.json"):

@@ -2,6 +2,7 @@
 """A user's program for mypy --strict (tests/lint/python). Each `type: ignore`
 marks a line that mypy must reject: it reports those that are not needed."""
 from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
 from datetime import timedelta
 from typing import Any
 
@@ -39,6 +40,56 @@ def measure(run: stint.Run) -> Iterator[None]:
 @stint.on_queue
 def tenant(task: Mapping[str, Any]) -> dict[str, int]:
     return {"tenant": 1}
+
+
+@dataclass
+class Order:
+    id: int
+    total: float
+    items: list[str]
+
+
+def charge(id: int) -> bytes:
+    return b""
+
+
+def refund(payment: bytes) -> str:
+    return ""
+
+
+@task
+def print_label(item: str, copies: int = 1) -> int:
+    return copies
+
+
+@task
+async def ship(labels: list[int]) -> str:
+    return ""
+
+
+@task(retry_failed=5)
+def fulfil(order: Order) -> str:
+    run = stint.current_run()
+    payment = run.step("charge", charge, order.id)
+    run.sleep("cooling-off", timedelta(hours=1))
+    if order.total > 1000 and not run.wait_for("approval", timeout=86400):
+        return run.step("refund", refund, payment)
+    labels = run.map("labels", print_label, order.items)
+    return run.call("ship", ship, labels)
+
+
+async def steps(run: stint.Run) -> None:
+    assert_type(run.step("a", charge, 1), bytes)
+    await run.step("a", fetch, "x")
+    await run.sleep("a", 1)
+    assert_type(await run.aio.step("a", fetch, "x"), str)
+    assert_type(await run.aio.step("a", charge, 1), bytes)
+    assert_type(await run.aio.call("a", add.options(priority=1), 1, b=2), int)
+    assert_type(await run.aio.map("a", print_label, ["x"]), list[int])
+    run.call("a", {"function": "resize", "group": "images"}, 1)
+    run.step("a", charge, "x")  # type: ignore[arg-type]
+    run.call("a", ship, "x")  # type: ignore[call-overload]
+    run.map("a", print_label, [1])  # type: ignore[misc]
 
 
 async def right() -> None:

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: MIT
+// Queues the children of a workflow and reads how they have ended, with the ordinary client.
+import {Refused, StintError} from './errors.js';
+import {cut, markUnrun} from './failure.js';
+import {ERROR_BYTES_MAX} from './generated.js';
+import {Trouble, WAITS} from './journal.js';
+import {groupOf} from './names.cjs';
+import {parentPlace} from './parents.js';
+import {sealReady} from './seal.js';
+import {hasEnded, isThere, outcomeRead, reasonOf, stateRead} from './status.js';
+
+/** @typedef {import('./groups.js').Groups} Groups */
+/** A child's result in an array, or what failureMake returns.
+ * @typedef {any} Outcome */
+
+const TRIES_MAX = 3;
+
+/** Returns PART/ID for each GROUP/ID.
+ * @param {Groups} groups @param {string[]} refs */
+export function refsPlaced(groups, refs) {
+    return refs.map((ref) => parentPlace(groups, ref));
+}
+
+/** Sorts PLACE/ID by their places.
+ * @param {string[]} refs @returns {Map<string, string[]>} the ids of each */
+function byPlace(refs) {
+    const places = new Map();
+    for (const [place, id] of refs.map((ref) => ref.split('/')))
+        (places.get(place) ?? places.set(place, []).get(place)).push(id);
+    return places;
+}
+
+/** Queues those that are not there yet. Returns GROUP/ID of all.
+ * @param {import('./client.js').Client} client @param {Groups} groups
+ * @param {Record<string, any>[]} tasks of one group @param {boolean} mayExist */
+export async function tasksQueue(client, groups, tasks, mayExist) {
+    const group = groupOf(tasks[0]) ?? 'main', ids = tasks.map(({id}) => id);
+    for (let tries = 1; ; tries++) {
+        let there = new Map();
+        if (mayExist || tries > 1) {
+            await groups.refresh(group);
+            there = await groups.look(group, ids);
+        }
+        try {
+            const queued = await client.queueTasks(tasks.filter(({id}) => !there.has(id)));
+            return ids.map((id) => `${group}/${there.has(id) ? id : queued.shift()}`);
+        } catch (err) { // a run that has lost the task may still queue
+            if (tries === TRIES_MAX || !(err instanceof Refused) || err.code !== 'EXISTS' ||
+                err.errors.id === undefined)
+                throw err;
+        }
+    }
+}
+
+/** Returns the status of each task that is still there, by PART/ID. It is STOPPING while a
+ * run is being stopped.
+ * @param {Groups} groups @param {string[]} refs @returns {Promise<Map<string, string>>} */
+export async function statusesRead(groups, refs) {
+    const found = new Map();
+    for (const [group, ids] of byPlace(refs)) {
+        await groups.refresh(group);
+        const here = await groups.look(group, ids);
+        for (const id of ids.filter((one) => isThere(here.get(one)?.[1] ?? ''))) {
+            const {status, rules} = stateRead(here.get(id)[0]);
+            found.set(`${groups.route(group, id)}/${id}`,
+                      status === 'RUNNING' && rules.stopping ? 'STOPPING' : status);
+        }
+    }
+    return found;
+}
+
+/** @param {string} id @param {string} group @param {string} status @param {string} error
+ * @param {string | null} errorClass @returns {Outcome} */
+export function failureMake(id, group, status, error, errorClass = null) {
+    return {id, group, status, error: cut(error, ERROR_BYTES_MAX), error_class: errorClass};
+}
+
+/** @param {string} ref @param {string[]} reply of task_status about it @returns {Outcome} */
+function outcomeOf(ref, [record, task, , payload]) {
+    const [group, id] = ref.split('/');
+    if (!isThere(task))
+        return failureMake(id, group, 'GONE', 'it has been deleted');
+    const st = stateRead(record), {result, error, evidence, locked} = outcomeRead(payload);
+    if (!hasEnded(st.status)) // somebody has requeued it just now
+        throw WAITS;
+    if (locked)
+        throw new Trouble(markUnrun(new StintError('NOAUTH', `the outcome of ${id} is ${locked}`)));
+    return st.status === 'COMPLETED' ? [result]
+        : failureMake(id, group, st.status, error || reasonOf(st, '', null, 0),
+                      evidence?.error_class);
+}
+
+/** @param {Groups} groups @param {string[]} refs at most BATCH_TASKS_MAX */
+export async function outcomesRead(groups, refs) {
+    await sealReady();
+    const placed = refsPlaced(groups, refs), replies = new Map();
+    for (const [part, left] of byPlace(placed))
+        while (left.length > 0) {
+            const reply = await groups.caller.call('task_status', part, ['outcomes', ...left]);
+            // It tells of as many as it has room for.
+            left.splice(0, Math.floor((reply.length - 1) / 5)).forEach((id, i) =>
+                replies.set(`${part}/${id}`, reply.slice(1 + 5 * i, 5 + 5 * i)));
+        }
+    return refs.map((ref, i) => outcomeOf(ref, replies.get(placed[i])));
+}

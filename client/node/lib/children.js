@@ -1,0 +1,249 @@
+// SPDX-License-Identifier: MIT
+// Does run.call and run.map: queues the children of a workflow with the ordinary client,
+// and stores how they have ended.
+//
+// A child's id follows from the key of its step, so a run that repeats the queueing queues
+// nothing twice. Lists that are too long for one step are stored in its parts: NAME#ids0,
+// NAME#ids1, ... and NAME#results0, ...
+import {createHash} from 'node:crypto';
+
+import {RETRIED} from './caller.js';
+import {outcomesRead, refsPlaced, statusesRead, tasksQueue} from './child_tasks.js';
+import {ChildFailed, Refused, StepFailed} from './errors.js';
+import {cut, markFinal} from './failure.js';
+import {BATCH_TASKS_MAX, ERROR_BYTES_MAX, RESULT_BYTES_MAX} from './generated.js';
+import {Trouble, WAITS} from './journal.js';
+import {jsonWrite} from './json.js';
+import {CALLEE, GROUPS} from './names.cjs';
+import {valuesRead} from './options.js';
+import {idJoin} from './parts.js';
+import {requeueAll} from './requeue.js';
+import {keysLoad} from './seal.js';
+import {hasEnded} from './status.js';
+import {taskMake} from './task.js';
+import {decoded, stepKey} from './workflow.js';
+
+/** @typedef {import('./child_tasks.js').Outcome} Outcome */
+/** @typedef {import('./client.js').Client} Client */
+/** @typedef {import('./journal.js').Step} Step */
+
+/** What run.call is given.
+ * @typedef {object} Callee
+ * @property {Record<string, any>} options of its tasks
+ * @property {(args: unknown[]) => Promise<Record<string, any>>} task makes one of them
+ * @property {import('./schema.cjs').Schema} [result]
+ * @property {(...args: unknown[]) => unknown} [direct] */
+
+/** @param {any} given @returns {Callee} */
+export function calleeRead(given) {
+    const options = typeof given === 'string' ? {function: given} : given;
+    if (given?.[CALLEE] === undefined && typeof options?.function !== 'string')
+        throw new TypeError('a child is what task() returns, or the name of a function. ' +
+                            'For other functions, use run.step');
+    const callee = given[CALLEE] ?? {options, task: async (args) => ({...options, args})};
+    const {f, errors} = valuesRead(callee.options);
+    if (Object.keys(errors).length > 0)
+        throw new Refused('INVALID', errors);
+    if (f.id !== undefined)
+        throw new TypeError('a child gets its id from its workflow: use the option unique instead');
+    if ((f.repeats ?? (f.cronline ? 0 : 1)) === 0)
+        throw new TypeError('a child that repeats without end has no result');
+    return callee;
+}
+
+/** Returns what the step returns, or throws ChildFailed.
+ * @param {string} name @param {Callee} callee @param {Outcome[]} outcomes
+ * @param {boolean} isMap */
+export async function returned(name, callee, outcomes, isMap) {
+    const results = await Promise.all(outcomes.map((one) =>
+        Array.isArray(one) ? decoded(callee.result, name, one[0]) : null));
+    const failures = outcomes.flatMap((one, index) => Array.isArray(one) ? [] : [{index, ...one}]);
+    if (failures.length > 0)
+        throw new ChildFailed(name, failures, results);
+    return isMap ? results : results[0];
+}
+
+/** Writes each value by itself, since it may have the greatest depth.
+ * @param {Outcome} one */
+const outcomeWrite = (one) => Array.isArray(one) ? `[${jsonWrite(one[0])}]` : JSON.stringify(one);
+
+// One run.call or run.map in one run.
+export class Children {
+    #run;
+    #journal;
+    #name;
+    #callee;
+    #calls;
+    #isMap;
+    /** @type {Step | undefined} */
+    #stored;
+    #key;
+    #count;
+
+    /** @param {import('./workflow.js').Workflow} flow @param {string} name
+     * @param {Callee} callee @param {unknown[][]} calls @param {boolean} isMap */
+    constructor({run, journal}, name, callee, calls, isMap) {
+        this.#run = run;
+        this.#journal = journal;
+        this.#name = name;
+        this.#callee = callee;
+        this.#calls = calls;
+        this.#isMap = isMap;
+        this.#stored = journal.steps.get(name);
+        // The first run fixes both, whatever later runs are given.
+        this.#key = this.#stored?.key ?? stepKey(run.task, name);
+        this.#count = this.#stored?.count ?? calls.length;
+    }
+
+    /** @param {() => Client} clientGet */
+    async do(clientGet) {
+        const step = ['COMPLETED', 'FAILED'].includes(this.#stored?.status) ? this.#stored
+            : await this.#goOn(clientGet).catch((err) => this.#onError(err));
+        if (!step.parts && step.status === 'FAILED')
+            throw new StepFailed(this.#name, step.error, step.error_class);
+        const outcomes = step.parts
+            ? Array.from({length: step.parts}, (_, k) => this.#part('results', k).outcomes).flat()
+            : (this.#isMap ? step.result : [step.result]).map((one) => [one]);
+        return returned(this.#name, this.#callee, outcomes, this.#isMap);
+    }
+
+    /** @param {any} err */
+    #onError(err) {
+        if (err instanceof Refused)
+            return this.#fail(`a child was refused: ${err.message}`, 'Refused', 0);
+        if (!RETRIED.includes(err?.code))
+            throw err === WAITS || err instanceof Trouble ? err : new Trouble(err);
+        this.#run.log(`stint: step ${this.#name} will be tried again: ${err.message}\n`);
+        throw WAITS; // that Redis is away must not cost an attempt
+    }
+
+    /** @param {string} what @param {number} k */
+    #part(what, k) {
+        return this.#journal.steps.get(`${this.#name}#${what}${k}`);
+    }
+
+    /** @param {() => Client} clientGet */
+    async #goOn(clientGet) {
+        const client = clientGet(), groups = await client[GROUPS]();
+        /** @type {string[][]} */
+        const chunks = Array.from({length: Math.ceil(this.#count / BATCH_TASKS_MAX)},
+                                  (_, k) => this.#part('ids', k)?.children ?? []);
+        const isRequeued = this.#stored?.status === 'REQUEUED';
+        if (isRequeued)
+            await this.#requeue(groups, chunks.flat());
+        const tasks = chunks.every((chunk) => chunk.length > 0) ? [] : await this.#tasksMake();
+        if (isRequeued || this.#stored === undefined || tasks.length > 0)
+            await this.#journal.ask('call', this.#name, '',
+                                    JSON.stringify({key: this.#key, count: this.#count}));
+        for (const [k, chunk] of chunks.entries())
+            if (chunk.length === 0)
+                chunk.push(...await this.#queue(client, groups, tasks, k));
+        const refs = chunks.flat();
+        const left = this.#stored === undefined // they have just been queued
+            ? [...new Set(refsPlaced(groups, refs.slice(-BATCH_TASKS_MAX)))]
+            : [...await statusesRead(groups, refs)].flatMap(([ref, status]) =>
+                hasEnded(status) ? [] : [ref]);
+        await this.#waitFor(left);
+        return this.#collect(groups, chunks);
+    }
+
+    /** A later run looks at the children before the last 250.
+     * @param {string[]} left PART/ID of each */
+    async #waitFor(left) {
+        if (left.length === 0)
+            return;
+        await this.#journal.ask('join', this.#name, '', '', left.slice(-BATCH_TASKS_MAX));
+        throw WAITS;
+    }
+
+    /** Requeues the children that have not completed. Some may have to end first.
+     * @param {import('./groups.js').Groups} groups @param {string[]} refs */
+    async #requeue(groups, refs) {
+        const statuses = [...await statusesRead(groups, refs)];
+        const failed = statuses.flatMap(([ref, status]) =>
+            hasEnded(status) && status !== 'COMPLETED' ? [ref] : []);
+        // The mark stays until the workflow is requeued again.
+        const mark = createHash('sha256').update(
+            `${this.#key} ${this.#stored.attempts} ${this.#stored.stop ?? 0}`).digest();
+        await requeueAll(groups.caller, groups, failed, ['0', String(mark.readUIntBE(0, 6))]);
+        await this.#waitFor(statuses.flatMap(([ref, status]) => status === 'STOPPING' ? [ref] : []));
+    }
+
+    // Checks the arguments of all children before the first is queued.
+    async #tasksMake() {
+        try {
+            if (this.#calls.length !== this.#count)
+                throw new RangeError(`step ${this.#name} began with ${
+                    this.#count} items, and now has ${this.#calls.length}: get them from a step`);
+            return await Promise.all(this.#calls.map(this.#callee.task));
+        } catch (err) {
+            throw new Trouble(markFinal(err));
+        }
+    }
+
+    /** Queues the kth chunk of the tasks, and returns GROUP/ID of each.
+     * @param {Client} client @param {import('./groups.js').Groups} groups
+     * @param {Record<string, any>[]} tasks @param {number} k */
+    async #queue(client, groups, tasks, k) {
+        const first = k * BATCH_TASKS_MAX, {caller} = this.#journal;
+        const refs = await tasksQueue(
+            client, groups, tasks.slice(first, first + BATCH_TASKS_MAX).map((task, i) => {
+                const id = `${this.#key.slice(0, 20)}-${first + i}`;
+                if (!task.unique && !task.unique_for)
+                    return {...task, caller, id};
+                const {unique} = taskMake(task, 0, keysLoad()).options;
+                return {...task, caller, unique, id: idJoin(`${id}-0000`, unique)}; // in its part
+            }), this.#stored !== undefined);
+        if (refs.includes(`${this.#run.groupName}/${this.#run.id}`))
+            throw new Refused('INVALID', {
+                unique: 'the workflow itself owns this key, so it would wait for itself'});
+        await this.#journal.ask('part', `${this.#name}#ids${k}`, '', '', refs);
+        return refs;
+    }
+
+    /** Stores the outcomes, and ends the step.
+     * @param {import('./groups.js').Groups} groups @param {string[][]} chunks */
+    async #collect(groups, chunks) {
+        const failures = [];
+        let page = [], size = 0, parts = 0;
+        for (const chunk of chunks)
+            for (const one of await outcomesRead(groups, chunk)) {
+                const bytes = Buffer.byteLength(outcomeWrite(one)) + 1;
+                if (page.length > 0 && size + bytes > RESULT_BYTES_MAX) {
+                    await this.#pageStore(parts++, page);
+                    [page, size] = [[], 0];
+                }
+                page.push(one);
+                size += bytes;
+                if (!Array.isArray(one))
+                    failures.push(one);
+            }
+        if (failures.length === 0 && parts === 0) {
+            const results = page.map(([one]) => one), text = results.map(jsonWrite).join(',');
+            return {result: this.#isMap ? results : results[0], ...await this.#journal.ask(
+                'complete', this.#name, '0', `{"result":${this.#isMap ? `[${text}]` : text}}`)};
+        }
+        await this.#pageStore(parts++, page);
+        return failures.length > 0
+            ? this.#fail(ChildFailed.summary(failures, this.#count), failures[0].error_class, parts)
+            : {parts, ...await this.#journal.ask('complete', this.#name, '0', `{"parts":${parts}}`)};
+    }
+
+    /** @param {number} k @param {Outcome[]} outcomes */
+    async #pageStore(k, outcomes) {
+        const name = `${this.#name}#results${k}`;
+        await this.#journal.ask('part', name, '',
+                                `{"outcomes":[${outcomes.map(outcomeWrite).join(',')}]}`);
+        this.#journal.steps.set(name, {outcomes});
+    }
+
+    /** The value keeps key and count, since a requeue opens the step again.
+     * @param {string} error @param {string | null} errorClass @param {number} parts
+     * @returns {Promise<Step>} */
+    async #fail(error, errorClass, parts) {
+        const value = {error: cut(error, ERROR_BYTES_MAX), error_class: errorClass, parts,
+                       key: this.#key, count: this.#count};
+        return {...value,
+                ...await this.#journal.ask('fail', this.#name, '0 never', JSON.stringify(value))};
+    }
+}

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: MIT
+// The stored steps of a workflow as one run sees them, and the frames that read and
+// change them (worker/PROTOCOL.md, Workflows).
+import {StintError} from './errors.js';
+import {markFinal} from './failure.js';
+
+/** A step as frames have it, with the members of its value.
+ * @typedef {Record<string, any>} Step */
+
+// A step cannot go on, for a reason that is not its function's. The run fails with `error`.
+// The workflow must not catch that: it would undo work because of something that a later
+// run does not see.
+export class Trouble {
+    /** @param {unknown} error */
+    constructor(error) {
+        this.error = error;
+    }
+}
+
+// A step throws this if it cannot end in this run.
+export const WAITS = Symbol('the step waits');
+
+export class Journal {
+    /** @type {Map<string, Step>} the steps that earlier runs have stored */
+    steps = new Map();
+    caller = ''; // the word by which children name this workflow
+    #runId;
+    #send;
+    #n = 0;
+    /** @type {Map<number, {resolve: (answer: any) => void, reject: (why: Trouble) => void}>} */
+    #asked = new Map();
+    /** @type {Trouble | undefined} */
+    #end;
+
+    /** @param {string} runId @param {(frame: string) => void} send */
+    constructor(runId, send) {
+        this.#runId = JSON.stringify(runId);
+        this.#send = send;
+    }
+
+    /** Takes a frame "stepped".
+     * @param {Record<string, any>} answer */
+    hear(answer) {
+        const asked = this.#asked.get(answer.n);
+        this.#asked.delete(answer.n);
+        if (answer.code === undefined) {
+            asked?.resolve(answer);
+            return;
+        }
+        const err = new StintError(answer.code, answer.error);
+        asked?.reject(new Trouble(['INVALID', 'TOOBIG'].includes(err.code) ? markFinal(err) : err));
+    }
+
+    /** Ends all waits for an answer, since the run is cancelled or over.
+     * @param {unknown} why */
+    hangUp(why) {
+        this.#end ??= new Trouble(why);
+        this.#asked.forEach(({reject}) => reject(this.#end));
+        this.#asked.clear();
+    }
+
+    // Throws if the run is cancelled or over.
+    check() {
+        if (this.#end !== undefined)
+            throw this.#end;
+    }
+
+    /** @param {string} members @returns {Promise<Record<string, any>>} */
+    #exchange(members) {
+        return new Promise((resolve, reject) => {
+            const n = this.#n++;
+            this.#asked.set(n, {resolve, reject});
+            // Even a cancelled run stores what it has done, but it does not wait.
+            this.#send(`{"type":"step","run":${this.#runId},"n":${n},${members}}`);
+            this.check();
+        });
+    }
+
+    async load() {
+        for (let from = '0'; from !== undefined;) {
+            const {steps, next} = await this.#exchange(`"op":"load","detail":"${from}"`);
+            for (const step of steps)
+                this.steps.set(step.name, step);
+            from = next;
+        }
+    }
+
+    /** Returns the step as it stands after the operation. It may lack the value just sent.
+     * @param {string} op @param {string} name @param {string} detail
+     * @param {string} value the JSON of an object, or nothing
+     * @param {string[]} [children] @returns {Promise<Step>} */
+    async ask(op, name, detail = '', value = '', children = undefined) {
+        const {step, caller} = await this.#exchange(
+            `"op":"${op}","name":${JSON.stringify(name)},"detail":"${detail}"${
+                value && `,"value":${value}`}${
+                children ? `,"children":${JSON.stringify(children)}` : ''}`);
+        this.caller = caller || this.caller;
+        return step;
+    }
+}

@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: MIT
+// Checks the arguments of run.step, run.sleep, run.waitFor, run.call and run.map, and hands
+// each step to the run's Workflow.
+import {calleeRead, Children} from './children.js';
+import {Client} from './client.js';
+import {defaultClientOf} from './default_client.cjs';
+import {markFinal} from './failure.js';
+import {MAP_CHILDREN_MAX, TEN_YEARS_S} from './generated.js';
+import {namesCheck} from './names.cjs';
+import {schemaCheck} from './schema.cjs';
+
+/** Returns +MS. A span that is over already counts as none.
+ * @param {unknown} seconds @param {string} what */
+function spanWrite(seconds, what) {
+    if (typeof seconds !== 'number' || !(seconds <= TEN_YEARS_S))
+        throw new RangeError(`${what} must be seconds, at most ten years, not ${String(seconds)}`);
+    return `+${Math.round(Math.max(0, seconds) * 1000)}`;
+}
+
+/** @param {Date} at */
+function momentWrite(at) {
+    if (!(at.getTime() >= 0 && at.getUTCFullYear() <= 9999))
+        throw new RangeError('the end of a sleep must be a time in the years 1970 to 9999');
+    return String(at.getTime());
+}
+
+/** A wrong argument rejects the step's promise, and is not worth another try.
+ * @param {() => Promise<any>} begin */
+function checked(begin) {
+    try {
+        return begin();
+    } catch (err) {
+        return Promise.reject(markFinal(err));
+    }
+}
+
+export class Steps {
+    /** @param {import('./workflow.js').Workflow} flow
+     * @param {() => Client} clientGet */
+    constructor(flow, clientGet = () => defaultClientOf(Client)) {
+        this.flow = flow;
+        this.clientGet = clientGet;
+    }
+
+    /** @param {string} name @param {(step: {key: string}) => unknown} fn
+     * @param {{result?: import('./schema.cjs').Schema}} [options] */
+    step(name, fn, options) {
+        return checked(() => {
+            if (typeof fn !== 'function')
+                throw new TypeError(`step ${name} needs a function, not its result: ` +
+                                    'write run.step(name, () => …)');
+            if (options !== undefined)
+                namesCheck(options, ['result']);
+            if (options?.result !== undefined)
+                schemaCheck(`step ${name}: result`, options.result);
+            return this.flow.begin('step', name,
+                                   (counted) => this.flow.step(counted, fn, options?.result));
+        });
+    }
+
+    /** @param {string} kind @param {string} name @param {string} detail */
+    #wait(kind, name, detail) {
+        return this.flow.begin(kind, name, (counted) => this.flow.wait(counted, kind, detail));
+    }
+
+    /** @param {string} name @param {number | Date} until */
+    sleep(name, until) {
+        return checked(() => this.#wait('sleep', name, typeof until === 'object' && until?.getTime
+            ? momentWrite(until) : spanWrite(until, 'a sleep')));
+    }
+
+    /** @param {string} name @param {{timeout?: number}} options */
+    waitFor(name, options = {}) {
+        return checked(() => {
+            namesCheck(options, ['timeout']);
+            return this.#wait('signal', name, (options.timeout ?? Infinity) === Infinity ? ''
+                : spanWrite(options.timeout, 'the timeout'));
+        });
+    }
+
+    /** @param {string} name @param {import('./children.js').Callee} callee
+     * @param {unknown[][]} calls @param {boolean} isMap */
+    childrenDo(name, callee, calls, isMap) {
+        return new Children(this.flow, name, callee, calls, isMap).do(this.clientGet);
+    }
+
+    /** @param {string} name @param {unknown} task @param {unknown[][]} calls
+     * @param {boolean} isMap */
+    #children(name, task, calls, isMap) {
+        const callee = calleeRead(task);
+        if (calls.length > MAP_CHILDREN_MAX)
+            throw new RangeError(`a map has at most ${MAP_CHILDREN_MAX} items, not ${calls.length}`);
+        return this.flow.begin('call', name,
+                               (counted) => this.childrenDo(counted, callee, calls, isMap));
+    }
+
+    /** @param {string} name @param {unknown} task @param {unknown[]} args */
+    call(name, task, ...args) {
+        return checked(() => this.#children(name, task, [args], false));
+    }
+
+    /** @param {string} name @param {unknown} task @param {Iterable<unknown>} items */
+    map(name, task, items) {
+        return checked(() => this.#children(name, task, [...items].map((one) => [one]), true));
+    }
+}

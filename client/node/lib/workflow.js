@@ -1,0 +1,235 @@
+// SPDX-License-Identifier: MIT
+// Does the steps of one run of a workflow (docs/guides/workflows.md). Redis decides what
+// becomes of a step. This file counts names, replays what is stored, and ends the run when
+// a step has to wait. A run gets its Workflow at its first step.
+//
+// When the run ends at a step, the promise of that step never settles. So no `catch` and no
+// `finally` of the handler sees a pause.
+import {AsyncLocalStorage} from 'node:async_hooks';
+import {createHash} from 'node:crypto';
+
+import {StepFailed, StintError} from './errors.js';
+import {failureFrame, isFinal, markFinal} from './failure.js';
+import {RESULT_BYTES_MAX, STEP_NAME_BYTES_MAX} from './generated.js';
+import {Trouble, WAITS} from './journal.js';
+import {HALVES, jsonRead, jsonWrite} from './json.js';
+import {registry} from './registry.cjs';
+import {valueRead, valueWrite} from './schema.cjs';
+
+/** @typedef {import('./schema.cjs').Schema} Schema */
+/** @typedef {{error?: unknown, value?: unknown, isPause?: boolean}} Outcome of a handler */
+
+const METHODS = {step: 'run.step', sleep: 'run.sleep', signal: 'run.waitFor',
+                 call: 'run.call or run.map'};
+const {nextTick} = process; // before a test fakes it
+
+/** The step whose function the calling code belongs to.
+ * @type {AsyncLocalStorage<{flow: Workflow, name: string}>} */
+const inside = new AsyncLocalStorage();
+
+/** tests/vectors/step_keys.json has examples.
+ * @param {Record<string, any>} task @param {string} name */
+export function stepKey(task, name) {
+    return createHash('sha256').update(
+        `${task.group_name ?? 'main'}/${task.id} ${task.queued_time ?? ''} ${
+            task.scheduled_time ?? ''} ${task.workflow?.generation ?? 0} ${name}`)
+        .digest('hex').slice(0, 32);
+}
+
+/** Returns a stored value as the handler gets it.
+ * @param {Schema | undefined} schema @param {string} name @param {unknown} json */
+export function decoded(schema, name, json) {
+    return schema === undefined ? json
+        : valueRead(schema, `the stored value of step ${name}`, json).catch((err) => {
+            throw new Trouble(markFinal(new TypeError(err.message)));
+        });
+}
+
+/** Returns the JSON of a step's value. Its errors are final: another try would repeat what
+ * the step has done.
+ * @param {Schema | undefined} schema @param {unknown} value */
+export async function storedText(schema, value) {
+    try {
+        const json = schema === undefined ? value : await valueWrite(schema, 'it', value);
+        const text = jsonWrite(json ?? null), bytes = Buffer.byteLength(text ?? '');
+        if (text === undefined)
+            throw new Error(`is a ${typeof value}, not JSON`);
+        if (bytes > RESULT_BYTES_MAX)
+            throw new Error(`has ${bytes} bytes of JSON, more than ${RESULT_BYTES_MAX}`);
+        return text;
+    } catch (err) {
+        throw markFinal(new TypeError(`the result ${
+            err.name === 'Mismatch' ? 'does not fit its schema: ' : ''}${err.message}`));
+    }
+}
+
+export class Workflow {
+    /** @type {Map<string, number>} */
+    #counts = new Map();
+    #nBusy = 0; // steps under way
+    /** @type {Promise<void> | undefined} */
+    #loading;
+    /** @type {{kind: string, name: string} | undefined} the first step that waits */
+    #wait;
+    /** @type {Trouble | undefined} */
+    #trouble;
+    /** @type {Outcome | undefined} how the handler has ended */
+    #outcome;
+    #end;
+    #isOver = false;
+
+    /** @param {import('./run.js').Run} run @param {import('./journal.js').Journal} journal
+     * @param {(outcome: Outcome) => void} end ends the run */
+    constructor(run, journal, end) {
+        this.run = run;
+        this.journal = journal;
+        this.#end = end;
+    }
+
+    // ---- What all kinds of steps share --------------------------------------
+
+    /** Checks a name, and returns it with its count.
+     * @param {string} name */
+    counted(name) {
+        const count = (this.#counts.get(name) ?? 0) + 1, outer = inside.getStore();
+        if (count === 1 && !(typeof name === 'string' && /^[ -"$-~\x80-\uffff]+$/.test(name) &&
+                             name.search(HALVES) < 0 &&
+                             Buffer.byteLength(name) <= STEP_NAME_BYTES_MAX))
+            throw markFinal(new TypeError(`the name of a step must be 1 to ${
+                STEP_NAME_BYTES_MAX} bytes of text without # and control characters, not ${
+                String(name).slice(0, 120)}`));
+        if (outer?.flow === this)
+            throw markFinal(new Error(`step ${name} is inside step ${outer.name}: a replay ` +
+                'would skip it. Move it out, or make the outer one a task for run.call'));
+        this.#counts.set(name, count);
+        return count === 1 ? name : `${name}#${count}`;
+    }
+
+    /** Does a step.
+     * @param {string} kind @param {string} given its name
+     * @param {(name: string) => Promise<unknown>} work gets the name with its count */
+    begin(kind, given, work) {
+        return new Promise((resolve, reject) => {
+            const name = this.counted(given);
+            if (this.#trouble !== undefined || this.#isOver)
+                return;
+            const leave = (how, what) => {
+                this.#nBusy--;
+                if (this.#trouble === undefined)
+                    how?.(what);
+                this.#endSoon();
+            };
+            this.#nBusy++;
+            this.#do(kind, name, work).then((value) => leave(resolve, value), (err) => {
+                if (err === WAITS)
+                    this.#waitNote(kind, name);
+                else if (err instanceof Trouble)
+                    this.#trouble ??= err;
+                leave(err === WAITS ? undefined : reject, err);
+            });
+        });
+    }
+
+    /** @param {string} kind @param {string} name
+     * @param {(name: string) => Promise<unknown>} work */
+    async #do(kind, name, work) {
+        if (this.run.task.workflow?.steps > 0)
+            await (this.#loading ??= this.journal.load());
+        this.journal.check();
+        const stored = this.journal.steps.get(name);
+        if (stored !== undefined && stored.kind !== kind)
+            throw new Trouble(markFinal(new StintError('INVALID', `step ${name} was stored by ${
+                METHODS[stored.kind]}, and is used by ${METHODS[kind]}: give it another name`)));
+        return work(name);
+    }
+
+    // ---- The end of the run -------------------------------------------------
+
+    /** @param {string} kind @param {string} name */
+    #waitNote(kind, name) {
+        const first = this.#wait ??= {kind, name};
+        if (first.name !== name && [first.kind, kind].includes('signal'))
+            this.run.log(`stint: the steps ${first.name} and ${name} wait at the same time. ` +
+                         'The workflow goes on when both have ended, not at the first.\n');
+    }
+
+    /** Is told that the handler has ended. The steps that are under way are stored first.
+     * @param {Outcome} outcome */
+    handlerEnded(outcome) {
+        this.#outcome = outcome;
+        if (this.#nBusy === 0)
+            this.#endNow();
+    }
+
+    // The other branches of a Promise.all go on until they wait, too. A tick comes when no
+    // microtask is left.
+    #endSoon() {
+        if (this.#nBusy === 0 && (this.#wait ?? this.#trouble ?? this.#outcome) !== undefined)
+            nextTick(() => this.#nBusy === 0 && this.#endNow());
+    }
+
+    #endNow() {
+        if (this.#isOver)
+            return;
+        this.#isOver = true;
+        const outcome = this.#trouble ?? this.#outcome;
+        if (outcome !== undefined && (this.#wait === undefined || 'error' in outcome)) {
+            this.#end(outcome);
+            return;
+        }
+        if (outcome !== undefined)
+            this.run.log(`stint: ${this.run.function} has returned while step ${
+                this.#wait.name} waits. It runs again after that step. Is an await missing?\n`);
+        this.#end({isPause: true});
+    }
+
+    // ---- run.step, run.sleep and run.waitFor --------------------------------
+
+    /** @param {string} name @param {(step: {key: string}) => unknown} fn
+     * @param {Schema} [schema] */
+    async step(name, fn, schema) {
+        let step = this.journal.steps.get(name), cause;
+        if (step === undefined || step.status === 'RETRYING') {
+            const startMs = performance.now(), {task} = this.run;
+            const took = () => String(Math.floor(performance.now() - startMs));
+            let text;
+            try {
+                text = await storedText(schema, await inside.run({flow: this, name}, fn, {
+                    get key() { return stepKey(task, name); }}));
+            } catch (err) {
+                cause = {cause: err};
+            }
+            step = cause ? await this.#fail(name, took(), cause.cause)
+                         : await this.journal.ask('complete', name, took(), `{"result":${text}}`);
+            if (step.status === 'COMPLETED' && !('result' in step))
+                step.result = jsonRead(text ?? 'null');
+        }
+        if (step.status === 'FAILED')
+            throw new StepFailed(name, step.error, step.error_class, cause);
+        return decoded(schema, name, step.result ?? null);
+    }
+
+    /** @param {string} name @param {string} took @param {unknown} err */
+    async #fail(name, took, err) {
+        this.journal.check(); // the cancel may have caused the error
+        const {error, error_class, retry} = failureFrame(err), value = {error, error_class};
+        const isLast = retry === undefined
+            ? isFinal(err, registry.tasks.get(this.run.function)?.retryOn) : retry === 'never';
+        const step = await this.journal.ask('fail', name, isLast ? `${took} never` : took,
+                                            JSON.stringify(value));
+        if (step.status === 'RETRYING')
+            throw new Trouble(err);
+        return 'error' in step ? step : {...value, ...step};
+    }
+
+    /** Does a sleep, or a wait for a signal.
+     * @param {string} name @param {string} op @param {string} detail */
+    async wait(name, op, detail) {
+        let step = this.journal.steps.get(name);
+        if (step?.status !== 'COMPLETED')
+            step = await this.journal.ask(op, name, detail);
+        if (step.status !== 'COMPLETED')
+            throw WAITS;
+        return op === 'sleep' ? undefined : step.result ?? null;
+    }
+}

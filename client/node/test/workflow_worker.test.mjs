@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: MIT
+// Workflows with Redis and a worker of the built program. workflows.test.mjs has their
+// rules. With MANY=1, the large cases have the sizes that are promised.
+import assert from 'node:assert/strict';
+import {existsSync, readFileSync, writeFileSync} from 'node:fs';
+import path from 'node:path';
+import test from 'node:test';
+import {setTimeout as sleep} from 'node:timers/promises';
+
+import {Client, startWorker, task} from '../index.js';
+import {libraries, Server, STINT} from './server.mjs';
+
+const TASKS = `
+import {appendFileSync, readFileSync} from 'node:fs';
+import {setTimeout as sleep} from 'node:timers/promises';
+import {task} from '${new URL('../index.js', import.meta.url)}';
+
+function note(file, what) {
+    appendFileSync(file, what + ' ');
+    return readFileSync(file, 'utf8').split(' ').filter((one) => one === what).length;
+}
+
+const double = task('double', (run, x) => x * 2);
+async function every(run, file) {
+    const [a, big] = await Promise.all([run.step('a', () => note(file, 'a')),
+                                        run.step('big', () => 'ü'.repeat(100000))]);
+    await run.step('flaky', () => note(file, 'flaky') > 1 || null.x);
+    await run.step('crash', () => note(file, 'crash') > 1 || process.kill(process.pid, 9));
+    await run.sleep('s', 0.01);
+    return [a, big.length, await run.waitFor('go'), await run.waitFor('no', {timeout: 0.01}),
+            ...await Promise.all([run.map('m', double, [1, 2]), run.call('c', double, 4)])];
+}
+task('every', every);
+task('alone', {concurrent: false}, every);
+task('hangs', (run, file) => run.step('hang', () => {
+    note(file, 'hangs');
+    return sleep(1e6, null, {signal: run.signal});
+}).catch(() => run.step('late', () => note(file, 'late'))));
+task('many', async (run, nSteps, nChildren) => {
+    const numbers = (length) => Array.from({length}, (_, i) => i);
+    const steps = await Promise.all(numbers(nSteps).map((i) => run.step('add', () => i)));
+    return [steps, await run.map('m', double, numbers(nChildren))];
+});
+`;
+
+const server = await new Server().start();
+test.after(() => server.stop());
+const skip = Object.keys((await libraries(server)).found).length === 0 &&
+    'neither redis nor ioredis is here';
+
+test('workflows through a worker', {skip}, async (context) => {
+    const file = (name) => path.join(server.folder, name), client = new Client(server.url);
+    context.after(() => client.close());
+    writeFileSync(file('tasks.mjs'), TASKS);
+    server.worker('--node', file('tasks.mjs'), '--concurrency', '1');
+    const end = async (id) => {
+        await client.wait(id, {timeout: 500});
+        return client.taskStatus(id, {output: true});
+    };
+    for (const name of ['every', 'alone']) {
+        const id = await client.queueTask(name, [file(name)], {retry_failed: 1, retry_delay: 0});
+        await client.signalTask(id, {n: 1}, {name: 'go'});
+        const {result, error} = await end(id);
+        assert.deepEqual(result, [1, 100000, {n: 1}, null, [2, 4], 8], error);
+        assert.equal(readFileSync(file(name), 'utf8'), 'a flaky flaky crash crash ');
+    }
+    const id = await client.queueTask('hangs', [file('hangs')]);
+    while (!existsSync(file('hangs')))
+        await sleep(10);
+    await client.stopTask(id);
+    assert.equal((await end(id)).status, 'STOPPED');
+    assert.deepEqual([readFileSync(file('hangs'), 'utf8'), await client.taskSteps(id)],
+                     ['hangs ', []]);
+    const sizes = process.env.MANY ? [9000, 10000] : [1000, 260];
+    const {result, error} = await end(await client.queueTask('many', sizes, {timeout: 500}));
+    assert.deepEqual(result, sizes.map((length, k) =>
+        Array.from({length}, (_, i) => i * (k + 1))), error);
+});
+
+test('a worker inside the application queues in its own Redis', {skip}, async (context) => {
+    const half = task('half', {group: 'guest'}, (run, x) => x / 2);
+    task('calls', (run) => run.call('c', half, 3));
+    const worker = await startWorker({url: server.url, group: 'guest', program: STINT});
+    const client = new Client(server.url);
+    context.after(() => Promise.all([worker.close(), client.close()]));
+    const {result} = await client.queueAndWait('calls', [], {group: 'guest'}, {timeout: 100});
+    assert.equal(result, 1.5);
+});

@@ -1,0 +1,428 @@
+// SPDX-License-Identifier: MIT
+// Workflows within testing(). client/python/tests/test_workflows.py has the same cases, and
+// workflow_worker.test.mjs those that need a real worker.
+import assert from 'node:assert/strict';
+import test from 'node:test';
+import {setTimeout as sleep} from 'node:timers/promises';
+import {fileURLToPath} from 'node:url';
+
+import required from '../index.cjs';
+import {around, ChildFailed, Client, NoRetry, Retry, StepFailed, StintError, task,
+        testing} from '../index.js';
+import {Journal, Trouble} from '../lib/journal.js';
+
+const DAY = {'~standard': {validate: (value) =>
+    value instanceof Date ? {value} : {issues: [{message: 'is no Date'}]}}};
+const done = []; // what steps and children have done
+const broken = new Set(); // the items for which `twice` fails
+let t, body, startMs;
+
+const note = (what) => done.push(what) && what;
+const passed = () => (t.now - startMs) / 1000;
+
+function fail() {
+    throw new RangeError(note('boom'));
+}
+
+function twice(x) {
+    if (broken.has(note(x)))
+        throw new RangeError(`not ${x}`);
+    return x + x;
+}
+
+const flow = task('flow', {retry_delay: 10}, (run) => body(run));
+const picky = task('picky', {retry_failed: 5, retry_on: TypeError}, (run) => body(run));
+const double = task('double', (run, x) => twice(x));
+const nextDay = task('nextDay', {schema: DAY, result: DAY}, (run, day) =>
+    new Date(day.getTime() + 86400000));
+const nested = task('nested', async (run, x) => {
+    await run.step('first', () => note('first'));
+    return run.step('second', () => twice(x));
+});
+
+function queue(fn, options = {}) {
+    [body, startMs] = [fn, t.now];
+    return flow.options(options).delay();
+}
+
+const resultOf = async (fn, options) => (await queue(fn, options)).result();
+const failureOf = (job) => job.result().then(() => assert.fail('it completed'), (err) => err);
+const stepsOf = async (job, ...keys) => (await t.client.taskSteps(job.id)).map((step) =>
+    keys.map((key) => step[key]).join(' '));
+const childrenOf = async (job) => (await t.client.taskSteps(job.id))
+    .flatMap((step) => step.children).map((ref) => ref.split('/')[1]);
+const runsOf = async (job) => (await job.status({runs: true})).runs.reverse();
+const outputOf = async (job) => (await runsOf(job)).map((run) => run.output ?? '').join('');
+
+function scenario(name, fn) {
+    test(name, async (context) => {
+        t = await testing();
+        done.length = 0;
+        broken.clear();
+        await fn(context).finally(t.close);
+    });
+}
+
+async function fulfil(run) {
+    const paid = await run.step('charge', () => new Date(note(0)), {result: DAY});
+    await run.sleep('cooling-off', 3600);
+    if (!await run.waitFor('approval', {timeout: 86400}))
+        return run.step('refund', () => paid.getUTCFullYear());
+    const days = await run.map('labels', nextDay, [paid, new Date(86400000)]);
+    return (await run.call('ship', nextDay.options({group: 'warehouse'}), days[1])).getUTCDate();
+}
+
+// ---- Steps ------------------------------------------------------------------
+
+scenario('an approved order is shipped, and another is refunded', async () => {
+    const job = await queue(fulfil);
+    await t.advance(7200);
+    assert.equal(await t.client.signalTask(job.id, true, {name: 'approval'}), 'WOKEN');
+    assert.equal(await job.result(), 4);
+    assert.deepEqual(done, [0]);
+    assert.deepEqual(await stepsOf(job, 'name', 'kind', 'duration'), [
+        'charge step 0', 'cooling-off sleep 3600', 'approval signal 3600', 'labels call 0',
+        'ship call 0']);
+    assert.equal((await childrenOf(job)).length, 3);
+    assert.deepEqual(await new required.Client().taskSteps(job.id),
+                     await t.client.taskSteps(job.id));
+    const other = await queue(fulfil);
+    assert.equal(await other.result(), 1970);
+    assert.equal(passed(), 3600 + 86400);
+    assert.equal((await stepsOf(other, 'timed_out'))[2], 'true');
+});
+
+scenario('with encryption', async () => {
+    process.env.STINT_KEY_FILE =
+        fileURLToPath(new URL('../../../tests/vectors/seal.keys', import.meta.url));
+    const job = await queue(fulfil);
+    try {
+        await t.client.signalTask(job.id, 'yes', {name: 'approval'});
+        assert.equal(await job.result(), 4);
+        assert.equal((await stepsOf(job, 'result'))[2], 'yes');
+    } finally {
+        delete process.env.STINT_KEY_FILE;
+    }
+    for (const {kind, result, locked} of await t.client.taskSteps(job.id))
+        assert.deepEqual([result, Boolean(locked)], [null, kind !== 'sleep']);
+});
+
+scenario('a month takes a moment, and names are counted', async () => {
+    const job = await queue(async (run) => {
+        for (let day = 0; day < 30; day++) {
+            await run.step('day', () => note(day));
+            await run.sleep('night', day % 2 ? 86400 : new Date(+t.now + 86400000));
+        }
+    });
+    await job.result();
+    assert.deepEqual([done.length, new Set(done).size, passed()], [30, 30, 30 * 86400]);
+    assert.deepEqual((await stepsOf(job, 'name')).slice(0, 3), ['day', 'night', 'day#2']);
+});
+
+scenario('a value is the same the first time and in a replay', async () => {
+    await resultOf(async (run) => {
+        note(await run.step('a', () => ({at: new Date(0), big: 2n ** 60n, no: undefined})));
+        note(await run.step('b', () => {}));
+        await run.sleep('s', 1);
+    });
+    const a = {at: '1970-01-01T00:00:00.000Z', big: 2n ** 60n};
+    assert.deepEqual(done, [a, null, a, null]);
+});
+
+scenario('each step has its retries and a stable key', async () => {
+    const job = await queue(async (run) => {
+        for (let i = 0; i < 3; i++)
+            await run.step('s', ({key}) => done.includes(key) ? note(key) : note(key).no.no)
+                .catch(() => note('caught'));
+    }, {retry_failed: 1});
+    await job.result();
+    assert.deepEqual([done.length, new Set(done).size], [6, 3]);
+    assert.deepEqual(await stepsOf(job, 'attempts'), ['2', '2', '2']);
+    assert.match((await runsOf(job))[0].error, /^TypeError: /);
+});
+
+scenario('Retry, NoRetry and retry_on count', async () => {
+    const job = await queue((run) => run.step('s', () => {
+        throw done.push(0) === 1 ? new Retry({after: 7}) : new NoRetry('hopeless');
+    }), {retry_failed: 5});
+    assert.deepEqual([(await failureOf(job)).error, passed()], ['step s failed: hopeless', 7]);
+    body = (run) => run.step('s', fail);
+    await failureOf(await picky.delay());
+    assert.deepEqual(done, [0, 0, 'boom']);
+});
+
+scenario('a failure is stored, and can be undone', async () => {
+    const job = await queue((run) => run.step('book', fail).catch(async (err) => {
+        note([err instanceof StepFailed, err.step, err.error, err.errorClass]);
+        await run.step('undo', () => note('undo'));
+        await run.sleep('s', 1);
+        throw err;
+    }), {retry_failed: 1});
+    assert.equal((await failureOf(job)).error, 'step book failed: RangeError: boom');
+    assert.equal((await job.status({output: true})).error_class, 'RangeError');
+    const seen = [true, 'book', 'RangeError: boom', 'RangeError'];
+    assert.deepEqual(done, ['boom', 'boom', seen, 'undo', seen]);
+});
+
+scenario('a requeue goes on, or repeats from a step', async () => {
+    broken.add('b');
+    const job = await queue(async (run) => {
+        for (const name of 'abc')
+            await run.step(name, () => twice(name));
+    });
+    await failureOf(job);
+    broken.clear();
+    for (const options of [{}, {fromStep: 'b'}, {reset: true}]) {
+        await t.client.requeueTask(job.id, options);
+        await job.result();
+    }
+    assert.equal(done.join(''), 'abbcbcabc');
+    for (const fromStep of ['z', ''])
+        await assert.rejects(t.client.requeueTask(job.id, {fromStep}), StintError);
+});
+
+scenario('signals have names, and early ones are kept', async (context) => {
+    const job = await queue(async (run) => {
+        const got = [];
+        for (const name of 'abaa')
+            got.push(await run.waitFor(name, {timeout: 60}));
+        return got;
+    });
+    await t.client.signalTask(job.id, 0, {name: 'b'});
+    await t.run();
+    const {mock} = context.mock.method(process, 'emitWarning', () => {});
+    assert.equal(await t.client.signalTask(job.id, 9), 'KEPT');
+    assert.match(mock.calls[0].arguments[0], /with the name a/);
+    for (const data of [1, [2]])
+        await t.client.signalTask(job.id, data, {name: 'a'});
+    assert.deepEqual(await job.result(), [1, 0, [2], null]);
+});
+
+scenario('mistakes fail the task without a retry', async () => {
+    for (const [fn, text] of [
+        [(run) => passed() ? run.waitFor('x') : run.sleep('x', 1), /stored by run.sleep, and/],
+        [(run) => run.step('a#', () => 1), /name of a step/],
+        [(run) => run.step('ü'.repeat(51), () => 1), /name of a step/],
+        [(run) => run.step('a', Promise.resolve()), /needs a function/],
+        [(run) => run.step('a', () => new Set()), /holds a Set/],
+        [(run) => run.step('a', () => 1, {result: DAY}), /is no Date/],
+        [(run) => run.step('a', () => ''.padEnd(2 ** 18)), /262144/],
+        [(run) => run.step('a', async () => run.sleep('b', await 1)), /inside step a/],
+        [(run) => run.sleep('a', '1h'), /must be seconds/],
+        [(run) => run.waitFor('a', 60), /as an object/],
+        [(run) => run.call('a', twice, 1), /use run.step/],
+        [(run) => run.call('a', nextDay, 1), /is no Date/],
+        [(run) => run.call('a', double.options({id: 'i'}), 1), /gets its id/],
+        [(run) => run.call('a', double.options({repeats: 0}), 1), /without end/],
+        [(run) => run.map('a', double, Array(50001)), /50000/]]) {
+        const job = await queue(fn, {retry_failed: 3});
+        assert.match((await failureOf(job)).error, text);
+        assert.equal((await job.status()).times_failed, 1, String(text));
+    }
+});
+
+scenario('a cancelled run begins no step', async () => {
+    const job = await queue((run) => run.step('a', () => t.client.stopTask(run.id))
+        .finally(() => run.step('b', () => note('b'))));
+    assert.equal((await failureOf(job)).status, 'STOPPED');
+    assert.deepEqual([done, await stepsOf(job, 'name', 'status')], [[], ['a COMPLETED']]);
+});
+
+scenario('hooks see a pause as a return, and a failure as itself', async () => {
+    const remove = around((run, next) => next().then(() => void note('returned'), (err) => {
+        note(err.name);
+        throw err;
+    }));
+    await failureOf(await queue((run) => run.sleep('s', 1).then(() => run.step('a', fail)),
+                                {retry_failed: 1})).finally(remove);
+    assert.deepEqual(done, ['returned', 'boom', 'RangeError', 'boom', 'StepFailed']);
+});
+
+scenario('neither catch nor finally sees a pause', async () => {
+    const job = await queue(async (run) => {
+        try {
+            await run.sleep('s', 5);
+            note('woke');
+        } catch {
+            note('caught');
+        } finally {
+            note('finally');
+        }
+    });
+    await job.result();
+    assert.deepEqual([done, await outputOf(job)], [['woke', 'finally'], '']);
+});
+
+// ---- Steps at once ----------------------------------------------------------
+
+scenario('other branches go on until they wait', async () => {
+    const branch = async (run) => {
+        await run.step('a', () => sleep(10));
+        await Promise.all([run.step('b', () => note('b'))]);
+        return run.call('c', double, 1);
+    };
+    const job = await queue((run) =>
+        Promise.all([run.sleep('s', 60), branch(run), run.call('d', double, 2)]));
+    await t.run();
+    assert.deepEqual(done.sort(), [1, 2, 'b']);
+    assert.deepEqual(await job.result(), [null, 2, 4]);
+    assert.deepEqual([done.length, passed(), await outputOf(job)], [3, 60, '']);
+});
+
+scenario('a step under way is stored although another fails', async () => {
+    for (const retries of [0, 1]) {
+        done.length = 0;
+        const job = await queue((run) => Promise.all([
+            run.step('a', fail), run.step('b', () => sleep(10).then(() => note('slow'))),
+            run.waitFor('never')]), {retry_failed: retries});
+        assert.match((await failureOf(job)).error, /step a failed/);
+        assert.equal(done.filter((one) => one === 'slow').length, 1);
+        assert.ok((await stepsOf(job, 'name', 'status')).includes('b COMPLETED'));
+    }
+});
+
+scenario('a race of waits and a missing await get warnings', async () => {
+    for (const [fn, text] of [
+        [(run) => Promise.all([run.waitFor('a', {timeout: 9}), run.sleep('b', 9)]),
+         /a and b wait at the same time/],
+        [(run) => void run.sleep('a', 9), /Is an await missing/]]) {
+        const job = await queue(fn);
+        await job.result();
+        assert.equal(passed(), 9);
+        assert.match(await outputOf(job), text);
+    }
+});
+
+// ---- Children ---------------------------------------------------------------
+
+scenario('a child is a function, a name or an object', async () => {
+    assert.deepEqual(await resultOf(async (run) => [
+        await run.call('a', double.options({priority: 1}), 1), await run.call('a', 'double', 2),
+        await run.map('none', double, []),
+        await run.map('a', {function: 'double', group: 'g'}, 'ab'),
+        await run.call('a', double.options({discard_results: true}), 3),
+        await run.call('a', nested, 4)]), [2, 4, [], ['aa', 'bb'], null, 8]);
+    assert.deepEqual(done, [1, 2, 'a', 'b', 3, 'first', 4]);
+});
+
+scenario('a map fails when all have ended, and every replay sees it', async () => {
+    const seen = [];
+    broken.add(2).add(4);
+    const job = await queue(async (run) => {
+        await run.map('m', double, [1, 2, 3, 4]).catch((err) => seen.push([
+            err instanceof ChildFailed, err.results, err.failures.map(({index}) => index),
+            err.status, err.error, err.errorClass, err.message, err.id]));
+        await run.sleep('s', 1);
+    });
+    await job.result();
+    const id = (await childrenOf(job))[1];
+    assert.deepEqual(seen, Array(2).fill([
+        true, [2, null, 6, null], [1, 3], 'FAILED', 'RangeError: not 2', 'RangeError',
+        `step m failed: 2 of 4 tasks did not complete; task ${id} is FAILED: RangeError: not 2`,
+        id]));
+});
+
+scenario('a requeue repeats only what has failed', async () => {
+    broken.add(2);
+    const job = await queue((run) => run.map('m', nested, [1, 2]), {retry_failed: 3});
+    for (let i = 0; i < 2; i++) {
+        await failureOf(job);
+        await t.client.requeueTask(job.id);
+    }
+    broken.clear();
+    assert.deepEqual(await job.result(), [2, 4]);
+    assert.deepEqual(done.sort(), [1, 2, 2, 2, 'first', 'first']);
+});
+
+scenario('a child that is stopped or deleted throws', async () => {
+    for (const [change, status] of [['stopTask', 'STOPPED'], ['deleteTask', 'GONE']]) {
+        const job = await queue((run) => run.call('c', double.options({start_time: '+1h'}), 1)
+            .catch((err) => err.status));
+        await t.run();
+        await t.client[change](...await childrenOf(job));
+        assert.equal(await job.result(), status);
+    }
+});
+
+scenario('stopping reaches all children but detached ones', async () => {
+    const later = double.options({start_time: '+1h', group: 'other'});
+    const job = await queue((run) => Promise.all([
+        run.call('a', later, 1), run.call('b', later.options({detached: true}), 2)]));
+    await t.run();
+    await job.stop();
+    await t.advance(7200);
+    assert.deepEqual(done, [2]);
+});
+
+scenario('a requeue waits for a child that is being stopped', async () => {
+    const job = await queue(async (run) => {
+        if (run.args.length === 0)
+            return run.call('c', flow, true);
+        if (done.push('run') === 1) {
+            await job.stop();
+            await t.client.requeueTask(job.id);
+            await t.run(); // the workflow runs while this run goes on
+        }
+        return done.length;
+    });
+    assert.equal(await job.result(), 2);
+});
+
+scenario('children are queued once if a run ends halfway', async (context) => {
+    const {ask} = Journal.prototype, failures = [new Trouble(new Error('lost'))];
+    context.mock.method(Journal.prototype, 'ask', function (op, ...more) {
+        return op === 'part' && failures.length > 0 ? Promise.reject(failures.pop())
+                                                    : ask.call(this, op, ...more);
+    });
+    assert.deepEqual(await resultOf((run) => run.map('m', double.options({result_ttl: 0}), [1, 2]),
+                                    {retry_failed: 1, retry_delay: 86400}), [2, 4]);
+    assert.deepEqual([done, failures], [[1, 2], []]);
+});
+
+scenario('a client that cannot reach Redis costs no attempt', async (context) => {
+    const job = await queue((run) => run.call('c', double, 1));
+    context.mock.method(Client.prototype, 'queueTasks',
+                        () => Promise.reject(new StintError('UNREACHABLE', 'away')), {times: 1});
+    assert.equal(await job.result(), 2);
+    assert.match(await outputOf(job), /will be tried again: away/);
+});
+
+scenario('results too large for one step', async () => {
+    assert.deepEqual(await resultOf(async (run) => {
+        const got = await run.map('m', double, [...'abc'].map((c) => c.repeat(100000)));
+        await run.sleep('s', 1);
+        return got.map((one) => one[0] + one.length);
+    }), ['a200000', 'b200000', 'c200000']);
+});
+
+scenario('unique children share a task', async () => {
+    const once = double.options({unique: true, start_time: '+1m'});
+    await once.delay(1);
+    assert.deepEqual(await resultOf((run) => run.map('m', once, [1, 2, 2])), [2, 4, 4]);
+    assert.deepEqual(done.sort(), [1, 2]);
+    const job = await queue((run) => run.call('c', double.options({unique: 'k'}), 1),
+                            {unique: 'k'});
+    assert.match((await failureOf(job)).error, /wait for itself/);
+});
+
+scenario('result() inside a task warns once', async (context) => {
+    const {mock} = context.mock.method(process.stderr, 'write', () => true);
+    await resultOf(async () => {
+        for (const i of [1, 2])
+            await (await double.delay(i)).result();
+    });
+    assert.deepEqual(mock.calls.map((call) => /run\.call/.test(call.arguments[0])), [true]);
+});
+
+test('a direct call runs steps and children inline, and cannot wait', async () => {
+    body = async (run) => {
+        await assert.rejects(run.step('f', fail), StepFailed);
+        await assert.rejects(run.call('c', nextDay, 1), ChildFailed);
+        return [await run.step('a', ({key}) => [new Date(0), key.length]),
+                await run.map('m', nextDay, [new Date(0)]), await run.call('c', nested, 5)];
+    };
+    assert.deepEqual(await flow.direct(),
+                     [['1970-01-01T00:00:00.000Z', 32], [new Date(86400000)], 10]);
+    body = fulfil;
+    await assert.rejects(flow.direct(), /cooling-off cannot sleep/);
+});

@@ -1,0 +1,358 @@
+# SPDX-License-Identifier: MIT
+"""Does run.call and run.map: queues the children of a workflow with the
+ordinary client, and stores how they have ended.
+
+A child's id follows from the key of its step, so a run that repeats the
+queueing queues nothing twice. Lists that are too long for one step are stored
+in its parts: NAME#ids0, NAME#ids1, ... and NAME#results0, ..."""
+from __future__ import annotations
+
+import hashlib
+import json
+from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
+from functools import cached_property, partial
+from typing import Any
+
+from . import _json, _outcome, _status, _unique
+from ._client import Client, _task_options
+from ._errors import ChildFailed, Error, Refused, StepFailed, Unreachable
+from ._generated import BATCH_TASKS_MAX, ERROR_BYTES_MAX, RESULT_BYTES_MAX
+from ._journal import Manner, Step, Trouble
+from ._link import Link
+from ._registry import Handler
+from ._requeue import requeue_all
+from ._seal import keys_load
+from ._signature import Arguments, Signature
+from ._task import defaults_read, unique_key
+from ._text import id_join
+from ._workflow import Waits, Workflow, decoded, step_key
+
+_ANYTHING = Signature(None)
+
+Call = tuple[Sequence[Any], Mapping[str, Any]]
+# A child's result in a list, or what `failure` returns.
+Outcome = Any
+
+
+class Callee:
+    """What run.call is given: a function and the options of its tasks."""
+
+    def __init__(self, task: Any) -> None:
+        self.handler: Handler | None = None
+        if isinstance(task, (str, Mapping)):
+            given = {"function": task} if isinstance(task, str) else dict(task)
+            self.name: str = given.pop("function", "")
+            options = defaults_read(given)
+        else:
+            call = task.options() if hasattr(task, "options") else None
+            self.handler = getattr(call, "_handler", None)
+            if call is None or self.handler is None:
+                raise TypeError(
+                    "a child is a function under @task, or the name of one. "
+                    "For other functions, such as %.80r, use run.step" % task)
+            self.name, options = call.name, call._options
+        self.options = {k: v for k, v in options.items() if v is not None}
+        self.group: str = self.options.get("group_name", "main")
+        self.signature = self.handler.signature if self.handler else _ANYTHING
+        if "id" in self.options:
+            raise ValueError("a child gets its id from its workflow: use the "
+                             "option unique instead")
+        if self.options.get("repeats", "cronline" not in self.options) == 0:
+            raise ValueError("a child that repeats without end has no result")
+
+    def task(self, link: Link, id: str, call: Arguments) -> dict[str, Any]:
+        """Returns the options of one child."""
+        task = _task_options(self.name, *call, self.options)
+        key = task.get("unique")
+        if _unique.has_default_key(task):
+            key = _unique.key_of(link, self.group, self.name, call,
+                                 self.signature.shortest(*call))
+            if not isinstance(key, str):
+                key = unique_key(self.name, _json.dumps(call[0]),
+                                 _json.dumps(call[1]), keys_load())
+        if isinstance(key, str):  # it must be in the part of its key
+            return dict(task, id=id_join(id + "-0000", key), unique=key)
+        return dict(task, id=id)
+
+
+# ---- What the client does ---------------------------------------------------
+
+
+def _chunks(items: Sequence[Any]) -> Iterator[Any]:
+    for at in range(0, len(items), BATCH_TASKS_MAX):
+        yield items[at:at + BATCH_TASKS_MAX]
+
+
+def _queue(client: Client, group: str, tasks: list[dict[str, Any]],
+           may_exist: bool) -> list[str]:
+    """Queues those that are not there yet. Returns GROUP/ID of all."""
+    link, ids = client._link, {task["id"]: task["id"] for task in tasks}
+    for is_last_try in False, False, True:
+        if may_exist:
+            link.refresh(group)
+            there = link.look(group, [task["id"] for task in tasks])
+            tasks = [task for task in tasks if task["id"] not in there]
+        try:
+            ids.update(zip([task["id"] for task in tasks],
+                           client.queue_tasks(tasks)))
+            break
+        except Refused as why:  # a run that has lost the task may still queue
+            if is_last_try or why.code != "EXISTS" or "id" not in why.errors:
+                raise
+            may_exist = True
+    return ["%s/%s" % (group, id) for id in ids.values()]
+
+
+def _placed(link: Link, ref: str) -> str:
+    """Returns PART/ID for GROUP/ID."""
+    group, id = ref.split("/")
+    return "%s/%s" % (link.route(group, id), id)
+
+
+def _statuses(link: Link, refs: list[str]) -> dict[str, str]:
+    """Returns the status of each task that is still there, by PART/ID. It is
+    STOPPING while a run is being stopped."""
+    by_group: dict[str, list[str]] = {}
+    for ref in refs:
+        group, id = ref.split("/")
+        by_group.setdefault(group, []).append(id)
+    found = {}
+    for group, ids in by_group.items():
+        link.refresh(group)
+        here = link.look(group, ids)
+        for id in ids:
+            if id in here and here[id][1] != "-":
+                st = _status.State(here[id][0])
+                is_stopping = st.status == "RUNNING" and st.rule("stopping")
+                found[_placed(link, "%s/%s" % (group, id))] = (
+                    "STOPPING" if is_stopping else st.status)
+    return found
+
+
+def _requeue(client: Client, refs: list[str], mark: str) -> list[str]:
+    """Requeues those that have not completed. Returns PART/ID of those that
+    have to end first."""
+    statuses = _statuses(client._link, refs).items()
+    failed = [ref for ref, status in statuses
+              if status in _status.ENDED and status != "COMPLETED"]
+    requeue_all(client._link, failed, False, mark=mark)
+    return [ref for ref, status in statuses if status == "STOPPING"]
+
+
+def failure(id: str, group: str, status: str, error: str,
+            error_class: str | None) -> Outcome:
+    return {"id": id, "group": group, "status": status,
+            "error": _outcome.clean(error, ERROR_BYTES_MAX),
+            "error_class": error_class}
+
+
+def _outcome_read(ref: str, record: str, task: str, payload: str) -> Outcome:
+    group, id = ref.split("/")
+    if task in ("", "-"):
+        return failure(id, group, "GONE", "it has been deleted", None)
+    st, last = _status.State(record), _status._outcome(payload)
+    if not st.has_ended():  # somebody has requeued it just now
+        raise Waits
+    if last["locked"]:
+        raise Trouble(_outcome.unrun(Error(
+            "the outcome of %s is %s" % (id, last["locked"]), "NOAUTH")),
+            is_final=False)
+    if st.status == "COMPLETED":
+        return [last["result"]]
+    return failure(id, group, st.status,
+                   last["error"] or _status._reason(st, "", None, 0),
+                   (last["evidence"] or {}).get("error_class"))
+
+
+def _outcomes_read(client: Client, refs: list[str]) -> list[Outcome]:
+    by_part: dict[str, list[str]] = {}
+    for ref in refs:
+        by_part.setdefault(client._link.route(*ref.split("/")), []).append(ref)
+    found = {}
+    for part, left in by_part.items():
+        while left:
+            reply = client._link.call("task_status", part, "outcomes",
+                                      *(ref.split("/")[1] for ref in left))
+            told = (len(reply) - 1) // 5  # as many as the reply has room for
+            for i, ref in enumerate(left[:told]):
+                record, task, _, payload = reply[1 + 5 * i:5 + 5 * i]
+                found[ref] = _outcome_read(ref, record, task, payload)
+            left = left[told:]
+    return [found[ref] for ref in refs]
+
+
+# ---- The step ---------------------------------------------------------------
+
+
+def _text(value: Any) -> str:
+    return json.dumps(value, ensure_ascii=False, separators=(",", ":"))
+
+
+def returned(name: str, callee: Callee, outcomes: list[Outcome],
+             is_map: bool) -> Any:
+    """Returns what the step returns, or raises ChildFailed."""
+    results = [decoded(callee.signature.result, name, one[0])
+               if isinstance(one, list) else None for one in outcomes]
+    failed = {i: one for i, one in enumerate(outcomes) if isinstance(one, dict)}
+    if failed:
+        raise ChildFailed(name, failed, results)
+    return results if is_map else results[0]
+
+
+class Children:
+    """One run.call or run.map in one run."""
+
+    def __init__(self, flow: Workflow, manner: Manner, name: str,
+                 callee: Callee, calls: list[Call], is_map: bool) -> None:
+        self._run, self._journal, self._manner = flow.run, flow.journal, manner
+        self._with_client: Callable[..., Awaitable[Any]] = partial(
+            manner.with_client, flow.run)
+        self._name, self._callee = name, callee
+        self._calls, self._is_map = calls, is_map
+        self._stored: Step = flow.journal.steps.get(name) or {}
+        # The first run fixes both, whatever later runs are given.
+        self._key: str = (self._stored.get("key")
+                          or step_key(flow.run.task, name))
+        self._count: int = self._stored.get("count", len(calls))
+
+    async def do(self) -> Any:
+        step = self._stored
+        if step.get("status") not in ("COMPLETED", "FAILED"):
+            try:
+                step = await self._go_on()
+            except Refused as why:
+                step = await self._end("fail", {
+                    "error": _outcome.clean("a child was refused: %s" % why,
+                                            ERROR_BYTES_MAX),
+                    "error_class": "stint.Refused", "parts": 0})
+            except Unreachable as why:  # that must not cost an attempt
+                self._run.log("stint: step %s will be tried again: %s"
+                              % (self._name, why))
+                raise Waits from None
+            except Error as why:
+                raise Trouble(why, is_final=False) from None
+        if step.get("parts"):
+            outcomes = [one for k in range(step["parts"])
+                        for one in self._part("results", k)["outcomes"]]
+        elif step["status"] == "FAILED":
+            raise StepFailed(self._name, step["error"], step["error_class"])
+        elif self._is_map:
+            outcomes = [[one] for one in step["result"]]
+        else:
+            outcomes = [[step["result"]]]
+        return returned(self._name, self._callee, outcomes, self._is_map)
+
+    def _part_name(self, what: str, k: int) -> str:
+        return "%s#%s%d" % (self._name, what, k)
+
+    def _part(self, what: str, k: int) -> Step:
+        return self._journal.steps.get(self._part_name(what, k), {})
+
+    async def _go_on(self) -> Step:
+        chunks: list[list[str]] = [
+            self._part("ids", k).get("children", [])
+            for k in range(-(-self._count // BATCH_TASKS_MAX))]
+        is_requeued = self._stored.get("status") == "REQUEUED"
+        if is_requeued:
+            await self._wait_for(await self._with_client(partial(
+                _requeue, refs=sum(chunks, []), mark=self._mark())))
+        if not all(chunks):
+            self._arguments  # noqa: B018  (a wrong one stores nothing)
+        if is_requeued or not self._stored or not all(chunks):
+            await self._journal.ask(self._manner, "call", self._name, "", _text(
+                {"key": self._key, "count": self._count}))
+        for k, chunk in enumerate(chunks):
+            chunk += [] if chunk else await self._queue(k)
+        refs = sum(chunks, [])
+        await self._wait_for(
+            await self._with_client(partial(self._open, refs=refs)))
+        return await self._collect(refs)
+
+    async def _wait_for(self, left: list[str]) -> None:
+        """A later run looks at the children before the last 250."""
+        if left:
+            await self._journal.ask(self._manner, "join", self._name,
+                                    children=left[-BATCH_TASKS_MAX:])
+            raise Waits
+
+    def _mark(self) -> str:
+        """Returns a number that stays until the workflow is requeued again."""
+        text = "%s %s %s" % (self._key, self._stored["attempts"],
+                             self._stored.get("stop", 0))
+        return str(int(hashlib.sha256(text.encode()).hexdigest()[:12], 16))
+
+    @cached_property
+    def _arguments(self) -> list[Arguments]:
+        if len(self._calls) != self._count:
+            raise Trouble(ValueError(
+                "step %s began with %d items, and now has %d: get them from a "
+                "step" % (self._name, self._count, len(self._calls))))
+        try:
+            return [self._callee.signature.encode(*one) for one in self._calls]
+        except Refused as why:
+            raise Trouble(why) from None
+
+    async def _queue(self, k: int) -> list[str]:
+        first, callee = k * BATCH_TASKS_MAX, self._callee
+        calls = self._arguments[first:first + BATCH_TASKS_MAX]
+
+        def queue(client: Client) -> list[str]:
+            return _queue(client, callee.group, [
+                dict(callee.task(client._link, "%s-%d" % (self._key[:20], i),
+                                 call), caller=self._journal.caller)
+                for i, call in enumerate(calls, first)], bool(self._stored))
+
+        refs: list[str] = await self._with_client(queue)
+        if "%s/%s" % (self._run.group, self._run.id) in refs:
+            raise Refused({"unique": "the workflow itself owns this key, so it "
+                                     "would wait for itself"})
+        await self._journal.ask(self._manner, "part", self._part_name("ids", k),
+                                children=refs)
+        return refs
+
+    def _open(self, client: Client, refs: list[str]) -> list[str]:
+        """Returns PART/ID of the children that have not ended."""
+        if not self._stored:  # they have just been queued
+            return list(dict.fromkeys(
+                _placed(client._link, ref) for ref in refs[-BATCH_TASKS_MAX:]))
+        return [ref for ref, status in _statuses(client._link, refs).items()
+                if status not in _status.ENDED]
+
+    async def _collect(self, refs: list[str]) -> Step:
+        """Stores the outcomes, and ends the step."""
+        page: list[Outcome] = []
+        failed: list[Outcome] = []
+        size = n_parts = 0
+        for chunk in _chunks(refs):
+            for one in await self._with_client(
+                    partial(_outcomes_read, refs=chunk)):
+                n_bytes = len(_text(one).encode("utf-8")) + 1
+                if page and size + n_bytes > RESULT_BYTES_MAX:
+                    await self._page_store(n_parts, page)
+                    page, size, n_parts = [], 0, n_parts + 1
+                page.append(one)
+                size += n_bytes
+                failed += [one] if isinstance(one, dict) else []
+        if not failed and not n_parts:
+            results = [one[0] for one in page]
+            return await self._end("complete", {
+                "result": results if self._is_map else results[0]})
+        await self._page_store(n_parts, page)
+        if not failed:
+            return await self._end("complete", {"parts": n_parts + 1})
+        return await self._end("fail", {
+            "error": _outcome.clean(ChildFailed._summary(failed, len(refs)),
+                                    ERROR_BYTES_MAX),
+            "error_class": failed[0]["error_class"], "parts": n_parts + 1})
+
+    async def _page_store(self, k: int, outcomes: list[Outcome]) -> None:
+        name, value = self._part_name("results", k), {"outcomes": outcomes}
+        await self._journal.ask(self._manner, "part", name, "", _text(value))
+        self._journal.steps[name] = value
+
+    async def _end(self, op: str, value: dict[str, Any]) -> Step:
+        if op == "fail":  # a requeue opens the step again
+            value.update(key=self._key, count=self._count)
+        return {**value, **await self._journal.ask(
+            self._manner, op, self._name, "0 never" if op == "fail" else "0",
+            _text(value))}

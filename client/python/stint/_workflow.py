@@ -1,0 +1,315 @@
+# SPDX-License-Identifier: MIT
+"""Does the steps of one run of a workflow (docs/guides/workflows.md). Redis
+decides what becomes of a step. This file counts names, replays what is stored,
+and ends the run when a step has to wait. A run gets its Workflow at its first
+step."""
+from __future__ import annotations
+
+import asyncio
+import hashlib
+import inspect
+import json
+import re
+import threading
+import time
+from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence
+from contextvars import ContextVar
+from typing import Any
+
+from . import _json, _outcome
+from ._errors import Error, StepFailed
+from ._generated import RESULT_BYTES_MAX, STEP_NAME_BYTES_MAX
+from ._journal import (AWAITING, BLOCKING, Journal, Manner, Put, Step, Trouble,
+                       finish)
+from ._json import Unfit
+from ._pause import Pause
+from ._registry import handlers
+from ._run import Run
+from ._signature import result_codec
+from ._values import Codec
+
+SETTLE_TURNS = 8
+_NAME = re.compile("[^#\\x00-\\x1f\\x7f\\ud800-\\udfff]+")
+_METHODS = {"step": "run.step", "sleep": "run.sleep", "signal": "run.wait_for",
+            "call": "run.call or run.map"}
+
+# Does a step. It gets its manner, and its name with the count.
+Work = Callable[[Manner, str], Awaitable[Any]]
+
+# The workflow and the name of the step whose function this code belongs to.
+_inside: ContextVar[tuple[Workflow, str] | None] = ContextVar(
+    "stint.step", default=None)
+
+
+class Waits(Exception):
+    """A step cannot end in this run."""
+
+
+def step_key(task: Mapping[str, Any], name: str) -> str:
+    """tests/vectors/step_keys.json has examples."""
+    text = "%s/%s %s %s %d %s" % (
+        task.get("group_name", "main"), task["id"], task.get("queued_time", ""),
+        task.get("scheduled_time", ""),
+        task.get("workflow", {}).get("generation", 0), name)
+    return hashlib.sha256(text.encode("utf-8")).hexdigest()[:32]
+
+
+def decoded(codec: Codec, name: str, data: Any) -> Any:
+    try:
+        return codec.decode(data)
+    except Unfit as why:
+        raise Trouble(TypeError("the stored value of step %s %s"
+                                % (name, why))) from None
+
+
+class Workflow:
+    def __init__(self, run: Run) -> None:
+        self.run, self.journal = run, Journal(run)
+        self._lock = threading.Lock()
+        self._counts: dict[str, int] = {}
+        self._n_busy = 0  # steps under way
+        self._is_loading = False
+        self._watchers: list[Put] = []  # they wait for a change of those two
+        self._pause: Pause | None = None
+        self._wait: tuple[str, str] | None = None  # the first kind and name
+        self._unbegun: dict[str, Coroutine[Any, Any, Any]] = {}
+
+    # ---- What all kinds of steps share --------------------------------------
+
+    def begin(self, kind: str, given: str, work: Work,
+              is_async: bool | None) -> Any:
+        """Does a step, or returns its coroutine. is_async None: as it suits the
+        caller."""
+        if self._pause is not None:
+            self._pause.note_step()
+        name = self._counted(given)
+        if not (self._is_async() if is_async is None else is_async):
+            return finish(self._do(BLOCKING, kind, name, work))
+        made = self._unbegun[name] = self._do(AWAITING, kind, name, work)
+        return made
+
+    def _is_async(self) -> bool:
+        return asyncio._get_running_loop() is not None
+
+    def _counted(self, name: str) -> str:
+        count = self._counts.get(name) if isinstance(name, str) else None
+        if count is None and not (
+                isinstance(name, str) and _NAME.fullmatch(name)
+                and len(name.encode("utf-8")) <= STEP_NAME_BYTES_MAX):
+            raise _outcome.final(ValueError(
+                "the name of a step must be 1 to %d bytes of text without # "
+                "and control characters, not %.120r"
+                % (STEP_NAME_BYTES_MAX, name)))
+        inside = _inside.get()
+        if inside is not None and inside[0] is self:
+            raise _outcome.final(RuntimeError(
+                "step %s is inside step %s: a replay would skip it. Move it "
+                "out, or make the outer one a task for run.call"
+                % (name, inside[1])))
+        with self._lock:
+            count = self._counts[name] = self._counts.get(name, 0) + 1
+        return name if count == 1 else "%s#%d" % (name, count)
+
+    async def _do(self, manner: Manner, kind: str, name: str,
+                  work: Work) -> Any:
+        self._unbegun.pop(name, None)
+        self.journal.check()
+        if self._pause is None:
+            with self._lock:
+                self._n_busy += 1
+            try:
+                await self._prepare(manner, kind, name)
+                return await work(manner, name)
+            except Waits:
+                self._note_wait(kind, name)
+            except Trouble as why:
+                self._stop(name, _outcome.final(why.error) if why.is_final
+                           else why.error)
+            finally:
+                with self._lock:
+                    self._n_busy -= 1
+                if not self._n_busy:
+                    self._tell()
+        await self._settle(manner)
+        raise self._stop(name).exception()
+
+    async def _settle(self, manner: Manner) -> None:
+        """Lets the other branches of a gather or a TaskGroup go on until they
+        wait, too. Between two steps they may need a few turns of the loop."""
+        while True:
+            await self._until(manner, self.is_idle)
+            for _ in range(SETTLE_TURNS if manner.is_async else 0):
+                await asyncio.sleep(0)
+            if self.is_idle():
+                return
+
+    async def _prepare(self, manner: Manner, kind: str, name: str) -> None:
+        if not self.run._has_workflows:
+            raise Trouble(_outcome.unrun(RuntimeError(
+                "%s is a workflow, and needs a newer worker"
+                % self.run.function)), is_final=False)
+        while not self.journal.is_loaded:
+            with self._lock:
+                is_mine, self._is_loading = not self._is_loading, True
+            if not is_mine:
+                await self._until(manner, lambda: not self._is_loading)
+                continue
+            try:
+                await self.journal.load(manner)
+            finally:
+                self._is_loading = False
+                self._tell()
+        stored = self.journal.steps.get(name)
+        if stored is not None and stored["kind"] != kind:
+            raise Trouble(Error(
+                "step %s was stored by %s, and is used by %s: give it another "
+                "name" % (name, _METHODS[stored["kind"]], _METHODS[kind]),
+                "INVALID"))
+
+    def is_idle(self) -> bool:
+        return self._n_busy == 0
+
+    async def _until(self, manner: Manner, holds: Callable[[], bool]) -> None:
+        while not holds():
+            put, get = manner.box()
+            with self._lock:
+                self._watchers.append(put)
+            self.journal.check()
+            if not holds():
+                await get()
+
+    def _tell(self) -> None:
+        if self._watchers:
+            with self._lock:
+                watchers, self._watchers = self._watchers, []
+            for put in watchers:
+                put(None)
+
+    def hang_up(self) -> None:
+        """Is told that the run is cancelled or over."""
+        self.journal.hang_up()
+        self._tell()
+
+    # ---- The end of the run -------------------------------------------------
+
+    def _stop(self, name: str, error: BaseException | None = None) -> Pause:
+        """Lets no more steps begin."""
+        with self._lock:
+            pause = self._pause = self._pause or Pause(self.run, name)
+            pause.error = pause.error or error
+        return pause
+
+    def _note_wait(self, kind: str, name: str) -> None:
+        first_kind, first = self._wait = self._wait or (kind, name)
+        if first != name and "signal" in (first_kind, kind):
+            self.run.log("stint: the steps %s and %s wait at the same time. "
+                         "The workflow goes on when both have ended, not at "
+                         "the first." % (first, name))
+
+    async def end(self, manner: Manner, raised: BaseException | None) -> None:
+        """Is told that the function has ended. Waits for the steps that are
+        under way, and raises what counts instead of the function's outcome."""
+        forgotten = [name for name, made in self._unbegun.items()
+                     if inspect.getcoroutinestate(made) == inspect.CORO_CREATED]
+        if self.run.is_cancelled() or isinstance(
+                raised, (KeyboardInterrupt, GeneratorExit)):
+            return
+        await self._until(manner, self.is_idle)
+        for made in self._unbegun.values():
+            made.close()
+        if self._wait is not None and raised is None:
+            self._stop(self._wait[1])
+        if self._pause is not None:
+            self._pause.enforce(raised)
+        if forgotten and raised is None:
+            raise _outcome.final(RuntimeError(
+                "step %s has not run: in an async def, await it"
+                % forgotten[0]))
+
+    # ---- run.step, run.sleep and run.wait_for -------------------------------
+
+    def key(self) -> str:
+        inside = _inside.get()
+        if inside is None or inside[0] is not self:
+            raise RuntimeError("only the function of a step has a step_key")
+        return step_key(self.run.task, inside[1])
+
+    async def _call(self, manner: Manner, name: str, fn: Callable[..., Any],
+                    args: Sequence[Any], vars: Mapping[str, Any]) -> Any:
+        token = _inside.set((self, name))
+        try:
+            value = fn(*args, **vars)
+            while hasattr(type(value), "__await__"):
+                if not manner.is_async:
+                    getattr(value, "close", lambda: None)()
+                    raise _outcome.final(TypeError(
+                        "its function is async, so the workflow must be an "
+                        "async def"))
+                value = await value
+            return value
+        finally:
+            _inside.reset(token)
+
+    async def step(self, manner: Manner, name: str, fn: Callable[..., Any],
+                   args: Sequence[Any], vars: Mapping[str, Any]) -> Any:
+        codec, step = result_codec(fn), self.journal.steps.get(name)
+        cause = None
+        if step is None or step["status"] == "RETRYING":
+            start = time.monotonic()
+            try:
+                text, value = _stored_form(
+                    codec, await self._call(manner, name, fn, args, vars))
+            except Exception as e:
+                cause = e
+            took = "%d" % ((time.monotonic() - start) * 1000)
+            if cause is not None:
+                step = await self._fail(manner, name, took, cause)
+            else:
+                step = await self.journal.ask(manner, "complete", name, took,
+                                              '{"result":%s}' % text)
+                if step["status"] == "COMPLETED" and "result" not in step:
+                    return value
+        if step["status"] == "FAILED":
+            raise StepFailed(name, step["error"],
+                             step.get("error_class")) from cause
+        return decoded(codec, name, step.get("result"))
+
+    async def _fail(self, manner: Manner, name: str, took: str,
+                    e: Exception) -> Step:
+        self.journal.check()  # the cancel may have caused the error
+        handler = handlers.get(self.run.function)
+        frame = _outcome.failed(e, handler.retry_on if handler else None)
+        value = {key: frame[key] for key in ("error", "error_class")}
+        step = await self.journal.ask(
+            manner, "fail", name,
+            took + " never" if frame.get("retry") == "never" else took,
+            json.dumps(value, ensure_ascii=False, separators=(",", ":")))
+        if step["status"] == "RETRYING":
+            raise Trouble(e, is_final=False)
+        return step if "error" in step else {**value, **step}
+
+    async def wait(self, manner: Manner, name: str, op: str,
+                   detail: str) -> Any:
+        """Does a sleep, or a wait for a signal."""
+        step = self.journal.steps.get(name)
+        if step is None or step["status"] != "COMPLETED":
+            step = await self.journal.ask(manner, op, name, detail)
+        if step["status"] != "COMPLETED":
+            raise Waits
+        return step.get("result")
+
+
+def _stored_form(codec: Codec, value: Any) -> tuple[str, Any]:
+    """Returns the JSON of a step's value, and the value as a replay gets it."""
+    if value is None:
+        return "null", None
+    try:
+        text = _json.dumps(value if codec.is_plain
+                           else codec.encode_result(value))
+        size = len(text.encode("utf-8"))
+        if size > RESULT_BYTES_MAX:
+            raise Unfit("has %d bytes of JSON, more than %d"
+                        % (size, RESULT_BYTES_MAX))
+        return text, codec.decode(json.loads(text))
+    except Unfit as why:  # another try would repeat what the step has done
+        raise _outcome.final(TypeError("the result %s" % why)) from None

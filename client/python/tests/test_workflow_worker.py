@@ -1,0 +1,131 @@
+# SPDX-License-Identifier: MIT
+"""Workflows with Redis and the stint program's worker. test_workflows.py has
+their rules. With MANY=1, the large cases have the sizes that are promised."""
+import os
+import shutil
+import subprocess
+import sys
+import time
+import unittest
+from pathlib import Path
+from unittest import mock
+
+import stint
+import workflow_tasks
+from test_client import PROGRAM, WithServer
+
+HERE = Path(__file__).resolve().parent
+MANY = bool(os.environ.get("MANY"))
+NODE_TASKS = """
+import {task} from '%s';
+task('half', (run, x) => x / 2);
+task('refuses', () => { throw new RangeError('no'); });
+task('back', {group: 'node'}, (run, x) => run.call('c', 'double', x));
+""" % (HERE.parents[1] / "node" / "index.js").as_uri()
+
+
+class Workflows(WithServer):
+    def setUp(self):
+        super().setUp()
+        self.folder = Path(self.server.dir.name, self._testMethodName)
+        self.folder.mkdir()
+
+    def worker(self, *options, serves=("--python", "workflow_tasks")):
+        with open(self.folder / "log", "a") as log:
+            process = subprocess.Popen(
+                [PROGRAM, "worker", "--url", self.server.url, *serves,
+                 "--concurrency", "1", *options], cwd=HERE, stdout=log,
+                stderr=log, env=dict(os.environ, STINT_PYTHON=sys.executable))
+        self.addCleanup(process.wait)
+        self.addCleanup(process.terminate)
+
+    def job(self, function, *args, **options):
+        id = self.client.queue_task(function, args, **options)
+        return stint.Job(id, client=self.client)
+
+    def result(self, job):
+        return job.get(600 if MANY else 100)
+
+    def every_kind(self, *functions):
+        for function in functions:
+            path = self.folder / function
+            job = self.job(function, str(path), retry_failed=1, retry_delay=0)
+            self.client.signal_task(job.id, {"n": 1}, name="go")
+            self.assertEqual(self.result(job),
+                             [1, 100000, {"n": 1}, None, [2, 4, 6], 8])
+            self.assertEqual(sorted(path.read_text().split()),
+                             ["a", "flaky", "flaky", "x", "y"])
+        return job
+
+    def test_def_and_async_def(self):
+        self.worker()
+        job = self.every_kind("every", "every_async")
+        self.assertEqual(len(self.client.task_steps(job.id)), 10)
+        self.server.stint("fsck")
+
+    def test_threads_and_a_group_in_parts(self):
+        self.server.stint("group", "main", "--parts", "4")
+        self.worker("--threads", "2")
+        self.every_kind("every")
+        self.assertEqual(self.result(self.job(
+            "maps", {"function": "double", "unique": True}, 9)),
+            list(range(0, 18, 2)))
+        self.server.stint("fsck")
+
+    def test_preload_and_encryption(self):
+        keys = str(HERE.parents[2] / "tests" / "vectors" / "seal.keys")
+        with mock.patch.dict(os.environ, STINT_KEY_FILE=keys):
+            self.worker("--preload")
+            job = self.every_kind("every")
+        self.assertIn("encrypted", self.client.task_steps(job.id)[0]["locked"])
+
+    def test_a_worker_inside_the_application_queues_in_its_own_redis(self):
+        with stint.Worker(url=self.server.url, program=PROGRAM):
+            self.assertEqual(self.result(self.job(
+                workflow_tasks.calls.name, "double", 2)), 4)
+
+    def test_crashes_stops_and_collect(self):
+        self.worker()
+        path = self.folder / "crashes"
+        self.result(self.job("crashes", str(path), retry_failed=1,
+                             retry_delay=0))
+        self.assertEqual(path.read_text().split(),
+                         ["before-a", "a", "a", "before-b", "b", "b"])
+        path = self.folder / "hangs"
+        job, until = self.job("hangs", str(path)), time.monotonic() + 100
+        while not path.exists() and time.monotonic() < until:
+            time.sleep(0.01)
+        self.client.stop_task(job.id)
+        self.assertRaisesRegex(stint.TaskFailed, "STOPPED", self.result, job)
+        self.assertNotIn("late", path.read_text())
+        self.assertEqual(self.client.task_steps(job.id), [])
+        self.assertRaisesRegex(stint.TaskFailed, "without collect", self.result,
+                               self.job("collects"))
+
+    def test_many_steps_and_children(self):
+        self.worker()
+        n = 9999 if MANY else 1000
+        self.assertEqual(self.result(self.job("counts", n)), sum(range(n)))
+        n = 10000 if MANY else 260
+        self.assertEqual(self.result(self.job("maps", "double", n)),
+                         list(range(0, 2 * n, 2)))
+        self.assertEqual(self.client.stats()[0]["completed"], n + 2)
+        if MANY:
+            self.assertRaisesRegex(stint.TaskFailed, "10000", self.result,
+                                   self.job("counts", 10001))
+
+    @unittest.skipUnless(shutil.which("node"), "there is no Node.js")
+    def test_children_in_the_other_language(self):
+        (self.folder / "tasks.mjs").write_text(NODE_TASKS)
+        self.worker()
+        with mock.patch.dict(os.environ, NODE_PATH="/usr/share/nodejs"):
+            self.worker("--group", "node",
+                        serves=("--node", str(self.folder / "tasks.mjs")))
+        for name, wanted in (("half", 1.5), ("back", 6), ("refuses", [
+                "FAILED", "RangeError: no", "RangeError"])):
+            job = self.job("calls", {"function": name, "group": "node"}, 3)
+            self.assertEqual(self.result(job), wanted)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,101 @@
+# SPDX-License-Identifier: MIT
+"""The functions of test_workflow_worker.py."""
+import asyncio
+import os
+import signal
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+import stint
+from stint import current_run, task
+
+
+def note(path, what):
+    """Adds a line to the file, and returns how often it has that line."""
+    with open(path, "a+") as f:
+        print(what, file=f)
+        f.seek(0)
+        return f.read().split().count(what)
+
+
+@task
+def double(x):
+    return x * 2
+
+
+@task(retry_failed=1, retry_delay=0)
+def every(path):
+    run = current_run()
+    got = [run.step("a", note, path, "a"), run.step("big", "ü".zfill, 100000)]
+    run.step("flaky", lambda: 1 / (note(path, "flaky") - 1))
+    run.sleep("s", 0.01)
+    with ThreadPoolExecutor(2) as pool:
+        list(pool.map(lambda name: run.step(name, note, path, name), "xy"))
+    return [got[0], len(got[1]), run.wait_for("go"),
+            run.wait_for("no", timeout=0.01), run.map("m", double, [1, 2, 3]),
+            run.call("c", double, 4)]
+
+
+@task(retry_failed=1, retry_delay=0)
+async def every_async(path):
+    run = current_run()
+    got = await asyncio.gather(run.step("a", note, path, "a"),
+                               run.step("big", "ü".zfill, 100000))
+    await run.step("flaky", lambda: 1 / (note(path, "flaky") - 1))
+    await run.sleep("s", 0.01)
+    await asyncio.gather(*(run.step(name, note, path, name) for name in "xy"))
+    return [got[0], len(got[1]), await run.wait_for("go"),
+            await run.wait_for("no", timeout=0.01), *await asyncio.gather(
+                run.map("m", double, [1, 2, 3]), run.call("c", double, 4))]
+
+
+@task(retry_failed=1, retry_delay=0)
+def crashes(path):
+    def die_once(name):
+        if note(path, name) == 1:
+            os.kill(os.getpid(), signal.SIGKILL)
+
+    run = current_run()
+    for name in "ab":
+        run.step("before", note, path, "before-" + name)
+        run.step("crash", die_once, name)
+
+
+@task
+def hangs(path):
+    def hang():
+        note(path, "hangs")
+        while True:
+            time.sleep(0.01)
+
+    run = current_run()
+    try:
+        run.step("hang", hang)
+    finally:
+        run.step("late", note, path, "late")
+
+
+@task(timeout=600)
+def counts(n):
+    run = current_run()
+    total = sum(run.step("add", int, i) for i in range(n))
+    run.sleep("s", 0.001)
+    return total
+
+
+@task(timeout=600)
+def maps(child, n):
+    return current_run().map("m", child, range(n))
+
+
+@task
+def calls(child, *args):
+    try:
+        return current_run().call("c", child, *args)
+    except stint.ChildFailed as e:
+        return [e.status, e.error, e.error_class]
+
+
+@task(collect={"tasks": 2})
+def collects(runs):
+    runs[0].step("a", int)
