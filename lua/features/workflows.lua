@@ -11,6 +11,7 @@
 --                first, and otherwise the wait that ends first
 --   wait_until   during a run: the earliest time at which one of those waits ends
 --   failed_step  the index of the step that has failed last, unless a step was added since
+local keys = require 'base.keys'
 local num = require('base.numbers').num
 local callers = require 'features.callers'
 local journal = require 'features.journal'
@@ -36,6 +37,10 @@ end
 function workflows.pause(w, id, r, _, now)
     local step, due = journal.at(w.base, id, r, r.waits_at), tonumber(r.wait_until or now)
     r.awaits, r.wait_until = steps.TIME, nil
+    if r.joins and not w.posted then
+        -- await_children may have posted links to other parts. Have the worker deliver them now.
+        w.posted = redis.call('EXISTS', w.base .. keys.MESSAGES) == 1
+    end
     if not step or step.kind ~= 'signal' then
         return math.max(due, now)
     elseif journal.ENDED[step.status] or signals.has(w.base, id, r, step) then

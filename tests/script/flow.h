@@ -53,8 +53,15 @@ static inline const char *flow_plain(const char *reply)
 
 /* The first page of a's steps, as a client sees it. */
 #define JOURNAL_IS(text)                                                       \
-    assert_string_equal(flow_plain(ASK("load_steps", "a", "-", "0")), "O"      \
-                                                                      "K" text)
+    assert_string_equal(flow_plain(ASK("load_steps", "a", "-", "0")),          \
+                        "O"                                                    \
+                        "K" text)
+
+/* Calls a verb without the check by fsck, which takes most of a test's time. */
+#define UNCHECKED(verb, ...)                                                   \
+    rules_raw(verb,                                                            \
+              (int)(sizeof((const char *[]){__VA_ARGS__}) / sizeof(char *)),   \
+              (const char *const[]){__VA_ARGS__})
 
 /* Queues a with these rules, and starts it without moving the clock. */
 static inline void flow_start(const char *rules)
@@ -79,7 +86,7 @@ static inline void flow_queue(const char *group, const char *id,
                               const char *rules)
 {
     rules_group = group;
-    ASK("heartbeat", "w1", "1000000000000", "0");
+    UNCHECKED("heartbeat", "w1", "1000000000000", "0");
     rules_queue_at(id, "g", "+0", "", rules);
     rules_group = "main";
 }
@@ -89,7 +96,7 @@ static inline void flow_run(const char *group, const char *id,
                             const char *status)
 {
     rules_group = group;
-    ASK("heartbeat", "w1", "1000000000000", "0");
+    UNCHECKED("heartbeat", "w1", "1000000000000", "0");
     assert_string_equal(rules_assign("w1", 1, 0, "g"), id);
     EXPECT_START("OK", "report", "w1", id, rules_ticket(id), status, "");
     rules_group = "main";
@@ -100,13 +107,13 @@ static inline int flow_deliver(const char *from)
 {
     char kind[16], to[16], id[64], sender[64], word[64];
     rules_group = from;
-    const char *message = ASK("messages", "1");
+    const char *message = UNCHECKED("messages", "1");
     int has_one = sscanf(message, "%15s %15s %63s %63s %63s", kind, to, id,
                          sender, word) == 5;
     if (has_one) {
-        ASK("messages", "0", message);
+        UNCHECKED("messages", "0", message);
         rules_group = strcmp(to, "main") == 0 ? "main" : "other";
-        EXPECT("1", "deliver", kind, id, sender, word);
+        assert_string_equal(UNCHECKED("deliver", kind, id, sender, word), "1");
         EXPECT("1", "deliver", kind, id, sender, word);
     }
     rules_group = "main";
@@ -131,7 +138,7 @@ static inline const char *flow_status(const char *group, const char *id)
 static inline void flow_wait(int64_t ms)
 {
     rules_now += ms;
-    ASK("heartbeat", "w1", "1000000000000", "0");
+    UNCHECKED("heartbeat", "w1", "1000000000000", "0");
 }
 
 #endif

@@ -43,6 +43,14 @@ TEST(test_they_may_end_before_the_pause)
     TAKES("a");
 }
 
+TEST(test_the_pause_has_its_worker_deliver_the_links)
+{
+    begin("");
+    JOINS("other/far");
+    EXPECT("OK MORE", "report", "w1", "a", rules_ticket("a"),
+           "CONTINUED !flow0", "0:");
+}
+
 TEST(test_a_child_may_end_in_the_report_of_the_pause)
 {
     begin("");

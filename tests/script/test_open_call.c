@@ -122,12 +122,14 @@ TEST(test_they_are_stopped_with_their_caller)
     for (size_t i = 0; i < sizeof(ways) / sizeof(*ways); i++)
         IN_EACH_GROUP(group)
         {
+            rules_is_quick = 1;
             rules_queue_at("a", "f", "+0", "+5000", "unique=k");
             TAKES("a");
             const char *rule = flow_call("c");
             flow_queue(group, "k", rule);
             flow_queue(group, "free", rules_text("%s detached=1", rule));
             flow_deliver_all();
+            rules_is_quick = 0;
             ways[i]();
             flow_queue(group, "late", rule);
             flow_deliver_all();
@@ -197,11 +199,19 @@ static void queue_many(const char *rule)
     assert_string_equal(rules_call("queue_task", 1 + 6 * N, args), "");
 }
 
-TEST(test_many_are_stopped_in_steps)
+static void stop_with_many(void)
 {
     flow_start("");
+    rules_is_quick = 1;
     queue_many(flow_call("c"));
-    by_stop();
+    sleep_long();
+    rules_is_quick = 0;
+    EXPECT("STOPPED", "stop_task", "a");
+}
+
+TEST(test_many_are_stopped_in_steps)
+{
+    stop_with_many();
     REDIS("90", "ZCARD {stint:main}:queued");
     EXPECT("1 1", "settle", "9");
     EXPECT("1 0", "settle", "9");
@@ -210,9 +220,7 @@ TEST(test_many_are_stopped_in_steps)
 
 TEST(test_a_requeue_spares_those_that_are_not_stopped_yet)
 {
-    flow_start("");
-    queue_many(flow_call("c"));
-    by_stop();
+    stop_with_many();
     EXPECT("OK", "requeue_task", "a", "0");
     EXPECT("1 0", "settle", "9");
     REDIS("91", "ZCARD {stint:main}:queued");
