@@ -7,6 +7,7 @@ import os
 import subprocess
 
 import pytest
+from celery._state import _set_task_join_will_block
 from celery.contrib import pytest as fixtures
 from celery.contrib.testing import worker as testing_worker
 
@@ -42,6 +43,7 @@ def start_worker(app, plain=testing_worker.start_worker, **options):
     """A few tests make an application of their own, with a broker in memory."""
     if app.conf.broker_url != os.environ["TEST_BROKER"]:
         return plain(app, **options)
+    _set_task_join_will_block(False)  # as `plain` does: a test may leave it set
     return (embedded if WAY == "embedded" else program)(app, **options)
 
 
