@@ -263,7 +263,8 @@ static void reaper_on_duty(const struct redisReply *reply,
             if (g->sample_mono_ms < g->look_mono_ms)
                 g->look_mono_ms = g->sample_mono_ms;
         }
-        return; /* the next look is at its time */
+        reaper_next(g, now_ms); /* the next look is at its time */
+        return;
     }
     int64_t moved = reply_i64(reply, 1);
     if (g->doing == SCRIPT_EXPIRE || g->doing == SCRIPT_RECOVER ||
@@ -311,8 +312,10 @@ static void message_end(struct message *m)
 static void reaper_on_receipt(const struct redisReply *reply,
                               const struct stint_err *err, void *arg)
 {
-    (void)reply, (void)err; /* not forgotten: delivered again */
-    message_end(arg);
+    struct message *m = arg;
+    (void)err;                             /* not forgotten: delivered again */
+    m->from->looks_again |= reply != NULL; /* there may be more */
+    message_end(m);
 }
 
 static void reaper_on_delivered(const struct redisReply *reply,
@@ -556,6 +559,8 @@ static void reaper_follow_back(struct reaper *r, int64_t now_ms)
     }
 }
 
+static void reaper_ask(struct reaper_group *g, int64_t now_ms);
+
 /* The next duty that is due, if any. */
 static void reaper_next(struct reaper_group *g, int64_t now_ms)
 {
@@ -588,6 +593,8 @@ static void reaper_next(struct reaper_group *g, int64_t now_ms)
         reaper_call(g, duties[i].script);
         return;
     }
+    if (g->looks_again)
+        reaper_ask(g, now_ms);
 }
 
 static void reaper_on_wake(const struct redisReply *reply,
@@ -651,6 +658,7 @@ static void reaper_ask(struct reaper_group *g, int64_t now_ms)
     args_init(&a);
     args_add_str(&a, g->reaper->worker);
     g->busy = 1;
+    g->looks_again = 0;
     g->look_mono_ms = now_ms + g->reaper->period_ms;
     reaper_send(g->reaper, SCRIPT_WAKE, g->name, &a, reaper_on_wake, g);
     args_close(&a);
@@ -659,7 +667,9 @@ static void reaper_ask(struct reaper_group *g, int64_t now_ms)
 void reaper_look(struct reaper *r, const char *group)
 {
     struct reaper_group *g = reaper_get(r, group);
-    if (!g->busy)
+    if (g->busy)
+        g->looks_again = 1; /* the look under way may be too early */
+    else
         reaper_ask(g, r->clock());
 }
 

@@ -16,6 +16,7 @@ struct reaper_group {
     int64_t named_mono_ms; /* part 0: when it was last heard of */
     int64_t look_mono_ms;  /* when to ask again */
     int busy;              /* calls outstanding */
+    int looks_again;       /* when these and its duties are done */
     int stays;             /* for reaper_sweep */
     enum script_id doing;  /* of the outstanding one */
     int due;               /* duties still to do, a set of enum duty */

@@ -236,6 +236,21 @@ TEST(ended_tasks_are_kept_by_group)
     close_down(&s);
 }
 
+/* A message may have been posted after Redis has answered the first look. */
+TEST(a_look_during_another_one_follows_it)
+{
+    struct setting s;
+    set_up(&s);
+    const char *const wake[] = {"5000", "", "", "", "", "0", "0", "0"};
+    reaper_look(&s.reaper, "main");
+    reaper_look(&s.reaper, "main");
+    answer(&s, wake, 8);
+    assert_string_equal(s.noting.name, "stint_wake");
+    answer(&s, wake, 8);
+    assert_null(s.noting.fn);
+    close_down(&s);
+}
+
 /* A requeue that was cut short leaves a message that is not due for minutes. */
 TEST(a_message_that_stays_holds_up_no_other_duty)
 {
