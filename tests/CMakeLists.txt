@@ -570,6 +570,8 @@ set(system_tests
   test_shutdown
   test_verbs
   test_why
+  test_workflow_relay
+  test_workflow_steering
   test_zoneless)
 foreach(name IN LISTS system_tests)
   add_test(NAME system/${name} COMMAND ${guard} ${BASH_PROGRAM}

@@ -5,7 +5,7 @@ import {h, toast} from './dom.js';
 import {get, now} from './api.js';
 import {act} from './actions.js';
 import {confirm} from './dialog.js';
-import {count, duration, pretty, short} from './format.js';
+import {count, duration, pretty, short, time} from './format.js';
 import {ENDED, badge, button, taskLink, text, when} from './parts.js';
 import {signalOne} from './signal.js';
 import {Table} from './table.js';
@@ -94,7 +94,8 @@ export class Steps {
             {label: 'Step', head: true, cell: (step) => [text(step.name),
                 step.kind !== 'step' && h('span', {class: 'sub'}, text(step.kind))]},
             {label: 'State', cell: (step) => badge(step.status)},
-            {label: 'Started', class: 'opt', cell: (step) => [when(step.start_time), span(step)]},
+            {label: 'Started', class: 'opt', cell: (step) => [h('time', {class: 'nowrap',
+                datetime: step.start_time}, time(step.start_time, true)), span(step)]},
             {label: 'Took', class: 'num', cell: (step) => duration(step.duration)},
             {label: 'Attempts', class: 'num', cell: (step) => count(step.attempts)},
             {label: 'Value', class: 'wordy', cell: (step) => [value(step),
@@ -113,14 +114,15 @@ export class Steps {
 
     button(step) {
         const make = (label, role, change) => button([label,
-            h('span', {class: 'unseen'}, ` ${step.name}`)], role, async () => {
+            h('span', {class: 'unseen'}, ` (${step.name})`)], role, async () => {
             if (!await change()) return;
             this.restsUntil = 0;
             await this.changed();
         }, {class: 'small nowrap'});
-        if (step.hasEnded) return make('Retry from', 'admin', () => retryFrom(this.task, step));
+        if (step.hasEnded)
+            return make('Retry from here', 'admin', () => retryFrom(this.task, step));
         return step.kind === 'signal' && step.status === 'WAITING'
-            && make('Send', 'queue', () => signalOne(this.task, step.name.split('#')[0]));
+            && make('Send signal', 'queue', () => signalOne(this.task, step.name.split('#')[0]));
     }
 
     draw(anew = false) {

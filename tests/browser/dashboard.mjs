@@ -10,6 +10,7 @@ import {filtered, oneTask, queueing, searching, thousands, waiting} from './task
 import {batches, breaker, charts, events, groups, limits, schedules, workers} from './fleet.mjs';
 import {audit, sessions} from './proxy.mjs';
 import {stopAll} from './servers.mjs';
+import {workflow} from './workflow.mjs';
 import {keys, lost, roles, theme} from './frame.mjs';
 import {again, editing, failures, family, labels, longSearch, redisAway, steady, tracebacks}
     from './operator.mjs';
@@ -17,13 +18,13 @@ import {again, editing, failures, family, labels, longSearch, redisAway, steady,
 const WIDE = '1280-light-mouse';
 const NARROW = '390-dark-keys';
 /* The tests, with the mode that they have without MODE. Charts come late, when there is
- * something to show. The last tests take tasks and a worker away. */
+ * something to show. The last tests take tasks and a worker away, and add a worker. */
 const all = [
     [WIDE, {keys, queueing, oneTask, literally, searching, thousands, schedules, batches,
         events, theme, lost, roles, onCall}],
     [NARROW, {sessions, audit, redisAway, errors, steady, tracebacks, failures, labels,
         longSearch, editing, again, family, agenda, counts, ages, deadWorker}],
-    [WIDE, {pages, charts, waiting, filtered, breaker, groups, limits, workers}],
+    [WIDE, {pages, charts, waiting, filtered, breaker, groups, limits, workers, workflow}],
 ].flatMap(([mode, tests]) => Object.entries(tests).map(([name, test]) => ({name, test, mode})));
 
 const wanted = process.argv.slice(2);

@@ -308,7 +308,7 @@ def numbers_out_of_bounds():
 
 def no_such_task():
     for method, rest in (("GET", ""), ("DELETE", ""), ("GET", "/wait"),
-                         ("GET", "/why"), ("GET", "/graph"),
+                         ("GET", "/why"), ("GET", "/graph"), ("GET", "/steps"),
                          ("GET", "/timeline"), ("POST", "/stop"),
                          ("POST", "/requeue"), ("POST", "/enable"),
                          ("POST", "/disable"), ("POST", "/run-now")):
@@ -462,6 +462,29 @@ def graphs():
     same("parents", ["main/p"], g["nodes"][1]["parents"])
     c.get(f"{API}/tasks/k/graph?limit=1", 409)
     check("p" in c.get(f"{API}/tasks/k/why")["reason"])
+
+
+def workflows():
+    path = f"{API}/tasks/flow"
+    queue(function="order", id="flow")
+    until("it waits", lambda: c.get(path)["reason"] == "waits for a signal")
+    steps = c.get(f"{path}/steps")["steps"]
+    same("steps", ["COMPLETED", "COMPLETED", "WAITING"],
+         [s["status"] for s in steps])
+    same("hidden", {"paid": 7, "password": "(hidden)"}, steps[0]["result"])
+    same("a plain task", [], c.get(f"{API}/tasks/k/steps")["steps"])
+    same("another name", "approval",
+         c.post(f"{path}/signal", {"name": "other"})["waits_for"])
+    c.refused("POST", f"{path}/signal", {"name": 1}, "name")
+    for data in ("first", "second"):
+        c.post(f"{path}/signal", {"name": "approval", "data": data})
+        until("it ends", lambda: c.get(path)["status"] in ENDED)
+        same("result", [7, data, [], "a", "b"], ended("flow")["result"])
+        c.post(f"{path}/requeue", {"from_step": "none"}, 400)
+        c.post(f"{path}/requeue", {"from_step": "approval"})
+    c.post(f"{path}/stop")
+    until("it is stopped", lambda: c.get(path)["status"] in ENDED)
+    c.call("DELETE", path)
 
 
 def bulk():
@@ -937,7 +960,7 @@ def main():
                  the_same_again, bad_tasks, sizes_and_types, wrong_methods,
                  names_not_known,
                  numbers_out_of_bounds, no_such_task, waiting,
-                 errors_and_results, changes, graphs):
+                 errors_and_results, changes, graphs, workflows):
         timed(test)
     timed(errors)
     good = bulk()

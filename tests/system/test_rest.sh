@@ -12,6 +12,7 @@ cat >"$tmp/worker.json" <<END
  "tasks": {"echo": {"exec": ["echo", "{args.0}"]},
            "value": {"exec": ["sh", "$tmp/value.sh"]},
            "fail": {"exec": ["sh", "-c", "echo '<script>broken</script>' >&2; exit 3"]},
+           "order": {"child": ["$PYTHON", "$here/workflow_child.py"], "processes": 1, "cwd": "$tmp"},
            "nap": {"exec": ["sleep", "{args.0}"]}}}
 END
 cat >"$tmp/value.sh" <<'END'

@@ -2,6 +2,7 @@
 """A child that runs workflows as worker/PROTOCOL.md describes it, with nothing
 but frames and the program stint. It notes the work of each step in the file
 `did`. The work of a step fails while a file `broken-NAME` exists."""
+
 import collections
 import hashlib
 import json
@@ -29,8 +30,12 @@ def read():
 
 
 def stint(*words):
-    return subprocess.run([os.environ["STINT"], *words], check=False, text=True,
-                          capture_output=True)
+    return subprocess.run(
+        [os.environ["STINT"], *words],
+        check=False,
+        text=True,
+        capture_output=True,
+    )
 
 
 class End(BaseException):
@@ -74,8 +79,11 @@ class Run:
 
     def key(self, name):
         t = self.task
-        text = (f"{t['group_name']}/{t['id']} {t.get('queued_time', '')} "
-                f"{t.get('scheduled_time', '')} {self.workflow['generation']} {name}")
+        text = (
+            f"{t['group_name']}/{t['id']} {t.get('queued_time', '')} "
+            f"{t.get('scheduled_time', '')} "
+            f"{self.workflow['generation']} {name}"
+        )
         return hashlib.sha256(text.encode()).hexdigest()[:32]
 
     def do(self, name, work):
@@ -85,7 +93,10 @@ class Run:
         step = self.journal.get(name, {})
         if step.get("status") not in ("COMPLETED", "FAILED"):
             frame = work(name)
-            step = {**frame.get("value", {}), **self.ask(name=name, **frame)["step"]}
+            step = {
+                **frame.get("value", {}),
+                **self.ask(name=name, **frame)["step"],
+            }
         if step["status"] == "FAILED":
             raise StepFailed(step["error"])
         if step["status"] == "RETRYING":
@@ -99,9 +110,20 @@ class Run:
             with open("did", "a") as did:
                 print(self.task["id"], name, self.key(name), file=did)
             if os.path.exists(f"broken-{name}"):
-                return {"op": "fail", "detail": "0",
-                        "value": {"error": f"{name} is <broken>", "error_class": "Broken"}}
-            return {"op": "complete", "detail": "0", "value": {"result": result}}
+                return {
+                    "op": "fail",
+                    "detail": "0",
+                    "value": {
+                        "error": f"{name} is <broken>",
+                        "error_class": "Broken",
+                    },
+                }
+            return {
+                "op": "complete",
+                "detail": "0",
+                "value": {"result": result},
+            }
+
         return self.do(name, work)
 
     def sleep(self, name, ms):
@@ -119,30 +141,62 @@ class Run:
             for id in ids:
                 if stint("wait", id, "--timeout", "0.01").returncode:
                     stint("requeue-task", id)
-        caller = self.ask(op="call", name=name, value={"count": len(ids)})["caller"]
+        caller = self.ask(op="call", name=name, value={"count": len(ids)})[
+            "caller"
+        ]
         if ids and f"{name}#ids0" not in self.journal:
             for id, item in zip(ids, items):
-                stint("queue-task", function, "--id", id, "--caller", caller,
-                      "--args", json.dumps([item]))
-            self.ask(op="part", name=f"{name}#ids0", children=[f"main/{id}" for id in ids])
-        tasks = [json.loads(stint("task-status", id, "--json", "--output").stdout)
-                 for id in ids]
-        if left := [f"main/{t['id']}" for t in tasks if t["status"] not in ENDED]:
+                stint(
+                    "queue-task",
+                    function,
+                    "--id",
+                    id,
+                    "--caller",
+                    caller,
+                    "--args",
+                    json.dumps([item]),
+                )
+            self.ask(
+                op="part",
+                name=f"{name}#ids0",
+                children=[f"main/{id}" for id in ids],
+            )
+        tasks = [
+            json.loads(stint("task-status", id, "--json", "--output").stdout)
+            for id in ids
+        ]
+        if left := [
+            f"main/{t['id']}" for t in tasks if t["status"] not in ENDED
+        ]:
             return {"op": "join", "children": left}
         if failed := [t["id"] for t in tasks if t["status"] != "COMPLETED"]:
-            return {"op": "fail", "detail": "0 never", "value": {"error": f"{failed[0]} failed"}}
-        return {"op": "complete", "detail": "0",
-                "value": {"result": [t["result"] for t in tasks]}}
+            return {
+                "op": "fail",
+                "detail": "0 never",
+                "value": {"error": f"{failed[0]} failed"},
+            }
+        return {
+            "op": "complete",
+            "detail": "0",
+            "value": {"result": [t["result"] for t in tasks]},
+        }
 
 
 # ---- The functions ----
+
 
 def order(run, *items):
     payment = run.step("charge", {"paid": 7, "password": "secret-of-the-step"})
     run.sleep("cooling-off", 1)
     approval = run.wait_for("approval")
     labels = run.map("labels", "label", items)
-    return [payment["paid"], approval, labels, run.step("ship", "a"), run.step("ship", "b")]
+    return [
+        payment["paid"],
+        approval,
+        labels,
+        run.step("ship", "a"),
+        run.step("ship", "b"),
+    ]
 
 
 def label(run, item):
@@ -157,16 +211,18 @@ def patient(run):
 
 def large(run, count):
     """Its values shrink to almost nothing when they are encrypted."""
-    sizes = [len(run.step("large", "x" * 200000)) for _ in range(count)]
+    for _ in range(count):
+        assert run.step("large", "x" * 200000) == "x" * 200000
     run.wait_for("go")
-    return sum(sizes)
 
 
 def frames(run, *asked):
     """Returns what the worker says to each of these frames."""
     for frame in asked:
         run.post(**frame)
-    answers = sorted((run.hear() for _ in asked), key=lambda answer: answer["n"])
+    answers = sorted(
+        (run.hear() for _ in asked), key=lambda answer: answer["n"]
+    )
     return " ".join(a.get("code") or a["step"]["status"] for a in answers)
 
 
@@ -207,15 +263,34 @@ def cancelled(run):
 def perform(frame):
     task = frame["task"]
     try:
-        return {"type": "done", "result": globals()[task["function"]](Run(frame), *task["args"])}
+        return {
+            "type": "done",
+            "result": globals()[task["function"]](Run(frame), *task["args"]),
+        }
     except End as end:
         return end.args[0]
     except StepFailed as failure:
         return {"type": "failed", "error": str(failure), "retry": "never"}
 
 
-write(type="hello", protocol=1, functions=[
-    f.__name__ for f in (order, label, patient, large, frames, hasty, gated, flood, cancelled)])
+write(
+    type="hello",
+    protocol=1,
+    functions=[
+        f.__name__
+        for f in (
+            order,
+            label,
+            patient,
+            large,
+            frames,
+            hasty,
+            gated,
+            flood,
+            cancelled,
+        )
+    ],
+)
 while (told := read())["type"] != "exit":
     if told["type"] == "run":
         write(run=told["run"], **perform(told))

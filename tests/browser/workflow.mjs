@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: MIT
+// The page of a workflow: its steps, its children, and the buttons that steer it.
+import {mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs';
+import {tmpdir} from 'node:os';
+import {join} from 'node:path';
+import {fileURLToPath} from 'node:url';
+import {check} from './a11y.mjs';
+import {api, contains, equal, open, press, reaches, toast, use} from './browser.mjs';
+import {start, stop} from './servers.mjs';
+
+export async function workflow() {
+    const dir = mkdtempSync(join(tmpdir(), 'workflow-'));
+    const child = fileURLToPath(new URL('../system/workflow_child.py', import.meta.url));
+    writeFileSync(join(dir, 'worker.json'), JSON.stringify({concurrency: 1,
+        tasks: {'*': {child: ['python3', child]}}}));
+    writeFileSync(join(dir, 'broken-ship#2'), '');
+    const worker = start(process.env.STINT, 'worker', '--config', join(dir, 'worker.json'),
+        '--directory', dir, '--heartbeat', '10', '--log-level', 'error');
+    await api('POST', '/tasks', {function: 'order', id: 'order-1', args: ['a']});
+
+    const page = await open('#/tasks/main/order-1');
+    const row = (name) => page.locator('.steps tbody tr')
+        .filter({has: page.locator('th').getByText(name, {exact: true})});
+    await row('approval').getByText('WAITING').waitFor();
+    contains('a step shows its value', '{"paid":7,"password":"(hidden)"}',
+        await row('charge').innerText());
+    await press(row('approval'), 'Send signal (approval)');
+    equal('the dialog has the name', 'approval', await page.getByLabel('Name, if').inputValue());
+    await page.getByLabel('Data as JSON').fill('"by hand"');
+    await press(page.locator('dialog'), 'Signal');
+    await toast(page, 'has the signal');
+    await row('ship#2').getByText('ship#2 is <broken>').waitFor();
+    contains('a wait shows the data of its signal', '"by hand"', await row('approval').innerText());
+    await row('ship').getByRole('button', {name: 'Retry from here (ship)'}).waitFor();
+    await check(page, 'workflow');
+
+    await use(row('labels').getByRole('link'));
+    await row('print').getByText('"A"').waitFor();
+    await use(page.locator('.facts').getByRole('link', {name: 'order-1'}));
+
+    rmSync(join(dir, 'broken-ship#2'));
+    await press(row('ship'), 'Retry from here (ship)');
+    await press(page.locator('dialog'), 'Retry');
+    await toast(page, 'was requeued');
+    await reaches('order-1', 'COMPLETED');
+    await row('ship#2').getByText('COMPLETED').waitFor();
+    equal('it ran again from that step', ['charge', 'ship', 'ship#2', 'ship', 'ship#2'],
+        readFileSync(join(dir, 'did'), 'utf8').split('\n')
+            .filter((line) => line.startsWith('order-1 ')).map((line) => line.split(' ')[1]));
+    await stop(worker, 'SIGTERM');
+}
