@@ -14,11 +14,11 @@ fields.KEYS = {
     'parents', 'wait', 'kids', 'stopping', 'live', 'parts', 'open', 'ran', 'bad',
     'saved', 'sent', 'heard', 'woken', 'awaits', 'steps', 'gen', 'bytes', 'stepkey',
     'at', 'until', 'broke', 'redone', 'joins', 'life', 'named', 'kept', 'caller',
-    'detached', 'called', 'freed', 'gone', 'blame', 'match', 'of', 'acted', 'sigkey',
-    'again', 'born', 'onward', 'past', 'late', 'limits', 'slot', 'keeps', 'unique',
-    'hold', 'since', 'sought', 'spared', 'under', 'stood', 'dup', 'renew', 'batch',
-    'counted', 'watch', 'zoned', 'recent', 'good', 'owed', 'skip', 'dropped', 'owner',
-    'arrives', 'move', 'leaves', 'began'
+    'callrest', 'detached', 'called', 'freed', 'gone', 'blame', 'match', 'of', 'acted',
+    'sigkey', 'again', 'born', 'onward', 'past', 'late', 'limits', 'slot', 'keeps',
+    'unique', 'hold', 'since', 'sought', 'spared', 'under', 'stood', 'dup', 'renew',
+    'batch', 'counted', 'watch', 'zoned', 'recent', 'good', 'owed', 'skip', 'dropped',
+    'owner', 'arrives', 'move', 'leaves', 'began'
 }
 
 -- The names, in the same order.
@@ -36,14 +36,14 @@ fields.NAMES = {
     'has_state', 'signals_sent', 'signals_heard', 'woken', 'awaits', 'step_count',
     'generation', 'journal_bytes', 'journal_key', 'waits_at', 'wait_until',
     'failed_step', 'requeues', 'joins', 'life', 'named_sent', 'named_kept', 'caller',
-    'detached', 'called_at', 'is_released', 'copies_lost', 'blame', 'next_match',
-    'copy_of', 'action_mark', 'signal_key', 'requeue_mark', 'waiting_since',
-    'continue_after_failure', 'earlier_failures', 'late', 'limits', 'slot',
-    'keeps_place', 'unique', 'unique_for', 'unique_since', 'sought_by', 'free_failures',
-    'passed_under', 'turn_in_line', 'on_duplicate', 'renew_at', 'batch', 'counted',
-    'watch', 'zone_was_missing', 'recent_runs', 'succeeded_at', 'owed_since',
-    'stops_run', 'dropped_due', 'owner', 'arrives_from', 'move_generation',
-    'leaves_for', 'first_failure'
+    'caller_rest', 'detached', 'called_at', 'is_released', 'copies_lost', 'blame',
+    'next_match', 'copy_of', 'action_mark', 'signal_key', 'requeue_mark',
+    'waiting_since', 'continue_after_failure', 'earlier_failures', 'late', 'limits',
+    'slot', 'keeps_place', 'unique', 'unique_for', 'unique_since', 'sought_by',
+    'free_failures', 'passed_under', 'turn_in_line', 'on_duplicate', 'renew_at',
+    'batch', 'counted', 'watch', 'zone_was_missing', 'recent_runs', 'succeeded_at',
+    'owed_since', 'stops_run', 'dropped_due', 'owner', 'arrives_from',
+    'move_generation', 'leaves_for', 'first_failure'
 }
 
 -- The keys of the fields that the shortcuts in fast/ can handle.
@@ -51,7 +51,8 @@ fields.SIMPLE = {
     begin = true, expire = true, queued = true, retry = true, delay = true,
     backoff = true, cap = true, level = true, ttl = true, discard = true,
     crashes = true, seal = true, parents = true, kids = true, caller = true,
-    detached = true, unique = true, hold = true, since = true, dup = true, batch = true
+    callrest = true, detached = true, unique = true, hold = true, since = true,
+    dup = true, batch = true
 }
 
 -- The name of each field that a client may pass to queue_task, by its key.

@@ -23,7 +23,7 @@ local call_stops = {}
 -- requeued after its announcement at the time `at`. Returns the work that this has taken.
 function call_stops.stop(w, id, caller, at, now)
     local r = records.decode(redis.call('HGET', w.base .. keys.STATE, id) or '')
-    if r.caller ~= caller or r.detached or records.ENDED[r.status]
+    if callers.option(r) ~= caller or r.detached or records.ENDED[r.status]
         or tonumber(at) < tonumber(r.called_at or 0) then
         return 1
     end

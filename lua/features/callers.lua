@@ -18,7 +18,9 @@ local moves = require 'task.moves'
 local placement = require 'task.placement'
 local dependencies = require 'features.dependencies'
 
-local format, match = string.format, string.match
+local format, match, sub = string.format, string.match, string.sub
+
+local FIELD_MAX = 140 -- Workers refuse a record with a much longer field.
 
 local callers = {}
 
@@ -29,6 +31,18 @@ callers.STOPPING = {STOPPED = true, EXPIRED = true}
 -- Returns the option `caller` for the tasks that the workflow calls, or '' if it has no call yet.
 function callers.word(base, id, r)
     return r.life and format('%s/%s@%s', dependencies.own_group(base), id, r.life) or ''
+end
+
+-- Spreads a long option `caller` over two fields of a new record.
+function callers.fit(r)
+    if #r.caller > FIELD_MAX then
+        r.caller, r.caller_rest = sub(r.caller, 1, FIELD_MAX), sub(r.caller, FIELD_MAX + 1)
+    end
+end
+
+-- Returns the whole option `caller` of a task, or nil.
+function callers.option(r)
+    return r.caller and r.caller .. (r.caller_rest or '')
 end
 
 function callers.key(base, id, life)
@@ -54,7 +68,7 @@ end
 
 -- Returns PART/ID of the task's caller, its life, and its id if it is in this part.
 local function caller_of(base, r)
-    local ref, part, id, life = match(r.caller, '^(([^/]+)/(.+))@(%d+)$')
+    local ref, part, id, life = match(callers.option(r), '^(([^/]+)/(.+))@(%d+)$')
     return ref, life, part == dependencies.own_group(base) and id
 end
 
@@ -162,10 +176,11 @@ function callers.must_keep(w, id, r, now)
         return true
     end
     w.needing = w.needing or {} -- caller -> whether it needs its called tasks
-    if w.needing[r.caller] == nil then
-        w.needing[r.caller] = needs_results(w.base, near, life) or false
+    local caller = callers.option(r)
+    if w.needing[caller] == nil then
+        w.needing[caller] = needs_results(w.base, near, life) or false
     end
-    return w.needing[r.caller]
+    return w.needing[caller]
 end
 
 -- Applies the message "needed", by which the task `from` asks the workflow `id`.
@@ -178,7 +193,7 @@ end
 -- Applies the message "freed", and lets prune delete the task.
 function callers.release(w, id, from, life)
     local r = records.decode(redis.call('HGET', w.base .. keys.STATE, id) or '')
-    if records.ENDED[r.status] and r.caller == format('%s@%s', from, life) then
+    if records.ENDED[r.status] and callers.option(r) == format('%s@%s', from, life) then
         r.is_released = '1'
         moves.save(w, id, r)
         put(w, 'ZADD', w.base .. keys.FINISHED, num(placement.score_of(r)), id)

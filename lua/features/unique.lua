@@ -344,7 +344,7 @@ function unique.take_key(w, q, i, r, now)
     steps.replace(w, id, r, was)
     if was.caller and not r.caller then
         -- The workflow still needs the result, but must not stop a task that another has queued.
-        r.caller, r.detached = was.caller, '1'
+        r.caller, r.caller_rest, r.detached = was.caller, was.caller_rest, '1'
     end
     r.has_children, r.disabled = was.has_children, r.disabled or was.disabled
     if was.status ~= 'RUNNING' then

@@ -173,6 +173,9 @@ local function store_with_record(w, q, out, i)
         writer.wake(w, tonumber(r.stop_time) + 1)
     end
     local last, is_called = i, r.caller -- A task that replaces another may inherit a caller, too.
+    if is_called then
+        callers.fit(r)
+    end
     local failure = hooks.on_queue(w, q, i, r)
     if r.renew_at then -- The task replaces a running unique task, and starts after that run.
         unique.renew(w, id, r, due, q.argv[6 * i + FUNCTION])

@@ -3,6 +3,8 @@
  * are stopped with it, and are kept for it. */
 #include "flow.h"
 
+#include "task/task_state.h"
+
 static const char *const groups[] = {"main", "other"};
 #define IN_EACH_GROUP(group)                                                   \
     for (const char *const *at = groups, *group;                               \
@@ -54,6 +56,26 @@ TEST(test_malformed_callers)
     for (size_t i = 0; i < sizeof(rules) / sizeof(*rules); i++)
         ASSERT_NO_WRITE(EXPECT_START("0 INVALID", "queue_task", "0", "k", "f",
                                      "+0", "", rules[i], "{}"));
+}
+
+TEST(test_the_longest_caller_leaves_a_record_that_workers_can_read)
+{
+    struct task_state st;
+    char id[129];
+    snprintf(id, sizeof(id), "%0128d", 7);
+    rules_queue(id, "");
+    TAKES(id);
+    const char *reply = ASK("open_call", id, rules_ticket(id), "c", "", "");
+    flow_queue("main", "k", rules_text("caller=%s", strrchr(reply, ' ') + 1));
+    flow_queue("main", "far", rules_text("caller=%s~255/%s@%016d", id, id, 1));
+    const char *record = rules_record("far");
+    assert_int_equal(task_state_decode(&st, record, strlen(record)), 0);
+    assert_string_equal(
+        ASK("messages", "1"),
+        rules_text("called %s~255 %s main/far %016d@1000000000000", id, id, 1));
+    EXPECT("STOPPING", "stop_task", id);
+    EXPECT("OK", "report", "w1", id, rules_ticket(id), "STOPPED", "");
+    STATUS_IS("k", "STOPPED");
 }
 
 static void by_stop(void)

@@ -333,6 +333,30 @@ TEST(test_tasks_that_depend_on_it_wait_through_its_pauses)
     flow_run("main", "next", "COMPLETED");
 }
 
+static void queue_member(const char *id, const char *fn, const char *rules)
+{
+    const char *permits = ASK("join_batch", "main", "0", "batch=b");
+    EXPECT("", "queue_task", rules_text("0%s", permits), id, fn, "+0", "",
+           rules_text("%s batch=b", rules), "{\"batch\":\"b\"}");
+}
+
+TEST(test_a_batch_waits_for_it_and_counts_its_stopped_children)
+{
+    ASK("join_batch", "main", "0", "behind=b");
+    rules_queue_at("then", "h", "+0", "", "anyway=1 behind=b");
+    queue_member("a", "f", "retry=1");
+    TAKES("a");
+    queue_member("k", "g", flow_call("c"));
+    ASK("change_batch", "b", "close");
+    sleep_a_second();
+    flow_deliver_all();
+    assert_string_equal(rules_field("then", "wait"), "1");
+    EXPECT("STOPPED", "stop_task", "a");
+    EXPECT("1 0", "settle", "9");
+    STATUS_IS("k", "STOPPED");
+    assert_string_equal(rules_assign("w1", 1, 0, "h"), "then");
+}
+
 TEST(test_a_bulk_change_leaves_a_running_workflow_alone)
 {
     flow_start("");
