@@ -14,6 +14,7 @@ endif()
 
 add_executable(sim_fleet
   act_bulk.c act_change.c act_command.c act_group.c act_limit.c act_queue.c
+  act_flow.c flow_children.c flow_journal.c flow_run.c
   sim.c sim_actions.c sim_batch.c sim_bounds.c sim_cast.c sim_check.c sim_client.c sim_draw.c sim_events.c
   sim_collect.c sim_declare.c sim_seal.c
   sim_executor.c sim_family.c sim_faults.c sim_fleet.c sim_group.c sim_index.c sim_inputs.c sim_judge.c sim_limits.c sim_record.c
@@ -68,3 +69,14 @@ add_test(NAME sim/rollback COMMAND sim_fleet --seed 7332)
 add_test(NAME sim/late COMMAND sim_fleet --seed 5060)
 set_tests_properties(sim/anew sim/cycle sim/rollback sim/late
   PROPERTIES LABELS sim TIMEOUT 300)
+
+# Seeds in which most tasks are workflows.
+set(sim_flows 70)
+if(STINT_SANITIZE)
+  set(sim_flows 15)
+endif()
+add_test(NAME sim/workflows COMMAND sim_fleet --workflows --seeds ${sim_flows})
+add_test(NAME sim/more_workflows
+  COMMAND sim_fleet --workflows --from 71 --seeds 1000)
+set_tests_properties(sim/workflows PROPERTIES LABELS sim)
+set_tests_properties(sim/more_workflows PROPERTIES LABELS "sim;plain;long")

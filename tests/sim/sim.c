@@ -2,7 +2,7 @@
 /* sim_fleet [--seeds N] [--seed N] [--from N] [--faults LIST]
  *           [--features LIST] [--twice] [--trace] [--fsck-every N] [--redis]
  *           [--large] [--shrink] [--probes PERMILLE] [--strict]
- *           [--find LIST]
+ *           [--find LIST] [--workflows]
  * Runs seeds until one fails or all are done. */
 #define _GNU_SOURCE /* sched_setaffinity */
 #include <getopt.h>
@@ -35,7 +35,7 @@ struct sim_options {
     int finds;
     const char *find_list;
     int is_twice, is_traced, fsck_every, is_real, is_large, is_to_shrink;
-    int probes, probe_fails;
+    int probes, probe_fails, has_flows;
 };
 
 struct sim_totals {
@@ -127,6 +127,8 @@ static void sim_begin(struct sim *s, const struct sim_options *o)
         int dice = (int)sim_random(s, 100);
         s->groups = dice < 45 ? 2 : dice < 70 ? 1 : 3;
     }
+    if (s->has_flows) /* They take several runs. */
+        s->end_ms += 5000;
     if (s->n_workers == 1 && sim_limits_are_restless(s))
         s->n_workers = 2;
     s->latency_ms_max = (int)sim_between(s, 1, 4); /* 0: no time passes */
@@ -169,6 +171,7 @@ static uint64_t sim_seed(struct sim_server *server, const struct sim_options *o,
     s->is_quiet = o->n > 1 && !o->is_twice && !o->is_traced;
     s->shrinks = s->is_quiet && !o->is_real;
     s->is_large = o->is_large;
+    s->has_flows = o->has_flows;
     s->probes = server->m != NULL ? o->probes : 0;
     server->is_whole = s->probes == 0; /* it is to go as with a real one */
     s->probe_fails = o->probe_fails;
@@ -242,7 +245,7 @@ static int options_usage(void)
             "                 [--trace] [--fsck-every N] [--redis]\n"
             "                 [--large] [--shrink] [--probes PERMILLE] "
             "[--strict]\n"
-            "                 [--find LIST]\n");
+            "                 [--find LIST] [--workflows]\n");
     options_show("faults (also: none, all; without the option by the seed):",
                  fault_words, SIM_FAULTS_N);
     options_show("features (the same; all leaves out parts, with which tasks "
@@ -267,6 +270,7 @@ static int options_read(struct sim_options *o, int argc, char **argv)
         {"trace", no_argument, NULL, 't'},
         {"redis", no_argument, NULL, 'r'},
         {"large", no_argument, NULL, 'l'},
+        {"workflows", no_argument, NULL, 'w'},
         {"probes", required_argument, NULL, 'p'},
         {"strict", no_argument, NULL, 'i'},
         {"shrink", no_argument, NULL, 'k'},
@@ -301,6 +305,8 @@ static int options_read(struct sim_options *o, int argc, char **argv)
             o->probe_fails = 1;
         else if (c == 'l')
             o->is_large = 1;
+        else if (c == 'w')
+            o->has_flows = 1;
         else if (c == 'k')
             o->is_to_shrink = 1;
         else

@@ -37,6 +37,7 @@
  *   sim_declare.c   tasks get other options
  *   sim_unique.c    of unique tasks there is one at a time
  *   sim_steps.c     runs get the last state, and each signal once
+ *   flow.h          workflows, their steps and their children
  *   sim_refuse.c    a Redis that refuses
  *   sim_rollback.c  and one that comes back with older data
  *   sim_faults.c    when which fault happens; the quiet end
@@ -53,6 +54,7 @@
 
 #include "config/config.h"
 #include "decide/decide.h"
+#include "flow.h"
 #include "redis/connection/store.h"
 #include "redis/script.h"
 #include "sim_server.h"
@@ -212,6 +214,8 @@ struct sim_steps {
     int awaits; /* a signal */
     const struct sim_run *saver;
     int64_t n_saves; /* of that run */
+    struct flow_journal journal;
+    struct flow_signals named;
 };
 
 #define SIM_BATCH_COUNTS 7
@@ -308,6 +312,7 @@ struct sim_task {
     const char *ended;       /* constant, NULL: not yet */
 
     struct sim_steps steps;
+    struct flow_task flow;
     struct sim_place place;
 
     /* Whom it depends on; bit i of the sets is parents[i]. */
@@ -366,6 +371,7 @@ struct sim_run {
     int has_result;
     struct run_again again; /* of RUN_CONTINUED */
     char state[24];         /* the last one that it made; "": none */
+    struct flow_run flow;
     /* Of one task of a call: */
     struct sim_run *call;
     struct member *member; /* the worker's, during the call */
@@ -455,6 +461,7 @@ struct sim {
     int finds;                 /* set of enum sim_find */
     const char *find_list;     /* asked for, NULL: none */
     int is_large;              /* many tasks, workers and heartbeats */
+    int has_flows;             /* most tasks are workflows */
     int features;              /* set of enum sim_feature */
     const char *feature_list;  /* asked for, NULL: drawn by the seed */
     uint64_t dice[SIM_FEATURES_N];
@@ -522,7 +529,8 @@ struct sim {
     struct sim_task tasks[SIM_TASKS_MAX];
     int n_tasks;
     struct sim_kind kinds[SIM_TASKS_MAX][2]; /* their first life, and others */
-    struct sim_task *parts;                  /* all that were, newest first */
+    struct flow_plan flows;
+    struct sim_task *parts;     /* all that were, newest first */
     int n_ended[SIM_GROUPS][5]; /* COMPLETED FAILED TIMEOUT STOPPED EXPIRED */
     struct sim_run *runs;
     unsigned n_calls, n_changes, n_turns, n_arrivals;
@@ -567,8 +575,8 @@ redisReply *sim_redis_wait(struct sim *s, int argc, const char *const *argv,
                            const size_t *len, sim_popped_fn fn, void *arg);
 void sim_redis_forget(struct sim *s, const void *arg); /* who waits no more */
 void sim_redis_forget_all(struct sim *s);
-redisReply *sim_redis_ask(struct sim *s, const char *format, ...);
-void sim_redis_free(struct sim *s, redisReply *reply);
+redisReply *sim_redis_ask(const struct sim *s, const char *format, ...);
+void sim_redis_free(const struct sim *s, redisReply *reply);
 void sim_redis_fsck(struct sim *s, const char *base, const char *after);
 void sim_redis_end(struct sim *s);
 
@@ -595,6 +603,8 @@ struct sim_run *sim_run_find(struct sim *s, const char *id, const char *ticket);
 struct sim_run *sim_run_note(struct sim *s, struct sim_task *t,
                              struct sim_life *life);
 void sim_run_end(struct sim *s);
+/* The event by which the run `arg` ends with its outcome. */
+void sim_run_finish(struct sim *s, void *arg);
 /* Checks that the run of a task may begin, and notes that it has. */
 struct sim_run *sim_run_begin(struct sim_executor *e, struct run *run);
 /* sim_collect.c. begin returns the call; note_end gives its tasks their ends. */
@@ -632,6 +642,8 @@ void sim_client_resume(struct sim *s, struct sim_life *life, uint64_t dice);
 /* sim_check.c */
 /* A part: that of the last firing. */
 struct sim_task *sim_task_find(struct sim *s, const char *id);
+/* Does Redis have the task, and more of it than its id? */
+int sim_task_is_there(const struct sim *s, const struct sim_task *t);
 /* A call of the rules: verb and arguments behind protocol and time. */
 struct sim_call_view {
     const char *who;
@@ -797,6 +809,10 @@ void sim_unique_look(struct sim *s);
 /* sim_steps.c. A run begins, and takes so long. */
 void sim_steps_start(struct sim *s, struct sim_run *r, int64_t length_ms);
 void sim_steps_call(struct sim *s, const struct sim_call_view *c);
+/* Is the call that of a signal with a name? */
+int sim_steps_is_named(const struct sim_call_view *c);
+/* Returns the number in a JSON object with one member, which may be encrypted. */
+int64_t sim_steps_value(const char *json);
 /* A report is accepted. Returns when a task that is CONTINUED is due. */
 int64_t sim_steps_continued(const struct sim *s, struct sim_task *t);
 /* Its next run gets no state. */

@@ -5,10 +5,11 @@
 #include "sim_client.h"
 
 #define ALWAYS -1
+#define FLOWS  -2        /* with --workflows */
 #define WHOLE  INT64_MAX /* course */
 
 static const struct action {
-    int feature;       /* enum sim_feature_at, or ALWAYS */
+    int feature;       /* enum sim_feature_at, ALWAYS or FLOWS */
     int per_task;      /* of a thousand tasks to so many, */
     int per_end;       /* of a thousand that have ended to so many, at once; */
     int per_course;    /* and so many thousandths a course, on average */
@@ -39,11 +40,16 @@ static const struct action {
     {FEATURE_SEAL_AT, 0, 0, 3000, WHOLE, act_rotate},
     {FEATURE_BULK_AT, 0, 0, 1500, WHOLE, act_bulk},
     {FEATURE_DECLARE_AT, 600, 0, 0, 6000, act_stop_run},
+    {FLOWS, 700, 0, 0, 5000, act_signal_named},
+    {FLOWS, 0, 200, 0, 0, act_requeue_from_step},
+    {FLOWS, 150, 0, 0, 4000, act_stop},
 };
 #define ACTIONS (sizeof(actions) / sizeof(*actions))
 
 static int action_is_in(const struct sim *s, const struct action *a)
 {
+    if (a->feature == FLOWS)
+        return s->has_flows;
     return a->feature == ALWAYS || s->features >> a->feature & 1;
 }
 
@@ -67,7 +73,8 @@ void sim_actions_task(struct sim *s, struct sim_task *t, int64_t at_ms)
 {
     for (const struct action *a = actions; a < actions + ACTIONS; a++) {
         uint64_t dice = action_dice(s, a, (uint64_t)(t - s->tasks));
-        if (!action_is_in(s, a) || !dice_chance(&dice, a->per_task))
+        if (!action_is_in(s, a) || !dice_chance(&dice, a->per_task) ||
+            (a->feature == FEATURE_DECLARE_AT && t->flow.caller != NULL))
             continue;
         int64_t after_ms = dice_between(&dice, 0, a->within_ms);
         action_start(s, a, t, at_ms + after_ms, dice);

@@ -78,7 +78,7 @@ static void counts_check(struct sim *s, const int *want)
 static void callback_check(struct sim *s, struct sim_task *t)
 {
     struct sim_batched *b = &t->batched;
-    if (!b->waits && t->rec.waits > 0)
+    if (!b->waits && t->rec.waits > 0 && !t->rec.joins)
         sim_fail(s, "%s waits for its batch a second time", t->id);
     if (!b->waits || t->rec.waits > 0)
         return;

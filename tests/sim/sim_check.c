@@ -33,6 +33,15 @@ struct sim_task *sim_task_find(struct sim *s, const char *id)
     return &s->tasks[n];
 }
 
+int sim_task_is_there(const struct sim *s, const struct sim_task *t)
+{
+    redisReply *r = sim_redis_ask(s, "HSTRLEN {stint:%s}:task %s",
+                                  sim_groups[t->group], t->id);
+    int is_there = r->integer > 1;
+    sim_redis_free(s, r);
+    return is_there;
+}
+
 /* ---- Verbs with consequences for the model ------------------------------ */
 
 int64_t sim_check_time(const struct sim *s, const char *text)
@@ -119,6 +128,7 @@ static void check_queued(struct sim *s, const struct sim_call_view *c)
             strcmp(c->argv[i + 2], "+0") == 0 && t->options.limits == NULL;
         t->turn = has_turn ? ++s->n_turns : 0;
         sim_batch_queued(t, c->argv[i + 4]);
+        flow_child_queued(s, t, c->argv[i + 4]);
         sim_family_queued(s, t);
         if (t->is_reborn)
             sim_family_again(s, t);
@@ -178,6 +188,7 @@ static void check_before(struct sim *s, const struct sim_call_view *c)
         sim_words_check(s, c);
     sim_words_change(s, c);
     sim_steps_call(s, c);
+    flow_journal_call(s, c);
     sim_seal_call(s, c);
     sim_group_call(s, c);
     if (strcmp(c->verb, "heartbeat") == 0 && reply_n(c->reply) > 0)
@@ -219,7 +230,9 @@ static void check_assigned(struct sim *s, const struct sim_call_view *c)
         const char *id = reply_str(c->reply, i, &len);
         const char *record = reply_str(c->reply, i + 1, &len);
         struct sim_task *t = sim_task_find(s, id);
-        if (t == NULL || strcmp(t->text, record) != 0)
+        /* The call may also expire its caller, and so have it stopped. */
+        if (t == NULL ||
+            (strcmp(t->text, record) != 0 && t->flow.stopped != s->n_calls))
             sim_fail(s, "assign hands out %s as \"%s\"", id, record);
         if (strchr(id, '@') == NULL)
             check_turn(s, t);
@@ -407,6 +420,7 @@ int sim_check_call(struct sim *s, const struct sim_call_view *c,
     check_unjudged(s);
     sim_cast_look(s, c);
     sim_family_look(s, c);
+    flow_children_look(s, c);
     sim_batch_look(s);
     sim_limits_look(s, c);
     sim_unique_look(s);

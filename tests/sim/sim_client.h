@@ -23,6 +23,7 @@ struct sim_client {
     struct sim_task *tasks[BATCH_MAX]; /* it is about */
     int n;
     struct sim_life *life;       /* the same */
+    struct sim_run *run;         /* whose function it is, or NULL */
     struct fiber *fiber;         /* NULL: not begun, or over */
     struct sim_removal *removal; /* its change of many tasks, or NULL */
     int n_asked;                 /* calls without an answer */

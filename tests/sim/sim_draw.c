@@ -225,6 +225,32 @@ static void draw_task(struct sim *s, struct sim_task *t, int named)
     sim_task_become(t, &kinds[0]);
 }
 
+/* A task for a workflow to call. It depends on no other, and comes to an end. Until
+ * it is called, it counts as deleted. */
+static void draw_spare(struct sim *s)
+{
+    struct sim_kind *k = s->kinds[s->n_tasks];
+    struct sim_task *t = &s->tasks[s->n_tasks];
+    struct stint_task_options *o = &k->options;
+    draw_task(s, t, s->groups == 2 || (s->groups == 3 && sim_chance(s, 400)));
+    *k =
+        (struct sim_kind){.function = k->function, .options = *o, .repeats = 1};
+    o->repeats = 1;
+    o->retry_failed = sim_between(s, 0, 2);
+    o->retry_delay_s = 0.5;
+    o->broadcast = 0;
+    o->unique = o->on_duplicate = o->on_failure = o->missed = NULL;
+    o->batch = o->after_batch = NULL;
+    o->detached = sim_chance(s, 150);
+    if (sim_chance(s, 400))
+        o->result_ttl_s = 0;
+    if (sim_chance(s, 400))
+        draw_time(k->start, sim_between(s, 0, 4000));
+    k[1] = k[0];
+    sim_task_become(t, k);
+    t->deleted = 1;
+}
+
 const struct sim_kind *sim_task_kind(const struct sim *s,
                                      const struct sim_task *t)
 {
@@ -306,6 +332,9 @@ void sim_draw_plan(struct sim *s)
         if (s->n_tasks % 2 == 1)
             draw_turn_round(c);
     }
+    s->flows.first_spare = s->n_tasks;
+    for (int i = 0; i < FLOW_SPARE_MAX && s->has_flows; i++)
+        draw_spare(s);
     sim_actions_course(s);
     act_group_end(s);
     sim_progress_begin(s);

@@ -10,6 +10,8 @@
 #include "err.h"
 #include "sim.h"
 
+#define FLOW_RUN_MS_MAX 20000
+
 /* ---- The ledger --------------------------------------------------------- */
 
 /* By ticket: parts of broadcasts have the same ids and fences again. */
@@ -89,7 +91,8 @@ static void run_deliver(struct sim *s, void *arg)
             (size_t)snprintf(text, sizeof(text), "{\"of\":\"%s\"}", r->ticket);
         r->has_result = !r->task->options.discard_results;
     } else if (r->outcome != RUN_COMPLETED && r->outcome != RUN_CONTINUED) {
-        r->is_parted |= r->outcome == RUN_FAILED && locked != NULL;
+        r->is_parted |=
+            r->outcome == RUN_FAILED && (locked != NULL || r->flow.is_locked);
         result.error = locked != NULL ? locked : "as the seed wants";
         result.has_exit = r->signal != 0 ? 2 : 0;
         result.signal = r->signal;
@@ -105,11 +108,11 @@ static void run_deliver(struct sim *s, void *arg)
 }
 
 /* A process goes on while its worker is stopped; a thread does not. */
-static void run_on_end(struct sim *s, void *arg)
+void sim_run_finish(struct sim *s, void *arg)
 {
     struct sim_run *r = arg;
     if (r->end_ms != 0 || r->run == NULL ||
-        (r->is_thread && sim_worker_defers(r->life, run_on_end, r)))
+        (r->is_thread && sim_worker_defers(r->life, sim_run_finish, r)))
         return;
     run_note_end(s, r, r->outcome, "");
     run_deliver(s, r);
@@ -182,12 +185,22 @@ static void executor_start(struct executor *base, struct run *run)
         r->signal = SIGTERM; /* perhaps its worker is about to get it, too */
     if (!e->is_thread)
         length += run_wait(s, run);
+    int is_flow =
+        run->collection == NULL && !e->is_thread && flow_is_drawn(s, r->task);
+    /* A workflow ends its run itself, unless a failure or its timeout comes first. */
+    if (is_flow && r->outcome == RUN_COMPLETED) {
+        length = run->timeout_ms < FLOW_RUN_MS_MAX ? run->timeout_ms
+                                                   : FLOW_RUN_MS_MAX;
+        r->outcome = RUN_TIMEOUT;
+    }
     if (run->collection == NULL)
         sim_steps_start(s, r, length);
+    if (is_flow)
+        flow_run_start(s, r);
     run->slot = r;
     e->n_live++;
     s->n_runs++;
-    sim_push(s, s->now_ms + length, run_on_end, r);
+    sim_push(s, s->now_ms + length, sim_run_finish, r);
 }
 
 void sim_executor_strike(struct sim_life *life)
@@ -198,7 +211,7 @@ void sim_executor_strike(struct sim_life *life)
             !r->is_thread && sim_chance(s, 500)) {
             r->outcome = RUN_FAILED;
             r->signal = SIGTERM;
-            sim_push(s, s->now_ms + sim_between(s, 0, 20), run_on_end, r);
+            sim_push(s, s->now_ms + sim_between(s, 0, 20), sim_run_finish, r);
         }
 }
 
@@ -253,7 +266,9 @@ static const struct executor_ops sim_executor_ops = {.name = "sim",
                                                      .stop = executor_stop,
                                                      .tick = executor_tick,
                                                      .close = executor_close,
-                                                     .news = executor_news};
+                                                     .news = executor_news,
+                                                     .stepped =
+                                                         flow_run_stepped};
 
 void sim_executor_init(struct sim_executor *e, struct sim_life *life,
                        int is_thread)

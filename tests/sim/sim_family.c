@@ -63,7 +63,8 @@ void sim_family_ended(struct sim *s, const struct sim_task *p,
 {
     for (int i = 0; i < s->n_tasks; i++) {
         struct sim_task *t = &s->tasks[i];
-        s->is_news_late |= s->is_leaving && family_was_child(s, t, p);
+        s->is_news_late |=
+            s->is_leaving && (s->has_flows || family_was_child(s, t, p));
         for (int j = 0; j < t->n_parents; j++)
             if (t->parents[j] == p) {
                 s->is_news_late |=
@@ -187,7 +188,8 @@ void sim_family_look(struct sim *s, const struct sim_call_view *c)
         family_linked(s, c);
     for (int i = 0; i < s->n_tasks; i++) {
         const struct sim_task *t = &s->tasks[i];
-        if (t->group != c->group || t->n_parents == 0 || !t->exists)
+        if (t->group != c->group || t->n_parents == 0 || !t->exists ||
+            t->rec.joins || (t->before.joins && t->changed == s->n_calls))
             continue;
         int has_waited = t->changed == s->n_calls &&
                          (t->before.waits > 0 || t->made == s->n_calls);
@@ -209,6 +211,8 @@ int sim_family_is_settled(const struct sim *s, const struct sim_task *t)
 {
     if (t->rec.waits == 0)
         return 0;
+    if (t->rec.joins)
+        return flow_children_rest(s, t);
     if (t->batched.waits)
         return sim_batch_stands(s);
     for (int i = 0; i < t->n_parents; i++)
@@ -273,7 +277,8 @@ void sim_family_end(struct sim *s)
     family_end_children(s);
     for (int i = 0; i < s->n_tasks; i++) {
         const struct sim_task *t = &s->tasks[i];
-        int waits = t->exists && t->ended == NULL && t->rec.waits > 0;
+        int waits =
+            t->exists && t->ended == NULL && t->rec.waits > 0 && !t->rec.joins;
         if (waits && !s->is_news_late &&
             (t->rec.waits < bits(family_open(t) & ~t->vague) ||
              t->rec.waits > bits(family_open(t) | t->vague)))

@@ -128,8 +128,10 @@ static struct verdict judge(const struct sim *s, struct sim_task *t,
         return (struct verdict){"QUEUED", t->begin_ms, t->begin_ms};
     if (strcmp(status, "CONTINUED") == 0) {
         int64_t due_ms = sim_steps_continued(s, t);
-        if (!is_stopping)
+        if (!is_stopping) {
+            t->n_failed = t->n_past;
             t->n_lost = t->n_calm = 0;
+        }
         return (struct verdict){is_stopping ? "STOPPED" : "QUEUED", due_ms,
                                 due_ms};
     }
@@ -216,14 +218,14 @@ void sim_judge_report(struct sim *s, struct sim_task *t,
 static int is_dated(const struct sim_task *t)
 {
     return t->cronline != NULL || t->options.prevent_drift ||
-           (t->rec.start_ms == 0 && t->rec.stop_ms == 0);
+           t->rec.steps > 0 || (t->rec.start_ms == 0 && t->rec.stop_ms == 0);
 }
 
 /* Nothing more will happen to it soon, and it may be as it is. */
 int sim_check_is_settled(const struct sim *s, const struct sim_task *t)
 {
     if (t->ended != NULL || t->deleted)
-        return 1;
+        return t->deleted || !flow_child_lingers(s, t);
     if (!t->exists || !t->acked)
         return 0;
     if (t->is_to_stop)
@@ -304,6 +306,8 @@ void sim_check_end(struct sim *s)
     sim_group_end(s);
     sim_family_end(s);
     sim_cast_end(s);
+    flow_journal_end(s);
+    flow_children_end(s);
     for (int i = 0; i < s->n_tasks; i++)
         if (s->tasks[i].ended == NULL && !s->tasks[i].deleted &&
             strcmp(s->tasks[i].rec.status, "QUEUED") != 0)

@@ -48,6 +48,9 @@ static int never_ends(const struct sim *s, const struct sim_task *t)
         return 1;
     if (!sim_progress_keeps_rules(s))
         return 0;
+    if (t->place.keeps && t->rec.awaits &&
+        t->rec.next_ms > sim_redis_ms(s) + TASK_MS)
+        return 1; /* It waits for a signal that nobody sends. */
     return sim_is_endless(t) || (!(s->features & FEATURE_SMALL) &&
                                  sim_limits_value(t->text, " spared=") >= 8);
 }

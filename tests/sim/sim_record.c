@@ -463,7 +463,7 @@ static void check_judged(struct sim *s, const struct sim_call_view *c,
                          struct sim_task *t)
 {
     if (strcmp(c->verb, "report") == 0 && t->judged == NULL && !is_family(t) &&
-        !is_cast(t) && !sim_limits_is_gate(t))
+        !flow_child_is_moved(s, c, t) && !is_cast(t) && !sim_limits_is_gate(t))
         sim_fail(s, "a report that was refused changed %s", t->id);
     if (t->judged != NULL)
         sim_judge_report(s, t, &t->before, t->judged, 0);
@@ -511,7 +511,7 @@ void sim_record_check(struct sim *s, const struct sim_call_view *c,
     t->changed = s->n_calls;
     t->starves_ms = 0;
     sim_breaker_record(s, t, text);
-    int stays = is_late_parent(c, t, text);
+    int stays = is_late_parent(c, t, text) || flow_child_is_moved(s, c, t);
     memcpy(t->text, text, len + 1);
     if (!stays && !is_family(t) && !is_cast(t) && !fails_with_parent(c, t))
         check_move(s, c, t);
@@ -534,6 +534,7 @@ void sim_record_check(struct sim *s, const struct sim_call_view *c,
     follow_stopped_run(c, t);
     sim_declare_changed(s, t);
     sim_steps_changed(s, t);
+    flow_journal_changed(s, c, t);
     t->is_renewed = t->is_renewed && sim_is_held(&t->rec);
     /* Within a ms, turns count only among tasks that came with one priority. */
     if (strcmp(c->verb, "set_priority") == 0 &&

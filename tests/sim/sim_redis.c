@@ -25,7 +25,7 @@ struct sim_waiter {
     void *arg;
 };
 
-redisReply *sim_redis_ask(struct sim *s, const char *format, ...)
+redisReply *sim_redis_ask(const struct sim *s, const char *format, ...)
 {
     va_list ap;
     va_start(ap, format);
@@ -34,7 +34,7 @@ redisReply *sim_redis_ask(struct sim *s, const char *format, ...)
     return r;
 }
 
-void sim_redis_free(struct sim *s, redisReply *reply)
+void sim_redis_free(const struct sim *s, redisReply *reply)
 {
     sim_server_free(s->server, reply);
 }

@@ -65,7 +65,7 @@ struct sim_removal *sim_removal_begin(struct sim *s, int named,
                     (function == NULL || strcmp(function, t->function) == 0);
         m->is_in = m->is_due && strcmp(t->rec.status, "QUEUED") == 0 &&
                    (is_action(r, "stop") || is_action(r, "delete"));
-        m->waited = t->rec.waits > 0;
+        m->waited = t->rec.waits > 0 && !t->rec.joins;
         m->n_lives = t->n_lives;
         m->edited = t->rec.edited;
         memcpy(m->text, t->text, sizeof(m->text));

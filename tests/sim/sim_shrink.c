@@ -31,6 +31,8 @@ _Noreturn void sim_shrink_begin(const struct sim *s)
         argv[n++] = "--find";
         argv[n++] = s->find_list;
     }
+    if (s->has_flows)
+        argv[n++] = "--workflows";
     if (s->is_large)
         argv[n++] = "--large";
     if (s->probe_fails)

@@ -74,8 +74,7 @@ void act_signal(struct sim_client *c)
 
 /* ---- What must come of it ------------------------------------------------ */
 
-/* Of an object with one member. */
-static int64_t value_of(const char *json)
+int64_t sim_steps_value(const char *json)
 {
     char why[KEYRING_WHY];
     json_t *o = json_loads(json, 0, NULL);
@@ -116,8 +115,14 @@ static const char *steps_save(struct sim *s, const char *const *argv)
         return "AGAIN";
     st->saver = r;
     st->n_saves = n;
-    st->state = value_of(argv[3]);
+    st->state = sim_steps_value(argv[3]);
     return "OK";
+}
+
+int sim_steps_is_named(const struct sim_call_view *c)
+{
+    return strcmp(c->verb, "signal_task") == 0 && c->argc > 3 &&
+           *c->argv[3] != '\0';
 }
 
 void sim_steps_call(struct sim *s, const struct sim_call_view *c)
@@ -128,9 +133,9 @@ void sim_steps_call(struct sim *s, const struct sim_call_view *c)
         return;
     if (strcmp(c->verb, "save_state") == 0)
         word = steps_save(s, c->argv);
-    if (strcmp(c->verb, "signal_task") == 0)
+    if (strcmp(c->verb, "signal_task") == 0 && !sim_steps_is_named(c))
         word = steps_signal(&sim_task_find(s, c->argv[0])->steps,
-                            value_of(c->argv[2]));
+                            sim_steps_value(c->argv[2]));
     if (word != NULL && strcmp(word, reply_str(c->reply, 1, &len)) != 0)
         sim_fail(s, "%s of %s is not answered %s", c->verb, c->argv[0], word);
 }
@@ -140,9 +145,11 @@ int64_t sim_steps_continued(const struct sim *s, struct sim_task *t)
     const struct run_again *again = &t->reported->again;
     if (again->state != NULL)
         t->steps.state = strtoll(again->state, NULL, 10);
-    t->steps.data = 0;
     if (t->is_outdated)
         return sim_redis_ms(s);
+    if (again->is_pause)
+        return flow_journal_paused(s, t);
+    t->steps.data = 0;
     t->steps.awaits = again->for_signal;
     steps_hear(&t->steps);
     return sim_redis_ms(s) + (t->steps.data != 0 ? 0 : again->after_ms);
@@ -151,6 +158,7 @@ int64_t sim_steps_continued(const struct sim *s, struct sim_task *t)
 void sim_steps_restart(struct sim_task *t)
 {
     t->steps.state = t->steps.data = t->steps.awaits = 0;
+    t->steps.journal.is_void = 1;
 }
 
 void sim_steps_changed(struct sim *s, struct sim_task *t)

@@ -195,8 +195,10 @@ static void change_requeued(struct sim *s, const struct sim_call_view *c,
         return;
     if (t->ended == NULL)
         sim_fail(s, "%s was requeued, but is %s", t->id, t->rec.status);
-    if (strcmp(c->argv[1], "1") == 0 || strcmp(t->ended, "COMPLETED") == 0)
+    if (strcmp(c->argv[1], "1") == 0 ||
+        (strcmp(t->ended, "COMPLETED") == 0 && *c->argv[1] != '='))
         t->steps = (struct sim_steps){0};
+    flow_journal_requeued(t, c->argv[1]);
     t->ended = NULL;
     t->is_to_stop = 0;
     t->is_requeued = 1;

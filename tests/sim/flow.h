@@ -1,0 +1,135 @@
+/* SPDX-License-Identifier: MIT */
+/* Workflows in the simulator. With --workflows, most tasks of a seed have steps.
+ * They and their children are tasks like all others, so every other feature,
+ * action, fault and check applies to them.
+ *
+ *   flow_run.c       the function of a workflow, and what its runs must see
+ *   flow_journal.c   what Redis must answer about steps and named signals
+ *   flow_children.c  the tasks that workflows call: who is stopped, who is kept
+ *   act_flow.c       clients send named signals, and requeue from a step */
+#ifndef STINT_TESTS_SIM_FLOW_H
+#define STINT_TESTS_SIM_FLOW_H
+
+#include <stdint.h>
+
+#define FLOW_STEPS_MAX    5  /* of a function */
+#define FLOW_CHILDREN_MAX 3  /* of a call */
+#define FLOW_CHUNK        2  /* children that a part or a join names */
+#define FLOW_SPARE_MAX    24 /* children of a seed */
+#define FLOW_SIGNALS_MAX  3  /* that a task gets */
+#define FLOW_NAME_CAP     12
+#define FLOW_SIGNAL       "go" /* the name for which workflows wait */
+
+struct executor;
+struct json_t;
+struct run;
+struct sim;
+struct sim_call_view;
+struct sim_client;
+struct sim_run;
+struct sim_task;
+
+struct flow_step {
+    char name[FLOW_NAME_CAP];
+    char kind[8];
+    enum { FLOW_OPEN, FLOW_COMPLETED, FLOW_FAILED } status;
+    int64_t value; /* 0: none */
+    int64_t until_ms;
+    const struct sim_run *failer; /* the last run that it failed in */
+};
+
+/* What Redis must have of a workflow's steps. */
+struct flow_journal {
+    struct flow_step steps[3 * FLOW_STEPS_MAX];
+    int n;
+    int is_void;    /* the task starts over with this call */
+    int failed;     /* index + 1 of the step that a requeue opens again */
+    uint64_t key;   /* from which the keys of its steps follow; 0: any */
+    int waits_at;   /* index + 1 of the step that the run was told to wait at */
+    int is_wakable; /* it has paused for a signal */
+    struct sim_task *joined[FLOW_CHUNK]; /* children that have yet to end */
+};
+
+struct flow_signals {
+    unsigned sent; /* a bit for each */
+    int64_t data[FLOW_SIGNALS_MAX], at_ms[FLOW_SIGNALS_MAX];
+    int n; /* that are kept */
+};
+
+/* What outlasts a task's journal. */
+struct flow_task {
+    uint64_t last_key; /* of the last journal that had steps */
+    /* Of a child: */
+    struct sim_task *caller;
+    int64_t life;     /* of the caller, when it called */
+    int is_cared_for; /* the caller was under way in that life at the last look */
+    int may_stop;     /* the caller has been over at some time */
+    int must_stop;    /* and the stop has yet to come */
+    unsigned stopped; /* number of the call that stopped it for its caller */
+};
+
+/* What the run of a workflow has. */
+struct flow_run {
+    uint64_t key;
+    int is_asking;
+    struct json_t *answer; /* owned by the run's client */
+    int is_locked;         /* its worker could not decrypt a step */
+};
+
+/* The tasks that are set aside for one call. */
+struct flow_call {
+    int64_t key;
+    struct sim_task *children;
+    int n;
+};
+
+/* Redis's rollbacks leave this as it is. */
+struct flow_plan {
+    int first_spare, n_used; /* among the seed's tasks */
+    struct flow_call calls[FLOW_SPARE_MAX];
+    int n_calls;
+};
+
+/* flow_run.c */
+int flow_is_drawn(const struct sim *s, const struct sim_task *t);
+/* Writes the name of the step at that place in the task's function. */
+void flow_step_name(const struct sim *s, const struct sim_task *t, int at,
+                    char name[static FLOW_NAME_CAP]);
+/* Calls the function, which ends the run with sim_run_finish. */
+void flow_run_start(struct sim *s, struct sim_run *r);
+void flow_run_stepped(struct executor *e, struct run *run, int64_t n,
+                      const char *answer);
+
+/* flow_journal.c */
+struct flow_step *flow_step_find(struct sim_task *t, const char *name);
+/* Follows a call, before the records are read. */
+void flow_journal_call(struct sim *s, const struct sim_call_view *c);
+/* reset: as requeue_task takes it. */
+void flow_journal_requeued(struct sim_task *t, const char *reset);
+/* Returns when a workflow whose pause was accepted is due. */
+int64_t flow_journal_paused(const struct sim *s, struct sim_task *t);
+void flow_journal_changed(struct sim *s, const struct sim_call_view *c,
+                          struct sim_task *t);
+void flow_journal_end(struct sim *s);
+
+/* flow_children.c */
+/* Returns the tasks of the call with this key. When the spare tasks are used up,
+ * there are fewer than wanted. */
+struct flow_call flow_children_of(struct sim *s, int64_t key, int n_wanted);
+void flow_child_queued(struct sim *s, struct sim_task *t, const char *rules);
+/* Has this call changed the record for a reason that concerns a caller and its
+ * child? Then flow_children_look judges the change. */
+int flow_child_is_moved(struct sim *s, const struct sim_call_view *c,
+                        struct sim_task *t);
+void flow_children_look(struct sim *s, const struct sim_call_view *c);
+/* Does the workflow wait for a child that may never end? */
+int flow_children_rest(const struct sim *s, const struct sim_task *t);
+/* Should prune yet delete this ended child? */
+int flow_child_lingers(const struct sim *s, const struct sim_task *t);
+void flow_children_end(struct sim *s);
+
+/* act_flow.c */
+void act_signal_named(struct sim_client *c);
+void act_requeue_from_step(struct sim_client *c);
+
+#endif

@@ -1,0 +1,220 @@
+/* SPDX-License-Identifier: MIT */
+/* The children of workflows. A seed has spare tasks, which a call takes by its key,
+ * as the packages make ids from it. So a call whose key changed would queue new
+ * children.
+ * - A child is queued once, unless somebody has deleted it.
+ * - A child is stopped if its caller is stopped, expires, is deleted or starts
+ *   over, and for no other reason. One that is detached goes on.
+ * - A child stays while its caller needs it, and is pruned afterwards. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "err.h"
+#include "sim_client.h"
+
+struct flow_call flow_children_of(struct sim *s, int64_t key, int n_wanted)
+{
+    struct flow_plan *p = &s->flows;
+    for (int i = 0; i < p->n_calls; i++)
+        if (p->calls[i].key == key)
+            return p->calls[i];
+    int first = p->first_spare + p->n_used, n_left = s->n_tasks - first;
+    struct flow_call call = {key, &s->tasks[first],
+                             n_wanted < n_left ? n_wanted : n_left};
+    p->n_used += call.n;
+    if (call.n > 0)
+        p->calls[p->n_calls++] = call;
+    return call;
+}
+
+void flow_child_queued(struct sim *s, struct sim_task *t, const char *rules)
+{
+    const char *word = strstr(rules, "caller=");
+    char id[16];
+    t->flow = (struct flow_task){.last_key = t->flow.last_key};
+    if (word == NULL)
+        return;
+    if (t->n_lives > 1 && !t->is_reborn)
+        sim_fail(s, "the child %s is queued twice", t->id);
+    word = strchr(word, '/') + 1;
+    snprintf(id, sizeof(id), "%.*s", (int)strcspn(word, "@"), word);
+    t->flow.caller = sim_task_find(s, id);
+    t->flow.life = strtoll(strchr(word, '@') + 1, NULL, 10);
+    t->flow.is_cared_for = 1;
+    t->acked = 1;
+    if (!s->ends_quietly && t->n_lives == 1)
+        sim_actions_task(s, t, s->now_ms);
+}
+
+/* ---- What has become of the caller --------------------------------------- */
+
+static int has_status(const struct sim_task *t, const char *status)
+{
+    return strcmp(t->rec.status, status) == 0;
+}
+
+/* Is the caller there, in the life in which it called the task? */
+static int has_caller(const struct sim_task *t)
+{
+    const struct sim_task *caller = t->flow.caller;
+    return caller->exists && !caller->pruned &&
+           sim_limits_value(caller->text, " life=") == t->flow.life;
+}
+
+static int is_abandoned(const struct sim_task *t)
+{
+    return !has_caller(t) || has_status(t->flow.caller, "STOPPED") ||
+           has_status(t->flow.caller, "EXPIRED");
+}
+
+static int is_needed(const struct sim_task *t)
+{
+    return has_caller(t) && !has_status(t->flow.caller, "COMPLETED");
+}
+
+/* ---- Stopping ------------------------------------------------------------ */
+
+int flow_child_is_moved(struct sim *s, const struct sim_call_view *c,
+                        struct sim_task *t)
+{
+    const struct task_state *was = &t->before, *is = &t->rec;
+    int is_same = strcmp(was->status, is->status) == 0;
+    if (is_same && is->waits < was->waits && was->joins)
+        return 1; /* A child has ended. */
+    if (is_same && t->ended != NULL && t->flow.caller != NULL &&
+        strcmp(c->verb, "deliver") == 0)
+        return 1; /* Its caller has answered that it is not needed. */
+    int is_stopped = (is->stopping && !was->stopping) ||
+                     (has_status(t, "STOPPED") && strchr("QA", *was->status));
+    if (t->flow.caller == NULL || !is_stopped ||
+        (strncmp(c->verb, "stop_", 5) == 0 && strcmp(c->argv[0], t->id) == 0))
+        return 0;
+    t->is_to_stop = 1;
+    t->flow.stopped = s->n_calls;
+    return 1;
+}
+
+/* Has every message arrived, and has settle nothing left to do? */
+static int is_all_told(struct sim *s)
+{
+    int64_t n = 0;
+    for (int i = 0; i < SIM_GROUPS; i++) {
+        redisReply *r =
+            sim_redis_ask(s, "EXISTS {stint:%s}:messages {stint:%s}:endings",
+                          sim_groups[i], sim_groups[i]);
+        n += r->integer;
+        sim_redis_free(s, r);
+    }
+    return n == 0;
+}
+
+static void stop_check(struct sim *s, const struct sim_call_view *c,
+                       struct sim_task *t)
+{
+    struct flow_task *f = &t->flow;
+    const struct sim_task *caller = f->caller;
+    int is_over = is_abandoned(t);
+    /* A run that has completed leaves its children alone. */
+    int has_completed = caller->changed == s->n_calls &&
+                        caller->rec.times_run > caller->before.times_run;
+    /* A child that comes after its caller has completed is stopped, too. */
+    f->may_stop |= is_over || !is_needed(t);
+    f->must_stop = is_over && (f->must_stop || f->is_cared_for) &&
+                   !has_completed && !t->options.detached && t->ended == NULL &&
+                   !t->rec.stopping;
+    f->is_cared_for = !is_over && is_needed(t);
+    if (s->back_at_ms != 0) /* Messages may tell of what Redis has forgotten. */
+        return;
+    if (f->stopped == s->n_calls && (!f->may_stop || t->options.detached))
+        sim_fail(s, "%s has stopped %s, which its caller %s does not want",
+                 c->verb, t->id, caller->id);
+    if (f->must_stop && is_all_told(s))
+        sim_fail(s, "%s is over, but its child %s goes on: %s", caller->id,
+                 t->id, t->text);
+}
+
+/* ---- Keeping ------------------------------------------------------------- */
+
+/* Does an open call of the task's caller have it as a child? */
+static int is_awaited(const struct sim *s, const struct sim_task *t)
+{
+    const struct flow_journal *j = &t->flow.caller->steps.journal;
+    const struct flow_call *call = s->flows.calls;
+    while (t >= call->children + call->n)
+        call++;
+    for (int i = 0; i < j->n; i++)
+        if (j->steps[i].value == call->key && j->steps[i].status == FLOW_OPEN)
+            return is_needed(t);
+    return 0;
+}
+
+int flow_child_lingers(const struct sim *s, const struct sim_task *t)
+{
+    /* Few seeds wait for that, since prune asks the caller once a minute. */
+    return s->seed % 4 == 1 && s->back_ms == 0 && t->flow.caller != NULL &&
+           t->options.result_ttl_s < 60 && !is_needed(t) &&
+           sim_task_is_there(s, t);
+}
+
+static void joined_look(struct sim_task *t)
+{
+    struct sim_task **joined = t->steps.journal.joined;
+    for (int i = 0; i < FLOW_CHUNK; i++)
+        if (joined[i] != NULL && (t->ended != NULL || !joined[i]->exists ||
+                                  joined[i]->ended != NULL))
+            joined[i] = NULL;
+}
+
+void flow_children_look(struct sim *s, const struct sim_call_view *c)
+{
+    int is_prune = strcmp(c->verb, "prune") == 0 && s->back_at_ms == 0;
+    for (int i = 0; i < s->n_tasks && s->has_flows; i++) {
+        struct sim_task *t = &s->tasks[i];
+        joined_look(t);
+        if (t->flow.caller == NULL || !t->exists)
+            continue;
+        stop_check(s, c, t);
+        if (is_prune && is_awaited(s, t) && !sim_task_is_there(s, t))
+            sim_fail(s, "%s is pruned, but %s needs its result", t->id,
+                     t->flow.caller->id);
+    }
+}
+
+/* ---- The end ------------------------------------------------------------- */
+
+int flow_children_rest(const struct sim *s, const struct sim_task *t)
+{
+    for (int i = s->flows.first_spare; i < s->n_tasks; i++) {
+        const struct sim_task *child = &s->tasks[i];
+        if (!child->exists || child->ended != NULL)
+            continue;
+        char ref[40];
+        snprintf(ref, sizeof(ref), "%s/%s", sim_groups[child->group],
+                 child->id);
+        redisReply *r = sim_redis_ask(s, "SISMEMBER {stint:%s}:parents:%s %s",
+                                      sim_groups[t->group], t->id, ref);
+        int is_joined = r->integer != 0;
+        sim_redis_free(s, r);
+        if (is_joined && sim_check_is_settled(s, child))
+            return 1;
+    }
+    return 0;
+}
+
+/* Only a workflow that may yet be stopped has a set of its children. */
+void flow_children_end(struct sim *s)
+{
+    redisReply *r = sim_redis_ask(s, "KEYS {stint:*}:called:*");
+    for (size_t i = 0; i < reply_n(r) && !s->is_news_late; i++) {
+        const char *key = r->element[i]->str, *id = strrchr(key, ':') + 1;
+        char name[16];
+        snprintf(name, sizeof(name), "%.*s", (int)strcspn(id, "@"), id);
+        struct sim_task child = {.flow.caller = sim_task_find(s, name),
+                                 .flow.life = atoll(strchr(id, '@') + 1)};
+        if (!is_needed(&child) || !sim_task_is_there(s, child.flow.caller))
+            sim_fail(s, "all have left, but there is %s", key);
+    }
+    sim_redis_free(s, r);
+}

@@ -1,0 +1,329 @@
+/* SPDX-License-Identifier: MIT */
+/* A model of the journals of workflows. Redis must agree with it in each answer
+ * about a step or a named signal:
+ * - Only a run that has its task stores a step, and an ended step never changes.
+ * - A step is tried again as often as the task's options say.
+ * - A wait ends at its time, and each signal ends one wait, the oldest first.
+ * - A journal goes when its task starts over, and at no other time. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "err.h"
+#include "sim.h"
+#include "task/journal.h"
+
+#define NO_DEADLINE_MS 315576000000 /* as in features/workflows.lua */
+
+/* A call of a verb that stores a step. */
+struct ask {
+    struct sim *s;
+    struct sim_task *t;
+    const struct sim_run *r;
+    const struct sim_call_view *c;
+    struct flow_step *step;
+    int is_new;
+    const char *detail;
+    int64_t value, now_ms;
+};
+
+struct flow_step *flow_step_find(struct sim_task *t, const char *name)
+{
+    struct flow_journal *j = &t->steps.journal;
+    for (int i = 0; i < j->n; i++)
+        if (strcmp(j->steps[i].name, name) == 0)
+            return &j->steps[i];
+    return NULL;
+}
+
+/* ---- Steps --------------------------------------------------------------- */
+
+static int place_of(const struct ask *a)
+{
+    return (int)(a->step - a->t->steps.journal.steps) + 1;
+}
+
+static void step_end(struct ask *a, int has_failed, int64_t value)
+{
+    struct sim_task *t = a->t;
+    a->step->status = has_failed ? FLOW_FAILED : FLOW_COMPLETED;
+    a->step->value = value;
+    if (has_failed)
+        t->steps.journal.failed = place_of(a);
+    t->n_failed = t->n_past;
+    t->n_lost = t->n_calm = 0;
+}
+
+static void on_complete(struct ask *a)
+{
+    step_end(a, 0, a->value);
+}
+
+static void on_fail(struct ask *a)
+{
+    const struct sim_task *t = a->t;
+    int64_t retries = t->options.retry_failed;
+    int is_retried = strstr(a->detail, "never") == NULL &&
+                     (retries < 0 || t->n_failed - t->n_past < retries);
+    if (a->step->failer == a->r)
+        return;
+    if (strcmp(a->step->kind, "step") != 0 ||
+        !(is_retried || t->rec.stopping)) {
+        step_end(a, 1, a->value);
+        return;
+    }
+    a->step->failer = a->r;
+    a->step->value = a->value;
+}
+
+static void on_sleep(struct ask *a)
+{
+    if (a->is_new)
+        a->step->until_ms = sim_check_time(a->s, a->detail);
+    if (a->step->until_ms <= a->now_ms)
+        step_end(a, 0, 0);
+    else
+        a->t->steps.journal.waits_at = place_of(a);
+}
+
+/* Returns the data of the oldest signal that came by that time, or 0. */
+static int64_t signal_take(struct flow_signals *kept, int64_t until_ms)
+{
+    int i = 0;
+    while (i < kept->n && until_ms != 0 && kept->at_ms[i] > until_ms)
+        i++;
+    if (i == kept->n)
+        return 0;
+    int64_t data = kept->data[i];
+    for (kept->n--; i < kept->n; i++) {
+        kept->data[i] = kept->data[i + 1];
+        kept->at_ms[i] = kept->at_ms[i + 1];
+    }
+    return data;
+}
+
+static void on_signal(struct ask *a)
+{
+    if (a->is_new && *a->detail != '\0')
+        a->step->until_ms = sim_check_time(a->s, a->detail);
+    int64_t until_ms = a->step->until_ms;
+    int64_t data = signal_take(&a->t->steps.named, until_ms);
+    if (data != 0 || (until_ms != 0 && until_ms <= a->now_ms))
+        step_end(a, 0, data);
+    else
+        a->t->steps.journal.waits_at = place_of(a);
+}
+
+static void on_call(struct ask *a)
+{
+    if (a->is_new)
+        a->step->value = a->value;
+}
+
+static void on_join(struct ask *a)
+{
+    struct flow_journal *j = &a->t->steps.journal;
+    for (int i = 0; i < FLOW_CHUNK && 5 + i < a->c->argc; i++)
+        j->joined[i] = sim_task_find(a->s, strchr(a->c->argv[5 + i], '/') + 1);
+}
+
+static const struct verb {
+    const char *name, *kind; /* of a step that it adds */
+    void (*apply)(struct ask *a);
+} verbs[] = {
+    {"complete_step", "step", on_complete},
+    {"fail_step", "step", on_fail},
+    {"sleep_step", "sleep", on_sleep},
+    {"await_signal", "signal", on_signal},
+    {"open_call", "call", on_call},
+    {"store_part", "part", on_complete},
+    {"await_children", "call", on_join},
+};
+
+static struct flow_step *step_add(struct ask *a, const char *kind)
+{
+    struct flow_journal *j = &a->t->steps.journal;
+    check(j->n < (int)(sizeof(j->steps) / sizeof(*j->steps)));
+    struct flow_step *step = &j->steps[j->n++];
+    *step = (struct flow_step){0};
+    snprintf(step->name, sizeof(step->name), "%s", a->c->argv[2]);
+    snprintf(step->kind, sizeof(step->kind), "%s", kind);
+    j->key = a->t->flow.last_key = a->r->flow.key;
+    if (strcmp(kind, "part") != 0)
+        j->failed = 0;
+    return step;
+}
+
+static void answer_check(const struct ask *a)
+{
+    const struct flow_step *step = a->step;
+    struct journal_head head;
+    size_t len;
+    const char *text = reply_str(a->c->reply, 2, &len);
+    check(journal_head_read(&head, text, len) == 0);
+    const char *stored = reply_str(a->c->reply, 3, &len);
+    int64_t value = len > 0 ? sim_steps_value(stored) : a->value;
+    int status = strcmp(head.status, "COMPLETED") == 0 ? FLOW_COMPLETED
+                 : strcmp(head.status, "FAILED") == 0  ? FLOW_FAILED
+                                                       : FLOW_OPEN;
+    if (head.index + 1 != place_of(a) || status != (int)step->status ||
+        value != step->value || head.until_ms != step->until_ms)
+        sim_fail(a->s,
+                 "%s of %s is answered \"%s\" with %" PRId64
+                 ", but step %d has "
+                 "the status %d, the value %" PRId64 " and the end %" PRId64,
+                 a->c->verb, a->t->id, text, value, place_of(a) - 1,
+                 step->status, step->value, step->until_ms);
+}
+
+static void step_follow(struct sim *s, const struct sim_call_view *c,
+                        const struct verb *verb)
+{
+    size_t len;
+    const struct sim_run *r = sim_run_find(s, c->argv[0], c->argv[1]);
+    const char *word = reply_str(c->reply, 1, &len);
+    if ((r->fate == FATE_NONE) != (strcmp(word, "OK") == 0))
+        sim_fail(s, "%s of %s is answered %s", c->verb, c->argv[0], word);
+    if (r->fate != FATE_NONE)
+        return;
+    struct ask a = {.s = s, .t = r->task, .r = r, .c = c};
+    a.detail = c->argv[3];
+    a.value = *c->argv[4] != '\0' ? sim_steps_value(c->argv[4]) : 0;
+    a.now_ms = sim_redis_ms(s);
+    a.step = flow_step_find(a.t, c->argv[2]);
+    a.is_new = a.step == NULL;
+    if (a.is_new)
+        a.step = step_add(&a, verb->kind);
+    if (a.step->status == FLOW_OPEN)
+        verb->apply(&a);
+    answer_check(&a);
+}
+
+/* ---- Named signals ------------------------------------------------------- */
+
+static const char *signal_keep(struct sim_task *t, int64_t data, int64_t now_ms)
+{
+    struct flow_signals *kept = &t->steps.named;
+    struct flow_journal *j = &t->steps.journal;
+    if (kept->sent >> data & 1)
+        return "AGAIN";
+    kept->sent |= 1u << data;
+    kept->data[kept->n] = data;
+    kept->at_ms[kept->n++] = now_ms;
+    int64_t until_ms = j->is_wakable ? j->steps[j->waits_at - 1].until_ms : -1;
+    if (until_ms != 0 && until_ms < now_ms)
+        return "KEPT";
+    j->is_wakable = 0;
+    return "WOKEN";
+}
+
+static void signal_follow(struct sim *s, const struct sim_call_view *c)
+{
+    size_t len;
+    const char *word =
+        signal_keep(sim_task_find(s, c->argv[0]), sim_steps_value(c->argv[2]),
+                    sim_redis_ms(s));
+    if (strcmp(word, reply_str(c->reply, 1, &len)) != 0)
+        sim_fail(s, "a named signal for %s is not answered %s", c->argv[0],
+                 word);
+}
+
+void flow_journal_call(struct sim *s, const struct sim_call_view *c)
+{
+    if (!s->has_flows || reply_n(c->reply) == 0)
+        return;
+    if (sim_steps_is_named(c))
+        signal_follow(s, c);
+    for (size_t i = 0; i < sizeof(verbs) / sizeof(*verbs); i++)
+        if (strcmp(verbs[i].name, c->verb) == 0)
+            step_follow(s, c, &verbs[i]);
+}
+
+/* ---- The task ------------------------------------------------------------ */
+
+void flow_journal_requeued(struct sim_task *t, const char *reset)
+{
+    struct flow_journal *j = &t->steps.journal;
+    if (*reset == '=') {
+        j->n = (int)(flow_step_find(t, reset + 1) - j->steps);
+        j->key = 0;
+        j->waits_at = j->is_wakable = 0;
+    } else if (j->failed != 0) {
+        j->steps[j->failed - 1].status = FLOW_OPEN;
+        j->steps[j->failed - 1].failer = NULL;
+    }
+    j->failed = 0;
+}
+
+int64_t flow_journal_paused(const struct sim *s, struct sim_task *t)
+{
+    struct flow_journal *j = &t->steps.journal;
+    int64_t now_ms = sim_redis_ms(s);
+    if (j->waits_at == 0)
+        return now_ms;
+    const struct flow_step *step = &j->steps[j->waits_at - 1];
+    if (strcmp(step->kind, "signal") == 0) {
+        j->is_wakable = step->status == FLOW_OPEN && t->steps.named.n == 0;
+        if (!j->is_wakable)
+            return now_ms;
+    }
+    if (step->until_ms == 0)
+        return now_ms + NO_DEADLINE_MS;
+    return step->until_ms > now_ms ? step->until_ms : now_ms;
+}
+
+/* run-now ends the wait at which the workflow stands. Its end follows a clock that
+ * has gone back. */
+static void wait_move(const struct sim_call_view *c, struct sim_task *t,
+                      int64_t now_ms)
+{
+    struct flow_journal *j = &t->steps.journal;
+    if (j->waits_at == 0 || !t->before.awaits)
+        return;
+    struct flow_step *step = &j->steps[j->waits_at - 1];
+    if (step->status != FLOW_OPEN)
+        return;
+    if (strcmp(c->verb, "run_now") == 0 && t->before.next_ms > now_ms &&
+        (step->until_ms == 0 || step->until_ms > now_ms))
+        step->until_ms = now_ms;
+    if (strcmp(c->verb, "rewind") == 0 && step->until_ms != 0)
+        step->until_ms -= t->before.next_ms - t->rec.next_ms;
+}
+
+void flow_journal_changed(struct sim *s, const struct sim_call_view *c,
+                          struct sim_task *t)
+{
+    struct flow_journal *j = &t->steps.journal;
+    /* The journal of a task that has completed stays, for people to look at. */
+    int is_shown =
+        strcmp(t->rec.status, "COMPLETED") == 0 && !t->options.discard_results;
+    if (j->is_void && !is_shown)
+        *j = (struct flow_journal){0};
+    j->is_void = 0;
+    /* A task that becomes a schedule gets a scheduled time, and so other keys. */
+    if ((task_scheduled_ms(&t->before) == 0) !=
+        (task_scheduled_ms(&t->rec) == 0))
+        j->key = t->flow.last_key = 0;
+    if (t->rec.steps != j->n || t->rec.named_kept != t->steps.named.n)
+        sim_fail(s, "after %s %s should have %d steps and %d named signals: %s",
+                 c->verb, t->id, j->n, t->steps.named.n, t->text);
+    if (sim_is_held(&t->rec) && !sim_is_held(&t->before))
+        j->waits_at = j->is_wakable = 0;
+    wait_move(c, t, sim_redis_ms(s));
+    if (t->before.awaits == AWAITS_SIGNAL && t->rec.awaits == AWAITS_TIME &&
+        t->rec.next_ms > sim_redis_ms(s))
+        sim_fail(s, "%s has its signal, but is not due: %s", t->id, t->text);
+}
+
+void flow_journal_end(struct sim *s)
+{
+    redisReply *r = sim_redis_ask(s, "KEYS {stint:*}:journal:*");
+    for (size_t i = 0; i < reply_n(r); i++) {
+        const char *key = r->element[i]->str;
+        const struct sim_task *t = sim_task_find(s, strrchr(key, ':') + 1);
+        if (t == NULL || !sim_task_is_there(s, t) || t->steps.journal.n == 0)
+            sim_fail(s, "all have left, but there is %s", key);
+    }
+    sim_redis_free(s, r);
+}

@@ -1,0 +1,432 @@
+/* SPDX-License-Identifier: MIT */
+/* The function of a workflow. It runs on a client's fiber, and does what the
+ * packages for Python and Node.js do: it sends its steps through its worker, and
+ * queues its children with the library. A call of the library goes on when the run
+ * has been killed, so children may come from a run that has lost its task.
+ *
+ * A run that still has its task must see the values that flow_journal.c knows,
+ * and must not repeat a step that has ended. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "err.h"
+#include "run/step_ask.h"
+#include "sim_client.h"
+
+enum line_kind { LINE_STEP, LINE_SLEEP, LINE_SIGNAL, LINE_CALL };
+
+/* One line of the function. */
+struct line {
+    enum line_kind kind;
+    char name[FLOW_NAME_CAP];
+    int64_t ms;     /* of a sleep, or a deadline; -1: there is none */
+    int n_children; /* of a call */
+    int is_caught;  /* the function goes on if the step fails */
+};
+
+/* What the function does after a line. */
+enum next { NEXT_LINE, NEXT_PAUSE, NEXT_RETRY, NEXT_RAISE };
+
+struct flow {
+    struct sim_client *c;
+    struct sim *s;
+    struct sim_run *r;
+    json_t *steps; /* name -> step; owned */
+    char caller[80];
+    int64_t n_asks;
+};
+
+/* ---- Which function a task has ------------------------------------------- */
+
+static uint64_t task_dice(const struct sim *s, const struct sim_task *t)
+{
+    return s->seed * 0xa0761d6478bd642fu + ((uint64_t)(t - s->tasks) << 32);
+}
+
+int flow_is_drawn(const struct sim *s, const struct sim_task *t)
+{
+    if (!s->has_flows || t->of != NULL)
+        return 0;
+    uint64_t dice = ~task_dice(s, t);
+    return dice_chance(&dice, t->flow.caller != NULL ? 300 : 800);
+}
+
+/* Returns how many lines the function has. */
+static int lines_draw(const struct sim *s, const struct sim_task *t,
+                      struct line lines[static FLOW_STEPS_MAX])
+{
+    static const enum line_kind kinds[] = {LINE_STEP,   LINE_STEP, LINE_SLEEP,
+                                           LINE_SIGNAL, LINE_CALL, LINE_CALL};
+    uint64_t dice = task_dice(s, t);
+    int n_waits = 0;
+    for (int i = 0; i < FLOW_STEPS_MAX; i++) {
+        struct line *l = &lines[i];
+        l->kind = kinds[dice_random(&dice, 6)];
+        l->ms = dice_between(&dice, 0, 3000);
+        l->n_children = (int)dice_between(&dice, 1, FLOW_CHILDREN_MAX);
+        l->is_caught = dice_chance(&dice, 500);
+        snprintf(l->name, sizeof(l->name), "%c", 'a' + i);
+        if (l->kind != LINE_SIGNAL)
+            continue;
+        l->ms = dice_chance(&dice, 200) ? -1 : l->ms;
+        snprintf(l->name, sizeof(l->name), FLOW_SIGNAL "#%c", '1' + n_waits);
+        if (n_waits++ == 0)
+            strcpy(l->name, FLOW_SIGNAL);
+    }
+    return (int)dice_between(&dice, 2, FLOW_STEPS_MAX);
+}
+
+void flow_step_name(const struct sim *s, const struct sim_task *t, int at,
+                    char name[static FLOW_NAME_CAP])
+{
+    struct line lines[FLOW_STEPS_MAX];
+    (void)lines_draw(s, t, lines);
+    strcpy(name, lines[at].name);
+}
+
+/* ---- Asking the worker --------------------------------------------------- */
+
+static int is_alive(const struct flow *f)
+{
+    return f->r->run != NULL && f->r->end_ms == 0;
+}
+
+/* Does the run have its task, and has Redis forgotten nothing since it began? */
+static int is_current(const struct flow *f)
+{
+    return f->r->fate == FATE_NONE && f->s->back_at_ms == 0;
+}
+
+void flow_run_stepped(struct executor *e, struct run *run, int64_t n,
+                      const char *answer)
+{
+    struct sim_run *r = run->slot;
+    (void)e, (void)n;
+    r->flow.is_locked |= strstr(answer, "\"LOCKED\"") != NULL;
+    if (!r->flow.is_asking)
+        return;
+    r->flow.is_asking = 0;
+    r->flow.answer = json_loads(answer, 0, NULL);
+    check(r->flow.answer != NULL);
+}
+
+static const char *text_of(const json_t *o, const char *key)
+{
+    const char *text = json_string_value(json_object_get(o, key));
+    return text != NULL ? text : "";
+}
+
+static int has_status(const json_t *step, const char *status)
+{
+    return strcmp(text_of(step, "status"), status) == 0;
+}
+
+static int has_ended(const json_t *step)
+{
+    return has_status(step, "COMPLETED") || has_status(step, "FAILED");
+}
+
+/* Returns the answer, which lasts until the next one, or NULL if the run is to
+ * end. */
+static json_t *answer_get(struct flow *f, struct step_ask *ask)
+{
+    struct flow_run *run = &f->r->flow;
+    while (is_alive(f) && f->r->life->paused_until_ms > f->s->now_ms)
+        sim_client_sleep(f->c, 100, 100);
+    if (!is_alive(f))
+        return NULL;
+    json_decref(run->answer);
+    run->answer = NULL;
+    run->is_asking = 1;
+    ask->n = f->n_asks++;
+    held_on_step(f->r->run, ask, &f->r->life->worker);
+    for (int64_t ms = 2; run->is_asking && is_alive(f); ms += ms < 200)
+        sim_client_sleep(f->c, ms, ms);
+    run->is_asking = 0;
+    const char *error = text_of(run->answer, "error");
+    if (*error != '\0' && !run->is_locked && is_current(f))
+        sim_fail(f->s, "%s of %s is refused: %s", ask->name, f->r->task->id,
+                 error);
+    return *error == '\0' ? run->answer : NULL;
+}
+
+/* Sends a step, with the value {"result":N} unless N is 0. Returns the step as
+ * it is stored, or NULL. */
+static json_t *step_send(struct flow *f, enum step_op op, const char *name,
+                         const char *detail, int64_t value, char *children)
+{
+    struct step_ask ask = {.op = op, .children = children};
+    char text[40];
+    snprintf(ask.name, sizeof(ask.name), "%s", name);
+    snprintf(ask.detail, sizeof(ask.detail), "%s", detail);
+    snprintf(text, sizeof(text), "{\"result\":%" PRId64 "}", value);
+    ask.value = value != 0 ? text : NULL;
+    ask.value_len = value != 0 ? strlen(text) : 0;
+    json_t *answer = answer_get(f, &ask);
+    json_t *step = json_object_get(answer, "step");
+    if (step == NULL)
+        return NULL;
+    snprintf(f->caller, sizeof(f->caller), "%s", text_of(answer, "caller"));
+    if (value != 0 && json_object_get(step, "result") == NULL)
+        check(json_object_set_new(step, "result", json_integer(value)) == 0);
+    check(json_object_set(f->steps, name, step) == 0);
+    return step;
+}
+
+static int journal_load(struct flow *f)
+{
+    struct step_ask ask = {.op = STEP_OP_LOAD};
+    do {
+        json_t *answer = answer_get(f, &ask), *step;
+        size_t i;
+        if (answer == NULL)
+            return -1;
+        json_array_foreach (json_object_get(answer, "steps"), i, step)
+            check(json_object_set(f->steps, text_of(step, "name"), step) == 0);
+        snprintf(ask.detail, sizeof(ask.detail), "%s", text_of(answer, "next"));
+    } while (*ask.detail != '\0');
+    return 0;
+}
+
+static int64_t value_of(const json_t *step)
+{
+    return json_integer_value(json_object_get(step, "result"));
+}
+
+/* ---- Steps and waits ----------------------------------------------------- */
+
+static json_t *step_do(struct flow *f, const struct line *l)
+{
+    const struct flow_step *known = flow_step_find(f->r->task, l->name);
+    if (is_current(f) && known != NULL && known->status != FLOW_OPEN)
+        sim_fail(f->s, "step %s of %s runs again after its value was stored",
+                 l->name, f->r->task->id);
+    uint64_t *dice = &f->c->dice;
+    int64_t value = dice_between(dice, 1, 1000000);
+    sim_client_sleep(f->c, 0, dice_chance(dice, 800) ? 20 : 1500);
+    if (dice_chance(dice, 750))
+        return step_send(f, STEP_OP_COMPLETE, l->name, "1", value, NULL);
+    return step_send(f, STEP_OP_FAIL, l->name,
+                     dice_chance(dice, 200) ? "1 never" : "1", value, NULL);
+}
+
+static json_t *wait_do(struct flow *f, const struct line *l)
+{
+    char detail[24] = "";
+    if (l->ms >= 0)
+        snprintf(detail, sizeof(detail), "+%" PRId64, l->ms);
+    return step_send(f, l->kind == LINE_SLEEP ? STEP_OP_SLEEP : STEP_OP_SIGNAL,
+                     l->name, detail, 0, NULL);
+}
+
+/* ---- Calls --------------------------------------------------------------- */
+
+static void child_queue(struct flow *f, const struct sim_task *t)
+{
+    const struct sim_kind *k = sim_task_kind(f->s, t);
+    struct stint_task_options o = k->options;
+    struct stint_err err = {0};
+    o.id = t->id;
+    o.function = k->function;
+    o.group_name = sim_groups[t->named];
+    o.start_time = *k->start ? k->start : NULL;
+    o.stop_time = *k->stop ? k->stop : NULL;
+    o.caller = f->caller;
+    o.args = sim_seal_client(f->s, t);
+    stint_task *task = stint_task_new(&o, NULL, &err);
+    sim_seal_client(f->s, NULL);
+    if (task == NULL)
+        sim_fail(f->s, "a child that cannot be queued: %s", err.text);
+    while (stint_queue_tasks_again(&f->c->s, &task, 1, NULL, NULL, NULL, NULL,
+                                   &err) < 0 &&
+           sim_client_again(f->c, &err))
+        continue;
+    stint_task_free(task);
+    if (err.code != STINT_OK && err.code != STINT_EXISTS)
+        sim_fail(f->s, "the child %s is refused: %s", t->id, err.text);
+}
+
+enum fate { CHILD_OPEN, CHILD_COMPLETED, CHILD_FAILED };
+
+/* A child that is gone counts as failed. */
+static enum fate child_look(struct flow *f, const struct sim_task *t)
+{
+    struct stint_err err = {0};
+    struct stint_status *st;
+    do
+        st = stint_task_status(&f->c->s, sim_groups[t->named], t->id, 0, &err);
+    while (st == NULL && sim_client_again(f->c, &err));
+    enum fate fate = st == NULL                   ? CHILD_FAILED
+                     : strchr("QAR", *st->status) ? CHILD_OPEN
+                     : *st->status == 'C'         ? CHILD_COMPLETED
+                                                  : CHILD_FAILED;
+    stint_status_free(st);
+    return fate;
+}
+
+static void ref_add(char refs[static 64], const char *group, const char *id)
+{
+    size_t len = strlen(refs);
+    snprintf(refs + len, 64 - len, "%s%s/%s", len > 0 ? " " : "", group, id);
+}
+
+/* Queues the children whose ids are not stored yet. */
+static int children_queue(struct flow *f, const struct line *l,
+                          const struct flow_call *call)
+{
+    for (int from = 0; from < call->n; from += FLOW_CHUNK) {
+        char name[FLOW_NAME_CAP], refs[64] = "";
+        snprintf(name, sizeof(name), "%.1s#ids%c", l->name, '0' + from);
+        if (json_object_get(f->steps, name) != NULL)
+            continue;
+        for (int i = from; i < call->n && i < from + FLOW_CHUNK; i++) {
+            const struct sim_task *t = &call->children[i];
+            child_queue(f, t);
+            ref_add(refs, sim_groups[t->named], t->id);
+        }
+        if (step_send(f, STEP_OP_PART, name, "", 0, refs) == NULL)
+            return -1;
+    }
+    return 0;
+}
+
+static void children_requeue(struct flow *f, const struct flow_call *call)
+{
+    for (int i = 0; i < call->n && is_alive(f); i++) {
+        const struct sim_task *t = &call->children[i];
+        struct stint_err err = {0};
+        while (child_look(f, t) == CHILD_FAILED &&
+               stint_requeue_task(&f->c->s, sim_groups[t->named], t->id, 0,
+                                  &err) < 0 &&
+               sim_client_again(f->c, &err))
+            continue;
+    }
+}
+
+/* The value of a call is its key. */
+static json_t *call_do(struct flow *f, const struct line *l, json_t *step)
+{
+    uint64_t dice = f->r->flow.key + (uint64_t)*l->name;
+    int64_t key = step != NULL ? value_of(step)
+                               : dice_between(&dice, 1, (int64_t)1 << 40);
+    struct flow_call call = flow_children_of(f->s, key, l->n_children);
+    char open[64] = "";
+    int n_open = 0, n_failed = 0;
+    if (has_status(step, "REQUEUED"))
+        children_requeue(f, &call);
+    if (step_send(f, STEP_OP_CALL, l->name, "", key, NULL) == NULL ||
+        children_queue(f, l, &call) < 0)
+        return NULL;
+    for (int i = 0; i < call.n; i++) {
+        const struct sim_task *t = &call.children[i];
+        enum fate fate = child_look(f, t);
+        n_failed += fate == CHILD_FAILED;
+        if (fate == CHILD_OPEN && n_open++ < FLOW_CHUNK)
+            ref_add(open, sim_groups[t->group], t->id);
+    }
+    if (n_open > 0)
+        return step_send(f, STEP_OP_JOIN, l->name, "", 0, open);
+    return step_send(f, n_failed > 0 ? STEP_OP_FAIL : STEP_OP_COMPLETE, l->name,
+                     n_failed > 0 ? "0 never" : "0", key, NULL);
+}
+
+/* ---- The function -------------------------------------------------------- */
+
+static void value_check(struct flow *f, const char *name, const json_t *step)
+{
+    const struct flow_step *known = flow_step_find(f->r->task, name);
+    int status = has_status(step, "FAILED") ? FLOW_FAILED : FLOW_COMPLETED;
+    if (is_current(f) && (known == NULL || (int)known->status != status ||
+                          known->value != value_of(step)))
+        sim_fail(f->s,
+                 "step %s of %s gives %s %" PRId64 ", which is not stored",
+                 name, f->r->task->id, text_of(step, "status"), value_of(step));
+}
+
+static enum next line_do(struct flow *f, const struct line *l)
+{
+    json_t *step = json_object_get(f->steps, l->name);
+    if (!has_ended(step))
+        step = l->kind == LINE_STEP   ? step_do(f, l)
+               : l->kind == LINE_CALL ? call_do(f, l, step)
+                                      : wait_do(f, l);
+    if (step == NULL || has_status(step, "RETRYING"))
+        return NEXT_RETRY;
+    if (!has_ended(step))
+        return NEXT_PAUSE;
+    value_check(f, l->name, step);
+    return has_status(step, "FAILED") && !l->is_caught ? NEXT_RAISE : NEXT_LINE;
+}
+
+static enum next function_do(struct flow *f)
+{
+    struct line lines[FLOW_STEPS_MAX];
+    int n = lines_draw(f->s, f->r->task, lines);
+    const json_t *told = json_object_get(f->r->run->task, "workflow");
+    enum next next = NEXT_LINE;
+    if (json_integer_value(json_object_get(told, "steps")) > 0 &&
+        journal_load(f) < 0)
+        return NEXT_RETRY;
+    for (int i = 0; i < n && next == NEXT_LINE; i++)
+        next = line_do(f, &lines[i]);
+    return next;
+}
+
+static void flow_main(struct sim_client *c)
+{
+    struct sim_run *r = c->run;
+    struct flow f = {.c = c, .s = c->sim, .r = r, .steps = json_object()};
+    enum next next = is_alive(&f) ? function_do(&f) : NEXT_RETRY;
+    json_decref(f.steps);
+    json_decref(r->flow.answer);
+    if (!is_alive(&f))
+        return;
+    r->outcome = next == NEXT_LINE    ? RUN_COMPLETED
+                 : next == NEXT_PAUSE ? RUN_CONTINUED
+                                      : RUN_FAILED;
+    r->again.is_pause = next == NEXT_PAUSE;
+    r->is_final = next == NEXT_RAISE;
+    r->signal = 0;
+    sim_push(c->sim, c->sim->now_ms, sim_run_finish, r);
+}
+
+/* Returns a digest of what the keys of the run's steps are made from. */
+static uint64_t key_of(const struct run *run)
+{
+    const json_t *told = json_object_get(run->task, "workflow");
+    char text[200];
+    uint64_t key = 0xcbf29ce484222325u;
+    snprintf(text, sizeof(text), "%s %s %s %lld", run->id,
+             text_of(run->task, "queued_time"),
+             text_of(run->task, "scheduled_time"),
+             json_integer_value(json_object_get(told, "generation")));
+    for (const char *p = text; *p != '\0'; p++)
+        key = (key ^ (uint8_t)*p) * 0x100000001b3u;
+    return key;
+}
+
+static void start_check(struct sim *s, const struct sim_run *r)
+{
+    const struct sim_task *t = r->task;
+    const struct flow_journal *j = &t->steps.journal;
+    if (j->key != 0 && j->key != r->flow.key)
+        sim_fail(s, "the keys of the steps of %s have changed: %s", t->id,
+                 t->text);
+    if (j->key == 0 && t->flow.last_key == r->flow.key && s->back_ms == 0)
+        sim_fail(s, "%s starts over, but its steps keep their keys: %s", t->id,
+                 t->text);
+    for (int i = 0; i < FLOW_CHUNK && s->back_at_ms == 0; i++)
+        if (j->joined[i] != NULL)
+            sim_fail(s, "%s runs, but its child %s has not ended", t->id,
+                     j->joined[i]->id);
+}
+
+void flow_run_start(struct sim *s, struct sim_run *r)
+{
+    r->flow.key = key_of(r->run);
+    if (r->fate == FATE_NONE)
+        start_check(s, r);
+    sim_client_new(s, s->now_ms, flow_main, s->random)->run = r;
+}
