@@ -760,6 +760,23 @@ if(PYTHON_PROGRAM)
   set_property(TEST python/django_6.0 APPEND PROPERTY LABELS long)
 endif()
 
+# Workflows with 10,000 steps, and with 10,000 children.
+foreach(test python/test_workflow_worker node/workflow_worker)
+  if(TEST ${test})
+    get_property(env TEST ${test} PROPERTY ENVIRONMENT)
+    if(test MATCHES "^python")
+      add_test(NAME ${test}_many COMMAND ${guard} ${PYTHON_PROGRAM} -m unittest
+               test_workflow_worker.Workflows.test_many_steps_and_children
+               WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}/client/python/tests)
+    else()
+      add_test(NAME ${test}_many COMMAND ${guard} ${NODE_PROGRAM} --test
+               ${PROJECT_SOURCE_DIR}/client/node/test/workflow_worker.test.mjs)
+    endif()
+    set_tests_properties(${test}_many PROPERTIES
+      LABELS "plain;long" ENVIRONMENT "${env};MANY=1")
+  endif()
+endforeach()
+
 # ---- testing() of both packages -----------------------------------------------
 
 if(PYTHON_PROGRAM AND NODE_PROGRAM)

@@ -6,6 +6,7 @@
 // nothing twice. Lists that are too long for one step are stored in its parts: NAME#ids0,
 // NAME#ids1, ... and NAME#results0, ...
 import {createHash} from 'node:crypto';
+import {setTimeout as sleep} from 'node:timers/promises';
 
 import {RETRIED} from './caller.js';
 import {outcomesRead, refsPlaced, statusesRead, tasksQueue} from './child_tasks.js';
@@ -26,6 +27,8 @@ import {decoded, stepKey} from './workflow.js';
 /** @typedef {import('./child_tasks.js').Outcome} Outcome */
 /** @typedef {import('./client.js').Client} Client */
 /** @typedef {import('./journal.js').Step} Step */
+
+const FULL = ['OOM', 'MISCONF'], FULL_MS = 1000;
 
 /** What run.call is given.
  * @typedef {object} Callee
@@ -108,13 +111,15 @@ export class Children {
     }
 
     /** @param {any} err */
-    #onError(err) {
+    async #onError(err) {
         if (err instanceof Refused)
             return this.#fail(`a child was refused: ${err.message}`, 'Refused', 0);
-        if (!RETRIED.includes(err?.code))
+        if (FULL.includes(err?.code)) // Redis answers at once, and the task is due at once
+            await sleep(FULL_MS);
+        else if (!RETRIED.includes(err?.code))
             throw err === WAITS || err instanceof Trouble ? err : new Trouble(err);
         this.#run.log(`stint: step ${this.#name} will be tried again: ${err.message}\n`);
-        throw WAITS; // that Redis is away must not cost an attempt
+        throw WAITS; // a Redis that is away or full must not cost an attempt
     }
 
     /** @param {string} what @param {number} k */

@@ -63,6 +63,8 @@ test('workflows through a worker', {skip}, async (context) => {
         const {result, error} = await end(id);
         assert.deepEqual(result, [1, 100000, {n: 1}, null, [2, 4], 8], error);
         assert.equal(readFileSync(file(name), 'utf8'), 'a flaky flaky crash crash ');
+        assert.equal(JSON.stringify(await client.taskSteps(id)),
+                     JSON.stringify((await server.stintJson('task-status', id, '--output')).steps));
     }
     const id = await client.queueTask('hangs', [file('hangs')]);
     while (!existsSync(file('hangs')))

@@ -9,7 +9,9 @@ import {fileURLToPath} from 'node:url';
 import required from '../index.cjs';
 import {around, ChildFailed, Client, NoRetry, Retry, StepFailed, StintError, task,
         testing} from '../index.js';
+import {invoke} from '../lib/invoke.js';
 import {Journal, Trouble} from '../lib/journal.js';
+import {Run} from '../lib/run.js';
 
 const DAY = {'~standard': {validate: (value) =>
     value instanceof Date ? {value} : {issues: [{message: 'is no Date'}]}}};
@@ -379,10 +381,11 @@ scenario('children are queued once if a run ends halfway', async (context) => {
     assert.deepEqual([done, failures], [[1, 2], []]);
 });
 
-scenario('a client that cannot reach Redis costs no attempt', async (context) => {
+scenario('a Redis that is away or full costs no attempt', async (context) => {
     const job = await queue((run) => run.call('c', double, 1));
+    const codes = ['UNREACHABLE', 'OOM'];
     context.mock.method(Client.prototype, 'queueTasks',
-                        () => Promise.reject(new StintError('UNREACHABLE', 'away')), {times: 1});
+                        () => Promise.reject(new StintError(codes.pop(), 'away')), {times: 2});
     assert.equal(await job.result(), 2);
     assert.match(await outputOf(job), /will be tried again: away/);
 });
@@ -412,6 +415,13 @@ scenario('result() inside a task warns once', async (context) => {
             await (await double.delay(i)).result();
     });
     assert.deepEqual(mock.calls.map((call) => /run\.call/.test(call.arguments[0])), [true]);
+});
+
+test('an old worker gets a workflow back', async () => {
+    body = (run) => run.step('a', fail).catch(() => 'caught');
+    const {unrun, error} = JSON.parse(await invoke(new Run(
+        {run: 't@1', steps: true, task: {id: 't', function: 'flow'}}, assert.fail, assert.fail)));
+    assert.deepEqual([unrun, error], [true, 'Error: flow is a workflow, and needs a newer worker']);
 });
 
 test('a direct call runs steps and children inline, and cannot wait', async () => {

@@ -11,7 +11,7 @@ import hashlib
 import json
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from functools import cached_property, partial
-from typing import Any
+from typing import Any, NoReturn
 
 from . import _json, _outcome, _status, _unique
 from ._client import Client, _task_options
@@ -27,6 +27,8 @@ from ._task import defaults_read, unique_key
 from ._text import id_join
 from ._workflow import Waits, Workflow, decoded, step_key
 
+FULL_S = 1.0
+_FULL = ("OOM", "MISCONF")
 _ANYTHING = Signature(None)
 
 Call = tuple[Sequence[Any], Mapping[str, Any]]
@@ -225,12 +227,8 @@ class Children:
                     "error": _outcome.clean("a child was refused: %s" % why,
                                             ERROR_BYTES_MAX),
                     "error_class": "stint.Refused", "parts": 0})
-            except Unreachable as why:  # that must not cost an attempt
-                self._run.log("stint: step %s will be tried again: %s"
-                              % (self._name, why))
-                raise Waits from None
             except Error as why:
-                raise Trouble(why, is_final=False) from None
+                await self._give_up(why)
         if step.get("parts"):
             outcomes = [one for k in range(step["parts"])
                         for one in self._part("results", k)["outcomes"]]
@@ -241,6 +239,16 @@ class Children:
         else:
             outcomes = [[step["result"]]]
         return returned(self._name, self._callee, outcomes, self._is_map)
+
+    async def _give_up(self, why: Error) -> NoReturn:
+        """A Redis that is away or full must not cost an attempt."""
+        if why.code in _FULL:  # it answers at once, and the task is due at once
+            await self._manner.sleep(FULL_S)
+        elif not isinstance(why, Unreachable):
+            raise Trouble(why, is_final=False) from None
+        self._run.log("stint: step %s will be tried again: %s"
+                      % (self._name, why))
+        raise Waits from None
 
     def _part_name(self, what: str, k: int) -> str:
         return "%s#%s%d" % (self._name, what, k)

@@ -11,6 +11,7 @@ import asyncio
 import contextlib
 import itertools
 import queue
+import time
 from collections.abc import Awaitable, Callable, Coroutine, Sequence
 from json.encoder import encode_basestring
 from typing import TYPE_CHECKING, Any, TypeVar
@@ -51,6 +52,9 @@ class Manner:
     async def with_client(self, run: Run, fn: Callable[[Client], T]) -> T:
         return fn(_client_of(run))
 
+    async def sleep(self, seconds: float) -> None:
+        time.sleep(seconds)
+
 
 class _Awaiting(Manner):
     """How a step waits in asyncio."""
@@ -73,6 +77,9 @@ class _Awaiting(Manner):
 
     async def with_client(self, run: Run, fn: Callable[[Client], T]) -> T:
         return await aio.call(_client_of(run), fn)
+
+    async def sleep(self, seconds: float) -> None:
+        await asyncio.sleep(seconds)
 
 
 BLOCKING, AWAITING = Manner(), _Awaiting()

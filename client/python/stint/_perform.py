@@ -53,6 +53,14 @@ async def _call_async(gate: Gate, handler: Handler) -> Frame:
     return _outcome.returned(value, run, handler)
 
 
+def _swallowed(run: Run) -> Frame:
+    """Returns the frame of a run whose exception a hook has not raised again.
+    A workflow that has ended at a step must not count as completed."""
+    if run._flow is not None:
+        run._flow.enforce_pause(None)
+    return {"type": "done"}
+
+
 async def _around_async(gate: Gate, handler: Handler) -> Frame:
     async with contextlib.AsyncExitStack() as stack:
         try:
@@ -67,7 +75,7 @@ async def _around_async(gate: Gate, handler: Handler) -> Frame:
             raise gate.own_error(e) from None
         finally:
             gate.close()
-    return {"type": "done"}  # a hook has swallowed the exception
+    return _swallowed(gate.run)
 
 
 async def perform_async(gate: Gate, handler: Handler) -> Frame:
@@ -160,7 +168,7 @@ def _around(gate: Gate, handler: Handler, loop: Loop) -> Frame:
             return _call(gate, handler, loop)
         finally:
             gate.close()
-    return {"type": "done"}  # a hook has swallowed the exception
+    return _swallowed(gate.run)
 
 
 def perform(gate: Gate, handler: Handler, way: Way, loop: Loop) -> Frame:

@@ -206,6 +206,11 @@ class Workflow:
                          "The workflow goes on when both have ended, not at "
                          "the first." % (first, name))
 
+    def enforce_pause(self, raised: BaseException | None) -> None:
+        """Raises what ends the run, if a step has decided that it ends."""
+        if self._pause is not None:
+            self._pause.enforce(raised)
+
     async def end(self, manner: Manner, raised: BaseException | None) -> None:
         """Is told that the function has ended. Waits for the steps that are
         under way, and raises what counts instead of the function's outcome."""
@@ -219,8 +224,7 @@ class Workflow:
             made.close()
         if self._wait is not None and raised is None:
             self._stop(self._wait[1])
-        if self._pause is not None:
-            self._pause.enforce(raised)
+        self.enforce_pause(raised)
         if forgotten and raised is None:
             raise _outcome.final(RuntimeError(
                 "step %s has not run: in an async def, await it"

@@ -12,6 +12,7 @@ from unittest import mock
 
 import stint
 import workflow_tasks
+from test_child import Driver
 from test_client import PROGRAM, WithServer
 
 HERE = Path(__file__).resolve().parent
@@ -61,6 +62,8 @@ class Workflows(WithServer):
         self.worker()
         job = self.every_kind("every", "every_async")
         self.assertEqual(len(self.client.task_steps(job.id)), 10)
+        self.assertEqual(self.client.task_steps(job.id),
+                         self.shown(job.id)["steps"])
         self.server.stint("fsck")
 
     def test_threads_and_a_group_in_parts(self):
@@ -125,6 +128,19 @@ class Workflows(WithServer):
                 "FAILED", "RangeError: no", "RangeError"])):
             job = self.job("calls", {"function": name, "group": "node"}, 3)
             self.assertEqual(self.result(job), wanted)
+
+
+class OldWorker(unittest.TestCase):
+    def test_it_gives_a_workflow_back(self):
+        d = Driver(files={"tasks.py": (HERE / "workflow_tasks.py").read_text()})
+        self.addCleanup(d.close)
+        d.sock.settimeout(100)
+        d.get()
+        d.send(type="run", run="t@1", steps=True,
+               task={"function": "counts", "id": "t", "args": [1], "vars": {}})
+        answer = d.get()
+        self.assertEqual((answer["type"], answer["unrun"]), ("failed", True))
+        self.assertIn("needs a newer worker", answer["error"])
 
 
 if __name__ == "__main__":

@@ -421,6 +421,13 @@ class Catching(Case):
                 self.assertEqual(self.output(job).count("caught the pause"), 1)
                 self.assertIs(sys.gettrace(), tracer)
 
+    def test_a_hook_that_swallows_the_pause_does_not_complete_the_task(self):
+        with stint._hooks.arounds.suspended():
+            stint.around(lambda run: contextlib.suppress(BaseException))
+            job = self.queue(lambda run: run.sleep("s", 5) or "slept")
+            self.assertEqual((job.get(), self.passed()), ("slept", 5))
+        self.assertIn("caught the pause", self.output(job))
+
     def test_a_caught_retry_is_retried_all_the_same(self):
         def swallows(run):
             with contextlib.suppress(BaseException):
@@ -619,8 +626,9 @@ class Children(Case):
             self.assertEqual(job.get(), [2, 4])
         self.assertEqual((done, failures), ([1, 2], []))
 
-    def test_a_client_that_cannot_reach_redis_costs_no_attempt(self):
-        queue, away = stint.Client.queue_tasks, [stint.Unreachable("away")]
+    def test_a_redis_that_is_away_or_full_costs_no_attempt(self):
+        queue = stint.Client.queue_tasks
+        away = [stint.Unreachable("away"), stint.Error("full", "OOM")]
 
         def flaky(*args):
             if away:

@@ -57,6 +57,10 @@ def refund(payment: bytes) -> str:
     return ""
 
 
+async def look_up(id: int) -> str:
+    return ""
+
+
 @task
 def print_label(item: str, copies: int = 1) -> int:
     return copies
@@ -80,9 +84,9 @@ def fulfil(order: Order) -> str:
 
 async def steps(run: stint.Run) -> None:
     assert_type(run.step("a", charge, 1), bytes)
-    await run.step("a", fetch, "x")
+    assert_type(await run.step("a", fetch, "x"), str)
     await run.sleep("a", 1)
-    assert_type(await run.aio.step("a", fetch, "x"), str)
+    assert_type(await run.aio.step("a", look_up, 1), str)
     assert_type(await run.aio.step("a", charge, 1), bytes)
     assert_type(await run.aio.call("a", add.options(priority=1), 1, b=2), int)
     assert_type(await run.aio.map("a", print_label, ["x"]), list[int])
