@@ -171,7 +171,8 @@ export class Children {
         const mark = createHash('sha256').update(
             `${this.#key} ${this.#stored.attempts} ${this.#stored.stop ?? 0}`).digest();
         await requeueAll(groups.caller, groups, failed, ['0', String(mark.readUIntBE(0, 6))]);
-        await this.#waitFor(statuses.flatMap(([ref, status]) => status === 'STOPPING' ? [ref] : []));
+        await this.#waitFor(
+            statuses.flatMap(([ref, status]) => status === 'STOPPING' ? [ref] : []));
     }
 
     // Checks the arguments of all children before the first is queued.
@@ -231,7 +232,8 @@ export class Children {
         await this.#pageStore(parts++, page);
         return failures.length > 0
             ? this.#fail(ChildFailed.summary(failures, this.#count), failures[0].error_class, parts)
-            : {parts, ...await this.#journal.ask('complete', this.#name, '0', `{"parts":${parts}}`)};
+            : {parts,
+               ...await this.#journal.ask('complete', this.#name, '0', `{"parts":${parts}}`)};
     }
 
     /** @param {number} k @param {Outcome[]} outcomes */

@@ -89,7 +89,8 @@ export class Steps {
     #children(name, task, calls, isMap) {
         const callee = calleeRead(task);
         if (calls.length > MAP_CHILDREN_MAX)
-            throw new RangeError(`a map has at most ${MAP_CHILDREN_MAX} items, not ${calls.length}`);
+            throw new RangeError(
+                `a map has at most ${MAP_CHILDREN_MAX} items, not ${calls.length}`);
         return this.flow.begin('call', name,
                                (counted) => this.childrenDo(counted, callee, calls, isMap));
     }

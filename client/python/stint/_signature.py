@@ -21,6 +21,7 @@ _Convert = Callable[[Parameter, Any], Any]
 _MANY = (Parameter.VAR_POSITIONAL, Parameter.VAR_KEYWORD)
 _SHAPES_MAX = 16
 _CODECS_KEPT = 1000
+_PLAIN = Codec()
 
 
 class WrongCall(Refused, TypeError):
@@ -187,6 +188,8 @@ def result_codec(fn: Callable[..., Any]) -> Codec:
     anew in each run, but its code stays."""
     while isinstance(fn, functools.partial):
         fn = fn.func
+    if isinstance(fn, (type, types.BuiltinFunctionType)):
+        return _PLAIN  # they say nothing about their result
     code = getattr(inspect.unwrap(fn), "__code__", None)
     if code is None:
         return Signature(fn).result

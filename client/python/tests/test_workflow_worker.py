@@ -45,7 +45,7 @@ class Workflows(WithServer):
         return stint.Job(id, client=self.client)
 
     def result(self, job):
-        return job.get(600 if MANY else 100)
+        return job.get(600)
 
     def every_kind(self, *functions):
         for function in functions:

@@ -75,7 +75,7 @@ def hangs(path):
         run.step("late", note, path, "late")
 
 
-@task(timeout=600)
+@task(default_timeout=600)
 def counts(n):
     run = current_run()
     total = sum(run.step("add", int, i) for i in range(n))
@@ -83,7 +83,7 @@ def counts(n):
     return total
 
 
-@task(timeout=600)
+@task(default_timeout=600)
 def maps(child, n):
     return current_run().map("m", child, range(n))
 
