@@ -560,6 +560,22 @@ TEST(test_a_clock_that_goes_back_frees_the_slots_of_later_tasks)
     nothing_is_left();
 }
 
+TEST(test_a_task_that_its_worker_loses_stays_due_after_the_clock_went_back)
+{
+    limit("a", "3");
+    rules_queue("held", "limit=a");
+    rules_queue("off", "limit=a");
+    assert_string_equal(rules_assign("w1", 0, 2, "f"), "held off");
+    rules_now -= HOUR;
+    limit("a", "2");
+    EXPECT("STALE", "start", "w1", "held", rules_ticket("held"));
+    EXPECT("OK", "disable_task", "off");
+    run_in_order("held");
+    EXPECT("OK", "enable_task", "off");
+    run_in_order("off");
+    nothing_is_left();
+}
+
 /* ---- fsck ----------------------------------------------------------------- */
 
 static void is_found_and_mended(const char *key)

@@ -22,10 +22,11 @@ local hooks = require 'features.hooks'
 local limits = require 'features.limits'
 
 -- Disables a QUEUED or ASSIGNED task, and moves it to the set of disabled tasks.
-local function disable_waiting(w, id, r, task)
+local function disable_waiting(w, id, r, task, now)
     local old_set, kind = placement.set_of(w.base, r, task)
     if r.status == 'ASSIGNED' then
         r.token = '-' -- The worker gets STALE when it tries to start the task.
+        r.next = math.min(r.next, now) -- It stays due, even if the clock has gone back.
     end
     r.disabled = '1'
     put(w, kind .. 'REM', old_set, id)
@@ -51,7 +52,7 @@ return function(KEYS, ARGV)
         moves.save(w, id, r)
         events.tell(w, id, r, payloads.function_of(task))
     elseif not r.disabled then
-        disable_waiting(w, id, r, task)
+        disable_waiting(w, id, r, task, now)
     elseif r.arrives_from then -- Otherwise the end of its move would enable the schedule.
         r.arrives_from = nil
         moves.save(w, id, r)

@@ -57,7 +57,8 @@ local function start(w, id, r, tally, now)
     elseif r.limits and limits.is_tightened(w, r) then
         r.token = '-'
         local verb = events.tell_as(w, 'release')
-        moves.requeue(w, id, r, r.next, nil, limits.step_back(w, id, r))
+        -- The task stays due, even if the clock has gone back since it was assigned.
+        moves.requeue(w, id, r, math.min(r.next, now), nil, limits.step_back(w, id, r))
         events.tell_as(w, verb)
         return 'STALE'
     end
