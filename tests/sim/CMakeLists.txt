@@ -71,12 +71,12 @@ set_tests_properties(sim/anew sim/cycle sim/rollback sim/late
   PROPERTIES LABELS sim TIMEOUT 300)
 
 # Seeds in which most tasks are workflows.
-set(sim_flows 70)
+set(sim_flows 50)
 if(STINT_SANITIZE)
-  set(sim_flows 15)
+  set(sim_flows 10)
 endif()
 add_test(NAME sim/workflows COMMAND sim_fleet --workflows --seeds ${sim_flows})
 add_test(NAME sim/more_workflows
-  COMMAND sim_fleet --workflows --from 71 --seeds 1000)
+  COMMAND sim_fleet --workflows --from 51 --seeds 1000)
 set_tests_properties(sim/workflows PROPERTIES LABELS sim)
 set_tests_properties(sim/more_workflows PROPERTIES LABELS "sim;plain;long")

@@ -64,8 +64,13 @@ static void on_fail(struct ask *a)
 {
     const struct sim_task *t = a->t;
     int64_t retries = t->options.retry_failed;
-    int is_retried = strstr(a->detail, "never") == NULL &&
-                     (retries < 0 || t->n_failed - t->n_past < retries);
+    size_t len;
+    /* Whether an open breaker spares the task is judged at the report. */
+    int is_spared = sim_breaker_holds(a->s, t) &&
+                    strstr(reply_str(a->c->reply, 2, &len), " RETRYING ");
+    int is_retried =
+        strstr(a->detail, "never") == NULL &&
+        (retries < 0 || t->n_failed - t->n_past < retries || is_spared);
     if (a->step->failer == a->r)
         return;
     if (strcmp(a->step->kind, "step") != 0 ||
