@@ -68,7 +68,8 @@ def as_root():
 
 
 # Services that come with packages, and the program that each of them runs.
-SERVICES = {"beanstalkd": "beanstalkd", "gearman-job-server": "gearmand"}
+SERVICES = {"beanstalkd": "beanstalkd", "gearman-job-server": "gearmand",
+            "postgresql": "postgres"}
 
 
 def running(services):
