@@ -48,12 +48,16 @@ set_target_properties(torture_worker PROPERTIES ENABLE_EXPORTS ON) # for the mod
 stint_torture(torture_client client.c rounds.c rounds_tasks.c spec.c)
 target_link_libraries(torture_client PRIVATE stintcore stintreaper stintworker)
 
+stint_torture(torture_workflow rounds_workflow.c)
+target_link_libraries(torture_workflow PRIVATE stintcore stintreaper stintworker
+  PkgConfig::jansson)
+
 stint_torture(torture torture.c dump.c fleet.c nemesis.c netns.c node.c plan.c
   rounds.c rounds_check.c rounds_tasks.c rounds_judge.c spec.c)
 target_link_libraries(torture PRIVATE stintcore stintworker stintreaper)
 add_custom_target(torture-all DEPENDS torture torture_shim torture_module
   torture_task torture_resource torture_proxy torture_worker torture_client
-  torture_rounds check)
+  torture_rounds torture_workflow check)
 
 stint_torture(test_pieces test_pieces.c plan.c rounds_judge.c spec.c resp.c)
 target_link_libraries(test_pieces PRIVATE PkgConfig::cmocka)
@@ -69,3 +73,17 @@ add_test(NAME torture/campaign COMMAND ${guard} ${BASH_PROGRAM}
 set_tests_properties(torture/campaign PROPERTIES
   LABELS torture COST 100 RESOURCE_LOCK network
   ENVIRONMENT "BUILD=${PROJECT_BINARY_DIR};TORTURE_BUILT=1;ASAN_OPTIONS=verify_asan_link_order=0")
+
+# Workflows in Python, while workers and Redis are killed.
+if(PYTHON_PROGRAM)
+  set(workflows ${guard} ${PYTHON_PROGRAM} -B
+      ${CMAKE_CURRENT_SOURCE_DIR}/workflows.py $<TARGET_FILE:stint-cli>)
+  add_test(NAME torture/workflows COMMAND ${workflows} --workflows 200
+           --kills 6 --restarts 2)
+  add_test(NAME torture/more_workflows COMMAND ${workflows} --workflows 1000)
+  set_tests_properties(torture/workflows torture/more_workflows PROPERTIES
+    ENVIRONMENT "PYTHONPATH=${PROJECT_SOURCE_DIR}/client/python;PYTHONDONTWRITEBYTECODE=1;STINT_LIBRARY=${PROJECT_BINARY_DIR}/lua/library.lua")
+  set_tests_properties(torture/workflows PROPERTIES LABELS "torture;plain")
+  set_tests_properties(torture/more_workflows PROPERTIES
+    LABELS "torture;plain;long")
+endif()

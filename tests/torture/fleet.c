@@ -147,6 +147,10 @@ static int worker_configure(const struct fleet *f, int slot)
         fprintf(out, "\"%s\": {\"module\": \"%s/torture_rounds.so\"%s},\n",
                 rounds[i][0], f->o.bin, rounds[i][1]);
     fprintf(out,
+            "\"workflow\": {\"child\": [\"%s/torture_workflow\"], "
+            "\"processes\": 1},\n",
+            f->o.bin);
+    fprintf(out,
             "\"quick\": {\"module\": \"%s/torture_module.so\"},\n"
             "\"guarded\": {\"module\": \"%s/torture_module.so\", "
             "\"isolation\": \"process\", \"processes\": 2},\n"

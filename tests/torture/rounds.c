@@ -65,6 +65,7 @@ int rounds_prepare(stint *s, const char *dir)
     return 0;
 }
 
+/* Returns NULL for the task that no client queues. */
 static stint_task *round_task(int n, int level)
 {
     struct stint_task_options o = STINT_TASK_OPTIONS_INIT;
@@ -103,6 +104,8 @@ static stint_task *round_task(int n, int level)
     case KIND_PACE: o.limits = "[\"pace\"]"; break;
     case KIND_BOTH: o.limits = "[\"pace\",\"pool\"]"; break;
     case KIND_COLLECTED: o.function = "collected"; break;
+    case KIND_WORKFLOW: o.function = "workflow"; break;
+    case KIND_CALLED: return NULL;
     case KIND_STEPPED: o.function = "stepped"; break;
     case KIND_FLAKY:
         o.function = "flaky";
@@ -131,30 +134,42 @@ static int round_queue(stint *s, int round, int level)
 {
     stint_task *tasks[ROUND_TASKS];
     struct stint_err err = {0};
-    size_t done, bad;
+    size_t done, bad, n = 0;
     for (int i = 0; i < ROUND_TASKS; i++)
-        tasks[i] = round_task(round * ROUND_TASKS + i, level);
-    int rc = stint_queue_tasks_again(s, tasks, ROUND_TASKS, &done, &bad, NULL,
-                                     NULL, &err);
-    for (int i = 0; i < ROUND_TASKS; i++)
+        if ((tasks[n] = round_task(round * ROUND_TASKS + i, level)) != NULL)
+            n++;
+    int rc =
+        stint_queue_tasks_again(s, tasks, n, &done, &bad, NULL, NULL, &err);
+    for (size_t i = 0; i < n; i++)
         stint_task_free(tasks[i]);
     return rc < 0 ? rounds_fail(&err) : 0;
 }
 
-/* Signals its task and closes its batch, unless these have ended or are lost. */
+/* Signals the round's task of that kind, unless it has ended or is lost. */
+static int round_signal(stint *s, int round, enum round_kind kind,
+                        const char *name)
+{
+    struct stint_err err = {0};
+    char id[16];
+    const char *kinds = ROUND;
+    snprintf(id, sizeof(id), "%d",
+             round * ROUND_TASKS + (int)(strchr(kinds, (int)kind) - kinds));
+    if (stint_signal_named(s, ROUNDS_GROUP, id, name, "\"" ROUNDS_SECRET "\"",
+                           "once", NULL, &err) < 0 &&
+        err.code != STINT_NOT_FOUND && err.code != STINT_STATE)
+        return rounds_fail(&err);
+    return 0;
+}
+
+/* Sends its signals, and closes its batch unless that is lost. */
 static int round_close(stint *s, int round)
 {
     struct stint_err err = {0};
-    char id[16], batch[16];
-    const char *kinds = ROUND;
-    snprintf(id, sizeof(id), "%d",
-             round * ROUND_TASKS + (int)(strchr(kinds, KIND_STEPPED) - kinds));
+    char batch[16];
     snprintf(batch, sizeof(batch), "%d", round);
-    if (stint_signal_task(s, ROUNDS_GROUP, id, "\"" ROUNDS_SECRET "\"", "once",
-                          &err) < 0 &&
-        err.code != STINT_NOT_FOUND && err.code != STINT_STATE)
-        return rounds_fail(&err);
-    err = (struct stint_err){0};
+    if (round_signal(s, round, KIND_STEPPED, NULL) ||
+        round_signal(s, round, KIND_WORKFLOW, ROUNDS_SIGNAL))
+        return -1;
     if (stint_change_batch(s, batch, "close", &err) < 0 &&
         err.code != STINT_NOT_FOUND)
         return rounds_fail(&err);

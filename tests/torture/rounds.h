@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Beside its plain tasks, each client of a campaign queues rounds of encrypted
- * tasks that use limits, a unique key, steps, collect and the breaker. A round is
- * a batch with a callback. They have a group of their own, which the same workers
+ * tasks that use limits, a unique key, steps, a workflow, collect and the breaker.
+ * A round is a batch with a callback. They have a group of their own, which the same workers
  * serve. Its events are their history: Redis loses an event only together with
  * the change, so the same rules hold at every level. */
 #ifndef STINT_TESTS_ROUNDS_H
@@ -13,15 +13,16 @@
 
 #define ROUNDS_GROUP "rounds"
 #define ROUNDS_SECRET                                                          \
-    "not-for-redis" /* in all args, results, states, signals */
-#define ROUNDS_MAX 2000
+    "not-for-redis"        /* in all args, results, states, signals */
+#define ROUNDS_SIGNAL "go" /* for which workflows wait */
+#define ROUNDS_MAX    2000
 #define ROUNDS_DECLARED                                                        \
     "declared" /* the id of a task that clients declare anew */
 
 enum { POOL_RUNNING = 2, PACE_RATE = 3, PACE_MS = 200, ORDER_KEYS = 2 };
 
 /* The id of a task is a number: round * ROUND_TASKS + its place in ROUND. */
-#define ROUND       "ooopppbbrrccccccsffuz"
+#define ROUND       "ooopppbbrrccccwksffuz"
 #define ROUND_TASKS ((int)sizeof(ROUND) - 1)
 enum round_kind {
     KIND_ORDERED = 'o', /* a key with running=1; fails once */
@@ -29,9 +30,11 @@ enum round_kind {
     KIND_PACE = 'r',
     KIND_BOTH = 'b', /* pool and pace */
     KIND_COLLECTED = 'c',
-    KIND_STEPPED = 's', /* continues after a time, then after a signal */
-    KIND_FLAKY = 'f',   /* fails until a client sees its breaker open */
-    KIND_UNIQUE = 'u',  /* all have one key; no member of the batch */
+    KIND_WORKFLOW = 'w', /* see rounds_workflow.c */
+    KIND_CALLED = 'k',   /* the workflow before it queues it */
+    KIND_STEPPED = 's',  /* continues after a time, then after a signal */
+    KIND_FLAKY = 'f',    /* fails until a client sees its breaker open */
+    KIND_UNIQUE = 'u',   /* all have one key; no member of the batch */
     KIND_CALLBACK = 'z'
 };
 

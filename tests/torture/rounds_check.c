@@ -24,6 +24,24 @@ static void check_events(stint *s, struct rounds_judge *j)
     rounds_violation(j, -1, err.text);
 }
 
+static int stamp_on_step(const struct stint_step *step, void *args)
+{
+    const char **rest = args;
+    if (strcmp(step->name, "stamp") == 0 && step->result != NULL)
+        *rest = strstr(*rest, step->result) != NULL ? NULL : *rest;
+    return 1;
+}
+
+/* Has the child got the value that its workflow's first step has stored? */
+static int has_stamp(stint *s, int workflow, const char *args)
+{
+    char id[16];
+    snprintf(id, sizeof(id), "%d", workflow);
+    return stint_task_steps(s, ROUNDS_GROUP, id, stamp_on_step, &args, NULL) ==
+               0 &&
+           args == NULL;
+}
+
 /* Returns when its last run began; 0: it has none. */
 static int64_t check_task(const struct rounds_check *c, struct rounds_judge *j,
                           int n)
@@ -39,7 +57,11 @@ static int64_t check_task(const struct rounds_check *c, struct rounds_judge *j,
             rounds_violation(j, n, err.text);
         return 0;
     }
-    if (strcmp(t->status, "COMPLETED") != 0)
+    /* If Redis has lost a call, it stops the child that comes for it. */
+    int is_called = ROUND[n % ROUND_TASKS] == KIND_CALLED;
+    if (is_called && c->may_lose && strcmp(t->status, "STOPPED") == 0)
+        t->last_run_time_ms = 0;
+    else if (strcmp(t->status, "COMPLETED") != 0)
         rounds_violation(j, n, t->error != NULL ? t->error : t->status);
     else if (!j->tasks[n].has_ended)
         rounds_violation(j, n, "its end has no event");
@@ -47,6 +69,8 @@ static int64_t check_task(const struct rounds_check *c, struct rounds_judge *j,
              strstr(t->result, ROUNDS_SECRET) == NULL ||
              (!is_unique && strtol(t->result + 1, NULL, 10) != n))
         rounds_violation(j, n, "its result is not its arguments");
+    else if (is_called && !c->may_lose && !has_stamp(c->s, n - 1, t->args))
+        rounds_violation(j, n, "its workflow has stored another value");
     int64_t start_ms = t->last_run_time_ms;
     stint_status_free(t);
     return start_ms;

@@ -86,6 +86,9 @@ int rounds_on_event(const struct stint_event *e, void *judge)
     j->tasks[n].n_reports += strcmp(e->verb, "report") == 0;
     if (!j->tasks[n].has_ended)
         judge_live(j, n);
+    else if (ROUND[n % ROUND_TASKS] == KIND_WORKFLOW &&
+             j->tasks[n + 1].queued_at != 0 && !j->tasks[n + 1].has_ended)
+        rounds_violation(j, n, "it ends before its child");
     else if (ROUND[n % ROUND_TASKS] == KIND_STEPPED &&
              j->tasks[n].n_reports != 3)
         rounds_violation(j, n, "a step was left out or recorded twice");

@@ -88,7 +88,8 @@ int rounds_change_tasks(stint *s, int round, uint64_t *dice)
     case 2:
     case 3:
     case 4: return declare(s, n % 2);
-    default: return round >= 0 ? edit(s, round, n) : 0;
+    default: /* An edit would make a workflow start over, without its signal. */
+        return round >= 0 && ROUND[n] != KIND_WORKFLOW ? edit(s, round, n) : 0;
     }
 }
 

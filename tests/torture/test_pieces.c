@@ -65,6 +65,8 @@ TEST(test_each_rule_of_the_rounds_can_be_broken)
         {"Q9 Q20 C9 R20", "Q9 Q20 R20"},    /* the callback is last */
         {"R20 Q20 R20 C20", "R20 C20 R20"}, /* and completes once */
         {"N16 N16 C16", "N16 C16"},         /* steps */
+        {"Q14 Q15 C15 C14", "Q14 Q15 C14"}, /* a workflow waits */
+        {"Q15 C15", "Q15 C15 Q15"}, /* for a child that is queued once */
         {"B17", "B0"}};
     for (size_t i = 0; i < sizeof(good_and_bad) / sizeof(*good_and_bad); i++) {
         assert_int_equal(rounds_replay(good_and_bad[i][0]), 0);

@@ -1,0 +1,59 @@
+# SPDX-License-Identifier: MIT
+"""The application of workflows.py: the example of docs/guides/workflows.md.
+Each step and each child notes in the file $SHOP_NOTES that it runs."""
+import json
+import os
+import time
+import uuid
+
+import stint
+from stint import task
+
+STURDY = {"retry_failed": 5, "retry_delay": 0, "max_crashes": -1}
+notes = os.open(os.environ["SHOP_NOTES"], os.O_WRONLY | os.O_APPEND)
+
+
+def note(what, order, name, value):
+    run = stint.current_run()
+    os.write(notes, json.dumps([what, order, name, value, run.id,
+                                run.task["fence"]]).encode() + b"\n")
+
+
+def effect(order, name):
+    """Returns a value that no other try of the step returns."""
+    value = uuid.uuid4().hex
+    note("ran", order, name, [value, stint.current_run().step_key])
+    time.sleep(0.01)  # so that kills find steps under way
+    return value
+
+
+def step(run, order, name):
+    value = run.step(name, effect, order, name)
+    note("got", order, name, value)
+    return value
+
+
+@task(result_ttl=0, **STURDY)
+def print_label(item):
+    order, name = item
+    note("child", order, name, None)
+    return "%s of %d" % (name.upper(), order)
+
+
+@task(group="shipping", **STURDY)
+def ship(order, labels):
+    note("child", order, "ship", None)
+    return "shipped " + " and ".join(labels)
+
+
+@task(**STURDY)
+def fulfil(order):
+    run, number = stint.current_run(), order["id"]
+    payment = step(run, number, "charge")
+    run.sleep("cooling-off", 0.2)
+    if order["total"] > 1000 and not run.wait_for("approval", timeout=86400):
+        step(run, number, "refund")
+        return [payment, "refunded"]
+    labels = run.map("labels", print_label,
+                     [[number, item] for item in order["items"]])
+    return [payment, run.call("ship", ship, number, labels)]
