@@ -35,6 +35,7 @@ struct flow_step {
     enum { FLOW_OPEN, FLOW_COMPLETED, FLOW_FAILED } status;
     int64_t value; /* 0: none */
     int64_t until_ms;
+    int64_t attempts;             /* as Redis has last told them */
     const struct sim_run *failer; /* the last run that it failed in */
 };
 

@@ -23,7 +23,7 @@ struct ask {
     const struct sim_run *r;
     const struct sim_call_view *c;
     struct flow_step *step;
-    int is_new;
+    int is_new, had_ended;
     const char *detail;
     int64_t value, now_ms;
 };
@@ -129,8 +129,16 @@ static void on_call(struct ask *a)
 static void on_join(struct ask *a)
 {
     struct flow_journal *j = &a->t->steps.journal;
-    for (int i = 0; i < FLOW_CHUNK && 5 + i < a->c->argc; i++)
-        j->joined[i] = sim_task_find(a->s, strchr(a->c->argv[5 + i], '/') + 1);
+    for (int i = 0; i < FLOW_CHUNK && 5 + i < a->c->argc; i++) {
+        const char *ref = a->c->argv[5 + i], *id = strchr(ref, '/') + 1;
+        struct sim_task *child = sim_task_find(a->s, id);
+        const char *part = sim_groups[child->group];
+        /* A worker that has yet to learn a new number of parts names a wrong
+         * one. The workflow then wakes early, and waits again. */
+        int is_placed = strlen(part) + 1 == (size_t)(id - ref) &&
+                        strncmp(ref, part, strlen(part)) == 0;
+        j->joined[i] = is_placed ? child : NULL;
+    }
 }
 
 static const struct verb {
@@ -162,7 +170,7 @@ static struct flow_step *step_add(struct ask *a, const char *kind)
 
 static void answer_check(const struct ask *a)
 {
-    const struct flow_step *step = a->step;
+    struct flow_step *step = a->step;
     struct journal_head head;
     size_t len;
     const char *text = reply_str(a->c->reply, 2, &len);
@@ -173,13 +181,15 @@ static void answer_check(const struct ask *a)
                  : strcmp(head.status, "FAILED") == 0  ? FLOW_FAILED
                                                        : FLOW_OPEN;
     if (head.index + 1 != place_of(a) || status != (int)step->status ||
-        value != step->value || head.until_ms != step->until_ms)
+        value != step->value || head.until_ms != step->until_ms ||
+        (a->had_ended && head.attempts != step->attempts))
         sim_fail(a->s,
                  "%s of %s is answered \"%s\" with %" PRId64
                  ", but step %d has "
                  "the status %d, the value %" PRId64 " and the end %" PRId64,
                  a->c->verb, a->t->id, text, value, place_of(a) - 1,
                  step->status, step->value, step->until_ms);
+    step->attempts = head.attempts;
 }
 
 static void step_follow(struct sim *s, const struct sim_call_view *c,
@@ -200,7 +210,8 @@ static void step_follow(struct sim *s, const struct sim_call_view *c,
     a.is_new = a.step == NULL;
     if (a.is_new)
         a.step = step_add(&a, verb->kind);
-    if (a.step->status == FLOW_OPEN)
+    a.had_ended = a.step->status != FLOW_OPEN;
+    if (!a.had_ended)
         verb->apply(&a);
     answer_check(&a);
 }

@@ -41,8 +41,9 @@ static const struct action {
     {FEATURE_BULK_AT, 0, 0, 1500, WHOLE, act_bulk},
     {FEATURE_DECLARE_AT, 600, 0, 0, 6000, act_stop_run},
     {FLOWS, 700, 0, 0, 5000, act_signal_named},
-    {FLOWS, 0, 200, 0, 0, act_requeue_from_step},
+    {FLOWS, 0, 400, 0, 0, act_requeue_from_step},
     {FLOWS, 150, 0, 0, 4000, act_stop},
+    {FLOWS, 0, 250, 0, 0, act_requeue},
 };
 #define ACTIONS (sizeof(actions) / sizeof(*actions))
 
