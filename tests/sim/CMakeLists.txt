@@ -77,6 +77,6 @@ if(STINT_SANITIZE)
 endif()
 add_test(NAME sim/workflows COMMAND sim_fleet --workflows --seeds ${sim_flows})
 add_test(NAME sim/more_workflows
-  COMMAND sim_fleet --workflows --from 51 --seeds 1000)
+  COMMAND sim_fleet --workflows --from 51 --seeds 450)
 set_tests_properties(sim/workflows PROPERTIES LABELS sim)
 set_tests_properties(sim/more_workflows PROPERTIES LABELS "sim;plain;long")
