@@ -11,6 +11,7 @@ from ._errors import (ChildFailed, Error, NotFound, Refused, StateError,
 from ._hooks import around, on_queue, on_start, on_stop
 from ._job import Job
 from ._options import Options
+from ._outcome import check_result
 from ._registry import configure
 from ._run import Again, Cancelled, NoRetry, Retry, Run, current_run
 from ._testing import Testing, testing
@@ -22,4 +23,5 @@ __all__ = ["Again", "Cancelled", "Client", "Error", "Job", "NoRetry",
            "TaskFailed", "TaskFunction", "Unreachable", "WaitTimeout",
            "current_run", "default_client", "run", "set_default_client", "task",
            "Testing", "testing", "Worker", "around", "configure", "on_queue",
-           "on_start", "on_stop", "sync_schedules", "ChildFailed", "StepFailed"]
+           "on_start", "on_stop", "sync_schedules", "ChildFailed", "StepFailed",
+           "check_result"]

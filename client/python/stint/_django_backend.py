@@ -91,6 +91,7 @@ class Backend(BaseBackend):  # type: ignore[misc]
         self.defaults = dict(self.options)
         self._url = self.defaults.pop("url", None)
         self._faults = faults_of(self.defaults)
+        self._has_text_as_queues = isinstance(params.get("QUEUES"), str)
 
     @property
     def client(self) -> Client:
@@ -147,6 +148,8 @@ class Backend(BaseBackend):  # type: ignore[misc]
         faults = [("stint.E001", "QUEUES", "%r must be 1 to 128 of "
                    "A-Za-z0-9_.-" % name) for name in sorted(self.queues)
                   if not QUEUE.fullmatch(name)]
+        if self._has_text_as_queues:
+            faults.append(("stint.E001", "QUEUES", "must be a list of names"))
         faults += [("stint.E002", "OPTIONS", text) for text in self._faults]
         try:
             if self._url:

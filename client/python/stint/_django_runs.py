@@ -12,7 +12,7 @@ from typing import Any
 from asgiref.sync import sync_to_async
 from django.utils import timezone
 
-from . import Again, Error, Run, current_run, default_client
+from . import Again, Error, Run, check_result, current_run, default_client
 from ._django_api import InvalidTask, Status, backends, base, signals
 from ._django_results import new_result, result_of, update
 from ._django_task import BACKEND, as_json
@@ -104,6 +104,7 @@ def function_for(find: Callable[[], Any]) -> Callable[..., Any]:
         attempt = _Attempt(declared, current_run())
         try:
             value = as_json(declared.func(*attempt.start(), *args, **kwargs))
+            check_result(value)
         except BaseException as e:
             attempt.fail(e)
             raise
@@ -116,6 +117,7 @@ def function_for(find: Callable[[], Any]) -> Callable[..., Any]:
         try:
             first = await sync_to_async(attempt.start)()
             value = as_json(await declared.func(*first, *args, **kwargs))
+            check_result(value)
         except BaseException as e:
             await sync_to_async(attempt.fail)(e)
             raise

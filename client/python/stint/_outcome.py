@@ -157,6 +157,12 @@ def done(value: Any, codec: Codec) -> Frame:
     return out
 
 
+def check_result(value: Any) -> None:
+    """Raises the TypeError or ValueError with which a run would fail if it
+    returned this JSON value. Call it before you report a success elsewhere."""
+    done(value, Codec())
+
+
 def text_of(o: Frame, run: Run) -> str:
     """Returns the JSON of a run's frame."""
     if type(o) is _Done and len(o) == 2:

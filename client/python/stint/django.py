@@ -6,14 +6,17 @@ from __future__ import annotations
 
 import contextlib
 import functools
+import importlib
 from collections.abc import AsyncIterator, Iterator
 from typing import Any
 
 from asgiref.sync import ThreadSensitiveContext, sync_to_async
+from django import VERSION, conf
 from django.apps import AppConfig
 from django.db import connections, reset_queries
 
 from . import _hooks, _memory, _preload
+from ._django_settings import backends_of_stint
 from ._registry import handlers, registry
 from ._run import Run, tag_log_records
 
@@ -153,6 +156,8 @@ def _around(run: Run) -> Any:
     return _around_async() if is_async else _around_def(run)
 
 
+if VERSION >= (6,) and conf.settings.configured and backends_of_stint():
+    importlib.import_module("stint._django_api")  # that registers the checks
 tag_log_records()  # LOGGING may name the fields before a task is imported
 _hooks.starts.add(_note_test, first=True)
 _hooks.arounds.add(_around, first=True)

@@ -62,6 +62,12 @@ for _name in ("celeryd_init celeryd_after_setup worker_init worker_ready "
     _listen(_name)
 
 
+@signals.celeryd_after_setup.connect
+def _add_a_queue(instance, **_):
+    if "OWN_QUEUE" in os.environ:
+        instance.app.amqp.queues.select_add(os.environ["OWN_QUEUE"])
+
+
 @app.task(name="add")
 def add(a, b=0):
     return a + b
@@ -155,6 +161,29 @@ def tidies():
         time.sleep(999)
     except SoftTimeLimitExceeded:
         return "tidied"
+
+
+def _swallow(task, then):
+    try:
+        _hold(task.request.id, "never")
+    except BaseException:
+        if then == "retry":
+            raise task.retry(countdown=0, queue="feeds") from None
+        if then == "raise":
+            raise OSError from None
+
+
+class Swallowing(app.Task):
+    def __call__(self, then):
+        _swallow(self, then)
+
+
+swallows = app.task(name="swallows", bind=True)(_swallow)
+
+
+@app.task(name="swallows_around", base=Swallowing)
+def swallows_around(then):
+    pass
 
 
 @app.task(name="deaf", bind=True, time_limit=1)

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """The parts of stint.celery that need neither Redis nor a worker."""
 import datetime
+import pathlib
 import ssl
 import subprocess
 import sys
@@ -14,8 +15,8 @@ from celery.exceptions import ImproperlyConfigured
 from celery.schedules import crontab, schedule
 
 from stint._url import Url
-from stint.celery import _beat, _names
-from stint.celery._node import connect
+from stint.celery import _beat, _names, _unheeded
+from stint.celery._node import connect, shares_of
 from stint.celery._url import url_of
 
 
@@ -125,6 +126,45 @@ class Beat(unittest.TestCase):
         self.assertFalse(_beat.is_wanted(app_with(beat_scheduler="db:Own")))
 
 
+class Unheeded(unittest.TestCase):
+    def warning(self, app, change=lambda: None):
+        early = _unheeded.early_settings(app)
+        queues = list(app.amqp.queues.consume_from.values())
+        change()
+        return _unheeded.warning_for(app, early, queues)
+
+    def test_what_has_an_effect_is_not_named(self):
+        self.assertEqual(self.warning(app_with(
+            worker_concurrency=3, broker_connection_retry_on_startup=True,
+            stint_beat=False, beat_sync_every=1, broker_transport_options={
+                "queue_order_strategy": "round_robin", "sep": ":"})), "")
+
+    def test_each_kind_is_named(self):
+        def unknown(**_):
+            pass
+
+        app = app_with(worker_prefetch_multiplier=1, worker_lost_wait=1,
+                       broker_transport_options={
+                           "queue_order_strategy": "priority"})
+        app.steps["worker"].add(object)
+        app.task(name="batch", Strategy="own:strategy", shared=False)(unknown)
+        celery.signals.task_unknown.connect(unknown)
+        self.addCleanup(celery.signals.task_unknown.disconnect, unknown)
+        text = self.warning(app, lambda: app.conf.update(worker_concurrency=9))
+        for name in ("worker_prefetch_multiplier: ", "worker_lost_wait",
+                     "queue_order_strategy: ", "bootsteps", "Strategy of batch",
+                     "task_unknown: ", "change of worker_concurrency"):
+            self.assertIn(name, text)
+
+    def test_the_guide_has_all_names(self):
+        guide = (pathlib.Path(__file__).parent
+                 / "../../../docs/guides/from-celery.md").read_text()
+        section = guide.partition("## What has no effect")[2].partition("##")[0]
+        for name in (*" ".join(_unheeded.TABLE.values()).split(),
+                     *_unheeded.HEEDED, *_unheeded.READ_EARLY):
+            self.assertIn("`%s`" % name, section)
+
+
 class Package(unittest.TestCase):
     def test_names_stay_apart(self):
         names = ["a b", "a_b", "a@b", "", "x" * 200, "x" * 201]
@@ -132,6 +172,10 @@ class Package(unittest.TestCase):
         self.assertEqual(len(made), len(names))
         for name in made:
             self.assertRegex(name, "^[A-Za-z0-9_.-]{1,128}$")
+
+    def test_a_queue_that_is_named_twice_has_two_shares(self):
+        self.assertEqual(shares_of(app_with(), ["a", "b", "a"]),
+                         ["a", "b", "beat.shop", "a"])
 
     def test_stint_does_not_load_it(self):
         subprocess.run([sys.executable, "-c", "import stint, sys; assert not "

@@ -157,6 +157,18 @@ class Options(Case):
                           self.ends(result.id, "FAILED")["error"])
             self.assertIn("task_failure", shop.noted(result.id))
 
+    def test_a_bare_except_does_not_hide_the_time_limit(self):
+        for result in [task.apply_async([then], time_limit=1,
+                                        link=shop.marks.si("linked"))
+                       for task, then in ((shop.swallows, "return"),
+                                          (shop.swallows, "retry"),
+                                          (shop.swallows, "raise"),
+                                          (shop.swallows_around, "return"))]:
+            self.assertRaises(exceptions.TimeLimitExceeded, self.get, result)
+            self.ends(result.id, "FAILED")
+            self.assertEqual(ids_with(result.id), {result.id})
+        self.assertEqual(shop.noted("linked"), [])
+
     def test_a_task_without_a_time_limit_has_none(self):
         for limit in None, 10**12:
             self.assertGreater(self.get(shop.time_left.apply_async(
@@ -243,6 +255,8 @@ class Failures(Case):
         result = shop.crashes_late.delay(99)
         self.assertRaises(exceptions.WorkerLostError, self.get, result)
         self.assertEqual(self.runs(result), 5)
+        self.ends(result.id, "FAILED")
+        self.assertEqual(shop.noted(result.id).count("task_failure"), 1)
 
     def test_a_breaker_counts_failures(self):
         client.set_breaker(2, 3600, group="feeds")
@@ -273,6 +287,12 @@ class Endings(Case):
 
     def test_stop_a_run_that_has_to_be_killed(self):
         result = shop.stubborn.delay()
+        self.until(lambda: self.runs(result))
+        client.stop_task(result.id)
+        self.assert_revoked(result)
+
+    def test_stop_a_run_with_a_bare_except(self):
+        result = shop.swallows.delay("return")
         self.until(lambda: self.runs(result))
         client.stop_task(result.id)
         self.assert_revoked(result)

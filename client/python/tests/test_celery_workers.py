@@ -4,9 +4,12 @@ from Celery, beat_schedule, and other libraries in its processes."""
 import contextlib
 import os
 import signal
+import types
 
 import celery
 from celery import exceptions
+from celery.utils.collections import LimitedSet
+from celery.worker.state import Persistent
 from celery_tools import FOLDER, STINT, URL, WAIT_S, Case, client, flush, shop
 
 import stint.celery
@@ -15,7 +18,8 @@ BEAT = """{"timezone": "Europe/Rome", "beat_schedule": {
     "each night": {"task": "marks", "args": ["night"],
                    "schedule": crontab(30, 3, "mon-fri")},
     %s}}"""
-OFTEN = '"often": {"task": "marks", "args": ["often"], "schedule": 0.2}'
+OFTEN = """"often": {"task": "marks", "args": ["often"], "schedule": 0.2},
+    "theirs": {"task": "x", "schedule": 3600, "options": {"queue": "other"}}"""
 
 
 def schedules():
@@ -34,7 +38,7 @@ class Workers(Case):
         waiting, stopped = shop.add.delay(1), shop.add.delay(2)
         first.process.kill()
         client.stop_task(stopped.id)  # no worker is up to tell Celery
-        self.start("--concurrency", "2", "--group", "celery")
+        self.start("--concurrency", "2", "--group", "celery,celery")
         self.assertRaises(exceptions.WorkerLostError, self.get, early)
         self.assertIn("WorkerLostError", self.ends(early.id, "FAILED")["error"])
         self.assert_revoked(stopped)
@@ -49,11 +53,23 @@ class Workers(Case):
         before = [old.send_task("marks", ["moved", n], priority=9 - n).id
                   for n in range(10)]
         shop.notes.lpush("celery", "no message")
-        worker = self.start(settings='{"stint_rerun_lost_tasks": True, '
-                                     '"worker_concurrency": 1}')
+        stored, in_file = (old.send_task("marks", ["revoked"]).id
+                           for _ in range(2))
+        shop.app.backend.mark_as_revoked(stored)
+        state = types.SimpleNamespace(revoked=LimitedSet())
+        state.revoked.add(in_file)
+        Persistent(state, str(FOLDER / "state")).save()
+        worker = self.start(OWN_QUEUE="own", settings=repr({
+            "stint_rerun_lost_tasks": True, "worker_concurrency": 1,
+            "worker_state_db": str(FOLDER / "state")}))
         self.until(lambda: len(shop.noted("moved")) == 10)
         for id in before:
             self.ends(id)
+        for id in stored, in_file:
+            self.assert_revoked(shop.app.AsyncResult(id))
+        self.assertEqual(shop.noted("revoked"), [])
+        self.assertRegex(worker.log(), r"no effect on Stint:\n.*--group celery,"
+                                       r"mail:eu,everyone,feeds,own\.\n[^-]")
         self.assertEqual(shop.notes.lrange("stint-celery:refused:celery", 0, 9),
                          [b"no message"])
         self.assertEqual(shop.notes.keys("stint-celery:moving:*"), [])
@@ -98,8 +114,8 @@ class Workers(Case):
         first = self.start("--concurrency", "1", settings=BEAT % OFTEN)
         self.until(lambda: len(shop.noted("often")) >= 2)
         flush()  # the worker declares them again
-        (night, task), (often, _) = sorted(self.until(
-            lambda: len(found := schedules()) == 2 and found).items())
+        _, (night, task), (often, _) = sorted(self.until(
+            lambda: len(found := schedules()) == 3 and found).items())
         self.assertEqual((task["cronline"], task["timezone"]),
                          ("30 3 * * 1,2,3,4,5", "Europe/Rome"))
         client.run_now(night)
@@ -140,6 +156,7 @@ class Workers(Case):
                             settings='{"broker_transport": None}')
         self.assertEqual(worker.process.wait(WAIT_S), 0)
         self.assertIn("sends its tasks to Celery's lists", worker.log())
+        self.assertIn("The schedule s is removed", worker.log())
         self.assertEqual((self.get(last.parent), shop.notes.llen("celery"),
                           schedules()), (1, 1, {}))
         self.assertFalse(
@@ -179,6 +196,7 @@ class Workers(Case):
         self.assertEqual([spans["apply_async/inner"], spans["run/inner"]],
                          [[trace, True], [trace, False]])
         self.assertEqual(schedules(), {})
+        self.assertNotIn("no effect", self.worker.log())
 
     def test_a_worker_inside_the_process(self):
         for _ in range(2):

@@ -79,8 +79,10 @@ def of_a_module():
 
 class Running(unittest.TestCase):
     def test_the_guide(self):
+        client.pause_group("mail")  # a list may show a task that moves twice
         importlib.import_module("example")
         (receipt,) = client.list(group="mail")
+        client.resume_group("mail")
         self.assertEqual((receipt["priority"], receipt["limits"]),
                          (5, ["mail/acme"]))
         self.assertEqual(ended(backend.get_result(receipt["id"])).return_value,
@@ -112,6 +114,8 @@ class Running(unittest.TestCase):
                 ("chain", OSError, r"(?s)\ATraceback[^\n]*:\n.*JSONDecodeError"
                                    r".*OSError: outer\n\Z"),
                 ("result", TypeError, "Unsupported type"),
+                ("big", ValueError, "bytes of JSON"),
+                ("nan", TypeError, "not finite"),
                 ("exit", SystemExit, "sys.exit"),
                 ("crash", stint.Error, "exit status 3")):
             result = ended(jobs.fails.enqueue(how))
@@ -247,3 +251,16 @@ class Declaring(unittest.TestCase):
                 "OPTIONS": {"url": "ftp://x", "timeout": "soon"}}}):
             self.assertEqual(sorted(one.id for one in checks.run_checks()),
                              ["stint.E001", "stint.E002", "stint.E003"])
+        with override_settings(TASKS={"default": {
+                "BACKEND": "stint.django.Backend", "QUEUES": "mail"}}):
+            self.assertEqual([one.id for one in checks.run_checks()],
+                             ["stint.E001"])
+
+    @unittest.skipIf(django.VERSION < (6,), "the backport is an app")
+    def test_the_checks_run_though_nothing_imports_a_task(self):
+        (FOLDER / "wrong.py").write_text(
+            "INSTALLED_APPS = ['stint.django']\nTASKS = {'default': {'BACKEND':"
+            " 'stint.django.Backend', 'QUEUES': ['a b']}}")
+        self.assertIn("stint.E001", subprocess.run(
+            [sys.executable, "-m", "django", "check", "--settings", "wrong"],
+            cwd=FOLDER, capture_output=True, text=True).stderr)

@@ -14,7 +14,7 @@ from typing import Any
 from celery.app.utils import find_app
 from celery.exceptions import ImproperlyConfigured
 
-from ._node import connect, groups_of, queues_of
+from ._node import connect, shares_of
 from ._process import serve
 from ._url import url_of
 
@@ -28,7 +28,7 @@ def _described(app: Any, queues: list[str]) -> dict[str, Any]:
     concurrency = str(1 if conf.worker_pool == "solo"
                       else conf.worker_concurrency)
     return {"url": url_of(connect(app)),
-            "groups": groups_of(app, queues_of(app, queues)),
+            "groups": shares_of(app, queues),
             "concurrency": int(concurrency) if concurrency.isdigit() else 0,
             "has_threads": conf.worker_pool in _POOLS_THAT_WAIT,
             "max_tasks": int(conf.worker_max_tasks_per_child or 0),

@@ -164,7 +164,10 @@ def declare(app: Any, client: Client,
 
 
 def withdraw(client: Client, owner: str) -> None:
-    client.sync_schedules(owner, [], allow_empty=True, rollback=True)
+    for change in client.sync_schedules(owner, [], allow_empty=True,
+                                        rollback=True)["changes"]:
+        _log.warning("The schedule %s is removed, because the application does "
+                     "not use Stint's transport.", change["id"])
     client.forget_owner(owner)  # the same schedules may come back later
 
 

@@ -19,6 +19,7 @@ from celery.utils.collections import AttributeDict
 
 from . import _commands, _endings, _moving, _names
 from ._node import Node, connect
+from ._revoked_before import RevokedBefore
 
 TICK_S = 1.0
 RESTORE_S = 10.0   # between looks for messages that Celery's dead workers held
@@ -34,6 +35,7 @@ class Listener:
         self._epoch: bytes | None = None  # of the Redis that knows our limits
         self._due: dict[float, float] = {}  # by the interval
         self._is_ready = False
+        self._revoked = RevokedBefore(node.app, node.hostname)
 
     def declare(self) -> None:
         """A key that is gone or new shows that Redis has lost its data."""
@@ -72,7 +74,7 @@ class Listener:
             _moving.remind(channel, queues)
         if self._is_due(RESTORE_S):
             channel.qos.restore_visible(num=1000, interval=1)
-        return _moving.move(channel, queues)
+        return _moving.move(channel, queues, self._revoked)
 
     def _serve(self, connection: Any, goes_on: Callable[[], bool]) -> None:
         node, channel = self._node, connection.default_channel

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import logging
 import time
+from collections.abc import Container
 from typing import Any
 
 from kombu.exceptions import EncodeError
@@ -23,11 +24,14 @@ TURN_S = 0.5  # then commands get their turn
 _log = logging.getLogger("stint.celery")
 
 
-def _queue(channel: Any, queue: str, text: bytes) -> None:
+def _queue(channel: Any, queue: str, text: bytes,
+           revoked: Container[str]) -> None:
     try:
         message = _message.upgraded(kombu_json.loads(text))
         if not _message.is_task(message):
             raise ValueError("it is not a task of Celery")
+        if message["headers"]["id"] in revoked:  # its run drops it
+            message["properties"]["stint_revoked"] = True
         channel.send(queue, message)
     except (AttributeError, EncodeError, KeyError, TypeError,
             ValueError) as why:
@@ -39,7 +43,7 @@ def _queue(channel: Any, queue: str, text: bytes) -> None:
                    queue, key, why)
 
 
-def _step(channel: Any, queue: str) -> int:
+def _step(channel: Any, queue: str, revoked: Container[str]) -> int:
     redis, moving = channel.broker.redis, channel.broker.key("moving", queue)
     lists = [channel.broker.prefix + channel._q_for_pri(queue, priority)
              for priority in channel.priority_steps]
@@ -55,7 +59,7 @@ def _step(channel: Any, queue: str) -> int:
             pipe.rpoplpush(source, moving)
         texts = pipe.lrange(moving, -STEP, -1).execute()[-1]
     for text in reversed(texts):
-        _queue(channel, queue, text)
+        _queue(channel, queue, text, revoked)
         redis.lrem(moving, -1, text)
     return len(texts)
 
@@ -68,9 +72,9 @@ def remind(channel: Any, queues: list[str]) -> None:
                          "%d", key, length)
 
 
-def move(channel: Any, queues: list[str]) -> bool:
+def move(channel: Any, queues: list[str], revoked: Container[str]) -> bool:
     """Moves messages for a while. Returns True if more may be left."""
     until = time.monotonic() + TURN_S
     while queues and time.monotonic() < until:
-        queues = [queue for queue in queues if _step(channel, queue)]
+        queues = [queue for queue in queues if _step(channel, queue, revoked)]
     return bool(queues)

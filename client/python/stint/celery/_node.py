@@ -19,10 +19,12 @@ from celery.utils.time import RATE_MODIFIER_MAP, rate
 from celery.worker.request import Request
 
 from .. import NotFound, current_run, task
-from . import _beat, _names, _revoking, _sending
+from . import _beat, _names, _revoking, _sending, _unheeded
 from ._broker import Broker
-from ._running import Delivery
+from ._running import Delivery, guard
 from ._transport import Transport
+
+OWNERS_S = 3 * 365 * 86400  # for which Redis remembers whose entries were ours
 
 _log = logging.getLogger("stint.celery")
 # What each function does. Stint's registry lasts as long as the process, in
@@ -53,6 +55,13 @@ def queues_of(app: Any, names: Sequence[str]) -> list[Any]:
 def groups_of(app: Any, queues: list[Any]) -> list[str]:
     return [*dict.fromkeys(map(_names.group_of_queue, queues)),
             _names.beat_of(app)]
+
+
+def shares_of(app: Any, names: Sequence[str]) -> list[str]:
+    """Returns the worker's groups. One that is named twice is there twice."""
+    return [*groups_of(app, queues_of(app, names)),
+            *(_names.group_of_queue(app.amqp.queues[name])
+              for i, name in enumerate(names) if name in names[:i])]
 
 
 def _serve(name: str, module: str, timeout: float,
@@ -132,6 +141,7 @@ class Node:
     def build_tracers(self) -> None:
         """Sentry replaces build_tracer, so it is looked up only now."""
         for name, one in self.app.tasks.items():
+            guard(one)
             one.__trace__ = trace.build_tracer(name, one, self.app.loader,
                                                self.hostname, app=self.app)
 
@@ -193,17 +203,32 @@ class Node:
             if rate_limit or _names.limit_of(name) in existing:
                 self.set_rate(name, rate_limit or 0)
 
+    def _recall_owners(self) -> None:
+        """An entry may send to a queue that no worker of the application
+        serves. Redis notes its owner under the queues that we do serve, so that
+        their next worker removes the entry if it has left the code."""
+        served = {_names.owner_of(self.app, one) for one in self.groups[:-1]}
+        keys = [self.broker.key("owners", owner) for owner in served]
+        others = self._schedules.keys() - served
+        with self.broker.redis.pipeline() as pipe:
+            for key in keys if others else ():
+                pipe.sadd(key, *others).expire(key, OWNERS_S)
+            for owner in pipe.sunion(keys).execute()[-1]:
+                self._schedules.setdefault(owner.decode(), [])
+
     def declare(self) -> None:
         """Tells Redis the rate limits and the schedules."""
         self._declare_rates()
+        self._recall_owners()
         if self.is_switched:
             _beat.declare(self.app, self.broker.client, self._schedules)
             return
         for owner in self._schedules:
             _beat.withdraw(self.broker.client, owner)
 
-    def warn(self) -> None:
-        """Logs what the application may expect, and does not get."""
+    def warn(self, early: dict[str, str]) -> None:
+        """Logs what the application may expect, and does not get. `early` has
+        the settings as the worker has read them."""
         if not self.is_switched:
             _log.warning(
                 "The application sends its tasks to Celery's lists. This worker"
@@ -212,10 +237,5 @@ class Node:
                 "broker_url with redis+socket:// as socket://.")
         elif not _beat.is_wanted(self.app):
             _log.warning("Stint leaves the schedules to `celery beat`.")
-        if self.app.conf.worker_direct or (
-                len(self.app.amqp.queues.consume_from) > len(self.queues)):
-            _log.warning("This worker serves only the queues %s. Name others "
-                         "with --group.",
-                         ", ".join(queue.name for queue in self.queues))
-        if any(self.app.steps.values()):
-            _log.warning("Stint does not run the application's bootsteps.")
+        if text := _unheeded.warning_for(self.app, early, self.queues):
+            _log.warning("%s", text)

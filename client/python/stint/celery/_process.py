@@ -31,6 +31,7 @@ from celery.utils.nodenames import default_nodename, gethostname
 from .. import Unreachable, on_start, on_stop, run
 from ._listening import Listener
 from ._node import Node
+from ._unheeded import early_settings
 
 STOP_S = 4.0  # for the handlers of worker_shutdown; Stint waits five seconds
 
@@ -47,6 +48,7 @@ def _load(app: Any, name: str | None, level: str,
           queues: Sequence[str]) -> Node:
     """Sends the signals of Celery's start in their order."""
     hostname = default_nodename(name and "%s@%s" % (name, gethostname()))
+    early = early_settings(app)
     app.loader.init_worker()
     trace.setup_worker_optimizations(app, hostname)
     node = Node(app, hostname, os.environ["STINT_WORKER"], queues)
@@ -63,7 +65,7 @@ def _load(app: Any, name: str | None, level: str,
     signals.celeryd_after_setup.send(sender=hostname, instance=node,
                                      conf=app.conf)
     node.register()
-    node.warn()
+    node.warn(early)
     return node
 
 

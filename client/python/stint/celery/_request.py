@@ -11,6 +11,8 @@ from billiard.einfo import ExceptionInfo
 from kombu.message import Message as KombuMessage
 from kombu.utils.imports import symbol_by_name
 
+from celery import signals
+
 from ._message import Message
 
 if TYPE_CHECKING:
@@ -36,16 +38,20 @@ def tell_failure(request: Any, error: BaseException, *,
                  is_final: bool = False) -> None:
     """Does what Celery's worker does when its pool reports an error. With
     `is_final`, no setting of Celery requeues or retries the task."""
-    if is_final:
-        request.task.backend.mark_as_failure(
-            request.id, error, request=request._context,
-            store_result=request.store_errors)
-        return
     try:
         raise error
     except BaseException:
         info = ExceptionInfo()
-    request.on_failure(info)
+    if not is_final:
+        request.on_failure(info)
+        return
+    request.task.backend.mark_as_failure(
+        request.id, error, request=request._context,
+        store_result=request.store_errors)
+    signals.task_failure.send(
+        sender=request.task, task_id=request.id, exception=error,
+        args=request.args, kwargs=request.kwargs, traceback=info.traceback,
+        einfo=info)
 
 
 def tell_revoked(request: Any, *, was_running: bool = False,

@@ -19,9 +19,11 @@ The saved state has these keys, all optional:
 from __future__ import annotations
 
 import contextlib
+import functools
 import logging
 import os
 import time
+from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, NoReturn
 
 from billiard.exceptions import WorkerLostError
@@ -61,6 +63,30 @@ def _shown(text: str | None) -> str | None:
     return text[:10_000].replace("\0", "").encode("utf-8", "replace").decode()
 
 
+def _guarded(function: Callable[..., Any]) -> Callable[..., Any]:
+    @functools.wraps(function)
+    def guarded(*args: Any, **kwargs: Any) -> Any:
+        try:
+            return function(*args, **kwargs)
+        finally:
+            if (delivery := _sending.running.get()) is not None:
+                delivery.raise_if_interrupted()
+
+    vars(guarded)["is_guarded_by_stint"] = True
+    return guarded
+
+
+def guard(task: Any) -> None:
+    """Celery kills a task at its hard time limit and at `terminate`, but Stint
+    raises an exception, which a bare `except` catches. This raises it again
+    before Celery's tracer can store a result or send the task's links."""
+    has_call = trace.task_has_custom(task, "__call__")
+    owner, name = (type(task), "__call__") if has_call else (task, "run")
+    function = getattr(owner, name)
+    if not hasattr(function, "is_guarded_by_stint"):
+        setattr(owner, name, _guarded(function))
+
+
 class Delivery:
     def __init__(self, node: Node, task: Any, run: Run) -> None:
         self.node, self.task, self.run = node, task, run
@@ -74,6 +100,7 @@ class Delivery:
         self.is_requeued = False
         self.is_told = False  # Celery knows how the task has ended
         self.request: Any = None
+        self._hard_limit: BaseException | None = None  # once it is raised
 
     # ---- The saved state ----------------------------------------------------
 
@@ -84,6 +111,15 @@ class Delivery:
 
     def has_id(self, celery_id: str) -> bool:
         return bool(self.message["headers"]["id"] == celery_id)
+
+    def _note_hard_limit(self, error: BaseException) -> None:
+        self._hard_limit = error
+
+    def raise_if_interrupted(self) -> None:
+        if self._hard_limit is not None:
+            raise self._hard_limit
+        if self.run.cancel_reason is not None:
+            raise Cancelled(self.run.cancel_reason)
 
     def note_successor(self, id: str, group: str) -> None:
         self.successor = "goes on as the task %s of the group %s" % (id, group)
@@ -213,7 +249,8 @@ class Delivery:
 
     def _drop_if_revoked(self) -> None:
         request = self.request
-        if (self.node.is_revoked(self.node.broker, request)
+        if (("stint_revoked" in self.message["properties"]
+             or self.node.is_revoked(self.node.broker, request))
                 and not self._is_pardoned()):
             tell_revoked(request)
             self._end_stopped("revoked")
@@ -241,8 +278,8 @@ class Delivery:
         hard, soft = hard or task.time_limit, soft or task.soft_time_limit
         context = request.request_dict
         context.update(request._payload[2] or {}, is_eager=False)
-        with (_time_limits.enforced(soft, hard) if soft or hard
-              else contextlib.nullcontext()):
+        with (_time_limits.enforced(soft, hard, self._note_hard_limit)
+              if soft or hard else contextlib.nullcontext()):
             return task.__trace__(request.id, request.args, request.kwargs,
                                   context)
 
@@ -251,6 +288,7 @@ class Delivery:
         try:
             value, info, seconds, shown = self._trace()
         except _time_limits.HardLimit:
+            self._hard_limit = None  # errbacks and receivers may call tasks
             self._end_timed_out()
         except (SystemExit, MemoryError) as e:
             if os.getpid() != pid:  # the task has forked

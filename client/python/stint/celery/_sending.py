@@ -38,6 +38,8 @@ class Running(Protocol):
 
     def has_id(self, celery_id: str) -> bool: ...
 
+    def raise_if_interrupted(self) -> None: ...
+
     def take_retry(self, message: Message, group: str) -> bool:
         """Returns True if the message becomes the next run of this task."""
 
@@ -185,8 +187,10 @@ def send(broker: Broker, message: Message, group: str, *,
          is_broadcast: bool = False) -> None:
     """Does nothing if the message is queued already."""
     run, celery_id = running.get(), message["headers"]["id"]
-    if run is not None and run.take_retry(message, group):
-        return
+    if run is not None and run.has_id(celery_id):
+        run.raise_if_interrupted()  # a bare `except` may ask for a retry
+        if run.take_retry(message, group):
+            return
     task = definition_of(message["headers"]["task"])
     id = _names.id_of(celery_id)
     options = {**_options(message, task, is_broadcast), "id": id,

@@ -7,7 +7,7 @@ import contextlib
 import signal
 import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 from celery.exceptions import SoftTimeLimitExceeded
 
@@ -26,9 +26,11 @@ def _watch(limits: list[tuple[float, BaseException]], due: list[BaseException],
 
 
 @contextlib.contextmanager
-def enforced(soft: float | None, hard: float | None) -> Iterator[None]:
+def enforced(soft: float | None, hard: float | None,
+             on_hard: Callable[[BaseException], None]) -> Iterator[None]:
     """Does nothing on other threads, like Celery's pool of threads. Uses
-    SIGUSR1 as Celery does, because tasks may use SIGALRM themselves."""
+    SIGUSR1 as Celery does, because tasks may use SIGALRM themselves. It calls
+    `on_hard` before it raises HardLimit."""
     if threading.current_thread() is not threading.main_thread():
         yield
         return
@@ -40,7 +42,10 @@ def enforced(soft: float | None, hard: float | None) -> Iterator[None]:
 
     def raise_due(*_: object) -> None:
         if due and not ended.is_set():
-            raise due.pop()
+            error = due.pop()
+            if isinstance(error, HardLimit):
+                on_hard(error)
+            raise error
 
     signal.signal(signal.SIGUSR1, raise_due)
     watcher = threading.Thread(target=_watch, daemon=True,

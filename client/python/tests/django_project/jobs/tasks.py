@@ -45,6 +45,8 @@ def fails(how):
             json.loads("{")
         except ValueError as why:
             raise OSError("outer") from why
+    if how in ("big", "nan"):
+        return "x" * 300_000 if how == "big" else float(how)
     if how == "crash":
         os._exit(3)
     return {"set"} if how == "result" else json.loads("{")
