@@ -134,7 +134,8 @@ struct groups_seen {
     size_t n;
     int64_t queued, oldest_ms;
     char idle[STINT_NAME_LEN + 1]; /* due tasks, no worker */
-    int64_t idle_due;
+    int64_t idle_due, idle_ms;     /* of the one that has waited longest */
+    size_t n_idle;
     char paused[STINT_NAME_LEN + 1];
     size_t n_paused;
     int64_t paused_due;
@@ -153,7 +154,9 @@ static int group_see(const struct stint_stats *t, void *arg)
         snprintf(seen->paused, sizeof(seen->paused), "%s", t->group);
         seen->paused_due = t->due;
     }
-    if (t->due > 0 && t->workers == 0) {
+    if (t->due > 0 && t->workers == 0 &&
+        (seen->n_idle++ == 0 || t->oldest_due_ms > seen->idle_ms)) {
+        seen->idle_ms = t->oldest_due_ms;
         snprintf(seen->idle, sizeof(seen->idle), "%s", t->group);
         seen->idle_due = t->due;
     }
@@ -219,7 +222,14 @@ static int look_groups(struct doctor *d, struct finding *f)
         return -1;
     if (seen.n == 0 && d->missing.n > 0)
         return 0;
-    if (seen.idle_due > 0)
+    if (seen.n_idle > 1)
+        finding_say(f, WARNING,
+                    "stint groups lists them: start workers with --group, or "
+                    "look for typing errors in their names",
+                    "group %s has %" PRId64 " tasks due and no worker "
+                    "(%zu such groups)",
+                    seen.idle, seen.idle_due, seen.n_idle);
+    else if (seen.n_idle > 0)
         finding_say(f, WARNING,
                     "start a worker with --group, or look for a "
                     "typing error in its name",
