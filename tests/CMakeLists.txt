@@ -171,6 +171,7 @@ set(script_tests
   test_moves
   test_resume_task
   test_retire_schedule
+  test_schedule_orders
   test_schedules
   test_stop_run
   test_delete_task
@@ -296,6 +297,7 @@ set(both_tests
   test_fleet_owner
   test_resume_task
   test_retire_schedule
+  test_schedule_orders
   test_schedules
   test_stop_run
   test_delete_task

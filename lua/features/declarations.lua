@@ -105,7 +105,7 @@ local function change(base, id, r, task, new, now, now_us)
     declared.copy(r, new, declared.OTHERS)
     r.edit_mark = num(now_us)
     if r.status == 'STOPPED' and new.owner then
-        declared.change_stopped(w, id, r, new)
+        declared.change_stopped(w, id, r, task, new, now)
     elseif ENDED[r.status] then
         local refusal = declared.change_ended(w, id, r, new, now, now_us)
         if refusal then
@@ -149,7 +149,8 @@ function declarations.replace(base, id, task, new, now, now_us)
     local restarts = is_same and declarations.restarts(r.status, new, now)
     local is_kept = is_same and not restarts
     local note = restarts and 'restarted'
-        or (is_kept or new.owner) and declarations.note_on(r.status, new) or 'id'
+        or (is_kept or new.owner) and declared.is_stopped(r)
+            and declarations.note_on('STOPPED', new) or 'id'
     if not new.is_dry then
         local apply = is_kept and declarations.keep or change
         local refusal = apply(base, id, r, task, new, now, now_us)

@@ -108,7 +108,7 @@ function declared.next_due(r, task, new, now)
         return nil
     elseif declared.cronline(r, task) ~= declared.cronline(new, new.task) then
         return tonumber(r.start_time) > now and new.next or tonumber(new.next_match or now)
-    elseif r.status == 'QUEUED' and r.start > 0 and not r.has_cronline
+    elseif (r.status == 'QUEUED' or r.status == 'STOPPED') and r.start > 0 and not r.has_cronline
         and declared.differs(r, new, {'period', 'prevent_drift'}) then
         return series.next_run({start = r.start, start_time = r.start_time, period = new.period,
                                 prevent_drift = new.prevent_drift}, now)
@@ -174,9 +174,14 @@ function declared.change_waiting(w, id, r, task, new, now)
     moves.requeue(w, id, r, due, new.task, turn)
 end
 
+-- Returns a true value if the task is STOPPED, or will be when its run has ended.
+function declared.is_stopped(r)
+    return r.status == 'STOPPED' or r.stopping and not r.stops_run and not r.restart_at
+end
+
 -- Changes a RUNNING task. The current run goes on with the old definition. If that run is the
 -- task's last one, the task starts over afterwards with the new definition, instead of ending or
--- being retried.
+-- being retried. A synchronization does not let a task start over that an operator is stopping.
 --
 -- A task may be changed several times during one run. If this change restores the declaration
 -- with which the run began, all those changes are forgotten, and the task does not start over.
@@ -192,6 +197,8 @@ function declared.change_running(w, id, r, task, new, now)
     if is_undone then
         r.restart_at, r.renew_at, r.moved_due = nil, nil, nil
         r.prior_declaration, r.has_outdated_state = nil, nil
+    elseif new.owner and declared.is_stopped(r) then
+        r.has_outdated_state = new.has_other_work and '1' or r.has_outdated_state
     else
         local is_last = r.repeats ~= '0' and (r.times_run or 0) + 1 >= tonumber(r.repeats or 1)
         r.restart_at = num(declared.first_due(new))
@@ -209,7 +216,7 @@ function declared.begin_anew(w, id, r, status, now, outcome)
     if not r.is_in_history and not r.broadcast then
         moves.add_to_history(w, id, r, status, now, outcome)
     end
-    series.reset_failures(r)
+    series.reset_failures(r, status)
     r.times_run, r.renew_at = r.repeats == '0' and r.times_run or nil, r.restart_at
     moves.requeue(w, id, r, now)
 end
@@ -232,12 +239,18 @@ function declared.change_ended(w, id, r, new, now, now_us)
     return r.has_children and dependencies.end_life(w, id, ended, now, now_us)
 end
 
--- Changes a STOPPED task, which stays STOPPED.
-function declared.change_stopped(w, id, r, new)
+-- Changes a STOPPED task, which stays STOPPED. Its next run moves as that of a waiting task does,
+-- because resume_task goes on from there.
+function declared.change_stopped(w, id, r, task, new, now)
     if new.has_other_work then
+        r.next = r.awaits and math.min(r.next, now) or r.next
         steps.restart(w, id, r)
     end
+    local due = declared.next_due(r, task, new, now)
     declared.take_over(w, id, r, new)
+    if due then -- The keys of a workflow's steps contain the time for which its run was planned.
+        r.next, r.planned = due, r.step_count and (r.planned or num(r.next))
+    end
     put(w, 'ZADD', w.base .. keys.FINISHED, num(placement.score_of(r)), id)
     moves.save(w, id, r)
 end

@@ -30,11 +30,14 @@ local declared = require 'features.declared'
 local dependencies = require 'features.dependencies'
 local events = require 'features.events'
 local limits = require 'features.limits'
+local moved_errors = require 'features.moved_errors'
+local schedules = require 'features.schedules'
 
 local find, match, sub = string.find, string.match, string.sub
 
 local NOWHERE = '-'   -- in leaves_for: the schedule is removed, not moved
 local NOTHING = '~'   -- in a message: nothing is known. It sorts behind a message that knows more
+local UNPLANNED = '0' -- in a message, as `next`: no worker has worked out the next match yet
 local GROUPS_MAX = 16 -- in arrives_from; workers refuse a record with a field of over 150 bytes
 local WORD_MAX = 230  -- bytes; clients deliver no message with a much longer word
 
@@ -42,7 +45,7 @@ local WORD_MAX = 230  -- bytes; clients deliver no message with a much longer wo
 -- recent_runs comes last, because it is cut to fit.
 local CARRIED = {'status', 'rhythm', 'next', 'start', 'start_time', 'disabled', 'times_run',
                  'times_failed', 'earlier_failures', 'planned', 'succeeded_at', 'owed_since',
-                 'recent_runs'}
+                 'was_failing', 'recent_runs'}
 
 local owners = {}
 
@@ -149,7 +152,9 @@ local function word_of(r, task)
         return NOTHING
     end
     local values = {}
-    local own = {rhythm = rhythm_of(r, task), next = num(r.next), start = num(r.start),
+    local own = {rhythm = rhythm_of(r, task), start = num(r.start),
+                 next = r.dropped_due == num(r.next) and UNPLANNED or num(r.next),
+                 was_failing = schedules.has_failed(r) and '1',
                  disabled = not r.declared_disabled and r.disabled or ''}
     for i, name in ipairs(CARRIED) do
         values[i] = own[name] or r[name] or ''
@@ -179,8 +184,12 @@ end
 -- what this group had, if anything. `token` is that of the synchronization, or its generation.
 function owners.post_moved(w, id, part, token, r, task, now)
     local from = dependencies.own_group(w.base) .. '/' .. id
-    dependencies.post(w, now, 'moved', part .. '/' .. id, from,
-                      generation_of(token) .. ';' .. word_of(r, task))
+    local to, head = part .. '/' .. id, generation_of(token) .. ';'
+    local failure = r and not r.arrives_from and moved_errors.news_of(w, id, r)
+    if failure then
+        dependencies.post(w, now, 'moved', to, from, head .. failure)
+    end
+    dependencies.post(w, now, 'moved', to, from, head .. word_of(r, task))
 end
 
 -- Deletes a schedule that has leaves_for, and is neither busy nor awaited.
@@ -243,14 +252,14 @@ local function take_over(r, task, old, now)
     local has_same_rhythm = old.rhythm == rhythm_of(r, task)
     r.succeeded_at, r.owed_since, r.recent_runs = old.succeeded_at, old.owed_since, old.recent_runs
     r.times_run = (has_same_rhythm or r.repeats == '0') and old.times_run or nil
-    r.start = tonumber(old.start)
+    r.start, r.was_failing = tonumber(old.start), old.was_failing
     if old.status == 'STOPPED'
         or has_same_rhythm and (old.status == 'COMPLETED' or old.status == 'EXPIRED') then
         return old.status
     elseif has_same_rhythm and not ENDED[old.status] then
         r.times_failed, r.earlier_failures = old.times_failed, old.earlier_failures
         r.start_time, r.planned = old.start_time or r.start_time, old.planned
-        return nil, tonumber(old.next)
+        return nil, old.next == UNPLANNED and r.next or tonumber(old.next)
     elseif not r.has_cronline and r.start > 0 and not ENDED[old.status] then
         return nil, math.max(r.next, series.next_run(r, now))
     end
@@ -266,7 +275,7 @@ function owners.arrive(w, id, from, word, now)
         return
     end
     local rest = without(r.arrives_from, digest_of(match(from, '^[^~/]*')))
-    if rest == r.arrives_from then
+    if rest == r.arrives_from or moved_errors.take(w, id, r, news) then
         return
     end
     moves.leave(w, id, r, task)

@@ -32,9 +32,14 @@ local schedules = {}
 schedules.LATE_MS = 60000
 
 -- Returns a true value if a run has failed and used up its retries, and none has succeeded since.
+function schedules.has_failed(r)
+    return r.status == 'FAILED' or r.status == 'TIMEOUT' or r.earlier_failures or r.was_failing
+end
+
+-- A schedule that has ended in another way than by a failure is not failing.
 local function is_failing(r)
     return r.status == 'FAILED' or r.status == 'TIMEOUT'
-        or not ENDED[r.status] and r.earlier_failures
+        or not ENDED[r.status] and schedules.has_failed(r)
 end
 
 -- Returns the score of a schedule in the index.

@@ -52,8 +52,12 @@ local function next_try(r, now, tries)
     return math.floor(now + math.min(delay, longest))
 end
 
--- Forgets all failures and losses, after a success or when the task starts over.
-function series.reset_failures(r)
+-- Forgets all failures and losses, after a success or when the task starts over. `status` is how
+-- the last run or the task has ended. A schedule that is failing stays so until a run succeeds.
+function series.reset_failures(r, status)
+    if r.was_failing or r.earlier_failures or status == 'FAILED' or status == 'TIMEOUT' then
+        r.was_failing = status ~= 'COMPLETED' and recent.is_schedule(r) and '1' or nil
+    end
     -- Test the fields before clearing them. That saves time, because Lua may grow a table even to
     -- store nil in a field that the table does not have.
     if r.times_failed or r.earlier_failures or r.free_failures or r.suspect_losses or r.losses
@@ -97,13 +101,13 @@ function series.reopen(w, id, r)
         put(w, 'HDEL', w.base .. keys.RUN, id)
     end
     put(w, 'ZREM', w.base .. keys.FINISHED, id)
-    series.reset_failures(r)
+    series.reset_failures(r, r.status)
     r.token = '-'
 end
 
 local function judge_success(r, now, next_match)
     r.times_run = num(tonumber(r.times_run or 0) + 1)
-    series.reset_failures(r)
+    series.reset_failures(r, 'COMPLETED')
     local due, repeats = series.next_run(r, now, next_match), tonumber(r.repeats or 1)
     if repeats ~= 0 and tonumber(r.times_run) >= repeats then
         -- If the record has no start_time, clients show r.next as the task's start time. So
@@ -142,7 +146,7 @@ end
 local function judge_run(r, status, now, next_match, advice)
     if r.renew_at and not r.stopping and (status ~= 'STOPPED' or advice == '!missed') then
         -- The task was replaced during this run, so the run does not count for the new one.
-        series.reset_failures(r)
+        series.reset_failures(r, status)
         r.times_run = nil
         return nil, now
     elseif status == 'COMPLETED' then
@@ -164,11 +168,15 @@ end
 --   !missed  with STOPPED: the worker has skipped a run of a cronline that was too late, or
 --            that has dropped_due (features/stopping.lua)
 function series.judge(r, status, now, next_match, advice)
+    -- The skip that follows resume_task stands for no planned run.
+    local is_no_run = advice == '!missed' and r.dropped_due == num(r.next) and not r.planned
     local ended, due = judge_run(r, status, now, next_match, advice)
     if (r.repeats or r.has_cronline) and recent.is_schedule(r) then
         local has_failed = status == 'FAILED' or status == 'TIMEOUT'
         local is_retried = has_failed and not ended and r.times_failed ~= r.earlier_failures
-        recent.note(r, status, now, is_retried)
+        if not is_no_run then
+            recent.note(r, status, now, is_retried)
+        end
         r.settled_as = not is_retried and status -- see measures.tally_schedule
         r.dropped_due = nil
     end

@@ -23,7 +23,9 @@ local hooks = require 'features.hooks'
 local steps = require 'features.steps'
 
 local function refusal_of(r, task, now)
-    if r.status ~= 'STOPPED' then
+    if r.stopping and not r.stops_run then
+        return 'STATE it is still stopping: try again when its run has ended'
+    elseif r.status ~= 'STOPPED' then
         return 'STATE it is ' .. r.status
     elseif not recent.is_schedule(r) then
         return 'STATE it is no schedule: requeue it instead'
@@ -40,7 +42,7 @@ local function next_due(r, now)
     if r.next > now and is_between_runs then
         return r.next
     elseif not r.has_cronline then
-        return math.max(now, series.next_run(r, now))
+        return math.max(now, series.next_run(r, now), tonumber(r.start_time or 0))
     end
 end
 
