@@ -7,6 +7,7 @@ const {optionsJoin} = require('./definition.cjs');
 const {Refused, StintError, TaskFailed} = require('./errors.cjs');
 const {AWAIT_YOUNG, CALLEE, namesCheck, QUEUE_AWAITED, UNIQUE_ARGS} = require('./names.cjs');
 const {argsRead, argsShorten, argsWrite, Mismatch, valueRead} = require('./schema.cjs');
+const {copiesSchedule, singleRun} = require('./single_run.cjs');
 
 /** @typedef {import('./definition.cjs').Definition} Definition */
 
@@ -127,8 +128,9 @@ function refuse(err) {
 }
 
 /** @param {Definition} definition @param {Record<string, any>} options
- * @param {() => any} clientGet */
-function methodsMake(definition, options, clientGet) {
+ * @param {() => any} clientGet @param {object} chosen what was passed to options() */
+function methodsMake(definition, options, clientGet, chosen = {}) {
+    const isScheduled = copiesSchedule(definition, chosen);
     const {name, handler, collect, schemas, result} = definition;
     const checked = (args) => argsWrite(schemas, argsTrim(args)).catch(refuse);
     const habit = {isAwaited: false};
@@ -144,12 +146,14 @@ function methodsMake(definition, options, clientGet) {
             return {...isShortened ? await withKey(args) : options, function: name, args};
         }},
         options: (more) =>
-            methodsMake(definition, optionsJoin(options, more), clientGet),
+            methodsMake(definition, optionsJoin(options, more), clientGet,
+                        optionsJoin(chosen, more)),
         job: (id) => new Job(clientGet(), id, options.group, result),
         async delay(...given) {
             const client = clientGet();
             const args = schemas ? await checked(given) : argsTrim(given);
-            const all = isShortened ? await withKey(args) : options;
+            const keyed = isShortened ? await withKey(args) : options;
+            const all = isScheduled ? await singleRun(client, definition, keyed, chosen) : keyed;
             // A program that has waited for the last job will wait for this one.
             const isAwaited = habit.isAwaited && QUEUE_AWAITED in client;
             habit.isAwaited = false;
@@ -158,7 +162,7 @@ function methodsMake(definition, options, clientGet) {
                 : {id: await client.queueTask(name, args, all), ended: undefined};
             // A wake-up for an earlier task with a given id may still be on its way.
             return new Job(client, id, options.group ?? 'main', result,
-                           options.id ? undefined : {atMs: performance.now(), habit, ended});
+                           all.id ? undefined : {atMs: performance.now(), habit, ended});
         },
         async schedule(id, cronline, ...given) {
             if (typeof cronline !== 'string')

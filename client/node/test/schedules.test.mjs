@@ -75,14 +75,23 @@ test('functions declare schedules', {skip}, async (t) => {
     const client = new Client(server.url);
     setDefaultClient(client);
     t.after(() => client.close());
-    task('leap', {cronline: LEAP, timezone: 'Europe/Rome'}, () => {});
-    task('when', {period: 3600, id: 'hourly', start_time: '2020-01-01T00:00:00Z'}, () => {});
+    const leap = task('leap', {cronline: LEAP, timezone: 'Europe/Rome'}, () => {});
+    const when = task('when', {period: 3600, id: 'hourly', start_time: '2020-01-01T00:00:00Z'},
+                      () => {});
     task('plain', {retry_failed: 2}, () => {});
+    const warned = once(process, 'warning'), early = await leap.delay();
+    assert.match((await warned)[0].message, /^leap has not been synchronized/);
+    assert.equal((await early.status()).cronline, LEAP);
+    await client.deleteTask(early.id);
     assert.equal(changes(await syncSchedules('shop')), 'hourly:created leap:created');
+    for (const one of [leap, when, leap.options({group: 'far', id: 'extra'})]) {
+        const {cronline, repeats} = await (await one.delay()).status();
+        assert.deepEqual([cronline, repeats], [null, 1]);
+    }
 
     const tasks = path.join(server.folder, 'tasks.mjs');
     writeFileSync(tasks, `import {task} from '${INDEX}';
-        task('when', (run) => { throw new Error(run.scheduledTime.toISOString()); });`);
+        task('when', (run) => { throw new Error(run.scheduledTime?.toISOString()); });`);
     server.worker('--node', tasks, '--processes', '1');
     while ((await client.taskStatus('hourly')).times_failed === 0)
         await sleep(50);

@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, Any, Generic, Protocol, TypeVar, overload
 from . import _run, _unique, aio
 from ._client import Client, _task_options
 from ._declare import Declared
+from ._declared_tasks import copies_schedule, single_run
 from ._default import default_client
 from ._job import Habit, Job, Origin
 from ._options import Options
@@ -42,9 +43,12 @@ T = TypeVar("T")
 class Call(Generic[P, R]):
     """A function with options for its tasks."""
 
-    def __init__(self, handler: Handler, options: Mapping[str, Any]) -> None:
+    def __init__(self, handler: Handler, options: Mapping[str, Any],
+                 given: frozenset[str] = frozenset()) -> None:
         self._handler = handler
         self._options = options
+        self._given = given  # the names that were passed to `options`
+        self._copies_schedule = copies_schedule(handler, given)
         self._habit = Habit()
 
     @property
@@ -57,10 +61,19 @@ class Call(Generic[P, R]):
 
     def options(self, **options: Unpack[Options]) -> Call[P, R]:
         """Returns a copy with these options, too. None drops a default."""
-        return Call(self._handler, {**self._options, **defaults_read(options)})
+        more = defaults_read(options)
+        return Call(self._handler, {**self._options, **more},
+                    self._given.union(more))
+
+    def _needs_redis(self) -> bool:
+        """Returns whether the task's options may depend on what Redis has."""
+        return self._copies_schedule or _unique.has_default_key(self._options)
 
     def _queue(self, client: Client, call: Arguments) -> str:
         options = self._options
+        if self._copies_schedule:
+            options = single_run(client._link, self._handler, options,
+                                 self._given)
         if _unique.has_default_key(options):
             options = {**options, "unique": _unique.key_of(
                 client._link, self._group, self.name, call,
@@ -79,7 +92,7 @@ class Call(Generic[P, R]):
         client = default_client()
         # A program that has waited for the last job will wait for this one.
         is_awaited, self._habit.is_awaited = self._habit.is_awaited, False
-        if is_awaited and not _unique.has_default_key(self._options):
+        if is_awaited and not self._needs_redis():
             return self._job(client, *client._queue_awaited(
                 _task_options(self.name, *call, self._options)))
         return self._job(client, self._queue(client, call))
@@ -88,7 +101,7 @@ class Call(Generic[P, R]):
         """The same as `delay`, for asyncio."""
         call = self._handler.signature.encode(args, vars)
         client = default_client()
-        if _unique.has_default_key(self._options):  # its key may need Redis
+        if self._needs_redis():
             id = await aio.call(client, lambda c: self._queue(c, call))
         else:
             id = await aio.queue(

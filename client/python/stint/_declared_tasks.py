@@ -5,9 +5,16 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import Any
 
+from ._declare import log
 from ._default import default_client
 from ._errors import Refused
+from ._link import Link
 from ._registry import Handler, registry
+
+# The options that belong to a function's schedule, and not to its other tasks.
+_OF_THE_SCHEDULE = frozenset({
+    "id", "cronline", "timezone", "missed", "repeats", "prevent_drift",
+    "on_failure", "start_time", "stop_time"})
 
 
 def _is_schedule(name: str, options: Mapping[str, Any]) -> bool:
@@ -32,8 +39,39 @@ def _schedule_of(handler: Handler) -> dict[str, Any] | None:
     except (TypeError, Refused) as why:
         raise Refused({"args": "%s is a schedule, and so must work without "
                        "arguments: %s" % (handler.name, why)}) from None
-    return {"id": handler.name.replace("/", "."), "function": handler.name,
-            **options}
+    return {"id": _id_of(handler), "function": handler.name, **options}
+
+
+def _id_of(handler: Handler) -> str:
+    return str(handler.defaults.get("id") or handler.name.replace("/", "."))
+
+
+def copies_schedule(handler: Handler, given: frozenset[str]) -> bool:
+    """Returns whether a task with the function's defaults would be a copy of
+    its schedule. `given` names the options that the caller has set."""
+    own = {k: v for k, v in handler.defaults.items() if v is not None}
+    return not given & {"cronline", "period", "repeats"} and (
+        "cronline" in own or "period" in own and (
+            own.get("repeats") == 0 or "id" in own and "repeats" not in own))
+
+
+def single_run(link: Link, handler: Handler, options: Mapping[str, Any],
+               given: frozenset[str]) -> Mapping[str, Any]:
+    """Returns the options for a call that `copies_schedule`. If the schedule
+    has been synchronized, they queue one run. Otherwise they stay, because the
+    call is then how the program creates its schedule."""
+    group, id = handler.defaults.get("group_name") or "main", _id_of(handler)
+    with link.deadline.call():
+        link.refresh(group)
+        record = link.call("task_status", link.route(group, id), "1", id)[1]
+    if " owner=" in record:
+        return {k: v for k, v in options.items()
+                if k in given or k not in _OF_THE_SCHEDULE}
+    if options.get("id") is None:
+        log.warning("%s has not been synchronized, so this call creates one "
+                    "more schedule. For a single run, call sync_schedules() "
+                    "first", handler.name)
+    return options
 
 
 def sync_schedules(owner: str, more: Iterable[Mapping[str, Any]] = (), *,
