@@ -52,17 +52,21 @@ local function error_line(outcome)
     return last
 end
 
+local function escape_byte(byte)
+    return format('%%%02x', string.byte(byte))
+end
+
 -- Returns as many whole characters of the line as fit into a message.
 local function encode(line)
     local text, at = '', 1
     while at <= #line do
         local char = match(line, '^\\u[dD][89abAB]%x%x\\u%x%x%x%x', at)
             or match(line, '^\\u%x%x%x%x', at) or match(line, '^\\?.[\128-\191]*', at)
-        local code = gsub(char, '[^!-$&-~]', function(c) return format('%%%02x', string.byte(c)) end)
+        local code = gsub(char, '[^!-$&-~]', escape_byte)
         if #text + #code > LINE_MAX then
             break
         end
-        text, at = text .. code, at + #char
+        text, at = format('%s%s', text, code), at + #char
     end
     return text
 end

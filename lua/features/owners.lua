@@ -187,7 +187,7 @@ function owners.post_moved(w, id, part, token, r, task, now)
     local to, head = part .. '/' .. id, generation_of(token) .. ';'
     local failure = r and not r.arrives_from and moved_errors.news_of(w, id, r)
     if failure then
-        dependencies.post(w, now, 'moved', to, from, head .. failure)
+        dependencies.post(w, now, 'moved', to, from, string.format('%s%s', head, failure))
     end
     dependencies.post(w, now, 'moved', to, from, head .. word_of(r, task))
 end

@@ -28,15 +28,14 @@ static const char *declare(const struct play *p, const char *more)
     const char *rhythm =
         p->has_cronline ? rules_text("cron=1 match=%s", time_text(p->pause))
                         : rules_text("period=%d", (int)p->pause);
-    return ASK("queue_task", "0", "a", "f",
-               time_text(p->has_cronline ? p->pause : 0), "",
-               rules_text("repeats=0 begin=%s %s%s declare=+0%s %s",
-                          time_text(0), rhythm,
-                          p->ends_at_failure ? "" : " onward=1",
-                          p->has_other_args ? " anew=1" : "", more),
-               rules_text("{\"args\":[%d],\"cronline\":\"%d\"}",
-                          p->has_other_args,
-                          p->has_cronline ? (int)p->pause : 0));
+    return ASK(
+        "queue_task", "0", "a", "f", time_text(p->has_cronline ? p->pause : 0),
+        "",
+        rules_text("repeats=0 begin=%s %s%s declare=+0%s %s", time_text(0),
+                   rhythm, p->ends_at_failure ? "" : " onward=1",
+                   p->has_other_args ? " anew=1" : "", more),
+        rules_text("{\"args\":[%d],\"cronline\":\"%d\"}", p->has_other_args,
+                   p->has_cronline ? (int)p->pause : 0));
 }
 
 /* A synchronization warns exactly if an operator has stopped the schedule. */
@@ -77,9 +76,8 @@ static void move_end(void)
 
 static void run_end(const struct play *p, const char *status)
 {
-    const char *ending = p->has_cronline
-                             ? rules_text("%s %s", status, time_text(OLD))
-                             : status;
+    const char *ending =
+        p->has_cronline ? rules_text("%s %s", status, time_text(OLD)) : status;
     EXPECT_START("OK", "report", "w1", "a", rules_ticket("a"), ending,
                  "{\"error\":\"disk full\"}");
 }
@@ -223,9 +221,9 @@ TEST(test_only_a_success_ends_failing)
 TEST(test_one_line_of_the_error_moves)
 {
     char traceback[6000];
-    snprintf(traceback, sizeof(traceback),
-             "{\"error\":\"%5000d\\nKeyError: 5%%41\\n\",\"error_class\":\"K\"}",
-             0);
+    snprintf(
+        traceback, sizeof(traceback),
+        "{\"error\":\"%5000d\\nKeyError: 5%%41\\n\",\"error_class\":\"K\"}", 0);
     const char *const cases[][2] = {
         {traceback, "KeyError: 5%41"},
         {"{\"error\":\"Error: \\\"C:\\\\new\\\" \xc3\xa9\\n    at f\"}",
