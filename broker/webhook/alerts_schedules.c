@@ -17,6 +17,7 @@ enum {
 
 struct check {
     const struct schedule_alerts *a;
+    stint *s;
     json_t *seen; /* "GROUP/ID" of the schedules that are in trouble now */
 };
 
@@ -69,20 +70,39 @@ static bool alert_resolve(const struct schedule_alerts *a, const char *key,
     return true;
 }
 
-static void alert_fire(const struct schedule_alerts *a, const char *key,
-                       const struct stint_schedule *c)
+static int pause_note(const struct stint_stats *t, void *is_paused)
+{
+    *(bool *)is_paused = t->paused != 0;
+    return 0;
+}
+
+/* The status of a task does not know whether its group is paused. */
+static const char *late_reason(stint *s, const struct stint_status *t)
+{
+    bool is_paused = false;
+    return !stint_stats(s, t->group_name, pause_note, &is_paused, NULL) &&
+                   is_paused
+               ? "the group is paused"
+               : t->reason;
+}
+
+static void alert_fire(const struct schedule_alerts *a, stint *s,
+                       const char *key, const struct stint_schedule *c)
 {
     const struct stint_status *t = c->task;
     char line[LINE_CAP], words[LINE_CAP + 60];
+    bool has_ended =
+        !strcmp(t->status, "FAILED") || !strcmp(t->status, "TIMEOUT");
     last_line(line, sizeof(line), t->error);
     const char *error = t->error == NULL    ? NULL
                         : a->c->hides_error ? JSON_HIDDEN
                                             : line;
     if (strcmp(c->trouble, "failing") == 0)
-        snprintf(words, sizeof(words), "is failing%s%s", error ? ": " : "",
+        snprintf(words, sizeof(words), "is failing%s%s%s",
+                 has_ended ? ", and has ended" : "", error ? ": " : "",
                  error ? error : "");
     else if (strcmp(c->trouble, "late") == 0)
-        snprintf(words, sizeof(words), "is late: %.200s", t->reason);
+        snprintf(words, sizeof(words), "is late: %.200s", late_reason(s, t));
     else
         snprintf(words, sizeof(words), "has not succeeded for too long");
     json_t *body = json_new_object();
@@ -90,7 +110,8 @@ static void alert_fire(const struct schedule_alerts *a, const char *key,
     json_put(body, "task_name", json_of_text(t->task_name));
     json_put(body, "error", json_of_text(error));
     json_put(body, "last_success_time", json_of_time(c->last_success_ms));
-    json_put(body, "next_run_time", json_of_time(t->next_run_time_ms));
+    json_put(body, "next_run_time",
+             json_of_time(has_ended ? 0 : t->next_run_time_ms));
     if (alert_send(a, key, c->trouble, true, words, body))
         json_put(a->firing, key, json_of_text(c->trouble));
 }
@@ -117,13 +138,13 @@ static int schedule_meet(const struct stint_schedule *c, void *arg)
         alert_resolve(a, key, "") &&
         json_dumpb(a->firing, NULL, 0, JSON_COMPACT) <
             SCHEDULE_NOTES_MAX - KEY_CAP - 20)
-        alert_fire(a, key, c);
+        alert_fire(a, x->s, key, c);
     return 0;
 }
 
 void schedule_alerts_check(const struct schedule_alerts *a, stint *s)
 {
-    struct check x = {a, json_new_object()};
+    struct check x = {a, s, json_new_object()};
     const char *key;
     json_t *trouble;
     void *next;

@@ -106,6 +106,14 @@ static void hook_on_sent(struct delivery *d, int code, void *arg)
     hook_send(h);
 }
 
+static void hook_on_retry(struct delivery *d, int code, void *arg)
+{
+    struct hook *h = arg;
+    hook_say(h, STINT_LOG_WARN, log_text("delivery", delivery_id(d)),
+             log_n("status", code),
+             log_text("text", "not delivered, and will be tried again"));
+}
+
 /* Sends as many events at once as allowed. After the last one the page is
  * done. */
 static void hook_send(struct hook *h)
@@ -122,6 +130,7 @@ static void hook_send(struct hook *h)
                 hook_later(h, TAKEN_MS);
                 return;
             }
+            delivery_on_retry(h->sending[i], hook_on_retry);
             h->next++;
         }
         busy += h->sending[i] != NULL;

@@ -20,7 +20,7 @@ struct delivery {
     const struct webhook_net *net;
     const struct webhook_config *to;
     char *body, *id;
-    delivery_done_fn done;
+    delivery_done_fn done, on_retry;
     void *arg;
     int tries;
     int code;                       /* of the last try */
@@ -32,6 +32,11 @@ struct delivery {
 const char *delivery_id(const struct delivery *d)
 {
     return d->id;
+}
+
+void delivery_on_retry(struct delivery *d, delivery_done_fn fn)
+{
+    d->on_retry = fn;
 }
 
 void delivery_cancel(struct delivery *d)
@@ -60,6 +65,8 @@ static void delivery_tried(struct delivery *d)
         delivery_cancel(d);
         return;
     }
+    if (d->tries == 1 && d->on_retry != NULL)
+        d->on_retry(d, d->code, d->arg);
     for (int i = 1; i < d->tries && wait_ms < WEBHOOK_WAIT_MS_MAX; i++)
         wait_ms *= 2;
     delivery_later(d, wait_ms < WEBHOOK_WAIT_MS_MAX ? wait_ms

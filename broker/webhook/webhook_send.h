@@ -38,4 +38,7 @@ struct delivery *delivery_start(const struct webhook_net *net,
 void delivery_cancel(struct delivery *d);
 const char *delivery_id(const struct delivery *d);
 
+/* Has `fn` called if the first try fails. The delivery goes on. */
+void delivery_on_retry(struct delivery *d, delivery_done_fn fn);
+
 #endif

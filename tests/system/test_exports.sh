@@ -22,6 +22,9 @@ equal "without a warning" "" "$errout"
 first=${out%%$'\n'*}
 exits "its first task runs" 0 "$STINT" wait "$first"
 contains "with its cell" "Ann; Co" "$("$STINT" task-status "$first" --output | grep ^output)"
+printf 'email\nb;c@d\n' >one.csv
+exits "one column" 0 "$STINT" queue-task say --file one.csv --dry-run
+contains "keeps its semicolons" 'b;c@d' "$out"
 printf 'a,a\n1,2\n' >twice.csv
 exits "a column that comes twice" 2 "$STINT" queue-task say --file twice.csv
 exits "one id for all rows" 2 "$STINT" queue-task say --file customers.csv --id x

@@ -94,13 +94,20 @@ contains "and is listed" "slow main STOPPED" "$(row slow)"
 
 exits "disable the late one" 0 "$STINT" disable-task alone
 until_true 30 "its alert says why it is resolved" received 'no longer late: it was disabled'
+exits "pause a group" 0 "$STINT" group resting --pause
+exits "with a schedule" 0 "$STINT" queue-task backup --id rests --group resting \
+    --start-time -10m --repeats 0 --period 3600
+until_true 30 "the alert names the pause" received 'is late: the group is paused'
 
 rm mended
 hourly=("$STINT" queue-task backup --id hourly --repeats 0 --period 3600 --replace)
 exits "an interval" 0 "${hourly[@]}"
 until_true 30 "a failure ends it" has_status FAILED hourly
+until_true 30 "its alert says so" received '"next_run_time":null.*hourly of group main is failing, and has ended'
 contains "its run is counted once" '"count":2,"runs":1,' "$("$STINT" errors --json)"
 equal "a declaration starts it again" "hourly restarted" "$("${hourly[@]}")"
+counts_both() { curl -s "${url%/}/metrics" | grep -q '^stint_schedule_failures.*"hourly".* 2$'; }
+until_true 30 "the failure before the new start still counts" counts_both
 exits "the id in another group" 0 "$STINT" queue-task backup --id alone --cronline @yearly --replace
 contains "is warned of" "also a task of the group quiet" "$errout"
 
@@ -131,4 +138,13 @@ exits "stop the schedule" 0 "$STINT" stop-task lost
 exits "resume it" 0 "$STINT" resume-task lost
 contains "it waits for its next match" "-02-29" "$(field next_run_time lost)"
 fsck_clean
+
+# ---- More schedules than a list has -----------------------------------------
+seq 10100 | sed 's/.*/{"function":"f","group_name":"many","cronline":"0 3 29 2 *"}/' >many.jsonl
+exits "many schedules" 0 "$STINT" queue-task --file many.jsonl
+exits "are listed" 0 "$STINT" schedules
+contains "with a notice" "the list is not complete" "$errout"
+contains "and with the late one of a later group" "rests resting late" "$(grep '^rests ' <<<"$out" | tr -s ' ')"
+exits "those in trouble" 1 "$STINT" schedules --trouble
+equal "are complete" "" "$errout"
 passed

@@ -55,6 +55,16 @@ equal "its users and commands" "['web'] [('root', 'cd / && run-parts /etc/cron.h
 exits "the guess is overruled" 0 "$STINT" schedules import system --user-column no --timezone UTC
 contains "the configuration is on stderr" '"CRON_COMMAND": "app report"' "$errout"
 
+printf '%s\n' '@daily postgres pg_dump x' '@daily deploy /opt/clean' >copied
+exits "users of another host" 0 "$STINT" schedules import copied --timezone UTC
+contains "are warned of" "pass --user-column yes" "$errout"
+
+printf '%s\n' '0 0 * January,may Sunday-WEDNESDAY a' '*/90 1-5/100,7 */31 * */10 b' >lax
+exits "what only cron reads" 0 "$STINT" schedules import lax --json --timezone UTC
+equal "is rewritten, with a warning for the step" \
+    "['0 0 * Jan,may Sun-WED', '*/60 1-5/24,7 */31 * */7'] [2]" \
+    "$(pick "[s['cronline'] for s in j['schedules']], [n['line'] for n in j['notes']]")"
+
 printf '%s\n' '61 * * * * a' '* * *' '@daily good' 'CRON_TZ=Nowhere/Atall' '@daily b' >wrong
 exits "wrong lines" 1 "$STINT" schedules import wrong --json --timezone UTC
 equal "are named, and the rest is printed" "[1, 2, 5] ['good']" \

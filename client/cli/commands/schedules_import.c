@@ -39,11 +39,15 @@ static int crontab_load(struct words *all, const char *path, const char *name)
 }
 
 /* Some users, such as mail and sync, are also commands. So only a few names prove
- * that there is a user column. Other users of this host get a warning. */
+ * that there is a user column. Other usual users, and those of this host, get a
+ * warning. */
 static bool user_column_guess(const struct words *all, const char *path,
                               const char *name)
 {
     static const char *const sure[] = {"root", "www-data", "nobody"};
+    static const char *const usual[] = {"postgres", "mysql",  "backup",
+                                        "deploy",   "ubuntu", "apache",
+                                        "nginx",    "git",    "app"};
     struct crontab_line l;
     size_t n_jobs = 0, n_users = 0;
     if (!strcmp(path, "/etc/crontab") || strstr(path, "cron.d/"))
@@ -56,7 +60,10 @@ static bool user_column_guess(const struct words *all, const char *path,
         for (size_t k = 0; k < sizeof sure / sizeof *sure; k++)
             if (!strcmp(l.user, sure[k]))
                 return true;
-        n_users += getpwnam(l.user) != NULL;
+        bool is_user = getpwnam(l.user) != NULL;
+        for (size_t k = 0; k < sizeof usual / sizeof *usual; k++)
+            is_user |= !strcmp(l.user, usual[k]);
+        n_users += is_user;
     }
     if (n_users > 0 && n_users == n_jobs)
         message("%s: warning: each command begins with the name of a user; if "

@@ -6,6 +6,7 @@
 #include "crontab_import.h"
 
 #include <ctype.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "bounds.h"
@@ -162,6 +163,49 @@ static void job_add(struct crontab_import *c, const char *zone)
     json_put(c->tasks, id, function_make(c));
 }
 
+/* Cron also reads the full names of months and days. */
+static void names_shorten(char *when)
+{
+    static const char names[] =
+        " january february march april june july august september october "
+        "november december sunday monday tuesday wednesday thursday friday "
+        "saturday ";
+    for (char *at = when; *at && *when != '@';) {
+        char word[16] = " ";
+        size_t len = 0;
+        for (; isalpha((unsigned char)at[len]); len++)
+            if (len + 3 < sizeof word)
+                word[len + 1] = (char)tolower((unsigned char)at[len]);
+        word[strlen(word)] = ' ';
+        if (len > 3 && strstr(names, word)) {
+            memmove(at + 3, at + len, strlen(at + len) + 1);
+            len = 3;
+        }
+        at += len ? len : 1;
+    }
+}
+
+/* With a step that is longer than its field, cron uses only the first value. So
+ * does the longest step that a cronline allows. Returns true if there was one. */
+static bool steps_shorten(char *when)
+{
+    static const char *const longest[] = {"60", "24", "31", "12", "7"};
+    bool has_changed = false;
+    size_t field = 0;
+    for (char *at = when; *at && field < 5; at++) {
+        field += *at == ' ';
+        size_t digits = *at == '/' ? strspn(at + 1, "0123456789") : 0;
+        if (!digits ||
+            strtol(at + 1, NULL, 10) <= strtol(longest[field], NULL, 10))
+            continue;
+        size_t len = strlen(longest[field]);
+        memmove(at + 1 + len, at + 1 + digits, strlen(at + 1 + digits) + 1);
+        memcpy(at + 1, longest[field], len);
+        has_changed = true;
+    }
+    return has_changed;
+}
+
 static void job_take(struct crontab_import *c)
 {
     const struct crontab_line *l = &c->line;
@@ -172,6 +216,8 @@ static void job_take(struct crontab_import *c)
     struct zone *zone = NULL;
     if (!name || !*name)
         name = c->zone;
+    names_shorten(c->line.when);
+    bool had_long_step = steps_shorten(c->line.when);
     if (!strcmp(l->when, "@reboot"))
         note_add(c, "warning",
                  "@reboot is not carried over: use a systemd unit, or let the "
@@ -184,6 +230,11 @@ static void job_take(struct crontab_import *c)
                        "crontab");
     else
         job_add(c, name);
+    if (zone && had_long_step)
+        note_add(c, "warning",
+                 "as in cron, a step that is longer than its field matches "
+                 "only the first value, so */90 means every hour; for 90 "
+                 "minutes, replace the cronline by \"period\": 5400");
     if (zone && l->input[0])
         note_add(c, "warning",
                  "as in cron, the text behind % is the command's input; write "

@@ -252,6 +252,8 @@ static ssize_t csv_begin(struct entries *e, int c)
                        "names the columns, and one of them is function; for "
                        "an export, use queue-task FUNCTION --file");
     e->head.is_export = e->is_export;
+    if (e->is_export && !e->csv.separator) /* it has only one column */
+        e->csv.separator = ',';
     bool fits = !csv_head_read(&e->head, &e->csv, &e->errors);
     e->form = fits ? ENTRIES_CSV : ENTRIES_END;
     return fits ? csv_entry(e) : 0;
