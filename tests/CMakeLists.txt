@@ -169,6 +169,7 @@ set(script_tests
   test_declared
   test_fleet_owner
   test_moves
+  test_old_schedules
   test_resume_task
   test_retire_schedule
   test_schedule_orders

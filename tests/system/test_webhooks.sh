@@ -89,6 +89,7 @@ end_task one f
 until_true 10 "it is accepted" received '^200.*"id":"one"'
 equal "after two that failed" "500 500 200 " \
     "$(grep '"id":"one"' plain/received | cut -d' ' -f1 | tr '\n' ' ')"
+until_true 10 "the first failure is logged" logs a "will be tried again"
 equal "all of them signed" 3 "$(grep -c ' signed main/' plain/received)"
 equal "all the same delivery" 1 "$(cut -d' ' -f3 plain/received | sort -u | wc -l)"
 contains "to the URL" " /hook?x=1 " "$(tail -n 1 plain/received)"
