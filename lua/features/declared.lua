@@ -197,13 +197,13 @@ function declared.change_running(w, id, r, task, new, now)
     if is_undone then
         r.restart_at, r.renew_at, r.moved_due = nil, nil, nil
         r.prior_declaration, r.has_outdated_state = nil, nil
-    elseif new.owner and declared.is_stopped(r) then
-        r.has_outdated_state = new.has_other_work and '1' or r.has_outdated_state
-    else
+    elseif not (new.owner and declared.is_stopped(r)) then
         local is_last = r.repeats ~= '0' and (r.times_run or 0) + 1 >= tonumber(r.repeats or 1)
         r.restart_at = num(declared.first_due(new))
         r.renew_at = is_last and r.restart_at or nil
         r.moved_due = due and num(due) or r.moved_due
+    end
+    if not is_undone then
         r.has_outdated_state = new.has_other_work and '1' or r.has_outdated_state
     end
     moves.save(w, id, r)
