@@ -106,7 +106,7 @@ until_true 30 "a failure ends it" has_status FAILED hourly
 until_true 30 "its alert says so" received '"next_run_time":null.*hourly of group main is failing, and has ended'
 contains "its run is counted once" '"count":2,"runs":1,' "$("$STINT" errors --json)"
 equal "a declaration starts it again" "hourly restarted" "$("${hourly[@]}")"
-counts_both() { grep -q '^stint_schedule_failures.*"hourly".* 2$' <<<"$(curl -s "${url%/}/metrics")"; }
+counts_both() { grep -q '^stint_schedule_failures.*"hourly".* 2.0$' <<<"$(curl -s "${url%/}/metrics")"; }
 until_true 30 "the failure before the new start still counts" counts_both
 exits "the id in another group" 0 "$STINT" queue-task backup --id alone --cronline @yearly --replace
 contains "is warned of" "also a task of the group quiet" "$errout"
