@@ -649,6 +649,7 @@ set(node_tests
   json
   overlap
   readme
+  reply_order
   seal
   trace
   vectors

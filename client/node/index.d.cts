@@ -1156,7 +1156,9 @@ export class Client {
      * task has already had a signal with this `key`. */
     signalTask(id: string, data?: unknown, options?: OfGroup & {name?: string; key?: string}):
         Promise<'WOKEN' | 'KEPT' | 'AGAIN'>;
-    /** Closes the connection, unless you have passed it in. */
+    /** Closes the connection, unless you have passed it in. It does not wait for calls that
+     * are under way: they may throw CLOSED, whether or not Redis has carried them out. So
+     * await your calls first. */
     close(): Promise<void>;
 }
 

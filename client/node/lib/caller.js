@@ -10,7 +10,7 @@ import {Scripts} from './evalsha.js';
 import {luaText} from './files.cjs';
 import {CALL_DEADLINE_MS, SCRIPT_LIBRARY} from './generated.js';
 import {memory} from './memory.js';
-import {reasonOf} from './reason.js';
+import {isDriverFault, reasonOf} from './reason.js';
 
 const PROTOCOL = '1';
 export const RETRIED = ['UNKNOWN', 'UNREACHABLE', 'NOSCRIPT', 'LOADING', 'BUSY',
@@ -147,7 +147,7 @@ export class Caller {
     }
 
     #classify(err) {
-        if (err instanceof StintError || err instanceof TypeError)
+        if (err instanceof StintError || (err instanceof TypeError && !isDriverFault(err)))
             return err;
         const {denial, isCluster, isClosed, shown} = this.#connection;
         if (isReplyError(err) || denial)

@@ -7,7 +7,8 @@ import net from 'node:net';
 import {StintError} from './errors.js';
 import {memory, NOWHERE} from './memory.js';
 import {copyOf, end, nodesOf, open} from './open.js';
-import {reasonOf} from './reason.js';
+import {isDriverFault, reasonOf} from './reason.js';
+import {ReplyOrder} from './reply_order.js';
 import {urlRead} from './url.js';
 
 const REPLY_ERRORS = ['ErrorReply', 'SimpleError', 'BlobError', 'ReplyError'];
@@ -176,10 +177,13 @@ export class Connection {
         const before = this.losses;
         this.#conn = conn;
         lossesCount(conn);
+        ReplyOrder.of(conn);
         if (this.#primary !== undefined || this.#isDropped)
             losses.set(conn, before + 1);
         if (this.#isOwn) {
-            conn.on('error', (err) => { this.#lost(reasonOf(err)); });
+            conn.on('error', (err) => {
+                this.#lost((isDriverFault(err) && this.#why) || reasonOf(err));
+            });
             conn.on('close', () => { this.#lost(this.#why); });
             conn.on('ready', () => {
                 this.#why = '';
@@ -246,6 +250,7 @@ export class Connection {
             this.#take(conn);
         const sent = performance.now();
         this.#askedMs = Math.min(this.#askedMs, sent);
+        const order = ReplyOrder.of(conn);
         let reply;
         try {
             if (this.#connect !== undefined)
@@ -253,12 +258,16 @@ export class Connection {
             reply = await this.#send(conn, key, argv);
         } catch (err) {
             this.#askedMs = Infinity;
+            if (order.isInDoubt && isReplyError(err))
+                await this.#orderCheck(conn, key);
             if (conn === this.#conn && isReplyError(err) &&
                 /^(READONLY|MASTERDOWN) /.test(replyText(err)))
                 this.#leaveServer();
             throw err;
         }
         this.#askedMs = Infinity;
+        if (order.isInDoubt)
+            await this.#orderCheck(conn, key);
         if (!(this.#primary === undefined ? this.#isTimely(sent)
                                           : await this.#primary.isStill(conn,
                                                                         sent)))
@@ -267,12 +276,31 @@ export class Connection {
         return reply;
     }
 
+    /** Throws unless the reply that has just come belongs to its command.
+     * @param {object} conn @param {string} key */
+    async #orderCheck(conn, key) {
+        const verdict = await ReplyOrder.of(conn).judge(
+            this.isCluster ? key.slice(0, key.indexOf('}')) : '',
+            async (argv) => this.#send(conn, key, argv));
+        if (verdict === 'right')
+            return;
+        if (verdict === 'shifted' && conn === this.#conn)
+            this.#replace();
+        throw new StintError(this.isClosed ? 'CLOSED' : 'UNKNOWN', `${this.shown}: the ` +
+            'connection was lost, and the reply may be that to another command: outcome unknown');
+    }
+
     // A failover may have moved the host name, while the old primary keeps our
     // connection. The next call opens a new one, which resolves the name again.
-    // The program's own connection is not ours to close, so we take a copy.
     #leaveServer() {
-        if (this.#isDropped || this.#primary !== undefined || this.isCluster ||
-            this.#isBySentinel)
+        if (this.#primary === undefined && !this.isCluster && !this.#isBySentinel)
+            this.#replace();
+    }
+
+    // Lets the next call open a new connection. The program's own connection is
+    // not ours to close, so we take a copy.
+    #replace() {
+        if (this.#isDropped)
             return;
         if (this.#isOwn) {
             this.#drop();
