@@ -623,6 +623,17 @@ class LosesReplies:
         return reply
 
 
+class Interrupted(WithServer):
+    def test_the_next_call_does_not_get_the_reply_of_an_interrupted_one(self):
+        self.client.stats()
+        own = self.client._link.redis
+        # Its reply comes late, so the pool does not see it.
+        with mock.patch.object(own, "parse_response", side_effect=KeyboardInterrupt):
+            with self.assertRaises(KeyboardInterrupt):
+                own.execute_command("BLPOP", "late", 0)
+        self.assertEqual(own.execute_command("ECHO", "mine"), b"mine")
+
+
 class Faults(WithServer):
     def client_on(self, target):
         c = stint.Client(target)
