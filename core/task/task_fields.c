@@ -96,13 +96,13 @@ static int seconds_read(const json_t *v, const struct field *d, int64_t *ms)
     return 0;
 }
 
-/* Keeps the number as it was written. 60 s is the default, and is not kept. */
+/* Keeps the number as it was written. */
 static int timeout_read(json_t *v, const struct field *d, json_t **out)
 {
     int64_t ms;
     if (seconds_read(v, d, &ms) || !(json_number_value(v) > 0))
         return -1;
-    *out = ms != 60000 ? v : NULL;
+    *out = v;
     return 0;
 }
 
@@ -487,6 +487,15 @@ static int put_tree(json_t *object, const char *name, const char *text,
     return put(object, name, v);
 }
 
+/* The usual value of timeout_s stands for the function's timeout. A program
+ * that means this very value adds less than half a millisecond to it. */
+static int put_timeout(json_t *object, const char *name, double d, double usual)
+{
+    return d > usual && d < usual + 0.0005
+               ? put(object, name, json_integer((json_int_t)usual))
+               : put_number(object, name, d, usual);
+}
+
 /* A member that is as STINT_TASK_OPTIONS_INIT has it is not given. */
 static int put_member(json_t *object, const struct field *d,
                       const struct stint_task_options *o,
@@ -501,8 +510,8 @@ static int put_member(json_t *object, const struct field *d,
     case FORM_JSON:
     case FORM_LIST: return put_tree(object, d->name, *text, errors);
     case FORM_NUMBER:
-        return put_number(object, d->name, *(const double *)at,
-                          *(const double *)usual);
+        return (d->kind == FIELD_TIMEOUT ? put_timeout : put_number)(
+            object, d->name, *(const double *)at, *(const double *)usual);
     case FORM_COUNT:
         return d->public_size == sizeof(int)
                    ? put_count(object, d->name, *(const int *)at,

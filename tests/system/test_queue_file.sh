@@ -94,6 +94,9 @@ printf '\xef\xbb\xbffunction;id;args.0;priority\r\nhello;e4;"a;b";5\r\n' \
     >"$tmp/tasks.csv"
 exits "a table" 0 "$STINT" queue-task --file "$tmp/tasks.csv"
 contains "its cells are the task's" '"a;b"' "$("$STINT" task-status e4 --json)"
+exits "a timeout of 60" 0 "$STINT" queue-task hello --id e60 --timeout 60
+contains "is kept" '"timeout":60,' "$("$STINT" task-status e60 --json | tr -d ' \n')"
+"$STINT" delete-task e60 >/dev/null
 printf 'function,timeout\nhello,5\n\nhello,"1,5"\nhello,0\n' >"$tmp/bad.csv"
 exits "a table with mistakes" 2 "$STINT" queue-task --file "$tmp/bad.csv"
 contains "line and column are named" "bad.csv:4: timeout: must be" "$errout"

@@ -117,6 +117,19 @@ TEST(test_depth)
     }
 }
 
+TEST(test_timeout_of_60)
+{
+    struct stint_task_options o = STINT_TASK_OPTIONS_INIT;
+    o.function = "f";
+    stint_task *t = stint_task_new(&o, NULL, NULL);
+    assert_string_equal(t->text, "f {}");
+    stint_task_free(t);
+    o.timeout_s = 60.0001;
+    t = stint_task_new(&o, NULL, NULL);
+    assert_string_equal(t->text, "f {\"timeout\":60}");
+    stint_task_free(t);
+}
+
 TEST(test_options)
 {
     struct stint_task_options o = STINT_TASK_OPTIONS_INIT;

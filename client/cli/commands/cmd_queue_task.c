@@ -87,7 +87,13 @@ static void *member_of(struct queue_options *q, const struct field *d)
 static double number_of(const struct field *d, const char *text)
 {
     double number;
-    return number_parse(text, &number) && number >= d->min ? number : NAN;
+    if (!number_parse(text, &number) || !(number >= d->min))
+        return NAN;
+    /* The library takes the usual timeout for "not given", too. */
+    double usual = no_options.task.timeout_s;
+    return d->kind == FIELD_TIMEOUT && number >= usual && number <= usual
+               ? usual + 0.0001
+               : number;
 }
 
 /* The same with INT64_MIN. Above INT64_MAX is INT64_MAX: too much as well. */

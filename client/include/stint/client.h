@@ -75,7 +75,7 @@ struct stint_task_options {
     const char *start_time;
     /* The task does not start after this time. */
     const char *stop_time;
-    /* How long a run may take. Default: 60. */
+    /* How long a run may take. 60 leaves it to the function; 60.0001 is 60. */
     double timeout_s;
     /* The number of successful runs; 0 means without end. The default, -1,
      * means 1, or 0 with a cronline. */

@@ -114,10 +114,10 @@ function durability(v) {
     return text?.length === 1 ? Number(text) : text;
 }
 
-// As it was written; null: it is the default.
+// Returns it as it was written.
 function timeout(v, least, most) {
     const s = seconds(v, least, most);
-    return s === undefined || Number(v) === 0 ? undefined : s === 60 ? null : v;
+    return s === undefined || Number(v) === 0 ? undefined : v;
 }
 
 const READERS = {

@@ -129,7 +129,7 @@ def _timeout(v: Any, least: float, most: float) -> Any:
     _number(v, least, most)
     if v == 0:
         raise Wrong
-    return v if _seconds(v, least, most) != 60 else None
+    return v
 
 
 def _count(v: Any, least: float, most: float) -> int:

@@ -21,9 +21,8 @@ from ._broker import Broker
 from ._message import Message
 
 #: Stint's timeout comes this much after the hard time limit. It ends a run that
-#: the exception of _time_limits.py has not ended. A timeout of exactly 60 s
-#: would count as none, hence the millisecond.
-BACKSTOP_S = 2.001
+#: the exception of _time_limits.py has not ended.
+BACKSTOP_S = 2
 NO_TIMEOUT_S = 3650 * 86400  # the most that a worker takes
 _OWN_OPTIONS = ("unique", "unique_for", "on_duplicate", "limits", "tags",
                 "task_name", "result_ttl", "sync_output", "durability")
