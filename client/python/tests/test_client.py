@@ -628,7 +628,8 @@ class Interrupted(WithServer):
         self.client.stats()
         own = self.client._link.redis
         # Its reply comes late, so the pool does not see it.
-        with mock.patch.object(own, "parse_response", side_effect=KeyboardInterrupt):
+        with mock.patch.object(own, "parse_response",
+                               side_effect=KeyboardInterrupt):
             with self.assertRaises(KeyboardInterrupt):
                 own.execute_command("BLPOP", "late", 0)
         self.assertEqual(own.execute_command("ECHO", "mine"), b"mine")
