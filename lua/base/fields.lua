@@ -13,12 +13,13 @@ fields.KEYS = {
     'anyway', 'cast', 'seal', 'run', 'failed', 'lost', 'away', 'calm', 'parked',
     'parents', 'wait', 'kids', 'stopping', 'live', 'parts', 'open', 'ran', 'bad',
     'saved', 'sent', 'heard', 'woken', 'awaits', 'steps', 'gen', 'bytes', 'stepkey',
-    'at', 'until', 'broke', 'redone', 'joins', 'life', 'named', 'kept', 'caller',
-    'callrest', 'detached', 'called', 'freed', 'gone', 'blame', 'match', 'of', 'acted',
-    'sigkey', 'again', 'born', 'onward', 'past', 'late', 'limits', 'slot', 'keeps',
-    'unique', 'hold', 'since', 'sought', 'spared', 'under', 'stood', 'dup', 'renew',
-    'batch', 'counted', 'watch', 'zoned', 'recent', 'good', 'owed', 'skip', 'dropped',
-    'owner', 'arrives', 'move', 'leaves', 'began', 'failing'
+    'at', 'until', 'broke', 'unmet', 'met', 'round', 'reround', 'redone', 'joins',
+    'forks', 'listens', 'life', 'named', 'kept', 'caller', 'callrest', 'detached',
+    'called', 'freed', 'gone', 'blame', 'match', 'of', 'acted', 'sigkey', 'again',
+    'born', 'onward', 'past', 'late', 'limits', 'slot', 'keeps', 'unique', 'hold',
+    'since', 'sought', 'spared', 'under', 'stood', 'dup', 'renew', 'batch', 'counted',
+    'watch', 'zoned', 'recent', 'good', 'owed', 'skip', 'dropped', 'owner', 'arrives',
+    'move', 'leaves', 'began', 'failing'
 }
 
 -- The names, in the same order.
@@ -35,9 +36,10 @@ fields.NAMES = {
     'has_live_output', 'copies', 'open_copies', 'copies_run', 'copies_failed',
     'has_state', 'signals_sent', 'signals_heard', 'woken', 'awaits', 'step_count',
     'generation', 'journal_bytes', 'journal_key', 'waits_at', 'wait_until',
-    'failed_step', 'requeues', 'joins', 'life', 'named_sent', 'named_kept', 'caller',
-    'caller_rest', 'detached', 'called_at', 'is_released', 'copies_lost', 'blame',
-    'next_match', 'copy_of', 'action_mark', 'signal_key', 'requeue_mark',
+    'failed_step', 'open_failure', 'kept_failure', 'round', 'requeued_round',
+    'requeues', 'joins', 'has_branches', 'listens', 'life', 'named_sent', 'named_kept',
+    'caller', 'caller_rest', 'detached', 'called_at', 'is_released', 'copies_lost',
+    'blame', 'next_match', 'copy_of', 'action_mark', 'signal_key', 'requeue_mark',
     'waiting_since', 'continue_after_failure', 'earlier_failures', 'late', 'limits',
     'slot', 'keeps_place', 'unique', 'unique_for', 'unique_since', 'sought_by',
     'free_failures', 'passed_under', 'turn_in_line', 'on_duplicate', 'renew_at',

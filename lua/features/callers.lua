@@ -165,6 +165,24 @@ local function needs_results(base, id, life)
     return r and r.status ~= 'COMPLETED'
 end
 
+-- Called when a duplicate with the option `caller` (or nil) is told that the task `id` will do its
+-- work. No single workflow may stop that task any more. It is kept for the new caller, unless it is
+-- still kept for another.
+function callers.share(w, id, caller)
+    local r = records.decode(redis.call('HGET', w.base .. keys.STATE, id))
+    if caller == callers.option(r) then
+        return
+    end
+    local _, life, near = caller_of(w.base, r.caller and r or {caller = ''})
+    if caller and (not r.caller or r.is_released
+                   or near and not needs_results(w.base, near, life)) then
+        r.caller, r.caller_rest, r.is_released = caller, nil, nil
+        callers.fit(r)
+    end
+    r.detached = '1'
+    moves.save(w, id, r)
+end
+
 -- Returns true if the ended task has to stay for its caller. A caller in another part is asked, and
 -- the task stays until the answer is there.
 function callers.must_keep(w, id, r, now)

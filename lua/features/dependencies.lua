@@ -42,6 +42,8 @@ local find, format, match, sub = string.find, string.format, string.match, strin
 
 local dependencies = {}
 
+local EARLY_WAKINGS_MAX = 50
+
 -- How many parents a call tells directly about their new child. Each costs 8 us.
 dependencies.LINKS_MAX = 250
 
@@ -143,6 +145,22 @@ function dependencies.link_later(w, now, id, refs, word)
     w.posted = true
 end
 
+-- Returns a true value if the end of any called task wakes the workflow, because a branch may
+-- then go on. Each waking costs a replay, so with many tasks it waits until few are left.
+function dependencies.wakes_early(r)
+    return r.joins and r.has_branches and tonumber(r.open_parents) <= EARLY_WAKINGS_MAX
+end
+
+-- Makes a workflow due that listens for the ends of its called tasks (features/workflows.lua).
+local function wake_listener(w, id, r, now)
+    if r.status == 'QUEUED' and r.next > now then
+        local task = r.parked and redis.call('HGET', w.base .. keys.TASK, id)
+            or reads.small_task(w.base, id)
+        moves.leave(w, id, r, task)
+        moves.requeue(w, id, r, now, task)
+    end
+end
+
 -- Tells the task `id` that its parent `from` has ended. The task then fails, waits for its
 -- other parents, or enters its queue. If the task has heard this before, nothing changes.
 --
@@ -164,7 +182,10 @@ function dependencies.parent_ended(w, id, from, word, now, cache)
     local status, requeue, mark = match(word, '^([^@~]*)(~?%d*)@?(.*)$')
     local key = w.base .. keys.PARENTS_OF .. id
     r.heard_from = r.heard_from or {}
-    if r.status ~= 'QUEUED' and not r.joins or not r.open_parents or r.heard_from[from]
+    if r.listens then
+        wake_listener(w, id, r, now)
+        return
+    elseif r.status ~= 'QUEUED' and not r.joins or not r.open_parents or r.heard_from[from]
         -- pcall ignores a key of the wrong type, which fsck reports.
         or redis.pcall('SISMEMBER', key, from) ~= 1 then
         return
@@ -203,6 +224,12 @@ function dependencies.parent_ended(w, id, from, word, now, cache)
     end
     put(w, 'SREM', key, from)
     local left = tonumber(r.open_parents) - 1
+    if r.joins and r.waits_at and r.status == 'RUNNING' then
+        r.wait_until = num(now) -- Its pause must not wait for other steps.
+    elseif r.status == 'QUEUED' and dependencies.wakes_early(r) then
+        put(w, 'UNLINK', key)
+        left = 0
+    end
     if left > 0 then
         r.open_parents = num(left)
         moves.save(w, id, r)

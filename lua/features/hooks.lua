@@ -120,7 +120,7 @@ function hooks.on_assign(w, id, r, now)
         r.awaits = nil
     end
     if r.waits_at then
-        r.waits_at, r.wait_until = nil, nil
+        r.waits_at, r.wait_until, r.has_branches, r.listens = nil, nil, nil, nil
     end
     if r.sought_by then
         limits.end_seeking(w, id, r)

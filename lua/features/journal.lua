@@ -13,9 +13,13 @@
 -- deleted when a new step takes its index.
 --
 -- A decoded step is a table with index, name, kind, status, attempts, start, stop, deadline (the
--- word UNTIL) and mark, and perhaps with its value and children as texts. The mark of a RETRYING
--- step is the fence of the run that last failed it. The mark of a WAITING call is what r.requeues
--- was when the call was opened. So one addition to r.requeues makes all open calls REQUEUED.
+-- word UNTIL) and mark, and perhaps with its value and children as texts. The mark depends on the
+-- status. REQUEUES and ROUND are what the record had when the mark was made.
+--   RETRYING        "FENCE.REQUEUES.TRIES": the run that last failed it, and how often it has
+--                   failed since the last requeue
+--   WAITING (call)  "REQUEUES". So one addition to r.requeues makes all open calls REQUEUED
+--   FAILED          "REQUEUES.ROUND". So the same addition opens all failures of the current round
+--                   again (features/workflows.lua)
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local num = require('base.numbers').num
@@ -40,14 +44,21 @@ end
 -- Returns the step whose field =NAME has this text, or nil if the text is missing or malformed.
 local function decode(r, name, text)
     local index, kind, status, attempts, start, stop, deadline, mark = match(
-        text or '', '^(%d+) (%l+) (%u+) (%d+) (%d+) (%d+) (%d+) ?(%d*)$')
+        text or '', '^(%d+) (%l+) (%u+) (%d+) (%d+) (%d+) (%d+) ?([%d.]*)$')
     if not index then
         return nil
     end
     local step = {index = index, name = name, kind = kind, status = status, attempts = attempts + 0,
                   start = start + 0, stop = stop + 0, deadline = deadline + 0,
                   mark = mark ~= '' and mark or nil}
-    if kind == 'call' and status == 'WAITING' and step.mark ~= r.requeues then
+    if status == 'FAILED' and r.requeues then
+        local requeues, round = match(mark, '^(%d+)%.(%d+)$')
+        if requeues and requeues ~= r.requeues and round + 0 >= tonumber(r.requeued_round or 0) then
+            step.status = kind == 'call' and 'WAITING' or 'RETRYING'
+            step.stop, step.mark = 0, kind == 'call' and requeues or nil
+        end
+    end
+    if kind == 'call' and step.status == 'WAITING' and step.mark ~= r.requeues then
         step.status = 'REQUEUED'
         step.attempts = step.attempts + math.max((r.requeues or 0) - (step.mark or 0), 0)
     end
@@ -203,7 +214,7 @@ end
 
 -- Ends the workflow's wait, whatever it waits for.
 local function forget_wait(w, id, r)
-    r.awaits, r.waits_at, r.wait_until = nil, nil, nil
+    r.awaits, r.waits_at, r.wait_until, r.has_branches, r.listens = nil, nil, nil, nil, nil
     if r.joins then
         put(w, 'UNLINK', w.base .. keys.PARENTS_OF .. id)
         r.joins, r.open_parents, r.waiting_since = nil, nil, nil
@@ -215,6 +226,8 @@ function journal.clear(w, id, r)
     put(w, 'UNLINK', journal.key(w.base, id))
     r.step_count, r.journal_bytes, r.journal_key = nil, nil, nil
     r.waits_at, r.wait_until, r.failed_step, r.requeues = nil, nil, nil, nil
+    r.open_failure, r.kept_failure, r.round, r.requeued_round = nil, nil, nil, nil
+    r.has_branches, r.listens = nil, nil
 end
 
 -- Deletes all steps, because the workflow starts over or is deleted. This stops the tasks that it
@@ -246,7 +259,9 @@ function journal.cut(w, id, r, step)
     end
     forget_wait(w, id, r)
     r.step_count, r.journal_bytes = step.index, step.offset
-    r.failed_step = tonumber(r.failed_step or index) < index and r.failed_step or nil
+    for _, field in ipairs({'failed_step', 'open_failure', 'kept_failure'}) do
+        r[field] = tonumber(r[field] or index) < index and r[field] or nil
+    end
     r.generation = num((r.generation or 0) + 1)
     return true
 end
@@ -255,6 +270,7 @@ end
 function journal.inherit(w, id, r, was)
     r.step_count, r.journal_bytes, r.requeues = was.step_count, was.journal_bytes, was.requeues
     r.generation, r.life, r.journal_key = was.generation, was.life, was.journal_key
+    r.round, r.requeued_round = was.round, was.requeued_round
     if was.joins then
         put(w, 'UNLINK', w.base .. keys.PARENTS_OF .. id)
     end

@@ -9,6 +9,8 @@
 -- apply() gets `c`, the state of one call:
 --   w, id, r, now, now_us
 --   name, detail, value  the arguments. `detail` is what read() has returned
+--   seen                 the N of a detail that ends with " seen=N", or nil. When the step began,
+--                        the function had seen no failure of a step with the index N or higher
 --   children             the list of the arguments `child`
 --   step                 the stored step with that name, or nil
 local bounds = require 'base.bounds'
@@ -35,13 +37,24 @@ function step_verbs.no_detail()
     return true
 end
 
+-- Called for a new step. If it began after the open failures, it may undo their work. Then their
+-- round ends, so that a requeue keeps them.
+local function follow_failures(r, seen)
+    if r.open_failure and seen and seen <= tonumber(r.open_failure) then
+        return
+    elseif r.open_failure then
+        r.kept_failure, r.open_failure, r.round = r.open_failure, nil, num((r.round or 0) + 1)
+    end
+    r.failed_step = nil
+end
+
 -- Returns the step of the call, which is added to the journal if it is new.
 function step_verbs.step_of(c, kind, start)
     if not c.step then
         c.step = journal.add(c.w, c.id, c.r, c.name, kind, c.leftover)
         c.step.start = math.max(start, 0)
-        if kind ~= 'part' and c.r.failed_step then
-            c.r.failed_step = nil
+        if kind ~= 'part' and (c.r.failed_step or c.r.open_failure) then
+            follow_failures(c.r, c.seen)
         end
     end
     return c.step
@@ -49,8 +62,12 @@ end
 
 -- Ends the step of the call with `status` and `value`. That is progress for the task.
 function step_verbs.finish(c, status, value)
-    local step = c.step
+    local step, r = c.step, c.r
     step.status, step.stop, step.mark = status, math.max(c.now, step.start), nil
+    if status == 'FAILED' then
+        step.mark = string.format('%s.%s', r.requeues or '0', r.round or '0')
+        r.open_failure = num(math.min(step.index + 0, tonumber(r.open_failure or step.index)))
+    end
     journal.set_value(c.w, c.id, c.r, step, value)
     journal.save(c.w, c.id, step)
     series.note_progress(c.r)
@@ -123,8 +140,9 @@ end
 
 -- Runs a verb, and returns its reply.
 function step_verbs.run(verb, base, argv, now, now_us)
-    local c = {id = argv[3], name = argv[5] or '', detail = verb.read(argv[6] or '', now),
-               value = argv[7] or '', now = now, now_us = now_us,
+    local detail, seen = match(argv[6] or '', '^(.*) seen=(%d+)$')
+    local c = {id = argv[3], name = argv[5] or '', detail = verb.read(detail or argv[6] or '', now),
+               seen = seen and seen + 0, value = argv[7] or '', now = now, now_us = now_us,
                children = {unpack(argv, FIRST_CHILD, math.min(#argv, FIRST_CHILD + bounds.STEP))}}
     local refusal = check_arguments(c, verb)
     if refusal then

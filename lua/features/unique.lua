@@ -262,6 +262,16 @@ local function take_place(q, i, id, r)
     q.ids[i], q.replaced[i] = id, r
 end
 
+-- Notes in q.shared that a workflow shares the stored task `id` with somebody else, because either
+-- that task or its duplicate i has a caller.
+local function note_sharing(q, i, id, r)
+    local caller = match(' ' .. q.rules[i], ' caller=(%S+)')
+    if caller or r.caller and not r.detached then
+        q.shared = q.shared or {}
+        q.shared[id] = caller or q.shared[id] or false
+    end
+end
+
 -- Returns the set of those unique keys of the call that :unique has. Most keys are new, and one
 -- command finds that out for all of them.
 local function listed_keys(q)
@@ -314,6 +324,8 @@ function unique.find_duplicates(q)
             else
                 if word == 'REPLACED' then
                     move_up(q, i, earlier)
+                elseif not earlier then
+                    note_sharing(q, i, id, r)
                 end
                 q.existing[i] = q.tasks[i]
             end

@@ -8,13 +8,26 @@
 --
 -- Fields of a record:
 --   waits_at     the index of the step that waits. If several do, a wait for a signal counts
---                first, and otherwise the wait that ends first
+--                first, then the sleep that ends first, and then a call
+--   has_branches several steps wait. None of them may hold up the branch of another
+--   listens      the workflow has called tasks, but it stands at a sleep or a wait for a signal. So
+--                it does not depend on those tasks, and the end of any of them wakes it
 --   wait_until   during a run: the earliest time at which one of those waits ends
 --   failed_step  the index of the step that has failed last, unless a step was added since
+--
+-- A step that begins after a failure may undo the work, so a requeue has to keep that failure. Such
+-- a step ends a *round*. A requeue opens the FAILED steps of the current round again.
+--   round           the number of the current round
+--   requeued_round  the round of the last requeue
+--   open_failure    the lowest index of a FAILED step in the current round
+--   kept_failure    the same for the round before
 local keys = require 'base.keys'
 local num = require('base.numbers').num
+local put = require('base.writer').put
 local callers = require 'features.callers'
+local dependencies = require 'features.dependencies'
 local journal = require 'features.journal'
+local limits = require 'features.limits'
 local signals = require 'features.signals'
 local steps = require 'features.steps'
 
@@ -23,23 +36,41 @@ local workflows = {}
 -- A workflow whose wait has no deadline is due after so many ms, which are ten years.
 workflows.NO_DEADLINE_MS = 315576000000
 
--- Notes that the current run has to wait at `step` until the time `due`.
+local RANK = {call = 1, sleep = 2, signal = 3}
+
+-- Notes that the current run has to wait at `step` until the time `due`. For a call, `due` is nil
+-- unless one of its tasks has ended.
 function workflows.note_wait(w, id, r, step, due)
-    local is_first = due < tonumber(r.wait_until or math.huge)
+    local is_first = due and due < tonumber(r.wait_until or math.huge)
     local other = journal.at(w.base, id, r, r.waits_at)
-    if not other or other.kind ~= 'signal' and (is_first or step.kind == 'signal') then
+    if not other or RANK[step.kind] > RANK[other.kind]
+        or is_first and step.kind == 'sleep' and other.kind == 'sleep' then
         r.waits_at = step.index
     end
+    r.has_branches = other and other.index ~= step.index and '1' or r.has_branches
     r.wait_until = is_first and num(due) or r.wait_until
+end
+
+-- Ends the workflow's dependency on its called tasks. They still tell it of their ends.
+local function listen(w, id, r)
+    put(w, 'UNLINK', w.base .. keys.PARENTS_OF .. id)
+    r.joins, r.open_parents, r.waiting_since, r.listens = nil, nil, nil, '1'
+    if r.limits then -- The called tasks may need them.
+        limits.free_slots(w, id, r)
+    end
 end
 
 -- Begins the wait of a workflow whose run has paused. Returns when the workflow is due.
 function workflows.pause(w, id, r, _, now)
     local step, due = journal.at(w.base, id, r, r.waits_at), tonumber(r.wait_until or now)
+    local is_call, has_news = not step or step.kind == 'call', r.wait_until
     r.awaits, r.wait_until = steps.TIME, nil
     if r.joins and not w.posted then
         -- await_children may have posted links to other parts. Have the worker deliver them now.
         w.posted = redis.call('EXISTS', w.base .. keys.MESSAGES) == 1
+    end
+    if r.joins and (not is_call or has_news and dependencies.wakes_early(r)) then
+        listen(w, id, r)
     end
     if not step or step.kind ~= 'signal' then
         return math.max(due, now)
@@ -105,16 +136,10 @@ function workflows.repeat_from(w, id, r, name)
     end
 end
 
--- Prepares an ended workflow to go on. Its open calls become REQUEUED. The step that has failed is
--- opened again, unless steps were added after its failure: these may have undone the work.
-function workflows.reopen(w, id, r)
-    local step = journal.at(w.base, id, r, r.failed_step)
-    if step and step.status == 'FAILED' then
-        step.status = step.kind == 'call' and 'WAITING' or 'RETRYING'
-        step.stop, step.mark = 0, step.kind == 'call' and r.requeues or nil
-        journal.save(w, id, step)
-    end
-    r.requeues = num((r.requeues or 0) + 1)
+-- Prepares an ended workflow to go on. Its open calls become REQUEUED, and the steps that have
+-- failed in this round are open again. features/journal.lua derives both when it reads a step.
+function workflows.reopen(r)
+    r.requeues, r.requeued_round, r.open_failure = num((r.requeues or 0) + 1), r.round, nil
 end
 
 return workflows

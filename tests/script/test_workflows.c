@@ -83,6 +83,36 @@ TEST(test_a_failure_that_was_undone_stays)
     STEP_IS("0 step FAILED 1 +0 +0 0 y e", "complete_step", "y", "0", "v");
 }
 
+TEST(test_steps_that_ran_beside_a_failure_do_not_keep_it)
+{
+    flow_start("");
+    fail_for_good("old");
+    STEP_OK("fail_step", "y", "0 never seen=1", "e");
+    STEP_OK("fail_step", "z", "0 never seen=1", "e");
+    STEP_OK("complete_step", "beside", "0 seen=1", "");
+    STEP_OK("await_signal", "go", " seen=1", "");
+    for (int i = 0; i < 2; i++) {
+        ENDS("FAILED");
+        REQUEUES("0");
+        JOURNAL_IS("  0 step FAILED 1 +0 +0 0 old e  "
+                   "1 step RETRYING 1 +0 0 0 y e  "
+                   "2 step RETRYING 1 +0 0 0 z e  "
+                   "3 step COMPLETED 1 +0 +0 0 beside   "
+                   "4 signal WAITING 1 +0 0 0 go");
+        TAKES("a");
+    }
+    fail_for_good("y");
+    STEP_OK("complete_step", "undo", "0 seen=2", "");
+    STEP_IS("2 step COMPLETED 2 +0 +0 0 z", "complete_step", "z", "0", "v");
+    ENDS("FAILED");
+    assert_non_null(
+        strstr(ASK_ALL("why", "a", "reasons", "1", "1", "9", "0", "0", ""),
+               "failure_stays,step,y"));
+    REQUEUES("0");
+    TAKES("a");
+    STEP_IS("1 step FAILED 2 +0 +0 0 y e", "complete_step", "y", "0", "v");
+}
+
 TEST(test_requeue_opens_calls_again)
 {
     flow_start("");
@@ -317,6 +347,86 @@ TEST(test_it_is_replaced_while_it_waits_for_children)
         FIELD_IS("kept", "1");
         TAKES("a");
     }
+}
+
+/* ---- Branches ----------------------------------------------------------- */
+
+/* The workflow waits for the task `id` of a group, in a call of that name. */
+static void join(const char *group, const char *id)
+{
+    STEP_OK("await_children", id, "", "", rules_text("%s/%s", group, id));
+}
+
+TEST(test_a_call_holds_up_no_sleep_and_no_signal)
+{
+    flow_start("");
+    flow_queue("other", "k", flow_call("k"));
+    join("other", "k");
+    sleep_a_second();
+    flow_deliver_all();
+    flow_wait(1000);
+    TAKES("a");
+    STEP_OK("await_signal", "go", "", "");
+    join("other", "k");
+    PAUSES();
+    EXPECT("WOKEN", "signal_task", "a", "key", "{}", "go");
+    TAKES("a");
+    join("other", "k");
+    STEP_OK("sleep_step", "long", "+99999", "");
+    PAUSES();
+    flow_deliver_all();
+    TAKES("");
+    flow_run("other", "k", "COMPLETED");
+    flow_deliver_all();
+    TAKES("a");
+}
+
+TEST(test_a_call_holds_up_no_other_call)
+{
+    /* The task k ends before the join, before the pause, or after it. */
+    for (int when = 0; when < 3; when++) {
+        rules_clean(NULL);
+        flow_start("");
+        flow_queue("other", "slow", flow_call("slow"));
+        flow_queue("main", "k", flow_call("k"));
+        join("other", "slow");
+        for (int i = 0; i < 3; i++) {
+            if (i == when)
+                flow_run("main", "k", "COMPLETED");
+            if (i == 0)
+                join("main", "k");
+            if (i == 1)
+                PAUSES();
+        }
+        TAKES("a");
+        join("other", "slow");
+        PAUSES();
+        flow_deliver_all();
+        TAKES("");
+    }
+}
+
+TEST(test_a_requeue_lets_a_sleeper_look_after_its_calls)
+{
+    flow_start("");
+    flow_queue("main", "k", flow_call("k"));
+    join("main", "k");
+    sleep_a_second();
+    EXPECT("STOPPED", "stop_task", "a");
+    STATUS_IS("k", "STOPPED");
+    REQUEUES("0");
+    TAKES("a");
+}
+
+TEST(test_a_child_that_others_share_is_not_stopped)
+{
+    flow_start("");
+    flow_queue("main", "k", rules_text("%s unique=u", flow_call("k")));
+    EXPECT("0 KEPT id k", "queue_task", "0", "b", "g", "+0", "", "unique=u",
+           "{}");
+    PAUSES();
+    EXPECT("STOPPED", "stop_task", "a");
+    STATUS_IS("k", "QUEUED");
 }
 
 /* ---- Other features ----------------------------------------------------- */

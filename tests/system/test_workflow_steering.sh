@@ -59,6 +59,13 @@ s requeue-task o --from-step ship
 ends COMPLETED o
 equal "--from-step repeats from there" "ship ship#2" "$(did o)"
 
+touch broken-book
+s queue-task saga --id u
+ends FAILED u
+exits "a requeue after a step that may have undone the work" 0 "$STINT" requeue-task u
+contains "says that the failure stays" "keeps the failure of step book" "$errout"
+contains "and what to do" --from-step "$errout"
+
 s queue-task patient --id p
 ends COMPLETED p
 equal "a wait that times out, and a name with escapes" "[None, 1.5] True 9" "$(of p \

@@ -205,6 +205,13 @@ def label(run, item):
     return run.step("print", item.upper())
 
 
+def saga(run):
+    try:
+        run.step("book", 1)
+    finally:
+        run.step("undo", 1)
+
+
 def patient(run):
     return [run.wait_for("late", "+1"), run.step('a "b" \\ \u00e9', 1.5)]
 
@@ -282,6 +289,7 @@ write(
             order,
             label,
             patient,
+            saga,
             large,
             frames,
             hasty,

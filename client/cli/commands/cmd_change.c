@@ -82,6 +82,18 @@ static struct record ids_record(stint *s, const struct words *ids,
                                            .ids = ids->n > 1 ? ids : NULL});
 }
 
+/* Passes on the sentence failure_stays of `stint why`, if it applies. */
+static void kept_failure_tell(stint *s, const char *group, const char *id)
+{
+    struct stint_err err = {0};
+    struct stint_why why;
+    const char *kept = stint_why(s, group, id, &why, &err)
+                           ? NULL
+                           : strstr(why.reason, "A requeue keeps");
+    if (kept)
+        message("%s", kept);
+}
+
 /* In one call, so that children wait for parents. */
 static int requeue_all(stint *s, const struct common *common,
                        const struct plan *p)
@@ -102,6 +114,8 @@ static int requeue_all(stint *s, const struct common *common,
     record_end(s, record, r.n_done > 0);
     if (rc)
         return error_print(&err);
+    if (n == 1 && r.status == EXIT_DONE)
+        kept_failure_tell(s, p->group, ids[0]);
     if (!p->dependents && r.status == EXIT_DONE &&
         !stint_requeue_tasks(s, p->group, ids, n,
                              STINT_REQUEUE_DEPENDENTS | STINT_REQUEUE_DRY_RUN,

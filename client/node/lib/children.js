@@ -70,6 +70,9 @@ export async function returned(name, callee, outcomes, isMap) {
  * @param {Outcome} one */
 const outcomeWrite = (one) => Array.isArray(one) ? `[${jsonWrite(one[0])}]` : JSON.stringify(one);
 
+/** @param {string[]} chunk has GROUP/ID of each child that is queued */
+const isWhole = (chunk) => chunk.length > 0 && chunk.every(Boolean);
+
 // One run.call or run.map in one run.
 export class Children {
     #run;
@@ -134,15 +137,19 @@ export class Children {
         const chunks = Array.from({length: Math.ceil(this.#count / BATCH_TASKS_MAX)},
                                   (_, k) => this.#part('ids', k)?.children ?? []);
         const isRequeued = this.#stored?.status === 'REQUEUED';
-        if (isRequeued)
-            await this.#requeue(groups, chunks.flat());
-        const tasks = chunks.every((chunk) => chunk.length > 0) ? [] : await this.#tasksMake();
+        if (isRequeued) {
+            const there = await this.#requeue(groups, chunks.flat());
+            for (const [k, chunk] of chunks.entries()) // a child that is gone is queued anew
+                chunks[k] = refsPlaced(groups, chunk).map((ref, i) =>
+                    there.has(ref) ? chunk[i] : '');
+        }
+        const tasks = chunks.every(isWhole) ? [] : await this.#tasksMake();
         if (isRequeued || this.#stored === undefined || tasks.length > 0)
             await this.#journal.ask('call', this.#name, '',
                                     JSON.stringify({key: this.#key, count: this.#count}));
         for (const [k, chunk] of chunks.entries())
-            if (chunk.length === 0)
-                chunk.push(...await this.#queue(client, groups, tasks, k));
+            if (!isWhole(chunk))
+                chunks[k] = await this.#queue(client, groups, tasks, k, chunk);
         const refs = chunks.flat();
         const left = this.#stored === undefined // they have just been queued
             ? [...new Set(refsPlaced(groups, refs.slice(-BATCH_TASKS_MAX)))]
@@ -161,7 +168,8 @@ export class Children {
         throw WAITS;
     }
 
-    /** Requeues the children that have not completed. Some may have to end first.
+    /** Requeues the children that have not completed. Some may have to end first. Returns
+     * PART/ID of those that are still there.
      * @param {import('./groups.js').Groups} groups @param {string[]} refs */
     async #requeue(groups, refs) {
         const statuses = [...await statusesRead(groups, refs)];
@@ -173,6 +181,7 @@ export class Children {
         await requeueAll(groups.caller, groups, failed, ['0', String(mark.readUIntBE(0, 6))]);
         await this.#waitFor(
             statuses.flatMap(([ref, status]) => status === 'STOPPING' ? [ref] : []));
+        return new Set(statuses.map(([ref]) => ref));
     }
 
     // Checks the arguments of all children before the first is queued.
@@ -187,19 +196,20 @@ export class Children {
         }
     }
 
-    /** Queues the kth chunk of the tasks, and returns GROUP/ID of each.
+    /** Queues the tasks of the kth chunk for which `known` has no id. Returns GROUP/ID of all.
      * @param {Client} client @param {import('./groups.js').Groups} groups
-     * @param {Record<string, any>[]} tasks @param {number} k */
-    async #queue(client, groups, tasks, k) {
+     * @param {Record<string, any>[]} tasks @param {number} k @param {string[]} known */
+    async #queue(client, groups, tasks, k, known) {
         const first = k * BATCH_TASKS_MAX, {caller} = this.#journal;
-        const refs = await tasksQueue(
-            client, groups, tasks.slice(first, first + BATCH_TASKS_MAX).map((task, i) => {
-                const id = `${this.#key.slice(0, 20)}-${first + i}`;
-                if (!task.unique && !task.unique_for)
-                    return {...task, caller, id};
-                const {unique} = taskMake(task, 0, keysLoad()).options;
-                return {...task, caller, unique, id: idJoin(`${id}-0000`, unique)}; // in its part
-            }), this.#stored !== undefined);
+        const chunk = tasks.slice(first, first + BATCH_TASKS_MAX);
+        const queued = await tasksQueue(client, groups, chunk.map((task, i) => {
+            const id = `${this.#key.slice(0, 20)}-${first + i}`;
+            if (!task.unique && !task.unique_for)
+                return {...task, caller, id};
+            const {unique} = taskMake(task, 0, keysLoad()).options;
+            return {...task, caller, unique, id: idJoin(`${id}-0000`, unique)}; // in its part
+        }).filter((_, i) => !known[i]), this.#stored !== undefined);
+        const refs = chunk.map((_, i) => known[i] || queued.shift());
         if (refs.includes(`${this.#run.groupName}/${this.#run.id}`))
             throw new Refused('INVALID', {
                 unique: 'the workflow itself owns this key, so it would wait for itself'});

@@ -2,6 +2,8 @@
 // Calls the handler of a run within its span and the hooks, and makes the run's
 // last frame. Workers and testing() share this. While AsyncLocalStorage is in use each
 // promise costs about a microsecond, so the usual way makes few.
+import {AsyncLocalStorage} from 'node:async_hooks';
+
 import {Cancelled} from './errors.js';
 import {failureFrame, isError, isFinal, markFinal} from './failure.js';
 import {RESULT_BYTES_MAX} from './generated.js';
@@ -13,6 +15,21 @@ import {argsRead, Mismatch, travelled, valueWrite} from './schema.cjs';
 import {isTracing, traceRun} from './trace.js';
 
 /** @typedef {import('./definition.cjs').Definition} Definition */
+
+/** The run whose handler the calling code belongs to, if the run has hooks around it.
+ * @type {AsyncLocalStorage<Run>} */
+const handled = new AsyncLocalStorage();
+
+/** Returns the same as `body`, but lets only the code within it begin steps.
+ * @param {Run} run @param {() => Promise<unknown>} body */
+function withStepsInside(run, body) {
+    let isInside = false;
+    Run.guardSteps(run, () => !isInside && handled.getStore() !== run);
+    return () => {
+        isInside = true;
+        return handled.run(run, body).finally(() => { isInside = false; });
+    };
+}
 
 /** Another try would do the same again, and then fail in the same way.
  * @param {unknown} err @returns {never} */
@@ -169,7 +186,8 @@ export async function invoke(run, watch = (working) => new Promise((resolve, rej
         return result;
     };
     try {
-        const value = await traceRun(runs, () => hooksAround(run, body));
+        const inner = registry.hooks.around.length > 0 ? withStepsInside(run, body) : body;
+        const value = await traceRun(runs, () => hooksAround(run, inner));
         return frame !== undefined && value === result ? frame : await frameOf(value);
     } catch (err) {
         return failedFrame(run, err);

@@ -24,6 +24,12 @@ export class Journal {
     /** @type {Map<string, Step>} the steps that earlier runs have stored */
     steps = new Map();
     caller = ''; // the word by which children name this workflow
+    /** @type {Map<string, number>} the index of each FAILED step */
+    failed = new Map();
+    /** For each step under way, 1 + the highest index of the failures that the handler had
+     * seen when the step began. A requeue keeps these.
+     * @type {Map<string, number>} */
+    seen = new Map();
     #runId;
     #send;
     #n = 0;
@@ -79,8 +85,11 @@ export class Journal {
     async load() {
         for (let from = '0'; from !== undefined;) {
             const {steps, next} = await this.#exchange(`"op":"load","detail":"${from}"`);
-            for (const step of steps)
+            for (const step of steps) {
                 this.steps.set(step.name, step);
+                if (step.status === 'FAILED')
+                    this.failed.set(step.name, step.index);
+            }
             from = next;
         }
     }
@@ -90,11 +99,14 @@ export class Journal {
      * @param {string} value the JSON of an object, or nothing
      * @param {string[]} [children] @returns {Promise<Step>} */
     async ask(op, name, detail = '', value = '', children = undefined) {
+        const seen = this.seen.has(name) ? ` seen=${this.seen.get(name)}` : '';
         const {step, caller} = await this.#exchange(
-            `"op":"${op}","name":${JSON.stringify(name)},"detail":"${detail}"${
+            `"op":"${op}","name":${JSON.stringify(name)},"detail":"${detail}${seen}"${
                 value && `,"value":${value}`}${
                 children ? `,"children":${JSON.stringify(children)}` : ''}`);
         this.caller = caller || this.caller;
+        if (step.status === 'FAILED')
+            this.failed.set(name, step.index);
         return step;
     }
 }

@@ -38,6 +38,8 @@ export class Run {
     #saves = []; // of each that waits: its number, and what answers it
     #nSaves = 0;
     #hasWorkflows;
+    /** @type {(() => boolean) | undefined} */
+    #isInHook;
     #clientGet;
     /** @type {Steps | undefined} from its first step on */
     #steps;
@@ -166,6 +168,8 @@ export class Run {
     }
 
     #stepsGet() {
+        if (this.#isInHook?.())
+            throw markFinal(new Error('a hook of around() cannot have steps'));
         if (this.#steps !== undefined)
             return this.#steps;
         this.#stepsCheck();
@@ -196,6 +200,12 @@ export class Run {
         working.then(
             (value) => run.#steps ? run.#steps.flow.handlerEnded({value}) : resolve(value),
             (error) => run.#steps ? run.#steps.flow.handlerEnded({error}) : reject(error));
+    }
+
+    /** For this package: refuses the steps of hooks, at which a run could not pause.
+     * @param {Run} run @param {() => boolean} isInHook */
+    static guardSteps(run, isInHook) {
+        run.#isInHook = isInHook;
     }
 
     /** For this package: takes a frame "stepped".

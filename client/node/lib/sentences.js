@@ -15,6 +15,7 @@ export const SENTENCES = {
     "waits_for_more_children": "At step {step}, it waits for its children: {parents:parents} … and more.",
     "goes_on_at_step": "It will go on at step {step}.",
     "step_has_failed": "Step {step} has failed {attempts:time|times}.",
+    "failure_stays": "A requeue keeps the failure of step {step}, because later steps may have undone the work. To try it again, requeue with --from-step.",
     "last_step": "Its last step was {step}.",
     "keeps_named_signal": "It keeps the signal {signal} for a later wait.",
     "step_due": "Its next step is due in {left:span}.",

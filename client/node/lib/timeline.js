@@ -7,11 +7,12 @@ import {timeWrite} from './time.js';
 /** Reads the three texts that the reply of a verb has for a step.
  * @param {string[]} texts */
 export function stepRead([head, text, children]) {
-    const [, kind, status, attempts, start, stop, until, ...name] = head.split(' ');
+    const [index, kind, status, attempts, start, stop, until, ...name] = head.split(' ');
     const {signal, ...value} = objectRead(text);
     return {...signal !== undefined && {result: signal}, ...value, name: name.join(' '), kind,
             status, attempts: Number(attempts), start: Number(start), stop: Number(stop),
-            until: Number(until), children: children ? children.split(' ') : []};
+            until: Number(until), children: children ? children.split(' ') : [],
+            index: Number(index)};
 }
 
 /** @param {Record<string, any>} step */

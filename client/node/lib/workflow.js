@@ -15,6 +15,7 @@ import {Trouble, WAITS} from './journal.js';
 import {HALVES, jsonRead, jsonWrite} from './json.js';
 import {registry} from './registry.cjs';
 import {valueRead, valueWrite} from './schema.cjs';
+import {Turns} from './turns.js';
 
 /** @typedef {import('./schema.cjs').Schema} Schema */
 /** @typedef {{error?: unknown, value?: unknown, isPause?: boolean}} Outcome of a handler */
@@ -77,6 +78,8 @@ export class Workflow {
     #outcome;
     #end;
     #isOver = false;
+    #turns = new Turns();
+    #seen = 0; // see Journal.seen
 
     /** @param {import('./run.js').Run} run @param {import('./journal.js').Journal} journal
      * @param {(outcome: Outcome) => void} end ends the run */
@@ -113,12 +116,15 @@ export class Workflow {
             const name = this.counted(given);
             if (this.#trouble !== undefined || this.#isOver)
                 return;
-            const leave = (how, what) => {
+            const leave = (how, what) => this.#turns.take(this.journal.steps.get(name), () => {
                 this.#nBusy--;
+                this.journal.seen.delete(name);
+                this.#outcomeNote(name);
                 if (this.#trouble === undefined)
                     how?.(what);
                 this.#endSoon();
-            };
+            });
+            this.journal.seen.set(name, this.#seen);
             this.#nBusy++;
             this.#do(kind, name, work).then((value) => leave(resolve, value), (err) => {
                 if (err === WAITS)
@@ -143,6 +149,14 @@ export class Workflow {
         return work(name);
     }
 
+    /** Is told that the handler gets the outcome of a step. After the handler has ended, a
+     * branch that goes on can only be acting on that one outcome.
+     * @param {string} name */
+    #outcomeNote(name) {
+        this.#seen = Math.max(this.#outcome === undefined ? this.#seen : 0,
+                              (this.journal.failed.get(name) ?? -1) + 1);
+    }
+
     // ---- The end of the run -------------------------------------------------
 
     /** @param {string} kind @param {string} name */
@@ -161,11 +175,11 @@ export class Workflow {
             this.#endNow();
     }
 
-    // The other branches of a Promise.all go on until they wait, too. A tick comes when no
-    // microtask is left.
+    // The other branches of a Promise.all go on until they wait, too. A tick that a
+    // microtask has asked for comes when no microtask is left.
     #endSoon() {
         if (this.#nBusy === 0 && (this.#wait ?? this.#trouble ?? this.#outcome) !== undefined)
-            nextTick(() => this.#nBusy === 0 && this.#endNow());
+            Promise.resolve().then(() => nextTick(() => this.#nBusy === 0 && this.#endNow()));
     }
 
     #endNow() {
@@ -173,14 +187,10 @@ export class Workflow {
             return;
         this.#isOver = true;
         const outcome = this.#trouble ?? this.#outcome;
-        if (outcome !== undefined && (this.#wait === undefined || 'error' in outcome)) {
-            this.#end(outcome);
-            return;
-        }
-        if (outcome !== undefined)
+        if (outcome !== undefined && this.#wait !== undefined && !('error' in outcome))
             this.run.log(`stint: ${this.run.function} has returned while step ${
-                this.#wait.name} waits. It runs again after that step. Is an await missing?\n`);
-        this.#end({isPause: true});
+                this.#wait.name} waits, and ends without it. Is an await missing?\n`);
+        this.#end(outcome ?? {isPause: true});
     }
 
     // ---- run.step, run.sleep and run.waitFor --------------------------------

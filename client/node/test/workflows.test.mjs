@@ -240,6 +240,15 @@ scenario('hooks see a pause as a return, and a failure as itself', async () => {
     assert.deepEqual(done, ['returned', 'boom', 'RangeError', 'boom', 'StepFailed']);
 });
 
+scenario('a hook cannot have steps', async () => {
+    for (const hook of [(run) => run.sleep('h', 1),
+                        (run, next) => next().then(() => run.step('h', () => 1))]) {
+        const remove = around(hook);
+        const {error} = await failureOf(await queue((run) => run.sleep('s', 1))).finally(remove);
+        assert.match(error, /cannot have steps/);
+    }
+});
+
 scenario('neither catch nor finally sees a pause', async () => {
     const job = await queue(async (run) => {
         try {
@@ -283,16 +292,57 @@ scenario('a step under way is stored although another fails', async () => {
     }
 });
 
-scenario('a race of waits and a missing await get warnings', async () => {
-    for (const [fn, text] of [
-        [(run) => Promise.all([run.waitFor('a', {timeout: 9}), run.sleep('b', 9)]),
-         /a and b wait at the same time/],
-        [(run) => void run.sleep('a', 9), /Is an await missing/]]) {
+scenario('a race of waits gets a warning', async () => {
+    const job = await queue((run) =>
+        Promise.all([run.waitFor('a', {timeout: 9}), run.sleep('b', 9)]));
+    await job.result();
+    assert.equal(passed(), 9);
+    assert.match(await outputOf(job), /a and b wait at the same time/);
+});
+
+scenario('a workflow ends without a wait that it has left', async () => {
+    broken.add(1);
+    const job = await queue((run) => Promise.all([run.call('a', double, 1), run.waitFor('ok')])
+        .catch(() => run.step('undo', () => 'undone')));
+    assert.deepEqual([await job.result(), passed()], ['undone', 0]);
+    assert.match(await outputOf(job), /step ok waits, and ends without it. Is an await missing/);
+});
+
+scenario('a requeue repeats the failures beside other steps, but no undone one', async () => {
+    const chain = (run) => run.step('b', () => sleep(10)).then(() => run.step('charge', () => 7));
+    for (const [fn, outcome] of [
+        [(run) => Promise.all([run.step('a', () => twice(1)), chain(run),
+                               run.step('c', () => twice(2))]), [2, 7, 4]],
+        [(run) => Promise.all([run.call('a', double, 1), chain(run), run.call('c', double, 2)]),
+         [2, 7, 4]],
+        [(run) => run.step('a', () => twice(1)).finally(() => chain(run)), 'FAILED']]) {
+        broken.add(1).add(2);
         const job = await queue(fn);
-        await job.result();
-        assert.equal(passed(), 9);
-        assert.match(await outputOf(job), text);
+        await failureOf(job);
+        broken.clear();
+        await t.client.requeueTask(job.id);
+        assert.deepEqual(await job.result().catch((err) => err.status), outcome);
     }
+});
+
+scenario('a race of steps keeps its winner', async () => {
+    await resultOf(async (run) => {
+        let open;
+        const gate = new Promise((resolve) => { open = resolve; });
+        const chain = () => run.step('first', () => 1).then(() => run.step('next', () => 'fast'));
+        note(await Promise.race([run.step('slow', () => gate), chain()]));
+        open('slow');
+        await run.sleep('s', 1);
+    });
+    assert.deepEqual(done, ['fast', 'fast']);
+});
+
+scenario('a child holds up no other branch', async () => {
+    await resultOf((run) => Promise.all([
+        run.call('late', double.options({start_time: '+1d'}), 'x'), run.sleep('s', 60),
+        run.call('soon', double.options({start_time: '+10s'}), 'x'),
+    ].map((wait, i) => wait.then(() => run.step(`after${i}`, () => note(passed()))))));
+    assert.deepEqual(done, ['x', 10, 60, 'x', 86400]);
 });
 
 // ---- Children ---------------------------------------------------------------
@@ -344,6 +394,15 @@ scenario('a child that is stopped or deleted throws', async () => {
         await t.client[change](...await childrenOf(job));
         assert.equal(await job.result(), status);
     }
+});
+
+scenario('a requeue queues a deleted child anew', async () => {
+    const job = await queue((run) => run.map('m', double.options({start_time: '+1h'}), [1, 2, 3]));
+    await t.run();
+    await t.client.deleteTask((await childrenOf(job))[1]);
+    assert.match((await failureOf(job)).error, /GONE/);
+    await t.client.requeueTask(job.id);
+    assert.deepEqual([await job.result(), done.sort()], [[2, 4, 6], [1, 2, 3]]);
 });
 
 scenario('stopping reaches all children but detached ones', async () => {

@@ -141,6 +141,12 @@ def _requeue(client: Client, refs: list[str], mark: str) -> list[str]:
     return [ref for ref, status in statuses if status == "STOPPING"]
 
 
+def _without_deleted(client: Client, refs: list[str]) -> list[str]:
+    """Returns the same list, with "" for each task that is gone."""
+    there = _statuses(client._link, refs)
+    return [ref if _placed(client._link, ref) in there else "" for ref in refs]
+
+
 def failure(id: str, group: str, status: str, error: str,
             error_class: str | None) -> Outcome:
     return {"id": id, "group": group, "status": status,
@@ -258,19 +264,24 @@ class Children:
 
     async def _go_on(self) -> Step:
         chunks: list[list[str]] = [
-            self._part("ids", k).get("children", [])
+            list(self._part("ids", k).get("children", []))
             for k in range(-(-self._count // BATCH_TASKS_MAX))]
         is_requeued = self._stored.get("status") == "REQUEUED"
         if is_requeued:
             await self._wait_for(await self._with_client(partial(
                 _requeue, refs=sum(chunks, []), mark=self._mark())))
-        if not all(chunks):
+            for chunk in chunks:
+                chunk[:] = await self._with_client(
+                    partial(_without_deleted, refs=chunk))
+        is_whole = all(chunk and all(chunk) for chunk in chunks)
+        if not is_whole:
             self._arguments  # noqa: B018  (a wrong one stores nothing)
-        if is_requeued or not self._stored or not all(chunks):
+        if is_requeued or not self._stored or not is_whole:
             await self._journal.ask(self._manner, "call", self._name, "", _text(
                 {"key": self._key, "count": self._count}))
         for k, chunk in enumerate(chunks):
-            chunk += [] if chunk else await self._queue(k)
+            if not (chunk and all(chunk)):
+                chunk[:] = await self._queue(k, chunk)
         refs = sum(chunks, [])
         await self._wait_for(
             await self._with_client(partial(self._open, refs=refs)))
@@ -300,17 +311,21 @@ class Children:
         except Refused as why:
             raise Trouble(why) from None
 
-    async def _queue(self, k: int) -> list[str]:
+    async def _queue(self, k: int, known: list[str]) -> list[str]:
+        """Queues the children of the kth chunk for which `known` has no id."""
         first, callee = k * BATCH_TASKS_MAX, self._callee
         calls = self._arguments[first:first + BATCH_TASKS_MAX]
+        known = known or [""] * len(calls)
 
         def queue(client: Client) -> list[str]:
             return _queue(client, callee.group, [
                 dict(callee.task(client._link, "%s-%d" % (self._key[:20], i),
                                  call), caller=self._journal.caller)
-                for i, call in enumerate(calls, first)], bool(self._stored))
+                for i, call in enumerate(calls, first)
+                if not known[i - first]], bool(self._stored))
 
-        refs: list[str] = await self._with_client(queue)
+        queued = iter(await self._with_client(queue))
+        refs = [ref or next(queued) for ref in known]
         if "%s/%s" % (self._run.group, self._run.id) in refs:
             raise Refused({"unique": "the workflow itself owns this key, so it "
                                      "would wait for itself"})

@@ -20,12 +20,12 @@ _STATUSES = {"done": "COMPLETED", "failed": "FAILED", "again": "CONTINUED",
 
 
 def _step_read(head: str, text: str, children: str) -> dict[str, Any]:
-    _, kind, status, attempts, _, stop, _, name = head.split(" ", 7)
+    index, kind, status, attempts, _, stop, _, name = head.split(" ", 7)
     value = _object(text)
     if "signal" in value:
         value["result"] = value.pop("signal")
-    return {**value, "name": name, "kind": kind, "status": status,
-            "attempts": int(attempts), "stop": int(stop),
+    return {**value, "name": name, "index": int(index), "kind": kind,
+            "status": status, "attempts": int(attempts), "stop": int(stop),
             "children": children.split()}
 
 

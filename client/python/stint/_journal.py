@@ -113,6 +113,11 @@ class Journal:
         self.is_loaded = not run.task.get("workflow", {}).get("steps")
         #: The word by which children name this workflow.
         self.caller = ""
+        #: The index of each FAILED step, by its name.
+        self.failed: dict[str, int] = {}
+        #: For each step under way, 1 + the highest index of the failures that
+        #: the function had seen when the step began. A requeue keeps these.
+        self.seen: dict[str, int] = {}
         self._numbers = itertools.count()
         self._asked: dict[int, Put] = {}
 
@@ -157,12 +162,17 @@ class Journal:
             page = await self._exchange(
                 manner, '"op":"load","detail":"%s"' % page["next"])
             self.steps.update((step["name"], step) for step in page["steps"])
+        self.failed.update((name, step["index"])
+                           for name, step in self.steps.items()
+                           if step["status"] == "FAILED")
         self.is_loaded = True
 
     async def ask(self, manner: Manner, op: str, name: str, detail: str = "",
                   value: str = "", children: Sequence[str] = ()) -> Step:
         """Returns the step as it stands after the operation. `value` is the
         JSON of an object. The step may lack that value."""
+        if name in self.seen:
+            detail += " seen=%d" % self.seen[name]
         members = '"op":"%s","name":%s,"detail":"%s"' % (
             op, encode_basestring(name), detail)
         if value:
@@ -172,4 +182,6 @@ class Journal:
         answer = await self._exchange(manner, members)
         self.caller = answer.get("caller") or self.caller
         step: Step = answer["step"]
+        if step["status"] == "FAILED":
+            self.failed[name] = step["index"]
         return step

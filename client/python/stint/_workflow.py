@@ -26,9 +26,9 @@ from ._pause import Pause
 from ._registry import handlers
 from ._run import Run
 from ._signature import result_codec
+from ._turns import SETTLE_TURNS, Turns
 from ._values import Codec
 
-SETTLE_TURNS = 8
 _NAME = re.compile("[^#\\x00-\\x1f\\x7f\\ud800-\\udfff]+")
 _METHODS = {"step": "run.step", "sleep": "run.sleep", "signal": "run.wait_for",
             "call": "run.call or run.map"}
@@ -73,6 +73,9 @@ class Workflow:
         self._pause: Pause | None = None
         self._wait: tuple[str, str] | None = None  # the first kind and name
         self._unbegun: dict[str, Coroutine[Any, Any, Any]] = {}
+        self._turns: dict[asyncio.AbstractEventLoop, Turns] = {}
+        self._seen = 0  # see Journal.seen
+        self._has_ended = self._has_returned = False  # the function
 
     # ---- What all kinds of steps share --------------------------------------
 
@@ -117,21 +120,55 @@ class Workflow:
         if self._pause is None:
             with self._lock:
                 self._n_busy += 1
+            self.journal.seen[name] = self._seen
             try:
                 await self._prepare(manner, kind, name)
-                return await work(manner, name)
+                value = await (self._in_turn(name, work) if manner.is_async
+                               else work(manner, name))
+                self._note_outcome(name)
+                return value
+            except StepFailed:
+                self._note_outcome(name)
+                raise
             except Waits:
                 self._note_wait(kind, name)
             except Trouble as why:
                 self._stop(name, _outcome.final(why.error) if why.is_final
                            else why.error)
             finally:
+                del self.journal.seen[name]
                 with self._lock:
                     self._n_busy -= 1
                 if not self._n_busy:
                     self._tell()
         await self._settle(manner)
+        if self._has_returned and manner.is_async:
+            raise asyncio.CancelledError  # nobody awaits this branch
         raise self._stop(name).exception()
+
+    def _note_outcome(self, name: str) -> None:
+        """Is told that the function gets the outcome of a step. After the
+        function has ended, a branch that goes on can only be acting on that."""
+        with self._lock:
+            self._seen = max(0 if self._has_ended else self._seen,
+                             self.journal.failed.get(name, -1) + 1)
+
+    async def _in_turn(self, name: str, work: Work) -> Any:
+        loop, stored = asyncio.get_running_loop(), self.journal.steps.get(name)
+        turns = self._turns.get(loop) or self._turns.setdefault(loop, Turns())
+        if stored and stored["status"] in ("COMPLETED", "FAILED"):
+            await turns.take(stored)
+            return await work(AWAITING, name)
+        if self.journal.steps:  # a branch that has lost a race may be cancelled
+            await turns.take(None)
+            self.journal.check()
+        try:
+            value = await work(AWAITING, name)
+        except StepFailed:
+            await turns.take(None)
+            raise
+        await turns.take(None)
+        return value
 
     async def _settle(self, manner: Manner) -> None:
         """Lets the other branches of a gather or a TaskGroup go on until they
@@ -219,12 +256,15 @@ class Workflow:
         if self.run.is_cancelled() or isinstance(
                 raised, (KeyboardInterrupt, GeneratorExit)):
             return
+        self._has_ended = True
+        self._has_returned = raised is None and self._pause is None
         await self._until(manner, self.is_idle)
         for made in self._unbegun.values():
             made.close()
-        if self._wait is not None and raised is None:
-            self._stop(self._wait[1])
         self.enforce_pause(raised)
+        if self._wait is not None and raised is None:
+            self.run.log("stint: %s has returned while step %s waits, and ends "
+                         "without it." % (self.run.function, self._wait[1]))
         if forgotten and raised is None:
             raise _outcome.final(RuntimeError(
                 "step %s has not run: in an async def, await it"
@@ -251,6 +291,11 @@ class Workflow:
                         "async def"))
                 value = await value
             return value
+        except SystemExit as e:  # it ends the step, not the workflow
+            self.journal.check()
+            if e.code is None or e.code == 0:
+                return None
+            raise RuntimeError("it has called sys.exit(%r)" % (e.code,)) from e
         finally:
             _inside.reset(token)
 
@@ -265,6 +310,9 @@ class Workflow:
                     codec, await self._call(manner, name, fn, args, vars))
             except Exception as e:
                 cause = e
+            except asyncio.CancelledError:
+                self._note_cancel(name)
+                raise
             took = "%d" % ((time.monotonic() - start) * 1000)
             if cause is not None:
                 step = await self._fail(manner, name, took, cause)
@@ -277,6 +325,12 @@ class Workflow:
             raise StepFailed(name, step["error"],
                              step.get("error_class")) from cause
         return decoded(codec, name, step.get("result"))
+
+    def _note_cancel(self, name: str) -> None:
+        if not self.run.is_cancelled():
+            self.run.log("stint: step %s was cancelled and is not stored, so a "
+                         "replay may begin it again. A timeout belongs inside "
+                         "the step." % name)
 
     async def _fail(self, manner: Manner, name: str, took: str,
                     e: Exception) -> Step:
@@ -316,4 +370,8 @@ def _stored_form(codec: Codec, value: Any) -> tuple[str, Any]:
                         % (size, RESULT_BYTES_MAX))
         return text, codec.decode(json.loads(text))
     except Unfit as why:  # another try would repeat what the step has done
-        raise _outcome.final(TypeError("the result %s" % why)) from None
+        hint = (". To keep such a type, annotate what the step's function "
+                "returns" if codec.is_plain and "JSON cannot" in str(why)
+                else "")
+        raise _outcome.final(
+            TypeError("the result %s%s" % (why, hint))) from None

@@ -344,6 +344,12 @@ class Steps(Case):
                 self.assertIn(text, e.error)
                 self.assertEqual(e.task["times_failed"], 1)
 
+    def test_sys_exit_ends_only_the_step(self):
+        e = self.failure(self.queue(lambda run: [
+            note(run.step("a", sys.exit, 0)), run.step("b", sys.exit, 2)]))
+        self.assertEqual(done, [None])
+        self.assertRegex(e.error, r"step b failed: .*sys.exit\(2\)")
+
     def test_a_cancelled_run_begins_no_step(self):
         def slow(run):
             try:
@@ -494,6 +500,107 @@ class AtOnce(Case):
             self.assertIn("step a failed", self.failure(job).error)
             self.assertEqual(done.count("slow"), 1)
             self.assertIn("b COMPLETED", self.steps(job))
+
+    def test_a_requeue_repeats_the_failures_beside_other_steps(self):
+        async def chain(run):
+            await run.step("b", asyncio.sleep, 0.01)
+            return await run.step("charge", note, "charge")
+
+        async def steps(run):
+            return await asyncio.gather(run.step("a", double, 1), chain(run),
+                                        run.step("c", double, 2))
+
+        async def calls(run):
+            return await asyncio.gather(run.call("a", double, 1), chain(run),
+                                        run.call("c", double, 2))
+
+        for fn in steps, calls:
+            done.clear()
+            broken.update((1, 2))
+            job = self.queue(fn)
+            self.failure(job)
+            broken.clear()
+            self.client.requeue_task(job.id)
+            self.assertEqual(job.get(), [2, "charge", 4])
+            self.assertEqual(done.count("charge"), 1)
+
+    def test_a_workflow_ends_without_a_wait_that_it_has_left(self):
+        async def undoes(run):
+            try:
+                await asyncio.gather(run.call("a", double, 1),
+                                     run.wait_for("approve"))
+            except StepFailed:
+                await run.step("undo", note, "undo")
+                if len(done) == 2:
+                    raise
+                return "undone"
+
+        broken.add(1)
+        job = self.queue(undoes)
+        self.failure(job)
+        self.assertIn("keeps the failure of step a",
+                      str(self.client.why(job.id)))
+        note("requeued")
+        self.client.requeue_task(job.id)
+        self.assertEqual((job.get(), self.passed()), ("undone", 0))
+        self.assertEqual(done, [1, "undo", "requeued"])
+        self.assertNotIn("caught the pause", self.output(job))
+
+    def test_a_race_of_steps_keeps_its_winner(self):
+        async def slow(gate):
+            note("slow")
+            await gate.wait()
+            return "slow"
+
+        async def race(run, cancels):
+            gate = asyncio.Event()
+            won, (lost,) = await asyncio.wait(map(asyncio.ensure_future, (
+                run.step("slow", slow, gate), run.step("fast", str, "fast"))),
+                return_when=asyncio.FIRST_COMPLETED)
+            note(won.pop().result())
+            (lost.cancel if cancels else gate.set)()
+            await run.sleep("s", 1)
+
+        for cancels in False, True:
+            done.clear()
+            job = self.queue(race, cancels)
+            job.get()
+            self.assertEqual(done, ["slow", "fast", "fast"])
+            self.assertEqual("was cancelled" in self.output(job), cancels)
+
+    def test_a_child_holds_up_no_other_branch(self):
+        async def after(run, name, wait):
+            await wait
+            await run.step(name, lambda: note(self.passed()))
+
+        async def branches(run, has_waits):
+            late = double.options(start_time="+1d", group="other")
+            await asyncio.gather(
+                after(run, "a", run.call("late", late, "x")),
+                after(run, "b", run.call(
+                    "soon", double.options(start_time="+10s"), "x")),
+                *([after(run, "c", run.sleep("s", 60)),
+                   after(run, "d", run.wait_for("w"))] if has_waits else []))
+
+        for has_waits, times in (False, [10]), (True, [10, 60, 100]):
+            done.clear()
+            self.start, job = self.t.now, self.queue(branches, has_waits)
+            self.t.advance(100)
+            self.client.signal_task(job.id, name="w")
+            job.get()
+            self.assertEqual([one for one in done if one != "x"],
+                             [*times, 86400])
+
+    def test_progress_beside_a_step_gives_it_no_more_retries(self):
+        async def ticks(run):
+            for _ in range(8):
+                await run.sleep("s", 1)
+
+        async def both(run):
+            await asyncio.gather(ticks(run), run.step("a", fail))
+
+        self.failure(self.queue(both, retry_failed=3))
+        self.assertEqual(done, ["boom"] * 4)
 
     def test_a_race_of_waits_gets_a_warning(self):
         async def race(run):
@@ -659,6 +766,33 @@ class Children(Case):
             own = double.options(unique="k", on_duplicate=how)
             self.assertIn(text, self.failure(self.queue(
                 lambda run, own=own: run.call("c", own, 1), unique="k")).error)
+
+    def test_a_shared_child_outlives_a_stop_and_its_result_ttl(self):
+        once = double.options(unique=True, start_time="+1m", result_ttl=1)
+        first, second = [self.queue(lambda run: run.call("c", once, 1))
+                         for _ in range(2)]
+        self.t.run()
+        self.client.stop_task(first.id)
+        self.assertEqual(second.get(), 2)
+
+        async def waits(run):
+            return await run.map("m", flow.options(unique=True, result_ttl=1),
+                                 [5, 86400])
+
+        job = self.queue(waits)
+        body.side_effect = lambda run, *s: (run.sleep("s", *s) if s
+                                            else waits(run))
+        flow.options(unique=True, result_ttl=1, priority=9).delay(5)
+        self.assertEqual(job.get(), [None, None])
+
+    def test_a_requeue_queues_a_deleted_child_anew(self):
+        job = self.queue(lambda run: run.map(
+            "m", double.options(start_time="+1h"), [1, 2, 3]))
+        self.t.run()
+        self.client.delete_task(self.children(job)[1])
+        self.assertIn("GONE", self.failure(job).error)
+        self.client.requeue_task(job.id)
+        self.assertEqual((job.get(), sorted(done)), ([2, 4, 6], [1, 2, 3]))
 
     def test_children_share_a_limit_and_a_batch_with_their_workflow(self):
         self.client.set_limit("one", running=1)

@@ -179,7 +179,7 @@ local function reopen(w, id, r, mark, reset, now)
     if starts_over then
         steps.drop(w, id, r)
     elseif r.step_count then
-        workflows.reopen(w, id, r)
+        workflows.reopen(r)
         -- The keys of the steps contain the time for which the run was planned.
         r.planned = (r.has_cronline or r.repeats) and planned
     end
@@ -235,6 +235,7 @@ return function(KEYS, ARGV)
     if not r.start_time then -- Then r.next stands for it, and is about to change.
         queued.keep(id, r)
     end
+    r.next = r.listens and now or r.next -- The workflow has to requeue its called tasks.
     moves.requeue(w, id, r, r.awaits and math.max(r.next, now) or now, task, now_us % 1000)
 
     refusal = r.has_children and dependencies.end_life(w, id, old_status, now, now_us)

@@ -60,6 +60,7 @@
 local protocol = require 'base.protocol'
 local writer = require 'base.writer'
 local request = require 'task.request'
+local callers = require 'features.callers'
 local hooks = require 'features.hooks'
 local kept_ids = require 'features.kept_ids'
 local owners = require 'features.owners'
@@ -109,6 +110,13 @@ return function(KEYS, ARGV)
     store.all_tasks(w, q)
     parents.link_children(w, q)
     writer.flush(w, now)
+    if q.shared then -- This reads records that the call may have written.
+        w = hooks.writer(base, 'queue_task')
+        for id, caller in pairs(q.shared) do
+            callers.share(w, id, caller or nil)
+        end
+        writer.flush(w, now)
+    end
     if waiter then
         watch.post(base, waiter, q.ids[1])
     elseif q.declaration then

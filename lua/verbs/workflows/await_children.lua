@@ -83,6 +83,7 @@ function verb.apply(c)
     if open[1] then
         dependencies.link_later(w, c.now, c.id, open, '@' .. r.waiting_since)
     end
+    local n_new = #near + #open
     link_near(c, near, open)
     for _, ref in ipairs(open) do
         put(w, 'SADD', w.base .. keys.PARENTS_OF .. c.id, ref)
@@ -92,7 +93,7 @@ function verb.apply(c)
         r.has_many_parents = nil
     end
     r.waiting_since = r.open_parents and r.waiting_since
-    workflows.note_wait(w, c.id, r, c.step, c.now)
+    workflows.note_wait(w, c.id, r, c.step, #open < n_new and c.now or nil)
 end
 
 return function(KEYS, ARGV)

@@ -38,23 +38,33 @@ function verb.read(detail)
         and {ms = tonumber(ms) or 0, is_final = advice ~= ''} or nil
 end
 
+-- Returns true if the step has a retry left after so many tries. The task's count of failures is
+-- not enough for a step that runs beside others, because their progress resets that count.
+local function has_retry(r, step, tries)
+    local is_alone = step.index + 1 == tonumber(r.step_count) and not r.open_failure
+    local retries = tonumber(r.retry_failed or 0)
+    return series.has_retry(r) and (is_alone or retries < 0 or tries <= retries)
+end
+
 -- Returns true if a later run is to repeat the step. A stop may itself have caused the error.
-local function is_retried(c)
+local function is_retried(c, tries)
     return c.r.stopping or not c.detail.is_final
-        and (series.has_retry(c.r) or breaker.would_spare(c.w, c.id, c.r, c.now))
+        and (has_retry(c.r, c.step, tries) or breaker.would_spare(c.w, c.id, c.r, c.now))
 end
 
 function verb.apply(c)
     local r, step = c.r, step_verbs.step_of(c, 'step', c.now - c.detail.ms)
-    if step.kind == 'step' and step.mark == r.fence then
+    local fence, requeues, tries = string.match(step.mark or '', '^(%d+)%.(%d+)%.(%d+)$')
+    if step.kind == 'step' and fence == r.fence then
         return -- This run has already told of this failure.
     end
-    r.failed_step = step.index
+    r.failed_step, tries = step.index, requeues == (r.requeues or '0') and tries + 1 or 1
     if step.kind == 'step' then
         step.attempts = step.attempts + 1
     end
-    if step.kind == 'step' and is_retried(c) then
-        step.status, step.stop, step.mark = 'RETRYING', math.max(c.now, step.start), r.fence
+    if step.kind == 'step' and is_retried(c, tries) then
+        step.status, step.stop = 'RETRYING', math.max(c.now, step.start)
+        step.mark = string.format('%s.%s.%d', r.fence, r.requeues or '0', tries)
         journal.set_value(c.w, c.id, r, step, c.value)
         journal.save(c.w, c.id, step)
     else
