@@ -155,6 +155,13 @@ def holds_late(self, gate):
     return _hold(self.request.id, gate)
 
 
+@app.task(name="holds_and_retries", bind=True)
+def holds_and_retries(self, gate):
+    if _hold(self.request.id, gate) == 1:
+        raise self.retry(countdown=0)
+    return self.request.retries
+
+
 @app.task(name="tidies", soft_time_limit=0.5)
 def tidies():
     try:

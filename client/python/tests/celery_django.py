@@ -53,6 +53,16 @@ def start_tracing(**_):
     CeleryInstrumentor().instrument()
 
 
+@signals.task_revoked.connect
+def connects_for_a_revocation(**_):
+    note("was closed", connects.run(None)[0])
+
+
+@signals.heartbeat_sent.connect
+def connects_for_a_heartbeat(**_):
+    note("was closed at a heartbeat", connects.run(None)[0])
+
+
 @app.task(name="connects")
 def connects(value):
     from django.db import connection

@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: MIT
-"""A broker behind TLS, and one behind a sentinel. Results and notes stay
-in the plain Redis of the other tests."""
+"""A broker behind TLS, one behind a sentinel, and one that restarts. The
+notes stay in the plain Redis of the other tests."""
 import socket
 import subprocess
 
 import celery
-from celery_tools import FOLDER, URL, WAIT_S, Case, flush
+import redis
+from celery_tools import FOLDER, URL, WAIT_S, Case, flush, shop
 
 import stint
 
@@ -30,6 +31,7 @@ class Servers(Case):
                 return probe.connect_ex(("127.0.0.1", port)) == 0
 
         self.until(listens)
+        return server
 
     def use(self, stint_url, **settings):
         """Sends a task in each way, and commands."""
@@ -52,6 +54,43 @@ class Servers(Case):
                 client.wait([moved.id, sent.id, later.id], WAIT_S),
                 {moved.id: "COMPLETED", sent.id: "COMPLETED",
                  later.id: "STOPPED"})
+
+    def test_runs_that_end_while_redis_is_away_wait_for_it(self):
+        flush()
+        port = free_port()
+        url = "redis://127.0.0.1:%d/0" % port
+        settings = f"port {port}\ndbfilename {port}.rdb\nsave 3600 1\n"
+        server = self.serve(port, settings)
+        app = celery.Celery(broker=url, set_as_current=False)
+        app.conf.broker_transport = "stint.celery:Transport"
+        self.addCleanup(app.close)
+        redis.Redis.from_url(url).set("celery-taskset-meta-parts.s", 1)
+        held = [app.send_task("holds_and_retries", ["gate"]),
+                app.send_task("holds", ["gate"],
+                              chain=[app.signature("marks", ["chain"])]),
+                app.send_task("holds", ["gate"], group_id="parts",
+                              group_index=0, chord=app.signature(
+                                  "marks", ["chord"], immutable=True,
+                                  task_id="body"))]
+        worker = self.start("--concurrency", "3", settings=repr({
+            "broker_url": url, "result_backend": url,
+            "broker_transport_options": {"max_retries": 0}}))
+        self.until(lambda: all(map(self.runs, held)))
+        server.terminate()
+        server.wait()
+        shop.note("gate")
+        self.until(lambda: all(any(
+            "ForkPoolWorker-%d]" % n in line and "waits for Redis" in line
+            for line in worker.log().splitlines()) for n in (1, 2, 3)))
+        self.serve(port, settings)
+        self.addCleanup(worker.end)  # before its Redis
+        with stint.Client(url) as client:
+            self.assertEqual(
+                set(client.wait([one.id for one in held], WAIT_S).values()),
+                {"COMPLETED"}, worker.log())
+        self.until(lambda: shop.noted(1) and shop.noted("chord"))
+        self.assertEqual([shop.noted(1), shop.noted("chord")], [["chain"], [1]])
+        self.assertEqual([self.runs(one) for one in held], [2, 1, 1])
 
     def test_tls(self):
         port, key, certificate = free_port(), FOLDER / "key", FOLDER / "crt"

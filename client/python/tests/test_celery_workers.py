@@ -182,12 +182,32 @@ class Workers(Case):
                 "shop.department.tasks.number_%d" % n)), n)
         self.assertGreater(client.workers()[0]["functions"].count(","), 2000)
 
+    def test_a_reload_warns_of_a_new_queue(self):
+        file = FOLDER / "queues"
+        file.write_text("celery")
+        worker = self.start("--concurrency", "1", settings="""{"task_queues":
+            [Queue(name) for name in open(%r).read().split()]}""" % str(file))
+        self.assertEqual(self.get(shop.add.delay(1)), 1)
+        self.until(client.workers)
+        self.assertNotIn("Restart it", worker.log())
+        file.write_text("celery mail")
+        worker.process.send_signal(signal.SIGHUP)
+        self.until(lambda: "Restart it to serve mail." in worker.log())
+
     def test_django_sentry_and_opentelemetry(self):
         self.start("--concurrency", "1", app="celery_django",
                    DATABASE=str(FOLDER / "db"))
         for _ in range(2):  # the fix-up closes the connection in between
             self.assertEqual(self.get(shop.app.send_task(
                 "connects", [{1}], serializer="pickle")), [True, "{1}"])
+        for n in 1, 2:  # so do both threads of the listener
+            shop.app.send_task("outer", countdown=3600).revoke()
+            self.until(lambda n=n: len(shop.noted("was closed")) == n)
+            self.until(lambda: not shop.notes.exists(
+                "stint-celery:searching:celery"))
+        self.assertEqual(shop.noted("was closed"), [True, True])
+        self.until(lambda: len(shop.noted("was closed at a heartbeat")) > 1)
+        self.assertTrue(all(shop.noted("was closed at a heartbeat")))
         inner = self.get(shop.app.send_task("outer"))
         self.ends(inner, "FAILED")
         self.assertEqual(shop.noted("sentry"), [["KeyError", inner]])

@@ -19,6 +19,7 @@ from celery.utils.collections import AttributeDict
 
 from . import _commands, _endings, _moving, _names
 from ._node import Node, connect
+from ._outages import close_databases
 from ._revoked_before import RevokedBefore
 
 TICK_S = 1.0
@@ -86,6 +87,7 @@ class Listener:
 
             def answer(body: Any, message: Any) -> None:
                 node.app.clock.forward()
+                close_databases()
                 mailbox.handle_message(body, message)
 
             mailbox.listen(callback=answer)
@@ -103,6 +105,7 @@ class Listener:
                     tick_at = 0 if self._tick(channel) else tick_at
                 except Exception as why:
                     _log.error("%s tries again: %r", node, why)
+                close_databases()
 
     def _tell_endings(self, goes_on: Callable[[], bool]) -> None:
         """Has a thread of its own, because commands must not wait for it."""
@@ -110,6 +113,7 @@ class Listener:
         while goes_on():
             node.may_have_endings.clear()
             _endings.tell(node)
+            close_databases()
             node.may_have_endings.wait(TICK_S)
 
     def run(self, goes_on: Callable[[], bool]) -> None:

@@ -19,7 +19,7 @@ from celery.utils.time import RATE_MODIFIER_MAP, rate
 from celery.worker.request import Request
 
 from .. import NotFound, current_run, task
-from . import _beat, _names, _revoking, _sending, _unheeded
+from . import _beat, _names, _outages, _revoking, _sending, _unheeded
 from ._broker import Broker
 from ._running import Delivery, guard
 from ._transport import Transport
@@ -140,6 +140,7 @@ class Node:
 
     def build_tracers(self) -> None:
         """Sentry replaces build_tracer, so it is looked up only now."""
+        _outages.make_runs_wait()
         for name, one in self.app.tasks.items():
             guard(one)
             one.__trace__ = trace.build_tracer(name, one, self.app.loader,
@@ -225,6 +226,15 @@ class Node:
             return
         for owner in self._schedules:
             _beat.withdraw(self.broker.client, owner)
+
+    def warn_of_new_queues(self) -> None:
+        """A reload loads the application again, but the worker keeps its
+        groups."""
+        for row in self.broker.client.workers():
+            if self.is_named(row["name"]) and row["status"] != "DEAD" and (
+                    new := set(self.groups) - set(row["groups"].split(","))):
+                _log.warning("A reload does not change the worker's queues. "
+                             "Restart it to serve %s.", ", ".join(sorted(new)))
 
     def warn(self, early: dict[str, str]) -> None:
         """Logs what the application may expect, and does not get. `early` has

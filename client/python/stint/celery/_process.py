@@ -31,6 +31,7 @@ from celery.utils.nodenames import default_nodename, gethostname
 from .. import Unreachable, on_start, on_stop, run
 from ._listening import Listener
 from ._node import Node
+from ._outages import close_databases
 from ._unheeded import early_settings
 
 STOP_S = 4.0  # for the handlers of worker_shutdown; Stint waits five seconds
@@ -155,7 +156,9 @@ def serve(app: Any, name: str | None, level: str,
     # comes, and the listener declares them.
     with contextlib.suppress(OperationalError, RedisError, Unreachable):
         listener.declare()
+        node.warn_of_new_queues()
     node.disconnect()
+    close_databases()  # the listener must not share them
     for stream in (sys.__stdout__, sys.__stderr__):
         if stream is not None:
             stream.flush()

@@ -36,6 +36,7 @@ from celery.worker import state as worker_state
 from .. import Cancelled, NoRetry, Retry, Run
 from . import _duplicates, _message, _names, _revoking, _sending, _time_limits
 from ._message import ENVELOPE, Message
+from ._outages import close_databases, patiently
 from ._request import request_of, tell_failure, tell_revoked
 
 if TYPE_CHECKING:
@@ -159,8 +160,9 @@ class Delivery:
         """Ends a run whose function has not succeeded."""
         if self.retry is not None:
             eta = _message.eta_of(self.retry, self.node.app)
-            if eta is None or (
-                    _revoking.is_revoked(self.node.broker, self.request.id)
+            if eta is None or patiently(
+                    lambda: _revoking.is_revoked(self.node.broker,
+                                                 self.request.id)
                     and not self._is_pardoned()):
                 raise Retry(error)
             raise Retry(error, after=max(0, eta.timestamp() - time.time()))
@@ -168,7 +170,8 @@ class Delivery:
             self._save(retry=self.state.get("retry"), again=True,
                        lost=self.state.get("lost"))
             raise Retry(error)
-        if self.has_more_runs and self.node.has_breaker(self.run.group):
+        if self.has_more_runs and patiently(
+                lambda: self.node.has_breaker(self.run.group)):
             # A breaker counts no final error.
             self._save(failed=error[:10_000], told=self.is_told)
             raise Retry(error)
@@ -176,7 +179,8 @@ class Delivery:
 
     def _end_stopped(self, why: str) -> NoReturn:
         self._save(told=True)
-        _revoking.stop_now(self.node.broker, self.run.group, self.run.id)
+        patiently(lambda: _revoking.stop_now(self.node.broker, self.run.group,
+                                             self.run.id))
         raise NoRetry(why)
 
     def _end_timed_out(self) -> NoReturn:
@@ -216,6 +220,7 @@ class Delivery:
     def _is_settled(self, mark: str) -> bool:
         """Returns False if the function has to be called, and True if it has
         succeeded before. Otherwise it ends the run."""
+        close_databases()
         status, why = self._end_of(mark)
         if status == "STOPPED":
             return False  # someone has stopped the task, and requeued it
@@ -359,6 +364,7 @@ class Delivery:
         except Exception as e:
             logging.getLogger("stint.celery").exception(
                 "Task %s[%s] could not be handled", self.task.name, self.run.id)
+            close_databases()
             if self.request is not None and self.request.time_start:
                 self._end_failed(_text_of(e))
             if self.run.attempt > 2 * LOST_MAX + _retries(self.request):
