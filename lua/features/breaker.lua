@@ -31,6 +31,7 @@ local turns = require 'base.turns'
 local writer = require 'base.writer'
 local put = require('base.writer').put
 local moves = require 'task.moves'
+local recent = require 'task.recent'
 local events = require 'features.events'
 local limits = require 'features.limits'
 local measures = require 'features.measures'
@@ -287,6 +288,11 @@ function breaker.note_run(w, id, r, result, now, outcome)
         if costs_attempt then
             return false
         end
+        if recent.is_schedule(r) then
+            r.owed_since = r.owed_since or num(math.min(r.next, r.start))
+            recent.note_error(r, result.digest, now)
+            recent.note(r, result.status, now, true)
+        end
         measures.tally(result, r.start, now)
         moves.add_to_history(w, id, r, result.status, now, outcome)
         r.stop = now
@@ -298,13 +304,20 @@ function breaker.note_run(w, id, r, result, now, outcome)
     return false
 end
 
--- ---- For wake ---------------------------------------------------------------------
+-- ---- For wake and the counts ------------------------------------------------------
 
--- Returns true if the task is going to run again unless somebody prevents it.
-local function is_alive(base, id)
+-- Returns the task's record if it is going to run again unless somebody prevents it.
+local function live_record(base, id)
     local text = redis.call('HGET', base .. keys.STATE, id)
     local r = text and records.decode(text)
-    return r and not ENDED[r.status] and not r.disabled
+    return r and not ENDED[r.status] and not r.disabled and r
+end
+
+-- Returns how long a breaker has been open if its last trial is under way or has failed, or else 0.
+-- A failed trial makes its task due anew, so the times of the held tasks do not show this wait.
+function breaker.wait_in_trials(base, b, now)
+    local r = b.is_open and b.last and live_record(base, b.last)
+    return r and (r.free_failures or r.trial) and math.max(now - b.since, 0) or 0
 end
 
 -- Deletes the breakers that hold no task and are not needed any more, and flushes the writer. A
@@ -321,7 +334,8 @@ function breaker.tidy(w, now)
     for _, fn in ipairs(all) do
         local b = all[fn]
         local is_idle = b.is_open and (now >= b.at + window or now < b.at)
-        if not next(b.sets) and (b.is_over or is_idle and not is_alive(base, b.last or b.id)) then
+        if not next(b.sets)
+            and (b.is_over or is_idle and not live_record(base, b.last or b.id)) then
             put(w, 'HDEL', base .. keys.BREAKERS, fn)
             if b.is_open then
                 tell_switch(w, fn, b, false)

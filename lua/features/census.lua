@@ -168,6 +168,11 @@ function census.count_tasks(base, now, wants_dormant)
         c.limited = c.limited + redis.call('ZCARD', base .. keys.LINE_OF .. line)
     end
     local held_for = longest_hold(base, now, parked, lines)
+    breakers = breakers or (tonumber(redis.pcall('HLEN', base .. keys.BREAKERS)) or 0) > 0
+        and breaker.read_breakers(base, now)
+    for _, fn in ipairs(breakers or {}) do
+        held_for = math.max(held_for, breaker.wait_in_trials(base, breakers[fn], now))
+    end
     if held_for > 0 then
         c.oldest = math.min(c.oldest or now, now - held_for)
     end

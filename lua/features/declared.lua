@@ -97,13 +97,20 @@ function declared.copy(r, new, names)
     end
 end
 
+-- Returns true if a run of a schedule is due and has not started. A stopped schedule counts only
+-- with missed=all, so that whoever resumes it can be told from when on it skips runs.
+local function has_due_run(r, now)
+    return recent.is_schedule(r) and r.next <= now and r.dropped_due ~= num(r.next)
+        and r.status ~= 'RUNNING' and (r.status ~= 'STOPPED' or series.runs_each_match(r))
+end
+
 -- Returns when the next run is due under the new definition, or nil if its time does not
--- change. A retry or a step that is waiting keeps its time, unless the start_time has
--- changed.
+-- change. A run that is due, and a retry or a step that is waiting, keep their time unless the
+-- start_time has changed.
 function declared.next_due(r, task, new, now)
     if new.is_restarted then
         return new.next
-    elseif r.status ~= 'RUNNING'
+    elseif has_due_run(r, now) or r.status ~= 'RUNNING'
         and (r.awaits or r.times_failed ~= r.earlier_failures or r.suspect_losses or r.losses) then
         return nil
     elseif declared.cronline(r, task) ~= declared.cronline(new, new.task) then

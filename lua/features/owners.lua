@@ -246,6 +246,16 @@ local function read_word(word)
     return i == #CARRIED and tonumber(old.next) and tonumber(old.start) and old
 end
 
+-- Returns when the new record is due if it cannot take that time from the old one. The matches
+-- since an unchanged start_time have had their runs, so a worker skips to the next one.
+local function first_due(r, old, now)
+    if r.has_cronline and r.next < now and r.start_time == old.start_time then
+        r.dropped_due = num(now)
+        return now
+    end
+    return r.next
+end
+
 -- Lets the new record go on where the old one has left off. Returns the end state if the schedule
 -- stays ended, or else nil and when it is due.
 local function take_over(r, task, old, now)
@@ -259,11 +269,16 @@ local function take_over(r, task, old, now)
     elseif has_same_rhythm and not ENDED[old.status] then
         r.times_failed, r.earlier_failures = old.times_failed, old.earlier_failures
         r.start_time, r.planned = old.start_time or r.start_time, old.planned
-        return nil, old.next == UNPLANNED and r.next or tonumber(old.next)
-    elseif not r.has_cronline and r.start > 0 and not ENDED[old.status] then
+        return nil, old.next == UNPLANNED and first_due(r, old, now) or tonumber(old.next)
+    elseif ENDED[old.status] or tonumber(r.start_time) > now then
+        return nil, first_due(r, old, now)
+    elseif old.next ~= UNPLANNED and tonumber(old.next) <= now then -- A due run still happens.
+        r.start_time = num(math.min(tonumber(r.start_time), tonumber(old.start_time or now)))
+        return nil, tonumber(old.next)
+    elseif not r.has_cronline and r.start > 0 then
         return nil, math.max(r.next, series.next_run(r, now))
     end
-    return nil, r.next
+    return nil, first_due(r, old, now)
 end
 
 -- Applies the message "moved" from the schedule `from`, which is PART/ID. A message that arrives

@@ -6,7 +6,8 @@
 --                 status, and its duration in ms, or in seconds with an s. A failed run that was
 --                 retried has its letter in lower case
 --   succeeded_at  when the last successful run ended
---   owed_since    when the first run after that success began, if that run did not succeed
+--   owed_since    when the first run after that success began, if that run did not succeed. For a
+--                 trial of a breaker, it is when that run was due
 --   first_failure  the digest of the last error, and when and in which release it first came
 --
 -- Workers refuse a record with a field of over 150 bytes. So an entry has at most seven.

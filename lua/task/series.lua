@@ -16,12 +16,20 @@ local LOST_MAX = 3   -- the default of max_crashes
 
 local series = {}
 
+-- Returns true if the task has the option missed=all.
+function series.runs_each_match(r)
+    return r.missed == '1'
+end
+
 -- Returns when the next run of the series is due. Lua in Redis knows no time zones, so the
 -- worker works out the next match of a cronline, and reports it as `next_match`.
 function series.next_run(r, now, next_match)
     local period = tonumber(r.period or PERIOD)
     if r.moved_due then
-        return tonumber(r.moved_due)
+        -- With missed=all, a match of the old cronline that is due already still gets its run.
+        local is_owed = next_match and series.runs_each_match(r) and next_match <= now
+            and next_match >= tonumber(r.start_time)
+        return math.min(tonumber(r.moved_due), is_owed and next_match or math.huge)
     elseif r.has_cronline and next_match then
         return next_match
     elseif r.prevent_drift then

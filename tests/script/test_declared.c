@@ -141,9 +141,11 @@ static int is_moved(const char *before, const char *after)
     const char *rules =
         "repeats=0 cron=1 declare=5 begin=5 match=1000000000777";
     rules_clean(NULL);
-    EXPECT(CREATED, "queue_task", "0", "a", "f", "5", "", rules, before);
+    /* A run that is already due would keep its time. */
+    EXPECT(CREATED, "queue_task", "0", "a", "f", "1000000000555", "", rules,
+           before);
     EXPECT(CHANGED, "queue_task", "0", "a", "f", "5", "", rules, after);
-    return rules_number("a", "next") != 5;
+    return rules_number("a", "next") != RULES_START + 555;
 }
 
 TEST(test_a_cronline_is_found_however_it_is_written)

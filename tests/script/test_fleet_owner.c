@@ -39,6 +39,20 @@ TEST(test_an_earlier_set_comes_back_only_on_purpose)
     assert_string_equal(begin("b", "v3", "", "x/main"), "SUPERSEDED");
 }
 
+TEST(test_a_caller_without_a_release_undoes_nothing)
+{
+    begin("a", "v1", "", "x/main");
+    begin("b", "v2", "", "x/main");
+    ASSERT_NO_WRITE(
+        assert_string_equal(begin("a", "", "", "x/main"), "SUPERSEDED"));
+    assert_string_equal(begin("b", "", "", "x/main"), "OK");
+    assert_string_equal(begin("b", "v2", "", "x/main"), "OK");
+    EXPECT("OK", "fleet_owner", "forget", "shop");
+    assert_string_equal(begin("a", "", "", "x/main"), "OK");
+    assert_string_equal(begin("b", "", "", "x/main"), "SUPERSEDED");
+    assert_string_equal(begin("b", "v2", "", "x/main"), "SUPERSEDED");
+}
+
 TEST(test_an_empty_set_removes_nothing_by_mistake)
 {
     assert_string_equal(begin("0", "", "", ""), "OK");

@@ -14,7 +14,7 @@ struct order {
 };
 
 struct play {
-    int has_cronline, has_other_args, ends_at_failure;
+    int has_cronline, has_other_args, ends_at_failure, runs_all;
     int64_t pause;
 };
 
@@ -25,15 +25,16 @@ static const char *time_text(int64_t ms)
 
 static const char *declare(const struct play *p, const char *more)
 {
-    const char *rhythm =
-        p->has_cronline ? rules_text("cron=1 match=%s", time_text(p->pause))
-                        : rules_text("period=%d", (int)p->pause);
+    int64_t match = rules_now - RULES_START + p->pause;
+    const char *rhythm = p->has_cronline
+                             ? rules_text("cron=1 match=%s", time_text(match))
+                             : rules_text("period=%d", (int)p->pause);
     return ASK(
-        "queue_task", "0", "a", "f", time_text(p->has_cronline ? p->pause : 0),
-        "",
-        rules_text("repeats=0 begin=%s %s%s declare=+0%s %s", time_text(0),
+        "queue_task", "0", "a", "f", time_text(p->has_cronline ? match : 0), "",
+        rules_text("repeats=0 begin=%s %s%s declare=+0%s%s %s", time_text(0),
                    rhythm, p->ends_at_failure ? "" : " onward=1",
-                   p->has_other_args ? " anew=1" : "", more),
+                   p->has_other_args ? " anew=1" : "",
+                   p->runs_all ? " missed=1" : "", more),
         rules_text("{\"args\":[%d],\"cronline\":\"%d\"}", p->has_other_args,
                    p->has_cronline ? (int)p->pause : 0));
 }
@@ -90,6 +91,9 @@ static void step_take(struct play *p, const char *step)
         assert_string_equal(rules_assign("w1", 1, 0, "f"), "a");
     } else if (IS("COMPLETED") || IS("FAILED") || IS("STOPPED")) {
         run_end(p, step);
+    } else if (IS("wait")) { /* until the next run is overdue */
+        rules_now += 2 * OLD;
+        ASK("heartbeat", "w1", "999999999", "0");
     } else if (IS("lose")) {
         EXPECT("1 0", "recover", "9", "0", "w1", "");
     } else if (IS("stop")) {
@@ -109,7 +113,9 @@ static void step_take(struct play *p, const char *step)
     } else if (IS("arrive")) {
         move_end();
     } else { /* The other steps change the file, but not Redis. */
-        assert_true(IS("times") || IS("back") || IS("args") || IS("end"));
+        assert_true(IS("times") || IS("back") || IS("args") || IS("end") ||
+                    IS("all"));
+        p->runs_all |= IS("all");
         p->pause = IS("times") ? NEW : IS("back") ? OLD : p->pause;
         p->has_other_args |= IS("args");
         p->ends_at_failure |= IS("end");
@@ -165,6 +171,24 @@ TEST(test_a_resumed_schedule_has_the_times_that_were_last_declared)
         {"start stop STOPPED resume move arrive", "QUEUED", OLD, 0},
     };
     orders_check(orders, sizeof(orders) / sizeof(*orders));
+}
+
+TEST(test_new_times_drop_no_run_that_is_due)
+{
+    static const struct order orders[] = {
+        {"start COMPLETED wait times sync", "QUEUED", OLD, 0},
+        {"start COMPLETED wait times declare", "QUEUED", OLD, 0},
+        {"start COMPLETED wait times sync back sync", "QUEUED", OLD, 0},
+        {"start COMPLETED wait times move arrive", "QUEUED", OLD, 0},
+    };
+    static const struct order cronlines[] = {
+        {"all sync start wait times sync COMPLETED", "QUEUED", OLD, 0},
+        {"all sync start times sync COMPLETED", "QUEUED", NEW, 0},
+        {"all sync start COMPLETED wait stop times sync", "STOPPED", OLD, 0},
+    };
+    orders_check(orders, sizeof(orders) / sizeof(*orders));
+    for (size_t i = 0; i < sizeof(cronlines) / sizeof(*cronlines); i++)
+        order_check(&cronlines[i], 1);
 }
 
 TEST(test_no_synchronization_undoes_a_stop)
@@ -258,6 +282,20 @@ TEST(test_the_skip_after_a_resume_is_no_run)
     rules_now += 2 * DAY;
     assert_string_equal(rules_field("a", "recent"), "C0");
     EXPECT("", "schedules", "", "1");
+}
+
+TEST(test_a_move_with_new_times_repeats_no_earlier_match)
+{
+    struct play p = {.has_cronline = 1, .runs_all = 1, .pause = OLD};
+    synchronize(&p);
+    step_take(&p, "start");
+    step_take(&p, "COMPLETED");
+    rules_now += 2 * NEW;
+    p.pause = -NEW; /* The first match since the start_time has passed. */
+    move_begin(&p);
+    move_end();
+    assert_int_equal(rules_number("a", "next"), rules_now);
+    assert_int_equal(rules_number("a", "dropped"), rules_now);
 }
 
 TEST(test_a_schedule_that_is_stopping_cannot_be_resumed_yet)

@@ -53,6 +53,44 @@ TEST(test_counts_the_same_error_within_the_window)
     assert_string_equal(rules_status("h"), "TIMEOUT");
 }
 
+static void lateness_check(int64_t wait_ms)
+{
+    assert_non_null(
+        strstr(ASK("schedules", "", "1"), "down\"} late FAILED:0:1 "));
+    const char *row = strstr(ASK("backlog"), "breaker f ");
+    long long wait = 0;
+    assert_non_null(row);
+    assert_int_equal(sscanf(row, "breaker f %*s %lld", &wait), 1);
+    assert_int_equal(wait, wait_ms);
+    /* The oldest due time, and behind it the number of workers. */
+    assert_non_null(
+        strstr(ASK("stats"),
+               rules_text(" %lld 2 ", (long long)(rules_now - wait_ms))));
+}
+
+TEST(test_failed_trials_hide_no_lateness)
+{
+    EXPECT("OK", "set_breaker", "1", "60000");
+    rules_queue("a", "repeats=0 period=1 onward=1");
+    assert_string_equal(rules_run_once("a", WELL), "OK");
+    run("first", DOWN);
+    for (int64_t i = 1; i <= 3; i++) {
+        rules_now += 70000;
+        ASK("heartbeat", "w1", "999999999", "0");
+        TAKES("a");
+        if (i > 1)
+            lateness_check(i * 70000);
+        EXPECT("OK", "report", "w1", "a", rules_ticket("a"), DOWN,
+               "{\"error\":\"down\"}");
+        lateness_check(i * 70000);
+    }
+    assert_string_equal(rules_field("a", "recent"), "f0f0f0C0");
+    rules_now += 70000;
+    TAKES("a");
+    assert_string_equal(rules_report("a", WELL), "OK");
+    EXPECT("", "schedules", "", "1");
+}
+
 TEST(test_what_ran_meanwhile_loses_no_attempt)
 {
     EXPECT("OK", "set_breaker", "2", "1000");

@@ -32,6 +32,15 @@ exits "a wrong option for all rows" 2 "$STINT" queue-task say --file customers.c
 printf 'Name,sum\nAnn,1\nTotal,1\n' >sum.csv
 exits "an export with a sum" 0 "$STINT" queue-task say --file sum.csv --dry-run
 contains "is warned of" 'sum.csv:3: warning: the row "Total"' "$errout"
+printf 'Amount (EUR, net);Name\n1,50;Ann\n' >mixed.csv
+exits "two kinds of separators" 0 "$STINT" queue-task say --file mixed.csv --dry-run
+contains "are warned of" "separators of two kinds" "$errout"
+sed -i '1i sep=;' mixed.csv
+exits "the file chooses one" 0 "$STINT" queue-task say --file mixed.csv --dry-run
+equal "which counts" '{"vars":{"Amount (EUR, net)":"1,50","Name":"Ann"},"function":"say"}' "$out"
+printf 'function,args.0\nsay,a\n' >tasks-as-export.csv
+exits "a file of tasks with a FUNCTION" 0 "$STINT" queue-task say --file tasks-as-export.csv --dry-run
+contains "is warned of" "all columns become vars" "$errout"
 
 printf '%s\n' '{"function":"say","args":[0.10],"priority":1}' '{ "function" : "say" }' >own.jsonl
 exits "options for a file of tasks" 0 "$STINT" queue-task --file own.jsonl --priority 2 --disabled --dry-run
@@ -75,6 +84,9 @@ printf 'function,vars.Name\nsay,a\nTotal,1\n' >total.csv
 exits "a last row Total" 0 "$STINT" queue-task --file total.csv
 equal "is warned of" \
     "stint: total.csv:3: warning: no live worker of the group main knows the function Total" "$errout"
+
+exits "one unique key for all rows" 0 "$STINT" queue-task say --file sum.csv --unique k --disabled
+contains "is warned of" "1 of 2 tasks are duplicates" "$errout"
 
 exits "a misspelt group" 0 "$STINT" group mian --pause
 contains "the nearest one is named" "the group mian before; the nearest one is main" "$errout"

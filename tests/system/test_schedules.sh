@@ -137,6 +137,17 @@ equal "and the stopped one was not repeated" 1 "$(wc -l <once)"
 exits "stop the schedule" 0 "$STINT" stop-task lost
 exits "resume it" 0 "$STINT" resume-task lost
 contains "it waits for its next match" "-02-29" "$(field next_run_time lost)"
+equal "and skips nothing" "" "$errout"
+
+# ---- Runs that were due while a schedule was stopped ------------------------
+for verb in resume requeue; do
+    exits "runs are due" 0 "$STINT" queue-task f --id $verb --group nobody \
+        --cronline @daily --start-time 2020-01-01T00:00:00Z --missed all
+    exits "it is stopped" 0 "$STINT" stop-task $verb
+    exits "$verb it" 0 "$STINT" $verb-task $verb
+    contains "that warns" "skips the runs that have been due since 2020-01-01" "$errout"
+    exits "it is deleted" 0 "$STINT" delete-task $verb
+done
 fsck_clean
 
 # ---- More schedules than a list has -----------------------------------------

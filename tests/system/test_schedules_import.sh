@@ -33,6 +33,7 @@ equal "its schedules" '{"id":"say-it","function":"say-it","cronline":"0 0 1 1 *"
 {"id":"cat-2","function":"cat-2","cronline":"0 0 1 1 *","timezone":"Europe/Rome","group_name":"cron","timeout":315360000}' "$out"
 contains "MAILTO is named" "crontab:2: warning: MAILTO is not carried over" "$errout"
 contains "and @reboot" "crontab:11: warning: @reboot is not carried over: use a systemd" "$errout"
+contains "and an id that depends on the order" "crontab:15: cat-2: warning: an earlier job" "$errout"
 equal "the configuration is private" 600 "$(stat -c %a worker.json)"
 echo "$out" >schedules.jsonl
 exits "a configuration is not overwritten" 2 "$STINT" schedules import crontab --config worker.json
@@ -58,6 +59,11 @@ contains "the configuration is on stderr" '"CRON_COMMAND": "app report"' "$errou
 printf '%s\n' '@daily postgres pg_dump x' '@daily deploy /opt/clean' >copied
 exits "users of another host" 0 "$STINT" schedules import copied --timezone UTC
 contains "are warned of" "pass --user-column yes" "$errout"
+
+printf '%s\n' '# m h dom mon dow user  command' '@daily mirror -n -q update' >headed
+exits "a comment names the user column" 0 "$STINT" schedules import headed --json --timezone UTC
+equal "and cron's flags are no command" "[('mirror', 'update')]" \
+    "$(pick "[(t['user'], t['setenv']['CRON_COMMAND']) for t in j['worker']['tasks'].values()]")"
 
 printf '%s\n' '0 0 * January,may Sunday-WEDNESDAY a' '*/90 1-5/100,7 */31 * */10 b' >lax
 exits "what only cron reads" 0 "$STINT" schedules import lax --json --timezone UTC

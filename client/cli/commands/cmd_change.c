@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "record.h"
+#include "time/clock.h"
 
 /* What a command does, and to which tasks. */
 struct plan {
@@ -164,11 +165,34 @@ static int change_named(stint *s, const struct common *common,
     return rc ? error_print(&err) : c.status;
 }
 
+/* A schedule with missed=all promises a run for each match, but goes on without
+ * those that have passed while it was ended. */
+static void skipped_runs_warn(stint *s, const char *group, const char *id)
+{
+    struct stint_status *t = stint_task_status(s, group, id, 0, NULL);
+    json_t *options = t ? json_loads(t->options, 0, NULL) : NULL;
+    const char *missed = json_string_value(json_object_get(options, "missed"));
+    char since[TIME_TEXT_LEN];
+    if (missed && !strcmp(missed, "all") &&
+        strstr("STOPPED FAILED TIMEOUT", t->status) &&
+        t->next_run_time_ms <= clock_wall_ms())
+        message("warning: when %s goes on, it skips the runs that have been "
+                "due since %s; disable-task suspends a schedule and keeps its "
+                "runs",
+                id, time_text_write(t->next_run_time_ms, since));
+    json_decref(options);
+    stint_status_free(t);
+}
+
 /* Tries all, and returns the worst exit status. */
 static int change_all(const struct common *common, const struct plan *p)
 {
     int status = EXIT_DONE;
     stint *s = common_open(common, &status);
+    bool revives =
+        p->m.change->id == CHANGE_REQUEUE || p->m.change->id == CHANGE_RESUME;
+    for (size_t i = 0; s && revives && i < common->words.n; i++)
+        skipped_runs_warn(s, p->group, common->words.at[i]);
     if (s)
         status = p->m.change->id == CHANGE_REQUEUE ? requeue_all(s, common, p)
                                                    : change_named(s, common, p);

@@ -51,7 +51,8 @@ struct bulk {
     bool family;  /* some depend on others */
     bool is_away; /* Redis: no more questions */
     size_t bad, last_bad;
-    size_t spooled; /* tasks */
+    size_t spooled;    /* tasks */
+    size_t duplicates; /* tasks whose unique key was taken */
     struct seen *seen;
     size_t n_seen, seen_room; /* a power of two */
     struct asked *asked;
@@ -448,8 +449,10 @@ static int chunk_queue(struct bulk *b, stint_task *const *tasks,
     if (rc > 0)
         b->spooled += n;
     /* Of a family the first ones queued are not the first ones here. */
-    for (size_t i = 0; i < done && i < n && (rc >= 0 || !b->family); i++)
+    for (size_t i = 0; i < done && i < n && (rc >= 0 || !b->family); i++) {
         id_print(b, tasks[i], rc);
+        b->duplicates += stint_task_duplicate(tasks[i]) != NULL;
+    }
     if (b->replaces)
         namesakes_warn(b->s, tasks, done);
     b->progress.base += done;
@@ -515,6 +518,10 @@ static int file_queue(struct bulk *b)
         chunk_empty(&c);
     }
     progress_end(&b->progress);
+    if (b->duplicates && !b->common->json)
+        message("%s: warning: %zu of %zu tasks are duplicates, because their "
+                "unique keys were taken",
+                b->name, b->duplicates, b->lines);
     if (b->spooled)
         message("Redis is away: %zu tasks wait in %s", b->spooled,
                 b->common->spool);
@@ -561,6 +568,8 @@ int queue_file_run(const struct common *common, const struct queue_file *f)
     free(b.seen);
     free(b.asked);
     b.seen = NULL;
+    if (b.in.doubt)
+        message("%s: warning: %s", b.name, b.in.doubt);
     if (!status && b.lines) {
         entries_rewind(&b.in);
         status = f->dry_run ? file_show(&b) : file_queue(&b);

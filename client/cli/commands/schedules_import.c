@@ -38,6 +38,17 @@ static int crontab_load(struct words *all, const char *path, const char *name)
     return status;
 }
 
+/* Returns true for a comment such as "# m h dom mon dow user command". */
+static bool names_user_column(const char *line)
+{
+    const char *user = strstr(line, "user");
+    if (line[strspn(line, " \t")] != '#' || !user ||
+        !(strstr(line, "dow") || strchr(line, '*')))
+        return false;
+    user += strcspn(user, " \t");
+    return !strncmp(user + strspn(user, " \t"), "command", strlen("command"));
+}
+
 /* Some users, such as mail and sync, are also commands. So only a few names prove
  * that there is a user column. Other usual users, and those of this host, get a
  * warning. */
@@ -53,6 +64,8 @@ static bool user_column_guess(const struct words *all, const char *path,
     if (!strcmp(path, "/etc/crontab") || strstr(path, "cron.d/"))
         return true;
     for (size_t i = 0; i < all->n; i++) {
+        if (names_user_column(all->at[i]))
+            return true;
         crontab_line_read(&l, all->at[i], true);
         n_jobs += l.user[0] != '\0';
         if (l.kind != CRONTAB_JOB)

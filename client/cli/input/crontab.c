@@ -77,6 +77,16 @@ static void command_read(struct crontab_line *l, const char *at)
     *to = '\0';
 }
 
+/* Skips -n, -q and -s, with which cronie and the BSDs are asked to send no mail
+ * after a success, to log nothing, and to let no runs overlap. */
+static const char *flags_skip(const char *at)
+{
+    for (size_t n; *at == '-' && (n = strspn(at + 1, "nqs")) > 0 &&
+                   strspn(at + 1 + n, BLANKS) > 0;)
+        at += 1 + n + strspn(at + 1 + n, BLANKS);
+    return at;
+}
+
 void crontab_line_read(struct crontab_line *l, const char *text, bool has_user)
 {
     const char *at = text + strspn(text, BLANKS);
@@ -94,6 +104,6 @@ void crontab_line_read(struct crontab_line *l, const char *text, bool has_user)
     }
     if (has_user)
         at = word_add(l->user, at);
-    command_read(l, at);
+    command_read(l, flags_skip(at));
     l->kind = l->text[0] ? CRONTAB_JOB : CRONTAB_WRONG;
 }

@@ -118,8 +118,9 @@ static void slug_write(char slug[static SLUG_BYTES + 1], const char *at,
 }
 
 /* The id does not depend on the line's number, so that a second import of an
- * edited crontab keeps the history of its schedules. */
-static void id_write(const struct crontab_import *c, char id[static ID_BYTES])
+ * edited crontab keeps the history of its schedules. Returns false if the id was
+ * taken, and so needs a number. */
+static bool id_write(const struct crontab_import *c, char id[static ID_BYTES])
 {
     char slug[SLUG_BYTES + 1];
     slug_write(slug, c->title, false);
@@ -129,6 +130,7 @@ static void id_write(const struct crontab_import *c, char id[static ID_BYTES])
     snprintf(id, ID_BYTES, "%s", stem);
     for (int n = 2; json_object_get(c->tasks, id); n++)
         snprintf(id, ID_BYTES, "%s-%d", stem, n);
+    return !strcmp(id, stem);
 }
 
 static json_t *function_make(const struct crontab_import *c)
@@ -152,7 +154,11 @@ static json_t *function_make(const struct crontab_import *c)
 static void job_add(struct crontab_import *c, const char *zone)
 {
     char id[ID_BYTES];
-    id_write(c, id);
+    if (!id_write(c, id))
+        note_add(c, id,
+                 "warning: an earlier job has the same name, so their ids "
+                 "depend on their order, and removing one gives its id to "
+                 "the next; put a comment of its own above each");
     json_t *schedule =
         json_pack("{sssssssssssI}", "id", id, "function", id, "cronline",
                   c->line.when, "timezone", zone, "group_name", c->group,

@@ -35,9 +35,13 @@ static void cell_fault(struct csv *c, const char *text)
 
 static bool is_separator(struct csv *c, int byte)
 {
-    if (!c->separator && (byte == ',' || byte == ';' || byte == '\t'))
+    if (byte != ',' && byte != ';' && byte != '\t')
+        return false;
+    if (!c->separator)
         c->separator = (char)byte;
-    return byte && byte == c->separator;
+    if (byte != c->separator)
+        c->rival = (char)byte;
+    return byte == c->separator;
 }
 
 /* A quote quotes at the beginning of a cell only: 5" stays as it is. */

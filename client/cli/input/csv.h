@@ -9,6 +9,7 @@
 
 struct csv {
     char separator; /* comma, semicolon or tab; 0: the first one will tell */
+    char rival; /* another of these, if one has stood outside quotes; else 0 */
     /* The row that is being read: its cells, each with a 0 behind it. */
     char *text; /* owned */
     size_t len, room;

@@ -233,14 +233,27 @@ static ssize_t csv_entry(struct entries *e)
     return -1;
 }
 
+/* Returns what suggests that an export is read in another way than it was meant,
+ * or NULL. */
+static const char *doubt_find(const struct csv *head, bool is_told)
+{
+    if (head->rival && !is_told)
+        return "the first row has separators of two kinds, and the first one "
+               "counts; to choose, begin the file with a line such as sep=;";
+    if (csv_head_is(head))
+        return "all columns become vars, also the column function; for a file "
+               "of tasks, name no FUNCTION on the command line";
+    return NULL;
+}
+
 /* The row of the columns' names, perhaps behind a line "sep=;", and then the
  * first entry. If a name is wrong, that row is an entry with errors. */
 static ssize_t csv_begin(struct entries *e, int c)
 {
     if (row_read(e, c) < 0)
         return -1;
-    if (e->csv.cells == 2 && !strcmp(e->csv.text, "sep=") &&
-        row_read(e, source_next(&e->in)) < 0)
+    bool is_told = e->csv.cells == 2 && !strcmp(e->csv.text, "sep=");
+    if (is_told && row_read(e, source_next(&e->in)) < 0)
         return -1;
     while (e->csv.len == e->csv.cells) { /* a row of empty cells */
         c = source_next(&e->in);
@@ -252,6 +265,7 @@ static ssize_t csv_begin(struct entries *e, int c)
                        "names the columns, and one of them is function; for "
                        "an export, use queue-task FUNCTION --file");
     e->head.is_export = e->is_export;
+    e->doubt = e->is_export ? doubt_find(&e->csv, is_told) : NULL;
     if (e->is_export && !e->csv.separator) /* it has only one column */
         e->csv.separator = ',';
     bool fits = !csv_head_read(&e->head, &e->csv, &e->errors);

@@ -10,7 +10,8 @@
 --
 -- The hash :owners has two fields for each owner:
 --   NAME         "TOKEN SEEN...". TOKEN is that of the last synchronization. Each SEEN identifies a
---                set of schedules and a release that the owner has had, the newest first
+--                set of schedules and a release that the owner has had, the newest first. Each set
+--                is also noted without a release, because no name is not a new name
 --   NAME places  "ID/GROUP ..."
 --
 -- begin generated: call (edit schema/verbs/, and run python3 tools/generate)
@@ -43,7 +44,7 @@ local concat, find, gmatch, match = table.concat, string.find, string.gmatch, st
 local OWNERS_MAX = 1000
 local SCHEDULES_MAX = 1000
 local PLACES_MAX = 3 * SCHEDULES_MAX
-local SEEN_MAX = 100
+local SEEN_MAX = 200 -- two for each of 100 sets
 local SEEN_DIGITS = 12
 
 local function words_of(text)
@@ -74,6 +75,15 @@ local function other_places(owner, places)
     return others
 end
 
+local function identity_of(digest, release)
+    return ' ' .. string.sub(redis.sha1hex(digest .. ' ' .. release), 1, SEEN_DIGITS)
+end
+
+-- Returns the list `seen` with `identity` at its front, and nowhere else.
+local function with_first(identity, seen)
+    return string.sub(identity .. string.gsub(seen, identity, ''), 1, SEEN_MAX * #identity)
+end
+
 local function write_owner(owner, token, seen, places)
     redis.call('HSET', owner.key, owner.name, token .. seen, owner.name .. ' places', places)
 end
@@ -101,7 +111,7 @@ function steps.begin(owner, argv, now_us)
     for flag in gmatch(argv[7], '%l+') do
         flags[flag] = true
     end
-    local identity = ' ' .. string.sub(redis.sha1hex(digest .. ' ' .. release), 1, SEEN_DIGITS)
+    local identity = identity_of(digest, release)
     if digest ~= owner.digest and find(owner.seen, identity, 1, true) and not flags.rollback then
         return {num(now_us), 'SUPERSEDED'}
     end
@@ -114,9 +124,8 @@ function steps.begin(owner, argv, now_us)
         or num(math.max(tonumber(owner.generation or 0) + 1, now_us))
     local token = generation .. '.' .. digest
     if not flags.dry then
-        local seen = identity .. string.gsub(owner.seen, identity, '')
-        write_owner(owner, token, string.sub(seen, 1, SEEN_MAX * #identity),
-                    argv[8] .. ' ' .. concat(others, ' '))
+        local seen = with_first(identity, with_first(identity_of(digest, ''), owner.seen))
+        write_owner(owner, token, seen, argv[8] .. ' ' .. concat(others, ' '))
     end
     return {num(now_us), 'OK', token, unpack(others)}
 end
@@ -135,8 +144,9 @@ function steps.forget(owner, _, now_us)
     if not owner.digest then
         return redis.error_reply('NOTFOUND no such owner')
     elseif find(owner.places, '%S') then
+        local newest = string.sub(owner.seen, 1, SEEN_DIGITS + 1)
         write_owner(owner, num(math.max(owner.generation + 1, now_us)) .. '.' .. owner.digest,
-                    string.sub(owner.seen, 1, SEEN_DIGITS + 1), owner.places)
+                    with_first(newest, identity_of(owner.digest, '')), owner.places)
     else
         redis.call('HDEL', owner.key, owner.name, owner.name .. ' places')
     end

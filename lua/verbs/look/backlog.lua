@@ -77,8 +77,9 @@ local function add_parked(rows, base, now, queue_reason)
     local breakers, unknown = breaker.read_breakers(base, now), {}
     for _, fn in ipairs(breakers) do
         if breakers[fn].is_open then -- It gets a row even while it holds no task.
-            add(rows, 'breaker', '', 0, 0)
-            add(rows, 'breaker', fn, 0, 0)
+            local wait = breaker.wait_in_trials(base, breakers[fn], now)
+            add(rows, 'breaker', '', 0, wait)
+            add(rows, 'breaker', fn, 0, wait)
         end
     end
     local levels = redis.call('ZRANGE', base .. keys.LEVELS, '0', num(LEVELS_READ))
