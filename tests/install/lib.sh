@@ -26,10 +26,11 @@ service_stop() {
 }
 trap 'status=$?; service_stop; (exit $status); cleanup' EXIT
 
-# builds_share: every build is a real one, but ccache lets the compiler run only once
+# builds_share: every build is a real one, but ccache lets the compiler run only once.
+# For that all must call it by one name: each Python has a name of its own for it.
 builds_share() {
     mkdir "$tmp/tmp"
-    export TMPDIR=$tmp/tmp npm_config_cache=$tmp/npm CMAKE_GENERATOR=Ninja \
+    export CC=${CC:-gcc} TMPDIR=$tmp/tmp npm_config_cache=$tmp/npm CMAKE_GENERATOR=Ninja \
         CMAKE_C_COMPILER_LAUNCHER=ccache CCACHE_DIR=${CCACHE_DIR:-$dist/work/ccache} \
         CCACHE_BASEDIR=$tmp CCACHE_NOHASHDIR=1 STINT_BUILD_DIR=build/dist
 }
