@@ -50,10 +50,13 @@ exits "it is gone" 1 "$STINT" batch b
 equal "with its tasks, and no others" 2 "$(count_status COMPLETED)"
 
 queue hold --args '["never"]' --batch b --id held
+# Stopping these takes so long that a worker would run the member in the next group.
+{ echo function,group_name; seq 3000 | sed 's/.*/need,many/'; } >"$tmp/many.csv"
+queue --file "$tmp/many.csv" --batch b
 queue need --batch b --depends-on held --on-dependency run --group-name side
 until_true 30 "it runs" has_status RUNNING held
 exits "stop" 1 "$STINT" batch b --stop --follow
-contains "all are stopped" '"completed":0,"failed":0,"timeout":0,"stopped":2' "$(counts b)"
+contains "all are stopped" '"completed":0,"failed":0,"timeout":0,"stopped":3002' "$(counts b)"
 equal "the list" 2 "$(counts | grep -c .)"
 
 # A member vanishes, and the callback forgets what it waits for.

@@ -5,7 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "change_matching.h"
 #include "err.h"
+#include "handle/parts.h"
 #include "links/batch_join.h"
 #include "links/parents.h"
 #include "redis/part.h"
@@ -158,15 +160,40 @@ static void member_on_change(const char *group, const char *id,
         err_set(arg, why->code, "%.90s: %.100s", id, why->text);
 }
 
-static int group_change(stint *s, const char *group, const char *name,
-                        const char *action, struct stint_err *refused,
-                        struct stint_err *err)
+/* Lists the groups of the parts in the home's reply. The caller frees the names,
+ * also after an error. */
+static int groups_read(stint *s, const struct redisReply *home,
+                       struct group_list *groups, struct stint_err *err)
+{
+    size_t len;
+    groups->names = calloc(reply_n(home), sizeof(*groups->names));
+    if (groups->names == NULL)
+        return err_set(err, STINT_NOMEM, "out of memory");
+    for (size_t i = FIRST_PART; i < reply_n(home); i++) {
+        const char *part = reply_str(home, i, &len);
+        char *group = groups->names[groups->n];
+        size_t k = 0;
+        snprintf(group, sizeof(group_name), "%.*s", (int)part_group_len(part),
+                 part);
+        while (strcmp(groups->names[k], group) != 0)
+            k++;
+        if (k == groups->n && parts_refresh(s, group, err) < 0)
+            return -1;
+        groups->n += k == groups->n;
+    }
+    return 0;
+}
+
+/* Changes all groups in one go. Otherwise stopping a member would release one in
+ * a later group that waits for it. */
+static int groups_change(stint *s, const struct group_list *groups,
+                         const char *name, const char *action,
+                         struct stint_err *refused, struct stint_err *err)
 {
     struct stint_search_options filter = STINT_SEARCH_OPTIONS_INIT;
     struct stint_act_options o = STINT_ACT_OPTIONS_INIT;
     char *cursor = NULL;
     int rc;
-    filter.group = group;
     filter.batch = name;
     filter.status = strcmp(action, "requeue") == 0 ? "FAILED,TIMEOUT" : NULL;
     o.action = action;
@@ -176,7 +203,7 @@ static int group_change(stint *s, const char *group, const char *name,
     do {
         char *last = cursor;
         o.cursor = last;
-        rc = stint_act(s, &o, NULL, &cursor, err);
+        rc = act_in_groups(s, &o, groups, NULL, &cursor, err);
         free(last);
     } while (rc == 0 && cursor != NULL);
     free(cursor);
@@ -189,18 +216,14 @@ static int members_change(stint *s, const char *name, const char *action,
 {
     struct stint_err refused = {0};
     struct stint_batch b;
-    group_name group, last = "";
-    size_t len;
+    struct group_list groups = {0};
     struct redisReply *home = batch_read(s, name, &b, err);
     int rc = home != NULL ? 0 : -1;
-    int is_needed = b.pending > 0 || strcmp(action, "stop") != 0;
-    for (size_t i = FIRST_PART; is_needed && !rc && i < reply_n(home); i++) {
-        const char *part = reply_str(home, i, &len);
-        snprintf(group, sizeof(group), "%.*s", (int)part_group_len(part), part);
-        if (strcmp(group, last) != 0)
-            rc = group_change(s, group, name, action, &refused, err);
-        memcpy(last, group, sizeof(last));
-    }
+    if (rc == 0 && (b.pending > 0 || strcmp(action, "stop") != 0))
+        rc = groups_read(s, home, &groups, err);
+    if (rc == 0 && groups.n > 0)
+        rc = groups_change(s, &groups, name, action, &refused, err);
+    free(groups.names);
     if (rc == 0)
         batch_deliver(s, home, FIRST_PART);
     client_reply_free(home);

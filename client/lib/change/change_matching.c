@@ -17,7 +17,7 @@
  *
  * All steps have one mark, which the cursor carries. By the mark, the scripts
  * change no task twice: see change_mark and requeue.h. */
-#include "change_task.h"
+#include "change_matching.h"
 
 #include <hiredis/hiredis.h>
 #include <inttypes.h>
@@ -26,9 +26,9 @@
 #include <string.h>
 
 #include "array.h"
+#include "change_task.h"
 #include "err.h"
 #include "handle/parts.h"
-#include "look/search.h"
 #include "look/status.h"
 #include "requeue.h"
 #include "sized.h"
@@ -56,6 +56,7 @@ struct acting {
     enum act_phase phase;
     int64_t began_ms; /* the first step, by Redis's clock */
     struct stint_act_options o;
+    const struct group_list *groups; /* NULL: as the filter says */
     struct stint_acted sum;
     struct search q;
     char how[48]; /* of the search */
@@ -464,6 +465,7 @@ static int act_open(struct acting *a, stint *s, const char *cursor,
     f.cursor = cursor;
     if (search_open(&a->q, s, &f, act_collect, a, err))
         return -1;
+    a->q.groups = a->groups;
     struct search_filter changeable = a->q.f;
     if (!search_filter_narrow(&changeable, a->order.change->states))
         return err_set(err, STINT_INVALID,
@@ -596,16 +598,14 @@ static int act_with_dependents(struct acting *a, stint *s,
     return rc;
 }
 
-int stint_act(stint *s, const struct stint_act_options *o,
-              struct stint_acted *acted, char **cursor, struct stint_err *err)
+int act_in_groups(stint *s, const struct stint_act_options *o,
+                  const struct group_list *groups, struct stint_acted *acted,
+                  char **cursor, struct stint_err *err)
 {
-    ERR_OWN(err);
-    if (s == NULL || o == NULL || cursor == NULL)
-        return err_null(err, "s, o, cursor");
     *cursor = NULL;
     if (acted != NULL && sized_check(acted, "stint_acted", err))
         return -1;
-    struct acting a = {.sum = STINT_ACTED_INIT};
+    struct acting a = {.groups = groups, .sum = STINT_ACTED_INIT};
     int rc = act_read(&a, o, err), begins = !a.o.dependents, more = 0;
     if (rc == 0 && a.o.dependents)
         rc = act_with_dependents(&a, s, err);
@@ -622,4 +622,13 @@ int stint_act(stint *s, const struct stint_act_options *o,
     sized_write(acted, &a.sum);
     free(a.tasks);
     return rc ? -1 : 0;
+}
+
+int stint_act(stint *s, const struct stint_act_options *o,
+              struct stint_acted *acted, char **cursor, struct stint_err *err)
+{
+    ERR_OWN(err);
+    if (s == NULL || o == NULL || cursor == NULL)
+        return err_null(err, "s, o, cursor");
+    return act_in_groups(s, o, NULL, acted, cursor, err);
 }

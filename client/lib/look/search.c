@@ -324,6 +324,7 @@ static int search_groups(struct search *q, group_name *groups, size_t n,
 {
     struct start at = {0};
     struct missing m;
+    qsort(groups, n, sizeof(*groups), by_name);
     if (q->o.cursor != NULL && *q->o.cursor != '\0' &&
         cursor_read(q->o.cursor, at.group, &at.part, at.rest))
         return err_set(err, STINT_INVALID,
@@ -344,11 +345,12 @@ static int search_groups(struct search *q, group_name *groups, size_t n,
 
 int search_page(struct search *q, struct stint_err *err)
 {
+    if (q->groups != NULL)
+        return search_groups(q, q->groups->names, q->groups->n, err);
     size_t n = 0;
     group_name *groups = client_groups_wanted(q->s, q->o.group, &n, err);
     if (groups == NULL)
         return -1;
-    qsort(groups, n, sizeof(*groups), by_name);
     int rc = search_groups(q, groups, n, err);
     free(groups);
     return rc;

@@ -15,6 +15,11 @@
 /* In a reply: the first task's index, and the elements of a task. */
 enum { SEARCH_FIRST = 3, SEARCH_ROW = 6 };
 
+struct group_list {
+    group_name *names;
+    size_t n;
+};
+
 struct search {
     stint *s;
     struct stint_search_options o; /* as they are meant */
@@ -28,6 +33,7 @@ struct search {
     char cursor[SEARCH_CURSOR_CAP]; /* "": at the end */
     int stopped;                    /* enough, and cursor says where */
     /* For a change of all that fit: */
+    const struct group_list *groups; /* instead of all groups, or NULL */
     const char *how; /* words behind the states in search.lua, or NULL */
     int (*is_marked)(const struct task_state *st, void *arg); /* then it fits */
     int is_exact;   /* a task has the id of the filter: only such tasks fit */
