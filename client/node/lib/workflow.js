@@ -78,6 +78,7 @@ export class Workflow {
     #outcome;
     #end;
     #isOver = false;
+    #warnsIfLate = false; // the run has paused, and the handler has not gone on since
     #turns = new Turns();
     #seen = 0; // see Journal.seen
 
@@ -115,7 +116,7 @@ export class Workflow {
         return new Promise((resolve, reject) => {
             const name = this.counted(given);
             if (this.#trouble !== undefined || this.#isOver)
-                return;
+                return this.#lateNote();
             const leave = (how, what) => this.#turns.take(this.journal.steps.get(name), () => {
                 this.#nBusy--;
                 this.journal.seen.delete(name);
@@ -171,8 +172,19 @@ export class Workflow {
      * @param {Outcome} outcome */
     handlerEnded(outcome) {
         this.#outcome = outcome;
+        this.#lateNote();
         if (this.#nBusy === 0)
             this.#endNow();
+    }
+
+    // Is told that the handler goes on. After a pause, the run's output is closed.
+    #lateNote() {
+        if (this.#warnsIfLate)
+            process.stderr.write(
+                `stint: ${this.run.function} (task ${this.run.id}) went on after it had paused ` +
+                `at step ${this.#wait?.name}, and that does not count. It has awaited ` +
+                'something outside a step: move that into a step.\n');
+        this.#warnsIfLate = false;
     }
 
     // The other branches of a Promise.all go on until they wait, too. A tick that a
@@ -187,6 +199,7 @@ export class Workflow {
             return;
         this.#isOver = true;
         const outcome = this.#trouble ?? this.#outcome;
+        this.#warnsIfLate = outcome === undefined;
         if (outcome !== undefined && this.#wait !== undefined && !('error' in outcome))
             this.run.log(`stint: ${this.run.function} has returned while step ${
                 this.#wait.name} waits, and ends without it. Is an await missing?\n`);

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import collections
+import logging
 import sys
 import threading
 from types import FrameType
@@ -15,6 +16,7 @@ from typing import Any, NoReturn
 
 from ._errors import StepFailed
 from ._run import Again, Run
+from ._turns import SETTLE_TURNS
 
 CATCHES_MAX = 20  # then the pause is raised in the handler that catches it
 _NOT_THE_USERS = ("stint", "asyncio", "threading", "concurrent")
@@ -48,21 +50,42 @@ class Pause:
         self.error: BaseException | None = None
         # For each strand that has got the pause, how often it has gone on.
         self._catches: collections.Counter[object] = collections.Counter()
+        self._n_unwinding = 0
         self._has_warned = False
         self._tracers: list[Any] = []  # those that _break_out has replaced
 
     def exception(self) -> Paused:
         self._catches[_strand()] += 0
+        self._note_unwinding()
         return Paused(self.name)
 
+    def _note_unwinding(self) -> None:
+        """For some turns of the loop, a branch may go on because of the pause
+        itself: gather hands the pause on, or a lock gets free."""
+
+        def count(turns: int) -> None:
+            if turns:
+                asyncio.get_running_loop().call_soon(count, turns - 1)
+            else:
+                self._n_unwinding -= 1
+
+        if asyncio._get_running_loop() is not None:
+            self._n_unwinding += 1
+            count(SETTLE_TURNS)
+
     def _warn(self) -> None:
-        if not self._has_warned:
-            self._has_warned = True
-            self._run.log(
-                "stint: %s went on after step %s had ended its run. What it "
-                "did then does not count. Has it caught the pause? Catch "
-                "Exception instead of everything."
-                % (self._run.function, self.name))
+        if self._has_warned:
+            return
+        self._has_warned = True
+        text = ("went on after step %s had ended its run. What it did then "
+                "does not count. Has it caught the pause? Catch Exception "
+                "instead of everything. Or has it awaited something outside a "
+                "step? Move that into a step." % self.name)
+        if self._run._is_over:  # its output is closed
+            logging.getLogger("stint").warning(
+                "%s (task %s) %s", self._run.function, self._run.id, text)
+        else:
+            self._run.log("stint: %s %s" % (self._run.function, text))
 
     def note_step(self) -> None:
         """Is told that the function begins another step. That is no fault in
@@ -74,6 +97,10 @@ class Pause:
                 self._warn()
                 if self._catches[strand] >= CATCHES_MAX:
                     self._break_out()
+        elif self._n_unwinding:
+            self._note_unwinding()
+        elif not (self.error or sys.exc_info()[1]):
+            self._warn()  # the pause has not waited for this branch
 
     def _break_out(self) -> None:
         """Raises the pause, and raises it again at the next line of the user's
