@@ -126,12 +126,20 @@ TEST(test_disabled_while_it_waits)
     TAKES("a");
 }
 
-TEST(test_it_needs_a_call_and_children)
+TEST(test_it_needs_a_call)
 {
     flow_start("");
     STEP_REFUSED("-INVALID", "await_children", "c", "", "", "main/k");
+}
+
+TEST(test_without_children_no_other_wait_delays_the_next_run)
+{
+    flow_start("");
     flow_call("c");
-    STEP_REFUSED("-INVALID", "await_children", "c", "", "");
+    STEP_OK("await_children", "c", "", "");
+    STEP_OK("await_signal", "w", "", "");
+    PAUSES();
+    TAKES("a");
 }
 
 RULES_MAIN()

@@ -3,7 +3,7 @@
 import {Refused, StintError} from './errors.js';
 import {cut, markUnrun} from './failure.js';
 import {ERROR_BYTES_MAX} from './generated.js';
-import {Trouble, WAITS} from './journal.js';
+import {Trouble} from './journal.js';
 import {groupOf} from './names.cjs';
 import {parentPlace} from './parents.js';
 import {sealReady} from './seal.js';
@@ -14,6 +14,9 @@ import {hasEnded, isThere, outcomeRead, reasonOf, stateRead} from './status.js';
  * @typedef {any} Outcome */
 
 const TRIES_MAX = 3;
+
+// outcomesRead throws this if somebody has requeued a child just now.
+export const REOPENED = Symbol('a child has not ended');
 
 /** Returns PART/ID for each GROUP/ID.
  * @param {Groups} groups @param {string[]} refs */
@@ -81,8 +84,8 @@ function outcomeOf(ref, [record, task, , payload]) {
     if (!isThere(task))
         return failureMake(id, group, 'GONE', 'it has been deleted');
     const st = stateRead(record), {result, error, evidence, locked} = outcomeRead(payload);
-    if (!hasEnded(st.status)) // somebody has requeued it just now
-        throw WAITS;
+    if (!hasEnded(st.status))
+        throw REOPENED;
     if (locked)
         throw new Trouble(markUnrun(new StintError('NOAUTH', `the outcome of ${id} is ${locked}`)));
     return st.status === 'COMPLETED' ? [result]

@@ -9,7 +9,7 @@ import {createHash} from 'node:crypto';
 import {setTimeout as sleep} from 'node:timers/promises';
 
 import {RETRIED} from './caller.js';
-import {outcomesRead, refsPlaced, statusesRead, tasksQueue} from './child_tasks.js';
+import {outcomesRead, refsPlaced, REOPENED, statusesRead, tasksQueue} from './child_tasks.js';
 import {ChildFailed, Refused, StepFailed} from './errors.js';
 import {cut, markFinal} from './failure.js';
 import {BATCH_TASKS_MAX, ERROR_BYTES_MAX, RESULT_BYTES_MAX} from './generated.js';
@@ -117,12 +117,28 @@ export class Children {
     async #onError(err) {
         if (err instanceof Refused)
             return this.#fail(`a child was refused: ${err.message}`, 'Refused', 0);
+        if (err === REOPENED)
+            return this.#again();
         if (FULL.includes(err?.code)) // Redis answers at once, and the task is due at once
             await sleep(FULL_MS);
         else if (!RETRIED.includes(err?.code))
             throw err === WAITS || err instanceof Trouble ? err : new Trouble(err);
         this.#run.log(`stint: step ${this.#name} will be tried again: ${err.message}\n`);
-        throw WAITS; // a Redis that is away or full must not cost an attempt
+        return this.#again(); // a Redis that is away or full must not cost an attempt
+    }
+
+    /** Asks for another run, whatever other branches wait for.
+     * @returns {Promise<never>} */
+    async #again() {
+        if (this.#stored === undefined)
+            await this.#open();
+        await this.#journal.ask('join', this.#name);
+        throw WAITS;
+    }
+
+    #open() {
+        return this.#journal.ask('call', this.#name, '',
+                                 JSON.stringify({key: this.#key, count: this.#count}));
     }
 
     /** @param {string} what @param {number} k */
@@ -145,8 +161,7 @@ export class Children {
         }
         const tasks = chunks.every(isWhole) ? [] : await this.#tasksMake();
         if (isRequeued || this.#stored === undefined || tasks.length > 0)
-            await this.#journal.ask('call', this.#name, '',
-                                    JSON.stringify({key: this.#key, count: this.#count}));
+            await this.#open();
         for (const [k, chunk] of chunks.entries())
             if (!isWhole(chunk))
                 chunks[k] = await this.#queue(client, groups, tasks, k, chunk);

@@ -308,6 +308,20 @@ scenario('a workflow ends without a wait that it has left', async () => {
     assert.match(await outputOf(job), /step ok waits, and ends without it. Is an await missing/);
 });
 
+scenario('a branch that awaits something outside a step is warned of', async (context) => {
+    const {mock} = context.mock.method(process.stderr, 'write', () => true);
+    for (const late of [(run) => run.step('late', () => 1), () => 'returns']) {
+        let open;
+        const gate = new Promise((resolve) => { open = resolve; });
+        await queue((run) => Promise.race([run.waitFor('w'), gate.then(() => late(run))]));
+        await t.run();
+        open();
+        await sleep(0);
+    }
+    assert.deepEqual(mock.calls.map((call) =>
+        /paused at step w.*outside a step/.test(call.arguments[0])), [true, true]);
+});
+
 scenario('a requeue repeats the failures beside other steps, but no undone one', async () => {
     const chain = (run) => run.step('b', () => sleep(10)).then(() => run.step('charge', () => 7));
     for (const [fn, outcome] of [
@@ -447,6 +461,14 @@ scenario('a Redis that is away or full costs no attempt', async (context) => {
                         () => Promise.reject(new StintError(codes.pop(), 'away')), {times: 2});
     assert.equal(await job.result(), 2);
     assert.match(await outputOf(job), /will be tried again: away/);
+});
+
+scenario('a wait does not hold up a call that is tried again', async (context) => {
+    await queue((run) => Promise.all([run.call('c', double, 1), run.waitFor('w')]));
+    context.mock.method(Client.prototype, 'queueTasks',
+                        () => Promise.reject(new StintError('UNREACHABLE', 'away')), {times: 1});
+    await t.run();
+    assert.deepEqual(done, [1]);
 });
 
 scenario('results too large for one step', async () => {

@@ -254,6 +254,11 @@ class Children:
             raise Trouble(why, is_final=False) from None
         self._run.log("stint: step %s will be tried again: %s"
                       % (self._name, why))
+        await self._again()
+
+    async def _again(self) -> NoReturn:
+        """Asks for another run, whatever other branches wait for."""
+        await self._journal.ask(self._manner, "join", self._name)
         raise Waits from None
 
     def _part_name(self, what: str, k: int) -> str:
@@ -285,7 +290,10 @@ class Children:
         refs = sum(chunks, [])
         await self._wait_for(
             await self._with_client(partial(self._open, refs=refs)))
-        return await self._collect(refs)
+        try:
+            return await self._collect(refs)
+        except Waits:
+            await self._again()
 
     async def _wait_for(self, left: list[str]) -> None:
         """A later run looks at the children before the last 250."""

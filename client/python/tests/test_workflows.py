@@ -546,6 +546,35 @@ class AtOnce(Case):
         self.assertEqual(done, [1, "undo", "requeued"])
         self.assertNotIn("caught the pause", self.output(job))
 
+    def test_a_branch_that_awaits_something_outside_a_step_is_warned_of(self):
+        async def late(run):
+            asyncio.ensure_future(run.wait_for("w", 5))
+            while run._flow._pause is None and not self.passed():
+                await asyncio.sleep(0.001)
+            await asyncio.sleep(0.001)
+            await run.step("a", note, "a")
+
+        async def collects(run):
+            await asyncio.gather(run.sleep("s", 5), run.call("c", double, 1),
+                                 return_exceptions=True)
+            await run.step("a", note, "a")
+
+        async def takes_turns(run):
+            lock = asyncio.Lock()
+
+            async def one(i):
+                async with lock:
+                    await run.sleep("s%d" % i, 0 if i else 5)
+
+            await asyncio.gather(*map(one, range(20)))
+
+        for fn in late, collects, takes_turns:
+            job = self.queue(fn)
+            with mock.patch("logging.Logger.warning") as warning:
+                job.get()
+            warning.assert_not_called()
+            self.assertEqual("outside a step" in self.output(job), fn is late)
+
     def test_a_race_of_steps_keeps_its_winner(self):
         async def slow(gate):
             note("slow")
@@ -746,6 +775,21 @@ class Children(Case):
         with mock.patch.object(stint.Client, "queue_tasks", flaky):
             self.assertEqual(job.get(), 2)
         self.assertIn("will be tried again: away", self.output(job))
+
+    def test_a_wait_does_not_hold_up_a_call_that_is_tried_again(self):
+        async def both(run):
+            await asyncio.gather(run.call("c", double, 1), run.wait_for("w"))
+
+        queue = stint.Client.queue_tasks
+        self.queue(both)
+        with mock.patch.object(stint.Client, "queue_tasks", autospec=True) as m:
+            def away(*_):
+                m.side_effect = queue
+                raise stint.Unreachable("away")
+
+            m.side_effect = away
+            self.t.run()
+        self.assertEqual(done, [1])
 
     def test_results_too_large_for_one_step(self):
         def large(run):

@@ -11,7 +11,8 @@
 --   ARGV[5] name    The name of a call.
 --   ARGV[6] detail  Empty.
 --   ARGV[7] value   Empty.
---   ARGV[8] child   `PART/ID` of a task. A call may name up to 250.
+--   ARGV[8] child   `PART/ID` of a task. A call may name up to 250. With none, no sleep or wait
+--                   for a signal delays the next run.
 -- Reply: <now_us> OK <head> <stored> <children> <caller>
 --    or: <now_us> STALE
 --   head      A step, as `INDEX KIND STATUS ATTEMPTS START STOP UNTIL NAME`. KIND is `step`,
@@ -75,8 +76,8 @@ end
 
 function verb.apply(c)
     local w, r = c.w, c.r
-    if not c.step or not c.children[1] then
-        return redis.error_reply('INVALID a workflow waits for 1 to 250 children of an open call')
+    if not c.step then
+        return redis.error_reply('INVALID a workflow waits only for the children of an open call')
     end
     local near, open = new_children(c)
     r.waiting_since = r.waiting_since or num(math.max(c.now_us, tonumber(r.fence)))
@@ -93,7 +94,7 @@ function verb.apply(c)
         r.has_many_parents = nil
     end
     r.waiting_since = r.open_parents and r.waiting_since
-    workflows.note_wait(w, c.id, r, c.step, #open < n_new and c.now or nil)
+    workflows.note_wait(w, c.id, r, c.step, (#open < n_new or not c.children[1]) and c.now or nil)
 end
 
 return function(KEYS, ARGV)
