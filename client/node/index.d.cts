@@ -1201,12 +1201,12 @@ export class ChildFailed extends StepFailed {
     constructor(step: string, failures: ChildFailed['failures'], results: unknown[]);
     /** The id of the task. */
     readonly id: string;
-    /** How it has ended, or GONE if it has been deleted. */
-    readonly status: Ending;
+    /** How it has ended, GONE if it has been deleted, or REFUSED if it could not be queued. */
+    readonly status: Ending | 'REFUSED';
     /** A result for each item. It is null where the task has failed. */
     readonly results: any[];
     /** The tasks that have failed, with the index of their items. */
-    readonly failures: {index: number; id: string; group: string; status: Ending;
+    readonly failures: {index: number; id: string; group: string; status: Ending | 'REFUSED';
                         error: string; error_class: string | null}[];
 }
 

@@ -55,6 +55,14 @@ export async function tasksQueue(client, groups, tasks, mayExist) {
     }
 }
 
+/** Returns GROUP/ID of each task, or '' if it is not there.
+ * @param {Groups} groups @param {Record<string, any>[]} tasks of one group */
+export async function tasksFind(groups, tasks) {
+    const group = groupOf(tasks[0]) ?? 'main', ids = tasks.map(({id}) => id);
+    const there = await groups.look(group, ids);
+    return ids.map((id) => there.has(id) ? `${group}/${id}` : '');
+}
+
 /** Returns the status of each task that is still there, by PART/ID. It is STOPPING while a
  * run is being stopped.
  * @param {Groups} groups @param {string[]} refs @returns {Promise<Map<string, string>>} */

@@ -5,17 +5,21 @@
 // A child's id follows from the key of its step, so a run that repeats the queueing queues
 // nothing twice. Lists that are too long for one step are stored in its parts: NAME#ids0,
 // NAME#ids1, ... and NAME#results0, ...
+//
+// If Redis refuses some children, the step waits for the others. Then it tries the rest again,
+// and fails if that is refused while no child is under way.
 import {createHash} from 'node:crypto';
 import {setTimeout as sleep} from 'node:timers/promises';
 
 import {RETRIED} from './caller.js';
-import {outcomesRead, refsPlaced, REOPENED, statusesRead, tasksQueue} from './child_tasks.js';
+import {failureMake, outcomesRead, refsPlaced, REOPENED, statusesRead, tasksFind,
+        tasksQueue} from './child_tasks.js';
 import {ChildFailed, Refused, StepFailed} from './errors.js';
 import {cut, markFinal} from './failure.js';
 import {BATCH_TASKS_MAX, ERROR_BYTES_MAX, RESULT_BYTES_MAX} from './generated.js';
 import {Trouble, WAITS} from './journal.js';
 import {jsonWrite} from './json.js';
-import {CALLEE, GROUPS} from './names.cjs';
+import {CALLEE, groupOf, GROUPS} from './names.cjs';
 import {valuesRead} from './options.js';
 import {idJoin} from './parts.js';
 import {requeueAll} from './requeue.js';
@@ -85,6 +89,8 @@ export class Children {
     #stored;
     #key;
     #count;
+    /** @type {Refused | undefined} then no more children are queued */
+    #refusal;
 
     /** @param {import('./workflow.js').Workflow} flow @param {string} name
      * @param {Callee} callee @param {unknown[][]} calls @param {boolean} isMap */
@@ -150,11 +156,13 @@ export class Children {
     async #goOn(clientGet) {
         const client = clientGet(), groups = await client[GROUPS]();
         /** @type {string[][]} */
-        const chunks = Array.from({length: Math.ceil(this.#count / BATCH_TASKS_MAX)},
-                                  (_, k) => this.#part('ids', k)?.children ?? []);
+        const parts = Array.from({length: Math.ceil(this.#count / BATCH_TASKS_MAX)},
+                                 (_, k) => this.#part('ids', k)?.children ?? []);
+        const chunks = parts.map((part, k) => // a refusal leaves a part short
+            part.length < Math.min(BATCH_TASKS_MAX, this.#count - k * BATCH_TASKS_MAX) ? [] : part);
         const isRequeued = this.#stored?.status === 'REQUEUED';
         if (isRequeued) {
-            const there = await this.#requeue(groups, chunks.flat());
+            const there = await this.#requeue(groups, parts.flat());
             for (const [k, chunk] of chunks.entries()) // a child that is gone is queued anew
                 chunks[k] = refsPlaced(groups, chunk).map((ref, i) =>
                     there.has(ref) ? chunk[i] : '');
@@ -165,7 +173,9 @@ export class Children {
         for (const [k, chunk] of chunks.entries())
             if (!isWhole(chunk))
                 chunks[k] = await this.#queue(client, groups, tasks, k, chunk);
-        const refs = chunks.flat();
+        const refs = chunks.flat().filter(Boolean);
+        if (this.#refusal && refs.length === 0)
+            throw this.#refusal;
         const left = this.#stored === undefined // they have just been queued
             ? [...new Set(refsPlaced(groups, refs.slice(-BATCH_TASKS_MAX)))]
             : [...await statusesRead(groups, refs)].flatMap(([ref, status]) =>
@@ -211,25 +221,52 @@ export class Children {
         }
     }
 
-    /** Queues the tasks of the kth chunk for which `known` has no id. Returns GROUP/ID of all.
+    /** @param {number} i */
+    #childId(i) {
+        return `${this.#key.slice(0, 20)}-${i}`;
+    }
+
+    /** Queues the tasks of the kth chunk for which `known` has no id. Returns GROUP/ID of all,
+     * with '' for those that were refused.
      * @param {Client} client @param {import('./groups.js').Groups} groups
      * @param {Record<string, any>[]} tasks @param {number} k @param {string[]} known */
     async #queue(client, groups, tasks, k, known) {
         const first = k * BATCH_TASKS_MAX, {caller} = this.#journal;
         const chunk = tasks.slice(first, first + BATCH_TASKS_MAX);
-        const queued = await tasksQueue(client, groups, chunk.map((task, i) => {
-            const id = `${this.#key.slice(0, 20)}-${first + i}`;
+        const missing = chunk.map((task, i) => {
+            const id = this.#childId(first + i);
             if (!task.unique && !task.unique_for)
                 return {...task, caller, id};
             const {unique} = taskMake(task, 0, keysLoad()).options;
             return {...task, caller, unique, id: idJoin(`${id}-0000`, unique)}; // in its part
-        }).filter((_, i) => !known[i]), this.#stored !== undefined);
-        const refs = chunk.map((_, i) => known[i] || queued.shift());
-        if (refs.includes(`${this.#run.groupName}/${this.#run.id}`))
-            throw new Refused('INVALID', {
+        }).filter((_, i) => !known[i]);
+        let queued;
+        try {
+            if (this.#refusal === undefined)
+                queued = await tasksQueue(client, groups, missing, this.#stored !== undefined);
+        } catch (err) {
+            if (!(err instanceof Refused))
+                throw err;
+            this.#refusal = err;
+        }
+        queued ??= await tasksFind(groups, missing);
+        const own = `${this.#run.groupName}/${this.#run.id}`;
+        if (queued.includes(own))
+            this.#refusal = new Refused('INVALID', {
                 unique: 'the workflow itself owns this key, so it would wait for itself'});
-        await this.#journal.ask('part', `${this.#name}#ids${k}`, '', '', refs);
+        const refs = chunk.map((_, i) => known[i] || queued.shift())
+            .map((ref) => ref === own ? '' : ref);
+        if (isWhole(refs) || refs.some(Boolean) && known.length === 0)
+            await this.#journal.ask('part', `${this.#name}#ids${k}`, '', '', refs.filter(Boolean));
         return refs;
+    }
+
+    /** @param {import('./groups.js').Groups} groups @param {string[]} chunk @param {number} k */
+    async #outcomes(groups, chunk, k) {
+        const read = await outcomesRead(groups, chunk.filter(Boolean));
+        return chunk.map((ref, i) => ref ? read.shift() : failureMake(
+            this.#childId(k * BATCH_TASKS_MAX + i), groupOf(this.#callee.options) ?? 'main',
+            'REFUSED', this.#refusal.message, 'Refused'));
     }
 
     /** Stores the outcomes, and ends the step.
@@ -237,8 +274,8 @@ export class Children {
     async #collect(groups, chunks) {
         const failures = [];
         let page = [], size = 0, parts = 0;
-        for (const chunk of chunks)
-            for (const one of await outcomesRead(groups, chunk)) {
+        for (const [k, chunk] of chunks.entries())
+            for (const one of await this.#outcomes(groups, chunk, k)) {
                 const bytes = Buffer.byteLength(outcomeWrite(one)) + 1;
                 if (page.length > 0 && size + bytes > RESULT_BYTES_MAX) {
                     await this.#pageStore(parts++, page);

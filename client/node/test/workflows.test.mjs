@@ -7,7 +7,7 @@ import {setTimeout as sleep} from 'node:timers/promises';
 import {fileURLToPath} from 'node:url';
 
 import required from '../index.cjs';
-import {around, ChildFailed, Client, NoRetry, Retry, StepFailed, StintError, task,
+import {around, ChildFailed, Client, NoRetry, Refused, Retry, StepFailed, StintError, task,
         testing} from '../index.js';
 import {invoke} from '../lib/invoke.js';
 import {Journal, Trouble} from '../lib/journal.js';
@@ -469,6 +469,25 @@ scenario('a wait does not hold up a call that is tried again', async (context) =
                         () => Promise.reject(new StintError('UNREACHABLE', 'away')), {times: 1});
     await t.run();
     assert.deepEqual(done, [1]);
+});
+
+scenario('a map that is refused midway waits for what it has queued', async (context) => {
+    const job = await queue((run) => run.map('m', double.options({start_time: '+1h'}), [1, 2, 3])
+        .catch((err) => {
+            note([err.results, err.failures.map(({index}) => index), err.status]);
+            throw err;
+        }));
+    const {queueTasks} = Client.prototype;
+    const {mock} = context.mock.method(Client.prototype, 'queueTasks', async function (tasks) {
+        await queueTasks.call(this, tasks.slice(0, -1));
+        throw new Refused('INVALID', {limits: 'too many wait'});
+    });
+    assert.match((await failureOf(job)).error, /too many wait/);
+    assert.deepEqual(done.slice(2), [[[2, 4, null], [2], 'REFUSED']]);
+    assert.equal((await childrenOf(job)).length, 2);
+    mock.restore();
+    await t.client.requeueTask(job.id);
+    assert.deepEqual([await job.result(), done.slice(3)], [[2, 4, 6], [3]]);
 });
 
 scenario('results too large for one step', async () => {

@@ -4,12 +4,15 @@ ordinary client, and stores how they have ended.
 
 A child's id follows from the key of its step, so a run that repeats the
 queueing queues nothing twice. Lists that are too long for one step are stored
-in its parts: NAME#ids0, NAME#ids1, ... and NAME#results0, ..."""
+in its parts: NAME#ids0, NAME#ids1, ... and NAME#results0, ...
+
+If Redis refuses some children, the step waits for the others. Then it tries the
+rest again, and fails if that is refused while no child is under way."""
 from __future__ import annotations
 
 import hashlib
 import json
-from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from functools import cached_property, partial
 from typing import Any, NoReturn
 
@@ -80,11 +83,6 @@ class Callee:
 # ---- What the client does ---------------------------------------------------
 
 
-def _chunks(items: Sequence[Any]) -> Iterator[Any]:
-    for at in range(0, len(items), BATCH_TASKS_MAX):
-        yield items[at:at + BATCH_TASKS_MAX]
-
-
 def _queue(client: Client, group: str, tasks: list[dict[str, Any]],
            may_exist: bool) -> list[str]:
     """Queues those that are not there yet. Returns GROUP/ID of all."""
@@ -103,6 +101,14 @@ def _queue(client: Client, group: str, tasks: list[dict[str, Any]],
                 raise
             may_exist = True
     return ["%s/%s" % (group, id) for id in ids.values()]
+
+
+def _found(client: Client, group: str,
+           tasks: list[dict[str, Any]]) -> list[str]:
+    """Returns GROUP/ID of each task, or "" if it is not there."""
+    ids = [task["id"] for task in tasks]
+    there = client._link.look(group, ids)
+    return ["%s/%s" % (group, id) if id in there else "" for id in ids]
 
 
 def _placed(link: Link, ref: str) -> str:
@@ -222,6 +228,7 @@ class Children:
         self._key: str = (self._stored.get("key")
                           or step_key(flow.run.task, name))
         self._count: int = self._stored.get("count", len(calls))
+        self._refusal: Refused | None = None  # then no more are queued
 
     async def do(self) -> Any:
         step = self._stored
@@ -275,6 +282,11 @@ class Children:
         if is_requeued:
             await self._wait_for(await self._with_client(partial(
                 _requeue, refs=sum(chunks, []), mark=self._mark())))
+        for k, chunk in enumerate(chunks):  # a refusal leaves a part short
+            if k * BATCH_TASKS_MAX + len(chunk) < min(
+                    (k + 1) * BATCH_TASKS_MAX, self._count):
+                chunk.clear()
+        if is_requeued:
             for chunk in chunks:
                 chunk[:] = await self._with_client(
                     partial(_without_deleted, refs=chunk))
@@ -288,8 +300,10 @@ class Children:
             if not (chunk and all(chunk)):
                 chunk[:] = await self._queue(k, chunk)
         refs = sum(chunks, [])
-        await self._wait_for(
-            await self._with_client(partial(self._open, refs=refs)))
+        if self._refusal and not any(refs):
+            raise self._refusal
+        await self._wait_for(await self._with_client(
+            partial(self._open, refs=[ref for ref in refs if ref])))
         try:
             return await self._collect(refs)
         except Waits:
@@ -319,26 +333,41 @@ class Children:
         except Refused as why:
             raise Trouble(why) from None
 
-    async def _queue(self, k: int, known: list[str]) -> list[str]:
-        """Queues the children of the kth chunk for which `known` has no id."""
+    def _child_id(self, i: int) -> str:
+        return "%s-%d" % (self._key[:20], i)
+
+    async def _queue(self, k: int, stored: list[str]) -> list[str]:
+        """Queues the children of the kth chunk for which `stored` has no id.
+        Returns GROUP/ID of all, with "" for those that were refused."""
         first, callee = k * BATCH_TASKS_MAX, self._callee
         calls = self._arguments[first:first + BATCH_TASKS_MAX]
-        known = known or [""] * len(calls)
+        known = stored or [""] * len(calls)
 
         def queue(client: Client) -> list[str]:
-            return _queue(client, callee.group, [
-                dict(callee.task(client._link, "%s-%d" % (self._key[:20], i),
-                                 call), caller=self._journal.caller)
-                for i, call in enumerate(calls, first)
-                if not known[i - first]], bool(self._stored))
+            tasks = [dict(callee.task(client._link, self._child_id(i), call),
+                          caller=self._journal.caller)
+                     for i, call in enumerate(calls, first)
+                     if not known[i - first]]
+            if self._refusal is None:
+                try:
+                    return _queue(client, callee.group, tasks,
+                                  bool(self._stored))
+                except Refused as why:
+                    self._refusal = why
+            return _found(client, callee.group, tasks)
 
         queued = iter(await self._with_client(queue))
         refs = [ref or next(queued) for ref in known]
-        if "%s/%s" % (self._run.group, self._run.id) in refs:
-            raise Refused({"unique": "the workflow itself owns this key, so it "
-                                     "would wait for itself"})
-        await self._journal.ask(self._manner, "part", self._part_name("ids", k),
-                                children=refs)
+        own = "%s/%s" % (self._run.group, self._run.id)
+        if own in refs:
+            refs = ["" if ref == own else ref for ref in refs]
+            self._refusal = Refused({
+                "unique": "the workflow itself owns this key, so it would wait "
+                          "for itself"})
+        if all(refs) or (any(refs) and not stored):
+            await self._journal.ask(
+                self._manner, "part", self._part_name("ids", k),
+                children=[ref for ref in refs if ref])
         return refs
 
     def _open(self, client: Client, refs: list[str]) -> list[str]:
@@ -349,14 +378,22 @@ class Children:
         return [ref for ref, status in _statuses(client._link, refs).items()
                 if status not in _status.ENDED]
 
+    async def _outcomes(self, refs: list[str], first: int) -> list[Outcome]:
+        read = iter(await self._with_client(
+            partial(_outcomes_read, refs=[ref for ref in refs if ref])))
+        return [next(read) if ref else failure(
+            self._child_id(i), self._callee.group, "REFUSED",
+            str(self._refusal), "stint.Refused")
+            for i, ref in enumerate(refs, first)]
+
     async def _collect(self, refs: list[str]) -> Step:
         """Stores the outcomes, and ends the step."""
         page: list[Outcome] = []
         failed: list[Outcome] = []
         size = n_parts = 0
-        for chunk in _chunks(refs):
-            for one in await self._with_client(
-                    partial(_outcomes_read, refs=chunk)):
+        for first in range(0, len(refs), BATCH_TASKS_MAX):
+            for one in await self._outcomes(
+                    refs[first:first + BATCH_TASKS_MAX], first):
                 n_bytes = len(_text(one).encode("utf-8")) + 1
                 if page and size + n_bytes > RESULT_BYTES_MAX:
                     await self._page_store(n_parts, page)

@@ -111,7 +111,8 @@ class ChildFailed(StepFailed):
         self.error = first["error"]
         #: The id of the task.
         self.id: str = first["id"]
-        #: FAILED, TIMEOUT, STOPPED, EXPIRED, or GONE if it has been deleted.
+        #: FAILED, TIMEOUT, STOPPED, EXPIRED, GONE if it has been deleted, or
+        #: REFUSED if it could not be queued.
         self.status: str = first["status"]
         #: A result for each item. It is None where the task has failed.
         self.results: list[Any] = results

@@ -791,6 +791,38 @@ class Children(Case):
             self.t.run()
         self.assertEqual(done, [1])
 
+    def test_a_map_that_is_refused_midway_waits_for_what_it_has_queued(self):
+        queue, room = stint.Client.queue_tasks, [2]
+
+        def full(client, tasks):
+            fitting, room[0] = tasks[:room[0]], 0
+            ids = queue(client, fitting)
+            if fitting != tasks:
+                raise stint.Refused({"limits": "too many wait"})
+            return ids
+
+        def catches(run):
+            try:
+                return run.map("m", double.options(start_time="+1h"), [1, 2, 3])
+            except ChildFailed as e:
+                note((e.results, list(e.failures), e.status))
+                raise
+
+        job = self.queue(catches)
+        with mock.patch.object(stint.Client, "queue_tasks", full):
+            self.assertIn("too many wait", self.failure(job).error)
+        self.assertEqual(done[2:], [([2, 4, None], [2], "REFUSED")])
+        self.assertEqual(len(self.children(job)), 2)
+        self.client.requeue_task(job.id)
+        self.assertEqual((job.get(), done[3:]), ([2, 4, 6], [3]))
+
+    def test_a_map_goes_on_when_a_full_limit_has_room_again(self):
+        self.client.set_limit("few", running=1, waiting=250)
+        job = self.queue(lambda run: run.map(
+            "m", double.options(limits=["few"]), range(260)))
+        self.assertEqual((job.get(), sorted(done)),
+                         (list(range(0, 520, 2)), list(range(260))))
+
     def test_results_too_large_for_one_step(self):
         def large(run):
             got = run.map("m", double, [c * 100000 for c in "abc"])
