@@ -73,7 +73,8 @@ function step_verbs.finish(c, status, value)
     series.note_progress(c.r)
 end
 
-local function is_name(name, kind)
+-- Returns a true value if a step of that kind may have this name, which includes its count.
+function step_verbs.is_name(name, kind)
     local chosen, rest = match(name, '^([^#]*)(.*)$')
     if kind == 'part' then
         rest = match(rest, '^(.*)#%a%w*$')
@@ -83,7 +84,7 @@ local function is_name(name, kind)
 end
 
 local function check_arguments(c, verb)
-    if not is_name(c.name, verb.kind) then
+    if not step_verbs.is_name(c.name, verb.kind) then
         return redis.error_reply('INVALID the name of a step must be 1 to 100 bytes without # '
             .. 'and control characters')
     elseif c.detail == nil then

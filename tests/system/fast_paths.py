@@ -15,7 +15,7 @@ DECLINES = {
     "alike.validate": "(select(2, ...))", "alike.store": "(select(3, ...))",
     "alike.take": "(select(3, ...))", "alike.report": "(select(2, ...))",
     "alike.report_plain": "nil",
-    "lone.queue": "nil", "lone.report": "nil"}
+    "lone.queue": "nil", "lone.report": "nil", "new_step.complete": "nil"}
 BASES = {"fast": "{fast:main}", "slow": "{slow:main}"}
 RULES = ["", "", "", "", "", "", "retry=2 delay=5", "level=3", "crashes=2",
          "ttl=900000", "repeats=2 period=9", "limit=api", "disabled=1",
@@ -59,7 +59,8 @@ def changed(library, name, template):
 
 
 def load(redis, library):
-    offered = set(re.findall(r"(?m)^function ((?:alike|lone)\.\w+)", library))
+    offered = set(re.findall(r"(?m)^function ((?:alike|lone|new_step)\.\w+)",
+                             library))
     assert offered == set(DECLINES), offered ^ set(DECLINES)
     redis.call("FUNCTION", "LOAD", changed(
         library, "slow", "function {0}(...) return {1} end"))
@@ -165,7 +166,21 @@ class Trial:
         if words:
             self.call("report", "w", *words)
 
-    def whole_lives(self, n, rules, stop="", has_children=False):
+    def step(self):
+        """Calls the verbs of a workflow for one of the tasks that are held."""
+        pick = self.dice.choice
+        for task, ticket in self.held[:1] * 4:
+            verb, detail, value = self.often(
+                ("complete_step", pick(["0", "12 seen=0", "9" * 15]),
+                 self.often('{"result":1}', "", '{"sealed":"2.AA"}')),
+                ("fail_step", "3", '{"error":"x"}'), ("open_call", "", ""),
+                ("sleep_step", "+0", ""), ("sleep_step", "+50", ""))
+            name = pick(["a", "b c", "d#%d" % self.dice.randrange(99)])
+            self.call(verb, task, self.often(ticket, "1 old"),
+                      "s" + name if verb == "sleep_step" else
+                      "c" if verb == "open_call" else name, detail, value)
+
+    def whole_lives(self, n, rules, stop="", has_children=False, steps=""):
         """Takes n tasks that are alike through their lives, without faults."""
         ids = ["n%04d" % (len(self.ids) + i) for i in range(n)]
         self.ids += ids
@@ -184,6 +199,8 @@ class Trial:
             for task, record in zip(reply[3::3], reply[4::3]):
                 ticket = " ".join(record.split()[1:3])
                 words += [task, ticket, "COMPLETED @f", "{}"]
+                for name in steps:
+                    self.call("complete_step", task, ticket, name, 1, "{}")
             self.call("report", "w", *words)
 
     def check_shortcuts(self, shortcuts, *lives):
@@ -203,9 +220,13 @@ class Trial:
                        ("retry=1", "", True)]:
             self.check_shortcuts(many, 4, *option)
         self.check_shortcuts(many[:2], 4, "limit=wide")
+        for rules in "", "retry=3", "unique=KEY", "retry=1 batch=b":
+            self.check_shortcuts(["new_step.complete"], 1, rules, "", False,
+                                 "abb")
 
     def run(self):
         steps = [self.queue, self.assign, self.report] * 4 + [self.queue_again]
+        steps += [self.step] * 2
         for _ in range(60):
             self.now += self.dice.choice([0, 0, 1, 5])
             self.dice.choice(steps)()

@@ -23,6 +23,7 @@
 -- end generated: call
 local protocol = require 'base.protocol'
 local step_verbs = require 'features.step_verbs'
+local new_step = require 'fast.new_step'
 
 local verb = {name = 'complete_step', kind = 'step', ends = true}
 
@@ -43,5 +44,6 @@ end
 
 return function(KEYS, ARGV)
     local now, now_us = protocol.enter(ARGV)
-    return step_verbs.run(verb, KEYS[1], ARGV, now, now_us)
+    return new_step.complete(KEYS[1], ARGV, now, now_us)
+        or step_verbs.run(verb, KEYS[1], ARGV, now, now_us)
 end
