@@ -162,6 +162,7 @@ int64_t steps_tick(struct worker *w, int64_t now_ms)
                        : INT64_MAX;
     while (steps->unsent.first != NULL && steps_have_room(w)) {
         struct step_call *call = step_list_take(&steps->unsent);
+        steps->sent_mono_ms = now_ms;
         if (step_call_is_needed(call))
             call_step(w, call);
         else

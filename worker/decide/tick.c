@@ -263,7 +263,9 @@ static int64_t tick_executors(struct worker *w, int64_t now_ms)
 
 /* Processes end their runs one by one, and a call for each would cost Redis and
  * the worker more than the run. So while half of the tasks taken ahead are left,
- * reports and assigns gather. Returns until when; 0: they go now. */
+ * reports and assigns gather. Workflows wait for each of their steps, which
+ * would queue behind those calls. So while steps are sent, the calls gather
+ * until a slot is free. Returns until when; 0: they go now. */
 static int64_t lull_end_ms(struct worker *w, int64_t now_ms)
 {
     struct worker_slots *s = &w->slots;
@@ -271,6 +273,11 @@ static int64_t lull_end_ms(struct worker *w, int64_t now_ms)
         worker_used_slots(w) > w->config->concurrency + s->ahead / 2 &&
         now_ms < s->called_mono_ms + LULL_MS)
         return s->called_mono_ms + LULL_MS;
+    if (w->steps.sent_mono_ms >= s->called_mono_ms && s->ahead > 0 &&
+        worker_used_slots(w) + worker_asked_slots(w) >=
+            w->config->concurrency &&
+        now_ms < s->called_mono_ms + AHEAD_MS)
+        return s->called_mono_ms + AHEAD_MS;
     s->called_mono_ms = now_ms;
     return 0;
 }

@@ -40,8 +40,9 @@ struct step_calls {
     struct step_list unsent;
     struct step_list failed; /* they are sent again at again_mono_ms */
     int64_t again_mono_ms;
-    size_t sent_bytes; /* what the calls that wait for a reply count as */
-    struct {           /* calls that need replicas: calls/steps_confirm.c */
+    int64_t sent_mono_ms; /* when the last one was sent */
+    size_t sent_bytes;    /* what the calls that wait for a reply count as */
+    struct {              /* calls that need replicas: calls/steps_confirm.c */
         struct step_list unsent, answered;
         int is_waiting; /* WAIT is under way */
         int has_marked; /* the write before it has succeeded */
