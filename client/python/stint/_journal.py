@@ -8,13 +8,12 @@ the manner BLOCKING, whose waits block the thread, so that they never suspend.
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import itertools
 import queue
 import time
-from collections.abc import Awaitable, Callable, Coroutine, Sequence
+from collections.abc import Callable, Coroutine, Iterable, Sequence
 from json.encoder import encode_basestring
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar, Union
 
 from . import aio
 from ._default import default_client
@@ -27,8 +26,8 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 Step = dict[str, Any]
-Put = Callable[[Any], None]  # any thread may call it, also twice
-Box = tuple[Put, Callable[[], Awaitable[Any]]]
+# A step waits on it for one value: see `deliver`.
+Box = Union["asyncio.Future[Any]", "queue.SimpleQueue[Any]"]
 
 
 def _client_of(run: Run) -> Client:
@@ -41,13 +40,7 @@ class Manner:
     is_async = False
 
     def box(self) -> Box:
-        """Returns a function that puts a value, and one that waits for it."""
-        values: queue.SimpleQueue[Any] = queue.SimpleQueue()
-
-        async def get() -> Any:
-            return values.get()
-
-        return values.put, get
+        return queue.SimpleQueue()
 
     async def with_client(self, run: Run, fn: Callable[[Client], T]) -> T:
         return fn(_client_of(run))
@@ -62,18 +55,7 @@ class _Awaiting(Manner):
     is_async = True
 
     def box(self) -> Box:
-        loop = asyncio.get_running_loop()
-        future = loop.create_future()
-
-        def settle(value: Any) -> None:
-            if not future.done():
-                future.set_result(value)
-
-        def put(value: Any) -> None:
-            with contextlib.suppress(RuntimeError):  # the loop is closed
-                loop.call_soon_threadsafe(settle, value)
-
-        return put, lambda: future
+        return asyncio.get_running_loop().create_future()
 
     async def with_client(self, run: Run, fn: Callable[[Client], T]) -> T:
         return await aio.call(_client_of(run), fn)
@@ -83,6 +65,28 @@ class _Awaiting(Manner):
 
 
 BLOCKING, AWAITING = Manner(), _Awaiting()
+
+
+def _settle(values: list[tuple[asyncio.Future[Any], Any]]) -> None:
+    for future, value in values:
+        if not future.done():
+            future.set_result(value)
+
+
+def deliver(values: Iterable[tuple[Box, Any]]) -> None:
+    """Puts each value into its box. Any thread may call this, also twice for a
+    box. Waking a loop is slow, so each loop is woken once for all its boxes."""
+    by_loop: dict[asyncio.AbstractEventLoop, list[Any]] = {}
+    for box, value in values:
+        if isinstance(box, queue.SimpleQueue):
+            box.put(value)
+        else:
+            by_loop.setdefault(box.get_loop(), []).append((box, value))
+    for loop, some in by_loop.items():
+        try:
+            loop.call_soon_threadsafe(_settle, some)
+        except RuntimeError:  # the loop is closed
+            continue
 
 
 def finish(work: Coroutine[Any, Any, T]) -> T:
@@ -119,17 +123,19 @@ class Journal:
         #: the function had seen when the step began. A requeue keeps these.
         self.seen: dict[str, int] = {}
         self._numbers = itertools.count()
-        self._asked: dict[int, Put] = {}
+        #: The box for each answer that is due, by the number of its frame.
+        self.asked: dict[int, Box] = {}
+        self._head = '{"type":"step","run":%s' % encode_basestring(run.run_id)
 
     def hear(self, answer: dict[str, Any]) -> None:
         """Takes a frame "stepped"."""
-        if put := self._asked.get(answer["n"]):
-            put(answer)
+        if box := self.asked.get(answer["n"]):
+            deliver([(box, answer)])
 
     def hang_up(self) -> None:
         """Ends all waits for an answer, since the run is cancelled or over."""
-        for put in list(self._asked.values()):
-            put(None)
+        if self.asked:
+            deliver([(box, None) for box in list(self.asked.values())])
 
     def check(self) -> None:
         """Raises Cancelled if the run is cancelled or over."""
@@ -138,17 +144,17 @@ class Journal:
 
     async def _exchange(self, manner: Manner, members: str) -> dict[str, Any]:
         run, n = self._run, next(self._numbers)
-        self._asked[n], get = manner.box()
+        box = self.asked[n] = manner.box()
         try:
             # A cancelled run still stores what it has done, but does not wait.
             run._send(run, {
                 "type": "step", "blocks": not manner.is_async,
-                "json": '{"type":"step","run":%s,"n":%d,%s}' % (
-                    encode_basestring(run.run_id), n, members)})
+                "json": f'{self._head},"n":{n},{members}}}'})
             self.check()
-            answer: dict[str, Any] = await get()
+            answer: dict[str, Any] = (
+                box.get() if isinstance(box, queue.SimpleQueue) else await box)
         finally:
-            del self._asked[n]
+            del self.asked[n]
         if answer is None:
             self.check()
         if "code" in answer:
@@ -172,9 +178,9 @@ class Journal:
         """Returns the step as it stands after the operation. `value` is the
         JSON of an object. The step may lack that value."""
         if name in self.seen:
-            detail += " seen=%d" % self.seen[name]
-        members = '"op":"%s","name":%s,"detail":"%s"' % (
-            op, encode_basestring(name), detail)
+            detail = f"{detail} seen={self.seen[name]}"
+        members = (f'"op":"{op}","name":{encode_basestring(name)},'
+                   f'"detail":"{detail}"')
         if value:
             members += ',"value":' + value
         if children:

@@ -77,6 +77,12 @@ class Again(BaseException):
 NO_STEPS = "steps need a newer worker, or a function without collect"
 
 
+@functools.cache  # an import statement is slow
+def _workflow_classes() -> tuple[type[Workflow], type[Steps]]:
+    from . import _steps, _workflow  # they import this module
+    return _workflow.Workflow, _steps.Steps
+
+
 class Run:
     """One execution of a task. `current_run()` returns it."""
 
@@ -209,11 +215,10 @@ class Run:
     # ---- Workflows ----------------------------------------------------------
 
     def _steps_make(self, is_async: bool | None) -> Steps:
-        from . import _steps, _workflow  # they import this module
         if not self._has_steps:
             raise RuntimeError(NO_STEPS)
-        flow = vars(self).setdefault("_flow", _workflow.Workflow(self))
-        return _steps.Steps(flow, is_async)
+        workflow, steps = _workflow_classes()
+        return steps(vars(self).setdefault("_flow", workflow(self)), is_async)
 
     @functools.cached_property
     def _steps(self) -> Any:

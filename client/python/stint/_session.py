@@ -41,6 +41,7 @@ from ._client import Client
 from ._frames import BrokenFrame, Frames, decode, frame
 from ._gate import Gate
 from ._generated import JSON_DEPTH_MAX
+from ._journal import deliver
 from ._loop import SIGNAL_S, Loop
 from ._outcome import Frame
 from ._outlet import Outlet
@@ -166,11 +167,11 @@ class Session:
             run._saved.put(True)
 
     def _send_step(self, run: Run, data: bytes, blocks: bool) -> None:
-        send = partial(self._send_data, data, run)
         if not blocks or not self._is_served_here(run):
-            send()
-        elif answer := self._ask_here(run, send, _STEPPED):
-            self._on_stepped(decode(answer))
+            self._send_data(data, run)
+        elif answer := self._ask_here(run, partial(self._send_data, data, run),
+                                      _STEPPED):
+            self._on_stepped([decode(answer)])
 
     def _is_served_here(self, run: Run) -> bool:
         return (self._may_read_here() and not run._overlaps
@@ -291,9 +292,14 @@ class Session:
         if not data and self._frames.rest:
             raise Lost("the worker closed the connection in the middle of a "
                        "frame")
+        answers = []
         for one in self._frames.feed(data):
-            if one["type"] in _FRAMES:
+            if one["type"] == "stepped":
+                answers.append(one)
+            elif one["type"] in _FRAMES:
                 _FRAMES[one["type"]](self, one)
+        if answers:
+            self._on_stepped(answers)
         return bool(data)
 
     def _hand_over(self, active: _Active | bool) -> None:
@@ -356,10 +362,14 @@ class Session:
         if active := self._active.get(o["run"]):
             active.run._saved.put(True)
 
-    def _on_stepped(self, o: Frame) -> None:
-        active = self._active.get(o["run"])
-        if active is not None and active.run._flow is not None:
-            active.run._flow.journal.hear(o)
+    def _on_stepped(self, answers: list[Frame]) -> None:
+        awaited = []
+        for o in answers:
+            active = self._active.get(o["run"])
+            flow = active.run._flow if active is not None else None
+            if flow is not None and (box := flow.journal.asked.get(o["n"])):
+                awaited.append((box, o))
+        deliver(awaited)
 
     def _on_end(self) -> None:
         """Ends the runs, since the worker is gone."""
@@ -525,7 +535,6 @@ class Session:
 _FRAMES: dict[str, Callable[[Session, Frame], None]] = {
     "ping": Session._on_ping, "run": Session._on_run,
     "cancel": Session._on_cancel, "saved": Session._on_saved,
-    "stepped": Session._on_stepped,
     "ready": lambda session, _: session._ready(),
     "exit": lambda session, _: session._hand_over(False),
 }

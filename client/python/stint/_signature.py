@@ -190,7 +190,8 @@ def result_codec(fn: Callable[..., Any]) -> Codec:
         fn = fn.func
     if isinstance(fn, (type, types.BuiltinFunctionType)):
         return _PLAIN  # they say nothing about their result
-    code = getattr(inspect.unwrap(fn), "__code__", None)
+    inner = inspect.unwrap(fn) if hasattr(fn, "__wrapped__") else fn
+    code = getattr(inner, "__code__", None)
     if code is None:
         return Signature(fn).result
     kept = _result_codecs.get(id(code))

@@ -17,15 +17,24 @@ SETTLE_TURNS = 8  # of the loop, for an outcome to pass through gather and such
 class Turns:
     """The branches that wait for their turn on one event loop."""
 
-    def __init__(self) -> None:
+    def __init__(self, is_fresh: bool) -> None:
+        """is_fresh: no step is replayed, so the first outcome need not wait."""
+        self._is_fresh = is_fresh
         self._waiting: list[tuple[float, int, asyncio.Future[None]]] = []
         self._numbers = itertools.count()
         self._last: object = None  # the asyncio task that had the last turn
 
+    def is_mine(self) -> bool:
+        """Tells whether the caller may go on without waiting for a turn."""
+        task = asyncio.current_task()
+        if self._is_fresh:
+            self._is_fresh, self._last = False, task
+        return not self._waiting and task is self._last
+
     async def take(self, ended: Step | None) -> None:
         """Waits for the turn of a step that an earlier run has `ended`. With
         None, it waits until all those have had theirs."""
-        if not self._waiting and asyncio.current_task() is self._last:
+        if self.is_mine():
             return
         loop = asyncio.get_running_loop()
         if not self._waiting:

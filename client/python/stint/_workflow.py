@@ -9,6 +9,7 @@ import asyncio
 import hashlib
 import inspect
 import json
+import queue
 import re
 import threading
 import time
@@ -19,8 +20,8 @@ from typing import Any
 from . import _json, _outcome
 from ._errors import Error, StepFailed
 from ._generated import RESULT_BYTES_MAX, STEP_NAME_BYTES_MAX
-from ._journal import (AWAITING, BLOCKING, Journal, Manner, Put, Step, Trouble,
-                       finish)
+from ._journal import (AWAITING, BLOCKING, Box, Journal, Manner, Step, Trouble,
+                       deliver, finish)
 from ._json import Unfit
 from ._pause import Pause
 from ._registry import handlers
@@ -66,10 +67,12 @@ class Workflow:
     def __init__(self, run: Run) -> None:
         self.run, self.journal = run, Journal(run)
         self._lock = threading.Lock()
+        # No earlier run has stored a step, so there is nothing to replay.
+        self._is_fresh = run._has_workflows and self.journal.is_loaded
         self._counts: dict[str, int] = {}
         self._n_busy = 0  # steps under way
         self._is_loading = False
-        self._watchers: list[Put] = []  # they wait for a change of those two
+        self._watchers: list[Box] = []  # they wait for a change of those two
         self._pause: Pause | None = None
         self._wait: tuple[str, str] | None = None  # the first kind and name
         self._unbegun: dict[str, Coroutine[Any, Any, Any]] = {}
@@ -122,7 +125,8 @@ class Workflow:
                 self._n_busy += 1
             self.journal.seen[name] = self._seen
             try:
-                await self._prepare(manner, kind, name)
+                if not self._is_fresh:
+                    await self._prepare(manner, kind, name)
                 value = await (self._in_turn(name, work) if manner.is_async
                                else work(manner, name))
                 self._note_outcome(name)
@@ -149,13 +153,15 @@ class Workflow:
     def _note_outcome(self, name: str) -> None:
         """Is told that the function gets the outcome of a step. After the
         function has ended, a branch that goes on can only be acting on that."""
-        with self._lock:
-            self._seen = max(0 if self._has_ended else self._seen,
-                             self.journal.failed.get(name, -1) + 1)
+        if self.journal.failed:
+            with self._lock:
+                self._seen = max(0 if self._has_ended else self._seen,
+                                 self.journal.failed.get(name, -1) + 1)
 
     async def _in_turn(self, name: str, work: Work) -> Any:
         loop, stored = asyncio.get_running_loop(), self.journal.steps.get(name)
-        turns = self._turns.get(loop) or self._turns.setdefault(loop, Turns())
+        turns = self._turns.get(loop) or self._turns.setdefault(
+            loop, Turns(self._is_fresh))
         if stored and stored["status"] in ("COMPLETED", "FAILED"):
             await turns.take(stored)
             return await work(AWAITING, name)
@@ -167,7 +173,8 @@ class Workflow:
         except StepFailed:
             await turns.take(None)
             raise
-        await turns.take(None)
+        if not turns.is_mine():
+            await turns.take(None)
         return value
 
     async def _settle(self, manner: Manner) -> None:
@@ -208,19 +215,18 @@ class Workflow:
 
     async def _until(self, manner: Manner, holds: Callable[[], bool]) -> None:
         while not holds():
-            put, get = manner.box()
+            box = manner.box()
             with self._lock:
-                self._watchers.append(put)
+                self._watchers.append(box)
             self.journal.check()
             if not holds():
-                await get()
+                box.get() if isinstance(box, queue.SimpleQueue) else await box
 
     def _tell(self) -> None:
         if self._watchers:
             with self._lock:
                 watchers, self._watchers = self._watchers, []
-            for put in watchers:
-                put(None)
+            deliver([(box, None) for box in watchers])
 
     def hang_up(self) -> None:
         """Is told that the run is cancelled or over."""
