@@ -267,6 +267,17 @@ static void check_taken(struct sim *s, const struct sim_call_view *c,
     t->last = sim_run_note(s, t, life);
 }
 
+/* One assign may hand out a child, and then stop it because it has expired the
+ * caller. The worker's start is answered STALE, as after any other stop. */
+static void check_taken_back(struct sim *s, const struct sim_call_view *c,
+                             struct sim_task *t)
+{
+    if (strcmp(c->verb, "assign") != 0 || t->flow.stopped != s->n_calls)
+        sim_fail(s, "%s changed the fence of %s", c->verb, t->id);
+    sim_check_fence(s, t);
+    t->fence = t->rec.fence;
+}
+
 /* Begun, and had the time to end it. */
 static int is_unfinished(const struct sim *s, const struct sim_life *life,
                          const struct task_state *before)
@@ -521,7 +532,7 @@ void sim_record_check(struct sim *s, const struct sim_call_view *c,
     else if (sim_is_held(&t->rec) && t->rec.fence != before->fence)
         check_taken(s, c, t, before);
     else if (t->rec.fence != before->fence)
-        sim_fail(s, "%s changed the fence of %s", c->verb, t->id);
+        check_taken_back(s, c, t);
     if (!is_cast(t) && sim_is_held(before) && !sim_is_held(&t->rec)) {
         sim_check_fate(s, c, t, before);
         if (strcmp(c->verb, "recover") == 0)
