@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: MIT
 # How a worker passes the steps of a workflow on to Redis: wrong frames, runs that
-# end or are cancelled, a Redis that is away, replicas, and keys.
+# end, are cancelled or lose their task, a Redis that is away, replicas, and keys.
 . "$(dirname "$0")/lib.sh"
 . "$here/redis_lib.sh"
 . "$here/workflow_lib.sh"
@@ -69,6 +69,25 @@ redis-server --port 0 --unixsocket "$tmp/replica/s" --dir "$tmp/replica" --save 
 pids+=($!)
 ends COMPLETED d
 equal "until a replica has it" behind "$(did d)"
+
+# ---- A run that has lost its task ----
+# The task goes back behind the worker's back, so only the answer STALE tells it.
+is_gone() {
+    ! kill -0 "$1" 2>/dev/null
+}
+s queue-task gated --id lost --args '["lost"]'
+until_true 20 "the run has begun" test -s at-lost
+ticket=$(R HGET '{stint:main}:state' lost | cut -d ' ' -f 2,3)
+contains "Redis takes the task back" OK \
+    "$(R FCALL stint_release 1 '{stint:main}' 1 0 w lost "$ticket")"
+s disable-task lost
+touch open-lost
+until_true 20 "the worker ends the run at its step" is_gone "$(cat at-lost)"
+equal "which is not stored" "behind 0" "$(did lost) $(R EXISTS '{stint:main}:journal:lost')"
+s enable-task lost
+ends COMPLETED lost
+equal "the next run does the step, and no attempt is lost" "behind behind 1 False" \
+    "$(did lost) $(of lost 'steps["behind"]["attempts"]') $(of lost '"FAILED" in str(t)')"
 
 # ---- Runs that are cancelled ----
 # statuses ID: those of the task and of its step

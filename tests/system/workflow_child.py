@@ -240,7 +240,8 @@ def hasty(run, count):
 
 
 def gate(name):
-    open(f"at-{name}", "w").close()
+    with open(f"at-{name}", "w") as note:
+        print(os.getpid(), file=note)
     while not os.path.exists(f"open-{name}"):
         time.sleep(0.02)
 

@@ -19,6 +19,23 @@ from stint import current_run, task
 ROOT = Path(__file__).parents[3]
 body = mock.Mock()
 
+README_TEST = """
+def test_both_ways(stint_testing):
+    order = {"id": 7, "items": ["desk", "lamp"]}
+    assert fulfil.delay(order).get() == "refunded payment-7"
+    job = fulfil.delay(order)
+    stint_testing.client.signal_task(job.id, name="approval")
+    assert job.get() == ["DESK", "LAMP"]
+"""
+
+
+def example(page: str, words: str) -> str:
+    """Returns the one block of Python on the page that has these words."""
+    block, = [one for one in re.findall("```python\n(.*?)```",
+                                        (ROOT / page).read_text(), re.S)
+              if words in one]
+    return block
+
 
 @task
 def act(*args):
@@ -162,9 +179,16 @@ class Applications(unittest.TestCase):
             self.assertEqual(asyncio.run(main()), [0, 1, 2])
 
     def test_the_manual_with_pytest(self):
-        code = re.search("```python\n(.*?)```",
-                         (ROOT / "docs/guides/testing.md").read_text(), re.S)[1]
-        with tempfile.TemporaryDirectory() as folder:
-            Path(folder, "test_add.py").write_text(code)
-            subprocess.run([sys.executable, "-m", "pytest", "-q", "-p",
-                            "stint.pytest_plugin"], cwd=folder, check=True)
+        shop = example("docs/guides/workflows.md", "def fulfil")
+        helpers = shop[:shop.index("@task(retry_failed")]
+        files = {
+            "test_add.py": example("docs/guides/testing.md", "def test_"),
+            "test_shop.py": shop + example("docs/guides/workflows.md",
+                                           "def test_"),
+            "test_readme.py": helpers + "from stint import current_run\n"
+            + example("README.md", "def fulfil") + README_TEST}
+        for name, code in files.items():  # two of them define the same tasks
+            with self.subTest(name), tempfile.TemporaryDirectory() as folder:
+                Path(folder, name).write_text(code)
+                subprocess.run([sys.executable, "-m", "pytest", "-q", "-p",
+                                "stint.pytest_plugin"], cwd=folder, check=True)
