@@ -23,6 +23,7 @@ local dependencies = require 'features.dependencies'
 local events = require 'features.events'
 local gates = require 'features.gates'
 local kept_ids = require 'features.kept_ids'
+local journal = require 'features.journal'
 local limits = require 'features.limits'
 local measures = require 'features.measures'
 local owners = require 'features.owners'
@@ -96,6 +97,10 @@ function hooks.on_requeue(w, id, r, due, task, turn)
         if ids then
             ids[#ids + 1] = id
         end
+    end
+    if r.joins and r.status ~= 'QUEUED' and not r.has_paused then
+        -- After a failure or a loss, a step beside the workflow's call may have work to do.
+        journal.unjoin(w, id, r)
     end
     if r.edit_mark then
         due = follow_declaration(w, id, r, due)

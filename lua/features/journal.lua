@@ -212,12 +212,17 @@ end
 
 -- ---- Starting over ----------------------------------------------------------------
 
+-- Ends the wait of a workflow with r.joins for its called tasks.
+function journal.unjoin(w, id, r)
+    put(w, 'UNLINK', w.base .. keys.PARENTS_OF .. id)
+    r.joins, r.open_parents, r.waiting_since = nil, nil, nil
+end
+
 -- Ends the workflow's wait, whatever it waits for.
 local function forget_wait(w, id, r)
     r.awaits, r.waits_at, r.wait_until, r.has_branches, r.listens = nil, nil, nil, nil, nil
     if r.joins then
-        put(w, 'UNLINK', w.base .. keys.PARENTS_OF .. id)
-        r.joins, r.open_parents, r.waiting_since = nil, nil, nil
+        journal.unjoin(w, id, r)
     end
 end
 

@@ -12,6 +12,7 @@
 --   has_branches several steps wait. None of them may hold up the branch of another
 --   listens      the workflow has called tasks, but it stands at a sleep or a wait for a signal. So
 --                it does not depend on those tasks, and the end of any of them wakes it
+--   has_paused   only during the report of a pause. It is not stored
 --   wait_until   during a run: the earliest time at which one of those waits ends
 --   failed_step  the index of the step that has failed last, unless a step was added since
 --
@@ -23,7 +24,6 @@
 --   kept_failure    the same for the round before
 local keys = require 'base.keys'
 local num = require('base.numbers').num
-local put = require('base.writer').put
 local callers = require 'features.callers'
 local dependencies = require 'features.dependencies'
 local journal = require 'features.journal'
@@ -53,8 +53,8 @@ end
 
 -- Ends the workflow's dependency on its called tasks. They still tell it of their ends.
 local function listen(w, id, r)
-    put(w, 'UNLINK', w.base .. keys.PARENTS_OF .. id)
-    r.joins, r.open_parents, r.waiting_since, r.listens = nil, nil, nil, '1'
+    journal.unjoin(w, id, r)
+    r.listens = '1'
     if r.limits then -- The called tasks may need them.
         limits.free_slots(w, id, r)
     end
@@ -64,7 +64,7 @@ end
 function workflows.pause(w, id, r, _, now)
     local step, due = journal.at(w.base, id, r, r.waits_at), tonumber(r.wait_until or now)
     local is_call, has_news = not step or step.kind == 'call', r.wait_until
-    r.awaits, r.wait_until = steps.TIME, nil
+    r.awaits, r.wait_until, r.has_paused = steps.TIME, nil, true
     if r.joins and not w.posted then
         -- await_children may have posted links to other parts. Have the worker deliver them now.
         w.posted = redis.call('EXISTS', w.base .. keys.MESSAGES) == 1

@@ -73,11 +73,15 @@ TEST(test_a_task_without_a_record)
     TAKES("a");
 }
 
-TEST(test_a_lost_run_leaves_it_waiting)
+/* A step beside the call may have been lost with the run. */
+TEST(test_after_a_lost_run_it_joins_again)
 {
     begin("");
     JOINS("main/near");
     EXPECT("OK", "release", "w1", "a", rules_ticket("a"));
+    TAKES("a");
+    JOINS("main/near");
+    PAUSES();
     TAKES("");
     flow_run("main", "near", "COMPLETED");
     TAKES("a");

@@ -406,6 +406,37 @@ TEST(test_a_call_holds_up_no_other_call)
     }
 }
 
+TEST(test_a_call_holds_up_no_retry)
+{
+    flow_start("retry=1 delay=0");
+    flow_queue("other", "slow", flow_call("slow"));
+    join("other", "slow");
+    STEP_OK("fail_step", "beside", "0", "e");
+    ENDS("FAILED");
+    TAKES("a");
+    join("other", "slow");
+    PAUSES();
+    flow_deliver_all();
+    TAKES("");
+    flow_run("other", "slow", "COMPLETED");
+    flow_deliver_all();
+    TAKES("a");
+}
+
+TEST(test_a_requeued_sleeper_hears_of_its_parents)
+{
+    flow_start("");
+    flow_queue("main", "k", flow_call("k"));
+    join("main", "k");
+    sleep_a_second();
+    EXPECT("STOPPED", "stop_task", "a");
+    flow_queue("main", "p", "");
+    EXPECT("OK", "requeue_task", "a", "0", "7", "all", "main/p");
+    TAKES("");
+    flow_run("main", "p", "COMPLETED");
+    TAKES("a");
+}
+
 TEST(test_a_requeue_lets_a_sleeper_look_after_its_calls)
 {
     flow_start("");

@@ -235,7 +235,9 @@ return function(KEYS, ARGV)
     if not r.start_time then -- Then r.next stands for it, and is about to change.
         queued.keep(id, r)
     end
-    r.next = r.listens and now or r.next -- The workflow has to requeue its called tasks.
+    if r.listens then -- The workflow has to requeue its called tasks, and joins them anew then.
+        r.next, r.listens = now, nil
+    end
     moves.requeue(w, id, r, r.awaits and math.max(r.next, now) or now, task, now_us % 1000)
 
     refusal = r.has_children and dependencies.end_life(w, id, old_status, now, now_us)
