@@ -5,6 +5,7 @@
  *
  *   flow_run.c       the function of a workflow, and what its runs must see
  *   flow_journal.c   what Redis must answer about steps and named signals
+ *   flow_waits.c     when a workflow goes on, if one or several steps wait
  *   flow_children.c  the tasks that workflows call: who is stopped, who is kept
  *   act_flow.c       clients send named signals, and requeue from a step */
 #ifndef STINT_TESTS_SIM_FLOW_H
@@ -15,6 +16,7 @@
 #define FLOW_STEPS_MAX    5  /* of a function */
 #define FLOW_CHILDREN_MAX 3  /* of a call */
 #define FLOW_CHUNK        2  /* children that a part or a join names */
+#define FLOW_BRANCHES_MAX 3  /* that run at once */
 #define FLOW_SPARE_MAX    24 /* children of a seed */
 #define FLOW_SIGNALS_MAX  3  /* that a task gets */
 #define FLOW_NAME_CAP     12
@@ -37,18 +39,32 @@ struct flow_step {
     int64_t until_ms;
     int64_t attempts;             /* as Redis has last told them */
     const struct sim_run *failer; /* the last run that it failed in */
+    int64_t n_tries;              /* that have failed since the last requeue */
+    int is_kept; /* a step began after its failure, so a requeue keeps that */
+};
+
+/* What the steps of a workflow's last run were told to wait for. */
+struct flow_waits {
+    int at;           /* index + 1 of the step at which the workflow stands */
+    int has_branches; /* other steps wait, too */
+    int64_t
+        due_ms; /* when the first sleep or wait for a signal ends; 0: none */
+    struct sim_task *joined[FLOW_STEPS_MAX * FLOW_CHUNK]; /* children */
+    int n_joined;
+    unsigned ended;   /* a bit for each of those that has ended since */
+    int is_misplaced; /* the worker has named a child in a wrong part */
+    int has_paused;   /* so the waits count */
+    int is_wakable;   /* it has paused for a signal */
+    int is_woken;     /* it has been due since the pause */
 };
 
 /* What Redis must have of a workflow's steps. */
 struct flow_journal {
     struct flow_step steps[3 * FLOW_STEPS_MAX];
     int n;
-    int is_void;    /* the task starts over with this call */
-    int failed;     /* index + 1 of the step that a requeue opens again */
-    uint64_t key;   /* from which the keys of its steps follow; 0: any */
-    int waits_at;   /* index + 1 of the step that the run was told to wait at */
-    int is_wakable; /* it has paused for a signal */
-    struct sim_task *joined[FLOW_CHUNK]; /* children that have yet to end */
+    int is_void;  /* the task starts over with this call */
+    uint64_t key; /* from which the keys of its steps follow; 0: any */
+    struct flow_waits waits;
 };
 
 struct flow_signals {
@@ -107,13 +123,29 @@ struct flow_step *flow_step_find(struct sim_task *t, const char *name);
 void flow_journal_call(struct sim *s, const struct sim_call_view *c);
 /* reset: as requeue_task takes it. */
 void flow_journal_requeued(struct sim_task *t, const char *reset);
-/* Returns when a workflow whose pause was accepted is due. */
-int64_t flow_journal_paused(const struct sim *s, struct sim_task *t);
 void flow_journal_changed(struct sim *s, const struct sim_call_view *c,
                           struct sim_task *t);
 void flow_journal_end(struct sim *s);
 
+/* flow_waits.c */
+/* Notes that the current run has to wait at the step. */
+void flow_waits_note(struct sim_task *t, const struct flow_step *step,
+                     int64_t now_ms);
+/* child: NULL if the worker has named it in a wrong part. */
+void flow_waits_join(struct sim_task *t, struct sim_task *child);
+/* Returns when a workflow whose pause was accepted is due. */
+int64_t flow_waits_paused(const struct sim *s, struct sim_task *t);
+/* Follows a named signal. Returns 1 if it wakes the workflow. */
+int flow_waits_signalled(struct sim_task *t, int64_t now_ms);
+/* Has the end of a child made the workflow due before its sleep or wait is over? */
+int flow_waits_is_cut_short(const struct sim *s, const struct sim_task *t);
+void flow_waits_changed(struct sim *s, const struct sim_call_view *c,
+                        struct sim_task *t);
+void flow_waits_look(struct sim *s, struct sim_task *t);
+
 /* flow_children.c */
+/* Has every message arrived, and has settle nothing left to do? */
+int flow_is_all_told(struct sim *s);
 /* Returns the tasks of the call with this key. When the spare tasks are used up,
  * there are fewer than wanted. */
 struct flow_call flow_children_of(struct sim *s, int64_t key, int n_wanted);
@@ -122,6 +154,9 @@ void flow_child_queued(struct sim *s, struct sim_task *t, const char *rules);
  * child? Then flow_children_look judges the change. */
 int flow_child_is_moved(struct sim *s, const struct sim_call_view *c,
                         struct sim_task *t);
+/* Called if a task should be QUEUED after its run. Has the same call also stopped it
+ * for its caller? Then flow_children_look judges the stop. */
+int flow_child_is_stopped_too(const struct sim *s, struct sim_task *t);
 void flow_children_look(struct sim *s, const struct sim_call_view *c);
 /* Does the workflow wait for a child that may never end? */
 int flow_children_rest(const struct sim *s, const struct sim_task *t);

@@ -81,7 +81,8 @@ int flow_child_is_moved(struct sim *s, const struct sim_call_view *c,
 {
     const struct task_state *was = &t->before, *is = &t->rec;
     int is_same = strcmp(was->status, is->status) == 0;
-    if (is_same && is->waits < was->waits && was->joins)
+    if (is_same && ((is->waits < was->waits && was->joins) ||
+                    flow_waits_is_cut_short(s, t)))
         return 1; /* A child has ended. */
     if (is_same && t->ended != NULL && t->flow.caller != NULL &&
         strcmp(c->verb, "deliver") == 0)
@@ -96,8 +97,16 @@ int flow_child_is_moved(struct sim *s, const struct sim_call_view *c,
     return 1;
 }
 
-/* Has every message arrived, and has settle nothing left to do? */
-static int is_all_told(struct sim *s)
+int flow_child_is_stopped_too(const struct sim *s, struct sim_task *t)
+{
+    if (t->flow.caller == NULL || !has_status(t, "STOPPED"))
+        return 0;
+    t->is_to_stop = 1;
+    t->flow.stopped = s->n_calls;
+    return 1;
+}
+
+int flow_is_all_told(struct sim *s)
 {
     int64_t n = 0;
     for (int i = 0; i < SIM_GROUPS; i++) {
@@ -130,7 +139,7 @@ static void stop_check(struct sim *s, const struct sim_call_view *c,
     if (f->stopped == s->n_calls && (!f->may_stop || t->options.detached))
         sim_fail(s, "%s has stopped %s, which its caller %s does not want",
                  c->verb, t->id, caller->id);
-    if (f->must_stop && is_all_told(s))
+    if (f->must_stop && flow_is_all_told(s))
         sim_fail(s, "%s is over, but its child %s goes on: %s", caller->id,
                  t->id, t->text);
 }
@@ -158,21 +167,12 @@ int flow_child_lingers(const struct sim *s, const struct sim_task *t)
            sim_task_is_there(s, t);
 }
 
-static void joined_look(struct sim_task *t)
-{
-    struct sim_task **joined = t->steps.journal.joined;
-    for (int i = 0; i < FLOW_CHUNK; i++)
-        if (joined[i] != NULL && (t->ended != NULL || !joined[i]->exists ||
-                                  joined[i]->ended != NULL))
-            joined[i] = NULL;
-}
-
 void flow_children_look(struct sim *s, const struct sim_call_view *c)
 {
     int is_prune = strcmp(c->verb, "prune") == 0 && s->back_at_ms == 0;
     for (int i = 0; i < s->n_tasks && s->has_flows; i++) {
         struct sim_task *t = &s->tasks[i];
-        joined_look(t);
+        flow_waits_look(s, t);
         if (t->flow.caller == NULL || !t->exists)
             continue;
         stop_check(s, c, t);

@@ -2,7 +2,10 @@
 /* A model of the journals of workflows. Redis must agree with it in each answer
  * about a step or a named signal:
  * - Only a run that has its task stores a step, and an ended step never changes.
- * - A step is tried again as often as the task's options say.
+ * - A step is tried again as often as the task's options say. Progress of the
+ *   steps beside it gives it no more tries.
+ * - A requeue opens the failed steps again, unless a step began after the function
+ *   had seen one of their failures.
  * - A wait ends at its time, and each signal ends one wait, the oldest first.
  * - A journal goes when its task starts over, and at no other time. */
 #include <inttypes.h>
@@ -14,8 +17,6 @@
 #include "sim.h"
 #include "task/journal.h"
 
-#define NO_DEADLINE_MS 315576000000 /* as in features/workflows.lua */
-
 /* A call of a verb that stores a step. */
 struct ask {
     struct sim *s;
@@ -24,7 +25,7 @@ struct ask {
     const struct sim_call_view *c;
     struct flow_step *step;
     int is_new, had_ended;
-    const char *detail;
+    char detail[40]; /* without seen= */
     int64_t value, now_ms;
 };
 
@@ -49,8 +50,6 @@ static void step_end(struct ask *a, int has_failed, int64_t value)
     struct sim_task *t = a->t;
     a->step->status = has_failed ? FLOW_FAILED : FLOW_COMPLETED;
     a->step->value = value;
-    if (has_failed)
-        t->steps.journal.failed = place_of(a);
     t->n_failed = t->n_past;
     t->n_lost = t->n_calm = 0;
 }
@@ -60,17 +59,39 @@ static void on_complete(struct ask *a)
     step_end(a, 0, a->value);
 }
 
+static int is_open_failure(const struct flow_step *step)
+{
+    return step->status == FLOW_FAILED && !step->is_kept;
+}
+
+/* Returns the index of the first failure that a requeue would open, or -1. */
+static int open_failure(const struct flow_journal *j)
+{
+    for (int i = 0; i < j->n; i++)
+        if (is_open_failure(&j->steps[i]))
+            return i;
+    return -1;
+}
+
+static int has_retry(const struct ask *a)
+{
+    const struct sim_task *t = a->t;
+    const struct flow_journal *j = &t->steps.journal;
+    int64_t retries = t->options.retry_failed;
+    int is_alone = place_of(a) == j->n && open_failure(j) < 0;
+    return retries < 0 || (t->n_failed - t->n_past < retries &&
+                           (is_alone || a->step->n_tries < retries));
+}
+
 static void on_fail(struct ask *a)
 {
     const struct sim_task *t = a->t;
-    int64_t retries = t->options.retry_failed;
     size_t len;
     /* Whether an open breaker spares the task is judged at the report. */
     int is_spared = sim_breaker_holds(a->s, t) &&
                     strstr(reply_str(a->c->reply, 2, &len), " RETRYING ");
     int is_retried =
-        strstr(a->detail, "never") == NULL &&
-        (retries < 0 || t->n_failed - t->n_past < retries || is_spared);
+        strstr(a->detail, "never") == NULL && (has_retry(a) || is_spared);
     if (a->step->failer == a->r)
         return;
     if (strcmp(a->step->kind, "step") != 0 ||
@@ -79,6 +100,7 @@ static void on_fail(struct ask *a)
         return;
     }
     a->step->failer = a->r;
+    a->step->n_tries++;
     a->step->value = a->value;
 }
 
@@ -89,7 +111,7 @@ static void on_sleep(struct ask *a)
     if (a->step->until_ms <= a->now_ms)
         step_end(a, 0, 0);
     else
-        a->t->steps.journal.waits_at = place_of(a);
+        flow_waits_note(a->t, a->step, a->now_ms);
 }
 
 /* Returns the data of the oldest signal that came by that time, or 0. */
@@ -117,7 +139,7 @@ static void on_signal(struct ask *a)
     if (data != 0 || (until_ms != 0 && until_ms <= a->now_ms))
         step_end(a, 0, data);
     else
-        a->t->steps.journal.waits_at = place_of(a);
+        flow_waits_note(a->t, a->step, a->now_ms);
 }
 
 static void on_call(struct ask *a)
@@ -128,7 +150,7 @@ static void on_call(struct ask *a)
 
 static void on_join(struct ask *a)
 {
-    struct flow_journal *j = &a->t->steps.journal;
+    flow_waits_note(a->t, a->step, a->now_ms);
     for (int i = 0; i < FLOW_CHUNK && 5 + i < a->c->argc; i++) {
         const char *ref = a->c->argv[5 + i], *id = strchr(ref, '/') + 1;
         struct sim_task *child = sim_task_find(a->s, id);
@@ -137,7 +159,7 @@ static void on_join(struct ask *a)
          * one. The workflow then wakes early, and waits again. */
         int is_placed = strlen(part) + 1 == (size_t)(id - ref) &&
                         strncmp(ref, part, strlen(part)) == 0;
-        j->joined[i] = is_placed ? child : NULL;
+        flow_waits_join(a->t, is_placed ? child : NULL);
     }
 }
 
@@ -154,6 +176,17 @@ static const struct verb {
     {"await_children", "call", on_join},
 };
 
+/* A new step may undo the work, unless it began before the function had seen any
+ * of the open failures. */
+static void failures_follow(struct flow_journal *j, const char *detail)
+{
+    const char *seen = strstr(detail, " seen=");
+    if (seen != NULL && atoi(strchr(seen, '=') + 1) <= open_failure(j))
+        return;
+    for (int i = 0; i < j->n; i++)
+        j->steps[i].is_kept = j->steps[i].status == FLOW_FAILED;
+}
+
 static struct flow_step *step_add(struct ask *a, const char *kind)
 {
     struct flow_journal *j = &a->t->steps.journal;
@@ -164,7 +197,7 @@ static struct flow_step *step_add(struct ask *a, const char *kind)
     snprintf(step->kind, sizeof(step->kind), "%s", kind);
     j->key = a->t->flow.last_key = a->r->flow.key;
     if (strcmp(kind, "part") != 0)
-        j->failed = 0;
+        failures_follow(j, a->c->argv[3]);
     return step;
 }
 
@@ -203,7 +236,9 @@ static void step_follow(struct sim *s, const struct sim_call_view *c,
     if (r->fate != FATE_NONE)
         return;
     struct ask a = {.s = s, .t = r->task, .r = r, .c = c};
-    a.detail = c->argv[3];
+    snprintf(a.detail, sizeof(a.detail), "%s", c->argv[3]);
+    if (strstr(a.detail, " seen=") != NULL)
+        *strstr(a.detail, " seen=") = '\0';
     a.value = *c->argv[4] != '\0' ? sim_steps_value(c->argv[4]) : 0;
     a.now_ms = sim_redis_ms(s);
     a.step = flow_step_find(a.t, c->argv[2]);
@@ -221,17 +256,12 @@ static void step_follow(struct sim *s, const struct sim_call_view *c,
 static const char *signal_keep(struct sim_task *t, int64_t data, int64_t now_ms)
 {
     struct flow_signals *kept = &t->steps.named;
-    struct flow_journal *j = &t->steps.journal;
     if (kept->sent >> data & 1)
         return "AGAIN";
     kept->sent |= 1u << data;
     kept->data[kept->n] = data;
     kept->at_ms[kept->n++] = now_ms;
-    int64_t until_ms = j->is_wakable ? j->steps[j->waits_at - 1].until_ms : -1;
-    if (until_ms != 0 && until_ms < now_ms)
-        return "KEPT";
-    j->is_wakable = 0;
-    return "WOKEN";
+    return flow_waits_signalled(t, now_ms) ? "WOKEN" : "KEPT";
 }
 
 static void signal_follow(struct sim *s, const struct sim_call_view *c)
@@ -264,47 +294,14 @@ void flow_journal_requeued(struct sim_task *t, const char *reset)
     if (*reset == '=') {
         j->n = (int)(flow_step_find(t, reset + 1) - j->steps);
         j->key = 0;
-        j->waits_at = j->is_wakable = 0;
-    } else if (j->failed != 0) {
-        j->steps[j->failed - 1].status = FLOW_OPEN;
-        j->steps[j->failed - 1].failer = NULL;
+        j->waits = (struct flow_waits){0};
     }
-    j->failed = 0;
-}
-
-int64_t flow_journal_paused(const struct sim *s, struct sim_task *t)
-{
-    struct flow_journal *j = &t->steps.journal;
-    int64_t now_ms = sim_redis_ms(s);
-    if (j->waits_at == 0)
-        return now_ms;
-    const struct flow_step *step = &j->steps[j->waits_at - 1];
-    if (strcmp(step->kind, "signal") == 0) {
-        j->is_wakable = step->status == FLOW_OPEN && t->steps.named.n == 0;
-        if (!j->is_wakable)
-            return now_ms;
+    for (struct flow_step *step = j->steps; step < j->steps + j->n; step++) {
+        if (is_open_failure(step))
+            step->status = FLOW_OPEN;
+        step->failer = NULL;
+        step->n_tries = 0;
     }
-    if (step->until_ms == 0)
-        return now_ms + NO_DEADLINE_MS;
-    return step->until_ms > now_ms ? step->until_ms : now_ms;
-}
-
-/* run-now ends the wait at which the workflow stands. Its end follows a clock that
- * has gone back. */
-static void wait_move(const struct sim_call_view *c, struct sim_task *t,
-                      int64_t now_ms)
-{
-    struct flow_journal *j = &t->steps.journal;
-    if (j->waits_at == 0 || !t->before.awaits)
-        return;
-    struct flow_step *step = &j->steps[j->waits_at - 1];
-    if (step->status != FLOW_OPEN)
-        return;
-    if (strcmp(c->verb, "run_now") == 0 && t->before.next_ms > now_ms &&
-        (step->until_ms == 0 || step->until_ms > now_ms))
-        step->until_ms = now_ms;
-    if (strcmp(c->verb, "rewind") == 0 && step->until_ms != 0)
-        step->until_ms -= t->before.next_ms - t->rec.next_ms;
 }
 
 void flow_journal_changed(struct sim *s, const struct sim_call_view *c,
@@ -324,12 +321,7 @@ void flow_journal_changed(struct sim *s, const struct sim_call_view *c,
     if (t->rec.steps != j->n || t->rec.named_kept != t->steps.named.n)
         sim_fail(s, "after %s %s should have %d steps and %d named signals: %s",
                  c->verb, t->id, j->n, t->steps.named.n, t->text);
-    if (sim_is_held(&t->rec) && !sim_is_held(&t->before))
-        j->waits_at = j->is_wakable = 0;
-    wait_move(c, t, sim_redis_ms(s));
-    if (t->before.awaits == AWAITS_SIGNAL && t->rec.awaits == AWAITS_TIME &&
-        t->rec.next_ms > sim_redis_ms(s))
-        sim_fail(s, "%s has its signal, but is not due: %s", t->id, t->text);
+    flow_waits_changed(s, c, t);
 }
 
 void flow_journal_end(struct sim *s)

@@ -4,6 +4,9 @@
  * queues its children with the library. A call of the library goes on when the run
  * has been killed, so children may come from a run that has lost its task.
  *
+ * Half of the functions have branches that run at once. These take turns on the
+ * one fiber, and a step may begin long before it is sent.
+ *
  * A run that still has its task must see the values that flow_journal.c knows,
  * and must not repeat a step that has ended. */
 #include <inttypes.h>
@@ -24,10 +27,23 @@ struct line {
     int64_t ms;     /* of a sleep, or a deadline; -1: there is none */
     int n_children; /* of a call */
     int is_caught;  /* the function goes on if the step fails */
+    int branch;
 };
 
-/* What the function does after a line. */
-enum next { NEXT_LINE, NEXT_PAUSE, NEXT_RETRY, NEXT_RAISE };
+/* The function of a workflow. */
+struct source {
+    struct line lines[FLOW_STEPS_MAX];
+    int n;
+    int is_race; /* it returns when one branch has ended, not when all have */
+};
+
+/* What a branch does after a line. If they differ, the later one counts. */
+enum next { NEXT_LINE, NEXT_PAUSE, NEXT_RAISE, NEXT_RETRY };
+
+struct branch {
+    const struct line *line; /* its next one; NULL: it can go no further */
+    int seen;                /* flow.seen when that began; -1: it has not */
+};
 
 struct flow {
     struct sim_client *c;
@@ -36,6 +52,8 @@ struct flow {
     json_t *steps; /* name -> step; owned */
     char caller[80];
     int64_t n_asks;
+    int seen; /* index + 1 of the last failure that it has seen */
+    const struct branch *branch; /* whose turn it is; NULL: there is only one */
 };
 
 /* ---- Which function a task has ------------------------------------------- */
@@ -53,16 +71,15 @@ int flow_is_drawn(const struct sim *s, const struct sim_task *t)
     return dice_chance(&dice, t->flow.caller != NULL ? 300 : 800);
 }
 
-/* Returns how many lines the function has. */
-static int lines_draw(const struct sim *s, const struct sim_task *t,
-                      struct line lines[static FLOW_STEPS_MAX])
+static struct source source_draw(const struct sim *s, const struct sim_task *t)
 {
     static const enum line_kind kinds[] = {LINE_STEP,   LINE_STEP, LINE_SLEEP,
                                            LINE_SIGNAL, LINE_CALL, LINE_CALL};
     uint64_t dice = task_dice(s, t);
+    struct source fn;
     int n_waits = 0;
     for (int i = 0; i < FLOW_STEPS_MAX; i++) {
-        struct line *l = &lines[i];
+        struct line *l = &fn.lines[i];
         l->kind = kinds[dice_random(&dice, 6)];
         l->ms = dice_between(&dice, 0, 3000);
         l->n_children = (int)dice_between(&dice, 1, FLOW_CHILDREN_MAX);
@@ -75,15 +92,19 @@ static int lines_draw(const struct sim *s, const struct sim_task *t,
         if (n_waits++ == 0)
             strcpy(l->name, FLOW_SIGNAL);
     }
-    return (int)dice_between(&dice, 2, FLOW_STEPS_MAX);
+    fn.n = (int)dice_between(&dice, 2, FLOW_STEPS_MAX);
+    uint64_t n_branches = dice_chance(&dice, 500) ? FLOW_BRANCHES_MAX : 1;
+    for (int i = 0; i < FLOW_STEPS_MAX; i++)
+        fn.lines[i].branch = (int)dice_random(&dice, n_branches);
+    fn.is_race = dice_chance(&dice, 200);
+    return fn;
 }
 
 void flow_step_name(const struct sim *s, const struct sim_task *t, int at,
                     char name[static FLOW_NAME_CAP])
 {
-    struct line lines[FLOW_STEPS_MAX];
-    (void)lines_draw(s, t, lines);
-    strcpy(name, lines[at].name);
+    struct source fn = source_draw(s, t);
+    strcpy(name, fn.lines[at].name);
 }
 
 /* ---- Asking the worker --------------------------------------------------- */
@@ -160,7 +181,9 @@ static json_t *step_send(struct flow *f, enum step_op op, const char *name,
     struct step_ask ask = {.op = op, .children = children};
     char text[40];
     snprintf(ask.name, sizeof(ask.name), "%s", name);
-    snprintf(ask.detail, sizeof(ask.detail), "%s", detail);
+    snprintf(ask.detail, sizeof(ask.detail),
+             f->branch != NULL ? "%s seen=%d" : "%s", detail,
+             f->branch != NULL ? f->branch->seen : 0);
     snprintf(text, sizeof(text), "{\"result\":%" PRId64 "}", value);
     ask.value = value != 0 ? text : NULL;
     ask.value_len = value != 0 ? strlen(text) : 0;
@@ -357,21 +380,72 @@ static enum next line_do(struct flow *f, const struct line *l)
     if (!has_ended(step))
         return NEXT_PAUSE;
     value_check(f, l->name, step);
-    return has_status(step, "FAILED") && !l->is_caught ? NEXT_RAISE : NEXT_LINE;
+    if (!has_status(step, "FAILED"))
+        return NEXT_LINE;
+    int place = (int)json_integer_value(json_object_get(step, "index")) + 1;
+    f->seen = place > f->seen ? place : f->seen;
+    return l->is_caught ? NEXT_LINE : NEXT_RAISE;
+}
+
+/* Returns the first line of the branch from `l` on, or NULL. */
+static const struct line *line_next(const struct source *fn,
+                                    const struct line *l, int branch)
+{
+    while (l < fn->lines + fn->n && l->branch != branch)
+        l++;
+    return l < fn->lines + fn->n ? l : NULL;
+}
+
+/* Returns a branch that can go on, or NULL. When the run is ending, only the steps
+ * that have begun do. */
+static struct branch *branch_draw(struct flow *f, struct branch *all,
+                                  int is_ending)
+{
+    uint64_t first = dice_random(&f->c->dice, FLOW_BRANCHES_MAX);
+    for (uint64_t i = 0; i < FLOW_BRANCHES_MAX && is_alive(f); i++) {
+        struct branch *b = &all[(first + i) % FLOW_BRANCHES_MAX];
+        if (b->line != NULL && (b->seen >= 0 || !is_ending))
+            return b;
+    }
+    return NULL;
+}
+
+static enum next branches_do(struct flow *f, const struct source *fn)
+{
+    struct branch all[FLOW_BRANCHES_MAX], *b;
+    enum next end = NEXT_LINE;
+    int n = 0, has_returned = 0;
+    for (int i = 0; i < FLOW_BRANCHES_MAX; i++) {
+        all[i] = (struct branch){line_next(fn, fn->lines, i), -1};
+        n += all[i].line != NULL;
+    }
+    while ((b = branch_draw(f, all, has_returned || end > NEXT_PAUSE))) {
+        if (b->seen < 0) {
+            b->seen = f->seen;
+            continue;
+        }
+        f->branch = n > 1 ? b : NULL;
+        enum next next = line_do(f, b->line);
+        b->seen = -1;
+        b->line = next == NEXT_LINE
+                      ? line_next(fn, b->line + 1, b->line->branch)
+                      : NULL;
+        has_returned |= fn->is_race && next == NEXT_LINE && b->line == NULL &&
+                        end <= NEXT_PAUSE;
+        end = next > end ? next : end;
+    }
+    f->branch = NULL;
+    return has_returned && end != NEXT_RETRY ? NEXT_LINE : end;
 }
 
 static enum next function_do(struct flow *f)
 {
-    struct line lines[FLOW_STEPS_MAX];
-    int n = lines_draw(f->s, f->r->task, lines);
+    struct source fn = source_draw(f->s, f->r->task);
     const json_t *told = json_object_get(f->r->run->task, "workflow");
-    enum next next = NEXT_LINE;
     if (json_integer_value(json_object_get(told, "steps")) > 0 &&
         journal_load(f) < 0)
         return NEXT_RETRY;
-    for (int i = 0; i < n && next == NEXT_LINE; i++)
-        next = line_do(f, &lines[i]);
-    return next;
+    return branches_do(f, &fn);
 }
 
 static void flow_main(struct sim_client *c)
@@ -417,10 +491,6 @@ static void start_check(struct sim *s, const struct sim_run *r)
     if (j->key == 0 && t->flow.last_key == r->flow.key && s->back_ms == 0)
         sim_fail(s, "%s starts over, but its steps keep their keys: %s", t->id,
                  t->text);
-    for (int i = 0; i < FLOW_CHUNK && s->back_at_ms == 0; i++)
-        if (j->joined[i] != NULL)
-            sim_fail(s, "%s runs, but its child %s has not ended", t->id,
-                     j->joined[i]->id);
 }
 
 void flow_run_start(struct sim *s, struct sim_run *r)

@@ -191,7 +191,8 @@ void sim_judge_report(struct sim *s, struct sim_task *t,
     if (is_gone && strcmp(v.status, "QUEUED") == 0)
         sim_fail(s, "%s was reported %s and is gone; it should be %s", t->id,
                  status, v.status);
-    if (is_gone)
+    if (is_gone ||
+        (strcmp(v.status, "QUEUED") == 0 && flow_child_is_stopped_too(s, t)))
         return;
     if (t->moved_ms == t->rec.next_ms && v.next_least_ms < t->begin_ms)
         v.next_least_ms = v.next_most_ms = t->moved_ms; /* a new start_time */

@@ -416,14 +416,15 @@ const char *sim_lost_status(const struct sim_task *t)
     return crashes >= 0 && n >= crashes ? "FAILED" : "QUEUED";
 }
 
-static void check_lost(struct sim *s, const struct sim_task *t)
+static void check_lost(struct sim *s, struct sim_task *t)
 {
     int is_running = has_lost_run(s, t, &t->before);
     const char *status = t->redo_ms != 0 || t->was_stopping_run ? "QUEUED"
                          : t->was_stopping                      ? "STOPPED"
                          : is_running ? sim_lost_status(t)
                                       : "QUEUED";
-    if (strcmp(t->rec.status, status) != 0)
+    if (strcmp(t->rec.status, status) != 0 &&
+        !(*status == 'Q' && flow_child_is_stopped_too(s, t)))
         sim_fail(s, "%s was lost %" PRId64 " times and is %s; it should be %s",
                  t->id, t->n_lost, t->rec.status, status);
 }

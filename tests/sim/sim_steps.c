@@ -148,7 +148,7 @@ int64_t sim_steps_continued(const struct sim *s, struct sim_task *t)
     if (t->is_outdated)
         return sim_redis_ms(s);
     if (again->is_pause)
-        return flow_journal_paused(s, t);
+        return flow_waits_paused(s, t);
     t->steps.data = 0;
     t->steps.awaits = again->for_signal;
     steps_hear(&t->steps);

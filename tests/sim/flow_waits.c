@@ -1,0 +1,170 @@
+/* SPDX-License-Identifier: MIT */
+/* A model of when a workflow goes on. Several of its steps may wait at once:
+ * - It is due when its first sleep or wait for a signal ends, whatever its
+ *   children do. Only its first wait for a signal can wake it.
+ * - If one call waits and nothing else, it goes on when all of its children have
+ *   ended, and no sooner. Otherwise the end of any child makes it due.
+ * - Only a pause waits for children. A retry or a lost run does not. */
+#include <string.h>
+
+#include "sim.h"
+
+#define NO_DEADLINE_MS 315576000000 /* as in features/workflows.lua */
+
+static struct flow_step *step_at(struct sim_task *t)
+{
+    struct flow_journal *j = &t->steps.journal;
+    return j->waits.at != 0 ? &j->steps[j->waits.at - 1] : NULL;
+}
+
+static int is_kind(const struct flow_step *step, const char *kind)
+{
+    return strcmp(step->kind, kind) == 0;
+}
+
+/* ---- During the run ------------------------------------------------------ */
+
+/* A workflow stands at its first wait for a signal, or else at the sleep that ends
+ * first. */
+static int comes_first(const struct flow_step *a, const struct flow_step *b)
+{
+    if (is_kind(b, "signal") || is_kind(a, "call"))
+        return 0;
+    return is_kind(a, "signal") || is_kind(b, "call") ||
+           a->until_ms < b->until_ms;
+}
+
+void flow_waits_note(struct sim_task *t, const struct flow_step *step,
+                     int64_t now_ms)
+{
+    struct flow_waits *w = &t->steps.journal.waits;
+    const struct flow_step *other = step_at(t);
+    int64_t due_ms = step->until_ms ? step->until_ms : now_ms + NO_DEADLINE_MS;
+    w->has_branches |= other != NULL && other != step;
+    if (other == NULL || comes_first(step, other))
+        w->at = (int)(step - t->steps.journal.steps) + 1;
+    if (!is_kind(step, "call") && (w->due_ms == 0 || due_ms < w->due_ms))
+        w->due_ms = due_ms;
+}
+
+void flow_waits_join(struct sim_task *t, struct sim_task *child)
+{
+    struct flow_waits *w = &t->steps.journal.waits;
+    int is_known = child == NULL;
+    w->is_misplaced |= child == NULL;
+    for (int i = 0; i < w->n_joined; i++)
+        is_known |= w->joined[i] == child;
+    if (!is_known)
+        w->joined[w->n_joined++] = child;
+}
+
+/* ---- The pause ----------------------------------------------------------- */
+
+/* Returns a bit for each joined child that has ended or is gone now. */
+static unsigned ended_now(const struct flow_waits *w)
+{
+    unsigned ended = 0;
+    for (int i = 0; i < w->n_joined; i++)
+        if (!w->joined[i]->exists || w->joined[i]->ended != NULL)
+            ended |= 1u << i;
+    return ended;
+}
+
+/* May the workflow go on, now that these children have ended? */
+static int are_enough(const struct flow_waits *w, unsigned ended)
+{
+    return w->has_branches ? ended != 0 : ended == (1u << w->n_joined) - 1;
+}
+
+int64_t flow_waits_paused(const struct sim *s, struct sim_task *t)
+{
+    struct flow_waits *w = &t->steps.journal.waits;
+    const struct flow_step *step = step_at(t);
+    int64_t now_ms = sim_redis_ms(s);
+    w->has_paused = 1;
+    if (step != NULL && is_kind(step, "signal")) {
+        w->is_wakable = step->status == FLOW_OPEN && t->steps.named.n == 0;
+        if (!w->is_wakable)
+            return now_ms;
+    }
+    /* The news of a child's end may have come, or still be under way. */
+    int may_have_news =
+        w->ended || w->is_misplaced || (w->n_joined > 0 && s->back_at_ms != 0);
+    if (w->due_ms <= now_ms || (may_have_news && t->rec.next_ms == now_ms))
+        return now_ms;
+    if (may_have_news && s->back_ms > 0 && t->rec.next_ms < w->due_ms)
+        return t->rec.next_ms; /* It came before the clock went back. */
+    int is_endless =
+        step->until_ms == 0 && w->due_ms > now_ms + NO_DEADLINE_MS / 2;
+    return is_endless ? now_ms + NO_DEADLINE_MS : w->due_ms;
+}
+
+int flow_waits_signalled(struct sim_task *t, int64_t now_ms)
+{
+    struct flow_waits *w = &t->steps.journal.waits;
+    int64_t until_ms = w->is_wakable ? step_at(t)->until_ms : -1;
+    if (until_ms != 0 && until_ms < now_ms)
+        return 0;
+    w->is_wakable = 0;
+    return 1;
+}
+
+int flow_waits_is_cut_short(const struct sim *s, const struct sim_task *t)
+{
+    return t->steps.journal.waits.has_branches && t->rec.status[0] == 'Q' &&
+           strstr(t->text, " listens=") != NULL &&
+           t->rec.next_ms == sim_redis_ms(s) &&
+           t->before.next_ms > t->rec.next_ms;
+}
+
+/* ---- After each call ----------------------------------------------------- */
+
+/* run-now ends the wait at which the workflow stands. Its end follows a clock that
+ * has gone back. */
+static void wait_move(const struct sim_call_view *c, struct sim_task *t,
+                      int64_t now_ms)
+{
+    struct flow_step *step = step_at(t);
+    if (step == NULL || !t->before.awaits || step->status != FLOW_OPEN ||
+        is_kind(step, "call"))
+        return;
+    if (strcmp(c->verb, "run_now") == 0 && t->before.next_ms > now_ms &&
+        (step->until_ms == 0 || step->until_ms > now_ms))
+        step->until_ms = now_ms;
+    if (strcmp(c->verb, "rewind") == 0 && step->until_ms != 0)
+        step->until_ms -= t->before.next_ms - t->rec.next_ms;
+}
+
+void flow_waits_changed(struct sim *s, const struct sim_call_view *c,
+                        struct sim_task *t)
+{
+    if (sim_is_held(&t->rec) && !sim_is_held(&t->before))
+        t->steps.journal.waits = (struct flow_waits){0};
+    wait_move(c, t, sim_redis_ms(s));
+    if (t->before.awaits == AWAITS_SIGNAL && t->rec.awaits == AWAITS_TIME &&
+        t->rec.next_ms > sim_redis_ms(s))
+        sim_fail(s, "%s has its signal, but is not due: %s", t->id, t->text);
+}
+
+void flow_waits_look(struct sim *s, struct sim_task *t)
+{
+    struct flow_waits *w = &t->steps.journal.waits;
+    w->ended |= ended_now(w);
+    w->is_woken |= t->ended != NULL;
+    if (!t->exists || t->rec.status[0] != 'Q')
+        return;
+    if (t->rec.joins && (!w->has_paused || w->due_ms != 0))
+        sim_fail(s, "the children of %s hold up its %s: %s", t->id,
+                 w->has_paused ? "sleep or wait" : "next run", t->text);
+    if (!w->has_paused || w->n_joined == 0 || w->is_woken || s->back_at_ms != 0)
+        return;
+    w->is_woken =
+        !t->rec.joins && (w->due_ms == 0 || t->rec.next_ms <= sim_redis_ms(s));
+    if (w->is_woken && w->due_ms == 0 && !w->is_misplaced &&
+        !are_enough(w, w->ended))
+        sim_fail(s, "%s goes on, but its children have not ended: %s", t->id,
+                 t->text);
+    if (!w->is_woken && are_enough(w, ended_now(w)) && flow_is_all_told(s))
+        sim_fail(s, "%s has the children that it waits for, but is not due: %s",
+                 t->id, t->text);
+}
