@@ -22,7 +22,9 @@ import {Turns} from './turns.js';
 
 const METHODS = {step: 'run.step', sleep: 'run.sleep', signal: 'run.waitFor',
                  call: 'run.call or run.map'};
-const {nextTick} = process; // before a test fakes it
+const {nextTick} = process, {setTimeout, clearTimeout} = globalThis; // before a test fakes them
+const FILE_LOOKS = 200, FILE_LOOK_MS = 5; // how long a pause waits for files
+const STRAYS_MIN = 3;
 
 /** The step whose function the calling code belongs to.
  * @type {AsyncLocalStorage<{flow: Workflow, name: string}>} */
@@ -64,6 +66,32 @@ export async function storedText(schema, value) {
     }
 }
 
+/** A branch may be reading a file or importing a module. Node.js does not tell whose request
+ * that is, nor of anything else that a branch awaits. */
+function isFileBusy() {
+    return /** @type {any} */ (process).getActiveResourcesInfo?.()
+        .some((kind) => /^(FSReq|CloseReq)/.test(kind));
+}
+
+// The promise of a step. It notes whether the handler has awaited it.
+class StepPromise extends Promise {
+    isAwaited = false;
+
+    static get [Symbol.species]() {
+        return Promise;
+    }
+
+    then(onValue, onError) {
+        this.isAwaited = true;
+        return super.then(onValue, onError);
+    }
+
+    // The handler may await it after other steps, so its rejection is not unhandled yet.
+    putOff() {
+        super.then(undefined, () => {});
+    }
+}
+
 export class Workflow {
     /** @type {Map<string, number>} */
     #counts = new Map();
@@ -79,6 +107,9 @@ export class Workflow {
     #end;
     #isOver = false;
     #warnsIfLate = false; // the run has paused, and the handler has not gone on since
+    /** @type {Map<StepPromise, StepFailed>} the steps that have failed */
+    #failures = new Map();
+    #fileTimer;
     #turns = new Turns();
     #seen = 0; // see Journal.seen
 
@@ -111,9 +142,10 @@ export class Workflow {
 
     /** Does a step.
      * @param {string} kind @param {string} given its name
-     * @param {(name: string) => Promise<unknown>} work gets the name with its count */
+     * @param {(name: string) => Promise<unknown>} work gets the name with its count
+     * @returns {Promise<unknown>} */
     begin(kind, given, work) {
-        return new Promise((resolve, reject) => {
+        const promise = new StepPromise((resolve, reject) => {
             const name = this.counted(given);
             if (this.#trouble !== undefined || this.#isOver)
                 return this.#lateNote();
@@ -132,9 +164,14 @@ export class Workflow {
                     this.#waitNote(kind, name);
                 else if (err instanceof Trouble)
                     this.#trouble ??= err;
+                else if (err instanceof StepFailed) {
+                    this.#failures.set(promise, err);
+                    promise.putOff();
+                }
                 leave(err === WAITS ? undefined : reject, err);
             });
         });
+        return promise;
     }
 
     /** @param {string} kind @param {string} name
@@ -191,14 +228,57 @@ export class Workflow {
     // microtask has asked for comes when no microtask is left.
     #endSoon() {
         if (this.#nBusy === 0 && (this.#wait ?? this.#trouble ?? this.#outcome) !== undefined)
-            Promise.resolve().then(() => nextTick(() => this.#nBusy === 0 && this.#endNow()));
+            Promise.resolve().then(() => nextTick(() => this.#endIfIdle(FILE_LOOKS)));
+    }
+
+    /** @param {number} nLooks how often it may still wait for files */
+    #endIfIdle(nLooks) {
+        clearTimeout(this.#fileTimer);
+        if (this.#nBusy > 0)
+            return;
+        if (nLooks > 0 && (this.#trouble ?? this.#outcome) === undefined && isFileBusy())
+            this.#fileTimer = setTimeout(() => this.#endIfIdle(nLooks - 1), FILE_LOOK_MS);
+        else
+            this.#endNow();
+    }
+
+    /** Returns what counts for a handler that has ended. A failure that it has not awaited
+     * fails the run, unless it has caught another one and left that step behind on purpose.
+     * @param {Outcome | undefined} outcome */
+    #withFailures(outcome) {
+        if (this.#failures.size === 0 || outcome === undefined || 'error' in outcome)
+            return outcome;
+        const missed = [...this.#failures].flatMap(([step, err]) => step.isAwaited ? [] : [err]);
+        if (missed.length === this.#failures.size)
+            return {error: missed[0]};
+        for (const err of missed)
+            this.run.log(`stint: nobody has awaited this: ${err.message}\n`);
+        return outcome;
+    }
+
+    // Warns if the run has begun new steps instead of the stored ones. A deployment may have
+    // removed one or two.
+    #straysNote() {
+        if (this.journal.steps.size < STRAYS_MIN || this.#trouble !== undefined)
+            return;
+        const stored = [...this.journal.steps.values()].filter(({kind}) => kind in METHODS);
+        const strays = stored.filter(({name}) => {
+            const [given, count = 1] = name.split('#');
+            return (this.#counts.get(given) ?? 0) < Number(count);
+        });
+        const nBegun = [...this.#counts.values()].reduce((sum, n) => sum + n, 0);
+        if (strays.length >= STRAYS_MIN && nBegun > stored.length - strays.length)
+            this.run.log(`stint: this run has begun a new step, and has not come to ${
+                strays.length} stored steps, such as ${
+                strays.at(-1).name}. Does a name differ from run to run?\n`);
     }
 
     #endNow() {
         if (this.#isOver)
             return;
         this.#isOver = true;
-        const outcome = this.#trouble ?? this.#outcome;
+        this.#straysNote();
+        const outcome = this.#trouble ?? this.#withFailures(this.#outcome);
         this.#warnsIfLate = outcome === undefined;
         if (outcome !== undefined && this.#wait !== undefined && !('error' in outcome))
             this.run.log(`stint: ${this.run.function} has returned while step ${

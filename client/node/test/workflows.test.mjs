@@ -2,6 +2,7 @@
 // Workflows within testing(). client/python/tests/test_workflows.py has the same cases, and
 // workflow_worker.test.mjs those that need a real worker.
 import assert from 'node:assert/strict';
+import {readFile} from 'node:fs/promises';
 import test from 'node:test';
 import {setTimeout as sleep} from 'node:timers/promises';
 import {fileURLToPath} from 'node:url';
@@ -129,6 +130,17 @@ scenario('a value is the same the first time and in a replay', async () => {
     });
     const a = {at: '1970-01-01T00:00:00.000Z', big: 2n ** 60n};
     assert.deepEqual(done, [a, null, a, null]);
+});
+
+scenario('names that differ in each run are warned of', async () => {
+    const job = await queue(async (run) => {
+        for (let i = 0; i < 3; i++)
+            await run.map('same', double, [1]);
+        if (passed() < 5)
+            await run.sleep(`s${passed()}`, 1);
+    });
+    await job.result();
+    assert.equal((await outputOf(job)).match(/differ from run to run/g).length, 2);
 });
 
 scenario('each step has its retries and a stable key', async () => {
@@ -306,6 +318,32 @@ scenario('a workflow ends without a wait that it has left', async () => {
         .catch(() => run.step('undo', () => 'undone')));
     assert.deepEqual([await job.result(), passed()], ['undone', 0]);
     assert.match(await outputOf(job), /step ok waits, and ends without it. Is an await missing/);
+});
+
+scenario('the pause waits for a branch that reads a file or imports a module', async () => {
+    await queue((run) => Promise.all([run.waitFor('w'), (async () => {
+        await readFile(new URL(import.meta.url));
+        await import('../lib/id.js?again');
+        await run.step('ask', () => note('ask'));
+    })()]));
+    await t.run();
+    assert.deepEqual(done, ['ask']);
+});
+
+scenario('a step that has failed may be awaited later, but not never', async () => {
+    broken.add(1);
+    const late = async (run) => {
+        const [a, b] = [run.call('a', double, 1), run.step('b', fail)];
+        await run.sleep('s', 5);
+        try {
+            return [await a, await b];
+        } catch {
+            return run.step('undo', () => 'undone');
+        }
+    };
+    assert.equal(await resultOf(late), 'undone');
+    const job = await queue(async (run) => void run.step('a', fail));
+    assert.match((await failureOf(job)).error, /step a failed/);
 });
 
 scenario('a branch that awaits something outside a step is warned of', async (context) => {

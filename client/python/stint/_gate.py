@@ -14,6 +14,7 @@ from __future__ import annotations
 import asyncio
 import signal
 import threading
+import weakref
 from collections.abc import Callable
 from typing import Optional
 
@@ -108,8 +109,9 @@ def in_this_thread() -> Way:
     return interrupt
 
 
-def in_this_task() -> Way:
+def in_this_task(run: Run) -> Way:
     loop, task = asyncio.get_running_loop(), asyncio.current_task()
+    run._main = None if task is None else weakref.ref(task)
 
     def cancel(gate: Gate) -> None:
         if gate.way is interrupt and gate.is_due() and task is not None:

@@ -159,6 +159,8 @@ def watch_tasks(loop: asyncio.AbstractEventLoop) -> Callable[[], None]:
         if (run := _run.own.get()) is not None:
             _note(run, task)
             _tasks.add(task)
+            if run._flow is not None:
+                run._flow.note_task(task)
         return task
 
     def undo() -> None:

@@ -128,8 +128,10 @@ class Pause:
         """Raises what ends the run, after the function has ended so."""
         if self._tracers:
             sys.settrace(self._tracers[0])
-        # gather passes on the failure of one step while another one pauses.
-        if not _is_pause(raised) and not isinstance(raised, StepFailed):
+        # gather passes on the failure of one step while another one pauses,
+        # and _branches.py cancels a function that the pause does not reach.
+        if not _is_pause(raised) and not isinstance(
+                raised, (StepFailed, asyncio.CancelledError)):
             self._warn()
         error = self.error or Paused(self.name)
         context = error.__context__

@@ -82,7 +82,7 @@ async def perform_async(gate: Gate, handler: Handler) -> Frame:
     """Does a run of an `async def` in the current asyncio task."""
     _run.own.set(gate.run)
     try:
-        gate.open(in_this_task())
+        gate.open(in_this_task(gate.run))
         return await (_around_async if _hooks.arounds else _call_async)(
             gate, handler)
     finally:
@@ -95,7 +95,8 @@ def _await(what: Awaitable[Any], gate: Gate, loop: Loop,
 
     async def interruptible() -> Any:
         try:
-            gate.open(way and in_this_task())
+            here = in_this_task(gate.run)
+            gate.open(way and here)
             return await what
         except asyncio.CancelledError as e:
             raise gate.own_error(e) from None

@@ -87,6 +87,8 @@ class Run:
     """One execution of a task. `current_run()` returns it."""
 
     _flow: Workflow | None = None  # from its first step on
+    # The asyncio task that awaits its function.
+    _main: weakref.ref[asyncio.Task[Any]] | None = None
     # Returns the client for its children, unless that is the default one.
     _client: Callable[[], Client] | None = None
 

@@ -15,9 +15,11 @@ import threading
 import time
 from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence
 from contextvars import ContextVar
+from functools import cached_property
 from typing import Any
 
 from . import _json, _outcome
+from ._branches import POLL_S, Branches
 from ._errors import Error, StepFailed
 from ._generated import RESULT_BYTES_MAX, STEP_NAME_BYTES_MAX
 from ._journal import (AWAITING, BLOCKING, Box, Journal, Manner, Step, Trouble,
@@ -33,6 +35,7 @@ from ._values import Codec
 _NAME = re.compile("[^#\\x00-\\x1f\\x7f\\ud800-\\udfff]+")
 _METHODS = {"step": "run.step", "sleep": "run.sleep", "signal": "run.wait_for",
             "call": "run.call or run.map"}
+_STRAYS_MIN = 3
 
 # Does a step. It gets its manner, and its name with the count.
 Work = Callable[[Manner, str], Awaitable[Any]]
@@ -148,6 +151,8 @@ class Workflow:
         await self._settle(manner)
         if self._has_returned and manner.is_async:
             raise asyncio.CancelledError  # nobody awaits this branch
+        if manner.is_async:
+            self._branches.note_pause()
         raise self._stop(name).exception()
 
     def _note_outcome(self, name: str) -> None:
@@ -177,15 +182,36 @@ class Workflow:
             await turns.take(None)
         return value
 
+    @cached_property
+    def _branches(self) -> Branches:
+        return Branches(self.run)
+
+    def note_task(self, task: object) -> None:
+        """Is told that the calling code has started an asyncio task."""
+        if _inside.get() is not None:
+            self._branches.of_steps.add(task)
+
     async def _settle(self, manner: Manner) -> None:
         """Lets the other branches of a gather or a TaskGroup go on until they
-        wait, too. Between two steps they may need a few turns of the loop."""
-        while True:
-            await self._until(manner, self.is_idle)
-            for _ in range(SETTLE_TURNS if manner.is_async else 0):
-                await asyncio.sleep(0)
-            if self.is_idle():
-                return
+        wait, too. Between two steps they may need a few turns of the loop, or
+        await something else."""
+        if not manner.is_async:
+            return await self._until(manner, self.is_idle)
+        branches, task = self._branches, asyncio.current_task()
+        branches.waiting.add(task)
+        try:
+            while True:
+                await self._until(manner, self.is_idle)
+                for _ in range(SETTLE_TURNS):
+                    await asyncio.sleep(0)
+                if not self.is_idle():
+                    continue
+                if (self._pause or self._has_ended or self.run.is_cancelled()
+                        or not branches.may_go_on(sum(self._counts.values()))):
+                    return None
+                await asyncio.sleep(POLL_S)
+        finally:
+            branches.waiting.discard(task)
 
     async def _prepare(self, manner: Manner, kind: str, name: str) -> None:
         if not self.run._has_workflows:
@@ -209,6 +235,9 @@ class Workflow:
                 "step %s was stored by %s, and is used by %s: give it another "
                 "name" % (name, _METHODS[stored["kind"]], _METHODS[kind]),
                 "INVALID"))
+
+    def has_ended(self) -> bool:
+        return self._has_ended
 
     def is_idle(self) -> bool:
         return self._n_busy == 0
@@ -249,6 +278,22 @@ class Workflow:
                          "The workflow goes on when both have ended, not at "
                          "the first." % (first, name))
 
+    def _note_strays(self) -> None:
+        """Warns if the run has begun new steps instead of the stored ones. A
+        deployment may have removed one or two."""
+        steps = self.journal.steps
+        if len(steps) < _STRAYS_MIN or (self._pause and self._pause.error):
+            return
+        names = [(name, *name.partition("#")) for name, step in steps.items()
+                 if step.get("kind", "part") != "part"]
+        strays = [name for name, given, _, count in names
+                  if self._counts.get(given, 0) < int(count or 1)]
+        if len(strays) >= _STRAYS_MIN and (
+                sum(self._counts.values()) > len(names) - len(strays)):
+            self.run.log("stint: this run has begun a new step, and has not "
+                         "come to %d stored steps, such as %s. Does a name "
+                         "differ from run to run?" % (len(strays), strays[-1]))
+
     def enforce_pause(self, raised: BaseException | None) -> None:
         """Raises what ends the run, if a step has decided that it ends."""
         if self._pause is not None:
@@ -267,6 +312,7 @@ class Workflow:
         await self._until(manner, self.is_idle)
         for made in self._unbegun.values():
             made.close()
+        self._note_strays()
         self.enforce_pause(raised)
         if self._wait is not None and raised is None:
             self.run.log("stint: %s has returned while step %s waits, and ends "

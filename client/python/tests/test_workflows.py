@@ -7,6 +7,7 @@ import dataclasses
 import os
 import pickle
 import sys
+import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from datetime import date, datetime, timedelta, timezone
@@ -214,6 +215,17 @@ class Steps(Case):
 
         self.queue(release).get()
         self.assertEqual(done, ["old", "new"])
+
+    def test_names_that_differ_in_each_run_are_warned_of(self):
+        def drifts(run):
+            for _ in range(3):
+                run.map("same", double, [1])
+            if self.passed() < 5:
+                run.sleep("s%d" % self.passed(), 1)
+
+        job = self.queue(drifts)
+        job.get()
+        self.assertEqual(self.output(job).count("differ from run to run"), 2)
 
     def test_each_step_has_its_retries_and_a_stable_key(self):
         def flaky():
@@ -546,10 +558,85 @@ class AtOnce(Case):
         self.assertEqual(done, [1, "undo", "requeued"])
         self.assertNotIn("caught the pause", self.output(job))
 
-    def test_a_branch_that_awaits_something_outside_a_step_is_warned_of(self):
+    def test_the_pause_waits_for_a_branch_that_awaits_something_else(self):
+        async def ask(run):
+            await asyncio.to_thread(time.sleep, 0.03)
+            await asyncio.gather(asyncio.sleep(0.01))
+            await run.step("ask", note, "ask")
+
+        async def gathers(run):
+            await asyncio.gather(run.wait_for("w"), ask(run))
+
+        async def waits_aside(run):
+            wait = asyncio.ensure_future(run.wait_for("w"))
+            await ask(run)
+            await wait
+
+        async def asks_aside(run):
+            asking = asyncio.ensure_future(ask(run))
+            await run.wait_for("w")
+            await asking
+
+        async def abandons(run):
+            with contextlib.suppress(StepFailed):
+                await asyncio.gather(run.wait_for("x"), run.step("a", int, "?"))
+            await ask(run)
+
+        for fn in gathers, waits_aside, asks_aside, abandons:
+            with self.subTest(fn.__name__):
+                done.clear()
+                job = self.queue(fn)
+                self.t.run()
+                self.assertEqual(done, ["ask"])
+                if fn is not abandons:
+                    self.client.signal_task(job.id, name="w")
+                job.get()
+                self.assertNotIn("outside", self.output(job))
+
+    def test_a_pause_ends_a_function_that_it_does_not_reach(self):
+        async def reads(run, is_bare):
+            line = asyncio.Queue()
+            bare = asyncio.get_running_loop().create_future()
+
+            async def write():
+                line.put_nowait(await run.call("c", double, 1))
+                bare.set_result(None)
+
+            writing = asyncio.ensure_future(write())
+            if is_bare:
+                await bare
+            return [await line.get(), await writing]
+
+        for is_bare in False, True:
+            with mock.patch("stint._branches.PATIENCE_S",
+                            0.05 if is_bare else 1000):
+                job = self.queue(reads, is_bare)
+                self.assertEqual(job.get(), [2, None])
+            self.assertEqual("outside a step" in self.output(job), is_bare)
+            self.assertNotIn("caught", self.output(job))
+
+    @mock.patch("stint._branches.PATIENCE_S", 1000)
+    def test_a_pause_waits_for_a_clean_up_but_not_for_a_service_of_a_step(self):
+        async def connect():
+            services.append(asyncio.ensure_future(asyncio.sleep(1000)))
+
+        async def tidy(run):
+            try:
+                await run.step("connect", connect)
+                await asyncio.gather(run.sleep("s", 5))
+            finally:
+                await asyncio.sleep(0.05)
+                note(services[0].cancel())
+
+        services = []
+        self.queue(tidy).get()
+        self.assertEqual(done, [True, False])
+
+    @mock.patch("stint._branches.Branches.may_go_on", lambda *_: False)
+    def test_a_branch_that_goes_on_after_the_pause_is_warned_of(self):
         async def late(run):
             asyncio.ensure_future(run.wait_for("w", 5))
-            while run._flow._pause is None and not self.passed():
+            while not (run._flow._pause or self.passed()):
                 await asyncio.sleep(0.001)
             await asyncio.sleep(0.001)
             await run.step("a", note, "a")
@@ -573,7 +660,7 @@ class AtOnce(Case):
             with mock.patch("logging.Logger.warning") as warning:
                 job.get()
             warning.assert_not_called()
-            self.assertEqual("outside a step" in self.output(job), fn is late)
+            self.assertEqual("went on after" in self.output(job), fn is late)
 
     def test_a_race_of_steps_keeps_its_winner(self):
         async def slow(gate):
