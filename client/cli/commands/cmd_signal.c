@@ -5,7 +5,8 @@
 const char cmd_signal_usage[] =
     "usage: stint signal ID [options]\n"
     "\n"
-    "Sends a signal to a workflow, or to a task that runs in steps.\n"
+    "Sends a signal to a workflow, or to a task that runs in steps. ID may be\n"
+    "GROUP/ID.\n"
     "\n"
     "  --name NAME       The name that the workflow waits for.\n"
     "  --data JSON       The data that its next run gets. Default: true.\n"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* A workflow is a task whose function uses named steps. These functions show
  * its steps, send it signals, and repeat it from a step. If `group` is NULL,
- * they look for the task in every group. */
+ * they look for the task in every group. An id may be GROUP/ID. */
 #ifndef STINT_WORKFLOWS_H
 #define STINT_WORKFLOWS_H
 

@@ -98,6 +98,8 @@ int change_order(struct stint *s, const struct change_order *order,
     ERR_OWN(err);
     if (s == NULL || id == NULL)
         return err_null(err, "s, id");
+    group_name named;
+    status_split_ref(&group, &id, named);
     int rc = change_once(s, order, group, id, word, err);
     if (rc && parts_look_again(s, group, err))
         rc = change_once(s, order, group, id, word, err);

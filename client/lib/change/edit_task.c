@@ -128,6 +128,8 @@ int stint_edit_task(stint *s, const char *group, const char *id,
     e.errors->n = 0;
     if (s == NULL || id == NULL || json == NULL)
         return err_null(err, "s, id, json");
+    group_name named;
+    status_split_ref(&group, &e.id, named);
     e.changes = task_edit_read(json, e.errors, err);
     if (e.changes == NULL)
         return -1;

@@ -62,6 +62,8 @@ int stint_signal_named(stint *s, const char *group, const char *id,
     char other[STINT_STEP_NAME_LEN + 1] = "";
     if (s == NULL || id == NULL)
         return err_null(err, "s, id");
+    group_name named;
+    status_split_ref(&group, &id, named);
     if (name != NULL &&
         (!journal_name_is_valid(name, strlen(name)) ||
          strlen(name) > STEP_NAME_BYTES_MAX || strchr(name, '#')))

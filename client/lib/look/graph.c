@@ -325,6 +325,8 @@ static int graph_look(stint *s, const char *group, const char *id, size_t limit,
     size_t n_all = 0;
     if (g.limit > NODES_MAX)
         g.limit = NODES_MAX;
+    group_name named;
+    status_split_ref(&group, &id, named);
     if (!task_id_is_valid(id, strlen(id)))
         return err_set(err, STINT_NOT_FOUND, "there is no task %.128s", id);
     group_name *all = client_groups(s, &n_all, err); /* and their parts */

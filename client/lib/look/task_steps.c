@@ -208,7 +208,8 @@ int stint_task_steps(stint *s, const char *group, const char *id,
     if (s == NULL || id == NULL || fn == NULL)
         return err_null(err, "s, id, fn");
     struct journal j = {.fn = fn, .arg = arg};
-    group_name part;
+    group_name named, part;
+    status_split_ref(&group, &id, named);
     int rc = status_find(s, group, id, part, err);
     if (rc == 0)
         rc = pages_read(s, part, id, &j, err);
