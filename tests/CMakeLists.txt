@@ -575,6 +575,7 @@ set(system_tests
   test_why
   test_workflow_relay
   test_workflow_steering
+  test_workflow_stranded
   test_zoneless)
 foreach(name IN LISTS system_tests)
   add_test(NAME system/${name} COMMAND ${guard} ${BASH_PROGRAM}

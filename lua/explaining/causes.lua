@@ -1,7 +1,9 @@
--- Says in a word what holds one task, for a client that follows parents to the first cause of a
--- wait. Each word has a phrase in schema/reasons.toml. This file writes nothing.
+-- Says in a word what holds one task, for a client that follows parents and called tasks to the
+-- first cause of a wait. Each word has a phrase in schema/reasons.toml. This file writes nothing.
+local keys = require 'base.keys'
 local payloads = require 'base.payloads'
 local records = require 'base.records'
+local batches = require 'features.batches'
 local breaker = require 'features.breaker'
 local limits = require 'features.limits'
 local steps = require 'features.steps'
@@ -59,6 +61,13 @@ function causes.of_task(t)
     table.sort(parents)
     local cause = cause_of(t, t.r or records.fresh(t.due or 0), #parents > 0)
     return cause, WEIGHTS[cause], parents
+end
+
+-- Returns the name of the batch for which the task still waits, or ''.
+function causes.awaited_batch(t)
+    local ref = t.r and t.r.open_parents and batches.awaited_by(t.task)
+    return ref and redis.call('SISMEMBER', t.base .. keys.PARENTS_OF .. t.id, ref) == 1
+        and string.match(ref, '/@(.*)') or ''
 end
 
 return causes

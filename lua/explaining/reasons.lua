@@ -18,6 +18,7 @@ local facts = require 'explaining.facts'
 local PARKED_FOR_WORKER = '1' -- the field `parked` of a task that no worker could run
 local NO_DEADLINE_MS = 315576000000 -- Clients send ten years for a wait without a deadline.
 local PARENTS_NAMED = 5
+local CHILDREN_NAMED = 3 -- Their ids are long, and the first cause needs room behind them.
 local SIGNALS_NAMED = 2
 local PARENTS_BYTES = 400 -- The C client has room for only 600 bytes of sentences.
 
@@ -55,7 +56,7 @@ end
 local function explain_parents(e)
     local step = e.r.joins and e.step and e.step.kind == 'call' and e.step.name
     local named, bytes = {}, step and #step or 0
-    for _, ref in ipairs(facts.parents(e.t, PARENTS_NAMED)) do
+    for _, ref in ipairs(facts.parents(e.t, step and CHILDREN_NAMED or PARENTS_NAMED)) do
         -- Leave room for what the client adds to each name: a task's status or a batch's counts.
         bytes = bytes + #ref + (string.find(ref, '/@', 1, true) and 64 or 12)
         if bytes < PARENTS_BYTES then

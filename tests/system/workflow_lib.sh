@@ -34,3 +34,15 @@ waits_at() {
 did() {
     awk -v id="$1" '$1 == id {print $2}' did | xargs
 }
+# Has the workers run workflow_tasks.py instead, and lets Python and Node.js connect.
+with_python_workflows() {
+    s stats # starts the embedded Redis
+    export STINT_URL=${STINT_URL:-unix://$STINT_HOME/redis/redis.sock}
+    export PYTHONPATH=$here/../../client/python:$here NODE_PATH=/usr/share/nodejs
+    STINT_LIBRARY=$(dirname "$STINT")/lua/library.lua
+    export STINT_LIBRARY
+    cat >worker.json <<END
+{"concurrency": 1, "tasks": {"*": {"setenv": {"PYTHONPATH": "$PYTHONPATH"},
+ "child": ["/usr/bin/python3", "-B", "-m", "stint", "workflow_tasks"]}}}
+END
+}

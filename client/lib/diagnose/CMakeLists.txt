@@ -6,6 +6,7 @@ target_sources(stintcore PRIVATE
   doctor_keeping.c
   doctor_server.c
   doctor_version.c
+  doctor_workflows.c
   fsck.c
   fsck_batches.c
   fsck_keys.c

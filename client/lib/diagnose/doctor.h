@@ -8,7 +8,7 @@
 
 struct finding {
     enum stint_finding_state state; /* OK until said otherwise */
-    char text[300];
+    char text[500];
     char advice[400]; /* "": none */
 };
 
@@ -38,6 +38,9 @@ int look_disk_state(struct doctor *d, struct finding *f);
 int look_disk(struct doctor *d, struct finding *f);
 int look_replicas(struct doctor *d, struct finding *f);
 int look_durability(struct doctor *d, struct finding *f);
+
+/* doctor_workflows.c. It says nothing unless a workflow is stranded. */
+int look_workflows(struct doctor *d, struct finding *f);
 
 /* doctor_version.c. What is known of a release, the worse the later. */
 enum release_state {

@@ -309,6 +309,11 @@ static int look_backlog(struct doctor *d, struct finding *f)
 }
 
 const struct doctor_look doctor_fleet_looks[] = {
-    {"clock", look_clock},   {"workers", look_workers}, {"groups", look_groups},
-    {"limits", look_limits}, {"backlog", look_backlog}, {NULL, NULL},
+    {"clock", look_clock},
+    {"workers", look_workers},
+    {"groups", look_groups},
+    {"limits", look_limits},
+    {"backlog", look_backlog},
+    {"workflows", look_workflows},
+    {NULL, NULL},
 };

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "look/first_cause.h"
 #include "text/time_text.h"
 
 enum { PLACEHOLDER_CAP = 64 };
@@ -101,4 +102,19 @@ int sentence_write(char *text, size_t cap, const char *name,
         values = unknown;
     }
     return form != NULL ? form_fill(text, cap, form, values) : -1;
+}
+
+int sentence_write_cause(char *text, size_t cap, const struct first_cause *c)
+{
+    char between[24];
+    snprintf(between, sizeof(between), "%d", c->depth - 2);
+    const struct sentence_value values[] = {
+        {"first", c->first},  {"parent", c->parent},   {"cause", c->phrase},
+        {"between", between}, {"awaited", c->awaited}, {NULL, NULL}};
+    return sentence_write(text, cap,
+                          *c->awaited != '\0' ? c->phrase
+                          : c->depth == 1     ? "caused_by_parent"
+                          : c->depth == 2     ? "caused_by_grandparent"
+                                              : "caused_by_ancestor",
+                          values);
 }

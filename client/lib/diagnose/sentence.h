@@ -30,4 +30,8 @@ int sentence_append(char *text, size_t cap, const char *more);
 int sentence_write(char *text, size_t cap, const char *name,
                    const struct sentence_value *values);
 
+/* Appends the sentence about a first cause whose depth is above 0. */
+struct first_cause;
+int sentence_write_cause(char *text, size_t cap, const struct first_cause *c);
+
 #endif

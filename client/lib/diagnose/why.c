@@ -268,24 +268,13 @@ static int cause_write(const struct explaining *e, char text[static REASON_CAP],
                        struct stint_err *err)
 {
     struct first_cause c;
-    char between[24];
     if (first_cause_find(e->s, e->part, e->id, &c, err))
         return -1;
     if (c.depth == 0 ||
         (c.depth == 1 && strcmp(c.phrase, "cause_running") == 0))
         return 0;
-    snprintf(between, sizeof(between), "%d", c.depth - 2);
-    const struct sentence_value values[] = {{"first", c.first},
-                                            {"parent", c.parent},
-                                            {"cause", c.phrase},
-                                            {"between", between},
-                                            {NULL, NULL}};
     if (sentence_append(text, REASON_CAP, " ") == 0)
-        sentence_write(text, REASON_CAP,
-                       c.depth == 1   ? "caused_by_parent"
-                       : c.depth == 2 ? "caused_by_grandparent"
-                                      : "caused_by_ancestor",
-                       values);
+        sentence_write_cause(text, REASON_CAP, &c);
     return 0;
 }
 
@@ -309,7 +298,8 @@ static int why_tell(struct explaining *e, const struct redisReply *r,
         const struct redisReply *reason = reply_at(reasons, i);
         if (reason_write(e, reason, why->reason))
             break;
-        if (strstr(reply_str(reason, 0, &len), "_parents") != NULL &&
+        const char *name = reply_str(reason, 0, &len);
+        if ((strstr(name, "_parents") || strstr(name, "_children")) &&
             cause_write(e, why->reason, err))
             return -1;
     }

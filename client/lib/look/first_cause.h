@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Follows the parents of a task to the first cause of its wait. Parents may be
- * in other groups, so no script can do that alone. */
+/* Follows the parents of a task, or the children of a workflow, to the first cause
+ * of its wait. They may be in other groups, so no script can do that alone. */
 #ifndef STINT_LIB_FIRST_CAUSE_H
 #define STINT_LIB_FIRST_CAUSE_H
 
@@ -14,6 +14,9 @@ struct first_cause {
     char parent[CAUSE_REF_CAP]; /* GROUP/ID of the parent that leads to it */
     char phrase[32];            /* its name in schema/reasons.toml */
     int64_t weight;
+    /* If `first` closes a circle, `phrase` names a whole sentence. This is then
+     * GROUP/ID or the batch that `first` waits for. Otherwise it is empty. */
+    char awaited[CAUSE_REF_CAP];
 };
 
 /* Looks at up to 100 of the tasks that the task `id` of `part` waits for,

@@ -76,6 +76,8 @@ export const SENTENCES = {
     "caused_by_parent": "The first cause: it waits for {first}, which {cause:phrase}.",
     "caused_by_grandparent": "The first cause: it waits for {parent}, which waits for {first}, which {cause:phrase}.",
     "caused_by_ancestor": "The first cause: it waits for {parent}, which waits through {between:task|tasks} for {first}, which {cause:phrase}.",
+    "caused_by_circle": "The first cause: {first} waits for {awaited}, which in turn waits for {first}. Neither can go on until somebody stops one of them.",
+    "caused_by_batch_circle": "The first cause: {first} waits for batch {awaited}, which in turn waits for {first}. Neither can go on until somebody stops that task.",
     "cause_parents": "waits for further tasks",
     "cause_ended": "has just ended",
     "cause_running": "is running",

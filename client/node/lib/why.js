@@ -90,12 +90,12 @@ function fleetRead(fleet, group, fn, holder) {
  * @param {Caller} caller
  * @param {string} ref PART/ID */
 async function causeText(caller, ref) {
-    const {path, phrase} = await firstCause(caller, ref);
+    const {path, phrase, awaited} = await firstCause(caller, ref);
     if (path.length === 0 || (path.length === 1 && phrase === 'cause_running'))
         return '';
     const name = ['parent', 'grandparent', 'ancestor'][Math.min(path.length, 3) - 1];
-    return ` ${sentence(`caused_by_${name}`, {parent: path[0], first: path.at(-1),
-                                              between: path.length - 2, cause: phrase})}`;
+    return ` ${sentence(awaited ? phrase : `caused_by_${name}`, {
+        parent: path[0], first: path.at(-1), between: path.length - 2, cause: phrase, awaited})}`;
 }
 
 /** Ends the sentence about an ended task.
@@ -127,7 +127,7 @@ export async function whyRead(client, caller, part, id) {
         known.outcome = outcomeText((await client.taskStatus(id, {group})).reason);
     const sentences = await Promise.all(reasons.map(async (reason) =>
         await reasonText(client, caller, reason, known) +
-        (reason[0].endsWith('_parents') ? await causeText(caller, `${part}/${id}`) : '')));
+        (/_(parents|children)$/.test(reason[0]) ? await causeText(caller, `${part}/${id}`) : '')));
     return {id, status, reason: sentences.join(' '), ahead: ahead ? Number(ahead) : null,
             about_s: ended ? Math.round(ahead * 600 / ended) / 10 : null};
 }

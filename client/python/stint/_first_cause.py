@@ -1,35 +1,56 @@
 # SPDX-License-Identifier: MIT
-"""Follows the parents of a task to the first cause of its wait, as
-client/lib/look/first_cause.c does."""
+"""Follows the parents of a task, or the children of a workflow, to the first
+cause of its wait, as client/lib/look/first_cause.c does."""
 from __future__ import annotations
+
+from typing import NamedTuple
 
 from ._errors import Error
 from ._link import Link
 
 _LOOKS_MAX = 100
 
+# PART/ID of each task on the way from the first one, and the batch of which it
+# is a member.
+_Way = list[tuple[str, str]]
 
-def first_cause(link: Link, part: str, id: str) -> tuple[list[str], str]:
-    """Returns GROUP/ID of the tasks from a parent to the first cause, and the
-    name of the cause's phrase. The list is empty if there is no cause."""
-    found: tuple[list[str], str] = ([], "")
-    heaviest = 0
+
+class Cause(NamedTuple):
+    #: GROUP/ID of the tasks from a parent to the cause. Empty if there is none.
+    path: list[str]
+    #: Its name in schema/reasons.toml. For a circle, that is a whole sentence.
+    phrase: str
+    #: The task or batch with which the last task closes a circle, if it does.
+    awaited: str = ""
+
+
+def _shown(ref: str) -> str:
+    part, _, id = ref.partition("/")
+    return "%s/%s" % (part.partition("~")[0], id)
+
+
+def first_cause(link: Link, part: str, id: str) -> Cause:
+    found, heaviest = Cause([], ""), 0
     seen: set[str] = set()
-    stack: list[tuple[str, list[str]]] = [("%s/%s" % (part, id), [])]
+    stack: list[tuple[str, _Way]] = [("%s/%s" % (part, id), [])]
     while stack and len(seen) <= _LOOKS_MAX:
-        ref, path = stack.pop()
+        ref, before = stack.pop()
         if ref in seen:
             continue
         seen.add(ref)
         try:
-            _, phrase, weight, parents = link.call(
+            _, phrase, weight, parents, awaited, batch = link.call(
                 "why", *ref.split("/", 1), "cause")
         except Error:
             break  # each further call might wait as long
+        way = [*before, (ref, batch)]
+        path = [_shown(one) for one, _ in way[1:]]
+        for earlier, its_batch in reversed(before):
+            if earlier in parents:
+                return Cause(path, "caused_by_circle", _shown(earlier))
+            if awaited and awaited == its_batch:
+                return Cause(path, "caused_by_batch_circle", awaited)
         if path and (heaviest == 0 or int(weight) > heaviest):
-            found, heaviest = (path, phrase), int(weight)
-        for parent in reversed(parents):
-            its_part, _, its_id = parent.partition("/")
-            shown = "%s/%s" % (its_part.partition("~")[0], its_id)
-            stack.append((parent, [*path, shown]))
+            found, heaviest = Cause(path, phrase), int(weight)
+        stack += [(parent, way) for parent in reversed(parents)]
     return found

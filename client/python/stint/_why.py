@@ -89,13 +89,13 @@ def _outcome(reason: str) -> str:
 def _cause(link: Link, part: str, id: str) -> list[str]:
     """Returns the sentence about the first cause, if there is more to say than
     that a parent is running."""
-    path, phrase = first_cause(link, part, id)
+    path, phrase, awaited = first_cause(link, part, id)
     if not path or (len(path) == 1 and phrase == "cause_running"):
         return []
     name = ("parent", "grandparent", "ancestor")[min(len(path), 3) - 1]
-    return [_sentence(link, "caused_by_" + name, {
+    return [_sentence(link, phrase if awaited else "caused_by_" + name, {
         "parent": path[0], "first": path[-1], "between": len(path) - 2,
-        "cause": phrase})]
+        "cause": phrase, "awaited": awaited})]
 
 
 def explain(link: Link, part: str, id: str,
@@ -121,7 +121,7 @@ def explain(link: Link, part: str, id: str,
     for name, *pairs in reasons:
         values = {**dict(zip(pairs[::2], pairs[1::2])), **known}
         sentences.append(_sentence(link, name, values))
-        if name.endswith("_parents"):
+        if name.endswith(("_parents", "_children")):
             sentences += _cause(link, part, id)
     text = " ".join(sentences)
     about_s = round(int(ahead) * 60 / int(ended), 1) if ended else None

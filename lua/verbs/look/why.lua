@@ -20,7 +20,7 @@
 --   ARGV[10] dead     The name of the task's worker if it is dead. Otherwise it is empty.
 -- Reply: <now_us> FLEET <function> <worker>
 --    or: <now_us> <status> <ahead> <ended> <reasons>
---    or: <now_us> <cause> <weight> <parents>
+--    or: <now_us> <cause> <weight> <parents> <awaited> <batch>
 --    or: <now_us> <record> <task> <due> <ahead> <ended> <workers> <resting> <parents> <paused>
 --        [<limit> <lack> <place> <room> <other> <doing> [<unset>]]
 --   function  The name of a task's function.
@@ -36,6 +36,8 @@
 --   weight    The larger it is, the less likely the cause ends by itself. It is 0 if the task
 --             only waits for other tasks.
 --   parents   `PART/ID` of up to 20 parents that the task waits for.
+--   awaited   The batch for which the task waits, or empty.
+--   batch     The batch of which the task is a member, or empty.
 --   record    A task's state record. It is empty if the task has none, because it has no rules
 --             and is still as it was queued.
 --   task      The function, and `{}` after a blank. It is empty if there is no such task, and `-`
@@ -109,7 +111,8 @@ return function(KEYS, ARGV)
     local t = facts.of_task(base, id, now)
     if ARGV[4] == 'cause' then
         local cause, weight, parents = causes.of_task(t)
-        return {num(now_us), cause, num(weight), parents}
+        return {num(now_us), cause, num(weight), parents, causes.awaited_batch(t),
+                t.r and t.r.batch or ''}
     elseif ARGV[4] ~= 'reasons' then
         return reply_with_facts(t, now_us)
     elseif not exists(t) then

@@ -1,0 +1,73 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: MIT
+# Workflows whose children cannot go on: why names the cause in every client, and
+# doctor warns. The commands accept the GROUP/ID by which why names a task.
+# shellcheck disable=SC2317 # functions are called by until_true
+. "$(dirname "$0")/lib.sh"
+. "$here/workflow_lib.sh"
+with_python_workflows
+
+cat >why.py <<'END'
+import json, sys, stint
+print(json.dumps([stint.Client().why(id)["reason"] for id in sys.argv[1:]], separators=(",", ":")))
+END
+cat >why.mjs <<END
+import {Client} from '$here/../../client/node/index.js';
+const client = new Client();
+const all = await Promise.all(process.argv.slice(2).map((id) => client.why(id)));
+console.log(JSON.stringify(all.map((why) => why.reason)));
+await client.close();
+END
+# strand ID CHILD [OPTION...]: queues a workflow that calls a task with the options CHILD
+strand() {
+    s queue-task calls --id "$1" --args "[$2]" "${@:3}"
+}
+says() {
+    [[ $("$STINT" why "$1") =~ The\ first\ cause:\ $2 ]]
+}
+doctor_says() {
+    exits "doctor" 0 "$STINT" doctor
+    [[ $out =~ warning\ +workflows\ +$1 ]] || fail "doctor does not say $1: $out"
+}
+child='[a-z]+/[0-9a-f-]+'
+
+s group still --pause
+worker w --group main --group still
+strand off '{"function": "nothing", "disabled": true}'
+until_true 20 "a disabled child" says off "it waits for $child, which is disabled"
+doctor_says "workflow main/off is stranded.*which is disabled"
+strand unknown '{"function": "nosuch"}'
+strand paused '{"function": "nothing", "group": "still"}'
+strand unserved '{"function": "nothing", "group": "nowhere"}'
+strand circle '{"function": "nothing", "group": "still", "depends_on": ["main/circle"]}'
+strand member '{"function": "nothing", "after_batch": "b"}' --batch b
+strand owner '{"function": "calls_owner"}' --unique key
+until_true 20 "an unknown function" says unknown ".* waits for a worker that can run it"
+until_true 20 "a paused group" says paused ".* is in a paused group"
+until_true 20 "a group without a worker" says unserved ".* without an active worker"
+until_true 20 "depends_on" says circle "$child waits for main/circle, which in turn waits"
+until_true 20 "after_batch" says member "$child waits for batch b, which in turn waits"
+until_true 20 "a unique key" says owner "$child waits for main/owner, which in turn waits"
+
+ids=(off unknown paused unserved circle member owner)
+reasons=$(for id in "${ids[@]}"; do "$STINT" why "$id" --json; done | python3 -c '
+import json, sys
+print(json.dumps([json.loads(line)["reason"] for line in sys.stdin], separators=(",", ":")))')
+equal "Python says the same" "$reasons" "$(/usr/bin/python3 -B why.py "${ids[@]}")"
+equal "and Node.js" "$reasons" "$(node why.mjs "${ids[@]}")"
+
+s stop-task off unknown paused unserved member owner
+doctor_says "workflow main/circle is stranded.*in turn waits"
+
+exits "a signal for GROUP/ID" 0 "$STINT" signal main/circle --name go
+equal "is kept" "main/circle KEPT" "$out"
+exits "a signal for another group" 1 "$STINT" signal still/circle --name go
+exits "the graph of GROUP/ID" 0 "$STINT" graph main/circle
+contains "its steps" WAITING "$("$STINT" task-status main/circle)"
+
+s stop-task "$(of circle 'steps["call"]["children"][0]')"
+ends FAILED circle
+exits "doctor" 0 "$STINT" doctor
+[[ $out != *stranded* ]] || fail "nothing is stranded any more: $out"
+fsck_clean
+passed
