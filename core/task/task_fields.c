@@ -45,7 +45,7 @@ static int text_is_trace(const char *s, size_t len)
     return strspn(s + 3, "0") < 32 && strspn(s + 36, "0") < 16;
 }
 
-/* PART/ID@LIFE. A part is a group, or GROUP~NUMBER. */
+/* PART/ID@LIFE[.CALL]. A part is a group, or GROUP~NUMBER. */
 static int text_is_caller(const char *s, size_t len)
 {
     static const char digits[] = "0123456789";
@@ -64,8 +64,12 @@ static int text_is_caller(const char *s, size_t len)
         return 0;
     const char *life = id + id_len + 1;
     size_t life_len = strspn(life, digits);
+    const char *end = life + life_len;
+    size_t call_len = *end == '.' ? strspn(end + 1, digits) : 0;
+    if (call_len >= 1 && call_len <= 7)
+        end += 1 + call_len;
     return task_group_is_valid(s, group) && task_id_is_valid(id, id_len) &&
-           life_len >= 1 && life_len <= 16 && life + life_len == s + len;
+           life_len >= 1 && life_len <= 16 && end == s + len;
 }
 
 static int text_read(const json_t *v, enum field_kind kind, const char **out)

@@ -1,5 +1,6 @@
 -- Stops the tasks that a workflow has called (features/callers.lua), a bounded number in each call.
 -- A stopped task may be a workflow itself, whose called tasks are then stopped in turn.
+local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local reads = require 'base.reads'
@@ -19,11 +20,11 @@ local LIMIT_COST, BYTES_PER_UNIT = 2, 8192
 
 local call_stops = {}
 
--- Stops the task `id`, unless it has ended, has another caller than the word `caller`, or was
--- requeued after its announcement at the time `at`. Returns the work that this has taken.
-function call_stops.stop(w, id, caller, at, now)
+-- Stops the task `id` for that life of the workflow `from`, unless it has ended, has another caller,
+-- or was requeued after its announcement at the time `at`. Returns the work that this has taken.
+function call_stops.stop(w, id, from, life, at, now)
     local r = records.decode(redis.call('HGET', w.base .. keys.STATE, id) or '')
-    if callers.option(r) ~= caller or r.detached or records.ENDED[r.status]
+    if not callers.is_called_by(r, from, life) or r.detached or records.ENDED[r.status]
         or tonumber(at) < tonumber(r.called_at or 0) then
         return 1
     end
@@ -35,23 +36,22 @@ function call_stops.stop(w, id, caller, at, now)
     return cost
 end
 
--- Stops called tasks of one life of a workflow, and takes them out of its set. The newest go first,
--- because the older ones have probably ended. Returns what is left of `budget`.
-local function stop_some(w, id, life, now, budget)
+-- Stops tasks of the calls with the numbers `low` to `high` in one life of a workflow, and takes
+-- them out of its set. The newest calls go first, because the tasks of older ones have probably
+-- ended. Returns what is left of `budget`.
+local function stop_some(w, id, life, low, high, now, budget)
     local key, own = callers.key(w.base, id, life), dependencies.own_group(w.base)
     local from = format('%s/%s', own, id)
-    local caller = format('%s@%s', from, life)
-    local found = redis.call('ZREVRANGE', key, '0', num(budget - 1), 'WITHSCORES')
-    for i = 1, #found, 2 do
-        local part, task = match(found[i], '^([^/ ]+)/([^/ ]+)$')
-        put(w, 'ZREM', key, found[i])
+    local found = redis.call('ZRANGE', key, high, low, 'BYSCORE', 'REV', 'LIMIT', '0', num(budget))
+    for _, member in ipairs(found) do
+        local ref, part, task, at = match(member, '^(([^/ ]+)/([^/ ]+)) (%d+)$')
+        put(w, 'ZREM', key, member)
         if part == own then
-            budget = budget - call_stops.stop(w, task, caller, found[i + 1], now)
+            budget = budget - call_stops.stop(w, task, from, life, at, now)
         else
             budget = budget - 1
             if part then
-                dependencies.post(w, now, 'stop', found[i], from,
-                                  format('%s@%s', life, found[i + 1]))
+                dependencies.post(w, now, 'stop', ref, from, format('%s@%s', life, at))
             end
         end
         if budget <= 0 then
@@ -61,14 +61,31 @@ local function stop_some(w, id, life, now, budget)
     return budget
 end
 
+-- Does the same for the calls that the workflow `r` has forgotten at its last cut. They may have
+-- been opened before any of its cuts.
+local function stop_forgotten(w, id, r, now, budget)
+    for cuts = r.cuts - 1, 0, -1 do
+        budget = stop_some(w, id, r.life, num(callers.call_number(cuts, r.cut_index)),
+                           num(callers.call_number(cuts, bounds.STEPS_MAX - 1)), now, budget)
+        if budget <= 0 then
+            break
+        end
+    end
+    return budget
+end
+
 -- Goes through w.abandoned, a list of {id, life} that grows meanwhile. Each of them has an entry in
--- :endings until its called tasks are stopped. If the workflow has been requeued, the rest go on.
+-- :endings until its called tasks are stopped. If the workflow has been requeued, the rest go on,
+-- except for those of the calls that it has forgotten.
 function call_stops.settle(w, now)
     local budget, i = BUDGET, 1
     while w.abandoned[i] and budget > 0 do
         local id, life = unpack(w.abandoned[i])
-        if callers.is_over(callers.find(w.base, id, life)) then
-            budget = stop_some(w, id, life, now, budget)
+        local r = callers.find(w.base, id, life)
+        if callers.is_over(r) then
+            budget = stop_some(w, id, life, '-inf', '+inf', now, budget)
+        elseif r.cuts then
+            budget = stop_forgotten(w, id, r, now, budget)
         end
         if budget > 0 then
             put(w, 'ZREM', w.base .. keys.ENDINGS, callers.entry(id, life))

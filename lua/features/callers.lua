@@ -1,15 +1,17 @@
 -- Links a workflow, the *caller*, with the tasks that it has called. The manual calls these its
 -- children. features/call_stops.lua stops them.
 --
--- A called task has the field `caller`, PART/ID@LIFE. LIFE is the caller's field `life`, which the
--- caller loses with its journal. The link serves two rules:
--- - A called task is stopped with its caller, unless it is detached. For that it *announces* itself
---   whenever it is queued, and the caller adds it to the set :called:ID@LIFE. The score is the time
---   of the announcement.
+-- A called task has the field `caller`, PART/ID@LIFE[.CALL]. LIFE is the caller's field `life`,
+-- which the caller loses with its journal. CALL is the number of the call (see call_number), and is
+-- left out if it is 0. The link serves two rules:
+-- - A called task is stopped with its caller, or when a requeue cuts its call out of the journal,
+--   unless it is detached. For that it *announces* itself whenever it is queued. The caller then adds
+--   "PART/ID TIME" to the set :called:ID@LIFE, with the time of the announcement. The score is CALL.
 -- - A called task is not pruned while its caller may still need its result. prune asks the caller.
 --
 -- A caller in another part is reached by the messages "called" and "needed", and answers with
 -- "stop" and "freed": see verbs/duties/deliver.lua.
+local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local num = require('base.numbers').num
 local records = require 'base.records'
@@ -21,6 +23,7 @@ local dependencies = require 'features.dependencies'
 local format, match, sub = string.format, string.match, string.sub
 
 local FIELD_MAX = 140 -- Workers refuse a record with a much longer field.
+local CUTS_MAX = 999  -- CALL has at most seven digits.
 
 local callers = {}
 
@@ -28,9 +31,21 @@ local callers = {}
 -- so that a requeue finds their results.
 callers.STOPPING = {STOPPED = true, EXPIRED = true}
 
--- Returns the option `caller` for the tasks that the workflow calls, or '' if it has no call yet.
-function callers.word(base, id, r)
-    return r.life and format('%s/%s@%s', dependencies.own_group(base), id, r.life) or ''
+-- Returns the number of the call at `index` of a journal that has been cut so many times. A call
+-- that takes the index of a forgotten one gets another number.
+function callers.call_number(cuts, index)
+    return cuts * bounds.STEPS_MAX + index
+end
+
+-- Returns the option `caller` for the tasks of the call at `index`, which may be nil. Returns '' if
+-- the workflow has no call yet.
+function callers.word(base, id, r, index)
+    if not r.life then
+        return ''
+    end
+    local call = index and callers.call_number(r.cuts or 0, index) or 0
+    return format(call > 0 and '%s/%s@%s.%d' or '%s/%s@%s', dependencies.own_group(base), id,
+                  r.life, call)
 end
 
 -- Spreads a long option `caller` over two fields of a new record.
@@ -43,6 +58,11 @@ end
 -- Returns the whole option `caller` of a task, or nil.
 function callers.option(r)
     return r.caller and r.caller .. (r.caller_rest or '')
+end
+
+-- Returns true if the task was called by the workflow with the ref `from`, in that life.
+function callers.is_called_by(r, from, life)
+    return match(callers.option(r) or '', '^.*@%d+') == format('%s@%s', from, life)
 end
 
 function callers.key(base, id, life)
@@ -66,10 +86,10 @@ function callers.is_over(r)
     return not r or r.status == 'COMPLETED' or callers.STOPPING[r.status]
 end
 
--- Returns PART/ID of the task's caller, its life, and its id if it is in this part.
+-- Returns PART/ID of the task's caller, its life, its id if it is in this part, and CALL.
 local function caller_of(base, r)
-    local ref, part, id, life = match(callers.option(r), '^(([^/]+)/(.+))@(%d+)$')
-    return ref, life, part == dependencies.own_group(base) and id
+    local ref, part, id, life, call = match(callers.option(r), '^(([^/]+)/(.+))@(%d+)%.?(%d*)$')
+    return ref, life, part == dependencies.own_group(base) and id, tonumber(call or '') or 0
 end
 
 local function ref_of(base, id)
@@ -78,8 +98,8 @@ end
 
 -- ---- Stopping ---------------------------------------------------------------------
 
--- Has the flush stop the called tasks of one life. The verb settle stops those for which this call
--- has no time.
+-- Has the flush stop those called tasks of one life that the workflow does not want any more. The
+-- verb settle stops those for which this call has no time.
 local function stop_all(w, id, life)
     put(w, 'ZADD', w.base .. keys.ENDINGS, '0', callers.entry(id, life))
     callers.go_on_stopping(w, id, life)
@@ -97,6 +117,21 @@ function callers.abandon(w, id, r)
     if r.life and r.status ~= 'COMPLETED' then
         stop_all(w, id, r.life)
     end
+end
+
+-- Called when a requeue makes the workflow forget its steps from `index` on. This stops the tasks
+-- of those steps.
+function callers.cut(w, id, r, index)
+    if r.life then
+        r.cuts, r.cut_index = num(math.min((r.cuts or 0) + 1, CUTS_MAX)), num(index)
+        stop_all(w, id, r.life)
+    end
+end
+
+-- Returns true if the workflow's last cut has made it forget the call with this number.
+local function is_forgotten(r, call)
+    return r.cuts and call < callers.call_number(r.cuts, 0)
+        and call % bounds.STEPS_MAX >= tonumber(r.cut_index)
 end
 
 -- Called when a run of the workflow has completed. The tasks that it has called go on.
@@ -117,30 +152,31 @@ local function stops_latecomer(r, at, is_new)
     return is_new or r and at < r.stop
 end
 
--- Notes that the tasks in `refs` have announced themselves to the workflow `id` at the time `at`.
--- `is_new` is false for a task that was requeued.
-function callers.note(w, id, life, refs, at, is_new)
+-- Notes that the tasks in `refs`, of the call with the number `call`, have announced themselves to
+-- the workflow `id` at the time `at`. `is_new` is false for a task that was requeued.
+function callers.note(w, id, life, call, refs, at, is_new)
     local r = callers.find(w.base, id, life)
     local is_over = callers.is_over(r)
     if is_over and not stops_latecomer(r, tonumber(at), is_new) then
         return
     end
+    local key, score = callers.key(w.base, id, life), num(call)
     for _, ref in ipairs(refs) do
-        put(w, 'ZADD', callers.key(w.base, id, life), at, ref)
+        put(w, 'ZADD', key, score, format('%s %s', ref, at))
     end
-    if is_over then
+    if is_over or is_new and is_forgotten(r, call) then
         stop_all(w, id, life)
     end
 end
 
 -- Announces the tasks with these ids to their caller. They all have the options of the record `r`.
 function callers.announce(w, ids, r, now)
-    local ref, life, near = caller_of(w.base, r)
+    local ref, life, near, call = caller_of(w.base, r)
     if r.detached or not ref then
         return
     end
     local at, refs = r.called_at or num(now), {}
-    local word = format('%s@%s%s', life, at, r.called_at and '@again' or '')
+    local word = format('%s.%d@%s%s', life, call, at, r.called_at and '@again' or '')
     for i, id in ipairs(ids) do
         refs[i] = ref_of(w.base, id)
         if not near then
@@ -148,7 +184,7 @@ function callers.announce(w, ids, r, now)
         end
     end
     if near then
-        callers.note(w, near, life, refs, at, not r.called_at)
+        callers.note(w, near, life, call, refs, at, not r.called_at)
     end
 end
 
@@ -211,7 +247,7 @@ end
 -- Applies the message "freed", and lets prune delete the task.
 function callers.release(w, id, from, life)
     local r = records.decode(redis.call('HGET', w.base .. keys.STATE, id) or '')
-    if records.ENDED[r.status] and callers.option(r) == format('%s@%s', from, life) then
+    if records.ENDED[r.status] and callers.is_called_by(r, from, life) then
         r.is_released = '1'
         moves.save(w, id, r)
         put(w, 'ZADD', w.base .. keys.FINISHED, num(placement.score_of(r)), id)

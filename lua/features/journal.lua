@@ -241,11 +241,12 @@ function journal.drop(w, id, r)
     forget_wait(w, id, r)
     journal.clear(w, id, r)
     callers.abandon(w, id, r)
-    r.life, r.generation = nil, num((r.generation or 0) + 1)
+    r.life, r.cuts, r.cut_index = nil, nil, nil
+    r.generation = num((r.generation or 0) + 1)
 end
 
--- Deletes a step that find() has returned, and all later ones. Returns false, and changes nothing,
--- if that would take the results from an earlier call.
+-- Deletes a step that find() has returned, and all later ones, and stops the tasks that they have
+-- called. Returns false, and changes nothing, if that would take the results from an earlier call.
 function journal.cut(w, id, r, step)
     local key, index, kept = journal.key(w.base, id), step.index + 0, {}
     if index == 0 then
@@ -263,6 +264,7 @@ function journal.cut(w, id, r, step)
         put(w, 'HSET', key, 'spans', table.concat(kept))
     end
     forget_wait(w, id, r)
+    callers.cut(w, id, r, index)
     r.step_count, r.journal_bytes = step.index, step.offset
     for _, field in ipairs({'failed_step', 'open_failure', 'kept_failure'}) do
         r[field] = tonumber(r[field] or index) < index and r[field] or nil
@@ -276,6 +278,7 @@ function journal.inherit(w, id, r, was)
     r.step_count, r.journal_bytes, r.requeues = was.step_count, was.journal_bytes, was.requeues
     r.generation, r.life, r.journal_key = was.generation, was.life, was.journal_key
     r.round, r.requeued_round = was.round, was.requeued_round
+    r.cuts, r.cut_index = was.cuts, was.cut_index
     if was.joins then
         put(w, 'UNLINK', w.base .. keys.PARENTS_OF .. id)
     end

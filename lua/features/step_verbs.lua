@@ -13,6 +13,7 @@
 --                        the function had seen no failure of a step with the index N or higher
 --   children             the list of the arguments `child`
 --   step                 the stored step with that name, or nil
+--   call_index           for a part, apply() sets the index of its call
 local bounds = require 'base.bounds'
 local keys = require 'base.keys'
 local num = require('base.numbers').num
@@ -159,7 +160,7 @@ function step_verbs.run(verb, base, argv, now, now_us)
     local step = c.step
     return refusal or {num(now_us), 'OK', journal.head(step),
                        step.value ~= c.value and step.value or '', step.children or '',
-                       callers.word(base, c.id, c.r)}
+                       callers.word(base, c.id, c.r, c.call_index or step.kind == 'call' and step.index)}
 end
 
 return step_verbs

@@ -6,10 +6,12 @@ local records = require 'base.records'
 
 local rules = {}
 
--- Returns the value of the rule caller=PART/ID@LIFE, or a false value for any other rule.
+-- Returns the value of the rule caller=PART/ID@LIFE[.CALL], or a false value for any other rule.
 local function read_caller(rule)
-    local caller, part, id, life = string.match(rule, '^caller=(([%w_.~-]+)/([%w_.:-]+)@(%d+))$')
-    return caller and #part <= 132 and #id <= 128 and #life <= 16 and caller
+    local caller, part, id, life, call = string.match(
+        rule, '^caller=(([%w_.~-]+)/([%w_.:-]+)@(%d+)(%.?%d*))$')
+    return caller and #part <= 132 and #id <= 128 and #life <= 16 and #call <= 8 and call ~= '.'
+        and caller
 end
 
 local function parse(text)

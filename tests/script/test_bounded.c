@@ -103,7 +103,7 @@ static void called(const char *record, int n_large)
     make((struct some){"k", n_large, record, ":queued", LARGEST, 0});
     eval("for i = 1, 1000 do"
          "    redis.call('ZADD', '" G
-         ":called:q1@7', -i + 1000, 'main/k' .. i) "
+         ":called:q1@7', -i + 1000, 'main/k' .. i .. ' 1') "
          "end redis.call('HSET', '" G ":settings', 'events', 1000)",
          NULL, NULL);
 }

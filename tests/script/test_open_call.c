@@ -41,7 +41,7 @@ TEST(test_the_first_call_stores_the_value)
     rules_now += 9;
     ASSERT_NO_WRITE(
         STEP_IS("1 call WAITING 1 +0 0 0 c one", "open_call", "c", "", "two"));
-    assert_string_equal(flow_call("d"), rules_text("caller=main/a@%s", life));
+    assert_string_equal(flow_call("d"), rules_text("caller=main/a@%s.2", life));
     STEP_IS("1 call COMPLETED 1 +0 +9 0 c", "complete_step", "c", "0", "v");
     STEP_IS("1 call COMPLETED 1 +0 +9 0 c v", "open_call", "c", "", "one");
     PAUSES(); /* A call by itself is no wait. */
@@ -50,8 +50,11 @@ TEST(test_the_first_call_stores_the_value)
 
 TEST(test_malformed_callers)
 {
-    static const char *const rules[] = {"caller=a@1", "caller=main/a",
+    static const char *const rules[] = {"caller=a@1",
+                                        "caller=main/a",
                                         "caller=main/a@12345678901234567",
+                                        "caller=main/a@1.",
+                                        "caller=main/a@1.12345678",
                                         "caller=main/a@1 declare=+0"};
     for (size_t i = 0; i < sizeof(rules) / sizeof(*rules); i++)
         ASSERT_NO_WRITE(EXPECT_START("0 INVALID", "queue_task", "0", "k", "f",
@@ -67,12 +70,14 @@ TEST(test_the_longest_caller_leaves_a_record_that_workers_can_read)
     TAKES(id);
     const char *reply = ASK("open_call", id, rules_ticket(id), "c", "", "");
     flow_queue("main", "k", rules_text("caller=%s", strrchr(reply, ' ') + 1));
-    flow_queue("main", "far", rules_text("caller=%s~255/%s@%016d", id, id, 1));
+    flow_queue("main", "far",
+               rules_text("caller=%s~255/%s@%016d.9999999", id, id, 1));
     const char *record = rules_record("far");
     assert_int_equal(task_state_decode(&st, record, strlen(record)), 0);
     assert_string_equal(
         ASK("messages", "1"),
-        rules_text("called %s~255 %s main/far %016d@1000000000000", id, id, 1));
+        rules_text("called %s~255 %s main/far %016d.9999999@1000000000000", id,
+                   id, 1));
     EXPECT("STOPPING", "stop_task", id);
     EXPECT("OK", "report", "w1", id, rules_ticket(id), "STOPPED", "");
     STATUS_IS("k", "STOPPED");
@@ -106,7 +111,8 @@ static void by_deletion(void)
 static void by_reset(void)
 {
     ENDS("FAILED");
-    EXPECT("OK", "requeue_task", "a", "1");
+    const char *reply = ASK("requeue_task", "a", "1");
+    assert_string_equal(reply, *ASK("messages", "1") ? "OK MORE" : "OK");
 }
 
 static void by_pruning(void)
@@ -249,6 +255,59 @@ TEST(test_a_requeue_spares_those_that_are_not_stopped_yet)
     EXPECT("STOPPED", "stop_task", "a");
     EXPECT("1 0", "settle", "9");
     REDIS("0", "ZCARD {stint:main}:queued");
+}
+
+TEST(test_those_of_forgotten_calls_are_stopped)
+{
+    IN_EACH_GROUP(group)
+    {
+        char kept[128], old[128];
+        flow_start("");
+        DONE("first");
+        snprintf(kept, sizeof(kept), "%s", flow_call("kept"));
+        DONE("x");
+        snprintf(old, sizeof(old), "%s", flow_call("c"));
+        flow_queue(group, "kept", kept);
+        flow_queue(group, "k", old);
+        flow_queue(group, "free", rules_text("%s detached=1", old));
+        flow_deliver_all();
+        ENDS("FAILED");
+        EXPECT(group == groups[0] ? "OK" : "OK MORE", "requeue_task", "a",
+               "=x");
+        flow_deliver_all();
+        CHILD_IS(group, "k", "STOPPED");
+        TAKES("a");
+        DONE("x");
+        flow_queue(group, "new", flow_call("c"));
+        flow_queue(group, "late", old);
+        flow_deliver_all();
+        CHILD_IS(group, "late", "STOPPED");
+        CHILD_IS(group, "new", "QUEUED");
+        CHILD_IS(group, "kept", "QUEUED");
+        ENDS("FAILED");
+        EXPECT_START("OK", "requeue_task", "a", "=kept");
+        flow_deliver_all();
+        CHILD_IS(group, "new", "STOPPED");
+        CHILD_IS(group, "kept", "STOPPED");
+        CHILD_IS(group, "free", "QUEUED");
+    }
+}
+
+TEST(test_many_of_a_forgotten_call_are_stopped_in_steps)
+{
+    flow_start("");
+    DONE("x");
+    rules_is_quick = 1;
+    queue_many(flow_call("c"));
+    ENDS("FAILED");
+    rules_is_quick = 0;
+    EXPECT("OK", "requeue_task", "a", "=c");
+    TAKES("a");
+    flow_queue("main", "new", flow_call("c"));
+    EXPECT("1 1", "settle", "9");
+    EXPECT("1 0", "settle", "9");
+    REDIS("150", "HGET {stint:main}:ended STOPPED");
+    STATUS_IS("new", "QUEUED");
 }
 
 TEST(test_a_requeued_one_belongs_to_its_caller_again)

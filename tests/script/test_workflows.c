@@ -659,7 +659,7 @@ TEST(test_keys_that_belong_to_no_workflow)
 {
     flow_queue("main", "k", "caller=other/a@1 detached=1");
     rules_redis("HSET " JOURNAL " 0 x");
-    rules_redis("ZADD {stint:main}:called:a@7 1 main/k");
+    rules_redis("ZADD {stint:main}:called:a@7 1 %s", "main/k 1");
     assert_non_null(
         strstr(raw("fsck_keys", ":journal:a"), "belong to no task"));
     assert_non_null(

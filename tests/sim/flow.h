@@ -79,6 +79,7 @@ struct flow_task {
     /* Of a child: */
     struct sim_task *caller;
     int64_t life;     /* of the caller, when it called */
+    int64_t call;     /* the number of its call */
     int is_cared_for; /* the caller was under way in that life at the last look */
     int may_stop;     /* the caller has been over at some time */
     int must_stop;    /* and the stop has yet to come */

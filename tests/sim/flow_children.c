@@ -3,14 +3,15 @@
  * as the packages make ids from it. So a call whose key changed would queue new
  * children.
  * - A child is queued once, unless somebody has deleted it.
- * - A child is stopped if its caller is stopped, expires, is deleted or starts
- *   over, and for no other reason. One that is detached goes on.
+ * - A child is stopped if its caller is stopped, expires, is deleted, starts
+ *   over or forgets the call, and for no other reason. One that is detached goes on.
  * - A child stays while its caller needs it, and is pruned afterwards. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "bounds.h"
 #include "err.h"
 #include "sim_client.h"
 
@@ -42,6 +43,8 @@ void flow_child_queued(struct sim *s, struct sim_task *t, const char *rules)
     snprintf(id, sizeof(id), "%.*s", (int)strcspn(word, "@"), word);
     t->flow.caller = sim_task_find(s, id);
     t->flow.life = strtoll(strchr(word, '@') + 1, NULL, 10);
+    word += strcspn(word, ". ");
+    t->flow.call = *word == '.' ? strtoll(word + 1, NULL, 10) : 0;
     t->flow.is_cared_for = 1;
     t->acked = 1;
     if (!s->ends_quietly && t->n_lives == 1)
@@ -67,6 +70,15 @@ static int is_abandoned(const struct sim_task *t)
 {
     return !has_caller(t) || has_status(t->flow.caller, "STOPPED") ||
            has_status(t->flow.caller, "EXPIRED");
+}
+
+/* Has the last requeue from a step cut the task's call out of the journal? */
+static int is_forgotten(const struct sim_task *t)
+{
+    const char *text = t->flow.caller->text;
+    return t->flow.call / JOURNAL_STEPS_MAX <
+               sim_limits_value(text, " cuts=") &&
+           t->flow.call % JOURNAL_STEPS_MAX >= sim_limits_value(text, " cut=");
 }
 
 static int is_needed(const struct sim_task *t)
@@ -129,7 +141,7 @@ static void stop_check(struct sim *s, const struct sim_call_view *c,
     int has_completed = caller->changed == s->n_calls &&
                         caller->rec.times_run > caller->before.times_run;
     /* A child that comes after its caller has completed is stopped, too. */
-    f->may_stop |= is_over || !is_needed(t);
+    f->may_stop |= is_over || !is_needed(t) || is_forgotten(t);
     f->must_stop = is_over && (f->must_stop || f->is_cared_for) &&
                    !has_completed && !t->options.detached && t->ended == NULL &&
                    !t->rec.stopping;

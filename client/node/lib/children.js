@@ -231,7 +231,7 @@ export class Children {
      * @param {Client} client @param {import('./groups.js').Groups} groups
      * @param {Record<string, any>[]} tasks @param {number} k @param {string[]} known */
     async #queue(client, groups, tasks, k, known) {
-        const first = k * BATCH_TASKS_MAX, {caller} = this.#journal;
+        const first = k * BATCH_TASKS_MAX, caller = this.#journal.callers.get(this.#name);
         const chunk = tasks.slice(first, first + BATCH_TASKS_MAX);
         const missing = chunk.map((task, i) => {
             const id = this.#childId(first + i);

@@ -23,7 +23,9 @@ export const WAITS = Symbol('the step waits');
 export class Journal {
     /** @type {Map<string, Step>} the steps that earlier runs have stored */
     steps = new Map();
-    caller = ''; // the word by which children name this workflow
+    /** For each call of this run, the option `caller` of its children.
+     * @type {Map<string, string>} */
+    callers = new Map();
     /** @type {Map<string, number>} the index of each FAILED step */
     failed = new Map();
     /** For each step under way, 1 + the highest index of the failures that the handler had
@@ -104,7 +106,8 @@ export class Journal {
             `"op":"${op}","name":${JSON.stringify(name)},"detail":"${detail}${seen}"${
                 value && `,"value":${value}`}${
                 children ? `,"children":${JSON.stringify(children)}` : ''}`);
-        this.caller = caller || this.caller;
+        if (op === 'call')
+            this.callers.set(name, caller);
         if (step.status === 'FAILED')
             this.failed.set(name, step.index);
         return step;

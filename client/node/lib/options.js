@@ -133,7 +133,7 @@ const READERS = {
                  TASK_LIMITS_MAX),
     BATCH: matching('[A-Za-z0-9_.:-]{1,64}'),
     CALLER: matching('[A-Za-z0-9_.-]{1,128}(~[0-9]{1,3})?/' +
-                     '[A-Za-z0-9_.:-]{1,128}@[0-9]{1,16}'),
+                     '[A-Za-z0-9_.:-]{1,128}@[0-9]{1,16}([.][0-9]{1,7})?'),
     // W3C Trace Context, version 00: no id is all zeros.
     TRACE: matching('00-(?!0{32})[0-9a-f]{32}-(?!0{16})[0-9a-f]{16}-' +
                     '[0-9a-f]{2}'),

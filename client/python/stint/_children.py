@@ -345,7 +345,7 @@ class Children:
 
         def queue(client: Client) -> list[str]:
             tasks = [dict(callee.task(client._link, self._child_id(i), call),
-                          caller=self._journal.caller)
+                          caller=self._journal.callers[self._name])
                      for i, call in enumerate(calls, first)
                      if not known[i - first]]
             if self._refusal is None:

@@ -115,8 +115,8 @@ class Journal:
         #: The steps that earlier runs have stored, by their names.
         self.steps: dict[str, Step] = {}
         self.is_loaded = not run.task.get("workflow", {}).get("steps")
-        #: The word by which children name this workflow.
-        self.caller = ""
+        #: For each call of this run, the option `caller` of its children.
+        self.callers: dict[str, str] = {}
         #: The index of each FAILED step, by its name.
         self.failed: dict[str, int] = {}
         #: For each step under way, 1 + the highest index of the failures that
@@ -186,7 +186,8 @@ class Journal:
         if children:
             members += ',"children":["%s"]' % '","'.join(children)
         answer = await self._exchange(manner, members)
-        self.caller = answer.get("caller") or self.caller
+        if op == "call":
+            self.callers[name] = answer["caller"]
         step: Step = answer["step"]
         if step["status"] == "FAILED":
             self.failed[name] = step["index"]

@@ -223,7 +223,7 @@ _READERS: dict[str, _Reader] = {
                     TASK_LIMITS_MAX),
     "BATCH": _matching("[A-Za-z0-9_.:-]{1,64}"),
     "CALLER": _matching("[A-Za-z0-9_.-]{1,128}(~[0-9]{1,3})?/"
-                        "[A-Za-z0-9_.:-]{1,128}@[0-9]{1,16}"),
+                        "[A-Za-z0-9_.:-]{1,128}@[0-9]{1,16}([.][0-9]{1,7})?"),
     "TRACE": _matching(  # W3C Trace Context, version 00: no id is all zeros
         r"00-(?!0{32})[0-9a-f]{32}-(?!0{16})[0-9a-f]{16}-[0-9a-f]{2}"),
     "UNIQUE": _unique,

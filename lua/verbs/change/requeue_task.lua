@@ -249,5 +249,5 @@ return function(KEYS, ARGV)
     end
     writer.flush(w, now)
     return {num(now_us), r.late and 'ONCE' or 'OK',
-            note or (ARGV[FIRST_PARENT] or r.caller) and w.posted and 'MORE'}
+            note or (ARGV[FIRST_PARENT] or r.caller or w.abandoned) and w.posted and 'MORE'}
 end

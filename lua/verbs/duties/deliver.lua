@@ -25,9 +25,10 @@
 --                   fail it.
 --                 - It sends `@BORN@MARK` if a failure counts only after the parent was requeued
 --                   with that mark (see `requeue_task`).
---                 - For `needed` and `freed`, it is the workflow's LIFE. For `called` and `stop`,
---                   it is `LIFE@MS`, with the time of the announcement. `@again` follows if a
---                   requeued task announces itself.
+--                 - For `needed` and `freed`, it is the workflow's LIFE. For `stop`, it is
+--                   `LIFE@MS`, with the time of the announcement. For `called`, it is
+--                   `LIFE.CALL@MS`, with the number of the call. `@again` follows if a requeued
+--                   task announces itself.
 -- Reply: <now_us> <handled>
 --   handled  How many messages the call has applied.
 -- end generated: call
@@ -102,16 +103,16 @@ local function link(w, own, id, child, word, now, decoded)
 end
 
 local function note_called(w, id, from, word)
-    local life, at, again = match(word, '^(%d+)@(%d+)(.*)$')
+    local life, call, at, again = match(word, '^(%d+)%.(%d+)@(%d+)(.*)$')
     if life then
-        callers.note(w, id, life, {from}, at, again == '')
+        callers.note(w, id, life, tonumber(call), {from}, at, again == '')
     end
 end
 
 local function stop_called(w, id, from, word, now)
     local life, at = match(word, '^(%d+)@(%d+)$')
     if life then
-        call_stops.stop(w, id, string.format('%s@%s', from, life), at, now)
+        call_stops.stop(w, id, from, life, at, now)
     end
 end
 

@@ -18,7 +18,7 @@
 --   stored    The value of the step. It is empty if there is none, or if it is the one that the
 --             call has sent.
 --   children  The children that the step names, with blanks between them.
---   caller    The option `caller` for the tasks that the workflow calls. It is empty until the
+--   caller    If the step is a call, the option `caller` for its tasks. It is empty until the
 --             workflow has opened a call.
 -- Refuses: INVALID, TOOBIG
 -- end generated: call

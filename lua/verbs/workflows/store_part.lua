@@ -19,7 +19,7 @@
 --   stored    The value of the step. It is empty if there is none, or if it is the one that the
 --             call has sent.
 --   children  The children that the step names, with blanks between them.
---   caller    The option `caller` for the tasks that the workflow calls. It is empty until the
+--   caller    If the step is a call, the option `caller` for its tasks. It is empty until the
 --             workflow has opened a call.
 -- Refuses: INVALID, TOOBIG
 -- end generated: call
@@ -36,6 +36,7 @@ function verb.apply(c)
     elseif journal.ENDED[call.status] then
         return
     end
+    c.call_index = call.index
     local is_new, step = not c.step, step_verbs.step_of(c, 'part', c.now)
     journal.set_children(c.w, c.id, c.r, step, table.concat(c.children, ' '))
     if not is_new then
