@@ -194,6 +194,7 @@ int api_task_run_now(stint *s, struct http_call *c, struct stint_err *err)
 struct requeued {
     int64_t n_dependents;
     bool runs_once;
+    char kept_failure[STINT_STEP_NAME_LEN + 1];
     struct stint_err why;
 };
 
@@ -206,6 +207,9 @@ static void requeued_note(const struct stint_requeued *t, void *arg)
         r->why = *t->why;
     else
         r->runs_once = t->runs_once;
+    if (!t->is_dependent && t->kept_failure)
+        snprintf(r->kept_failure, sizeof r->kept_failure, "%s",
+                 t->kept_failure);
 }
 
 int api_task_requeue(stint *s, struct http_call *c, struct stint_err *err)
@@ -235,6 +239,8 @@ int api_task_requeue(stint *s, struct http_call *c, struct stint_err *err)
     }
     json_t *o = changed(c, false);
     json_put(o, "runs_once", json_boolean(r.runs_once));
+    if (*r.kept_failure)
+        json_put(o, "kept_failure", json_of_text(r.kept_failure));
     if (dependents)
         json_put(o, "dependents", json_of_number(r.n_dependents));
     call_json(c, 200, o);

@@ -121,6 +121,12 @@ async function ask(action, what, sure, many = 1, offer = null) {
     return yes ? {} : null;
 }
 
+/* Takes the answer to a requeue. Returns a blank and two sentences, or nothing. */
+export function keptFailureText({kept_failure: step}) {
+    return step ? ` It keeps the failure of step ${step}, because later steps may have undone `
+        + 'the work. "Retry from here" tries that step again.' : '';
+}
+
 /* One task, with a question where it takes something away. True if it was done. */
 export async function actOnOne(action, task) {
     /* With too many dependents to count, the task can still be requeued alone. */
@@ -138,6 +144,7 @@ export async function actOnOne(action, task) {
         ? 'Its worker was told to stop it.'
         : `The task was ${past}${action === 'priority' ? ` ${extra.priority}` : ''}.${
             told?.runs_once ? ' Its stop_time has passed, so it runs once.' : ''}${
+            keptFailureText(told)}${
             told.dependents ? ` ${tasks(told.dependents)} will follow it.` : ''}`);
     return true;
 }

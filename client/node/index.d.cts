@@ -1122,7 +1122,8 @@ export class Client {
      * `dependents` also requeues the tasks that failed because of it. Returns true if its
      * stop_time has passed, so that it runs once and does not repeat. A workflow goes on
      * from the step that has failed. With `fromStep`, it repeats that step and all later
-     * ones, and with `reset` all of them. */
+     * ones, and with `reset` all of them. A failure stays if a later step may have undone the
+     * work, and then the process emits a warning. */
     requeueTask(id: string, options?: OfGroup & {
         reset?: boolean; dependents?: boolean; fromStep?: string;
     }): Promise<boolean>;

@@ -3,8 +3,9 @@
  * repairs and so on. test_open_call.c has the tasks that it calls. */
 #include "flow.h"
 
-#define REQUEUES(how) EXPECT("OK", "requeue_task", "a", how)
-#define X_DONE        "  0 step COMPLETED 1 +0 +0 0 x {}"
+#define REQUEUES(how)       EXPECT("OK", "requeue_task", "a", how)
+#define REQUEUE_KEEPS(step) EXPECT("OK  " step, "requeue_task", "a", "0")
+#define X_DONE              "  0 step COMPLETED 1 +0 +0 0 x {}"
 
 static void fail_for_good(const char *name)
 {
@@ -78,7 +79,7 @@ TEST(test_a_failure_that_was_undone_stays)
     fail_for_good("y");
     DONE("undo");
     ENDS("FAILED");
-    REQUEUES("0");
+    REQUEUE_KEEPS("y");
     TAKES("a");
     STEP_IS("0 step FAILED 1 +0 +0 0 y e", "complete_step", "y", "0", "v");
 }
@@ -93,7 +94,7 @@ TEST(test_steps_that_ran_beside_a_failure_do_not_keep_it)
     STEP_OK("await_signal", "go", " seen=1", "");
     for (int i = 0; i < 2; i++) {
         ENDS("FAILED");
-        REQUEUES("0");
+        REQUEUE_KEEPS("old");
         JOURNAL_IS("  0 step FAILED 1 +0 +0 0 old e  "
                    "1 step RETRYING 1 +0 0 0 y e  "
                    "2 step RETRYING 1 +0 0 0 z e  "
@@ -108,7 +109,7 @@ TEST(test_steps_that_ran_beside_a_failure_do_not_keep_it)
     assert_non_null(
         strstr(ASK_ALL("why", "a", "reasons", "1", "1", "9", "0", "0", ""),
                "failure_stays,step,y"));
-    REQUEUES("0");
+    REQUEUE_KEEPS("y");
     TAKES("a");
     STEP_IS("1 step FAILED 2 +0 +0 0 y e", "complete_step", "y", "0", "v");
 }

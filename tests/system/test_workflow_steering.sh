@@ -3,6 +3,7 @@
 # A whole workflow in a child that knows only the protocol, and the commands that
 # show and steer it. The group has parts, of which the child knows nothing.
 . "$(dirname "$0")/lib.sh"
+. "$here/broker.sh"
 . "$here/workflow_lib.sh"
 
 s group main --parts 3
@@ -65,6 +66,15 @@ ends FAILED u
 exits "a requeue after a step that may have undone the work" 0 "$STINT" requeue-task u
 contains "says that the failure stays" "keeps the failure of step book" "$errout"
 contains "and what to do" --from-step "$errout"
+ends FAILED u
+contains "so does its JSON" '"kept_failure":"book"' "$("$STINT" requeue-task u --json)"
+ends FAILED u
+broker b
+contains "and the route" '"kept_failure":"book"' "$(curl -s -X POST \
+    -H 'Content-Type: application/json' -d '{}' "$url/api/v1/tasks/u/requeue")"
+ends FAILED u
+equal "--from-step keeps nothing" '{"id":"u","status":"QUEUED","error":null}' \
+    "$("$STINT" requeue-task u --from-step book --json)"
 
 s queue-task patient --id p
 ends COMPLETED p

@@ -17,9 +17,13 @@ struct plan {
     const char *from_step; /* NULL: none */
 };
 
+/* requeued: NULL unless the task has been requeued. */
 static void result_print(bool json, const char *id, const char *word,
-                         bool runs_once, const char *error)
+                         const struct stint_requeued *requeued,
+                         const char *error)
 {
+    bool runs_once = requeued && requeued->runs_once;
+    const char *kept = requeued ? requeued->kept_failure : NULL;
     if (json) {
         json_t *o = json_new_object();
         json_put(o, "id", json_of_text(id));
@@ -27,10 +31,16 @@ static void result_print(bool json, const char *id, const char *word,
         json_put(o, "error", json_of_text(error));
         if (runs_once)
             json_put(o, "runs_once", json_boolean(true));
+        if (kept)
+            json_put(o, "kept_failure", json_of_text(kept));
         json_print(o);
     } else if (word) {
         if (runs_once)
             message("%s: its stop_time has passed, so it runs once", id);
+        if (kept)
+            message("%s keeps the failure of step %s, because later steps may "
+                    "have undone the work: --from-step tries it again",
+                    id, kept);
         cell_print(id, 0);
         printf(" %s\n", word);
     }
@@ -46,7 +56,7 @@ static int refusal_print(bool json, const char *id, const struct stint_err *err)
     message("%s: %s", id, text);
     if (status == EXIT_REDIS)
         return status;
-    result_print(json, id, NULL, false, text);
+    result_print(json, id, NULL, NULL, text);
     return err->code == STINT_INVALID ? status : EXIT_FAILED;
 }
 
@@ -62,7 +72,7 @@ static void requeued_print(const struct stint_requeued *t, void *arg)
     struct requeued *r = arg;
     int status = t->why ? refusal_print(r->json, t->id, t->why) : EXIT_DONE;
     if (!t->why)
-        result_print(r->json, t->id, "QUEUED", t->runs_once, NULL);
+        result_print(r->json, t->id, "QUEUED", t, NULL);
     r->n_done += !t->why;
     if (status > r->status)
         r->status = status;
@@ -81,18 +91,6 @@ static struct record ids_record(stint *s, const struct words *ids,
                                            ids->n == 1 ? ids->at[0] : NULL,
                                            .group = p->group,
                                            .ids = ids->n > 1 ? ids : NULL});
-}
-
-/* Passes on the sentence failure_stays of `stint why`, if it applies. */
-static void kept_failure_tell(stint *s, const char *group, const char *id)
-{
-    struct stint_err err = {0};
-    struct stint_why why;
-    const char *kept = stint_why(s, group, id, &why, &err)
-                           ? NULL
-                           : strstr(why.reason, "A requeue keeps");
-    if (kept)
-        message("%s", kept);
 }
 
 /* In one call, so that children wait for parents. */
@@ -115,8 +113,6 @@ static int requeue_all(stint *s, const struct common *common,
     record_end(s, record, r.n_done > 0);
     if (rc)
         return error_print(&err);
-    if (n == 1 && r.status == EXIT_DONE)
-        kept_failure_tell(s, p->group, ids[0]);
     if (!p->dependents && r.status == EXIT_DONE &&
         !stint_requeue_tasks(s, p->group, ids, n,
                              STINT_REQUEUE_DEPENDENTS | STINT_REQUEUE_DRY_RUN,
@@ -142,7 +138,7 @@ static int changed_print(const char *id, int is_stopping,
     struct changed *c = arg;
     int status = why ? refusal_print(c->json, id, why) : EXIT_DONE;
     if (!why)
-        result_print(c->json, id, is_stopping ? "STOPPING" : c->word, false,
+        result_print(c->json, id, is_stopping ? "STOPPING" : c->word, NULL,
                      NULL);
     c->n_done += !why;
     if (status > c->status)

@@ -677,6 +677,10 @@ struct stint_requeued {
     int runs_once;
     /* Why it was refused, or NULL if it is requeued. */
     const struct stint_err *why;
+    /* The name of a failed step that the workflow does not try again, because a
+     * later step may have undone the work, or NULL. stint_requeue_from_step
+     * tries it again. */
+    const char *kept_failure;
 };
 
 /* Receives the outcome for one task of stint_requeue_tasks. */

@@ -7,6 +7,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <stint/workflows.h>
 #include <string.h>
 
 #include "array.h"
@@ -203,7 +204,7 @@ static int step_requeue(const struct requeueing *q, const struct step *t,
     json_array_foreach (t->parents, i, one)
         needs_all |=
             json_is_false(json_object_get(q->seen, json_string_value(one)));
-    char rule[48];
+    char rule[48], kept[STINT_STEP_NAME_LEN + 1];
     snprintf(rule, sizeof(rule), "%s%s @%" PRId64,
              needs_all ? "all" : "requeued", q->order->holds ? " hold" : "",
              t->stop_ms);
@@ -216,8 +217,10 @@ static int step_requeue(const struct requeueing *q, const struct step *t,
     if (r != NULL) {
         done.runs_once = strcmp(reply_str(r, 1, &len), "ONCE") == 0;
         int is_held = strcmp(reply_str(r, 2, &len), "HELD") == 0;
-        if (reply_n(r) > 2)
+        if (len > 0)
             parents_deliver(q->s, part);
+        snprintf(kept, sizeof(kept), "%s", reply_str(r, 3, &len));
+        done.kept_failure = len > 0 ? kept : NULL;
         client_reply_free(r);
         if (is_held && q->held != NULL &&
             json_array_append_new(q->held, json_string_nocheck(t->ref)))

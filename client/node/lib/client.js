@@ -758,6 +758,9 @@ export class Client {
                                     `one with the name ${reply[2]}`);
             else if (reply[2] === 'MORE')
                 await deliver(groups.caller, part);
+            if (verb === 'requeue_task' && reply[3])
+                process.emitWarning(`task ${id} keeps the failure of step ${reply[3]}, because ` +
+                                    'later steps may have undone the work: fromStep tries it again');
             return reply[1];
         } catch (err) {
             if (seen.isRepeated && changeIsDone(err, done))

@@ -195,6 +195,30 @@ scenario('a requeue goes on, or repeats from a step', async () => {
         await assert.rejects(t.client.requeueTask(job.id, {fromStep}), StintError);
 });
 
+scenario('a requeue warns of a failure that it keeps', async (context) => {
+    const job = await queue((run) => run.step('book', fail).finally(
+        () => run.step('undo', () => note('undo'))));
+    await failureOf(job);
+    const {mock} = context.mock.method(process, 'emitWarning', () => {});
+    await t.client.requeueTask(job.id);
+    assert.match(mock.calls[0].arguments[0], /keeps the failure of step book/);
+});
+
+scenario('fromStep stops the children of later steps', async () => {
+    broken.add('c');
+    const job = await queue(async (run) => {
+        await run.step('first', () => note('first'));
+        const later = double.options({start_time: '+1h'});
+        await Promise.all([run.call('kept', later, 'a'), run.call('again', later, 'b')].concat(
+            run.sleep('nap', 1).then(() => run.step('check', () => twice('c')))));
+    });
+    await failureOf(job);
+    broken.clear();
+    await t.client.requeueTask(job.id, {fromStep: 'again'});
+    await job.result();
+    assert.deepEqual(done.sort(), ['a', 'b', 'c', 'c', 'first']);
+});
+
 scenario('signals have names, and early ones are kept', async (context) => {
     const job = await queue(async (run) => {
         const got = [];

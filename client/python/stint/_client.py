@@ -644,12 +644,17 @@ class Client:
                 parents = ["requeued @%d" % stop_ms, *refs]
             try:
                 reply = self._link.caller.call(verb, part, id, *more, *parents)
-                if parents and "MORE" in reply:
+                if parents and reply[2:3] == ["MORE"]:
                     deliver(self._link, part)
                 if verb == "signal_task" and len(reply) > 2 and reply[2]:
                     logging.getLogger("stint").warning(
                         "task %s keeps this signal for later, and waits for "
                         "one with the name %s", id, reply[2])
+                if verb == "requeue_task" and len(reply) > 3:
+                    logging.getLogger("stint").warning(
+                        "task %s keeps the failure of step %s, because later "
+                        "steps may have undone the work: from_step tries it "
+                        "again", id, reply[3])
                 return str(reply[1])
             except Failed as why:
                 state = {"NOTFOUND": "GONE", "STATE": why.text.split(" ")[-1]
@@ -678,7 +683,9 @@ class Client:
         not repeat.
 
         A workflow goes on from the step that has failed. With `from_step`, it
-        repeats that step and all later ones, and with `reset` all of them."""
+        repeats that step and all later ones, and with `reset` all of them. A
+        failure stays if a later step may have undone the work, and then the
+        logger "stint" warns of it."""
         if from_step is not None and (reset or not from_step):
             raise Refused({"from_step": "must be the name of a step, and does "
                                         "not go with reset"})

@@ -100,8 +100,8 @@ def requeue_all(link: Link, refs: Iterable[str], reset: bool,
                     "requeue_task", part, id, "1" if reset else "0", mark,
                     "%s hold @%d" % ("all" if needs_all else "requeued",
                                      stops[ref]),
-                    *parents[ref])[2:]
-                if more:
+                    *parents[ref])[2:3]
+                if any(more):
                     deliver(link, part)
                 if "HELD" in more:
                     held.append([part, id])

@@ -282,6 +282,35 @@ class Steps(Case):
         self.assertEqual((e.error, e.error_class),
                          ("step book failed: OSError: boom", seen[2]))
 
+    def test_a_requeue_warns_of_a_failure_that_it_keeps(self):
+        def saga(run):
+            try:
+                run.step("book", fail)
+            finally:
+                run.step("undo", note, "undo")
+
+        job = self.queue(saga)
+        self.failure(job)
+        with self.assertLogs("stint", "WARNING") as logs:
+            self.client.requeue_task(job.id)
+        self.assertIn("keeps the failure of step book", logs.output[0])
+
+    def test_from_a_step_stops_the_children_of_later_steps(self):
+        async def both(run):
+            await run.step("first", note, "first")
+            later = double.options(start_time="+1h")
+            await asyncio.gather(
+                run.call("kept", later, "a"), run.call("again", later, "b"),
+                run.step("check", double, "c"))
+
+        broken.add("c")
+        job = self.queue(both)
+        self.failure(job)
+        broken.clear()
+        self.client.requeue_task(job.id, from_step="again")
+        job.get()
+        self.assertEqual(sorted(done), ["a", "b", "c", "c", "first"])
+
     def test_a_requeue_goes_on_or_repeats_from_a_step(self):
         def three(run):
             return [run.step(name, double, name) for name in "abc"]

@@ -42,10 +42,13 @@
 --                     parents. So the call is refused, unless neither the task nor the call names
 --                     a parent.
 --   ARGV[7] parent  `PART/ID` of a parent. The task waits for those that have not ended.
--- Reply: <now_us> <verdict:OK|ONCE> [<note:HELD|MORE>]
+-- Reply: <now_us> <verdict:OK|ONCE> [<note> [<kept>]]
 --   verdict  ONCE means that the task's `stop_time` has passed, so that it runs once.
 --   note     HELD says that the message to the batch is held back. MORE says that the call has
 --            posted messages, which the caller should fetch with the verb `messages` and deliver.
+--            It may be empty if `kept` follows.
+--   kept     The name of a FAILED step that the workflow does not try again, because a later step
+--            may have undone the work. If there are several, it is the latest.
 -- Refuses: EXISTS, INVALID, NOTFOUND, STATE
 -- end generated: call
 local keys = require 'base.keys'
@@ -64,6 +67,7 @@ local batches = require 'features.batches'
 local callers = require 'features.callers'
 local dependencies = require 'features.dependencies'
 local hooks = require 'features.hooks'
+local journal = require 'features.journal'
 local steps = require 'features.steps'
 local unique = require 'features.unique'
 local workflows = require 'features.workflows'
@@ -189,6 +193,13 @@ local function reopen(w, id, r, mark, reset, now)
     r.late = r.stop_time and tonumber(r.stop_time) < now and '1' or nil
 end
 
+-- Returns the reply for a task that has been requeued.
+local function reply_for(base, id, r, note, now_us)
+    local kept = journal.at(base, id, r, r.kept_failure)
+    return {num(now_us), r.late and 'ONCE' or 'OK', note or kept and '' or nil,
+            kept and kept.name or nil}
+end
+
 return function(KEYS, ARGV)
     local base, id = KEYS[1], ARGV[3]
     local now, now_us = protocol.enter(ARGV, base)
@@ -215,7 +226,7 @@ return function(KEYS, ARGV)
         local note = batch and r.batch_requeue_mark == mark and r.waiting_since
             and (hold == 'hold' and 'HELD' or ask_batch(w, id, r, batch, hold, now))
         writer.flush(w, now)
-        return {num(now_us), r.late and 'ONCE' or 'OK', note or nil}
+        return reply_for(base, id, r, note, now_us)
     end
 
     local refusal = check_arguments(ARGV)
@@ -248,6 +259,6 @@ return function(KEYS, ARGV)
         w.ended[#w.ended + 1], w.must_settle = failed_parent, true
     end
     writer.flush(w, now)
-    return {num(now_us), r.late and 'ONCE' or 'OK',
-            note or (ARGV[FIRST_PARENT] or r.caller or w.abandoned) and w.posted and 'MORE'}
+    note = note or (ARGV[FIRST_PARENT] or r.caller or w.abandoned) and w.posted and 'MORE'
+    return reply_for(base, id, r, note, now_us)
 end
