@@ -99,7 +99,8 @@ char *task_run_text(const char *id, const char *group, const char *task,
     if (json == NULL || st->fence > INT64_MAX || !needs_no_escape(id) ||
         !needs_no_escape(group))
         return NULL;
-    if (task_scheduled_ms(st) != 0) /* Only task_run_json adds that time. */
+    /* Only task_run_json adds these. */
+    if (task_scheduled_ms(st) != 0 || st->unscheduled)
         return NULL;
     size_t len = task_len - name_len - 1;
     if (!json_plain_object(json, len, &queued) || has_key_of_run(&queued))

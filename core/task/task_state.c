@@ -125,6 +125,7 @@ static const struct state_field state_fields[] = {
     STATE_FIELD("awaits", NUMBER, awaits),
     STATE_FIELD("steps", NUMBER, steps),
     STATE_FIELD("gen", NUMBER, generation),
+    STATE_FIELD("unsched", FLAG, unscheduled),
     STATE_FIELD("stepkey", NUMBER, step_key),
     STATE_FIELD("joins", FLAG, joins),
     STATE_FIELD("kept", NUMBER, named_kept),
@@ -250,11 +251,12 @@ static int workflow_add(json_t *o, const char *id, const struct task_state *st)
     if (ms != 0 && json_object_set_new(o, "queued_time",
                                        json_string(time_text_write(ms, text))))
         return -1;
-    return (st->steps != 0 || st->generation != 0) &&
+    return (st->steps != 0 || st->generation != 0 || st->unscheduled) &&
            json_object_set_new(o, "workflow",
-                               json_pack("{s:I, s:I}", "generation",
+                               json_pack("{s:I, s:I, s:o*}", "generation",
                                          (json_int_t)st->generation, "steps",
-                                         (json_int_t)st->steps));
+                                         (json_int_t)st->steps, "unscheduled",
+                                         st->unscheduled ? json_true() : NULL));
 }
 
 static int run_json_fill(json_t *o, const char *id, const char *group,

@@ -123,6 +123,9 @@ struct task_state {
     /* How often the journal has been dropped or cut. It is a part of each
      * step's key. */
     int64_t generation;
+    /* The task has become a schedule while a run was under way. Until that run
+     * is over, the keys of its steps contain no scheduled time. */
+    int unscheduled;
     /* The id of the oldest key that encrypts a step. */
     int64_t step_key;
     /* The tasks that the workflow waits for are those that it has called. */

@@ -12,14 +12,14 @@ fields.KEYS = {
     'doomed', 'lenient', 'apart', 'asked', 'turn', 'many', 'discard', 'crashes', 'cron',
     'anyway', 'cast', 'seal', 'run', 'failed', 'lost', 'away', 'calm', 'parked',
     'parents', 'wait', 'kids', 'stopping', 'live', 'parts', 'open', 'ran', 'bad',
-    'saved', 'sent', 'heard', 'woken', 'awaits', 'steps', 'gen', 'bytes', 'stepkey',
-    'at', 'until', 'broke', 'unmet', 'met', 'round', 'reround', 'redone', 'joins',
-    'forks', 'listens', 'life', 'cuts', 'cut', 'named', 'kept', 'caller', 'callrest',
-    'detached', 'called', 'freed', 'gone', 'blame', 'match', 'of', 'acted', 'sigkey',
-    'again', 'born', 'onward', 'past', 'late', 'limits', 'slot', 'keeps', 'unique',
-    'hold', 'since', 'sought', 'spared', 'under', 'stood', 'dup', 'renew', 'batch',
-    'counted', 'watch', 'zoned', 'recent', 'good', 'owed', 'skip', 'dropped', 'owner',
-    'arrives', 'move', 'leaves', 'began', 'failing'
+    'saved', 'sent', 'heard', 'woken', 'awaits', 'steps', 'gen', 'unsched', 'bytes',
+    'stepkey', 'at', 'until', 'broke', 'unmet', 'met', 'round', 'reround', 'redone',
+    'joins', 'forks', 'listens', 'life', 'cuts', 'cut', 'named', 'kept', 'caller',
+    'callrest', 'detached', 'called', 'freed', 'gone', 'blame', 'match', 'of', 'acted',
+    'sigkey', 'again', 'born', 'onward', 'past', 'late', 'limits', 'slot', 'keeps',
+    'unique', 'hold', 'since', 'sought', 'spared', 'under', 'stood', 'dup', 'renew',
+    'batch', 'counted', 'watch', 'zoned', 'recent', 'good', 'owed', 'skip', 'dropped',
+    'owner', 'arrives', 'move', 'leaves', 'began', 'failing'
 }
 
 -- The names, in the same order.
@@ -35,17 +35,18 @@ fields.NAMES = {
     'blameless_losses', 'parked', 'parents', 'open_parents', 'has_children', 'stopping',
     'has_live_output', 'copies', 'open_copies', 'copies_run', 'copies_failed',
     'has_state', 'signals_sent', 'signals_heard', 'woken', 'awaits', 'step_count',
-    'generation', 'journal_bytes', 'journal_key', 'waits_at', 'wait_until',
-    'failed_step', 'open_failure', 'kept_failure', 'round', 'requeued_round',
-    'requeues', 'joins', 'has_branches', 'listens', 'life', 'cuts', 'cut_index',
-    'named_sent', 'named_kept', 'caller', 'caller_rest', 'detached', 'called_at',
-    'is_released', 'copies_lost', 'blame', 'next_match', 'copy_of', 'action_mark',
-    'signal_key', 'requeue_mark', 'waiting_since', 'continue_after_failure',
-    'earlier_failures', 'late', 'limits', 'slot', 'keeps_place', 'unique', 'unique_for',
-    'unique_since', 'sought_by', 'free_failures', 'passed_under', 'turn_in_line',
-    'on_duplicate', 'renew_at', 'batch', 'counted', 'watch', 'zone_was_missing',
-    'recent_runs', 'succeeded_at', 'owed_since', 'stops_run', 'dropped_due', 'owner',
-    'arrives_from', 'move_generation', 'leaves_for', 'first_failure', 'was_failing'
+    'generation', 'began_unscheduled', 'journal_bytes', 'journal_key', 'waits_at',
+    'wait_until', 'failed_step', 'open_failure', 'kept_failure', 'round',
+    'requeued_round', 'requeues', 'joins', 'has_branches', 'listens', 'life', 'cuts',
+    'cut_index', 'named_sent', 'named_kept', 'caller', 'caller_rest', 'detached',
+    'called_at', 'is_released', 'copies_lost', 'blame', 'next_match', 'copy_of',
+    'action_mark', 'signal_key', 'requeue_mark', 'waiting_since',
+    'continue_after_failure', 'earlier_failures', 'late', 'limits', 'slot',
+    'keeps_place', 'unique', 'unique_for', 'unique_since', 'sought_by', 'free_failures',
+    'passed_under', 'turn_in_line', 'on_duplicate', 'renew_at', 'batch', 'counted',
+    'watch', 'zone_was_missing', 'recent_runs', 'succeeded_at', 'owed_since',
+    'stops_run', 'dropped_due', 'owner', 'arrives_from', 'move_generation',
+    'leaves_for', 'first_failure', 'was_failing'
 }
 
 -- The keys of the fields that the shortcuts in fast/ can handle.

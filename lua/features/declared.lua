@@ -133,6 +133,24 @@ function declared.store_task(w, id, r, task)
     end
 end
 
+-- Returns a true value if a run of the task is told for which time it was planned.
+local function has_planned_time(r)
+    return r.planned or r.has_cronline or r.repeats
+end
+
+-- The keys of a workflow's steps contain the time for which its run was planned. This keeps them
+-- the same if the task becomes a schedule, or ceases to be one. A task may be in its first step
+-- without having a journal, so this applies to all tasks that have begun.
+local function keep_step_keys(r, new)
+    if r.start == 0 and not r.step_count or r.planned == false then
+        return
+    elseif not has_planned_time(r) then
+        r.began_unscheduled = has_planned_time(new) and '1' or nil
+    elseif r.status == 'RUNNING' and not has_planned_time(new) then
+        r.planned = r.planned or num(r.next)
+    end
+end
+
 -- Copies the new definition into `r`, and writes its payload. A worker is woken at the
 -- stop_time, to expire the task.
 function declared.take_over(w, id, r, new)
@@ -142,6 +160,7 @@ function declared.take_over(w, id, r, new)
     if recent.is_schedule(r) then -- It may be none afterwards.
         schedules.drop(w, id)
     end
+    keep_step_keys(r, new)
     declared.copy(r, new, declared.EDITABLE)
     if new.is_restarted then
         queued.keep(id, r)
@@ -212,6 +231,9 @@ function declared.change_running(w, id, r, task, new, now)
     end
     if not is_undone then
         r.has_outdated_state = new.has_other_work and '1' or r.has_outdated_state
+    end
+    if r.step_count then
+        steps.outlast_declaration(r)
     end
     moves.save(w, id, r)
     events.tell(w, id, r, payloads.function_of(new.task))

@@ -134,6 +134,9 @@ local function change(base, c, verb)
     end
     -- Clients take r.next for a missing start_time, and make the keys of steps from it.
     r.start_time = r.start_time or num(r.next)
+    if r.renew_at then -- It may have been declared before its first step was stored.
+        steps.outlast_declaration(r)
+    end
     moves.save(w, c.id, r)
     -- The call has read these two keys, so their types are right.
     w.checked[base .. keys.STATE], w.checked[journal.key(base, c.id)] = true, true

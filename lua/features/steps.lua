@@ -97,6 +97,14 @@ function steps.restart(w, id, r)
     end
 end
 
+-- Lets a workflow that was declared anew during this run keep its steps, as it does between two
+-- runs. It starts over only if it has got other arguments, or if this run ends it.
+function steps.outlast_declaration(r)
+    if r.restart_at and not r.has_outdated_state then
+        r.renew_at = nil
+    end
+end
+
 -- Called when a new unique task with the record `r` replaces the task with the record `was`. The
 -- new task inherits the signals of the old one. It inherits the saved state and the journal only
 -- if the old task is RUNNING, because that run may still use them.

@@ -87,6 +87,9 @@ function moves.requeue(w, id, r, due, task, turn)
     if r.status == 'RUNNING' and (r.has_cronline or r.repeats) and r.planned == nil then
         r.planned = not r.renew_at and num(r.next)
     end
+    if r.began_unscheduled and r.planned == false then
+        r.began_unscheduled = nil
+    end
     due = w.hooks.on_requeue(w, id, r, due, task, turn)
     r.status, r.next = 'QUEUED', due
     if not r.copy_of then -- The copy of a broadcast stays with its worker.

@@ -229,9 +229,10 @@ static const char *key_parts(void)
                       *queued  ? queued
                       : *begin ? begin
                                : next,
-                      *rules_field("a", "repeats") == '\0' ? ""
-                      : *planned                           ? planned
-                                                           : next,
+                      *rules_field("a", "unsched")   ? ""
+                      : *planned                     ? planned
+                      : *rules_field("a", "repeats") ? next
+                                                     : "",
                       rules_field("a", "gen"));
 }
 
@@ -313,6 +314,40 @@ TEST(test_it_is_declared_again_while_it_waits_for_children)
     JOURNAL_IS("");
     STATUS_IS("k", "STOPPED");
     TAKES("a");
+}
+
+TEST(test_the_keys_stay_the_same_if_it_is_declared_with_other_rules)
+{
+    static const char *const rules[] = {"", "retry=1 ", "repeats=0 "};
+    /* It is declared in its first step, after that step, or while it sleeps. */
+    for (int i = 0; i < 27; i++) {
+        const char *from = rules[i % 3], *to = rules[i / 3 % 3];
+        char first[100];
+        if (from == to)
+            continue;
+        rules_clean(NULL);
+        EXPECT("", "queue_task", "0", "a", "f", "+0", "",
+               rules_text("%sdeclare=+0", from), "{}");
+        TAKES("a");
+        snprintf(first, sizeof(first), "%s", key_parts());
+        for (int when = 0; when < 3; when++) {
+            if (when == i / 9)
+                EXPECT("0 REPLACED id a", "queue_task", "0", "a", "f", "+0", "",
+                       rules_text("%sdeclare=+0", to), "{}");
+            if (when == 0)
+                DONE("x");
+            if (when == 1)
+                sleep_a_second();
+        }
+        EXPECT("STOPPED", "stop_task", "a");
+        REQUEUES("0");
+        rules_now += 1000;
+        TAKES("a");
+        assert_string_equal(key_parts(), first);
+        FIELD_IS("steps", "2");
+        ENDS("COMPLETED");
+        FIELD_IS("unsched", "");
+    }
 }
 
 TEST(test_it_gets_other_arguments_while_it_runs)

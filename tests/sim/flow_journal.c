@@ -314,10 +314,6 @@ void flow_journal_changed(struct sim *s, const struct sim_call_view *c,
     if (j->is_void && !is_shown)
         *j = (struct flow_journal){0};
     j->is_void = 0;
-    /* A task that becomes a schedule gets a scheduled time, and so other keys. */
-    if ((task_scheduled_ms(&t->before) == 0) !=
-        (task_scheduled_ms(&t->rec) == 0))
-        j->key = t->flow.last_key = 0;
     if (t->rec.steps != j->n || t->rec.named_kept != t->steps.named.n)
         sim_fail(s, "after %s %s should have %d steps and %d named signals: %s",
                  c->verb, t->id, j->n, t->steps.named.n, t->text);

@@ -474,7 +474,9 @@ static uint64_t key_of(const struct run *run)
     uint64_t key = 0xcbf29ce484222325u;
     snprintf(text, sizeof(text), "%s %s %s %lld", run->id,
              text_of(run->task, "queued_time"),
-             text_of(run->task, "scheduled_time"),
+             json_object_get(told, "unscheduled") != NULL
+                 ? ""
+                 : text_of(run->task, "scheduled_time"),
              json_integer_value(json_object_get(told, "generation")));
     for (const char *p = text; *p != '\0'; p++)
         key = (key ^ (uint8_t)*p) * 0x100000001b3u;

@@ -79,9 +79,11 @@ class Run:
 
     def key(self, name):
         t = self.task
+        is_plain = self.workflow.get("unscheduled")
+        scheduled = "" if is_plain else t.get("scheduled_time", "")
         text = (
             f"{t['group_name']}/{t['id']} {t.get('queued_time', '')} "
-            f"{t.get('scheduled_time', '')} "
+            f"{scheduled} "
             f"{self.workflow['generation']} {name}"
         )
         return hashlib.sha256(text.encode()).hexdigest()[:32]

@@ -37,8 +37,10 @@ export class Held {
             task.scheduled_time = timeWrite(rules.planned ?? next);
         if (idTime(id) === 0)
             task.queued_time = timeWrite(rules.queued ?? begin);
-        if (rules.gen || rules.steps)
+        if (rules.gen || rules.steps || rules.unsched)
             task.workflow = {generation: rules.gen ?? 0, steps: rules.steps ?? 0};
+        if (rules.unsched)
+            task.workflow.unscheduled = true;
         if (task.depends_on)
             task.parents = this.#parents(task.depends_on);
         if (state || signal)

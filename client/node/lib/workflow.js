@@ -33,9 +33,10 @@ const inside = new AsyncLocalStorage();
 /** tests/vectors/step_keys.json has examples.
  * @param {Record<string, any>} task @param {string} name */
 export function stepKey(task, name) {
+    const scheduled = task.workflow?.unscheduled ? '' : task.scheduled_time ?? '';
     return createHash('sha256').update(
         `${task.group_name ?? 'main'}/${task.id} ${task.queued_time ?? ''} ${
-            task.scheduled_time ?? ''} ${task.workflow?.generation ?? 0} ${name}`)
+            scheduled} ${task.workflow?.generation ?? 0} ${name}`)
         .digest('hex').slice(0, 32);
 }
 

@@ -50,9 +50,11 @@ class Held:
         if id_time(id) is None:
             task["queued_time"] = time_write(
                 st.rule("queued") or st.rule("begin") or st.next_ms)
-        if st.rule("gen") or st.rule("steps"):
+        if st.rule("gen") or st.rule("steps") or st.rule("unsched"):
             task["workflow"] = {"generation": st.rule("gen"),
                                 "steps": st.rule("steps")}
+        if st.rule("unsched"):
+            task["workflow"]["unscheduled"] = True
         if "depends_on" in task:
             task["parents"] = self._parents(task["depends_on"])
         if state or signal:

@@ -51,10 +51,11 @@ class Waits(Exception):
 
 def step_key(task: Mapping[str, Any], name: str) -> str:
     """tests/vectors/step_keys.json has examples."""
+    workflow = task.get("workflow", {})
     text = "%s/%s %s %s %d %s" % (
         task.get("group_name", "main"), task["id"], task.get("queued_time", ""),
-        task.get("scheduled_time", ""),
-        task.get("workflow", {}).get("generation", 0), name)
+        "" if workflow.get("unscheduled") else task.get("scheduled_time", ""),
+        workflow.get("generation", 0), name)
     return hashlib.sha256(text.encode("utf-8")).hexdigest()[:32]
 
 

@@ -170,7 +170,8 @@ end
 -- task's saved state and journal. These are dropped only if the caller wants the runs counted anew,
 -- or if the task has completed and the caller names no step.
 local function reopen(w, id, r, mark, reset, now)
-    local resets_runs, planned = reset == '1', r.planned or num(r.next)
+    local resets_runs = reset == '1'
+    local planned = r.planned or (r.has_cronline or r.repeats) and num(r.next)
     local starts_over = resets_runs or r.status == 'COMPLETED' and not find(reset, '^=')
     series.reopen(w, id, r)
     r.requeue_mark, r.doomed_until = mark, nil
@@ -185,7 +186,7 @@ local function reopen(w, id, r, mark, reset, now)
     elseif r.step_count then
         workflows.reopen(r)
         -- The keys of the steps contain the time for which the run was planned.
-        r.planned = (r.has_cronline or r.repeats) and planned
+        r.planned = planned
     end
     if r.caller then
         callers.announce_again(w, id, r, now)
